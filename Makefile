@@ -1,5 +1,5 @@
-# Raftpool's commands. Each target installs what it needs or says which command would.
-# Build results live outside the clone, so that a fresh clone on the same machine builds fast.
+# Each target installs its dependencies or prints the command that does.
+# Build output is kept outside the clone, so that a fresh clone on the same machine builds quickly.
 
 export RAFTPOOL_CACHE ?= $(HOME)/.cache/raftpool
 export CARGO_TARGET_DIR ?= $(RAFTPOOL_CACHE)/target
@@ -8,21 +8,21 @@ export PATH := $(PATH):$(RAFTPOOL_CACHE)/tools/bin
 # The environment depends on which RocksDB `setup` has provided, so it is read when a recipe runs.
 cargo := ops/bin/cargo.sh
 
-.PHONY: generated help setup dashboard build release deb demo demo-kill check-tools test-programs test-tools earlier-releases check test test-full test-dashboard test-rust test-rust-full browser lint fix openapi reference bench bench-parts soak chaos matrix fuzz
+.PHONY: generated help setup dashboard build release deb demo demo-kill check-tools test-programs test-tools earlier-releases check test test-full test-dashboard test-rust test-rust-full browser lint fix openapi reference bench bench-parts soak sim fuzz
 
 help: ## list the targets
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/  make \1\t\2/p' $(MAKEFILE_LIST)
 
 setup: ## check the toolchain, install missing dependencies and provide RocksDB
 	@ops/setup/setup.sh
-	@$(cargo) fetch --locked --quiet # of every platform: the architecture test looks at the whole graph offline
+	@$(cargo) fetch --locked --quiet # for all platforms: the architecture test reads the whole graph offline
 
 dashboard: setup ## build the dashboard that every node serves
 	@ops/setup/dashboard.sh
 
-# All of the workspace is selected everywhere: cargo then settles the features of every library once,
-# and the program, the tests and the benchmarks share what is built. What the tests run is a program of
-# their own, with switches that the shipped one lacks; cargo builds it along with them.
+# Every target selects the whole workspace, so cargo resolves features once and the binary, tests
+# and benchmarks share one build. The tests run a separate binary with test-only switches, which
+# cargo builds along with them.
 build: setup dashboard ## build the debug binary
 	$(cargo) build --locked --workspace --bin raftpool
 
@@ -100,20 +100,21 @@ fix: setup dashboard ## format the code and apply automatic lint fixes
 generated: openapi reference ## regenerate all generated pages and documents
 
 openapi: setup dashboard ## regenerate the OpenAPI documents in dashboard/ and their types
-	UPDATE_EXPECT=1 $(cargo) test --locked --workspace --test it -- the_committed_document
+	UPDATE_EXPECT=1 $(cargo) test --locked --workspace --test it -- committed_openapi committed_panel_openapi committed_response_fixtures
 	cd dashboard && npm run --silent gen
 
 reference: setup dashboard ## regenerate the configuration, command and metric references
-	UPDATE_EXPECT=1 $(cargo) test --locked --workspace --lib -- the_committed_reference
-	UPDATE_EXPECT=1 $(cargo) test --locked --workspace --test system -- the_committed_reference
+	UPDATE_EXPECT=1 $(cargo) test --locked --workspace --lib -- committed_reference committed_command_reference
+	UPDATE_EXPECT=1 $(cargo) test --locked --workspace --test system -- metrics_reference_lists
 
 bench: release ## print a node's capacity table (optimised build)
 	@$(cargo) bench --quiet --locked --workspace --bench capacity
 
 bench-parts: release ## run the component benchmarks (optimised build)
 	$(cargo) bench --locked --workspace --bench apply
-	$(cargo) bench --locked --workspace --bench books
+	$(cargo) bench --locked --workspace --bench ledger_size
 	$(cargo) bench --locked --workspace --bench commit
+	$(cargo) bench --locked --workspace --bench distance
 	$(cargo) bench --locked --workspace --bench connections
 	$(cargo) bench --locked --workspace --bench api
 	$(cargo) bench --locked --workspace --bench users
@@ -129,12 +130,8 @@ bench-parts: release ## run the component benchmarks (optimised build)
 soak: setup dashboard ## run the crash tests for many more rounds: make soak ROUNDS=200
 	RAFTPOOL_TEST_ROUNDS=$(or $(ROUNDS),200) $(cargo) test --locked --workspace --test system -- crash:: --nocapture
 
-# DIALECT=1.23, after-1.23 or other-words: the words of the simulated daemon and wallet; all in turn without it.
-chaos: setup dashboard ## run clusters under random faults: make chaos SEEDS=100 DIALECT=other-words
-	RAFTPOOL_TEST_DIALECT=$(DIALECT) RAFTPOOL_TEST_SEEDS=$(or $(SEEDS),100) $(cargo) test --locked --workspace --test system -- mixed_at_random --nocapture --test-threads=1
-
-matrix: setup dashboard ## test every leader crash point with every payout fault on three nodes: make matrix ONLY=inside-send DIALECT=other-words
-	RAFTPOOL_TEST_DIALECT=$(DIALECT) RAFTPOOL_TEST_MATRIX=$(if $(ONLY),"$(ONLY)",all) $(cargo) test --locked --workspace --test system -- payout_matrix::whenever --nocapture
+sim: test-programs ## simulate clusters under random faults: make sim SEEDS=100, or make sim ARGS="--seed=7 --log=info"
+	@$(CARGO_TARGET_DIR)/debug/raftpool-sim $(if $(SEEDS),--seeds=$(SEEDS),$(if $(ARGS),,--seeds=100)) $(ARGS)
 
 fuzz: setup ## fuzz miner input for the given time per target: make fuzz SECONDS=3600
 	RAFTPOOL_FUZZ_SECONDS=$(or $(SECONDS),3600) $(cargo) test --locked --workspace --test it -- --nocapture fuzz::$(TARGET)

@@ -1,4 +1,4 @@
-// Chromium, and pages in it that note whatever goes wrong on them.
+// Launches Chromium, and opens pages that record their errors.
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { chromium } from "playwright-core";
@@ -20,14 +20,13 @@ export const VIEWS = {
 };
 
 export function launch() {
-  // Root has no sandbox to give; nothing but our own pages is opened.
+  // Chromium's sandbox does not work as root. Only our own pages are opened.
   const args = process.getuid?.() === 0 ? ["--no-sandbox"] : [];
   return chromium.launch({ executablePath, args, timeout: DEADLINE_MS });
 }
 
 /**
- * Runs before the page's own scripts: sums up layout shifts, with what moved, and notes when the
- * page's data is there.
+ * Runs before the page's scripts. Records layout shifts, their sources, and when the data arrives.
  */
 function observe() {
   const seen = { shift: 0, moved: [], dataAt_ms: null };
@@ -45,16 +44,16 @@ function observe() {
       seen.moved.push(`${entry.value.toFixed(4)}:`, ...entry.sources.map(describe));
     }
   }).observe({ type: "layout-shift", buffered: true });
-  const look = () => {
+  const poll = () => {
     const main = document.querySelector("main");
     if (seen.dataAt_ms === null && main?.querySelector("h1") && !main.querySelector(".skeleton")) {
       seen.dataAt_ms = performance.now();
     }
   };
-  new MutationObserver(look).observe(document, { childList: true, subtree: true });
+  new MutationObserver(poll).observe(document, { childList: true, subtree: true });
 }
 
-/** A page of its own context, with what it complained about. */
+/** Opens a page in a new context and collects its errors. */
 export async function openPage(
   browser,
   { view = "desktop", theme = "light", locale = "en-GB" } = {},
@@ -67,16 +66,16 @@ export async function openPage(
   });
   context.setDefaultTimeout(DEADLINE_MS);
   const page = await context.newPage();
-  const complaints = [];
+  const browserErrors = [];
   page.on("console", (message) => {
-    if (message.type() === "error") complaints.push(message.text());
+    if (message.type() === "error") browserErrors.push(message.text());
   });
-  page.on("pageerror", (error) => complaints.push(error.message));
+  page.on("pageerror", (error) => browserErrors.push(error.message));
   await page.addInitScript(observe);
-  return { page, complaints, close: () => context.close() };
+  return { page, browserErrors, close: () => context.close() };
 }
 
-/** Until nothing on the page waits for data any more. */
+/** Waits until the page has loaded all its data. */
 export async function settled(page) {
   await page.waitForFunction(
     () => document.querySelector("main h1, main h2") && !document.querySelector("main .skeleton"),

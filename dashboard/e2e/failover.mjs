@@ -1,4 +1,4 @@
-// The promise of the page: the node that serves it dies, and nobody has to do anything.
+// The page keeps working without user action when the node that served it dies.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { openPage, screenshot, settled } from "./browser.mjs";
@@ -7,36 +7,41 @@ import { json, until } from "./pool.mjs";
 const ALICE = "xet:qrazsuyu44la5vfn3pwy35z8ke6yzuwjc9605rndvu6q0d5wcqtsqzu9wca";
 const CHANGES = ["blocks", "payouts"];
 
-/** Runs in the page before its scripts: notes every event of every stream, with its position. */
+/** Runs before the page's scripts. Records every stream event with its position. */
 function record() {
-  const heard = [];
-  Object.assign(window, { raftpoolHeard: heard });
+  const received = [];
+  Object.assign(window, { raftpoolHeard: received });
   window.EventSource = class extends EventSource {
     constructor(url, options) {
       super(url, options);
       for (const name of ["hello", "miner", "blocks", "payouts", "reset"]) {
         this.addEventListener(name, ({ data, lastEventId }) => {
-          heard.push({ name, data: JSON.parse(data), id: lastEventId, position: heard.length });
+          received.push({
+            name,
+            data: JSON.parse(data),
+            id: lastEventId,
+            position: received.length,
+          });
         });
       }
     }
   };
 }
 
-export function failoverTests(world) {
-  test("the page lives on when its node is killed, and no event is lost or doubled", async () => {
-    const { page, close } = await openPage(world.browser);
+export function failoverTests(fixture) {
+  test("the page fails over when its node is killed, without lost or duplicate events", async () => {
+    const { page, close } = await openPage(fixture.browser);
     try {
       await page.addInitScript(record);
-      await page.goto(`${world.pool.api(1)}/miner/${ALICE}`);
+      await page.goto(`${fixture.pool.api(1)}/miner/${ALICE}`);
       await settled(page);
       await page.waitForFunction(() => performance.getEntriesByName("preloaded").length > 0);
-      await world.pool.withEasyBlocks(async () => {
+      await fixture.pool.withEasyBlocks(async () => {
         await nextEvent(page, ["miner"], 0);
-        // One change before and one after, between which none may be missing.
+        // One change before the kill and one after; none may be missing in between.
         await nextEvent(page, CHANGES, 0);
-        const killedAt = (await heardBy(page)).length;
-        await world.pool.withoutNode(1, () => recover(page, world, killedAt));
+        const killedAt = (await receivedBy(page)).length;
+        await fixture.pool.withoutNode(1, () => recover(page, fixture, killedAt));
       });
     } finally {
       await close();
@@ -44,16 +49,16 @@ export function failoverTests(world) {
   });
 }
 
-const heardBy = (page) => page.evaluate(() => window.raftpoolHeard);
+const receivedBy = (page) => page.evaluate(() => window.raftpoolHeard);
 
 /** Waits for an event with one of these names, at position `from` or later. */
 function nextEvent(page, names, from) {
   return until(`an event of ${names.join(" or ")}`, async () =>
-    (await heardBy(page)).slice(from).find(({ name }) => names.includes(name)),
+    (await receivedBy(page)).slice(from).find(({ name }) => names.includes(name)),
   );
 }
 
-async function recover(page, world, killedAt) {
+async function recover(page, fixture, killedAt) {
   const hello = await nextEvent(page, ["hello"], killedAt);
   assert.notEqual(hello.data.node_id, 1);
   assert.equal(await page.locator("main .skeleton").count(), 0, "data went away");
@@ -62,16 +67,16 @@ async function recover(page, world, killedAt) {
   await nextEvent(page, ["miner"], hello.position);
   await screenshot(page, "failover");
   await nextEvent(page, CHANGES, hello.position);
-  await onceEach(world.pool.api(hello.data.node_id), await heardBy(page));
+  await onceEach(fixture.pool.api(hello.data.node_id), await receivedBy(page));
   // A page that was not opened before.
   await page.locator('header a[href="/blocks"]').first().click();
   await page.getByRole("heading", { level: 1, name: "Blocks" }).waitFor();
   await settled(page);
 }
 
-/** Every change of blocks and payouts between the first and the last that was heard came once. */
-async function onceEach(api, heard) {
-  const changes = heard
+/** Asserts that each block and payout change in the received range arrived exactly once. */
+async function onceEach(api, received) {
+  const changes = received
     .filter(({ name }) => CHANGES.includes(name))
     .flatMap(({ data }) => data.items)
     .map(({ index, change }) => `${index} ${change}`);
@@ -83,7 +88,7 @@ async function onceEach(api, heard) {
   assert.deepEqual([...changes].sort(), happened.sort(), "a change was not told");
 }
 
-/** What the journal says happened to blocks and payouts from one log index to another. */
+/** The journal's block and payout changes between two log indexes. */
 async function journalBetween(api, first, last) {
   const entries = [];
   for (let after = ""; after !== null; ) {

@@ -1,7 +1,7 @@
-//! The client's end of a node's admin socket.
+//! Client for a node's admin socket.
 //!
-//! The socket lies in the node's data directory, so its configuration file is all that is needed to find
-//! it, and the file system says who may.
+//! The socket is in the node's data directory, so the configuration file is enough to locate it.
+//! File permissions control access.
 
 use std::error::Error;
 use std::io::{self, ErrorKind};
@@ -20,6 +20,7 @@ use reqwest::{RequestBuilder, Response, Url};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
+use tokio::time::timeout;
 
 use crate::arguments::OutputFormat;
 use crate::coin_option::{Access, CoinOption};
@@ -28,19 +29,20 @@ use crate::node::LastStop;
 use crate::pool_coin::PoolCoin;
 use crate::system::user_name;
 
-/// The socket decides where a request goes; the host only has to be there.
+/// A placeholder host. The socket determines where requests go.
 const SERVER: &str = "http://localhost";
 
-/// A change waits for the one before it and for the cluster; both know shorter bounds.
+/// A change waits for the previous one and for the cluster, both of which have shorter timeouts.
 const TIMEOUT: Duration = Duration::from_secs(60);
 
-/// Longest time that what goes through the whole books takes.
+/// Timeout for requests that scan the whole ledger.
 const SLOW_TIMEOUT: Duration = Duration::from_secs(3_600);
 
-/// Between two questions whether a new node has caught up.
+/// Interval between checks of whether a new node has caught up.
 const CATCH_UP_INTERVAL: Duration = Duration::from_millis(500);
 
-/// A connection to a node's admin socket, for one coin: the default coin until another is selected.
+/// A client for a node's admin socket, scoped to one coin. It uses the default coin until another
+/// is selected.
 pub(crate) struct AdminClient {
     http: reqwest::Client,
     socket: PathBuf,
@@ -48,73 +50,59 @@ pub(crate) struct AdminClient {
     coin: PoolCoin,
 }
 
-/// Why there is no answer.
+/// A failed admin request.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum Missing {
-    /// Nobody listens.
+pub(crate) enum AdminClientError {
     #[error("the node is not running: nothing is listening on {}; {advice}", socket.display())]
     NotRunning {
-        /// The node's admin socket.
         socket: PathBuf,
-        /// What would help.
+        /// How to get the node running.
         advice: String,
     },
-    /// The socket belongs to somebody else.
+    /// The socket belongs to another user.
     #[error(
         "cannot connect to {}: permission denied; run the command as the user that runs the node",
         .0.display()
     )]
-    NotAllowed(PathBuf),
-    /// The node has the question, and broke off or took too long.
+    PermissionDenied(PathBuf),
+    /// The request may have reached the node, but the connection broke or timed out.
     #[error(
         "no response from {}: if you requested a change, its outcome is unknown; check the status \
          before you retry", socket.display()
     )]
-    NoAnswer {
-        /// The node's admin socket.
+    NoResponse {
         socket: PathBuf,
-        /// What happened.
         #[source]
         source: reqwest::Error,
     },
-    /// The answer is not what this program knows.
+    /// The response does not have the expected format.
     #[error(
         "cannot parse the response from {path} (check that the node runs the same version as this \
          binary)"
     )]
-    Unreadable {
-        /// What was asked for.
+    InvalidResponse {
         path: String,
-        /// What is wrong with it.
         #[source]
         source: serde_json::Error,
     },
-    /// The node refuses, in its own words.
+    /// The node returned an error response.
     #[error("{title}: {detail}")]
-    Refused {
+    Rejected {
         /// The HTTP status.
         status: u16,
-        /// The kind of refusal.
         title: String,
-        /// The particulars.
         detail: String,
     },
 }
 
 impl AdminClient {
-    /// A client of the node that this configuration file describes.
-    ///
-    /// # Errors
-    /// When the file is wrong, or there can be no client at all.
-    pub(crate) fn of(config_file: &Path) -> anyhow::Result<Self> {
+    /// Creates a client for the node described by a configuration file.
+    pub(crate) fn from_config_file(config_file: &Path) -> anyhow::Result<Self> {
         let config = Config::load_without_secrets(config_file, environment()?)?;
         Self::new(&config, config_file)
     }
 
-    /// A client of the node that `config`, read from `config_file`, describes.
-    ///
-    /// # Errors
-    /// When there can be no client at all.
+    /// Creates a client for the node described by `config`, which was read from `config_file`.
     pub(crate) fn new(config: &Config, config_file: &Path) -> anyhow::Result<Self> {
         let socket = config.admin_socket();
         let http = reqwest::Client::builder()
@@ -122,24 +110,17 @@ impl AdminClient {
             .timeout(TIMEOUT)
             .build()
             .context("cannot create the admin socket client")?;
-        Ok(Self {
-            http,
-            socket,
-            config_file: config_file.into(),
-            coin: PoolCoin::default(),
-        })
+        let coin = config.raw.default_kind().coin().into();
+        Ok(Self { http, socket, config_file: config_file.into(), coin })
     }
 
-    /// The client for the coin that the operator selected. If the pool has several coins and the
-    /// default one is used, a note on standard error says so.
-    ///
-    /// # Errors
-    /// As [`AdminClient::coins`] and [`CoinOption::select`].
+    /// Returns a client for the coin that the operator selected. Prints a note to standard error if
+    /// the pool has several coins and the default one is used.
     pub(crate) async fn select(&self, option: &CoinOption, access: Access) -> anyhow::Result<Self> {
         let is_default = option.is_default(access);
         let coins = match self.coins().await {
-            // The command's own request reports the failure, or works without a node.
-            Err(_) if is_default => Vec::new(),
+            // The command's own request will report the failure, unless it works without a node.
+            Err(_) if is_default => vec![self.coin.clone()],
             coins => coins?,
         };
         let coin = option.select(&coins, access)?;
@@ -155,7 +136,7 @@ impl AdminClient {
         Ok(self.for_coin(coin))
     }
 
-    /// The client for one of the pool's coins.
+    /// Returns a client for one of the pool's coins.
     pub(crate) fn for_coin(&self, coin: PoolCoin) -> Self {
         Self {
             http: self.http.clone(),
@@ -165,195 +146,173 @@ impl AdminClient {
         }
     }
 
-    /// The coin's settings in the node's ledger.
-    ///
-    /// # Errors
-    /// As [`AdminClient::get`], and when there are none, or they have keys of a newer version.
+    /// Returns the coin's settings from the node's ledger. Fails if there are none or they contain
+    /// keys from a newer version.
     pub(crate) async fn settings(&self) -> anyhow::Result<Settings> {
         let settings = self.get(paths::SETTINGS).await?.value.settings;
-        Ok(settings
-            .context("the pool has no settings yet")?
-            .try_into()?)
+        Ok(settings.context("the pool has no settings yet")?.try_into()?)
     }
 
-    /// The coin that requests are about.
+    /// Returns the coin that requests apply to.
     pub(crate) fn coin(&self) -> &PoolCoin {
         &self.coin
     }
 
-    /// The coins that the node serves, beginning with the default coin.
-    ///
-    /// # Errors
-    /// As [`AdminClient::get`].
+    /// Returns the coins that the node serves, starting with the default coin.
     pub(crate) async fn coins(&self) -> anyhow::Result<Vec<PoolCoin>> {
         PoolCoin::list(&self.coin_summaries().await?)
     }
 
-    /// The same, as the API describes them.
-    ///
-    /// # Errors
-    /// As [`AdminClient::get`].
+    /// Like [`Self::coins`], but returns the API's summaries.
     pub(crate) async fn coin_summaries(&self) -> anyhow::Result<Vec<CoinSummary>> {
         let error = match self.get(paths::COINS).await {
             Ok(list) => return Ok(list.value.coins),
             Err(error) => error,
         };
-        match error.downcast_ref::<Missing>() {
-            // A release without coins.
-            Some(Missing::Refused { status: 404, .. }) => Ok(vec![Coin::default().into()]),
+        match error.downcast_ref::<AdminClientError>() {
+            // The node runs a release without multi-coin support.
+            Some(AdminClientError::Rejected { status: 404, .. }) => {
+                Ok(vec![Coin::default().into()])
+            }
             _ => Err(error),
         }
     }
 
-    /// Asks for something.
-    ///
-    /// # Errors
-    /// When the node does not run, refuses, does not answer, or answers what cannot be read.
-    pub(crate) async fn get<T: DeserializeOwned>(&self, question: Get<T>) -> anyhow::Result<T> {
-        let answer = self.get_as_it_comes(&question).await?;
-        Ok(meaning(question.path(), answer)?)
+    /// Sends a GET request and parses the response.
+    pub(crate) async fn get<T: DeserializeOwned>(&self, endpoint: Get<T>) -> anyhow::Result<T> {
+        let response = self.get_raw(&endpoint).await?;
+        Ok(parse_response(endpoint.path(), response)?)
     }
 
-    /// Asks for something that takes the node long to find.
-    ///
-    /// # Errors
-    /// As [`AdminClient::get`].
-    pub(crate) async fn get_slowly<T: DeserializeOwned>(
+    /// Like [`Self::get`], with a timeout for long-running requests.
+    pub(crate) async fn get_long_running<T: DeserializeOwned>(
         &self,
-        question: Get<T>,
+        endpoint: Get<T>,
     ) -> anyhow::Result<T> {
-        let request = self.http.get(self.url_of(&question)?).timeout(SLOW_TIMEOUT);
-        Ok(meaning(question.path(), self.answer(request).await?)?)
+        let request = self.http.get(self.url_for(&endpoint)?).timeout(SLOW_TIMEOUT);
+        Ok(parse_response(endpoint.path(), self.response(request).await?)?)
     }
 
-    /// Asks for something that is only passed on, with all that a newer node says.
-    ///
-    /// # Errors
-    /// When the node does not run, refuses, or does not answer.
-    pub(crate) async fn get_as_it_comes<T>(&self, question: &Get<T>) -> anyhow::Result<Value> {
-        let request = self.http.get(self.url_of(question)?);
-        Ok(self.answer(request).await?)
+    /// Sends a GET request and returns the raw JSON, which preserves fields added by newer nodes.
+    pub(crate) async fn get_raw<T>(&self, endpoint: &Get<T>) -> anyhow::Result<Value> {
+        let request = self.http.get(self.url_for(endpoint)?);
+        Ok(self.response(request).await?)
     }
 
-    /// Asks for something and prints it: for people as `text` has it, for programs as it comes.
-    ///
-    /// # Errors
-    /// As [`AdminClient::get`].
+    /// Sends a GET request and prints the response, either formatted by `text` or as raw JSON.
     pub(crate) async fn show<T: DeserializeOwned>(
         &self,
-        question: Get<T>,
+        endpoint: Get<T>,
         output: OutputFormat,
         text: impl FnOnce(&T) -> String,
     ) -> anyhow::Result<()> {
         match output {
-            OutputFormat::Text => print!("{}", text(&self.get(question).await?)),
-            OutputFormat::Json => println!("{:#}", self.get_as_it_comes(&question).await?),
+            OutputFormat::Text => self.print_report(&text(&self.get(endpoint).await?)),
+            OutputFormat::Json => println!("{:#}", self.get_raw(&endpoint).await?),
         }
         Ok(())
     }
 
-    /// Asks for a change.
-    ///
-    /// # Errors
-    /// As [`AdminClient::get`].
+    /// Prints a text report about this client's coin.
+    pub(crate) fn print_report(&self, text: &str) {
+        print!("{}{text}", self.coin.heading());
+    }
+
+    /// Sends a POST request and parses the response.
     pub(crate) async fn post<B: Serialize, T: DeserializeOwned>(
         &self,
-        question: Post<B, T>,
+        endpoint: Post<B, T>,
         body: &B,
     ) -> anyhow::Result<T> {
-        let url = format!("{SERVER}{}", self.coin.path(question.path()));
-        let answer = self.answer(self.http.post(url).json(body)).await?;
-        meaning(question.path(), answer)
+        let url = format!("{SERVER}{}", self.coin.path(endpoint.path()));
+        let response = self.response(self.http.post(url).json(body)).await?;
+        parse_response(endpoint.path(), response)
             .context("the node accepted the request, so the change is applied or in progress")
     }
 
-    /// Asks for a change of the members until it is made; `tell` hears what has become of it.
-    ///
-    /// # Errors
-    /// As [`AdminClient::get`].
+    /// Repeats a membership change request until it completes, passing each new status to
+    /// `on_progress`.
     pub(crate) async fn change_members(
         &self,
         change: MemberChange,
-        mut tell: impl FnMut(&str),
+        mut on_progress: impl FnMut(&str),
     ) -> anyhow::Result<()> {
-        let request = MemberRequest {
-            author: user_name(),
-            change,
-        };
-        let mut told = String::new();
+        let request = MemberRequest { author: user_name(), change };
+        let mut last_detail = String::new();
         loop {
-            let question = paths::CHANGE_MEMBERS.of(request.change.name());
-            let answer = self.post(question, &request).await?;
-            if answer.detail != told {
-                tell(&answer.detail);
-                told = answer.detail;
+            let endpoint = paths::CHANGE_MEMBERS.with_segment(request.change.name());
+            let response = self.post(endpoint, &request).await?;
+            if response.detail != last_detail {
+                on_progress(&response.detail);
+                last_detail = response.detail;
             }
-            if answer.is_done {
+            if response.is_done {
                 return Ok(());
             }
             tokio::time::sleep(CATCH_UP_INTERVAL).await;
         }
     }
 
-    /// Asks for something that is answered in many lines, and gives each to `take` as it comes.
-    ///
-    /// # Errors
-    /// When the node does not run, refuses, or breaks off, or `take` fails.
+    /// Streams a line-based response, passing each line to `on_line` as it arrives. The response may
+    /// take any time, as long as it makes progress.
     pub(crate) async fn get_lines<T>(
         &self,
-        question: &Get<T>,
-        take: &mut (dyn FnMut(&str) -> anyhow::Result<()> + Send),
+        endpoint: &Get<T>,
+        on_line: &mut (dyn FnMut(&str) -> anyhow::Result<()> + Send),
     ) -> anyhow::Result<()> {
-        let request = self.http.get(self.url_of(question)?).timeout(SLOW_TIMEOUT);
-        let mut answer = self.send(request).await?;
-        let mut waiting = Vec::new();
-        while let Some(chunk) = answer.chunk().await.map_err(|error| self.missing(error))? {
-            waiting.extend_from_slice(&chunk);
-            let Some(end) = waiting.iter().rposition(|byte| *byte == b'\n') else {
+        const STALLED: &str = "the node has stopped sending its response";
+        let request = self.http.get(self.url_for(endpoint)?).timeout(Duration::MAX);
+        let mut response = timeout(TIMEOUT, self.send(request)).await.context(STALLED)??;
+        let mut buffer = Vec::new();
+        loop {
+            let chunk = timeout(SLOW_TIMEOUT, response.chunk()).await.context(STALLED)?;
+            let Some(chunk) = chunk.map_err(|error| self.classify_error(error))? else {
+                return Ok(());
+            };
+            buffer.extend_from_slice(&chunk);
+            let Some(end) = buffer.iter().rposition(|byte| *byte == b'\n') else {
                 continue;
             };
             let lines =
-                std::str::from_utf8(&waiting[..end]).context("cannot read the node's response")?;
-            lines.lines().try_for_each(&mut *take)?;
-            waiting.drain(..=end);
+                std::str::from_utf8(&buffer[..end]).context("cannot read the node's response")?;
+            lines.lines().try_for_each(&mut *on_line)?;
+            buffer.drain(..=end);
         }
-        Ok(())
     }
 
-    fn url_of<T>(&self, question: &Get<T>) -> anyhow::Result<Url> {
-        let mut url = url(SERVER, question)?;
-        url.set_path(&self.coin.path(question.path()));
+    fn url_for<T>(&self, endpoint: &Get<T>) -> anyhow::Result<Url> {
+        let mut url = url(SERVER, endpoint)?;
+        url.set_path(&self.coin.path(endpoint.path()));
         Ok(url)
     }
 
-    async fn answer(&self, request: RequestBuilder) -> Result<Value, Missing> {
-        let answer = self.send(request).await?;
-        answer.json().await.map_err(|error| self.missing(error))
+    async fn response(&self, request: RequestBuilder) -> Result<Value, AdminClientError> {
+        let response = self.send(request).await?;
+        response.json().await.map_err(|error| self.classify_error(error))
     }
 
-    /// The beginning of an answer, unless the node refuses.
-    async fn send(&self, request: RequestBuilder) -> Result<Response, Missing> {
+    /// Sends a request and returns the response with its body unread. An error status becomes an
+    /// error.
+    async fn send(&self, request: RequestBuilder) -> Result<Response, AdminClientError> {
         let request = request.header(ALL_SETTINGS.0, ALL_SETTINGS.1);
-        let answer = request.send().await.map_err(|error| self.missing(error))?;
-        if answer.status().is_success() {
-            return Ok(answer);
+        let response = request.send().await.map_err(|error| self.classify_error(error))?;
+        if response.status().is_success() {
+            return Ok(response);
         }
-        let problem: ProblemBody = answer.json().await.map_err(|error| self.missing(error))?;
-        Err(Missing::Refused {
+        let problem: ProblemBody =
+            response.json().await.map_err(|error| self.classify_error(error))?;
+        Err(AdminClientError::Rejected {
             status: problem.status,
             title: problem.title,
             detail: self.coin.qualify_commands(&problem.detail),
         })
     }
 
-    /// What would make the node run.
+    /// Returns advice on getting the node running.
     fn advice(&self) -> String {
         let last = self.socket.parent().and_then(LastStop::read);
         match last.filter(|last| last.is_ledger_wrong) {
-            Some(last) => format!(
-                "it does not participate in the cluster because {}",
-                last.reason
-            ),
+            Some(last) => format!("it does not participate in the cluster because {}", last.reason),
             None => format!(
                 "start it with `raftpool run {}`, or correct node.data_directory",
                 self.config_file.display()
@@ -361,81 +320,65 @@ impl AdminClient {
         }
     }
 
-    fn missing(&self, error: reqwest::Error) -> Missing {
+    fn classify_error(&self, error: reqwest::Error) -> AdminClientError {
         let socket = self.socket.clone();
         match connect_failure(&error) {
-            Some(ErrorKind::NotFound | ErrorKind::ConnectionRefused) => Missing::NotRunning {
-                advice: self.advice(),
-                socket,
-            },
-            Some(ErrorKind::PermissionDenied) => Missing::NotAllowed(socket),
-            _ => Missing::NoAnswer {
-                socket,
-                source: error,
-            },
+            Some(ErrorKind::NotFound | ErrorKind::ConnectionRefused) => {
+                AdminClientError::NotRunning { advice: self.advice(), socket }
+            }
+            Some(ErrorKind::PermissionDenied) => AdminClientError::PermissionDenied(socket),
+            _ => AdminClientError::NoResponse { socket, source: error },
         }
     }
 }
 
-/// What an answer says.
-fn meaning<T: DeserializeOwned>(path: &str, answer: Value) -> Result<T, Missing> {
-    serde_json::from_value(answer).map_err(|source| Missing::Unreadable {
-        path: path.to_owned(),
-        source,
-    })
+fn parse_response<T: DeserializeOwned>(path: &str, response: Value) -> Result<T, AdminClientError> {
+    serde_json::from_value(response)
+        .map_err(|source| AdminClientError::InvalidResponse { path: path.to_owned(), source })
 }
 
-/// Whether there is no answer because the node does not run.
+/// Returns whether a request failed because the node is not running.
 pub(crate) fn is_not_running(error: &anyhow::Error) -> bool {
-    matches!(
-        error.downcast_ref::<Missing>(),
-        Some(Missing::NotRunning { .. })
-    )
+    matches!(error.downcast_ref::<AdminClientError>(), Some(AdminClientError::NotRunning { .. }))
 }
 
-/// Whether the node could not reach a leader, or is busy.
+/// Returns whether the node could not reach a leader or is busy.
 pub(crate) fn is_transient(error: &anyhow::Error) -> bool {
     matches!(
-        error.downcast_ref::<Missing>(),
-        Some(Missing::Refused {
-            status: 503 | 504,
-            ..
-        })
+        error.downcast_ref::<AdminClientError>(),
+        Some(AdminClientError::Rejected { status: 503 | 504, .. })
     )
 }
 
-/// Whether there is an answer that this program cannot read.
-pub(crate) fn is_unreadable(error: &anyhow::Error) -> bool {
+/// Returns whether a response was received but could not be parsed.
+pub(crate) fn is_invalid_response(error: &anyhow::Error) -> bool {
     matches!(
-        error.downcast_ref::<Missing>(),
-        Some(Missing::Unreadable { .. })
+        error.downcast_ref::<AdminClientError>(),
+        Some(AdminClientError::InvalidResponse { .. })
     )
 }
 
-/// Where a server has the answer to a question.
-///
-/// # Errors
-/// When the server's address is none.
-pub(crate) fn url<T>(server: &str, question: &Get<T>) -> anyhow::Result<Url> {
-    let mut url = Url::parse(&format!("{server}{}", question.path()))
-        .with_context(|| format!("invalid URL {server}{}", question.path()))?;
-    if !question.parameters().is_empty() {
-        url.query_pairs_mut().extend_pairs(question.parameters());
+/// Builds the URL of a GET request to `server`, including its query parameters.
+pub(crate) fn url<T>(server: &str, endpoint: &Get<T>) -> anyhow::Result<Url> {
+    let mut url = Url::parse(&format!("{server}{}", endpoint.path()))
+        .with_context(|| format!("invalid URL {server}{}", endpoint.path()))?;
+    if !endpoint.parameters().is_empty() {
+        url.query_pairs_mut().extend_pairs(endpoint.parameters());
     }
     Ok(url)
 }
 
-/// What was typed, as a part of a path.
-pub(crate) fn part_of_path(typed: &str) -> String {
+/// Percent-encodes user input as a single path segment.
+pub(crate) fn encode_path_segment(input: &str) -> String {
     let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || byte == b':';
     let escaped = |byte: u8| match is_plain(byte) {
         true => char::from(byte).to_string(),
         false => format!("%{byte:02X}"),
     };
-    typed.trim().bytes().map(escaped).collect()
+    input.trim().bytes().map(escaped).collect()
 }
 
-/// What the system said, when it was the connection that failed.
+/// Returns the underlying I/O error kind of a connection failure.
 fn connect_failure(error: &reqwest::Error) -> Option<ErrorKind> {
     if !error.is_connect() {
         return None;
@@ -455,25 +398,58 @@ mod tests {
     use raftpool_api::At;
     use raftpool_api::dto::admin::Verified;
     use serde_json::json;
+    use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
     use super::*;
-    use crate::words::chain_of;
+    use crate::formatting::error_chain;
 
     #[test]
-    fn an_answer_that_cannot_be_read_says_what_was_asked_and_what_is_wrong() {
-        let answer = json!({"index": 7, "ledger_time_ms": 1, "digest": "ab"});
-        let read = meaning::<At<Verified>>(paths::VERIFY.path(), answer);
+    fn parse_error_names_path_and_cause() {
+        let response = json!({"index": 7, "ledger_time_ms": 1, "digest": "ab"});
+        let read = parse_response::<At<Verified>>(paths::VERIFY.path(), response);
         assert_eq!(
-            chain_of(&read.unwrap_err().into()),
+            error_chain(&read.unwrap_err().into()),
             "cannot parse the response from /admin/v1/ledger/verify (check that the node runs the \
              same version as this binary): missing field `violations`"
         );
     }
 
+    #[tokio::test]
+    async fn streamed_response_may_take_hours_while_it_makes_progress() {
+        let directory = tempfile::tempdir().unwrap();
+        let socket = directory.path().join("admin.sock");
+        let listener = tokio::net::UnixListener::bind(&socket).unwrap();
+        let http = reqwest::Client::builder().unix_socket(socket.as_path()).timeout(TIMEOUT);
+        let (http, config_file, coin) =
+            (http.build().unwrap(), PathBuf::new(), PoolCoin::default());
+        let client = AdminClient { http, socket, config_file, coin };
+        let (sender, mut received) = tokio::sync::mpsc::unbounded_channel();
+        let serve = async {
+            let (mut stream, _) = listener.accept().await.unwrap();
+            let mut request = Vec::new();
+            while !request.ends_with(b"\r\n\r\n") {
+                request.push(stream.read_u8().await.unwrap());
+            }
+            stream.write_all(b"HTTP/1.1 200 OK\r\ncontent-length: 20\r\n\r\n").await.unwrap();
+            for _ in 0..4 {
+                stream.write_all(b"line\n").await.unwrap();
+                assert_eq!(received.recv().await.as_deref(), Some("line"));
+                tokio::time::pause();
+                tokio::time::advance(SLOW_TIMEOUT / 2).await;
+                tokio::time::resume();
+            }
+        };
+        let read = async move {
+            let mut on_line = |line: &str| Ok(sender.send(line.to_owned())?);
+            client.get_lines(&paths::EXPORT, &mut on_line).await.unwrap();
+        };
+        tokio::join!(serve, read);
+    }
+
     #[test]
-    fn what_was_typed_stays_one_part_of_a_path() {
-        let question = paths::TOKENS.of(&part_of_path(" xel:a/../b?c "));
-        let url = url(SERVER, &question.with("limit", 1)).unwrap();
+    fn user_input_stays_one_path_segment() {
+        let endpoint = paths::TOKENS.with_segment(&encode_path_segment(" xel:a/../b?c "));
+        let url = url(SERVER, &endpoint.with("limit", 1)).unwrap();
         assert_eq!(url.path(), "/admin/v1/tokens/xel:a%2F%2E%2E%2Fb%3Fc");
         assert_eq!(url.query(), Some("limit=1"));
         assert_eq!(url.as_str().matches('?').count(), 1);

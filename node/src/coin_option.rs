@@ -1,28 +1,29 @@
-//! `--coin`, and the coin that it selects in a pool.
+//! Resolves the `--coin` option to one of a pool's coins.
 
 use anyhow::{Context, bail};
-use raftpool_api::typed::trimmed;
+use raftpool_api::input::trimmed;
 
 use crate::pool_coin::PoolCoin;
 
-/// The environment variable that stands for `--coin`.
+/// The environment variable equivalent of `--coin`.
 const VARIABLE: &str = "RAFTPOOL_COIN";
 
 /// The name or symbol that the operator gave, if any.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct CoinOption(Option<String>);
 
-/// How much harm a command can do if it is meant for another coin.
+/// The risk of running a command on the wrong coin.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Access {
-    /// Little, so it defaults to the default coin.
+    /// Low risk, so the default coin is used if none is given.
     Ordinary,
-    /// It moves funds or changes payouts or settings, so a pool with several coins has no default.
+    /// The command moves funds or changes payouts or settings, so a pool with several coins
+    /// requires an explicit choice.
     Financial,
 }
 
 impl Access {
-    /// The access of a financial command that can also run as a preview.
+    /// Returns the access level for a financial command that can also run as a preview.
     pub(crate) fn financial_if(applies: bool) -> Self {
         match applies {
             true => Self::Financial,
@@ -32,43 +33,41 @@ impl Access {
 }
 
 impl CoinOption {
-    /// The option's value, or else the environment variable's unless it is empty.
-    pub(crate) fn or_environment(given: Option<&str>) -> Self {
+    /// Uses the option's value, falling back to the environment variable if it is not empty.
+    pub(crate) fn or_environment(flag: Option<&str>) -> Self {
         let variable = std::env::var_os(VARIABLE).unwrap_or_default();
-        Self::new(given, &variable.to_string_lossy())
+        Self::new(flag, &variable.to_string_lossy())
     }
 
-    fn new(given: Option<&str>, variable: &str) -> Self {
+    fn new(flag: Option<&str>, variable: &str) -> Self {
         let variable = Some(trimmed(variable)).filter(|value| !value.is_empty());
-        Self(given.map(trimmed).or(variable).map(str::to_owned))
+        Self(flag.map(trimmed).or(variable).map(str::to_owned))
     }
 
-    /// Whether it means the default coin in every pool.
+    /// Returns whether this selects the default coin in every pool.
     pub(crate) fn is_default(&self, access: Access) -> bool {
         self.0.is_none() && access == Access::Ordinary
     }
 
-    /// The selected one of a pool's coins.
-    ///
-    /// # Errors
-    /// When the pool has no such coin, or the command needs a coin and none is given.
+    /// Returns the selected coin. Fails if the pool has no such coin, or if the command requires a
+    /// coin and none was given.
     pub(crate) fn select(&self, coins: &[PoolCoin], access: Access) -> anyhow::Result<PoolCoin> {
         let names: Vec<&str> = coins.iter().map(|coin| coin.name.as_str()).collect();
         let names = names.join(", ");
-        let Some(typed) = self.0.as_deref() else {
+        let Some(input) = self.0.as_deref() else {
             if access == Access::Financial && coins.len() > 1 {
                 bail!("this command requires --coin because the pool has several coins: {names}");
             }
             let default = coins.iter().find(|coin| coin.is_default);
             return Ok(default.cloned().unwrap_or_default());
         };
-        let has_name = |coin: &&PoolCoin| coin.name.eq_ignore_ascii_case(typed);
-        let has_symbol = |coin: &&PoolCoin| coin.currency.symbol().eq_ignore_ascii_case(typed);
+        let has_name = |coin: &&PoolCoin| coin.name.eq_ignore_ascii_case(input);
+        let has_symbol = |coin: &&PoolCoin| coin.currency.symbol().eq_ignore_ascii_case(input);
         let found = coins.iter().find(has_name);
         let found = found.or_else(|| coins.iter().find(has_symbol));
         found.cloned().with_context(|| {
-            let typed = typed.escape_debug();
-            format!("unknown coin `{typed}` in --coin or {VARIABLE}: the pool has {names}")
+            let input = input.escape_debug();
+            format!("unknown coin `{input}` in --coin or {VARIABLE}: the pool has {names}")
         })
     }
 }
@@ -80,26 +79,24 @@ mod tests {
     fn select(option: &CoinOption, count: usize, access: Access) -> Result<String, String> {
         let coins = [PoolCoin::default(), PoolCoin::sample()];
         let selected = option.select(&coins[..count], access);
-        selected
-            .map(|coin| coin.name)
-            .map_err(|error| error.to_string())
+        selected.map(|coin| coin.name).map_err(|error| error.to_string())
     }
 
     #[test]
-    fn a_coin_is_selected_by_name_or_symbol_in_any_case() {
-        for (given, variable, name) in [
+    fn coin_is_selected_by_name_or_symbol_ignoring_case() {
+        for (flag, variable, name) in [
             (Some("Monero"), "", "monero"),
             (Some(" xmr "), "", "monero"),
             (Some("XEL"), "monero", "xelis"),
             (None, "XMR", "monero"),
         ] {
-            let option = CoinOption::new(given, variable);
+            let option = CoinOption::new(flag, variable);
             assert_eq!(select(&option, 2, Access::Financial).as_deref(), Ok(name));
         }
     }
 
     #[test]
-    fn a_financial_command_has_no_default_among_several_coins() {
+    fn financial_command_has_no_default_with_several_coins() {
         let none = CoinOption::new(None, " ");
         assert_eq!(select(&none, 2, Access::Ordinary).as_deref(), Ok("xelis"));
         assert_eq!(select(&none, 1, Access::Financial).as_deref(), Ok("xelis"));
@@ -108,7 +105,7 @@ mod tests {
     }
 
     #[test]
-    fn an_unknown_coin_never_falls_back_to_the_default() {
+    fn unknown_coin_never_falls_back_to_default() {
         let option = CoinOption::new(Some("monero"), "");
         assert!(!option.is_default(Access::Ordinary));
         let error = select(&option, 1, Access::Ordinary).unwrap_err();

@@ -6,62 +6,87 @@
 mod confirmation;
 mod monero;
 mod peers;
-mod xelis;
+pub(crate) mod xelis;
 
 use std::fmt::Debug;
 use std::sync::{Arc, LazyLock, OnceLock};
 
 use prometheus::Registry;
 use raftpool_api::dto::node::Daemon;
-use raftpool_api::{Condition, TemplateFacts};
+use raftpool_api::{Condition, TemplateInfo};
 use raftpool_coin::Addresses;
 use raftpool_ledger::Cluster;
 use raftpool_ledger::cluster::BoxFuture;
-use raftpool_ledger::coin::{Coin, CoinParams};
+use raftpool_ledger::coin::{Coin, CoinId, CoinParams};
 use raftpool_ledger::command::Provider;
 use raftpool_payout::{PayoutService, StepHook};
 use raftpool_proto::node::node_request::Request;
 use raftpool_proto::node::node_response::Response;
-use raftpool_stratum::{NodeIdentity, StratumConfig, StratumServer};
+use raftpool_stratum::{Availability, NodeIdentity, StratumConfig, StratumServer};
 
+use crate::clock::ChainClock;
 use crate::config::{CoinConfig, ConfigError};
 use crate::doctor::Finding;
 use monero::Monero;
 use xelis::Xelis;
 
-pub(crate) use confirmation::confirm;
-pub use peers::{AskPeers, CoinPeers};
-// Only the default coin is a witness of the time, and accepts miners on the API's listener.
-pub(crate) use xelis::{ChainClock, GetworkDoor, getwork_router};
+pub(crate) use confirmation::confirm_identity;
+pub use peers::{CoinPeers, PeerRpc};
+// Only XELIS, as the default coin, accepts miners on the API's listener.
+pub(crate) use xelis::{GetworkAcceptor, getwork_router};
 
-static BUILT_IN: LazyLock<Vec<Box<dyn CoinKind>>> = LazyLock::new(built_in_coins);
+/// The built-in coins as each kind of pool numbers them: one list per default coin, which comes
+/// first in its list. The first list is for pools that do not choose a default coin.
+static BUILT_IN: LazyLock<Vec<Vec<Box<dyn CoinKind>>>> = LazyLock::new(|| {
+    let kinds = built_in_coins(|coin| coin);
+    kinds.iter().map(|kind| with_default(kind.coin().params.id)).collect()
+});
 static SIMULATED: OnceLock<Xelis> = OnceLock::new();
 
-/// The default coin comes first.
-fn built_in_coins() -> Vec<Box<dyn CoinKind>> {
+fn built_in_coins(renumber: impl Fn(Coin) -> Coin) -> Vec<Box<dyn CoinKind>> {
     vec![
-        Box::new(Xelis::new(Coin::default(), "")),
-        Box::new(Monero::default()),
+        Box::new(Xelis::new(renumber(Coin::default()), "")),
+        Box::new(Monero::new(renumber(raftpool_monero_chain::coin()))),
     ]
 }
 
-/// Every supported coin, beginning with the default coin.
+/// Returns the built-in coins, with the numbers of `default` and XELIS exchanged.
+fn with_default(default: CoinId) -> Vec<Box<dyn CoinKind>> {
+    let mut kinds = built_in_coins(|mut coin| {
+        coin.params.id = match coin.params.id {
+            CoinId::DEFAULT => default,
+            id if id == default => CoinId::DEFAULT,
+            id => id,
+        };
+        coin
+    });
+    kinds.sort_by_key(|kind| kind.coin().params.id);
+    kinds
+}
+
+/// Returns the supported coins of a pool whose default coin has this name, starting with that coin.
+/// Returns `None` if no built-in coin has the name.
+pub fn of_pool(default: &str) -> Option<Vec<&'static dyn CoinKind>> {
+    let kinds = BUILT_IN.iter().find(|kinds| kinds[0].coin().name == default)?;
+    Some(kinds.iter().map(|kind| &**kind).chain(simulated()).collect())
+}
+
+/// Returns all supported coins. Their numbers are valid only if XELIS is the default coin; see
+/// [`of_pool`].
 pub fn all() -> impl Iterator<Item = &'static dyn CoinKind> {
-    let simulated = SIMULATED.get().map(|kind| kind as &'static dyn CoinKind);
-    built_in().chain(simulated)
+    built_in().chain(simulated())
 }
 
-/// The coins of the released binary.
+/// Like [`all`], but returns only the coins of the released binary.
 pub(crate) fn built_in() -> impl Iterator<Item = &'static dyn CoinKind> {
-    BUILT_IN.iter().map(|kind| &**kind)
+    BUILT_IN[0].iter().map(|kind| &**kind)
 }
 
-/// The coin that the top-level configuration sections and the paths without a coin refer to.
-pub fn default_coin() -> &'static dyn CoinKind {
-    &*BUILT_IN[0]
+fn simulated() -> Option<&'static dyn CoinKind> {
+    SIMULATED.get().map(|kind| kind as &'static dyn CoinKind)
 }
 
-/// The coin with exactly this name.
+/// Returns the coin with exactly this name, numbered as in [`all`].
 pub fn find(name: &str) -> Option<&'static dyn CoinKind> {
     all().find(|kind| kind.coin().name == name)
 }
@@ -72,58 +97,51 @@ pub fn register_simulated(coin: Coin, defaults: &'static str) {
     SIMULATED.get_or_init(|| Xelis::new(coin, defaults));
 }
 
-/// A supported coin. A `network` argument is a name that [`CoinKind::network`] has returned.
+/// A supported coin. Every `network` argument is a name returned by [`CoinKind::network`].
 pub trait CoinKind: Debug + Send + Sync + 'static {
-    /// The definition with which the coin is added to a ledger.
+    /// Returns the definition with which the coin is added to a ledger.
     fn coin(&self) -> &Coin;
 
-    /// A TOML document with the defaults that differ from those of the top-level sections. It sets at
-    /// least `stratum.listen`, `settings.payout_threshold_atomic` and `settings.payout_payees_max`. Defaults
-    /// for `[wallet]` and `[price]` apply only if the section is present.
+    /// Returns a TOML document with the defaults that differ from those of the top-level sections.
+    ///
+    /// It must set at least `stratum.listen`, `settings.payout_threshold_atomic` and
+    /// `settings.payout_payees_max`. Defaults for `[wallet]` and `[price]` apply only if the
+    /// section is present.
     fn defaults(&self) -> &'static str;
 
-    /// The JSON schema of `[coins.NAME.options]`, if the coin has keys of its own; see
+    /// Returns the URL of a daemon that runs on the same host with its default port.
+    fn local_daemon_url(&self) -> &'static str;
+
+    /// Returns the JSON schema of `[coins.NAME.options]`, if the coin has its own keys. See
     /// [`CoinConfig::options`].
     fn options_schema(&self) -> Option<serde_json::Value> {
         None
     }
 
-    /// The ledger's name of a network (mainnet, testnet, stagenet or devnet), given the operator's name
-    /// for it in lower case.
-    ///
-    /// # Errors
-    /// A message that lists the valid names.
+    /// Maps the operator's lowercase name for a network to the ledger's (mainnet, testnet, stagenet
+    /// or devnet). The error lists the valid names.
     fn network(&self, name: &str) -> Result<String, String>;
 
-    /// The canonical form of an address that receives block rewards.
-    ///
-    /// # Errors
-    /// When blocks cannot pay to it.
+    /// Returns the canonical form of the pool's address. Fails if it cannot receive block rewards.
     fn pool_address(&self, network: &str, text: &str) -> Result<String, String>;
 
-    /// The parser for miners' addresses.
-    ///
-    /// # Errors
-    /// When the coin has no such network.
+    /// Returns the parser for miners' addresses. Fails if the coin has no such network.
     fn addresses(&self, network: &str) -> Result<Arc<dyn Addresses>, String>;
 
-    /// How the wallet's history lists transfers to a canonical address.
+    /// Returns how the wallet's history lists transfers to a canonical address.
     fn recipient(&self, _network: &str, address: &str) -> Recipient {
         Recipient::plain(address)
     }
 
-    /// The most payees that one payout has, whatever the pool's setting.
+    /// Returns the maximum number of payees per payout, regardless of the pool's setting.
     fn payout_payees_max(&self) -> u32 {
         self.coin().params.payees_max
     }
 
-    /// The constants of the chain.
     fn constants(&self, network: &str) -> ChainConstants;
 
-    /// Validates what only this coin can judge, such as URLs and options, without contacting anything.
-    ///
-    /// # Errors
-    /// The first invalid value, with its key relative to the coin's section.
+    /// Validates coin-specific configuration, such as URLs and options, without network access. The
+    /// error names the first invalid key, relative to the coin's section.
     fn check(&self, config: &CoinConfig) -> Result<(), ConfigError>;
 
     /// Fails if a configured daemon is on another network. Returns the error of each daemon that does not
@@ -133,7 +151,7 @@ pub trait CoinKind: Debug + Send + Sync + 'static {
         config: &'a CoinConfig,
     ) -> BoxFuture<'a, anyhow::Result<Vec<String>>>;
 
-    /// The address that the configured wallet reports. `config` has its secrets.
+    /// Returns the address that the configured wallet reports. `config` must include its secrets.
     fn wallet_address<'a>(
         &'a self,
         config: &'a CoinConfig,
@@ -141,41 +159,37 @@ pub trait CoinKind: Debug + Send + Sync + 'static {
 
     /// Checks the configured daemons and wallet for `raftpool doctor`, in bounded time and without
     /// changing anything. `config` has no secrets, and subjects are relative to the coin's section.
-    fn examine<'a>(&'a self, config: &'a CoinConfig) -> BoxFuture<'a, Vec<Finding>>;
+    fn diagnose<'a>(&'a self, config: &'a CoinConfig) -> BoxFuture<'a, Vec<Finding>>;
 
-    /// Begins to follow the chain, without waiting for a daemon. A node without the coin's section has
-    /// no daemon URLs and no wallet, and relies on its peers.
-    ///
-    /// # Errors
-    /// When a client cannot be created.
-    fn connect(&self, parts: ChainParts) -> anyhow::Result<Arc<dyn Chain>>;
+    /// Returns a time source that reads the configured daemons. Used only for the default coin.
+    fn clock(&self, config: &CoinConfig) -> anyhow::Result<Box<dyn ChainClock>>;
+
+    /// Starts following the chain, without waiting for a daemon. A node without the coin's section
+    /// has no daemon URLs and no wallet, and relies on its peers.
+    fn connect(&self, deps: ChainDeps) -> anyhow::Result<Arc<dyn Chain>>;
 }
 
 /// A node's access to one coin's daemons and wallets. Dropping it stops its tasks.
 pub trait Chain: Send + Sync + 'static {
-    /// Starts the mining server. It may be called again after a failure.
-    fn start_mining(&self, parts: MiningParts) -> BoxFuture<'_, anyhow::Result<StratumServer>>;
+    /// Starts the mining server. May be called again after a failure.
+    fn start_mining(&self, deps: MiningDeps) -> BoxFuture<'_, anyhow::Result<StratumServer>>;
 
-    /// Starts the payout service.
-    ///
-    /// # Errors
-    /// When its configuration is invalid.
-    fn start_payouts(&self, parts: PayingParts) -> anyhow::Result<PayoutService>;
+    /// Starts the payout service. Fails if its configuration is invalid.
+    fn start_payouts(&self, deps: PayoutStartDeps) -> anyhow::Result<PayoutService>;
 
-    /// The state of this node's own daemons, from memory.
+    /// Returns the cached state of this node's own daemons.
     fn daemons(&self) -> Vec<Daemon>;
 
-    /// The latest block template, from memory.
-    fn template(&self) -> Option<TemplateFacts>;
+    /// Returns the latest cached block template.
+    fn template(&self) -> Option<TemplateInfo>;
 
-    /// Further readiness conditions, such as a running hasher, from memory. While one that is not a
-    /// hint is unmet, the node reports that it does not serve this coin's miners.
-    fn conditions(&self) -> Vec<Condition> {
-        Vec::new()
-    }
+    /// Returns the conditions for serving miners from cached state, including whether the jobs are
+    /// current. While any condition other than a hint is unmet, the node releases and rejects this
+    /// coin's miners.
+    fn conditions(&self) -> Vec<Condition>;
 
-    /// Why the mining server has withdrawn its jobs, such as an unsupported fork; `None` while it starts
-    /// or serves jobs. It raises the alert `JobsStopped`.
+    /// Returns why the mining server has withdrawn its jobs, such as an unsupported fork, or `None`
+    /// while it is starting or serving jobs. A fault raises the `JobsStopped` alert.
     fn jobs_fault(&self) -> Option<String> {
         None
     }
@@ -189,71 +203,66 @@ pub trait Chain: Send + Sync + 'static {
 /// The recipient of a transfer in a wallet's history.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Recipient {
-    /// The address, without any data that it was integrated with.
+    /// The address, without any integrated data.
     pub address: String,
-    /// That data, as JSON text.
+    /// The integrated data, as JSON text.
     pub data: Option<String>,
 }
 
 impl Recipient {
-    /// An address without data.
+    /// Creates a recipient without integrated data.
     pub fn plain(address: &str) -> Self {
-        Self {
-            address: address.to_owned(),
-            data: None,
-        }
+        Self { address: address.to_owned(), data: None }
     }
 }
 
-/// What does not change about a chain.
+/// The fixed properties of a chain.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ChainConstants {
-    /// The prefix of its addresses, without the colon; empty if there is none.
+    /// The address prefix without the colon, or empty if there is none.
     pub address_prefix: &'static str,
     /// The target interval between blocks.
     pub block_time_ms: u64,
     /// The depth at which a block is final.
     pub stability_heights: u64,
-    /// The proof of work, as Miningcore names it.
+    /// The proof-of-work algorithm, as Miningcore names it.
     pub algorithm: &'static str,
     /// The coin family, as Miningcore names it.
     pub family: &'static str,
 }
 
 /// The arguments of [`CoinKind::connect`].
-pub struct ChainParts {
+pub struct ChainDeps {
     /// The coin's configuration, with its secrets.
     pub config: CoinConfig,
     /// The coin's parameters in the ledger.
     pub params: CoinParams,
     /// The coin's ledger, against which peers' wallet requests are checked.
     pub cluster: Arc<dyn Cluster>,
-    /// The same coin on the other nodes.
+    /// Transport to the same coin on the other nodes.
     pub peers: Arc<CoinPeers>,
 }
 
 /// The arguments of [`Chain::start_mining`].
-pub struct MiningParts {
+pub struct MiningDeps {
     /// The coin's `[stratum]` section.
     pub config: StratumConfig,
-    /// This process.
+    /// The identity of this process.
     pub identity: NodeIdentity,
+    /// Whether the node can serve the coin.
+    pub availability: Availability,
     /// The coin's ledger.
     pub cluster: Arc<dyn Cluster>,
-    /// The registry for the server's metrics.
     pub registry: Registry,
 }
 
 /// The arguments of [`Chain::start_payouts`].
-pub struct PayingParts {
+pub struct PayoutStartDeps {
     /// The coin's ledger.
     pub cluster: Arc<dyn Cluster>,
-    /// The registry for the service's metrics.
     pub registry: Registry,
     /// Called at each step of a payout, in tests.
     pub step_hook: Option<StepHook>,
-    /// Whether a test forbids the use of other nodes' wallets.
-    pub hides_peer_wallets: bool,
     /// The providers whose miners are paid on chain, because this node must not sell through them.
     pub disabled_gateways: Vec<Provider>,
 }

@@ -1,5 +1,7 @@
-//! The table of commands. Each has a module with all that is its own: arguments and what `--help` says of
-//! them, what it does, and what it prints. It returns the exit code, or an error that is printed once.
+//! Parses and dispatches the command line.
+//!
+//! Each command has a module with its arguments, help text, implementation and output. A command
+//! returns an exit code, or an error that is printed once.
 
 mod account;
 mod backup;
@@ -23,7 +25,7 @@ mod loadgen;
 mod man;
 mod miner;
 mod node;
-mod notice;
+mod notification;
 mod payout;
 mod pool;
 mod pow;
@@ -38,38 +40,35 @@ use anyhow::{Context, ensure};
 use clap::{Parser, Subcommand};
 
 use crate::coin_option::CoinOption;
-use crate::config::{ConfigError, InitError};
+use crate::config::ConfigError;
 use crate::embedded::{self, Embedded};
-use crate::node::{FoundingError, Interference};
+use crate::formatting::error_chain;
+use crate::node::{BootstrapError, TestHooks};
 use crate::output;
 use crate::owner::NotOwner;
-use crate::words::chain_of;
 
-/// Exit code of a wrong configuration or command line (`EX_USAGE` of sysexits).
+/// Exit code for an invalid configuration or command line (`EX_USAGE` in sysexits).
 const EXIT_USAGE: u8 = 64;
 
-/// Says what a node that is started suffers from; asked once it logs.
-pub type Interfere = fn() -> anyhow::Result<Interference>;
+/// Returns the faults to inject into a starting node. Called after logging is initialized.
+pub type TestHooksLoader = fn() -> anyhow::Result<TestHooks>;
 
 /// A highly available mining pool for XELIS and other coins.
-///
-/// To try it, run `raftpool demo`, which needs no other software. To run a pool, create a
-/// configuration file (`raftpool config example > raftpool.toml`), validate it (`raftpool config
-/// check raftpool.toml`) and start a node (`raftpool run raftpool.toml`).
 #[derive(Debug, Parser)]
 #[command(name = "raftpool", version = embedded::full_version())]
 #[command(max_term_width = 100, disable_help_subcommand = true)]
+#[command(help_template = help::groups::template(), after_help = examples::FIRST_STEPS)]
 struct Cli {
     /// What to do.
     #[command(subcommand)]
     command: Command,
     /// Name or symbol of the coin, for commands about one coin; defaults to $RAFTPOOL_COIN, or to
-    /// xelis
+    /// the pool's default coin
     #[arg(long, global = true, value_name = "NAME", value_parser = crate::arguments::name)]
     coin: Option<String>,
 }
 
-/// The commands, in the order of the help.
+// Every visible command must be in a group of `help::groups`.
 #[derive(Debug, Subcommand)]
 enum Command {
     Run(run::RunArgs),
@@ -98,7 +97,7 @@ enum Command {
     #[command(subcommand)]
     Account(account::AccountCommand),
     #[command(subcommand, alias = "notice")]
-    Notification(notice::NoticeCommand),
+    Notification(notification::NotificationCommand),
     #[command(subcommand)]
     Ban(ban::BanCommand),
     #[command(subcommand)]
@@ -122,8 +121,8 @@ enum Command {
 }
 
 impl Command {
-    /// Whether `--coin` applies to it.
-    fn is_about_one_coin(&self) -> bool {
+    /// Returns whether `--coin` applies to this command.
+    fn is_coin_scoped(&self) -> bool {
         match self {
             Self::Payout(_)
             | Self::Gateway(_)
@@ -135,41 +134,43 @@ impl Command {
             | Self::Block(_)
             | Self::Import(_)
             | Self::Ledger(ledger::LedgerCommand::Export(_)) => true,
-            Self::Miner(command) => command.is_about_pool(),
+            Self::Miner(command) => command.is_admin_command(),
             _ => false,
         }
     }
 }
 
-/// Runs the command that this process was started with, and prints what made it fail.
-pub fn main(embedded: Embedded, interfere: Interfere) -> ExitCode {
+/// Runs the command given on the command line, and prints any error.
+pub fn main(embedded: Embedded, load_hooks: TestHooksLoader) -> ExitCode {
     embedded::install(embedded);
-    let words = help::in_front(std::env::args_os().collect());
-    let done = execute(&Cli::parse_from(words), interfere);
+    let args = help::move_help_first(std::env::args_os().collect());
+    let result = execute(&Cli::parse_from(args), load_hooks);
     let printed = output::finish().context("cannot write to standard output");
-    match done.and_then(|code| printed.map(|()| code)) {
+    let code = match result.and_then(|code| printed.map(|()| code)) {
         Ok(code) => code,
         Err(error) => {
-            eprintln!("raftpool: {}", chain_of(&error));
+            eprintln!("raftpool: {}", error_chain(&error));
             exit_code(&error)
         }
-    }
+    };
+    crate::log_queue::flush();
+    code
 }
 
-fn execute(cli: &Cli, interfere: Interfere) -> anyhow::Result<ExitCode> {
+fn execute(cli: &Cli, load_hooks: TestHooksLoader) -> anyhow::Result<ExitCode> {
     // Ignoring the option would suggest that a restore, for example, leaves the other coins alone.
     ensure!(
-        cli.coin.is_none() || cli.command.is_about_one_coin(),
+        cli.coin.is_none() || cli.command.is_coin_scoped(),
         "--coin does not apply to this command; see `raftpool help coins`"
     );
     let option = &CoinOption::or_environment(cli.coin.as_deref());
     match &cli.command {
-        Command::Run(args) => run::execute(args, interfere),
+        Command::Run(args) => run::execute(args, load_hooks),
         Command::Demo(args) => runtime()?.block_on(demo::execute(args)),
         Command::Miner(args) => runtime()?.block_on(miner::execute(args, option)),
         Command::Loadgen(args) => loadgen::execute(args),
         Command::Devnet(args) => runtime()?.block_on(devnet::execute(args)),
-        Command::Cluster(args) => runtime()?.block_on(cluster::execute(args)),
+        Command::Cluster(args) => cluster::execute(args, load_hooks),
         Command::Node(args) => runtime()?.block_on(node::execute(args)),
         Command::Coin(args) => runtime()?.block_on(coin::execute(args)),
         Command::Payout(args) => runtime()?.block_on(payout::execute(args, option)),
@@ -179,7 +180,7 @@ fn execute(cli: &Cli, interfere: Interfere) -> anyhow::Result<ExitCode> {
         Command::Branding(args) => runtime()?.block_on(branding::execute(args, option)),
         Command::Token(args) => runtime()?.block_on(token::execute(args, option)),
         Command::Account(args) => runtime()?.block_on(account::execute(args)),
-        Command::Notification(args) => runtime()?.block_on(notice::execute(args)),
+        Command::Notification(args) => runtime()?.block_on(notification::execute(args)),
         Command::Ban(args) => runtime()?.block_on(ban::execute(args, option)),
         Command::Block(args) => runtime()?.block_on(block::execute(args, option)),
         Command::Backup(args) => runtime()?.block_on(backup::execute(args)),
@@ -196,12 +197,10 @@ fn execute(cli: &Cli, interfere: Interfere) -> anyhow::Result<ExitCode> {
     }
 }
 
-/// 64 when the operator's input is wrong, 1 for everything else.
+/// Returns 64 for invalid operator input and 1 for all other errors.
 fn exit_code(error: &anyhow::Error) -> ExitCode {
-    let is_usage = error.is::<ConfigError>()
-        || error.is::<InitError>()
-        || error.is::<FoundingError>()
-        || error.is::<NotOwner>();
+    let is_usage =
+        error.is::<ConfigError>() || error.is::<BootstrapError>() || error.is::<NotOwner>();
     if is_usage {
         return ExitCode::from(EXIT_USAGE);
     }
@@ -222,7 +221,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_command_line_is_sound_and_its_main_commands_are_explained() {
+    fn cli_is_valid_and_main_commands_have_long_help() {
         Cli::command().debug_assert();
         for name in [
             "run", "demo", "miner", "loadgen", "devnet", "cluster", "payout", "pool", "ban",
@@ -238,42 +237,28 @@ mod tests {
     }
 
     #[test]
-    fn every_old_spelling_parses_to_the_same_command_as_the_new_one() {
+    fn legacy_aliases_parse_to_the_same_commands() {
         let parse = |line: &str| {
-            let words = std::iter::once("raftpool").chain(line.split(' '));
-            let parsed = Cli::try_parse_from(words);
-            format!(
-                "{:?}",
-                parsed.unwrap_or_else(|error| panic!("{line}: {error}"))
-            )
+            let args = std::iter::once("raftpool").chain(line.split(' '));
+            let parsed = Cli::try_parse_from(args);
+            format!("{:?}", parsed.unwrap_or_else(|error| panic!("{line}: {error}")))
         };
         for (old, new, arguments) in [
             ("token make", "token create", "c xel:a"),
             ("notice test", "notification test", "c --to 1"),
-            (
-                "notice test --way",
-                "notification test --channel",
-                "sms c --to 1",
-            ),
+            ("notice test --way", "notification test --channel", "sms c --to 1"),
             ("payout release", "payout cancel", "c"),
             ("account key", "account create-key", "file"),
             ("account reset-factors", "account reset-2fa", "c name"),
             ("account reseal", "account reencrypt", "c"),
-            (
-                "cluster issue --with-authority",
-                "cluster issue --with-ca",
-                "1 --ca a --out b",
-            ),
+            ("cluster issue --with-authority", "cluster issue --with-ca", "1 --ca a --out b"),
         ] {
-            assert_eq!(
-                parse(&format!("{old} {arguments}")),
-                parse(&format!("{new} {arguments}"))
-            );
+            assert_eq!(parse(&format!("{old} {arguments}")), parse(&format!("{new} {arguments}")));
         }
     }
 
     #[test]
-    fn every_command_line_of_the_recovery_pages_is_one_that_the_program_takes() {
+    fn recovery_runbook_commands_parse() {
         let pages = [
             include_str!("../../ops/runbooks/recovery/RestoreFromBackup.md"),
             include_str!("../../ops/runbooks/recovery/LostQuorum.md"),
@@ -282,15 +267,15 @@ mod tests {
         let lines: Vec<&str> = lines.filter(|line| line.starts_with("raftpool ")).collect();
         assert!(lines.len() > 15, "only {lines:?}");
         for line in lines {
-            // A node's number stands for itself, every other placeholder for any text.
-            let words = line.replace("NODE", "4");
-            let parsed = Cli::try_parse_from(words.split(' '));
+            // `NODE` must be a number. Every other placeholder parses as arbitrary text.
+            let args = line.replace("NODE", "4");
+            let parsed = Cli::try_parse_from(args.split(' '));
             assert!(parsed.is_ok(), "{line}: {}", parsed.unwrap_err());
         }
     }
 
     #[test]
-    fn the_coin_is_accepted_anywhere_and_applies_only_to_commands_about_one_coin() {
+    fn coin_option_is_global_but_applies_only_to_coin_commands() {
         for (line, applies) in [
             ("raftpool --coin xmr payout status c", true),
             ("raftpool payout --coin xmr status c", true),
@@ -302,7 +287,7 @@ mod tests {
         ] {
             let cli = Cli::try_parse_from(line.split(' ')).unwrap();
             assert_eq!(cli.coin.as_deref(), Some("xmr"), "{line}");
-            assert_eq!(cli.command.is_about_one_coin(), applies, "{line}");
+            assert_eq!(cli.command.is_coin_scoped(), applies, "{line}");
         }
     }
 }

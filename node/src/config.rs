@@ -1,8 +1,9 @@
-//! The configuration file: what one node needs to know before it can start.
+//! The configuration file, which contains everything that a node needs to start.
 //!
-//! Local facts only (addresses, paths, limits). What changes money is ledger state: the
-//! `[settings]` section says how a cluster is created, and what `raftpool pool apply` proposes.
-//! A file is parsed strictly: an unknown key is refused with the nearest valid name.
+//! It holds only node-local values, such as addresses, paths and limits. Anything that affects
+//! money is ledger state: the `[settings]` section provides the initial settings of a new cluster
+//! and the input of `raftpool pool apply`. Parsing is strict: an unknown key is rejected, and the
+//! error suggests the closest valid name.
 
 mod accounts;
 mod acme;
@@ -10,20 +11,20 @@ mod aliases;
 mod api;
 mod archive;
 mod backup;
+pub(crate) mod certificate_check;
 mod cluster;
 mod coin_defaults;
 mod coins;
 mod dns;
 mod document;
 mod environment;
-pub(crate) mod faults;
 mod forms;
 mod gateways;
 mod health;
 mod init;
 mod listening;
 mod location;
-mod notices;
+mod notifications;
 mod paths;
 mod price;
 mod public;
@@ -31,6 +32,7 @@ mod reference;
 mod secrets;
 mod sections;
 mod settings;
+mod shared;
 mod stratum;
 mod test_modes;
 #[cfg(test)]
@@ -41,12 +43,11 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 
-use raftpool_api::typed::trimmed;
-use raftpool_chain::{Address, AddressError};
+use raftpool_api::input::trimmed;
 
 use crate::system::now_ms;
-use document::Mistake;
-use faults::Fault;
+use certificate_check::CertificateProblem;
+use document::ParseError;
 use text::Decoded;
 
 pub use accounts::{AccountsSection, PanelSection};
@@ -59,12 +60,12 @@ pub use cluster::{ClusterSection, StorageSection};
 pub use coins::{CoinConfig, CoinPoolSection, CoinSections};
 pub use dns::DnsSection;
 pub use environment::environment;
-pub(crate) use forms::word;
+pub(crate) use forms::case_insensitive;
 pub use gateways::GatewaysSection;
 pub use health::HealthSection;
-pub use init::{InitError, Membership, NewNode, NewWallet};
+pub use init::{Membership, NewNode, NewWallet};
 pub use location::LocationSection;
-pub use notices::NoticesSection;
+pub use notifications::NoticesSection;
 pub use price::{PriceSection, PriceSource};
 pub use public::PublicSection;
 pub use reference::{example, reference};
@@ -73,77 +74,65 @@ pub use sections::{
     DaemonSection, LogFormat, LogSection, NodeSection, PayoutSection, PoolSection, RawConfig,
     WalletSection,
 };
+pub(crate) use shared::{CERTIFICATES_DIRECTORY, HostConfig, SharedConfig};
 pub use stratum::{EncryptionMode, ListenerSection, StratumSection, TlsSection, VerificationMode};
 pub(crate) use test_modes::{MAINNET, TestMode};
 
-/// The commented example as it is written; [`example`] has the keys that it does not explain as well.
+/// The commented example file, verbatim. [`example`] adds the keys that it does not cover.
 pub const EXAMPLE: &str = include_str!("../../ops/config/raftpool.toml");
 
-/// A configuration that was read and checked.
+/// A parsed and validated configuration.
 #[derive(Debug, Clone)]
 pub struct Config {
     /// The sections as written, with defaults filled in.
     pub raw: RawConfig,
-    /// `pool.address`, parsed for `pool.network`.
-    pub pool_address: Address,
-    /// The wallets' passwords by coin name; empty without the secrets. See [`Config::coin`].
+    /// The file that the configuration was read from.
+    pub(crate) file: PathBuf,
+    /// Wallet passwords by coin name; empty if secrets were not loaded. See [`Config::coin`].
     wallet_passwords: BTreeMap<String, String>,
 }
 
-/// Why a configuration cannot be used. Each says where, what, and what would be right.
+/// An error in the configuration. Each variant states the location, the problem and the expected
+/// value.
 #[derive(Debug, thiserror::Error)]
 pub enum ConfigError {
-    /// The file cannot be read.
     #[error("cannot read configuration file {}", path.display())]
     Read {
-        /// The file.
         path: PathBuf,
-        /// The system's answer.
         #[source]
         source: std::io::Error,
     },
     /// The file is not valid TOML, has an unknown key, or a value of the wrong type.
     #[error("{}: {message}", path.display())]
     Parse {
-        /// The file.
         path: PathBuf,
         /// Line, column and reason.
         message: String,
     },
-    /// An environment variable names no key or has a value of the wrong type.
+    /// An environment variable does not match a key, or has an invalid value.
     #[error("environment variable {variable}: {message}")]
-    Environment {
-        /// The variable.
-        variable: String,
-        /// The reason.
-        message: String,
-    },
-    /// A value is out of its bounds or contradicts another one.
+    Environment { variable: String, message: String },
+    /// A value is out of range or conflicts with another one.
     #[error("{key}: {problem}")]
     Value {
-        /// The key, with its section.
+        /// The full key, including its section.
         key: String,
-        /// What is wrong and what would be right.
+        /// The problem and the expected value.
         problem: String,
     },
-    /// The pool's address is not one of the configured network.
-    #[error("pool.address")]
-    PoolAddress(#[source] AddressError),
-    /// The secret file cannot be read.
+    /// A secret file cannot be read.
     #[error("{key}: cannot read {}", path.display())]
     Secret {
         /// The key that names the file.
         key: String,
-        /// The file.
         path: PathBuf,
-        /// The system's answer.
         #[source]
         source: std::io::Error,
     },
 }
 
 impl ConfigError {
-    /// An invalid value at a key.
+    /// Creates an error for an invalid value of `key`.
     pub fn value(key: &str, problem: impl ToString) -> Self {
         let (key, problem) = (key.to_owned(), problem.to_string());
         Self::Value { key, problem }
@@ -151,11 +140,8 @@ impl ConfigError {
 }
 
 impl Config {
-    /// Reads, overrides from `environment` and checks the file at `path`, and reads the wallets'
-    /// passwords.
-    ///
-    /// # Errors
-    /// The first problem found, with its place.
+    /// Reads the file at `path`, applies the overrides from `environment`, validates the result and
+    /// reads the wallet passwords. Fails with the first problem found and its location.
     pub fn load(
         path: &Path,
         environment: impl IntoIterator<Item = (String, String)>,
@@ -163,44 +149,28 @@ impl Config {
         Self::load_without_secrets(path, environment)?.with_secrets()
     }
 
-    /// The same without the secrets, for whoever only talks to the node: they may be readable by the
-    /// node alone, and only while it runs.
-    ///
-    /// # Errors
-    /// The first problem found, with its place.
+    /// Like [`Config::load`], but does not read secrets. Clients of the node use this, because the
+    /// secret files may be readable only by the node, and only while it runs.
     pub fn load_without_secrets(
         path: &Path,
         environment: impl IntoIterator<Item = (String, String)>,
     ) -> Result<Self, ConfigError> {
-        let bytes = std::fs::read(path).map_err(|source| ConfigError::Read {
-            path: path.into(),
-            source,
-        })?;
-        let Decoded {
-            text,
-            has_unreadable,
-        } = text::decode(&bytes);
+        let bytes = std::fs::read(path)
+            .map_err(|source| ConfigError::Read { path: path.into(), source })?;
+        let Decoded { text, has_unreadable } = text::decode(&bytes);
         match has_unreadable.then(|| text::first_unreadable(&text)) {
-            Some(Some(message)) => Err(ConfigError::Parse {
-                path: path.into(),
-                message,
-            }),
+            Some(Some(message)) => Err(ConfigError::Parse { path: path.into(), message }),
             _ => Self::parse_without_secrets(path, &text, environment),
         }
     }
 
-    /// The text of a configuration file, in whatever form it was saved.
-    ///
-    /// # Errors
-    /// When the file cannot be read.
-    pub fn text_of(path: &Path) -> std::io::Result<String> {
+    /// Reads a configuration file as text, detecting its encoding.
+    pub fn read_text(path: &Path) -> std::io::Result<String> {
         Ok(text::decode(&std::fs::read(path)?).text)
     }
 
-    /// [`Config::load`] for a text; `path` is only named in errors and resolves relative paths.
-    ///
-    /// # Errors
-    /// The first problem found, with its place.
+    /// Like [`Config::load`], but parses `text`. `path` is used only in errors and to resolve
+    /// relative paths.
     pub fn parse(
         path: &Path,
         text: &str,
@@ -209,31 +179,26 @@ impl Config {
         Self::parse_without_secrets(path, text, environment)?.with_secrets()
     }
 
-    /// [`Config::load_without_secrets`] for a text.
+    /// Like [`Config::load_without_secrets`], but parses `text`.
     fn parse_without_secrets(
         path: &Path,
         text: &str,
         environment: impl IntoIterator<Item = (String, String)>,
     ) -> Result<Self, ConfigError> {
         let overrides = environment::overrides(environment);
-        let raw = document::read(text, &overrides).map_err(|mistake| match mistake {
-            Mistake::InFile(message) => ConfigError::Parse {
-                path: path.into(),
-                message,
-            },
-            Mistake::InVariable { variable, message } => {
+        let raw = document::read(text, &overrides).map_err(|error| match error {
+            ParseError::InFile(message) => ConfigError::Parse { path: path.into(), message },
+            ParseError::InVariable { variable, message } => {
                 ConfigError::Environment { variable, message }
             }
         })?;
         Self::check(path, raw).map_err(|error| {
-            let (key, problem) = match &error {
-                ConfigError::Value { key, problem } => (key.as_str(), problem.clone()),
-                ConfigError::PoolAddress(problem) => ("pool.address", problem.to_string()),
-                _ => return error,
+            let ConfigError::Value { key, problem } = &error else {
+                return error;
             };
-            match overrides.iter().find(|one| one.is_of(key)) {
-                Some(one) => ConfigError::Environment {
-                    variable: one.variable.clone(),
+            match overrides.iter().find(|entry| entry.sets_key(key)) {
+                Some(entry) => ConfigError::Environment {
+                    variable: entry.variable.clone(),
                     message: format!("{key}: {problem}"),
                 },
                 None => error,
@@ -241,48 +206,40 @@ impl Config {
         })
     }
 
-    /// Where the node listens for its operators, and where they find it.
+    /// Returns the path of the node's admin socket.
     pub fn admin_socket(&self) -> PathBuf {
         self.raw.node.data_directory.join("admin.sock")
     }
 
     fn check(path: &Path, mut raw: RawConfig) -> Result<Self, ConfigError> {
-        let typed = trimmed(&raw.pool.address);
-        let pool_address =
-            Address::parse(typed, raw.pool.network).map_err(ConfigError::PoolAddress)?;
-        raw.pool.address = pool_address.to_string();
         raw.normalize_coins()?;
         raw.check()?;
         paths::resolve(&mut raw, path)?;
-        Ok(Self {
-            raw,
-            pool_address,
-            wallet_passwords: BTreeMap::new(),
-        })
+        Ok(Self { raw, file: path.into(), wallet_passwords: BTreeMap::new() })
     }
 
-    /// What can be used as it is, and is probably not what was meant.
-    pub fn doubts(&self) -> Vec<String> {
+    /// Returns warnings about values that are valid but probably unintended.
+    pub fn warnings(&self) -> Vec<String> {
         let dns = self.raw.dns.iter();
         let servers = dns.flat_map(|dns| &dns.name_servers);
         let addresses = servers.filter(|server| server.parse::<IpAddr>().is_ok());
-        let no_name = |server| {
+        let not_a_host_name = |server| {
             format!("dns.name_servers: {server} is an IP address; resolvers need a host name")
         };
-        let doubts = addresses.map(no_name);
-        doubts
-            .chain(self.coins().iter().filter_map(Self::doubt_about_password))
+        let warnings = addresses.map(not_a_host_name);
+        warnings
+            .chain(self.coins().iter().filter_map(Self::password_warning))
             .chain((self.coins().iter()).filter_map(CoinConfig::gateway_price_warning))
-            .chain(self.doubts_about_tls())
-            .chain(self.raw.doubts_about_accounts())
+            .chain(self.tls_warnings())
+            .chain(self.raw.account_warnings())
             .collect()
     }
 
-    fn doubt_about_password(coin: &CoinConfig) -> Option<String> {
+    fn password_warning(coin: &CoinConfig) -> Option<String> {
         let password = coin.wallet_password.as_deref()?;
         let file = coin.sections.wallet.as_ref()?.password_file.as_ref()?;
         let (key, file) = (coin.key("wallet.password_file"), file.display());
-        let doubt = if password.is_empty() {
+        let warning = if password.is_empty() {
             "is empty, so the wallet will deny access and this node cannot send payouts"
         } else if trimmed(password) != password {
             "has leading or trailing whitespace or an invisible character, which is treated as \
@@ -290,10 +247,10 @@ impl Config {
         } else {
             return None;
         };
-        Some(format!("{key}: {file} {doubt}"))
+        Some(format!("{key}: {file} {warning}"))
     }
 
-    fn doubts_about_tls(&self) -> Vec<String> {
+    fn tls_warnings(&self) -> Vec<String> {
         let Some(tls) = &self.raw.api.tls else {
             return Vec::new();
         };
@@ -302,9 +259,10 @@ impl Config {
         if tls.acme.is_some() && !certificate.exists() {
             return Vec::new();
         }
-        let faults = faults::of(&certificate, &key, api_url, now_ms());
-        let in_words = |fault: Fault| format!("api.tls: {}; {}", fault.seen, fault.advice);
-        faults.into_iter().map(in_words).collect()
+        let faults = certificate_check::check(&certificate, &key, api_url, now_ms());
+        let describe =
+            |fault: CertificateProblem| format!("api.tls: {}; {}", fault.description, fault.advice);
+        faults.into_iter().map(describe).collect()
     }
 
     fn with_secrets(mut self) -> Result<Self, ConfigError> {

@@ -1,4 +1,4 @@
-//! Free space on the disk of the data directory, and when it is too little.
+//! Free disk space and its warning thresholds.
 
 mod forecast;
 
@@ -16,7 +16,7 @@ const FULL_BYTES: u64 = 256 << 20;
 pub(crate) enum Level {
     #[default]
     Enough,
-    /// A snapshot or a compaction, each as large as the databases, may soon not fit.
+    /// A snapshot or compaction, each as large as the databases, may soon no longer fit.
     Low,
     /// The next writes may fail, which stops the node.
     Full,
@@ -30,14 +30,15 @@ pub(crate) struct Space {
 
 impl Space {
     pub(crate) fn of(directory: &Path) -> io::Result<Self> {
-        let found = statvfs(directory)?;
+        let stats = statvfs(directory)?;
         Ok(Self {
-            free_bytes: found.f_bavail.saturating_mul(found.f_frsize),
-            size_bytes: found.f_blocks.saturating_mul(found.f_frsize),
+            free_bytes: stats.f_bavail.saturating_mul(stats.f_frsize),
+            size_bytes: stats.f_blocks.saturating_mul(stats.f_frsize),
         })
     }
 
-    /// The fractions keep a small disk from being low while it is empty.
+    /// Classifies the free space. Thresholds are capped at a fraction of the disk size, so that a
+    /// small, empty disk does not count as low.
     pub(crate) fn level(self, database_bytes: u64) -> Level {
         let low_bytes = LOW_BYTES.max(database_bytes.saturating_mul(2));
         if self.free_bytes < FULL_BYTES.min(self.size_bytes / 20) {
@@ -55,13 +56,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_warning_comes_earlier_for_a_larger_ledger_and_later_on_a_small_disk() {
+    fn thresholds_scale_with_ledger_and_disk_size() {
         let level = |free: u64, size: u64, databases: u64| {
             let (free_bytes, size_bytes) = (free << 20, size << 20);
-            let space = Space {
-                free_bytes,
-                size_bytes,
-            };
+            let space = Space { free_bytes, size_bytes };
             space.level(databases << 20)
         };
         assert_eq!(level(3_000, 100_000, 100), Level::Enough);

@@ -1,9 +1,11 @@
-//! What is wrong with a host, a configuration, or a node that runs, in order of importance.
+//! Diagnoses the host, the configuration and a running node.
 //!
-//! Each look is independent and bounded in time, and none changes anything: a file to measure the
-//! disk with is removed again, and addresses are listened on for a moment only while no node runs.
+//! Each check is independent, time-limited and has no lasting effect: the disk benchmark and the
+//! storage probe remove what they write, and ports are bound only briefly and only while no node
+//! is running.
 
 mod accounts;
+mod files;
 mod finding;
 pub(crate) mod gateways;
 mod host;
@@ -11,18 +13,19 @@ mod identity;
 mod names;
 mod node;
 mod price;
+mod storage;
 
 use std::path::Path;
 
 use crate::admin_client::AdminClient;
 use crate::config::Config;
 
-pub(crate) use finding::{Finding, Severity, chain_of, listing};
+pub(crate) use finding::{Finding, Severity, error_chain, format_findings};
 
-/// Looks at everything; the worst comes first.
+/// Runs all checks and returns the findings, most severe first.
 ///
 /// # Errors
-/// When there can be no client of the node's admin socket.
+/// Fails if the admin socket client cannot be created.
 pub(crate) async fn examine(config: &Config, config_file: &Path) -> anyhow::Result<Vec<Finding>> {
     let client = AdminClient::new(config, config_file)?;
     let node = node::examine(&client).await;
@@ -30,6 +33,7 @@ pub(crate) async fn examine(config: &Config, config_file: &Path) -> anyhow::Resu
     if !node.is_running {
         findings.extend(host::examine_for_start(config).await);
     }
+    findings.extend(files::examine(config));
     findings.extend(node.findings);
     for mode in config.raw.test_modes_on_mainnet() {
         findings.push(Finding::problem(&mode.key, mode.problem, mode.advice));
@@ -37,15 +41,16 @@ pub(crate) async fn examine(config: &Config, config_file: &Path) -> anyhow::Resu
     findings.extend(accounts::examine(&config.raw));
     findings.extend(gateways::examine(&config.raw).await);
     findings.extend(names::examine(config).await);
+    findings.extend(storage::examine(config).await);
     for coin in config.coins() {
-        for mut finding in coin.kind.examine(&coin).await {
+        for mut finding in coin.kind.diagnose(&coin).await {
             finding.subject = coin.key(&finding.subject);
             findings.push(finding);
         }
         findings.extend(price::examine(&coin).await);
     }
     findings.extend(identity::examine(config, &client, node.is_running).await);
-    // Stable: within one severity they stay in the order in which a node needs them.
+    // The sort is stable, so findings of equal severity stay in startup order.
     findings.sort_by_key(|finding| finding.severity);
     Ok(findings)
 }

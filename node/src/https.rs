@@ -1,5 +1,5 @@
-//! The API's own TLS: its certificate, which is followed when its files change, and what is wrong
-//! with it. Either the operator puts the files there, or the cluster gets them by itself ([`acme`]).
+//! TLS for the API: reloads the certificate when its files change, and reports problems with it.
+//! The files come from the operator or from ACME ([`acme`]).
 
 mod acme;
 mod certificate;
@@ -16,33 +16,30 @@ use raftpool_raft::RaftNode;
 use tokio::sync::watch;
 use tokio::time::MissedTickBehavior;
 
-use crate::config::{Config, faults};
+use crate::config::{Config, certificate_check};
 use crate::system::now_ms;
 use certificate::SiteCertificate;
 
-pub(crate) use acme::{Keeper, Shared};
+pub(crate) use acme::{AcmeManager, AcmeStore};
 
-/// How often the files are looked at.
+/// Interval for polling the certificate files.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
-/// How often they are examined for what is wrong, if they have not changed.
-const EXAMINATION_POLLS: u32 = 60;
+/// Number of polls between checks of an unchanged certificate.
+const CHECK_EVERY_POLLS: u32 = 60;
 
-/// What the rest of the node needs for it.
+/// The TLS components that the rest of the node uses.
 #[derive(Default)]
 pub(crate) struct Https {
-    /// How the API speaks TLS, if it does.
+    /// The API's TLS settings, if TLS is enabled.
     pub(crate) tls: Option<ApiTls>,
-    /// What the nodes have in common, when they get their certificate by themselves.
-    pub(crate) shared: Option<Arc<Shared>>,
-    /// Looks after that certificate until it is dropped.
-    pub(crate) keeper: Option<Keeper>,
+    /// The ACME state that the nodes share, if ACME is enabled.
+    pub(crate) store: Option<Arc<AcmeStore>>,
+    /// Renews the ACME certificate until dropped.
+    pub(crate) manager: Option<AcmeManager>,
 }
 
 impl Https {
-    /// Reads the certificate, and begins to look after it.
-    ///
-    /// # Errors
-    /// When the files of the configuration cannot be used, or the names of the metrics are taken.
+    /// Loads the certificate and starts watching it.
     pub(crate) fn start(
         config: &Config,
         registry: &Registry,
@@ -59,18 +56,18 @@ impl Https {
             loaded.context("api.tls")?;
         }
         let failure = Arc::default();
-        let (shared, keeper) = match &tls.acme {
+        let (store, manager) = match &tls.acme {
             None => (None, None),
             Some(section) => {
-                let shared = Arc::new(Shared::open(data_directory));
+                let store = Arc::new(AcmeStore::open(data_directory));
                 let failure = Arc::clone(&failure);
                 let (section, raft) = (section.clone(), raft.clone());
-                let keeper = Keeper::start(section, shared.clone(), failure, raft)?;
-                (Some(shared), Some(keeper))
+                let manager = AcmeManager::start(section, store.clone(), failure, raft)?;
+                (Some(store), Some(manager))
             }
         };
         let (is_redirecting, redirects_pages) = watch::channel(false);
-        let watching = Watching {
+        let watcher = CertificateWatcher {
             certificate: certificate.clone(),
             api_url: config.raw.public.api_url.clone(),
             redirect: tls.redirect,
@@ -78,22 +75,18 @@ impl Https {
             failure,
             metrics,
         };
-        watching.examine();
-        tokio::spawn(watching.follow());
+        watcher.check();
+        tokio::spawn(watcher.run());
         Ok(Self {
-            tls: Some(ApiTls {
-                certificate,
-                redirects_pages,
-                hsts_seconds: tls.hsts_seconds,
-            }),
-            shared,
-            keeper,
+            tls: Some(ApiTls { certificate, redirects_pages, hsts_seconds: tls.hsts_seconds }),
+            store,
+            manager,
         })
     }
 
-    /// Where the authority asks whether the pool answers for its name.
+    /// Returns the router for ACME HTTP challenges.
     pub(crate) fn router(&self) -> Router {
-        self.shared.clone().map_or_else(Router::new, acme::router)
+        self.store.clone().map_or_else(Router::new, acme::router)
     }
 }
 
@@ -122,45 +115,45 @@ impl Metrics {
     }
 }
 
-/// Looks after the certificate for as long as the API speaks TLS.
-struct Watching {
+/// Reloads and checks the certificate for as long as the API serves TLS.
+struct CertificateWatcher {
     certificate: Arc<SiteCertificate>,
     api_url: Option<String>,
     redirect: bool,
     is_redirecting: watch::Sender<bool>,
-    /// Why the authority gives no new certificate, when it should.
+    /// The error of the latest ACME order, if it failed.
     failure: Arc<Mutex<Option<String>>>,
     metrics: Metrics,
 }
 
-impl Watching {
-    async fn follow(self) {
+impl CertificateWatcher {
+    async fn run(self) {
         let mut interval = tokio::time::interval(POLL_INTERVAL);
         interval.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        let watching = Arc::new(self);
-        let mut is_told = false;
+        let watcher = Arc::new(self);
+        let mut is_logged = false;
         for poll in 1_u32.. {
             tokio::select! {
                 _ = interval.tick() => {}
-                () = watching.is_redirecting.closed() => return,
+                () = watcher.is_redirecting.closed() => return,
             }
-            let looking = watching.clone();
-            let looked = tokio::task::spawn_blocking(move || {
-                let looked = looking.certificate.reload();
-                if !matches!(looked, Ok(false)) || poll.is_multiple_of(EXAMINATION_POLLS) {
-                    looking.examine();
+            let task = watcher.clone();
+            let reloaded = tokio::task::spawn_blocking(move || {
+                let reloaded = task.certificate.reload();
+                if !matches!(reloaded, Ok(false)) || poll.is_multiple_of(CHECK_EVERY_POLLS) {
+                    task.check();
                 }
-                looked
+                reloaded
             });
-            match looked.await {
+            match reloaded.await {
                 Ok(Ok(true)) => {
-                    is_told = false;
-                    let expires_at_ms = watching.certificate.expires_at_ms();
+                    is_logged = false;
+                    let expires_at_ms = watcher.certificate.expires_at_ms();
                     tracing::info!(expires_at_ms, "reloaded the API certificate");
                 }
-                // Once, because files are replaced one by one and soon fit again.
-                Ok(Err(error)) if !is_told => {
-                    is_told = true;
+                // Log only once: the files are replaced one at a time and will soon match again.
+                Ok(Err(error)) if !is_logged => {
+                    is_logged = true;
                     let error = &error as &dyn std::error::Error;
                     tracing::warn!(error, "cannot reload the API certificate");
                 }
@@ -169,11 +162,12 @@ impl Watching {
         }
     }
 
-    /// Tells the metrics, and sends browsers to HTTPS only while that works. Blocks.
-    fn examine(&self) {
+    /// Updates the metrics, and enables the HTTPS redirect only while the certificate is unexpired.
+    /// Blocks.
+    fn check(&self) {
         let expires_at_ms = self.certificate.expires_at_ms();
         let [certificate, key] = self.certificate.files();
-        let faults = faults::of(certificate, key, self.api_url.as_deref(), now_ms());
+        let faults = certificate_check::check(certificate, key, self.api_url.as_deref(), now_ms());
         let failures = usize::from(self.failure.lock().is_some());
         self.metrics.expires.set(seconds(expires_at_ms));
         let faults = i64::try_from(faults.len() + failures);

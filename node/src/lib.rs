@@ -23,6 +23,8 @@
 //! | `dns` | The name server |
 //! | `doctor` | Checks a host and a node from outside; each coin checks its own daemons and wallet |
 //! | `https` | Reloads the API certificate |
+//! | `invitation`, `service` | The invitation and messages of `cluster join`; the paths and control of the systemd service |
+//! | `log_queue`, `open_files` | Keep an unread log and a low file limit from stopping the node |
 //! | `files`, `owner` | Write files atomically, and decide which user may write to a data directory |
 //!
 //! The package in `node/bin` adds the revision, the dashboard and the manual.
@@ -45,7 +47,7 @@
 
 #![forbid(unsafe_code)]
 
-// First: its macros take the place of the standard ones in what follows.
+// Must come first, so that its macros shadow the standard ones in the modules below.
 #[macro_use]
 mod output;
 
@@ -63,15 +65,20 @@ mod dns;
 mod doctor;
 pub mod embedded;
 mod files;
+mod formatting;
 pub mod hasher;
 mod https;
+mod invitation;
+mod log_queue;
 pub mod node;
+mod open_files;
 mod owner;
 mod pool_coin;
 pub mod process;
 mod progress;
 mod recovery;
-mod stop;
+mod service;
+mod shutdown;
+pub mod simulation;
 pub mod system;
 mod verifier;
-mod words;

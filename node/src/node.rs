@@ -1,85 +1,85 @@
-//! A node: everything the configuration names, started in order and stopped in reverse.
+//! A running node: starts the configured components in order and stops them in reverse.
 //!
-//! This is the only place where the parts meet. Each part gets the cluster as a handle, the
-//! daemons and the wallet as traits, and clock and randomness as values. A node first makes itself
-//! known (the log, the admin socket, the API); it serves miners, and pays, as soon as it is a
-//! member of a cluster whose settings it knows. Each coin starts on its own (`launch.rs`).
+//! This is the only place where the components are wired together. Each receives the cluster as a
+//! handle, the daemons and wallet as traits, and the clock and randomness as values. A node first
+//! starts the log, the admin socket and the API. It serves miners and pays once it is a member of a
+//! cluster whose settings it knows. Each coin starts independently (`launch.rs`).
 
 mod accounts;
 mod archive;
 mod background;
 mod backups;
 mod bans;
+pub(crate) mod bootstrap;
+mod clock_monitor;
 mod cluster_admin;
 mod coin;
 mod disk_watch;
-mod drain;
+pub(crate) mod drain;
 mod endpoints;
 mod epoch;
-mod facts;
-mod founding;
 mod gateways;
 mod health_watch;
-mod interference;
 mod issuer;
 mod last_stop;
 mod launch;
+mod live_info;
 mod metrics;
-mod naming;
+mod name_server;
 mod onboarding;
 mod payouts;
 mod price;
 mod report;
-mod serving;
-mod timekeeper;
-mod vitals;
+mod sampler;
+pub(crate) mod serving;
+mod test_hooks;
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Context;
 use futures_util::future::join_all;
-use raftpool_api::panel::{PanelParts, PanelServer};
+use raftpool_api::panel::{PanelDeps, PanelServer};
 use raftpool_api::{
-    AdminCoinParts, AdminParts, AdminServer, ApiParts, ApiServer, ApiTls, CoinParts,
-    HealthCoinParts, HealthParts, HealthServer,
+    AdminCoinDeps, AdminDeps, AdminServer, ApiDeps, ApiServer, ApiTls, CoinDeps, HealthCoinDeps,
+    HealthDeps, HealthServer,
 };
 use raftpool_raft::{PeerSettings, RaftNode, RaftNodeConfig};
 use raftpool_store::OnFatal;
 use tokio::sync::{Mutex, mpsc};
 use tokio::task::JoinSet;
 
-use crate::coins::GetworkDoor;
+use crate::coins::GetworkAcceptor;
 use crate::config::{ClusterSection, Config};
-use crate::https::{Https, Keeper};
+use crate::https::{AcmeManager, Https};
 use crate::process::NodeAddresses;
 use crate::system::{CertificateClock, SystemClock, guard_clock, now_ms};
 use accounts::NodeAccounts;
 use background::Background;
-use backups::{BackupClock, Backups};
+use backups::{BackupTasks, Backups};
 use bans::NodeBans;
 use cluster_admin::ClusterAdmin;
 use coin::{NodeCoin, NodeCoins};
-use drain::{DrainMark, DrainTimes, Drainer};
-use facts::Facts;
+use drain::{DrainState, DrainTimes, Drainer};
 use issuer::Issuer;
 use launch::Launcher;
-use naming::Naming;
+use live_info::LiveInfo;
+use name_server::NameServer;
 use payouts::NodePayouts;
 use report::Reporter;
 use serving::Serving;
 
 pub(crate) use accounts::keys::KEY_FAULT;
-pub use founding::FoundingError;
-pub use interference::{Interference, WrapCluster};
-pub(crate) use last_stop::{LastStop, file_in as file_of_last_stop};
+pub use bootstrap::BootstrapError;
+pub(crate) use drain::rejoin_blocker;
+pub(crate) use last_stop::{LastStop, path_in as file_of_last_stop};
 pub(crate) use price::Poller as PricePoller;
-pub(crate) use report::EXPIRED_FAULT;
+pub use test_hooks::TestHooks;
 
-/// Reasons of a fatal stop that are kept: the first is what matters.
-const ERRORS_KEPT: usize = 8;
-/// For the word that a node leaves when it ends: its disk may hang.
-const LAST_WORD_TIMEOUT: Duration = Duration::from_secs(1);
+/// Capacity of the fatal error channel. Only the first error matters.
+const FATAL_ERRORS_MAX: usize = 8;
+/// Timeout for recording a fatal error, because the disk may hang.
+const RECORD_FAILURE_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// A running node.
 pub struct Node {
@@ -87,7 +87,7 @@ pub struct Node {
     raft: Arc<RaftNode>,
     coins: NodeCoins,
     launcher: Launcher,
-    /// The tasks that start the coins other than the default one, and watch for a move to another wallet.
+    /// Tasks that start the non-default coins and watch for a move to another wallet.
     starting: Mutex<JoinSet<()>>,
     drainer: Drainer,
     api: ApiServer,
@@ -95,80 +95,80 @@ pub struct Node {
     panel: Option<PanelServer>,
     background: Background,
     health: Option<HealthServer>,
-    naming: Option<Naming>,
-    backup_clock: Option<BackupClock>,
-    certificate_keeper: Option<Keeper>,
+    name_server: Option<NameServer>,
+    backup_tasks: Option<BackupTasks>,
+    acme_manager: Option<AcmeManager>,
     fatal: Mutex<mpsc::Receiver<String>>,
 }
 
 impl Node {
-    /// Starts what makes the node known to other nodes, operators and visitors.
-    ///
-    /// # Errors
-    /// When a part cannot start; the error names it and says why.
-    pub async fn start(config: Config, interference: Interference) -> anyhow::Result<Self> {
-        let (fatal_sender, fatal) = mpsc::channel(ERRORS_KEPT);
-        let raft = start_raft(&config, &interference, fatal_sender).await?;
-        guard_clock(timekeeper::ledger_time_ms(&raft));
-        let started = Self::start_around(raft.clone(), config, interference, fatal).await;
+    /// Starts the services for other nodes, operators and API clients. Errors name the component
+    /// that failed.
+    pub async fn start(config: Config, hooks: TestHooks) -> anyhow::Result<Self> {
+        let (fatal_sender, fatal) = mpsc::channel(FATAL_ERRORS_MAX);
+        let raft = start_raft(&config, &hooks, fatal_sender).await?;
+        guard_clock(clock_monitor::ledger_time_ms(&raft));
+        let started = Self::start_services(raft.clone(), config, hooks, fatal).await;
         if started.is_err() {
-            // The database's threads must have ended before the process does.
+            // The database threads must stop before the process exits.
             raft.shutdown().await;
         }
         started
     }
 
-    async fn start_around(
+    async fn start_services(
         raft: Arc<RaftNode>,
         config: Config,
-        interference: Interference,
+        hooks: TestHooks,
         fatal: mpsc::Receiver<String>,
     ) -> anyhow::Result<Self> {
-        let mark = DrainMark::default();
-        let registry = start_registry(&config, &raft, &mark)?;
+        let state = DrainState::default();
+        let registry = start_registry(&config, &raft, &state)?;
         let accounts = NodeAccounts::start(&config.raw, &registry)?;
         let coins = NodeCoin::all(&config, &raft, &registry)?;
-        let live = Facts::start(&raft, &coins, &mark);
+        let live = LiveInfo::start(&raft, &coins, &state);
         let public = &config.raw.public;
-        let reporter = Reporter::start(raft.clone(), coins.clone(), mark.clone(), public);
-        let control = ClusterAdmin::start(raft.clone(), reporter.clone(), coins.clone());
+        let reporter = Reporter::start(raft.clone(), coins.clone(), state.clone(), public);
+        let control = ClusterAdmin::start(&config, raft.clone(), reporter.clone(), coins.clone());
         let times = drain_times(&config);
-        let drainer = Drainer::new(raft.clone(), control.clone(), mark.clone(), times);
+        let drainer = Drainer::new(raft.clone(), control.clone(), state.clone(), times);
         let drain: Arc<dyn raftpool_api::DrainControl> = Arc::new(drainer.clone());
-        let (backups, backup_clock) = Backups::start(&raft, &config, &registry)?;
-        let (archived, verifier) = archive::open(&config, &raft, &registry, &reporter.seen)?;
-        let parts = AdminParts {
+        let (backups, backup_tasks) = Backups::start(&raft, &config, &registry)?;
+        let (archived, verifier) = archive::open(&config, &raft, &registry, &reporter.observed)?;
+        let deps = AdminDeps {
             backups,
             verifier,
             accounts: accounts.as_ref().map(|accounts| accounts.api.clone()),
             cluster: archived.clone(),
             clock: Arc::new(SystemClock),
             drain: drain.clone(),
-            coins: admin_parts(&control),
+            coins: admin_deps(&control),
+            default_coin: coins[0].kind.coin().clone(),
         };
-        let admin = AdminServer::start(&config.admin_socket(), parts).await;
+        let admin = AdminServer::start(&config.admin_socket(), deps).await;
         let admin = admin.context("cannot open the admin socket")?;
         let health = start_health(&config, &raft, &live, &coins).await?;
         let https = Https::start(&config, &registry, &raft)?;
-        control.share_certificate(https.shared.as_ref());
+        control.set_acme_store(https.store.as_ref());
         let panel = start_panel(&config, &admin, https.tls.clone()).await?;
-        let parts = ApiParts {
+        let deps = ApiDeps {
             accounts: accounts.as_ref().map(|accounts| accounts.api.clone()),
             cluster: archived,
             clock: Arc::new(SystemClock),
-            coins: api_parts(&control, live),
+            coins: api_deps(&control, live),
+            default_coin: coins[0].kind.coin().clone(),
             site: crate::embedded::get().dashboard.clone(),
             miners: getwork_router(coins[0].clone()).merge(https.router()),
             tls: https.tls,
         };
-        let api = ApiServer::start(config.raw.api.to_config(), parts).await;
+        let api = ApiServer::start(config.raw.api.to_config(), deps).await;
         let api = api.context("cannot start the API")?;
         reporter.set_api_address(api.local_addr());
-        let (controls, seen) = ((control.clone(), drain), reporter.seen.clone());
+        let (controls, observed) = ((control.clone(), drain), reporter.observed.clone());
         Ok(Self {
-            naming: start_naming(&config, &control, &registry).await?,
-            background: Background::start(&config, &raft, &registry, controls, accounts, seen)?,
-            launcher: Launcher::new(&config, raft.clone(), interference, mark),
+            name_server: start_name_server(&config, &control, &registry).await?,
+            background: Background::start(&config, &raft, &registry, controls, accounts, observed)?,
+            launcher: Launcher::new(&config, raft.clone(), hooks, state),
             starting: Mutex::default(),
             config,
             raft,
@@ -178,19 +178,20 @@ impl Node {
             admin,
             health,
             panel,
-            backup_clock,
-            certificate_keeper: https.keeper.inspect(Keeper::begin),
+            backup_tasks,
+            acme_manager: https.manager.inspect(AcmeManager::begin),
             fatal: Mutex::new(fatal),
         })
     }
 
-    /// Waits until the node is a member of a cluster that is set up, then serves miners and takes
-    /// part in the leader's duties.
+    /// Waits until the node is a member of a cluster that has settings, then starts serving miners
+    /// and running the leader's tasks.
     ///
     /// # Errors
-    /// When the default coin cannot start, or its configuration contradicts the cluster's settings.
+    /// Fails if the default coin cannot start, or its configuration contradicts the cluster's
+    /// settings.
     pub async fn serve(&self) -> anyhow::Result<()> {
-        founding::wait_for_settings(&self.raft, &self.config, now_ms).await?;
+        bootstrap::wait_for_settings(&self.raft, &self.config, now_ms).await?;
         let mut starting = self.starting.lock().await;
         for coin in &self.coins[1..] {
             starting.spawn(self.launcher.clone().start_other(coin.clone()));
@@ -208,7 +209,8 @@ impl Node {
         self.launcher.listening.notified().await;
     }
 
-    /// Where the node listens; miners' addresses only once it serves them.
+    /// Returns the listen addresses. Mining addresses are included only once the node serves
+    /// miners.
     pub fn addresses(&self) -> NodeAddresses {
         let listeners = |coin: &Arc<NodeCoin>| {
             Some((coin.name().to_owned(), coin.serving.stratum_addresses()?))
@@ -221,14 +223,11 @@ impl Node {
             peer: self.raft.peer_address(),
             health: self.health.as_ref().map(HealthServer::local_addr),
             panel: self.panel.as_ref().map(PanelServer::local_addr),
-            dns: self
-                .naming
-                .as_ref()
-                .map(|naming| naming.server.local_addr()),
+            dns: self.name_server.as_ref().map(|name_server| name_server.server.local_addr()),
         }
     }
 
-    /// Waits until storage or consensus has stopped for good, and says why.
+    /// Waits for a fatal storage or consensus error, and returns its reason.
     pub async fn failed(&self) -> String {
         match self.fatal.lock().await.recv().await {
             Some(reason) => reason,
@@ -236,8 +235,8 @@ impl Node {
         }
     }
 
-    /// Leaves word of why it has failed to the next start, if that takes no time.
-    pub async fn leave_word(&self, reason: &str) {
+    /// Records the failure reason for the next start, on a best-effort basis.
+    pub async fn record_failure(&self, reason: &str) {
         let (raft, reason) = (self.raft.clone(), reason.to_owned());
         let directory = self.config.raw.node.data_directory.clone();
         let writing = tokio::task::spawn_blocking(move || {
@@ -248,36 +247,33 @@ impl Node {
             };
             stop.write(&directory)
         });
-        match tokio::time::timeout(LAST_WORD_TIMEOUT, writing).await {
+        match tokio::time::timeout(RECORD_FAILURE_TIMEOUT, writing).await {
             Ok(Ok(Ok(()))) => {}
             Ok(Ok(Err(error))) => {
                 let error = format!("{error:#}");
-                tracing::warn!(
-                    error,
-                    "cannot record the cause of this failure for the next start"
-                );
+                tracing::warn!(error, "cannot record the cause of this failure for the next start");
             }
             _ => tracing::warn!("cannot record the cause of this failure for the next start"),
         }
     }
 
-    /// Lets miners go to other nodes in good order, and hands over the lead, before the node is shut
-    /// down; ends soon when there is no other node to go to. Nothing is lost when it is not waited for
-    /// to the end.
-    pub async fn leave(&self) {
-        self.drainer.leave().await;
+    /// Drains the miners and transfers leadership before a shutdown. Returns quickly if no other
+    /// node can take the miners. Cancel-safe.
+    pub async fn drain_for_shutdown(&self) {
+        self.drainer.drain_for_shutdown().await;
     }
 
-    /// Stops every part: the log last, so that what miners were promised is still written. A
-    /// leader hands over first, so that the others need not wait for its silence.
+    /// Stops every component. The log stops last, so that work promised to miners is still written.
+    /// A leader transfers leadership first, so that the others need not wait for an election
+    /// timeout.
     pub async fn shutdown(self) {
-        self.drainer.give_up();
+        self.drainer.cancel();
         let mut starting = self.starting.into_inner();
         starting.shutdown().await;
-        drop(self.naming);
-        drop(self.backup_clock);
-        drop(self.certificate_keeper);
-        // While it still leads, and can note what it has sent.
+        drop(self.name_server);
+        drop(self.backup_tasks);
+        drop(self.acme_manager);
+        // Stop these while the node still leads and can record the notifications that it has sent.
         self.background.shutdown().await;
         if self.raft.peer_address().is_some() && !self.raft.hand_over().await {
             tracing::info!("cannot transfer leadership: no other voter is ready");
@@ -297,20 +293,20 @@ impl Node {
     }
 }
 
-fn admin_parts(admin: &Arc<ClusterAdmin>) -> Vec<AdminCoinParts> {
-    let parts = |coin: &Arc<NodeCoin>| AdminCoinParts {
+fn admin_deps(admin: &Arc<ClusterAdmin>) -> Vec<AdminCoinDeps> {
+    let deps = |coin: &Arc<NodeCoin>| AdminCoinDeps {
         id: coin.id,
         control: admin.control(coin),
         issuer: Arc::new(Issuer(coin.clone())),
         bans: Arc::new(NodeBans(coin.clone())),
         payouts: Arc::new(NodePayouts(coin.clone())),
     };
-    admin.coins.iter().map(parts).collect()
+    admin.coins.iter().map(deps).collect()
 }
 
-/// `live` is in the order of the coins.
-fn api_parts(admin: &Arc<ClusterAdmin>, live: Vec<Arc<Facts>>) -> Vec<CoinParts> {
-    let parts = |(coin, live): (&Arc<NodeCoin>, Arc<Facts>)| CoinParts {
+/// `live` must be in the same order as the coins.
+fn api_deps(admin: &Arc<ClusterAdmin>, live: Vec<Arc<LiveInfo>>) -> Vec<CoinDeps> {
+    let deps = |(coin, live): (&Arc<NodeCoin>, Arc<LiveInfo>)| CoinDeps {
         id: coin.id,
         live,
         control: admin.control(coin),
@@ -318,14 +314,18 @@ fn api_parts(admin: &Arc<ClusterAdmin>, live: Vec<Arc<Facts>>) -> Vec<CoinParts>
         about: coin.about(),
         registry: coin.registry.clone(),
     };
-    admin.coins.iter().zip(live).map(parts).collect()
+    admin.coins.iter().zip(live).map(deps).collect()
 }
 
-/// Hands miners that connect to the API's listener to a coin's mining server, once it runs.
+/// Forwards getwork connections on the API listener to the coin's mining server, once it is
+/// running.
 fn getwork_router(coin: Arc<NodeCoin>) -> axum::Router {
+    if !coin.kind.coin().params.is_implicit() {
+        return axum::Router::new();
+    }
     crate::coins::getwork_router(move || {
         let serving = &coin.serving;
-        serving.look_mining(|mining| GetworkDoor::of(&mining.stratum))?
+        serving.inspect_mining(|mining| GetworkAcceptor::from_server(&mining.stratum))?
     })
 }
 
@@ -338,44 +338,43 @@ async fn start_panel(
         return Ok(None);
     };
     let site = crate::embedded::get().dashboard.clone();
-    let started = PanelServer::start(section.to_config(), PanelParts { admin, site, tls }).await;
+    let started = PanelServer::start(section.to_config(), PanelDeps { admin, site, tls }).await;
     Ok(Some(started.context("cannot start the admin panel")?))
 }
 
-async fn start_naming(
+async fn start_name_server(
     config: &Config,
     cluster_admin: &Arc<ClusterAdmin>,
     registry: &prometheus::Registry,
-) -> anyhow::Result<Option<Naming>> {
+) -> anyhow::Result<Option<NameServer>> {
     let Some(section) = &config.raw.dns else {
         return Ok(None);
     };
-    let started = Naming::start(section, cluster_admin.clone(), registry).await;
+    let started = NameServer::start(section, cluster_admin.clone(), registry).await;
     Ok(Some(started?))
 }
 
 async fn start_health(
     config: &Config,
     raft: &Arc<RaftNode>,
-    live: &[Arc<Facts>],
+    live: &[Arc<LiveInfo>],
     coins: &NodeCoins,
 ) -> anyhow::Result<Option<HealthServer>> {
     let Some(address) = config.raw.health.listen else {
         return Ok(None);
     };
-    let of_coin = |(coin, live): (&Arc<NodeCoin>, &Arc<Facts>)| HealthCoinParts {
+    let for_coin = |(coin, live): (&Arc<NodeCoin>, &Arc<LiveInfo>)| HealthCoinDeps {
         id: coin.id,
         live: live.clone(),
         registry: coin.registry.clone(),
     };
-    let parts = HealthParts {
+    let deps = HealthDeps {
         cluster: raft.clone(),
-        coins: coins.iter().zip(live).map(of_coin).collect(),
+        coins: coins.iter().zip(live).map(for_coin).collect(),
+        default_coin: coins[0].kind.coin().clone(),
     };
-    let started = HealthServer::start(address, parts).await;
-    Ok(Some(
-        started.context("cannot start the health check listener")?,
-    ))
+    let started = HealthServer::start(address, deps).await;
+    Ok(Some(started.context("cannot start the health check listener")?))
 }
 
 fn drain_times(config: &Config) -> DrainTimes {
@@ -388,45 +387,45 @@ fn drain_times(config: &Config) -> DrainTimes {
     }
 }
 
-/// The registry of the node's metrics, with those that it has from the beginning.
+/// Creates the metrics registry, with the Raft and storage metrics.
 fn start_registry(
     config: &Config,
     raft: &Arc<RaftNode>,
-    mark: &DrainMark,
+    state: &DrainState,
 ) -> anyhow::Result<prometheus::Registry> {
     let registry = prometheus::Registry::new();
     let last = LastStop::read(&config.raw.node.data_directory);
     let last_stop_ms = last.map_or(0, |last| last.at_ms);
-    metrics::register(&registry, raft.clone(), mark.clone(), last_stop_ms)
+    metrics::register(&registry, raft.clone(), state.clone(), last_stop_ms)
         .context("cannot register metrics")?;
     Ok(registry)
 }
 
 async fn start_raft(
     config: &Config,
-    interference: &Interference,
+    hooks: &TestHooks,
     fatal: mpsc::Sender<String>,
 ) -> anyhow::Result<Arc<RaftNode>> {
     let directory = &config.raw.node.data_directory;
     let on_fatal: OnFatal = Arc::new(move |reason: &str| {
-        tracing::error!(
-            reason,
-            "fatal storage or consensus error; the process must exit"
-        );
-        // A full channel holds a reason already.
+        tracing::error!(reason, "fatal storage or consensus error; the process must exit");
+        // A full channel already holds a reason.
         let _ = fatal.try_send(reason.to_owned());
     });
+    if let Some(lost) = crate::backup::find_lost_ledger(config).await? {
+        return Err(BootstrapError::LostLedger(lost).into());
+    }
     let mut raft = raft_config(config, on_fatal)?;
-    raft.fault = interference.fault.clone();
+    raft.fault = hooks.fault.clone();
     RaftNode::start(raft)
         .await
         .with_context(|| format!("cannot open the ledger in {}", directory.display()))
 }
 
-/// The settings of a node's log and consensus.
-pub(crate) fn raft_config(config: &Config, on_fatal: OnFatal) -> anyhow::Result<RaftNodeConfig> {
+/// Builds the node's log and consensus configuration.
+pub fn raft_config(config: &Config, on_fatal: OnFatal) -> anyhow::Result<RaftNodeConfig> {
     let directory = &config.raw.node.data_directory;
-    let identity = founding::data_identity(config)?;
+    let identity = bootstrap::data_identity(config)?;
     let storage = &config.raw.storage;
     let mut raft = RaftNodeConfig::new(directory, identity, on_fatal);
     raft.clock = Some(Arc::new(SystemClock));

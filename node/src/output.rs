@@ -1,9 +1,8 @@
-//! What commands print, also where nobody reads it any more.
+//! Command output that tolerates a closed pipe.
 //!
-//! `print!` of the standard library panics when the other end of a pipe is closed, as `head` and `less`
-//! do when they have seen enough. The macros here take its place in the whole crate: from then on nothing
-//! is printed, what the command was about to do is still done, and what would go on for ever ends
-//! ([`closed`]).
+//! The standard `print!` panics when the reader closes the pipe, as `head` and `less` do. These
+//! macros replace it throughout the crate. After the pipe closes, output is discarded, the command
+//! still completes its work, and commands that run indefinitely exit ([`closed`]).
 
 use std::fmt::Arguments;
 use std::io::{self, ErrorKind, Write};
@@ -11,9 +10,9 @@ use std::sync::OnceLock;
 
 use tokio::sync::watch;
 
-/// Why standard output takes nothing any more.
-static FAILED: OnceLock<io::Error> = OnceLock::new();
-/// Whether its reader has gone.
+/// The first error from writing to standard output.
+static FIRST_ERROR: OnceLock<io::Error> = OnceLock::new();
+/// Whether the reader of standard output has closed it.
 static CLOSED: OnceLock<watch::Sender<bool>> = OnceLock::new();
 
 /// Prints to standard output.
@@ -29,72 +28,72 @@ macro_rules! println {
 
 /// Prints a line to standard error.
 macro_rules! eprintln {
-    ($($text:tt)*) => { $crate::output::complain(format_args!($($text)*)) };
+    ($($text:tt)*) => { $crate::output::print_error(format_args!($($text)*)) };
 }
 
 pub(crate) fn print(text: Arguments<'_>) {
-    if FAILED.get().is_none() {
-        // What went wrong is kept, and told at the end.
+    if FIRST_ERROR.get().is_none() {
+        // The error is recorded, and reported by `finish`.
         let _ = Output.write_fmt(text);
     }
 }
 
-/// Without a reader there is nobody to tell.
-pub(crate) fn complain(text: Arguments<'_>) {
-    let _ = writeln!(io::stderr().lock(), "{text}");
+/// Prints a line to standard error. Errors are ignored, because there is nowhere to report them.
+pub(crate) fn print_error(text: Arguments<'_>) {
+    let _ = crate::log_queue::Stderr.write_all(format!("{text}\n").as_bytes());
 }
 
-/// Standard output, for what is written in a stream.
+/// Standard output, for streaming writers.
 pub(crate) struct Output;
 
 impl Write for Output {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        noted(io::stdout().write(bytes))
+        record_error(io::stdout().write(bytes))
     }
 
     fn flush(&mut self) -> io::Result<()> {
-        noted(io::stdout().flush())
+        record_error(io::stdout().flush())
     }
 }
 
-fn noted<T>(result: io::Result<T>) -> io::Result<T> {
+fn record_error<T>(result: io::Result<T>) -> io::Result<T> {
     result.map_err(|error| {
         let kind = error.kind();
         if kind == ErrorKind::Interrupted {
-            // Whoever writes tries again.
+            // The caller retries.
             return error;
         }
         if kind == ErrorKind::BrokenPipe {
-            closing().send_replace(true);
+            closed_sender().send_replace(true);
         }
-        // Only the first failure tells something.
-        let _ = FAILED.set(error);
+        // Only the first error is informative.
+        let _ = FIRST_ERROR.set(error);
         kind.into()
     })
 }
 
-fn closing() -> &'static watch::Sender<bool> {
+fn closed_sender() -> &'static watch::Sender<bool> {
     CLOSED.get_or_init(|| watch::Sender::new(false))
 }
 
-/// Whether whoever read the standard output has gone.
+/// Returns whether the reader of standard output has closed it.
 pub(crate) fn is_closed() -> bool {
-    *closing().borrow()
+    *closed_sender().borrow()
 }
 
-/// Waits until whoever read the standard output has gone, which shows when something is printed.
+/// Waits until the reader of standard output has closed it. This is detected only on a write.
 pub(crate) async fn closed() {
     // The sender is never dropped.
-    let _ = closing().subscribe().wait_for(|is_closed| *is_closed).await;
+    let _ = closed_sender().subscribe().wait_for(|is_closed| *is_closed).await;
 }
 
-/// Prints what is left.
+/// Flushes standard output.
 ///
 /// # Errors
-/// When anything was not printed for another reason than that nobody reads it, such as a full disk.
+/// Fails if any write failed for a reason other than a closed pipe, such as a full disk.
 pub(crate) fn finish() -> io::Result<()> {
     let _ = Output.flush();
-    match FAILED.get() {
+    match FIRST_ERROR.get() {
         Some(error) if error.kind() != ErrorKind::BrokenPipe => {
             Err(io::Error::new(error.kind(), error.to_string()))
         }

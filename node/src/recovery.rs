@@ -1,5 +1,5 @@
-//! A new cluster out of books that exist: what `raftpool backup restore` and `raftpool cluster force-new`
-//! have in common.
+//! Creates a new cluster from an existing ledger. Shared by `raftpool backup restore` and `raftpool
+//! cluster force-new`.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -11,15 +11,15 @@ use raftpool_ledger::users::DELAY_MS;
 use raftpool_ledger::view::LedgerView;
 use raftpool_ledger::{COMMAND_VERSION, StateError, compose};
 use raftpool_raft::certified_name;
-use raftpool_store::{Founding, Identity, StillBooks, StoreOptions, stored_identity};
+use raftpool_store::{Bootstrap, Identity, OfflineLedger, StoreOptions, stored_identity};
 
 use crate::config::Config;
 use crate::system::{now_ms, user_name};
 
-/// What follows writes books: as the user whose they are, and for his eyes alone.
+/// Prepares to write a ledger: switches to the directory's owner and makes new files private.
 pub(crate) fn write_as_owner(directory: &Path) -> anyhow::Result<()> {
     crate::owner::become_owner(directory)?;
-    crate::files::keep_private();
+    crate::files::restrict_umask();
     Ok(())
 }
 
@@ -28,7 +28,7 @@ pub(crate) fn identity_of(directory: &Path) -> anyhow::Result<Identity> {
     stored.with_context(|| format!("{} contains no data", directory.display()))
 }
 
-/// The node of the configuration, in the cluster that its certificate names.
+/// Returns the configured node's identity in the cluster that its certificate names.
 pub(crate) fn new_identity(config: &Config, old_cluster: &str) -> anyhow::Result<Identity> {
     let cluster_id = match &config.raw.cluster {
         Some(cluster) => {
@@ -43,40 +43,36 @@ pub(crate) fn new_identity(config: &Config, old_cluster: &str) -> anyhow::Result
          create a certificate authority for the new cluster (`raftpool cluster ca init`) and \
          issue this node's certificate (`raftpool cluster issue`)"
     );
-    Ok(Identity {
-        cluster_id,
-        node_id: config.raw.node.id,
-    })
+    Ok(Identity { cluster_id, node_id: config.raw.node.id })
 }
 
-pub(crate) fn founding(config: &Config, reason: &str) -> Founding {
+/// Returns the first commands of a recovered cluster, which pause payouts until a reconciliation.
+pub fn bootstrap(config: &Config, reason: &str) -> Bootstrap {
     let pause = PausePayouts {
         paused: true,
         reason: format!("{reason}; the ledger must be reconciled with the chain"),
         until_reconciled: true,
         ..PausePayouts::default()
     };
-    // What was closed or revoked since is open in these books.
-    let anew = BeginAnew {
-        version: COMMAND_VERSION,
-        reason: reason.to_owned(),
-    };
-    let commands = [Body::BeginAnew(anew), Body::PausePayouts(pause)];
+    // Anything that was closed or revoked after this state was saved is open again in it.
+    let restart = BeginAnew { version: COMMAND_VERSION, reason: reason.to_owned() };
+    let commands = [Body::BeginAnew(restart), Body::PausePayouts(pause)];
     let command = |body| compose(user_name(), now_ms(), body);
     let cluster = config.raw.cluster.as_ref();
-    Founding {
+    Bootstrap {
         peer_address: cluster.map_or_else(String::new, |cluster| cluster.address.clone()),
         commands: commands.map(command).into(),
     }
 }
 
-pub(crate) fn options(directory: &Path, identity: Identity) -> StoreOptions {
+pub(crate) fn store_options(directory: &Path, identity: Identity) -> StoreOptions {
     let on_fatal = Arc::new(|reason: &str| eprintln!("{reason}"));
     StoreOptions::new(directory, identity, on_fatal)
 }
 
-/// The first difference between a ledger's networks and addresses and the configured ones.
-pub(crate) fn other_pool(
+/// Describes the first difference between a ledger's networks and addresses and the configured
+/// ones.
+pub(crate) fn identity_mismatch(
     config: &Config,
     view: &LedgerView<'_>,
 ) -> Result<Option<String>, StateError> {
@@ -99,7 +95,7 @@ pub(crate) fn other_pool(
     Ok(None)
 }
 
-pub(crate) fn tell_what_comes_next(config: &Config, identity: Identity) {
+pub(crate) fn print_next_steps(config: &Config, identity: Identity) {
     println!("cluster {}", hex::encode(identity.cluster_id));
     let coins = coin_names(config);
     if coins.len() > 1 {
@@ -117,11 +113,7 @@ pub(crate) fn tell_what_comes_next(config: &Config, identity: Identity) {
         "owner sessions have expired; mining tokens revoked after this state was saved are valid \
          again:"
     );
-    let each = if coins.len() > 1 {
-        " for each --coin"
-    } else {
-        ""
-    };
+    let each = if coins.len() > 1 { " for each --coin" } else { "" };
     println!("review them with `raftpool token list --restored`{each}");
     println!(
         "payment destinations removed after this state was saved are back: every holder is \
@@ -134,12 +126,12 @@ pub(crate) fn tell_what_comes_next(config: &Config, identity: Identity) {
     );
 }
 
-/// The configured coins, and those that only the recovered ledger has. The recovery is complete by now,
-/// so a failure to read the ledger must not be reported as its failure.
+/// Returns the names of the configured coins and of any others in the recovered ledger. The
+/// recovery is already complete, so a failure to read the ledger is ignored.
 fn coin_names(config: &Config) -> Vec<String> {
     let configured = config.coins().into_iter();
     let mut names: Vec<String> = configured.map(|it| it.kind.coin().name.clone()).collect();
-    let ledger = StillBooks::open(&config.raw.node.data_directory).ok();
+    let ledger = OfflineLedger::open(&config.raw.node.data_directory).ok();
     let stored = ledger.flatten().and_then(|ledger| {
         let coins = ledger.read(|state| LedgerView::new(state).coins());
         coins.ok()

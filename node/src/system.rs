@@ -1,19 +1,18 @@
-//! What only the binary may touch: the wall clock, who runs it, and the log's destination.
+//! Process-wide facilities that only the binary may access: the wall clock, the current user,
+//! resource limits and logging.
 
 use std::io::IsTerminal;
 use std::os::unix::fs::MetadataExt;
 use std::sync::OnceLock;
-use std::time::{Instant, SystemTime, UNIX_EPOCH};
+use std::time::{SystemTime, UNIX_EPOCH};
 
 use raftpool_ledger::Clock;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+use tokio::time::Instant;
 use tracing_subscriber::EnvFilter;
 
 use crate::clock::{ClockGuard, agree};
 use crate::config::{LogFormat, LogSection};
-
-/// Open files besides miners' connections: those of the store, of peers and of the API.
-pub const OTHER_FILES: u64 = 2_048;
 
 static SHIFT: OnceLock<fn(u64) -> u64> = OnceLock::new();
 static GUARD: OnceLock<ClockGuard> = OnceLock::new();
@@ -23,7 +22,7 @@ pub(crate) fn local_http_client() -> reqwest::ClientBuilder {
     reqwest::Client::builder().no_proxy()
 }
 
-/// The time that this process goes by: [`now_ms`].
+/// A clock that returns [`now_ms`].
 #[derive(Debug, Clone, Copy)]
 pub struct SystemClock;
 
@@ -33,7 +32,7 @@ impl Clock for SystemClock {
     }
 }
 
-/// The time at which other nodes' certificates are judged.
+/// The clock against which peer certificates are validated.
 pub(crate) struct CertificateClock;
 
 impl Clock for CertificateClock {
@@ -44,14 +43,14 @@ impl Clock for CertificateClock {
     }
 }
 
-/// Milliseconds since the Unix epoch. In a node, a jump of the host's clock counts only once it is
-/// confirmed.
+/// Returns the time in milliseconds since the Unix epoch. In a node, a jump of the system clock
+/// takes effect only once it is confirmed.
 pub fn now_ms() -> u64 {
     let wall_ms = wall_ms();
     GUARD.get().map_or(wall_ms, |guard| guard.now_ms(wall_ms))
 }
 
-/// A past moment of this process. Its time follows later corrections of the node's time.
+/// A past instant in this process, whose timestamp follows later corrections of the node's time.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Moment {
     at: Instant,
@@ -60,16 +59,17 @@ pub(crate) struct Moment {
 
 impl Moment {
     pub(crate) fn now() -> Self {
-        Self {
-            at: Instant::now(),
-            read_ms: now_ms(),
-        }
+        Self { at: Instant::now(), read_ms: now_ms() }
+    }
+
+    /// Milliseconds that have passed since, regardless of changes to the clock.
+    pub(crate) fn age_ms(self) -> u64 {
+        u64::try_from(self.at.elapsed().as_millis()).unwrap_or(u64::MAX)
     }
 
     /// Milliseconds since the Unix epoch.
     pub(crate) fn ms(self) -> u64 {
-        let age_ms = u64::try_from(self.at.elapsed().as_millis()).unwrap_or(u64::MAX);
-        let derived_ms = now_ms().saturating_sub(age_ms);
+        let derived_ms = now_ms().saturating_sub(self.age_ms());
         match agree(derived_ms, self.read_ms) {
             true => self.read_ms,
             false => derived_ms,
@@ -77,27 +77,25 @@ impl Moment {
     }
 }
 
-/// What the host's clock shows; 0 when it stands before the Unix epoch.
+/// Returns the unguarded system time, or 0 if it is before the Unix epoch.
 pub(crate) fn wall_ms() -> u64 {
-    let since = SystemTime::now()
-        .duration_since(UNIX_EPOCH)
-        .unwrap_or_default();
+    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     let now_ms = u64::try_from(since.as_millis()).unwrap_or(u64::MAX);
     SHIFT.get().map_or(now_ms, |shift| shift(now_ms))
 }
 
-/// The guard of this process's time. The first call starts it, from the time of the node's ledger.
+/// Returns the process's clock guard. The first call initializes it from the ledger's time.
 pub(crate) fn guard_clock(ledger_time_ms: u64) -> &'static ClockGuard {
     GUARD.get_or_init(|| ClockGuard::new(ledger_time_ms, wall_ms()))
 }
 
-/// Has this process see the machine's time through `shift`, so that tests can pass midnight. The
-/// program that is shipped never calls it.
+/// Applies `shift` to the system time in this process, so that tests can cross midnight. The
+/// released binary never calls this.
 pub fn shift_clock(shift: fn(u64) -> u64) {
     SHIFT.get_or_init(|| shift);
 }
 
-/// Who runs this program, for the record: the user behind `sudo`, when there is one.
+/// Returns the invoking user's name for the audit log. Under `sudo`, this is the original user.
 pub fn user_name() -> String {
     let named = ["SUDO_USER", "USER", "LOGNAME"]
         .iter()
@@ -108,7 +106,7 @@ pub fn user_name() -> String {
     })
 }
 
-/// Logs readable lines to standard error; for commands without a configuration file.
+/// Sets up text logging to standard error, for commands without a configuration file.
 pub fn log_to_stderr(filter: &str) {
     let filter = EnvFilter::try_from_default_env().unwrap_or_else(|_| EnvFilter::new(filter));
     let stderr = std::io::stderr;
@@ -120,18 +118,15 @@ pub fn log_to_stderr(filter: &str) {
         .init();
 }
 
-/// Logs as the configuration says.
-///
-/// # Errors
-/// When the filter is not one; the text says where.
+/// Sets up logging from the configuration. Fails if the filter is invalid.
 pub fn log_as_configured(log: &LogSection) -> Result<(), String> {
     let filter = EnvFilter::try_new(&log.filter).map_err(|error| error.to_string())?;
     let stderr = std::io::stderr;
     let builder = tracing_subscriber::fmt()
         .with_env_filter(filter)
-        .with_writer(stderr)
-        // Without a reader it would complain to that very reader, which is a panic, and the pool needs
-        // nobody who reads its log.
+        .with_writer(|| crate::log_queue::Stderr)
+        // If standard error is closed, reporting the failure there would panic. The pool must keep
+        // running without a log reader.
         .log_internal_errors(false);
     match log.format {
         LogFormat::Text => builder.with_ansi(stderr().is_terminal()).init(),
@@ -140,26 +135,23 @@ pub fn log_as_configured(log: &LogSection) -> Result<(), String> {
     Ok(())
 }
 
-/// Lets this process have so many open files, each connection being one; programs are started with
-/// far fewer than the system allows.
+/// Raises the open file limit to `wanted`. Each connection needs a descriptor, and the default soft
+/// limit is far below the hard limit.
 ///
 /// # Errors
-/// How many it may have, when the system does not allow so many.
-pub fn allow_open_files(wanted: u64) -> Result<(), u64> {
+/// Returns the effective limit if the system does not allow `wanted`.
+pub fn raise_open_file_limit(wanted: u64) -> Result<(), u64> {
     let limit = getrlimit(Resource::Nofile);
     if limit.current.is_none_or(|current| current >= wanted) {
         return Ok(());
     }
     let raise = |current: u64, maximum: Option<u64>| {
-        let raised = Rlimit {
-            current: Some(current),
-            maximum,
-        };
+        let raised = Rlimit { current: Some(current), maximum };
         setrlimit(Resource::Nofile, raised)
     };
     match limit.maximum {
         Some(maximum) if maximum < wanted => {
-            // More than the hard limit takes a privilege, which may be there.
+            // Exceeding the hard limit requires a privilege, which the process may have.
             if raise(wanted, Some(wanted)).is_ok() {
                 return Ok(());
             }
@@ -175,11 +167,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn open_files_are_never_made_fewer() {
+    fn open_file_limit_is_never_lowered() {
         let before = getrlimit(Resource::Nofile).current;
-        assert_eq!(allow_open_files(1), Ok(()));
+        assert_eq!(raise_open_file_limit(1), Ok(()));
         assert_eq!(getrlimit(Resource::Nofile).current, before);
-        let allowed = allow_open_files(1 << 40);
+        let allowed = raise_open_file_limit(1 << 40);
         let after = getrlimit(Resource::Nofile).current;
         assert!(after.unwrap_or(u64::MAX) >= before.unwrap_or(u64::MAX));
         assert!(allowed.is_ok() || allowed.err() == after);

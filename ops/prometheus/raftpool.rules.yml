@@ -1,10 +1,10 @@
-# Alerts of a Raftpool cluster. Scrape every node's health listener as job "raftpool".
-# Each has a page under ops/runbooks/, and a test in raftpool.rules.test.yml.
-# severity: page wakes somebody up, ticket waits for the morning.
-# A sum or a count of nothing is nothing, which no comparison finds: where nothing would be the worst
-# news of all, `or vector(…)` says what it counts as.
-# The series of every coin but the default one have a `coin` label. Rules keep it, so that no alert adds
-# the values of two coins and no coin hides the failure of another.
+# Alerts for a Raftpool cluster. Scrape every node's health listener as job "raftpool".
+# Each alert has a runbook in ops/runbooks/ and a test in raftpool.rules.test.yml.
+# Severity "page" needs an immediate response; "ticket" can wait for working hours.
+# A sum or count over no series is empty and matches no comparison, so rules for which missing
+# series mean an outage supply a default with `or vector(…)`.
+# The series of every coin but the default one have a `coin` label. Rules keep it, so that no alert
+# adds the values of two coins and no coin hides the failure of another.
 groups:
   - name: raftpool-cluster
     rules:
@@ -119,11 +119,11 @@ groups:
           summary: '{{ with $labels.coin }}{{ . }}: {{ end }}daemon {{ $labels.daemon }} is unhealthy and is not used by {{ $labels.instance }}'
           runbook: ops/runbooks/DaemonUnhealthy.md
       - alert: DaemonsApart
-        expr: 'max by (coin, instance) (raftpool_daemon_height) - min by (coin, instance) (raftpool_daemon_height) > 20'
+        expr: 'max by (coin) (raftpool_daemon_height) - on (coin) group_right () min by (coin, instance) (raftpool_daemon_height) > 20'
         for: 5m
         labels: { severity: ticket }
         annotations:
-          summary: '{{ with $labels.coin }}{{ . }}: {{ end }}the heights of the daemons of {{ $labels.instance }} differ by {{ $value }}'
+          summary: '{{ with $labels.coin }}{{ . }}: {{ end }}a daemon of {{ $labels.instance }} is {{ $value }} heights behind the highest in the pool'
           runbook: ops/runbooks/DaemonsApart.md
       - alert: NoSharesAccepted
         expr: 'sum by (coin) (raftpool_stratum_workers) > 0 unless max by (coin) (increase(raftpool_shares_accepted_total[10m])) > 0'
@@ -188,9 +188,10 @@ groups:
         annotations:
           summary: '{{ with $labels.coin }}{{ . }}: {{ end }}blocks on the chain do not match the ledger'
           runbook: ops/runbooks/StrayBlocks.md
-      # A Monero payout needs 21 blocks, which take more than an hour in 3.5 % of cases.
+      # A Monero payout needs 21 blocks, which take more than an hour in 3.5 % of cases. As the default
+      # coin, Monero has no `coin` label, so it is recognized by its symbol.
       - alert: PayoutStuck
-        expr: 'max by (coin) (raftpool_payout_alarm{kind="standstill"}) == 1 or max by (coin) (raftpool_payout_open_age_seconds{coin!="monero"}) > 3600 or max by (coin) (raftpool_payout_open_age_seconds{coin="monero"}) > 7200'
+        expr: 'max by (coin) (raftpool_payout_alarm{kind="standstill"}) == 1 or (max by (coin) (raftpool_payout_open_age_seconds) > 3600 unless on (coin) raftpool_coin_unit_atomic{symbol="XMR"}) or max by (coin) (raftpool_payout_open_age_seconds) > 7200'
         labels: { severity: ticket }
         annotations:
           summary: '{{ with $labels.coin }}{{ . }}: {{ end }}a payout is stalled'
@@ -393,7 +394,7 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} is missing an accounts encryption key'
           runbook: ops/runbooks/AccountsKeyMismatch.md
-      # Only the ways whose servers are the pool's: a webhook that fails is its owner's business.
+      # Only channels that use the pool's servers; a failing webhook is its owner's responsibility.
       - alert: NoticesStuck
         expr: 'max(raftpool_notices_oldest_due_seconds) > 900 or (sum by (way) (increase(raftpool_notices_total{way=~"mail|sms|telegram",result=~"retry|failed|unknown"}[1h])) > 2.5 unless sum by (way) (increase(raftpool_notices_total{result="sent"}[1h])) > 0) or max(raftpool_health_findings{alert="NoticesStuck"}) > 0'
         for: 10m

@@ -1,10 +1,10 @@
-//! The form of everything that is stored in the ledger or crosses to another node, field by field.
+//! Snapshot test for every field that is stored in the ledger or sent to another node.
 //!
-//! `UPDATE_EXPECT=1` records it anew. A new line is a new field, which an older program ignores or
-//! stops at; a line that changes or goes is a message that older programs and stored books read
-//! wrongly, and takes a new version of what holds it.
+//! Run with `UPDATE_EXPECT=1` to update the snapshot. An added line is a new field, which an older
+//! binary either ignores or stops at. A changed or removed line means that older binaries or stored
+//! data would be misread, and requires a new version of the containing format.
 
-// What tests are made of may stop a test like the tests themselves.
+// Test helpers may panic, like the tests themselves.
 #![allow(clippy::unwrap_used)]
 
 use std::path::Path;
@@ -24,16 +24,9 @@ fn every_field_keeps_its_number_and_its_type() {
         let line = |value: &str, number| format!("{}.{value} = {number}", kind.full_name());
         lines.extend(values.map(|value| line(value.name(), value.number())));
     }
-    for call in pool
-        .services()
-        .flat_map(|service| service.methods().collect::<Vec<_>>())
-    {
+    for call in pool.services().flat_map(|service| service.methods().collect::<Vec<_>>()) {
         let (input, output) = (call.input(), call.output());
-        let streams = if call.is_client_streaming() {
-            "stream of "
-        } else {
-            ""
-        };
+        let streams = if call.is_client_streaming() { "stream of " } else { "" };
         lines.push(format!(
             "{}({streams}{}) -> {}",
             call.full_name(),
@@ -48,11 +41,9 @@ fn every_field_keeps_its_number_and_its_type() {
         std::fs::write(&path, &now).unwrap();
     }
     let recorded = std::fs::read_to_string(&path).unwrap();
-    let gone = recorded
-        .lines()
-        .filter(|line| !lines.iter().any(|now| now == line));
-    let gone: Vec<&str> = gone.collect();
-    assert!(gone.is_empty(), "changed or gone: {gone:#?}");
+    let removed = recorded.lines().filter(|line| !lines.iter().any(|now| now == line));
+    let removed: Vec<&str> = removed.collect();
+    assert!(removed.is_empty(), "changed or gone: {removed:#?}");
     assert_eq!(now, recorded, "there are new lines: record them");
 }
 
@@ -63,12 +54,7 @@ fn fields(message: &MessageDescriptor) -> Vec<String> {
             (false, Some(choice)) => format!("{} of ", choice.name()),
             (false, None) => String::new(),
         };
-        format!(
-            "{} = {} {label}{:?}",
-            field.full_name(),
-            field.number(),
-            field.kind()
-        )
+        format!("{} = {} {label}{:?}", field.full_name(), field.number(), field.kind())
     };
     message.fields().map(line).collect()
 }

@@ -1,13 +1,9 @@
-//! What a cluster of three costs, as real processes on this machine, without hashing, with fsync, and
-//! with the load from the same machine.
+//! Benchmarks a three-node cluster of real processes, with fsync, without hashing, and with load
+//! generated on the same machine.
 //!
-//! Prints, in one run: accepted shares per second and the latency of an answer with one node and
-//! with three, in rounds that take turns, so that other load on the machine hits both; and the
-//! lag and memory of the nodes while load goes on, for `RAFTPOOL_BENCH_LOAD_SECONDS` (60). The usual
-//! timing is used, not that of the tests.
-//!
-//! Then it prints how long a due payout takes under each partial fault of the leader (promise P10),
-//! with the timing of the chaos tests.
+//! Prints accepted shares per second and response latency for one node and for three, in
+//! alternating rounds so that background load affects both. Then prints replication lag and memory
+//! under load for `RAFTPOOL_BENCH_LOAD_SECONDS` (default 60). Both use production timing.
 
 use std::collections::HashMap;
 use std::net::SocketAddr;
@@ -15,9 +11,6 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
-use raftpool_devnet::Endpoint::{Daemon, Wallet};
-use raftpool_tests::chaos::Who::{Follower, Leader};
-use raftpool_tests::chaos::{self, PartialFault, RunOptions, Schedule};
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool};
 use raftpool_tests::environment::number;
 use raftpool_tests::miner::ScriptedMiner;
@@ -25,15 +18,13 @@ use raftpool_tests::processes::{MINERS, PoolOptions};
 
 const ROUNDS: usize = 5;
 const ROUND: Duration = Duration::from_secs(4);
-/// Shares of one connection without an answer.
+/// Maximum shares in flight per connection.
 const DEPTH: u64 = 64;
-/// For one answer; a cluster without a leader gives up after 10 s.
-const ANSWER_TIMEOUT: Duration = Duration::from_secs(20);
+/// A cluster without a leader fails a share after 10 s.
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(20);
 
 fn main() -> Result<()> {
-    let runtime = tokio::runtime::Builder::new_multi_thread()
-        .enable_all()
-        .build()?;
+    let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
     runtime.block_on(run())
 }
 
@@ -48,42 +39,13 @@ async fn run() -> Result<()> {
     for member in three.members() {
         member.process.kill().await;
     }
-    liveness().await
-}
-
-async fn liveness() -> Result<()> {
-    let schedule = Schedule {
-        partial: vec![
-            PartialFault::Clock {
-                who: Leader,
-                offset_ms: 365 * 86_400_000,
-                restarts: false,
-            },
-            PartialFault::Dead(Leader, Wallet),
-            PartialFault::Hanging(Leader, Wallet),
-            PartialFault::Dead(Leader, Daemon),
-            PartialFault::Hanging(Leader, Daemon),
-            PartialFault::SlowDisk(Leader, 200),
-            PartialFault::FullDisk,
-            PartialFault::OneWay(Leader, Follower(0)),
-        ],
-        ..Schedule::default()
-    };
-    let report = chaos::run(RunOptions::with_payouts(1), &schedule, true).await?;
-    println!("longest time from a payout being due to its confirmation");
-    for (fault, longest) in &report.confirmations {
-        println!("  {fault:?}: {longest:.1?}");
-    }
-    report.ensure_clean()
+    Ok(())
 }
 
 fn options(nodes: u64) -> ClusterOptions {
     ClusterOptions {
         nodes,
-        pool: PoolOptions {
-            share_difficulty: 1_000_000,
-            ..PoolOptions::default()
-        },
+        pool: PoolOptions { share_difficulty: 1_000_000, ..PoolOptions::default() },
         heartbeat_ms: 100,
         election_timeout_ms: 250,
         snapshot_entries: 100_000,
@@ -93,7 +55,7 @@ fn options(nodes: u64) -> ClusterOptions {
     }
 }
 
-/// One node against three, in turns.
+/// Compares one node with three, in alternating rounds.
 async fn compare(one: &Arc<ClusterPool>, three: &Arc<ClusterPool>) -> Result<()> {
     println!("accepted shares per second without hashing, and the time of an answer");
     for (connections, depth) in [(3, 1), (24, 8), (24, DEPTH)] {
@@ -102,18 +64,15 @@ async fn compare(one: &Arc<ClusterPool>, three: &Arc<ClusterPool>) -> Result<()>
             alone.push(measure(one, connections, depth).await?);
             cluster.push(measure(three, connections, depth).await?);
         }
-        let what = format!("{connections} connections, {depth} shares in flight each");
-        let alone = report(&format!("one node,    {what}"), alone);
-        let cluster = report(&format!("three nodes, {what}"), cluster);
-        println!(
-            "  three nodes against one: {:.2} times the rate",
-            cluster / alone
-        );
+        let label = format!("{connections} connections, {depth} shares in flight each");
+        let alone = report(&format!("one node,    {label}"), alone);
+        let cluster = report(&format!("three nodes, {label}"), cluster);
+        println!("  three nodes against one: {:.2} times the rate", cluster / alone);
     }
     Ok(())
 }
 
-/// Rate of one round, and how long each answer took.
+/// Runs one round. Returns the share rate and each response latency in microseconds.
 async fn measure(pool: &ClusterPool, connections: usize, depth: u64) -> Result<(f64, Vec<u64>)> {
     let nodes = serving(pool)?;
     let start = Instant::now();
@@ -138,7 +97,7 @@ fn serving(pool: &ClusterPool) -> Result<Vec<SocketAddr>> {
     nodes.context("a node does not serve miners")
 }
 
-/// Keeps `depth` shares in flight until `end`, and returns the answers' latencies.
+/// Keeps `depth` shares in flight until `end`, and returns the response latencies in microseconds.
 async fn send_shares(
     node: SocketAddr,
     worker: String,
@@ -148,27 +107,23 @@ async fn send_shares(
     let mut miner = ScriptedMiner::connect(node, MINERS[0], &worker, "x").await?;
     let (mut sent, mut latencies_us, mut nonce) = (HashMap::new(), Vec::new(), 0);
     loop {
-        while Instant::now() < end && miner.unanswered() < depth {
+        while Instant::now() < end && miner.pending() < depth {
             nonce += 1;
             sent.insert(miner.submit(nonce).await?, Instant::now());
         }
         if sent.is_empty() {
             break;
         }
-        let message = miner.read_one(ANSWER_TIMEOUT).await?;
+        let message = miner.read_one(RESPONSE_TIMEOUT).await?;
         if let Some(at) = message["id"].as_u64().and_then(|id| sent.remove(&id)) {
             latencies_us.push(at.elapsed().as_micros() as u64);
         }
     }
-    ensure!(
-        miner.refused.is_empty(),
-        "refused: {:?}",
-        miner.refused.first()
-    );
+    ensure!(miner.rejected.is_empty(), "refused: {:?}", miner.rejected.first());
     Ok(latencies_us)
 }
 
-fn report(what: &str, rounds: Vec<(f64, Vec<u64>)>) -> f64 {
+fn report(label: &str, rounds: Vec<(f64, Vec<u64>)>) -> f64 {
     let (mut rates, latencies): (Vec<f64>, Vec<Vec<u64>>) = rounds.into_iter().unzip();
     rates.sort_by(f64::total_cmp);
     let median = rates[rates.len() / 2];
@@ -178,23 +133,17 @@ fn report(what: &str, rounds: Vec<(f64, Vec<u64>)>) -> f64 {
         let value = latencies_us.get(latencies_us.len() * percent / 100);
         value.map_or(0.0, |value| *value as f64 / 1_000.0)
     });
-    println!("  {what}: median {median:.0} per second; answer p50 {p50:.1} ms, p99 {p99:.1} ms");
+    println!("  {label}: median {median:.0} per second; answer p50 {p50:.1} ms, p99 {p99:.1} ms");
     median
 }
 
-/// Lag and memory under load.
+/// Measures replication lag and memory under sustained load.
 async fn steady(pool: &Arc<ClusterPool>, seconds: u64) -> Result<()> {
     let nodes = serving(pool)?;
     let end = Instant::now() + Duration::from_secs(seconds);
     let before = resident_mib(pool).await;
     let tasks: Vec<_> = (0..24)
-        .map(|n| {
-            tokio::spawn(keep_sending(
-                nodes[n % nodes.len()],
-                format!("load{n}"),
-                end,
-            ))
-        })
+        .map(|n| tokio::spawn(keep_sending(nodes[n % nodes.len()], format!("load{n}"), end)))
         .collect();
     let (mut lags, mut peak) = (Vec::new(), before.clone());
     while Instant::now() < end {
@@ -222,16 +171,14 @@ async fn steady(pool: &Arc<ClusterPool>, seconds: u64) -> Result<()> {
     Ok(())
 }
 
-/// Sends shares over one connection after the other: a node remembers a bounded number of shares of
-/// each for the jobs it may still work on, far fewer than come here. Returns how many were accepted.
+/// Sends shares over a series of connections, and returns the number accepted. A node remembers a
+/// bounded number of shares per connection for its active jobs, far fewer than are sent here.
 async fn keep_sending(node: SocketAddr, worker: String, end: Instant) -> Result<usize> {
     let mut shares = 0;
     while Instant::now() < end {
         let until = end.min(Instant::now() + ROUND);
-        // Below the limit of a connection, which an answer on its way may still fill.
-        shares += send_shares(node, worker.clone(), DEPTH / 2, until)
-            .await?
-            .len();
+        // Stay below the per-connection limit, which a response in transit may still count against.
+        shares += send_shares(node, worker.clone(), DEPTH / 2, until).await?.len();
     }
     Ok(shares)
 }

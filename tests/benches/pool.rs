@@ -1,12 +1,15 @@
-//! Accepted shares per second through a whole node, as real processes on this machine.
+//! Benchmarks accepted shares per second through a whole node, using real processes.
 //!
-//! Prints, as medians over rounds in one run: shares per second without hashing (the price of the
-//! line codec, the session, the Raft log with its fsync, and the answer), with the latency of an
-//! answer; with hashing on one verifier thread and on as many as there are cores, beside the bare
-//! hash rate of as many threads before and after each round, which is the aim of 95 percent; and the
-//! latency of an answer when shares come half as fast as that, at random times. The
-//! load is `raftpool loadgen`, whose own cost is printed: it shares the machine's cores.
-//! `RAFTPOOL_BENCH_ROUNDS` (5) says how many rounds there are.
+//! Prints medians over the rounds for:
+//!
+//! - Throughput and response latency without hashing, which is the cost of the line codec, the
+//!   session, the Raft log with fsync, and the response.
+//! - Throughput with hashing, on one verifier thread and on one per core, relative to the bare hash
+//!   rate of as many threads before and after each round. The target is 95 percent.
+//! - Response latency when shares arrive at random times at half that rate.
+//!
+//! The load comes from `raftpool loadgen`, whose own cost is printed because it shares the
+//! machine's cores. `RAFTPOOL_BENCH_ROUNDS` (default 5) sets the number of rounds.
 
 use std::time::{Duration, Instant};
 
@@ -22,9 +25,7 @@ const ROUND: Duration = Duration::from_secs(4);
 
 fn main() -> Result<()> {
     let count = number("RAFTPOOL_BENCH_ROUNDS", 5)?.max(1);
-    let runtime = tokio::runtime::Builder::new_multi_thread()
-        .enable_all()
-        .build()?;
+    let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
     runtime.block_on(without_hashing(count))?;
     let cores = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
     for threads in if cores > 1 { vec![1, cores] } else { vec![1] } {
@@ -43,11 +44,7 @@ async fn without_hashing(count: u64) -> Result<()> {
     println!(
         "accepted shares per second without hashing, one node, fsync on, load from the same machine"
     );
-    let pool = start(PoolOptions {
-        share_difficulty: 1_000_000,
-        ..PoolOptions::default()
-    })
-    .await?;
+    let pool = start(PoolOptions { share_difficulty: 1_000_000, ..PoolOptions::default() }).await?;
     for (connections, depth) in [(1, 1), (1, 64), (8, 64), (64, 16)] {
         let before = processor_time(&pool).await?;
         let mut rounds = Vec::new();
@@ -56,10 +53,7 @@ async fn without_hashing(count: u64) -> Result<()> {
             let arguments = ["--saturate", &in_flight, "--difficulty=0"];
             rounds.push(measure(&pool, connections, &arguments).await?);
         }
-        print(
-            &format!("{connections} connections, {depth} shares in flight each"),
-            &rounds,
-        );
+        print(&format!("{connections} connections, {depth} shares in flight each"), &rounds);
         let used = processor_time(&pool).await? - before;
         let rates: f64 = rounds.iter().map(|round| round.accepted_per_second).sum();
         println!(
@@ -70,7 +64,7 @@ async fn without_hashing(count: u64) -> Result<()> {
     Ok(())
 }
 
-/// Of all threads of the node, in the program and in the kernel.
+/// Returns the user and system CPU time of all threads of the node.
 async fn processor_time(pool: &Pool) -> Result<Duration> {
     let id = pool.node.id().await.context("the node does not run")?;
     let stat = std::fs::read_to_string(format!("/proc/{id}/stat"))?;
@@ -82,7 +76,7 @@ async fn processor_time(pool: &Pool) -> Result<Duration> {
 
 async fn with_hashing(threads: usize, count: u64) -> Result<()> {
     println!("accepted shares per second with v3 hashing, {threads} verifier threads");
-    // At difficulty 1 every hash is a share, so that the load costs nothing to make.
+    // At difficulty 1 every hash is a share, so generating the load requires no hashing.
     let pool = start(PoolOptions {
         share_difficulty: 1,
         hashing: true,
@@ -92,7 +86,7 @@ async fn with_hashing(threads: usize, count: u64) -> Result<()> {
     .await?;
     let (mut rounds, mut ratios) = (Vec::new(), Vec::new());
     for _ in 0..count {
-        // The machine may become slower or faster meanwhile.
+        // Measure before and after, because the machine's speed may drift.
         let before = tokio::task::spawn_blocking(move || bare_hash_rate(threads)).await?;
         let round = measure(&pool, 4, &["--saturate", "--in-flight=32"]).await?;
         let after = tokio::task::spawn_blocking(move || bare_hash_rate(threads)).await?;
@@ -109,14 +103,11 @@ async fn with_hashing(threads: usize, count: u64) -> Result<()> {
     for _ in 0..count {
         rounds.push(measure(&pool, 100, &[&half]).await?);
     }
-    print(
-        "100 connections, half of that rate, at random times",
-        &rounds,
-    );
+    print("100 connections, half of that rate, at random times", &rounds);
     Ok(())
 }
 
-/// Hashes per second of so many threads together.
+/// Returns the combined hash rate of `threads` threads.
 fn bare_hash_rate(threads: usize) -> f64 {
     std::thread::scope(|scope| {
         let all: Vec<_> = (0..threads).map(|_| scope.spawn(hash_rate)).collect();
@@ -148,17 +139,17 @@ async fn measure(pool: &Pool, connections: usize, arguments: &[&str]) -> Result<
     Ok(report)
 }
 
-/// Prints medians, and returns that of the accepted shares a second.
-fn print(what: &str, rounds: &[LoadReport]) -> f64 {
-    let of = |figure: fn(&LoadReport) -> f64| median(rounds.iter().map(figure).collect());
-    let rate = of(|round| round.accepted_per_second);
+/// Prints the medians, and returns the median of accepted shares per second.
+fn print(label: &str, rounds: &[LoadReport]) -> f64 {
+    let median_of = |figure: fn(&LoadReport) -> f64| median(rounds.iter().map(figure).collect());
+    let rate = median_of(|round| round.accepted_per_second);
     println!(
-        "  {what}: {rate:.0} per second (medians of {} rounds); answer p50 {:.1} ms, p99 {:.1} ms; \
+        "  {label}: {rate:.0} per second (medians of {} rounds); answer p50 {:.1} ms, p99 {:.1} ms; \
          the load itself used {:.2} cores",
         rounds.len(),
-        of(|round| round.latency.p50_ms),
-        of(|round| round.latency.p99_ms),
-        of(|round| round.own.cores_used),
+        median_of(|round| round.latency.p50_ms),
+        median_of(|round| round.latency.p99_ms),
+        median_of(|round| round.own.cores_used),
     );
     for (number, round) in rounds.iter().enumerate() {
         for warning in &round.warnings {

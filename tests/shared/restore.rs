@@ -1,10 +1,12 @@
-//! The restore property (promises P3, P4 and P12), for any coin.
+//! Property test for restoring from a backup (guarantees P3, P4 and P12), generic over the coin.
 //!
-//! A random history has a backup at any point, and loses its cluster at any later one. After any wait, an
-//! operator follows the runbook and the pool goes on. The chain's own transfers and balance then show that
-//! nobody received more than they earned or was charged for another's payment.
+//! A random history takes a backup at any point and loses its cluster at any later point. After a
+//! random delay, an operator follows the runbook and the pool resumes. The chain's transfers and
+//! balance must then show that no address received more than it earned or was charged for another's
+//! payment.
 //!
-//! The including module names the payout crate `service`. `RAFTPOOL_TEST_SEED` repeats one history.
+//! The including module must import the payout crate as `service`. Set `RAFTPOOL_TEST_SEED` to
+//! replay one history.
 
 #[path = "restore/outcome.rs"]
 mod outcome;
@@ -28,9 +30,9 @@ use raftpool_ledger::view::LedgerView;
 use raftpool_ledger::{COMMAND_VERSION, Clock, Cluster, Outcome, StateError, compose};
 
 use super::service::testing::{
-    Context, ControlLoop, PayoutDriver, Scanner, alarms_of, queries, surplus_atomic,
+    Context, ControlLoop, PayoutDriver, Scanner, new_alarms, queries, surplus_atomic,
 };
-use super::service::{PayoutConfig, PayoutParts, Reconciliation, Statements};
+use super::service::{PayoutConfig, PayoutDeps, Reconciliation, Statements};
 
 const SEEDS: u64 = 100;
 /// Enough for an execution to become stable on every test chain.
@@ -39,24 +41,25 @@ const HOUR_MS: u64 = 3_600_000;
 
 /// A chain with the pool's wallet.
 pub(super) trait Network {
-    /// When the pool is created: over a minute after the wallet's own past.
+    /// Creation time of the pool. Must be over a minute after the wallet's prior history.
     const CREATED_AT_MS: u64;
 
-    /// A wallet that has paid one of the miners before the pool existed, or a new one.
+    /// Creates a chain. With `has_prior_history`, the wallet paid one of the miners before the pool
+    /// existed.
     fn new(has_past: bool) -> Self;
     fn coin(&self) -> PayoutCoin;
-    /// The operator's address, then those of the miners.
+    /// Returns the operator's address, followed by the miners' addresses.
     fn addresses() -> Vec<String>;
     fn mine(&self, blocks: u64);
     fn height(&self) -> u64;
-    /// Pays the wallet at least this much in a new block.
+    /// Pays the wallet at least `amount_atomic` in a new block.
     fn receive(&self, amount_atomic: u64) -> Income;
     fn drop_pending(&self);
-    /// The wallet of the next [`Self::coin`] knows nothing below this height.
+    /// Makes the wallet returned by the next [`Self::coin`] lack all history below `height`.
     fn restore_wallet(&self, height: u64);
-    /// The wallet's executed transactions, oldest first.
+    /// Returns the wallet's executed transactions, oldest first.
     fn transactions(&self) -> Vec<Transaction>;
-    /// What the wallet's address holds according to the chain.
+    /// Returns the on-chain balance of the wallet's address.
     fn balance_atomic(&self) -> u64;
 }
 
@@ -73,7 +76,7 @@ pub(super) struct Transaction {
     pub(super) transfers: Vec<(String, u64)>,
 }
 
-/// How often the histories met each situation, so that a test can reject a generator that misses one.
+/// Number of histories that hit each situation, used to detect a generator that misses one.
 type Coverage = BTreeMap<&'static str, u32>;
 
 pub(super) async fn check<N: Network>(also_expected: &[&str]) {
@@ -113,10 +116,10 @@ impl Clock for Time {
     }
 }
 
-/// What really happened, which the operator can look up outside of the ledger.
+/// The actual events, which the operator can look up outside the ledger.
 #[derive(Default)]
 struct Records {
-    /// With the finder and the time.
+    /// Each block with its finder and the time it was found.
     blocks: Vec<(Income, String, u64)>,
     imports: BTreeMap<String, u64>,
     reserve_atomic: u64,
@@ -142,7 +145,7 @@ struct Pool<N> {
     situations: BTreeSet<&'static str>,
 }
 
-/// The history.
+/// History generation.
 impl<N: Network> Pool<N> {
     fn new(seed: u64) -> Self {
         let network = N::new(seed.is_multiple_of(3));
@@ -194,11 +197,7 @@ impl<N: Network> Pool<N> {
         }
         let default = compose("test", self.now_ms(), change_settings(sample_settings()));
         self.ledger.propose_now(default).unwrap();
-        let coin = Coin {
-            name: "other".into(),
-            display_name: "Other".into(),
-            params: self.params,
-        };
+        let coin = Coin { name: "other".into(), display_name: "Other".into(), params: self.params };
         self.done(add_coin(coin.to_definition(), settings));
     }
 
@@ -215,7 +214,7 @@ impl<N: Network> Pool<N> {
             self.event(true).await;
         }
         if self.below(3) == 0 {
-            // The loss comes while a payout is on its way.
+            // Lose the cluster while a payout is in flight.
             self.network.mine(STABLE_BLOCKS);
             self.settle_blocks();
             self.work(8).await;
@@ -244,11 +243,7 @@ impl<N: Network> Pool<N> {
             }
             6 => {
                 let amount_atomic = self.deposit(amount_atomic).await;
-                self.done(move_funds(
-                    Account::Deposits,
-                    Account::Reserve,
-                    amount_atomic,
-                ));
+                self.done(move_funds(Account::Deposits, Account::Reserve, amount_atomic));
                 self.records.reserve_atomic += amount_atomic;
             }
             7..=8 => self.withdraw(),
@@ -308,7 +303,8 @@ impl<N: Network> Pool<N> {
         }));
     }
 
-    /// The operator asks for all the fees and bought coins that the ledger shows; it may reject that.
+    /// The operator withdraws all fees and bought coins that the ledger shows. The ledger may
+    /// reject this.
     fn withdraw(&self) {
         let (fees, accounts) = self.view(|view| Ok((view.pool_fees()?, view.accounts()?)));
         self.propose(Body::WithdrawFees(WithdrawFees {
@@ -327,7 +323,7 @@ impl<N: Network> Pool<N> {
         }));
     }
 
-    /// The first miner with a balance chooses fiat, and sells from then on.
+    /// The first miner with a balance chooses fiat payouts, and is the only seller from then on.
     fn sell(&mut self) {
         let miners = self.view(|view| view.miners(None, usize::MAX));
         let sold = self.records.sales.first().map(|sale| &sale.miner);
@@ -361,10 +357,7 @@ impl<N: Network> Pool<N> {
             challenge: vec![1; 16],
             expires_at_ms: self.now_ms() + 60_000,
         }));
-        let proof = AddressProof {
-            miner: miner.into(),
-            owner_session_hash: vec![1; 32],
-        };
+        let proof = AddressProof { miner: miner.into(), owner_session_hash: vec![1; 32] };
         self.done(as_user("session", Change::OwnAddress(proof)));
         self.done(sample_destination("session", miner, Provider::Paypal, 1));
         if self.view(|view| view.finalized_version()).version > SALES_VERSION {
@@ -403,7 +396,7 @@ impl<N: Network> Pool<N> {
     }
 
     fn cluster(&self) -> Arc<dyn Cluster> {
-        CoinCluster::of(self.ledger.clone(), self.params.id)
+        CoinCluster::wrap(self.ledger.clone(), self.params.id)
     }
 
     fn view<T: Send>(
@@ -414,10 +407,8 @@ impl<N: Network> Pool<N> {
     }
 
     fn propose(&self, body: Body) -> Outcome {
-        let command = Command {
-            coin: self.params.id.field(),
-            ..compose("test", self.now_ms(), body)
-        };
+        let command =
+            Command { coin: self.params.id.field(), ..compose("test", self.now_ms(), body) };
         self.ledger.propose_now(command).unwrap().outcome
     }
 
@@ -439,12 +430,12 @@ impl<N: Network> Pool<N> {
         let cluster = self.cluster();
         self.leader.get_or_insert_with(|| {
             let config = PayoutConfig {
-                sighting_gap: Duration::ZERO,
+                observation_gap: Duration::ZERO,
                 resend_interval: Duration::ZERO,
                 retry_interval: Duration::ZERO,
                 ..PayoutConfig::default()
             };
-            let parts = PayoutParts {
+            let parts = PayoutDeps {
                 cluster,
                 clock: self.time.clone(),
                 coin: self.network.coin(),
@@ -452,7 +443,7 @@ impl<N: Network> Pool<N> {
                 step_hook: None,
             };
             let context = Arc::new(Context::new(config, parts).unwrap());
-            let alarms = |name| Arc::new(alarms_of(name, &context));
+            let alarms = |name| Arc::new(new_alarms(name, &context));
             Leader {
                 driver: PayoutDriver::new(context.clone(), alarms("payouts")),
                 scanner: Scanner::new(context.clone(), alarms("scans")),

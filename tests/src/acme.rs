@@ -1,5 +1,5 @@
-//! An authority that gives certificates by ACME: Let's Encrypt's test server `pebble`, which now and
-//! then rejects a name's old proof, and validates names at a port of our choice.
+//! An ACME certificate authority for tests. Runs Let's Encrypt's `pebble`, which occasionally
+//! rejects a name's earlier authorization, and validates names on a configurable port.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -16,26 +16,23 @@ use tokio::process::{Child, Command};
 
 use crate::cluster::free_address;
 use crate::processes::DEADLINE;
-use crate::{names, wait};
+use crate::{dns_client, wait};
 
-/// For how long its certificates are good. They are renewed when a third of it is left.
-const LIFE_S: u64 = 75;
+/// Validity period of issued certificates. They are renewed when a third of it remains.
+const VALIDITY_S: u64 = 75;
 
-/// A running authority. It ends when this is dropped.
-pub struct Authority {
-    // Dropped before their files go.
+/// A running `pebble` server, which is killed on drop.
+pub struct AcmeServer {
+    // Declared first, so that the processes are killed before their files are removed.
     _children: Vec<Child>,
     directory: TempDir,
     address: SocketAddr,
     hosts: Arc<Mutex<Vec<SocketAddr>>>,
 }
 
-impl Authority {
-    /// Starts one for which every name is on this machine. `dns` is the name server that it asks; one
-    /// of its own without.
-    ///
-    /// # Errors
-    /// When it does not come up.
+impl AcmeServer {
+    /// Starts a server that resolves names through `dns`. Without `dns`, it starts its own name
+    /// server, which resolves every name to this machine.
     pub async fn start(dns: Option<SocketAddr>) -> Result<Self> {
         let directory = tempfile::tempdir().context("make a directory")?;
         let at = |name: &str| directory.path().join(name);
@@ -45,18 +42,18 @@ impl Authority {
         std::fs::write(at("server.crt"), certificate.pem())?;
         std::fs::write(at("server.key"), key.serialize_pem())?;
         let hosts = Arc::<Mutex<Vec<SocketAddr>>>::default();
-        let door = TcpListener::bind("127.0.0.1:0").await?;
-        let door_port = door.local_addr()?.port();
-        tokio::spawn(pass_on(door, hosts.clone()));
+        let listener = TcpListener::bind("127.0.0.1:0").await?;
+        let listener_port = listener.local_addr()?.port();
+        tokio::spawn(forward_connections(listener, hosts.clone()));
         let address = free_address()?;
         let settings = json!({"pebble": {
             "listenAddress": address.to_string(),
             "managementListenAddress": "",
             "certificate": at("server.crt"),
             "privateKey": at("server.key"),
-            "httpPort": door_port,
-            "tlsPort": door_port,
-            "certificateValidityPeriod": LIFE_S,
+            "httpPort": listener_port,
+            "tlsPort": listener_port,
+            "certificateValidityPeriod": VALIDITY_S,
         }});
         std::fs::write(at("pebble.json"), settings.to_string())?;
         let log = std::fs::File::create(at("log"))?;
@@ -88,16 +85,11 @@ impl Authority {
         let config = at("pebble.json").display().to_string();
         let arguments = ["-config", &config, "-dnsserver", &dns.to_string()];
         children.push(run("pebble", &arguments.map(str::to_owned))?);
-        let authority = Self {
-            _children: children,
-            directory,
-            address,
-            hosts,
-        };
+        let authority = Self { _children: children, directory, address, hosts };
         wait::until("the authority is up", DEADLINE, || async {
             // A validation fails permanently if the name server is not listening yet.
             if has_own_dns {
-                let response = names::ask(dns, "pool.example.", RecordType::A).await?;
+                let response = dns_client::query(dns, "pool.example.", RecordType::A).await?;
                 response.context("its name server does not respond")?;
             }
             Ok(TcpStream::connect(address).await.ok())
@@ -107,34 +99,34 @@ impl Authority {
         Ok(authority)
     }
 
-    /// Where names are looked at: one after the other of these, as resolvers would choose.
-    pub fn ask_at(&self, hosts: Vec<SocketAddr>) {
+    /// Sets the hosts that receive validation requests. They are used round robin, as with DNS.
+    pub fn set_validation_hosts(&self, hosts: Vec<SocketAddr>) {
         *self.hosts.lock().unwrap_or_else(PoisonError::into_inner) = hosts;
     }
 
-    /// The keys of a section `[api.tls.acme]` that asks here, in one line.
+    /// Returns the keys of an `[api.tls.acme]` section that uses this server, on one line.
     pub fn section(&self, names: &[&str]) -> String {
         format!(
             "names = {names:?}, agrees_to_terms = true, directory = \"https://{}/dir\", trust = {:?}",
             self.address,
-            self.trusted(),
+            self.certificate_path(),
         )
     }
 
-    fn trusted(&self) -> PathBuf {
+    fn certificate_path(&self) -> PathBuf {
         self.directory.path().join("server.crt")
     }
 
-    /// What it printed.
+    /// Returns the server's output.
     pub fn log(&self) -> String {
         std::fs::read_to_string(self.directory.path().join("log")).unwrap_or_default()
     }
 }
 
-/// Leads each connection to the next of the hosts.
-async fn pass_on(door: TcpListener, hosts: Arc<Mutex<Vec<SocketAddr>>>) {
+/// Forwards each connection to the next host, round robin.
+async fn forward_connections(listener: TcpListener, hosts: Arc<Mutex<Vec<SocketAddr>>>) {
     let mut turn = 0;
-    while let Ok((mut from, _)) = door.accept().await {
+    while let Ok((mut from, _)) = listener.accept().await {
         let host = {
             let hosts = hosts.lock().unwrap_or_else(PoisonError::into_inner);
             turn += 1;
@@ -148,7 +140,8 @@ async fn pass_on(door: TcpListener, hosts: Arc<Mutex<Vec<SocketAddr>>>) {
     }
 }
 
-/// Has the authority's own name server say of every name that it is on this machine, and nothing else.
+/// Returns arguments that make `pebble-challtestsrv` serve only DNS and resolve every name to this
+/// machine.
 fn name_server_arguments(address: SocketAddr) -> Result<Vec<String>> {
     let options = [
         ("-dns01", address.to_string()),

@@ -1,12 +1,12 @@
-//! A whole pool of several nodes as real processes, with a proxy on every link between them.
+//! A multi-node pool of real processes, with a proxy on every link between nodes.
 //!
-//! Members come and go while other tasks mine and ask, so everything is behind shared references:
-//! whoever needs the nodes asks for [`ClusterPool::members`] each time.
+//! Membership can change while other tasks use the cluster, so all methods take shared references.
+//! Call [`ClusterPool::members`] each time instead of caching its result.
 
 mod clock;
 mod commands;
 mod crash;
-mod inside;
+mod in_process;
 mod member;
 mod strays;
 
@@ -17,57 +17,48 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result};
 use futures_util::future::try_join_all;
 use tempfile::TempDir;
 
 use crate::devnet::SimulatedNetwork;
 use crate::hosts::Hosts;
 use crate::processes::{DEADLINE, PoolOptions};
-use crate::proxy::Ways;
+use crate::proxy::Links;
 use crate::wait;
 
 pub use commands::Health;
 pub use member::{Member, copy_all, free_address};
 
-/// Longest time a cluster may need to be healthy again when nothing disturbs it any more.
+/// Maximum time for a cluster to become healthy after all faults have ended.
 pub const HEALING_DEADLINE: Duration = Duration::from_secs(90);
 
-/// For tests that replace many leaders and tolerate unplanned elections: a silent leader is replaced
-/// after 0.9 to 1.4 s.
-pub const SHORT_ELECTION_TIMEOUT_MS: u64 = 400;
-
-/// How a cluster is made.
+/// Configuration of a test cluster.
 #[derive(Debug, Clone)]
 pub struct ClusterOptions {
-    /// Nodes it is formed of, all of which vote.
+    /// Number of initial nodes, all of which are voters.
     pub nodes: u64,
-    /// What is not about the cluster.
+    /// Options that are not specific to clusters.
     pub pool: PoolOptions,
-    /// Time between two signs of life of the leader.
     pub heartbeat_ms: u64,
-    /// Shortest time without one before an election.
+    /// Minimum time without a heartbeat before an election.
     pub election_timeout_ms: u64,
-    /// Entries from one snapshot to the next.
+    /// Log entries between snapshots.
     pub snapshot_entries: u64,
-    /// Entries kept behind a snapshot.
+    /// Log entries retained before a snapshot.
     pub log_entries_kept: u64,
-    /// What `RAFTPOOL_TEST_SABOTAGE` is set to.
-    pub sabotage: Option<&'static str>,
-    /// Whether [`ClusterPool::order_crash`] can end a node at a step of a payout.
+    /// Enables [`ClusterPool::request_crash`], which aborts a node at a payout step.
     pub has_crash_file: bool,
-    /// Whether [`ClusterPool::set_clock`] moves the nodes' clocks.
+    /// Enables [`ClusterPool::set_clock`].
     pub has_clock_file: bool,
-    /// Whether every node gets the authority's key, as the manual says.
+    /// Whether every node gets the CA key, as the manual recommends.
     pub renews_certificates: bool,
-    /// Decides the jitter of slow links.
-    pub seed: u64,
-    /// Each node has a host of its own; such a cluster is plain.
+    /// Runs each node on its own host. Requires `is_plain`.
     pub hosts: Option<Hosts>,
-    /// What the nodes run, instead of the program that belongs to the test. Each has a copy of its own,
-    /// which may be replaced while it runs: [`Member::program`].
+    /// The binary to run instead of the one built for the tests. Each node gets its own copy, which
+    /// may be replaced while it runs; see [`Member::program`].
     pub program: Option<PathBuf>,
-    /// Without proxies and without ways to order faults: for measuring.
+    /// Disables proxies and fault injection, for example for benchmarks.
     pub is_plain: bool,
 }
 
@@ -76,19 +67,18 @@ impl Default for ClusterOptions {
         Self {
             nodes: 3,
             pool: PoolOptions::default(),
-            // All processes of a test share few cores, so a leader must outlast a stall of 2 s. A
-            // silent one is replaced after 2.2 to 3.4 s, a killed one in a plain cluster at once.
+            // All processes of a test share few cores, so a leader must survive a 2 s stall. An
+            // unresponsive leader is replaced after 2.2 to 3.4 s; a killed one immediately if there
+            // are no proxies.
             heartbeat_ms: 150,
             election_timeout_ms: 1_000,
-            // Small enough that snapshots are made all the time and that a node which was away
-            // for some seconds needs one.
+            // Small enough that snapshots are taken constantly, and that a node which was down for
+            // a few seconds needs one.
             snapshot_entries: 200,
             log_entries_kept: 100,
-            sabotage: None,
             has_crash_file: false,
             has_clock_file: false,
             renews_certificates: true,
-            seed: 0,
             hosts: None,
             program: None,
             is_plain: false,
@@ -96,14 +86,13 @@ impl Default for ClusterOptions {
     }
 }
 
-/// A simulated network, and the nodes of a cluster.
+/// A simulated network and the nodes of a cluster.
 pub struct ClusterPool {
-    // Dropped in this order: processes end before their files go.
+    // Field order matters: processes must exit before their files are removed.
     members: Mutex<BTreeMap<u64, Arc<Member>>>,
-    /// What the pool mines on.
     pub network: SimulatedNetwork,
-    /// How bytes pass between the nodes.
-    pub ways: Ways,
+    /// The links between the nodes.
+    pub links: Links,
     options: ClusterOptions,
     next_id: AtomicU64,
     directory: Mutex<TempDir>,
@@ -111,10 +100,7 @@ pub struct ClusterPool {
 }
 
 impl ClusterPool {
-    /// Starts everything, forms the cluster, and waits until every node serves miners.
-    ///
-    /// # Errors
-    /// When a process does not come up or a command fails.
+    /// Starts all processes, forms the cluster, and waits until every node serves miners.
     pub async fn start(options: ClusterOptions) -> Result<Arc<Self>> {
         let directory = tempfile::tempdir().context("make a directory")?;
         let root = directory.path().to_owned();
@@ -122,7 +108,7 @@ impl ClusterPool {
         let pool = Arc::new(Self {
             members: Mutex::default(),
             network,
-            ways: Ways::new(options.seed),
+            links: Links::default(),
             next_id: AtomicU64::new(1),
             directory: Mutex::new(directory),
             root,
@@ -136,47 +122,43 @@ impl ClusterPool {
     }
 
     async fn form(&self) -> Result<()> {
-        self.make_authority().await?;
-        let mut founders = Vec::new();
+        self.create_ca().await?;
+        let mut initial_members = Vec::new();
         for _ in 0..self.options.nodes {
-            founders.push(self.prepare_member().await?);
+            initial_members.push(self.prepare_member().await?);
         }
-        let fronts: Vec<SocketAddr> = founders.iter().map(|member| member.address()).collect();
-        for member in &founders {
-            member.write_configuration(&self.options, &self.network, &fronts)?;
+        let addresses: Vec<SocketAddr> =
+            initial_members.iter().map(|member| member.address()).collect();
+        for member in &initial_members {
+            member.write_configuration(&self.options, &self.network, &addresses)?;
         }
-        try_join_all(founders.iter().map(|member| member.process.start(&[]))).await?;
-        for member in &founders {
+        try_join_all(initial_members.iter().map(|member| member.process.start(&[]))).await?;
+        for member in &initial_members {
             self.lock().insert(member.id, member.clone());
         }
-        self.found(&founders[0]).await?;
+        self.bootstrap(&initial_members[0]).await?;
         let mut ids = Vec::new();
-        for member in &founders[1..] {
+        for member in &initial_members[1..] {
             let (id, address) = (member.id.to_string(), member.address().to_string());
-            self.insist(&["add"], &[&id, &address]).await?;
+            self.retry_command(&["add"], &[&id, &address]).await?;
             ids.push(id);
         }
         let ids: Vec<&str> = ids.iter().map(String::as_str).collect();
         if !ids.is_empty() {
-            self.insist(&["promote"], &ids).await?;
+            self.retry_command(&["promote"], &ids).await?;
         }
         self.wait_healthy(HEALING_DEADLINE).await?;
-        let founders = &founders;
+        let initial_members = &initial_members;
         wait::until("every node serves miners", DEADLINE, || async move {
-            let mut all = founders.iter();
-            Ok(all
-                .all(|member| member.process.stratum().is_some())
-                .then_some(()))
+            let mut all = initial_members.iter();
+            Ok(all.all(|member| member.process.stratum().is_some()).then_some(()))
         })
         .await
     }
 
-    /// Makes a further node, with certificates and configuration, and starts it. It is no member
-    /// yet and waits to be added.
-    ///
-    /// # Errors
-    /// When it does not come up.
-    pub async fn start_newcomer(&self) -> Result<Arc<Member>> {
+    /// Creates and starts another node with its certificates and configuration. It is not yet a
+    /// member and waits to be added.
+    pub async fn start_new_node(&self) -> Result<Arc<Member>> {
         let member = self.prepare_member().await?;
         self.write_configuration(&member)?;
         member.process.start(&[]).await?;
@@ -184,46 +166,39 @@ impl ClusterPool {
         Ok(member)
     }
 
-    /// Writes the configuration of a node that does not run, so that it asks the present members.
-    ///
-    /// # Errors
-    /// When the file cannot be written.
+    /// Writes the configuration of a stopped node, with the current members as its peers.
     pub fn write_configuration(&self, member: &Member) -> Result<()> {
-        let present = self.members();
-        let peers: Vec<SocketAddr> = present.iter().map(|member| member.address()).collect();
+        let members = self.members();
+        let peers: Vec<SocketAddr> = members.iter().map(|member| member.address()).collect();
         member.write_configuration(&self.options, &self.network, &peers)
     }
 
     async fn prepare_member(&self) -> Result<Arc<Member>> {
         let id = self.next_id.fetch_add(1, Ordering::Relaxed);
-        // One disk that can be full is enough; the others are as durable as this machine's.
+        // One size-limited disk is enough; the other nodes use the machine's real disk.
         let has_limited_disk = id == self.options.nodes && !self.options.is_plain;
-        let member = Member::new(id, &self.root, &self.options, &self.ways, has_limited_disk);
+        let member = Member::new(id, &self.root, &self.options, &self.links, has_limited_disk);
         let member = Arc::new(member.await?);
-        self.issue(&member).await?;
+        self.issue_certificate(&member).await?;
         Ok(member)
     }
 
-    /// Forgets a node, which should not run any more. Its files stay.
+    /// Removes a stopped node from the member list, keeping its files.
     pub fn forget(&self, id: u64) {
         self.lock().remove(&id);
     }
 
-    /// The nodes, running or not, in the order of their ids.
+    /// Returns all nodes, running or not, ordered by id.
     pub fn members(&self) -> Vec<Arc<Member>> {
         self.lock().values().cloned().collect()
     }
 
-    /// One node.
-    ///
-    /// # Errors
-    /// When it was removed.
     pub fn member(&self, id: u64) -> Result<Arc<Member>> {
         let found = self.lock().get(&id).cloned();
         found.with_context(|| format!("there is no node {id}"))
     }
 
-    /// The nodes that run.
+    /// Returns the running nodes.
     pub async fn running(&self) -> Vec<Arc<Member>> {
         let mut running = Vec::new();
         for member in self.members() {
@@ -234,25 +209,20 @@ impl ClusterPool {
         running
     }
 
-    /// The node that leads, by the word of whoever knows of the newest term.
-    ///
-    /// # Errors
-    /// When nobody knows a leader in time.
+    /// Waits until a leader is known and returns its id, as reported by the node with the highest
+    /// term.
     pub async fn leader(&self) -> Result<u64> {
-        wait::until("a leader is known", DEADLINE, || async {
-            Ok(self.leader_now().await)
-        })
-        .await
+        wait::until("a leader is known", DEADLINE, || async { Ok(self.leader_now().await) }).await
     }
 
-    /// As `leader`, but without waiting; `None` when nobody knows one.
+    /// Like `leader`, but returns `None` instead of waiting.
     pub async fn leader_now(&self) -> Option<u64> {
         let mut newest: (u64, Option<u64>) = (0, None);
         for member in self.running().await {
-            let Ok(answer) = member.process.api("/api/v1/pool").await else {
+            let Ok(response) = member.process.api("/api/v1/pool").await else {
                 continue;
             };
-            let node = &answer["node"];
+            let node = &response["node"];
             let (term, leader) = (node["term"].as_u64()?, node["leader_id"].as_u64());
             // A known leader outranks none in the same term, but not in a later one.
             newest = newest.max((term, leader));
@@ -260,41 +230,17 @@ impl ClusterPool {
         newest.1
     }
 
-    /// Checks that every connection between nodes went through a proxy that knew whose it is.
-    ///
-    /// # Errors
-    /// When one did not.
-    pub fn check_links(&self) -> Result<()> {
-        for member in self.members() {
-            let strangers = member.strangers();
-            ensure!(
-                strangers == 0,
-                "{strangers} connections to node {} came from no node's address",
-                member.id
-            );
-        }
-        Ok(())
-    }
-
-    /// How many entries the log must grow until a node that is away needs a snapshot.
-    pub fn entries_until_purged(&self) -> u64 {
-        2 * (self.options.snapshot_entries + self.options.log_entries_kept)
-    }
-
-    /// Where all files are.
+    /// Returns the directory that contains all files.
     pub fn root(&self) -> &Path {
         &self.root
     }
 
-    /// Keeps the files when this is dropped, for whoever wants to know what happened.
+    /// Keeps the files after drop, for debugging.
     pub fn keep_files(&self) {
         for member in self.members() {
             member.save_files();
         }
-        let mut directory = self
-            .directory
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner);
+        let mut directory = self.directory.lock().unwrap_or_else(PoisonError::into_inner);
         directory.disable_cleanup(true);
         println!("the files of this run are kept in {}", self.root.display());
     }

@@ -1,4 +1,5 @@
-//! Books that wait for a daily run, written straight into the log, and the leader's loops over them.
+//! Writes ledger state for the daily credit run directly to the log, and provides the dependencies
+//! of the leader's loops.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -19,25 +20,25 @@ use raftpool_ledger::testing::{
 };
 use raftpool_ledger::view::LedgerView;
 use raftpool_ledger::{Clock, Cluster, Outcome, StateError, compose};
-use raftpool_payout::PayoutParts;
+use raftpool_payout::PayoutDeps;
 use raftpool_xelis_payout::XelisPayouts;
 
 use crate::processes::MINERS;
 
-/// A Sunday, for books that need no real time.
+/// A Sunday, for tests that do not need the real time.
 pub const SUNDAY: u64 = 20_002;
-/// What a share of weight 1 is worth before its fee of 2 %.
+/// Value of a share of weight 1 before its 2% fee.
 pub const SHARE_ATOMIC: u64 = 2_500_000;
-/// What the operator puts into the pot.
-pub const POT_ATOMIC: u64 = 10_000_007;
+/// The operator's deposit into the bonus pool.
+pub const BONUS_POOL_ATOMIC: u64 = 10_000_007;
 
-/// The middle of a day, from which no test lasts until midnight.
+/// Returns noon of `day`, early enough that no test runs past midnight.
 pub fn noon_ms(day: u64) -> u64 {
     start_ms(day).midpoint(start_ms(day + 1))
 }
 
-/// A share of PPS; each unit of its weight is 1.6 hashes per second over 30 days.
-pub fn paid_share(miner: &str, weight: u64) -> Share {
+/// Creates a PPS share. Each unit of weight equals 1.6 hashes per second over 30 days.
+pub fn pps_share(miner: &str, weight: u64) -> Share {
     Share {
         scheme: Scheme::Pps.into(),
         expected_reward_atomic: 64 * SHARE_ATOMIC,
@@ -45,9 +46,9 @@ pub fn paid_share(miner: &str, weight: u64) -> Share {
     }
 }
 
-/// Proposes commands by a clock of its own, which stands until it is set.
+/// Proposes commands using its own manually set clock.
 ///
-/// Every method fails when the books cannot be read, or a command is not committed or is refused.
+/// Methods fail if the ledger cannot be read, or if a command is rejected or not committed.
 pub struct Writer {
     cluster: Arc<dyn Cluster>,
     time_ms: AtomicU64,
@@ -61,79 +62,60 @@ impl Clock for Writer {
 }
 
 impl Writer {
-    /// Begins at noon of a day.
+    /// Creates a writer whose clock is at noon of `day`.
     pub fn new(cluster: Arc<dyn Cluster>, day: u64) -> Arc<Self> {
-        Arc::new(Self {
-            cluster,
-            time_ms: noon_ms(day).into(),
-            sequence: 1.into(),
-        })
+        Arc::new(Self { cluster, time_ms: noon_ms(day).into(), sequence: 1.into() })
     }
 
-    /// Moves its clock.
     pub fn set_clock(&self, time_ms: u64) {
         self.time_ms.store(time_ms, Ordering::SeqCst);
     }
 
-    /// Reads the books.
+    /// Runs a query on the ledger.
     pub fn view<T: Send>(
         &self,
         query: impl FnOnce(&LedgerView<'_>) -> Result<T, StateError> + Send,
     ) -> Result<T> {
-        Ok(read(&*self.cluster, |state| {
-            query(&LedgerView::new(state))
-        })?)
+        Ok(read(&*self.cluster, |state| query(&LedgerView::new(state)))?)
     }
 
-    /// Whether the daily run has steps left.
+    /// Returns whether the daily run has steps left.
     pub fn is_due(&self) -> Result<bool> {
         self.view(|view| view.is_credit_due(self.now_ms()))
     }
 
-    /// Proposes one command.
     pub async fn propose(&self, body: Body) -> Result<()> {
         let command = compose("test", self.now_ms(), body);
         let outcome = self.cluster.propose(command).await?.outcome;
         let is_done = match &outcome {
             Outcome::Rejected(_) | Outcome::AlreadyCredited => false,
-            Outcome::SharesCredited { refused, .. } => refused.is_empty(),
+            Outcome::SharesCredited { rejected, .. } => rejected.is_empty(),
             _ => true,
         };
         ensure!(is_done, "{outcome:?}");
         Ok(())
     }
 
-    /// Books a batch, as a node that no cluster has.
-    pub async fn book(&self, shares: Vec<Share>) -> Result<()> {
+    /// Credits a batch of shares under a node id that no cluster uses.
+    pub async fn credit_shares(&self, shares: Vec<Share>) -> Result<()> {
         let batch = BatchId {
             node_id: 99,
             epoch: 1,
             sequence: self.sequence.fetch_add(1, Ordering::SeqCst),
         };
-        let command = CreditShares {
-            batch: Some(batch),
-            shares,
-            workers: Vec::new(),
-        };
+        let command = CreditShares { batch: Some(batch), shares, workers: Vec::new() };
         self.propose(Body::CreditShares(command)).await
     }
 
-    /// Offers PPS with a rebate of 10 %, or 25 % from 4 hashes per second; of the rest 20 % go to the
-    /// referrer and 10 % into a weekly pot for all. Takes yesterday's run, which has nothing to credit.
-    pub async fn offer(&self, settings: Settings, reserve_atomic: u64) -> Result<()> {
-        let tier = |hashrate_min, rebate_bps| FeeTier {
-            hashrate_min,
-            days_min: 1,
-            rebate_bps,
-        };
+    /// Enables PPS with a rebate of 10%, or 25% from 4 hashes per second. Of the remaining fee, 20%
+    /// goes to the referrer and 10% to a weekly bonus pool. Also completes yesterday's run, which
+    /// has nothing to credit.
+    pub async fn enable_incentives(&self, settings: Settings, reserve_atomic: u64) -> Result<()> {
+        let tier = |hashrate_min, rebate_bps| FeeTier { hashrate_min, days_min: 1, rebate_bps };
         let incentives = Incentives {
             tiers: vec![tier(0, 1_000), tier(4, 2_500)],
             referral_bps: 2_000,
-            bonus: Some(BonusRules {
-                days_min: 1,
-                fee_part_bps: 1_000,
-                ..BonusRules::default()
-            }),
+            bonus: Some(BonusRules { days_min: 1, fee_part_bps: 1_000, ..BonusRules::default() }),
             ..Incentives::default()
         };
         for body in [
@@ -144,7 +126,7 @@ impl Writer {
                 ..settings
             }),
             move_funds(Account::Deposits, Account::Reserve, reserve_atomic),
-            move_funds(Account::Deposits, Account::Bonus, POT_ATOMIC),
+            move_funds(Account::Deposits, Account::Bonus, BONUS_POOL_ATOMIC),
         ] {
             self.propose(body).await?;
         }
@@ -154,26 +136,23 @@ impl Writer {
         Ok(())
     }
 
-    /// Makes a user whose commissions go to `payee`, and binds a miner to it.
-    pub async fn refer(&self, user_id: u64, payee: &str, miner: &str) -> Result<()> {
-        // Its name, its session and its code.
-        let word = format!("referrer{user_id}");
-        let (code, hash) = (word.clone(), session_hash(&word));
-        let referrer = SetReferrer {
-            code,
-            payee: payee.into(),
-        };
+    /// Creates a user whose commissions go to `payee`, and binds `miner` to its referral code.
+    pub async fn add_referral(&self, user_id: u64, payee: &str, miner: &str) -> Result<()> {
+        // Used as the user name, session and referral code.
+        let name = format!("referrer{user_id}");
+        let (code, hash) = (name.clone(), session_hash(&name));
+        let referrer = SetReferrer { code, payee: payee.into() };
         let binding = ChangeByOwner {
             miner: miner.into(),
             session_hash: hash.to_vec(),
-            referral_code: word.clone(),
+            referral_code: name.clone(),
             ..ChangeByOwner::default()
         };
         for body in [
-            create_user(user_id, &word, Role::default()),
-            log_in(user_id, CredentialKind::Session, &word),
-            follow_address(&word, payee),
-            as_user(&word, Change::SetReferrer(referrer)),
+            create_user(user_id, &name, Role::default()),
+            log_in(user_id, CredentialKind::Session, &name),
+            follow_address(&name, payee),
+            as_user(&name, Change::SetReferrer(referrer)),
             Body::OpenOwnerSession(OpenOwnerSession {
                 miner: miner.into(),
                 session_hash: hash.to_vec(),
@@ -187,9 +166,10 @@ impl Writer {
         Ok(())
     }
 
-    /// What the leader's loops work with: these books and this clock, and neither wallet nor daemon.
-    pub fn payout_parts(self: &Arc<Self>) -> Result<PayoutParts> {
-        Ok(PayoutParts {
+    /// Returns dependencies for the leader's loops that use this ledger and clock, with no wallet
+    /// or daemon.
+    pub fn payout_deps(self: &Arc<Self>) -> Result<PayoutDeps> {
+        Ok(PayoutDeps {
             cluster: self.cluster.clone(),
             clock: self.clone(),
             coin: XelisPayouts {

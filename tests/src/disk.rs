@@ -1,4 +1,4 @@
-//! A disk that can be full: a small file system in memory, filled by a ballast file.
+//! A size-limited disk: a small tmpfs that can be filled with a ballast file.
 
 use std::fs::File;
 use std::io::{self, ErrorKind, Write};
@@ -9,49 +9,37 @@ use rustix::fs::{FallocateFlags, fallocate, statvfs};
 use rustix::io::Errno;
 use rustix::mount::{MountFlags, UnmountFlags, mount, unmount};
 
-/// Enough for what RocksDB allocates in advance for two write-ahead logs, and some data.
+/// Enough for the space that RocksDB preallocates for two write-ahead logs, plus some data.
 const SIZE: &std::ffi::CStr = c"size=512m,mode=0700";
-/// File that takes up the rest of the space.
+/// The file that takes up the remaining space.
 const BALLAST: &str = "ballast";
-const PIECE_BYTES: usize = 1 << 20;
+const CHUNK_BYTES: usize = 1 << 20;
 
-/// A mounted disk of limited size. It is unmounted, and what was on it is gone, when this is
-/// dropped.
+/// A mounted disk of limited size. Dropping it unmounts it and discards its contents.
 #[derive(Debug)]
 pub struct LimitedDisk {
     directory: PathBuf,
 }
 
 impl LimitedDisk {
-    /// Mounts a disk at `directory`. `None` when this user may not mount anything.
-    ///
-    /// # Errors
-    /// When the directory cannot be made, or mounting fails for another reason.
+    /// Mounts a disk at `directory`. Returns `None` if this user is not permitted to mount.
     pub fn mount(directory: &Path) -> Result<Option<Self>> {
         std::fs::create_dir_all(directory).context("make the directory of the disk")?;
         match mount("tmpfs", directory, "tmpfs", MountFlags::empty(), SIZE) {
-            Ok(()) => Ok(Some(Self {
-                directory: directory.into(),
-            })),
+            Ok(()) => Ok(Some(Self { directory: directory.into() })),
             Err(Errno::PERM | Errno::ACCESS | Errno::NODEV | Errno::NOSYS) => Ok(None),
             Err(error) => Err(error).context("mount a small disk"),
         }
     }
 
-    /// Takes up all space that is left. What others give back later is free again: RocksDB
-    /// allocates in advance, and shortens its files.
-    ///
-    /// # Errors
-    /// When writing fails for another reason than that.
+    /// Takes up all remaining space. More can become free later, because RocksDB preallocates and
+    /// then truncates its files.
     pub fn fill(&self) -> io::Result<()> {
-        let mut ballast = File::options()
-            .create(true)
-            .append(true)
-            .open(self.ballast())?;
-        let mut bytes = PIECE_BYTES;
-        let piece = vec![0; PIECE_BYTES];
+        let mut ballast = File::options().create(true).append(true).open(self.ballast())?;
+        let mut bytes = CHUNK_BYTES;
+        let chunk = vec![0; CHUNK_BYTES];
         while bytes > 0 {
-            match ballast.write(&piece[..bytes]) {
+            match ballast.write(&chunk[..bytes]) {
                 Ok(_) => {}
                 Err(error) if error.kind() == ErrorKind::StorageFull => bytes /= 2,
                 Err(error) => return Err(error),
@@ -60,25 +48,16 @@ impl LimitedDisk {
         Ok(())
     }
 
-    /// Takes up all space but for so many bytes.
-    ///
-    /// # Errors
-    /// When the ballast cannot be allocated.
+    /// Takes up all but `bytes` of the remaining space.
     pub fn leave_free(&self, bytes: u64) -> io::Result<()> {
-        let ballast = File::options()
-            .create(true)
-            .append(true)
-            .open(self.ballast())?;
+        let ballast = File::options().create(true).append(true).open(self.ballast())?;
         let space = statvfs(&self.directory)?;
         let length = ballast.metadata()?.len() + space.f_bavail * space.f_frsize - bytes;
         Ok(fallocate(&ballast, FallocateFlags::empty(), 0, length)?)
     }
 
-    /// Gives the space back.
-    ///
-    /// # Errors
-    /// When the ballast cannot be removed.
-    pub fn relieve(&self) -> io::Result<()> {
+    /// Removes the ballast.
+    pub fn free_space(&self) -> io::Result<()> {
         match std::fs::remove_file(self.ballast()) {
             Err(error) if error.kind() != ErrorKind::NotFound => Err(error),
             _ => Ok(()),
@@ -92,7 +71,7 @@ impl LimitedDisk {
 
 impl Drop for LimitedDisk {
     fn drop(&mut self) {
-        // Detached: a process that still has files open keeps them until it ends.
+        // Lazy unmount: a process with open files keeps them until it exits.
         if let Err(error) = unmount(&self.directory, UnmountFlags::DETACH) {
             eprintln!("unmount {}: {error}", self.directory.display());
         }
@@ -104,16 +83,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_full_disk_takes_nothing_and_a_relieved_one_does() -> Result<()> {
+    fn writes_fail_while_disk_is_full() -> Result<()> {
         let directory = tempfile::tempdir()?;
         let Some(disk) = LimitedDisk::mount(directory.path())? else {
             return crate::environment::skip("this user may not mount a file system");
         };
         let file = directory.path().join("file");
         disk.fill()?;
-        let refused = std::fs::write(&file, [1; 10_000]).map_err(|error| error.kind());
-        assert_eq!(refused, Err(ErrorKind::StorageFull));
-        disk.relieve()?;
+        let result = std::fs::write(&file, [1; 10_000]).map_err(|error| error.kind());
+        assert_eq!(result, Err(ErrorKind::StorageFull));
+        disk.free_space()?;
         std::fs::write(&file, [1; 10_000])?;
         drop(disk);
         assert!(!file.exists(), "still mounted");

@@ -1,8 +1,8 @@
-//! Hosts of their own on one machine: network namespaces on one bridge, each with its own address
-//! and its own ports, of which any can be cut off.
+//! Separate hosts on one machine: network namespaces on one bridge, each with its own address and
+//! ports. Any host can be disconnected.
 //!
-//! A test that wants them is run a second time, inside the namespace that has the bridge: there it
-//! reaches every host, and nothing of the machine's own network is touched.
+//! A test that needs hosts is re-executed inside the bridge's namespace. From there it can reach
+//! every host without touching the machine's own network.
 
 use std::net::{IpAddr, Ipv4Addr};
 use std::process::{Command, Output};
@@ -11,87 +11,75 @@ use anyhow::{Context, Result, bail, ensure};
 
 use crate::environment;
 
-/// Names the hosts to the test that runs among them: a prefix and how many there are.
+/// Passes the namespace prefix and host count to the re-executed test.
 const HOSTS_VARIABLE: &str = "RAFTPOOL_TEST_HOSTS_AMONG";
 
-/// The hosts, seen from among them.
+/// The hosts, as seen from inside the bridge's namespace.
 #[derive(Debug, Clone)]
 pub struct Hosts {
     prefix: String,
     count: u8,
 }
 
-/// The program that makes namespaces; an ordinary user has it in no path.
+/// Absolute path of `ip`, which is not on an ordinary user's `PATH`.
 pub const PROGRAM: &str = "/usr/sbin/ip";
 
-/// Where a test finds itself.
+/// Result of trying to enter the bridge's namespace.
 enum Entry {
-    /// Among the hosts: this is the place to do something.
-    Among(Hosts),
-    /// It has run among the hosts and passed there.
+    /// This process is inside the namespace and should run the scenario.
+    Inside(Hosts),
+    /// The test was re-executed inside the namespace and passed.
     Passed,
-    /// This user may not make hosts.
+    /// This user is not permitted to create namespaces.
     NotAllowed,
 }
 
-/// One host.
 #[derive(Debug, Clone)]
 pub struct Host {
-    /// Its network namespace.
+    /// Name of the host's network namespace.
     pub namespace: String,
-    /// Its address.
     pub ip: IpAddr,
 }
 
-/// Creates `count` hosts, runs the test with this full name again among them, and there the story.
-/// The test is [skipped](environment::skip) when this user may not create hosts.
+/// Creates `count` hosts, re-executes the test with the full name `test` inside the bridge's
+/// namespace, and runs `scenario` there.
 ///
-/// # Errors
-/// When there is no such test, hosts cannot be created, or the story fails.
-pub fn among<Story, Told>(test: &str, count: u8, story: Story) -> Result<()>
+/// The test is [skipped](environment::skip) if this user is not permitted to create hosts.
+pub fn in_namespace<F, Fut>(test: &str, count: u8, scenario: F) -> Result<()>
 where
-    Story: FnOnce(Hosts) -> Told,
-    Told: Future<Output = Result<()>>,
+    F: FnOnce(Hosts) -> Fut,
+    Fut: Future<Output = Result<()>>,
 {
     match enter(test, count)? {
         Entry::Passed => Ok(()),
         Entry::NotAllowed => environment::skip("this user may not create network namespaces"),
-        Entry::Among(hosts) => tokio::runtime::Builder::new_multi_thread()
+        Entry::Inside(hosts) => tokio::runtime::Builder::new_multi_thread()
             .enable_all()
             .build()?
-            .block_on(story(hosts)),
+            .block_on(scenario(hosts)),
     }
 }
 
 fn enter(test: &str, count: u8) -> Result<Entry> {
-    if let Ok(told) = std::env::var(HOSTS_VARIABLE) {
-        let (prefix, count) = told.rsplit_once(' ').context("a prefix and a count")?;
-        return Ok(Entry::Among(Hosts {
-            prefix: prefix.into(),
-            count: count.parse()?,
-        }));
+    if let Ok(value) = std::env::var(HOSTS_VARIABLE) {
+        let (prefix, count) = value.rsplit_once(' ').context("a prefix and a count")?;
+        return Ok(Entry::Inside(Hosts { prefix: prefix.into(), count: count.parse()? }));
     }
     // A name that matches no test would pass without running anything.
     let program = std::env::current_exe().context("this test's program")?;
     let mut list = Command::new(&program);
     let listed = list.args([test, "--exact", "--list"]).output()?.stdout;
-    ensure!(
-        listed.starts_with(test.as_bytes()),
-        "no test is named {test}"
-    );
-    let hosts = Hosts {
-        prefix: format!("raftpool-{}", std::process::id()),
-        count,
-    };
-    let Some(_made) = Made::new(&hosts)? else {
+    ensure!(listed.starts_with(test.as_bytes()), "no test is named {test}");
+    let hosts = Hosts { prefix: format!("raftpool-{}", std::process::id()), count };
+    let Some(_guard) = NamespaceGuard::new(&hosts)? else {
         return Ok(Entry::NotAllowed);
     };
     let status = Command::new(PROGRAM)
-        .args(["netns", "exec", &hosts.street()])
+        .args(["netns", "exec", &hosts.bridge_namespace()])
         .arg(program)
         .args([test, "--exact", "--nocapture"])
         .env(HOSTS_VARIABLE, format!("{} {count}", hosts.prefix))
-        // Its frames would push the cause out of the end of the output.
+        // A backtrace would push the cause out of the tail of the output.
         .env("RUST_LIB_BACKTRACE", "0")
         .status()
         .context("run the test among the hosts")?;
@@ -100,7 +88,7 @@ fn enter(test: &str, count: u8) -> Result<Entry> {
 }
 
 impl Hosts {
-    /// The host of this number, from 1.
+    /// Returns the host with this number, counting from 1.
     pub fn host(&self, number: u64) -> Host {
         let last = u8::try_from(number).unwrap_or(u8::MAX);
         Host {
@@ -109,100 +97,91 @@ impl Hosts {
         }
     }
 
-    /// The address among the hosts that is the test's own.
+    /// Returns the test's own address on the bridge.
     pub fn own_ip(&self) -> IpAddr {
         Ipv4Addr::new(10, 77, 0, 254).into()
     }
 
-    /// Gives the test a further address of its own, for a server with a fixed port; `number` is from 1.
-    ///
-    /// # Errors
-    /// When the system refuses.
+    /// Adds another address for the test, for a server with a fixed port. `number` counts from 1.
     pub fn add_own_ip(&self, number: u8) -> Result<IpAddr> {
         let own = IpAddr::from([10, 77, 0, 254 - number]);
         ip(&["addr", "add", &format!("{own}/24"), "dev", "bridge"]).map(|_| own)
     }
 
-    /// Cuts a host off from all others: nothing passes, and nobody is told.
-    ///
-    /// # Errors
-    /// When the system refuses.
+    /// Disconnects a host from all others. Packets are dropped silently.
     pub fn cut_off(&self, number: u64) -> Result<()> {
         ip(&["link", "set", &port(number), "down"]).map(drop)
     }
 
     /// Undoes [`Hosts::cut_off`].
-    ///
-    /// # Errors
-    /// When the system refuses.
     pub fn connect(&self, number: u64) -> Result<()> {
         ip(&["link", "set", &port(number), "up"]).map(drop)
     }
 
-    fn street(&self) -> String {
+    fn bridge_namespace(&self) -> String {
         format!("{}-street", self.prefix)
     }
 }
 
-/// The hosts while they exist; they are gone when this is dropped.
-struct Made<'hosts>(&'hosts Hosts);
+/// Deletes the namespaces on drop.
+struct NamespaceGuard<'hosts>(&'hosts Hosts);
 
-impl<'hosts> Made<'hosts> {
+impl<'hosts> NamespaceGuard<'hosts> {
     fn new(hosts: &'hosts Hosts) -> Result<Option<Self>> {
-        let street = hosts.street();
-        let first = run_ip(&["netns", "add", &street])?;
+        let bridge_namespace = hosts.bridge_namespace();
+        let first = run_ip(&["netns", "add", &bridge_namespace])?;
         if !first.status.success() {
             println!("no hosts: {}", String::from_utf8_lossy(&first.stderr));
             return Ok(None);
         }
-        // From here on they are removed whatever happens.
-        let made = Self(hosts);
-        let among = ["-n", &street];
+        // From here on, the guard cleans up on any error.
+        let guard = Self(hosts);
+        let in_namespace = ["-n", &bridge_namespace];
         let own = format!("{}/24", hosts.own_ip());
-        let street_has = |words: &[&str]| ip(&[&among, words].concat());
-        street_has(&["link", "set", "lo", "up"])?;
-        street_has(&["link", "add", "bridge", "type", "bridge"])?;
-        street_has(&["addr", "add", &own, "dev", "bridge"])?;
-        street_has(&["link", "set", "bridge", "up"])?;
+        let ip_on_bridge = |args: &[&str]| ip(&[&in_namespace, args].concat());
+        ip_on_bridge(&["link", "set", "lo", "up"])?;
+        ip_on_bridge(&["link", "add", "bridge", "type", "bridge"])?;
+        ip_on_bridge(&["addr", "add", &own, "dev", "bridge"])?;
+        ip_on_bridge(&["link", "set", "bridge", "up"])?;
         for number in 1..=u64::from(hosts.count) {
             let Host { namespace, ip: own } = hosts.host(number);
             let (port, own) = (port(number), format!("{own}/24"));
             ip(&["netns", "add", &namespace])?;
             let ends = ["link", "add", &port, "type", "veth", "peer", "name", "eth0"];
-            street_has(&[&ends[..], &["netns", &namespace]].concat())?;
-            street_has(&["link", "set", &port, "master", "bridge", "up"])?;
+            ip_on_bridge(&[&ends[..], &["netns", &namespace]].concat())?;
+            ip_on_bridge(&["link", "set", &port, "master", "bridge", "up"])?;
             ip(&["-n", &namespace, "addr", "add", &own, "dev", "eth0"])?;
             ip(&["-n", &namespace, "link", "set", "eth0", "up"])?;
             ip(&["-n", &namespace, "link", "set", "lo", "up"])?;
         }
-        Ok(Some(made))
+        Ok(Some(guard))
     }
 }
 
-impl Drop for Made<'_> {
+impl Drop for NamespaceGuard<'_> {
     fn drop(&mut self) {
         let hosts = (1..=u64::from(self.0.count)).map(|number| self.0.host(number).namespace);
-        for namespace in hosts.chain([self.0.street()]) {
-            // Not every one needs to be there when making them failed.
+        for namespace in hosts.chain([self.0.bridge_namespace()]) {
+            // Some may not exist if creation failed partway.
             let _ = run_ip(&["netns", "del", &namespace]);
         }
     }
 }
 
-/// The bridge's end of the cable to a host.
+/// Returns the name of the bridge's end of the veth pair to a host.
 fn port(number: u64) -> String {
     format!("port{number}")
 }
 
-fn ip(words: &[&str]) -> Result<Output> {
-    let output = run_ip(words)?;
+fn ip(args: &[&str]) -> Result<Output> {
+    let output = run_ip(args)?;
     if output.status.success() {
         return Ok(output);
     }
-    bail!("ip {words:?}: {}", String::from_utf8_lossy(&output.stderr))
+    bail!("ip {args:?}: {}", String::from_utf8_lossy(&output.stderr))
 }
 
-fn run_ip(words: &[&str]) -> Result<Output> {
-    let output = Command::new(PROGRAM).args(words).output();
+fn run_ip(args: &[&str]) -> Result<Output> {
+    let output = Command::new(PROGRAM).args(args).output();
     output.context("run ip, of Debian's package iproute2")
 }

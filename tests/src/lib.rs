@@ -1,9 +1,10 @@
-//! Tests that need several crates or processes: end-to-end flows, faults, crashes and the structure of
-//! the workspace.
+//! Tests that need several crates or processes: end-to-end flows, faults, crashes and the structure
+//! of the workspace.
 //!
-//! This library holds their shared support: pools and clusters as real processes, proxies between nodes,
-//! operator commands, a scripted miner, a load generator, chaos runs with their audit, waiting for
-//! conditions, and seeds.
+//! This library contains their shared support: pools and clusters as real processes, proxies
+//! between nodes, CLI commands, a scripted miner, a load generator, polling and
+//! seeds. Start with [`processes::Pool`] for a single node and [`cluster::ClusterPool`] for a
+//! cluster.
 
 #![forbid(unsafe_code)]
 
@@ -33,7 +34,7 @@ pub mod tls;
 
 pub mod acme;
 
-pub mod names;
+pub mod dns_client;
 
 pub mod hosts;
 
@@ -41,7 +42,7 @@ pub mod prometheus;
 
 pub mod s3;
 
-pub mod story;
+pub mod scenario;
 
 pub mod credits;
 
@@ -55,7 +56,7 @@ pub mod disk;
 
 pub mod upgrade;
 
-pub mod chaos;
+pub mod load;
 
 pub mod random;
 

@@ -1,4 +1,4 @@
-//! A scripted stratum client: it sends what a test tells it to and remembers every answer.
+//! A scripted stratum client that sends messages on behalf of a test and records every response.
 
 use std::collections::HashMap;
 use std::net::SocketAddr;
@@ -11,42 +11,39 @@ use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::net::TcpStream;
 use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
 
-/// One connection.
+/// One stratum connection.
 pub struct ScriptedMiner {
     reader: tokio::io::Lines<BufReader<OwnedReadHalf>>,
     writer: OwnedWriteHalf,
     next_id: u64,
     next_nonce: u64,
     hasher: Hasher,
-    /// Extra nonce the pool gave.
+    /// The extra nonce assigned by the pool.
     pub extra_nonce: String,
-    /// Key of the pool.
+    /// The pool's public key.
     pub pool_key: String,
-    /// Newest job: id, timestamp, work hash, algorithm.
+    /// The latest job: id, timestamp, work hash, algorithm.
     pub job: Option<[String; 4]>,
-    /// Newest difficulty.
+    /// The latest difficulty.
     pub difficulty: u64,
-    unanswered: HashMap<u64, ()>,
-    /// Shares answered "accepted".
+    pending: HashMap<u64, ()>,
+    /// Number of accepted shares.
     pub accepted: u64,
-    /// Messages of the shares that were refused.
-    pub refused: Vec<String>,
+    /// Error messages of rejected shares.
+    pub rejected: Vec<String>,
+    /// The pool's latest notice, which explains why it closes the connection.
+    close_message: String,
 }
 
 impl ScriptedMiner {
-    /// Connects, subscribes and authorizes, and waits for the first job.
-    ///
-    /// # Errors
-    /// When the pool refuses or does not answer.
+    /// Connects, subscribes, authorizes, and waits for the first job.
     pub async fn connect(
         pool: SocketAddr,
         address: &str,
         worker: &str,
         password: &str,
     ) -> Result<Self> {
-        let stream = TcpStream::connect(pool)
-            .await
-            .context("connect to the pool")?;
+        let stream = TcpStream::connect(pool).await.context("connect to the pool")?;
         stream.set_nodelay(true).context("set nodelay")?;
         let (reader, writer) = stream.into_split();
         let mut miner = Self {
@@ -59,9 +56,10 @@ impl ScriptedMiner {
             pool_key: String::new(),
             job: None,
             difficulty: 0,
-            unanswered: HashMap::new(),
+            pending: HashMap::new(),
             accepted: 0,
-            refused: Vec::new(),
+            rejected: Vec::new(),
+            close_message: String::new(),
         };
         miner.send(&json!({"id":1,"method":"mining.subscribe","params":["raftpool-tests/1",["xel/v3"]]})).await?;
         miner
@@ -73,26 +71,16 @@ impl ScriptedMiner {
         Ok(miner)
     }
 
-    /// Sends one message.
-    ///
-    /// # Errors
-    /// When the connection is gone.
     pub async fn send(&mut self, message: &Value) -> Result<()> {
-        self.writer
-            .write_all(format!("{message}\n").as_bytes())
-            .await
-            .context("send")
+        self.writer.write_all(format!("{message}\n").as_bytes()).await.context("send")
     }
 
-    /// Submits a nonce for the newest job without waiting for the answer.
-    ///
-    /// # Errors
-    /// When the connection is gone.
+    /// Submits a nonce for the latest job without waiting for the response. Returns the request id.
     pub async fn submit(&mut self, nonce: u64) -> Result<u64> {
         let job = self.job.as_ref().context("a job")?[0].clone();
         let id = self.next_id;
         self.next_id += 1;
-        self.unanswered.insert(id, ());
+        self.pending.insert(id, ());
         self.send(
             &json!({"id":id,"method":"mining.submit","params":["w", job, format!("{nonce:016x}")]}),
         )
@@ -100,10 +88,7 @@ impl ScriptedMiner {
         Ok(id)
     }
 
-    /// Submits `count` further nonces that this connection has not used.
-    ///
-    /// # Errors
-    /// When the connection is gone.
+    /// Submits `count` nonces that this connection has not used yet.
     pub async fn submit_fresh(&mut self, count: u64) -> Result<()> {
         for _ in 0..count {
             self.next_nonce += 1;
@@ -112,11 +97,8 @@ impl ScriptedMiner {
         Ok(())
     }
 
-    /// Finds a share that meets `difficulty`, submits it and reads the answer. New jobs are taken up
-    /// meanwhile: a search of bad luck outlasts the job that it began with.
-    ///
-    /// # Errors
-    /// When a job's fields are not what they should be, or the pool does not answer.
+    /// Finds a share that meets `difficulty`, submits it and reads the response. Switches to new
+    /// jobs as they arrive, because an unlucky search can outlast its job.
     pub async fn mine(&mut self, difficulty: u64) -> Result<()> {
         loop {
             while self.read_within(Duration::ZERO).await?.is_some() {}
@@ -125,7 +107,7 @@ impl ScriptedMiner {
             }
         }
         self.submit(self.next_nonce).await?;
-        self.read_answers().await
+        self.read_responses().await
     }
 
     fn next_nonce_meets(&mut self, difficulty: u64) -> Result<bool> {
@@ -142,24 +124,18 @@ impl ScriptedMiner {
         Ok(target.is_met_by(&self.hasher.hash(algorithm, &work)?))
     }
 
-    /// Shares that were sent and have no answer.
-    pub fn unanswered(&self) -> u64 {
-        self.unanswered.len() as u64
+    /// Returns the number of shares that await a response.
+    pub fn pending(&self) -> u64 {
+        self.pending.len() as u64
     }
 
-    /// Reads one message and takes note of it.
-    ///
-    /// # Errors
-    /// When none comes in time, or the connection is gone.
+    /// Reads and handles one message, failing on timeout.
     pub async fn read_one(&mut self, deadline: Duration) -> Result<Value> {
         let message = tokio::time::timeout(deadline, self.read()).await;
         message.context("no message in time")?
     }
 
-    /// As `read_one`, but `None` when no message comes in time.
-    ///
-    /// # Errors
-    /// When the connection is gone.
+    /// Like `read_one`, but returns `None` on timeout.
     pub async fn read_within(&mut self, wait: Duration) -> Result<Option<Value>> {
         let message = tokio::time::timeout(wait, self.read()).await;
         message.ok().transpose()
@@ -167,46 +143,40 @@ impl ScriptedMiner {
 
     async fn read(&mut self) -> Result<Value> {
         let line = self.reader.next_line().await;
-        let line = line
-            .context("read")?
-            .context("the pool closed the connection")?;
+        let closed = || format!("the pool closed the connection{}", self.close_message);
+        let line = line.with_context(closed)?.with_context(closed)?;
         let message: Value = serde_json::from_str(&line).with_context(|| line.clone())?;
-        self.note(&message)?;
+        self.handle_message(&message)?;
         Ok(message)
     }
 
-    /// Reads until every share has its answer.
-    ///
-    /// # Errors
-    /// When the answers do not come in time.
-    pub async fn read_answers(&mut self) -> Result<()> {
-        while !self.unanswered.is_empty() {
+    /// Reads until every share has a response.
+    pub async fn read_responses(&mut self) -> Result<()> {
+        while !self.pending.is_empty() {
             self.read_one(Duration::from_secs(20)).await?;
         }
         Ok(())
     }
 
-    fn note(&mut self, message: &Value) -> Result<()> {
+    fn handle_message(&mut self, message: &Value) -> Result<()> {
         match message["method"].as_str() {
             Some("mining.notify") => {
                 let text = |index: usize| {
-                    message["params"][index]
-                        .as_str()
-                        .map(String::from)
-                        .context("notify")
+                    message["params"][index].as_str().map(String::from).context("notify")
                 };
                 self.job = Some([text(0)?, text(1)?, text(2)?, text(3)?]);
             }
             Some("mining.set_difficulty") => {
                 self.difficulty = message["params"][0].as_u64().context("difficulty")?;
             }
+            Some("mining.print") => self.close_message = format!(": {}", message["params"][1]),
             Some(_) => {}
-            None => self.note_answer(message)?,
+            None => self.handle_response(message)?,
         }
         Ok(())
     }
 
-    fn note_answer(&mut self, message: &Value) -> Result<()> {
+    fn handle_response(&mut self, message: &Value) -> Result<()> {
         match message["id"].as_u64() {
             Some(1) => {
                 self.extra_nonce = message["result"][1].as_str().context("extra nonce")?.into();
@@ -215,15 +185,15 @@ impl ScriptedMiner {
             Some(2) if message["result"] != json!(true) => bail!("not authorized: {message}"),
             Some(2) => {}
             Some(id) => {
-                if self.unanswered.remove(&id).is_none() {
+                if self.pending.remove(&id).is_none() {
                     bail!("an answer to nothing: {message}");
                 }
                 match message["result"] == json!(true) {
                     true => self.accepted += 1,
-                    false => self.refused.push(message["error"]["message"].to_string()),
+                    false => self.rejected.push(message["error"]["message"].to_string()),
                 }
             }
-            None => {}
+            None => self.close_message = format!(": {}", message["error"]["message"]),
         }
         Ok(())
     }

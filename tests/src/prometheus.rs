@@ -1,7 +1,8 @@
-//! Prometheus itself, with the alert rules of `ops/prometheus`, asking the nodes of a test.
+//! Runs a real Prometheus server that scrapes the test's nodes and evaluates the alert rules in
+//! `ops/prometheus`.
 //!
-//! The rules are the committed ones in a hurry: what has to last for minutes or hours has to last
-//! for a second, rates are taken over [`WINDOW`], and what grows old is old after five seconds.
+//! The committed rules are used with shortened durations: `for` clauses become one second, rates
+//! use [`WINDOW`], and age thresholds become five seconds.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -17,25 +18,19 @@ use crate::node::NodeProcess;
 use crate::processes::DEADLINE;
 use crate::wait;
 
-/// What the windows of rates are shortened to.
+/// The shortened rate window.
 const WINDOW: &str = "[10s]";
-/// Windows in the rules, other than the one of a day, in which the fate of blocks is counted.
+/// The windows to shorten. Excludes the one-day window over which block outcomes are counted.
 const WINDOWS: [&str; 4] = ["[5m]", "[10m]", "[15m]", "[6h]"];
-/// Ages in the rules, and what they are shortened to.
+/// Age thresholds in the rules, and their replacements.
 const AGES: [(&str, &str); 2] = [
-    (
-        "raftpool_template_age_seconds > 60",
-        "raftpool_template_age_seconds > 5",
-    ),
-    (
-        r#"raftpool_payout_open_age_seconds{coin!="monero"}) > 3600"#,
-        r#"raftpool_payout_open_age_seconds{coin!="monero"}) > 5"#,
-    ),
+    ("raftpool_template_age_seconds > 60", "raftpool_template_age_seconds > 5"),
+    ("raftpool_payout_open_age_seconds) > 3600", "raftpool_payout_open_age_seconds) > 5"),
 ];
 
-/// A running Prometheus. It ends when this is dropped.
+/// A running Prometheus server, which is killed on drop.
 pub struct Prometheus {
-    // Dropped before its files go.
+    // Declared first, so that the process is killed before its files are removed.
     _child: Child,
     directory: TempDir,
     http: reqwest::Client,
@@ -44,16 +39,13 @@ pub struct Prometheus {
 }
 
 impl Prometheus {
-    /// Starts it, without anybody to ask.
-    ///
-    /// # Errors
-    /// When it does not come up, or the rules are not as expected.
+    /// Starts a server with no scrape targets.
     pub async fn start() -> Result<Self> {
         let directory = tempfile::tempdir().context("make a directory")?;
         let at = |name: &str| directory.path().join(name);
-        std::fs::write(at("rules.yml"), hurried(&committed_rules()?)?)?;
+        std::fs::write(at("rules.yml"), shorten_durations(&committed_rules()?)?)?;
         std::fs::write(at("targets.json"), "[]")?;
-        // JSON is YAML.
+        // JSON is valid YAML.
         let configuration = json!({
             "global": {"scrape_interval": "1s", "evaluation_interval": "1s"},
             "rule_files": ["rules.yml"],
@@ -78,9 +70,7 @@ impl Prometheus {
         let prometheus = Self {
             _child: child,
             directory,
-            http: reqwest::Client::builder()
-                .timeout(Duration::from_secs(5))
-                .build()?,
+            http: reqwest::Client::builder().timeout(Duration::from_secs(5)).build()?,
             url: format!("http://{address}"),
             targets: BTreeMap::new(),
         };
@@ -92,15 +82,11 @@ impl Prometheus {
         Ok(prometheus)
     }
 
-    /// Asks these nodes from now on, where they are now; one that does not run, where it was.
-    ///
-    /// # Errors
-    /// When the file with the targets cannot be written.
-    pub fn watch(&mut self, nodes: &[&NodeProcess]) -> Result<()> {
+    /// Scrapes these nodes at their current addresses. A stopped node keeps its previous address.
+    pub fn set_targets(&mut self, nodes: &[&NodeProcess]) -> Result<()> {
         for node in nodes {
             if let Some(address) = node.addresses().and_then(|known| known.health) {
-                self.targets
-                    .insert(node.name().to_owned(), address.to_string());
+                self.targets.insert(node.name().to_owned(), address.to_string());
             }
         }
         let targets: Vec<&String> = self.targets.values().collect();
@@ -110,15 +96,12 @@ impl Prometheus {
         std::fs::rename(&new, &file).context("place the targets")
     }
 
-    /// Waits until every node that is watched has been asked for a whole window.
-    ///
-    /// # Errors
-    /// At the deadline.
-    pub async fn has_seen_enough(&self) -> Result<()> {
+    /// Waits until every target has been scraped for a whole window.
+    pub async fn wait_for_scrapes(&self) -> Result<()> {
         let query = "min(count_over_time(up[1h]))";
         wait::until("every node was asked again and again", DEADLINE, || async {
-            let answer = self.get(&format!("/api/v1/query?query={query}")).await?;
-            let value = answer["data"]["result"][0]["value"][1].as_str();
+            let response = self.get(&format!("/api/v1/query?query={query}")).await?;
+            let value = response["data"]["result"][0]["value"][1].as_str();
             let times: u32 = value.context("no node was asked")?.parse()?;
             Ok((times > 15).then_some(()))
         })
@@ -126,23 +109,17 @@ impl Prometheus {
         .with_context(|| self.log())
     }
 
-    /// The alerts that fire.
-    ///
-    /// # Errors
-    /// When it does not answer.
+    /// Returns the names of the firing alerts.
     pub async fn firing(&self) -> Result<BTreeSet<String>> {
-        let answer = self.get("/api/v1/alerts").await?;
-        let alerts = answer["data"]["alerts"].as_array().context("alerts")?;
+        let response = self.get("/api/v1/alerts").await?;
+        let alerts = response["data"]["alerts"].as_array().context("alerts")?;
         let firing = alerts.iter().filter(|alert| alert["state"] == "firing");
         let names = firing.filter_map(|alert| alert["labels"]["alertname"].as_str());
         Ok(names.map(str::to_owned).collect())
     }
 
-    /// Waits until all of these alerts fire.
-    ///
-    /// # Errors
-    /// At the deadline, with those that do.
-    pub async fn fires(&self, wanted: &[&str]) -> Result<()> {
+    /// Waits until all of these alerts are firing.
+    pub async fn wait_firing(&self, wanted: &[&str]) -> Result<()> {
         wait::until(&format!("{wanted:?} fire"), DEADLINE, || async {
             let firing = self.firing().await?;
             let fire = wanted.iter().all(|name| firing.contains(*name));
@@ -154,11 +131,8 @@ impl Prometheus {
         Ok(())
     }
 
-    /// Waits until none of these alerts fires.
-    ///
-    /// # Errors
-    /// At the deadline, with those that do.
-    pub async fn is_over(&self, ended: &[&str]) -> Result<()> {
+    /// Waits until none of these alerts is firing.
+    pub async fn wait_resolved(&self, ended: &[&str]) -> Result<()> {
         wait::until(&format!("{ended:?} end"), DEADLINE, || async {
             let firing = self.firing().await?;
             let fire = ended.iter().any(|name| firing.contains(*name));
@@ -169,8 +143,8 @@ impl Prometheus {
     }
 
     async fn get(&self, path: &str) -> Result<Value> {
-        let answer = self.http.get(format!("{}{path}", self.url)).send().await?;
-        Ok(answer.error_for_status()?.json().await?)
+        let response = self.http.get(format!("{}{path}", self.url)).send().await?;
+        Ok(response.error_for_status()?.json().await?)
     }
 
     fn log(&self) -> String {
@@ -183,7 +157,7 @@ fn committed_rules() -> Result<String> {
     std::fs::read_to_string(&path).with_context(|| format!("read {}", path.display()))
 }
 
-fn hurried(rules: &str) -> Result<String> {
+fn shorten_durations(rules: &str) -> Result<String> {
     let mut text = String::new();
     for line in rules.lines() {
         let indent = line.len() - line.trim_start().len();
@@ -195,9 +169,9 @@ fn hurried(rules: &str) -> Result<String> {
     for window in WINDOWS {
         text = text.replace(window, WINDOW);
     }
-    for (usual, short) in AGES {
-        ensure!(text.contains(usual), "no rule says {usual}");
-        text = text.replace(usual, short);
+    for (original, short) in AGES {
+        ensure!(text.contains(original), "no rule says {original}");
+        text = text.replace(original, short);
     }
     Ok(text)
 }

@@ -1,92 +1,109 @@
-//! A small TCP proxy on every link between nodes: delay, stalls, and cuts in one or both
-//! directions.
+//! A TCP proxy on every link between nodes, which injects delays and partitions in one or
+//! both directions.
 //!
-//! Every node advertises the address of its front, a listener of this process, which carries each
-//! connection on to the node's own listener. Who connects is told by the source address: node `i`
-//! connects from `127.0.0.(10 + i)`. Bytes from node `i` to node `j` pass the way `(i, j)`,
-//! whichever of the two opened the connection; so a cut of one way strikes the requests of one
-//! node and the answers of the other, as a broken wire would.
+//! Every node advertises the address of its proxy, a listener in this process that forwards each
+//! connection to the node's own listener. The connecting node is identified by its source address:
+//! node `i` connects from `127.0.0.(10 + i)`. Bytes from node `i` to node `j` use the directed link
+//! `(i, j)`, regardless of which node opened the connection. Cutting one direction therefore
+//! affects the requests of one node and the responses of the other, as a broken wire would.
 //!
-//! Surprising: a held way loses nothing. TCP repeats what was lost, so bytes wait until the way
-//! is open again, or until one end gives the connection up.
+//! A held link loses no data. TCP would retransmit it, so bytes wait until the link reopens or one
+//! end closes the connection.
 
 mod connection;
-mod ways;
+mod links;
 
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
 
 use tokio::net::{TcpListener, TcpStream};
+use tokio::sync::watch;
 use tokio::task::{JoinHandle, JoinSet};
 
-pub use ways::{Passage, Way, Ways};
+pub use links::{Links, ProxyLink};
 
-/// Added to a node's id in the last byte of the address it connects from.
+/// Added to a node's id to form the last byte of its source address.
 const SOURCE_OFFSET: u64 = 10;
 
-/// Says where a node listens at present, if it does.
+/// Returns the node's current listen address, if it is listening.
 pub type Backend = Arc<dyn Fn() -> Option<SocketAddr> + Send + Sync>;
 
-/// The address from which a node connects to others.
+/// Returns the source address from which a node connects to its peers.
 ///
 /// # Panics
-/// When the id is larger than 245, more than any test has nodes.
+///
+/// Panics if the id is larger than 245, which no test reaches.
 pub fn source_address(node_id: u64) -> IpAddr {
     let last = u8::try_from(SOURCE_OFFSET + node_id).expect("tests have few nodes");
     IpAddr::V4(Ipv4Addr::new(127, 0, 0, last))
 }
 
-/// The listener in front of one node. Dropping it ends it and all its connections.
-pub struct Front {
+/// The proxy listener in front of one node. Dropping it closes the listener and all its
+/// connections.
+pub struct NodeProxy {
     address: SocketAddr,
-    strangers: Arc<AtomicU64>,
-    accepting: JoinHandle<()>,
+    is_listening: watch::Sender<bool>,
+    accept_task: JoinHandle<()>,
 }
 
-impl Front {
-    /// Opens a listener for connections to `node_id`, which are carried on to `backend`.
-    ///
-    /// # Errors
-    /// When there is no free port.
-    pub async fn open(ways: Ways, node_id: u64, backend: Backend) -> io::Result<Self> {
+impl NodeProxy {
+    /// Opens a listener for connections to `node_id`, which are forwarded to `backend`.
+    pub async fn open(links: Links, node_id: u64, backend: Backend) -> io::Result<Self> {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?;
         let address = listener.local_addr()?;
-        let strangers = Arc::new(AtomicU64::new(0));
-        let accepting = accept(listener, ways, node_id, backend, strangers.clone());
-        Ok(Self {
-            address,
-            strangers,
-            accepting: tokio::spawn(accepting),
-        })
+        let (is_listening, switch) = watch::channel(true);
+        let port = Port { address, listener: Some(listener), switch };
+        let accept_task = accept(port, links, node_id, backend);
+        let accept_task = tokio::spawn(accept_task);
+        Ok(Self { address, is_listening, accept_task })
     }
 
-    /// Where the others find the node.
+    /// Closes or reopens the port. While it is closed, connections are refused, as by a host whose
+    /// node has exited.
+    pub fn set_listening(&self, is_listening: bool) {
+        self.is_listening.send_replace(is_listening);
+    }
+
+    /// Returns the address at which peers reach the node.
     pub fn address(&self) -> SocketAddr {
         self.address
     }
-
-    /// Connections that came from no node's address. Their links could not be cut, so a test that
-    /// sees one proves nothing.
-    pub fn strangers(&self) -> u64 {
-        self.strangers.load(Ordering::Relaxed)
-    }
 }
 
-impl Drop for Front {
+impl Drop for NodeProxy {
     fn drop(&mut self) {
-        self.accepting.abort();
+        self.accept_task.abort();
     }
 }
 
-async fn accept(
-    listener: TcpListener,
-    ways: Ways,
-    to: u64,
-    backend: Backend,
-    strangers: Arc<AtomicU64>,
-) {
+/// A listener that can be closed and reopened.
+struct Port {
+    address: SocketAddr,
+    listener: Option<TcpListener>,
+    switch: watch::Receiver<bool>,
+}
+
+impl Port {
+    async fn accept(&mut self) -> io::Result<(TcpStream, SocketAddr)> {
+        loop {
+            if let Some(listener) = &self.listener {
+                tokio::select! {
+                    accepted = listener.accept() => return accepted,
+                    _ = self.switch.wait_for(|is_listening| !is_listening) => {}
+                }
+            }
+            self.listener = None;
+            if self.switch.wait_for(|is_listening| *is_listening).await.is_err() {
+                // The proxy was dropped, and this task is about to be aborted.
+                return std::future::pending().await;
+            }
+            self.listener = Some(TcpListener::bind(self.address).await?);
+        }
+    }
+}
+
+async fn accept(mut listener: Port, links: Links, to: u64, backend: Backend) {
     let mut connections = JoinSet::new();
     loop {
         let accepted = tokio::select! {
@@ -97,12 +114,11 @@ async fn accept(
             continue;
         };
         let Some(from) = node_of(source) else {
-            strangers.fetch_add(1, Ordering::Relaxed);
             reset(incoming);
             continue;
         };
-        connections.spawn(connection::carry(
-            ways.clone(),
+        connections.spawn(connection::forward_connection(
+            links.clone(),
             (from, to),
             incoming,
             backend.clone(),
@@ -117,13 +133,11 @@ fn node_of(source: SocketAddr) -> Option<u64> {
     let [127, 0, 0, last] = address.octets() else {
         return None;
     };
-    u64::from(last)
-        .checked_sub(SOURCE_OFFSET)
-        .filter(|node_id| *node_id > 0)
+    u64::from(last).checked_sub(SOURCE_OFFSET).filter(|node_id| *node_id > 0)
 }
 
-/// Closes a connection so that its other end notices at once.
+/// Closes a connection with a TCP reset, which the peer detects immediately.
 fn reset(stream: TcpStream) {
-    // Without it the system would close in order, as a peer that has finished.
+    // Without zero linger, the close would be graceful, as if the peer had finished.
     let _ = stream.set_zero_linger();
 }

@@ -1,58 +1,38 @@
-//! The shape of the house, checked: crates, edges, what may reach what, and tidiness of files.
+//! Checks the workspace structure: crates, dependency edges, transitive dependencies and source
+//! file conventions.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use cargo_metadata::{DependencyKind, Metadata, MetadataCommand, PackageId};
 
-/// Who may depend on whom (ARCHITECTURE, components). The node and the tests may use everything.
+/// Allowed dependencies of each crate (ARCHITECTURE, components). The node and the tests may use
+/// any crate.
 const ALLOWED: &[(&str, &[&str])] = &[
     ("raftpool-proto", &[]),
     ("raftpool-ledger", &["raftpool-proto"]),
     ("raftpool-store", &["raftpool-proto", "raftpool-ledger"]),
-    (
-        "raftpool-raft",
-        &["raftpool-proto", "raftpool-ledger", "raftpool-store"],
-    ),
+    ("raftpool-raft", &["raftpool-proto", "raftpool-ledger", "raftpool-store"]),
     ("raftpool-pow", &[]),
     ("raftpool-chain", &["raftpool-pow"]),
-    (
-        "raftpool-monero-chain",
-        &["raftpool-coin", "raftpool-ledger"],
-    ),
+    ("raftpool-monero-chain", &["raftpool-coin", "raftpool-ledger"]),
     ("raftpool-devnet", &["raftpool-chain", "raftpool-pow"]),
     ("raftpool-coin", &["raftpool-ledger"]),
     ("raftpool-stratum", &["raftpool-ledger", "raftpool-coin"]),
     (
         "raftpool-xelis-mining",
-        &[
-            "raftpool-ledger",
-            "raftpool-coin",
-            "raftpool-stratum",
-            "raftpool-chain",
-            "raftpool-pow",
-        ],
+        &["raftpool-ledger", "raftpool-coin", "raftpool-stratum", "raftpool-chain", "raftpool-pow"],
     ),
     ("raftpool-payout", &["raftpool-ledger", "raftpool-coin"]),
     (
         "raftpool-xelis-payout",
-        // The payout service only for its tests.
-        &[
-            "raftpool-ledger",
-            "raftpool-coin",
-            "raftpool-chain",
-            "raftpool-payout",
-        ],
+        // The payout service is only used in tests.
+        &["raftpool-ledger", "raftpool-coin", "raftpool-chain", "raftpool-payout"],
     ),
     (
         "raftpool-monero-payout",
-        // The payout service only for its tests.
-        &[
-            "raftpool-ledger",
-            "raftpool-coin",
-            "raftpool-monero-chain",
-            "raftpool-payout",
-        ],
+        // The payout service is only used in tests.
+        &["raftpool-ledger", "raftpool-coin", "raftpool-monero-chain", "raftpool-payout"],
     ),
     ("raftpool-randomx", &[]),
     (
@@ -67,14 +47,11 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ),
     ("raftpool-secrets", &[]),
     ("raftpool-storage", &[]),
-    (
-        "raftpool-archive",
-        &["raftpool-proto", "raftpool-ledger", "raftpool-storage"],
-    ),
+    ("raftpool-archive", &["raftpool-proto", "raftpool-ledger", "raftpool-storage"]),
     ("raftpool-notify", &["raftpool-ledger", "raftpool-secrets"]),
     (
         "raftpool-gateway",
-        // Notifications only for their HTTP client.
+        // The notify crate is only used for its HTTP client.
         &["raftpool-ledger", "raftpool-secrets", "raftpool-notify"],
     ),
     ("raftpool-api", &["raftpool-ledger", "raftpool-secrets"]),
@@ -82,14 +59,12 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("raftpool", &["raftpool-node"]),
 ];
 
-const MAY_USE_ALL: &[&str] = &["raftpool-node", "raftpool-tests"];
+const MAY_USE_ALL: &[&str] = &["raftpool-node", "raftpool-tests", "raftpool-sim"];
 
-/// Libraries that must never reach a crate: they would make it impure, or slow to build.
+/// Libraries that a crate must not depend on, even transitively, because they would add I/O or slow
+/// down its build.
 const UNREACHABLE: &[(&str, &[&str])] = &[
-    (
-        "raftpool-ledger",
-        &["tokio", "rocksdb", "librocksdb-sys", "openraft"],
-    ),
+    ("raftpool-ledger", &["tokio", "rocksdb", "librocksdb-sys", "openraft"]),
     ("raftpool-stratum", &["rocksdb", "openraft"]),
     ("raftpool-xelis-mining", &["rocksdb", "openraft"]),
     ("raftpool-monero-mining", &["rocksdb", "openraft"]),
@@ -100,10 +75,7 @@ const UNREACHABLE: &[(&str, &[&str])] = &[
 ];
 
 fn root() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR"))
-        .parent()
-        .expect("tests lie in the root")
-        .to_owned()
+    Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("tests lie in the root").to_owned()
 }
 
 fn metadata() -> Metadata {
@@ -117,11 +89,8 @@ fn metadata() -> Metadata {
 #[test]
 fn crates_depend_only_along_the_allowed_edges() {
     let metadata = metadata();
-    let ours: BTreeSet<String> = metadata
-        .workspace_packages()
-        .iter()
-        .map(|package| package.name.to_string())
-        .collect();
+    let workspace: BTreeSet<String> =
+        metadata.workspace_packages().iter().map(|package| package.name.to_string()).collect();
     let known: BTreeSet<String> = ALLOWED
         .iter()
         .map(|(name, _)| *name)
@@ -129,39 +98,32 @@ fn crates_depend_only_along_the_allowed_edges() {
         .map(String::from)
         .collect();
     assert_eq!(
-        ours, known,
+        workspace, known,
         "the crate map of ARCHITECTURE and this table must name every crate"
     );
 
-    let mut wrong = Vec::new();
+    let mut violations = Vec::new();
     for package in metadata.workspace_packages() {
-        let Some((_, allowed)) = ALLOWED
-            .iter()
-            .find(|(name, _)| *name == package.name.as_str())
+        let Some((_, allowed)) = ALLOWED.iter().find(|(name, _)| *name == package.name.as_str())
         else {
             continue;
         };
         for dependency in &package.dependencies {
-            if ours.contains(&dependency.name) && !allowed.contains(&dependency.name.as_str()) {
-                wrong.push(format!("{} -> {}", package.name, dependency.name));
+            if workspace.contains(&dependency.name) && !allowed.contains(&dependency.name.as_str())
+            {
+                violations.push(format!("{} -> {}", package.name, dependency.name));
             }
         }
     }
-    assert!(
-        wrong.is_empty(),
-        "edges that the architecture does not allow: {wrong:?}"
-    );
+    assert!(violations.is_empty(), "edges that the architecture does not allow: {violations:?}");
 }
 
 #[test]
 fn pure_crates_stay_pure() {
     let metadata = metadata();
     let resolve = metadata.resolve.as_ref().expect("a resolved graph");
-    let names: BTreeMap<&PackageId, &str> = metadata
-        .packages
-        .iter()
-        .map(|package| (&package.id, package.name.as_str()))
-        .collect();
+    let names: BTreeMap<&PackageId, &str> =
+        metadata.packages.iter().map(|package| (&package.id, package.name.as_str())).collect();
     for (crate_name, forbidden) in UNREACHABLE {
         let start = metadata
             .workspace_packages()
@@ -169,30 +131,21 @@ fn pure_crates_stay_pure() {
             .find(|package| package.name.as_str() == *crate_name)
             .unwrap_or_else(|| panic!("no crate {crate_name}"));
         let mut reached = BTreeSet::new();
-        let mut open = vec![&start.id];
-        while let Some(id) = open.pop() {
+        let mut pending = vec![&start.id];
+        while let Some(id) = pending.pop() {
             if !reached.insert(names[id]) {
                 continue;
             }
-            let node = resolve
-                .nodes
-                .iter()
-                .find(|node| &node.id == id)
-                .expect("a node");
+            let node = resolve.nodes.iter().find(|node| &node.id == id).expect("a node");
             for dependency in &node.deps {
-                let is_normal = dependency
-                    .dep_kinds
-                    .iter()
-                    .any(|kind| kind.kind == DependencyKind::Normal);
+                let is_normal =
+                    dependency.dep_kinds.iter().any(|kind| kind.kind == DependencyKind::Normal);
                 if is_normal {
-                    open.push(&dependency.pkg);
+                    pending.push(&dependency.pkg);
                 }
             }
         }
-        let found: Vec<_> = forbidden
-            .iter()
-            .filter(|name| reached.contains(*name))
-            .collect();
+        let found: Vec<_> = forbidden.iter().filter(|name| reached.contains(*name)).collect();
         assert!(found.is_empty(), "{found:?} must not reach {crate_name}");
     }
 }
@@ -201,16 +154,8 @@ fn pure_crates_stay_pure() {
 fn only_the_store_links_rocksdb() {
     let metadata = metadata();
     for package in metadata.workspace_packages() {
-        let links = package
-            .dependencies
-            .iter()
-            .any(|dependency| dependency.name == "rocksdb");
-        assert_eq!(
-            links,
-            package.name.as_str() == "raftpool-store",
-            "{}",
-            package.name
-        );
+        let links = package.dependencies.iter().any(|dependency| dependency.name == "rocksdb");
+        assert_eq!(links, package.name.as_str() == "raftpool-store", "{}", package.name);
     }
 }
 
@@ -231,12 +176,12 @@ fn randomx_is_not_built_for_the_cpu_of_the_build_host() {
 #[test]
 fn each_crate_has_one_integration_test_binary_that_includes_every_file() {
     let metadata = metadata();
-    let mut wrong = Vec::new();
+    let mut violations = Vec::new();
     for package in metadata.workspace_packages() {
         let binaries = package.targets.iter().filter(|target| target.is_test());
         let roots: Vec<_> = binaries.map(|target| &target.src_path).collect();
         if roots.len() > 1 {
-            wrong.push(format!("{}: {roots:?}", package.name));
+            violations.push(format!("{}: {roots:?}", package.name));
         }
         for main in roots.iter().filter(|root| root.ends_with("main.rs")) {
             let declared = std::fs::read_to_string(main).expect("read main.rs");
@@ -246,57 +191,47 @@ fn each_crate_has_one_integration_test_binary_that_includes_every_file() {
                 let is_module = path.extension() == Some("rs") || path.join("mod.rs").exists();
                 let line = format!("mod {};", path.file_stem().expect("a name"));
                 if is_module && path != **main && !declared.contains(&line) {
-                    wrong.push(format!("{main} lacks `{line}`"));
+                    violations.push(format!("{main} lacks `{line}`"));
                 }
             }
         }
     }
-    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+    assert!(violations.is_empty(), "{}", violations.join("\n"));
 }
 
 #[test]
-fn source_files_hold_one_idea_each() {
-    let mut wrong = Vec::new();
+fn source_files_follow_conventions() {
+    let mut violations = Vec::new();
     for file in source_files() {
         let text = std::fs::read_to_string(&file).expect("read a source file");
-        let name = file
-            .strip_prefix(root())
-            .expect("inside the root")
-            .display()
-            .to_string();
+        let name = file.strip_prefix(root()).expect("inside the root").display().to_string();
         let is_test = name.contains("/tests") || is_tool(&name);
-        let code = text
-            .split("#[cfg(test)]\nmod tests {")
-            .next()
-            .unwrap_or_default();
+        let code = text.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default();
         let lines = code.lines().count();
         if !is_test && lines > 500 {
-            wrong.push(format!("{name}: {lines} lines, 500 at most"));
+            violations.push(format!("{name}: {lines} lines, 500 at most"));
         }
-        // A child module of tests speaks of the module it stands in.
+        // A `tests.rs` module is described by its parent.
         if !text.starts_with("//!") && !text.starts_with("#!") && !name.ends_with("/tests.rs") {
-            wrong.push(format!("{name}: does not begin with a module comment"));
+            violations.push(format!("{name}: does not begin with a module comment"));
         }
         for (number, line) in text.lines().enumerate().filter(|_| !is_test) {
-            // Spelled apart so that this file does not find itself.
-            for mark in [
-                concat!("TO", "DO"),
-                concat!("FIX", "ME"),
-                concat!("unimple", "mented!"),
-            ] {
+            // Split so that this file does not match itself.
+            for mark in [concat!("TO", "DO"), concat!("FIX", "ME"), concat!("unimple", "mented!")] {
                 if line.contains(mark) {
-                    wrong.push(format!("{name}:{}: {mark}", number + 1));
+                    violations.push(format!("{name}:{}: {mark}", number + 1));
                 }
             }
         }
         if text.contains(concat!("#[ig", "nore")) {
-            wrong.push(format!("{name}: an ignored test"));
+            violations.push(format!("{name}: an ignored test"));
         }
     }
-    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+    assert!(violations.is_empty(), "{}", violations.join("\n"));
 }
 
-/// Clippy finds the calls, which `clippy.toml` lists; this test finds a crate that escapes the lint.
+/// Clippy flags the calls listed in `clippy.toml`; this test catches a crate that does not enable
+/// the lint.
 #[test]
 fn library_crates_read_no_clock_and_no_environment() {
     const DENY: &str = "#![cfg_attr(not(test), deny(clippy::disallowed_methods))]";
@@ -310,22 +245,20 @@ fn library_crates_read_no_clock_and_no_environment() {
     }
 }
 
-/// Programs beside the crates: they are binaries of their own.
+/// Returns whether the file belongs to a benchmark, example or build script.
 fn is_tool(name: &str) -> bool {
     name.contains("/benches/") || name.contains("/examples/") || name.ends_with("build.rs")
 }
 
 fn source_files() -> Vec<PathBuf> {
     let mut files = Vec::new();
-    let mut open: Vec<PathBuf> = ["proto", "cluster", "node", "tests"]
-        .iter()
-        .map(|name| root().join(name))
-        .collect();
-    while let Some(directory) = open.pop() {
+    let mut pending: Vec<PathBuf> =
+        ["proto", "cluster", "node", "tests"].iter().map(|name| root().join(name)).collect();
+    while let Some(directory) = pending.pop() {
         for entry in std::fs::read_dir(directory).expect("list a directory") {
             let path = entry.expect("an entry").path();
             if path.is_dir() {
-                open.push(path);
+                pending.push(path);
             } else if path.extension().is_some_and(|extension| extension == "rs") {
                 files.push(path);
             }

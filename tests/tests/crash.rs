@@ -1,53 +1,52 @@
-//! Kills the node at random moments under load, and counts (promises P1 and P2).
+//! Kills the node at random moments under load and audits the share counts (guarantees P1 and P2).
 //!
-//! Method: several scripted miners send shares as fast as they are answered; the node is killed
-//! with SIGKILL at a random moment and started again; at the end every worker's credited shares
-//! lie between those that were answered "accepted" and those plus the ones that got no answer.
-//! Each connection is a worker of its own, so that a lost share of one cannot be hidden by a
-//! doubled one of another.
+//! Several scripted miners submit shares as fast as the node responds. The node is killed with
+//! SIGKILL at a random moment and restarted. At the end, each worker's credited count must be at
+//! least its accepted shares, and at most those plus the shares that got no response. Each
+//! connection is a separate worker, so that a double credit on one cannot mask a lost share on
+//! another.
 
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
+use raftpool_tests::cluster::{ClusterOptions, ClusterPool, HEALING_DEADLINE};
+use raftpool_tests::load::{Load, LoadOptions, NodeSelection};
 use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::processes::{DEADLINE, MINERS, Pool, PoolOptions};
 use raftpool_tests::random;
-use raftpool_tests::story::credited_by_worker;
+use raftpool_tests::scenario::credited_by_worker;
 use raftpool_tests::wait;
 use rand::Rng;
 
-/// What became of one connection's shares.
+/// Share outcomes of one connection.
 struct Tally {
     worker: String,
     accepted: u64,
-    unanswered: u64,
+    unacknowledged: u64,
 }
 
 /// Sends shares until the connection breaks.
 async fn mine(pool: std::net::SocketAddr, worker: String, depth: u64) -> Tally {
-    let mut tally = Tally {
-        worker,
-        accepted: 0,
-        unanswered: 0,
-    };
+    let mut tally = Tally { worker, accepted: 0, unacknowledged: 0 };
     let Ok(mut miner) = ScriptedMiner::connect(pool, MINERS[0], &tally.worker, "x").await else {
         return tally;
     };
     loop {
-        let missing = depth.saturating_sub(miner.unanswered());
+        let missing = depth.saturating_sub(miner.pending());
         let sent = miner.submit_fresh(missing).await;
         if sent.is_err() || miner.read_one(Duration::from_secs(10)).await.is_err() {
             break;
         }
     }
-    // What was answered before the crash may still lie in the socket's buffer.
+    // Responses sent before the crash may still be in the socket buffer.
     while miner.read_one(Duration::from_secs(1)).await.is_ok() {}
     tally.accepted = miner.accepted;
-    tally.unanswered = miner.unanswered();
+    tally.unacknowledged = miner.pending();
     tally
 }
 
-/// A miner sends more than `depth` shares only after it has read a response.
+/// Waits until a share has been acknowledged. A miner sends more than `depth` shares only after it
+/// has read a response.
 async fn wait_until_acknowledged(pool: &Pool, depth: u64) -> Result<()> {
     wait::until("a share is acknowledged", DEADLINE, || async {
         let credited = credited_by_worker(&pool.node, MINERS[0]).await?;
@@ -62,8 +61,7 @@ async fn acknowledged_shares_survive_kills_at_random_moments() -> Result<()> {
     let mut random = random::seeded();
     let rounds = random::rounds(8);
     let mut pool = Pool::start(PoolOptions::default()).await?;
-    pool.control("produce_blocks", serde_json::json!({"count": 1}))
-        .await?;
+    pool.control("produce_blocks", serde_json::json!({"count": 1})).await?;
     let mut tallies = Vec::new();
     for round in 0..rounds {
         let depth = random.random_range(1..64);
@@ -74,41 +72,47 @@ async fn acknowledged_shares_survive_kills_at_random_moments() -> Result<()> {
         if round == 0 {
             wait_until_acknowledged(&pool, depth).await?;
         }
-        // The moment of the crash is the point of the test, so this one wait is by the clock.
+        // The crash must occur at a random time, so this is a sleep and not a condition wait.
         tokio::time::sleep(Duration::from_millis(random.random_range(1..400))).await;
         pool.kill_node().await;
         for task in tasks {
             tallies.push(task.await.context("a miner's task")?);
         }
-        pool.start_node(&[])
-            .await
-            .with_context(|| format!("restart after round {round}"))?;
+        pool.start_node(&[]).await.with_context(|| format!("restart after round {round}"))?;
     }
     let accepted: u64 = tallies.iter().map(|tally| tally.accepted).sum();
-    let unanswered: u64 = tallies.iter().map(|tally| tally.unanswered).sum();
-    println!("{rounds} kills: {accepted} shares answered accepted, {unanswered} without an answer");
-    ensure!(
-        accepted > 0,
-        "no share was accepted: the test shows nothing"
+    let unacknowledged: u64 = tallies.iter().map(|tally| tally.unacknowledged).sum();
+    println!(
+        "{rounds} kills: {accepted} shares answered accepted, {unacknowledged} without an answer"
     );
+    ensure!(accepted > 0, "no share was accepted: the test shows nothing");
 
     let credited = credited_by_worker(&pool.node, MINERS[0]).await?;
-    for Tally {
-        worker,
-        accepted,
-        unanswered,
-    } in &tallies
-    {
+    for Tally { worker, accepted, unacknowledged } in &tallies {
         let credited = credited.get(worker).copied().unwrap_or(0);
+        ensure!(*accepted <= credited, "{worker}: {accepted} accepted, only {credited} credited");
         ensure!(
-            *accepted <= credited,
-            "{worker}: {accepted} accepted, only {credited} credited"
-        );
-        ensure!(
-            credited <= accepted + unanswered,
-            "{worker}: {credited} credited, but only {accepted} accepted and {unanswered} unknown"
+            credited <= accepted + unacknowledged,
+            "{worker}: {credited} credited, but only {accepted} accepted and {unacknowledged} unknown"
         );
     }
     ensure!(pool.stop_node().await, "the node did not stop cleanly");
-    pool.verify_books()
+    pool.verify_ledger()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn acknowledged_shares_survive_killing_the_leader_and_then_every_node() -> Result<()> {
+    let pool =
+        ClusterPool::start(ClusterOptions { is_plain: true, ..ClusterOptions::default() }).await?;
+    let selection = NodeSelection::Roaming;
+    let options =
+        LoadOptions { miners: 6, depth: 4, shares_per_second: 20, password: "d=1", selection };
+    let load = Load::start(&pool, &options, 7);
+    for victims in [vec![pool.member(pool.leader().await?)?], pool.members()] {
+        ensure!(load.wait_for_shares(100, HEALING_DEADLINE).await, "no share is accepted");
+        futures_util::future::join_all(victims.iter().map(|it| it.process.kill())).await;
+        futures_util::future::try_join_all(victims.iter().map(|it| it.process.start(&[]))).await?;
+    }
+    ensure!(load.wait_for_shares(100, HEALING_DEADLINE).await, "no share is accepted any more");
+    load.stop_and_compare(&pool.members()).await.map(drop)
 }

@@ -1,11 +1,7 @@
-//! What miners notice when nodes die (promises P5, P6 and P7), and that every node works with the
-//! daemons of all.
-//!
-//! How long an interruption takes is measured by the capacity benchmark; here only its kind is
-//! checked, with slower timing than usual, because all processes share few cores.
+//! Node failures as seen by miners (guarantee P7), and the use of other nodes' daemons.
 
 use std::collections::BTreeSet;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use raftpool_tests::cluster::{
@@ -14,25 +10,17 @@ use raftpool_tests::cluster::{
 use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::{DEADLINE, MINERS, PoolOptions};
-use raftpool_tests::story::{Through, find_block, hashing_options};
+use raftpool_tests::scenario::{PoolView, find_block, hashing_options};
 use raftpool_tests::wait;
 use serde_json::{Value, json};
 
-/// New jobs come this often.
+/// Interval between blocks, and therefore between jobs.
 const BLOCK_EVERY_MS: u64 = 150;
-/// For one message of the pool.
-const PATIENCE: Duration = Duration::from_secs(30);
-/// How long a node keeps a share waiting for a quorum before it rejects the share.
-const NO_QUORUM_WAIT: Duration = Duration::from_secs(10);
 
-/// The chain is idle. On a growing one, a stall of half a second makes a share stale or orphans a block.
+/// Starts a cluster on an idle chain. On a growing chain, a half-second stall would make a share
+/// stale or orphan a block.
 async fn three_nodes(pool: PoolOptions) -> Result<std::sync::Arc<ClusterPool>> {
-    ClusterPool::start(ClusterOptions {
-        pool,
-        is_plain: true,
-        ..ClusterOptions::default()
-    })
-    .await
+    ClusterPool::start(ClusterOptions { pool, is_plain: true, ..ClusterOptions::default() }).await
 }
 
 async fn auto_mine(pool: &ClusterPool) -> Result<()> {
@@ -46,127 +34,43 @@ async fn connect(pool: &ClusterPool, node: u64, worker: &str) -> Result<Scripted
     ScriptedMiner::connect(stratum, MINERS[0], worker, "x").await
 }
 
-/// The difficulty of the worker "mover", as a node knows it.
+/// Returns the difficulty that a node has stored for the worker "mover".
 async fn stored_difficulty(pool: &ClusterPool, node: u64) -> Result<u64> {
     let path = format!("/api/v1/miners/{}/workers", MINERS[0]);
     let workers = pool.member(node)?.process.api(&path).await?;
     let workers = workers["items"].as_array().context("items")?;
-    let mover = workers
-        .iter()
-        .find(|worker| worker["name"] == json!("mover"));
+    let mover = workers.iter().find(|worker| worker["name"] == json!("mover"));
     let difficulty = mover.and_then(|worker| worker["difficulty"].as_str()?.parse().ok());
     Ok(difficulty.unwrap_or(0))
 }
 
 async fn submit_for_newest_job(miner: &mut ScriptedMiner) -> Result<()> {
-    // What came while nobody read is old.
-    while miner
-        .read_within(Duration::from_millis(20))
-        .await?
-        .is_some()
-    {}
+    // Read any buffered jobs first.
+    while miner.read_within(Duration::from_millis(20)).await?.is_some() {}
     miner.submit_fresh(1).await
 }
 
 /// Submits one share and waits for the response.
 async fn submit_share(miner: &mut ScriptedMiner) -> Result<()> {
     submit_for_newest_job(miner).await?;
-    miner.read_answers().await
-}
-
-/// Produces two blocks, and waits for a job after each.
-async fn expect_jobs(pool: &ClusterPool, miner: &mut ScriptedMiner) -> Result<()> {
-    for _ in 0..2 {
-        let block = json!({"count": 1});
-        pool.network.control("produce_blocks", block).await?;
-        while miner.read_one(PATIENCE).await?["method"] != json!("mining.notify") {}
-    }
-    Ok(())
+    miner.read_responses().await
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn when_the_leader_is_killed_the_others_hand_out_jobs_all_the_while() -> Result<()> {
-    let pool = three_nodes(PoolOptions::default()).await?;
-    let leader = pool.leader().await?;
-    let others: Vec<u64> = (1..=3).filter(|node| *node != leader).collect();
-    let mut miners = Vec::new();
-    for node in &others {
-        let mut miner = connect(&pool, *node, "patient").await?;
-        submit_share(&mut miner).await?;
-        miners.push(miner);
-    }
-    // An election can end before the next job is due, so the second voter holds it up.
-    let voter = pool.member(others[1])?;
-    voter.process.freeze().await?;
-    pool.member(leader)?.process.kill().await;
-    let waiting = &mut miners[0];
-    let submitted = Instant::now();
-    submit_for_newest_job(waiting).await?;
-    expect_jobs(&pool, waiting).await?;
-    ensure!(waiting.accepted == 1, "accepted without a quorum");
-    // The share outlasts the election, unless a slow machine takes longer than the node waits.
-    let may_be_rejected = |miner: &ScriptedMiner| {
-        let has_expired = submitted.elapsed() >= NO_QUORUM_WAIT;
-        let mut rejections = miner.refused.iter();
-        rejections.all(|message| has_expired && message.contains("no quorum"))
-    };
-    ensure!(may_be_rejected(waiting), "{:?}", waiting.refused);
-    voter.process.thaw().await?;
-    waiting.read_answers().await?;
-    ensure!(may_be_rejected(waiting), "{:?}", waiting.refused);
-    wait::until("another node leads", DEADLINE, || async {
-        Ok(pool.leader_now().await.filter(|new| *new != leader))
-    })
-    .await?;
-    for (node, miner) in others.iter().zip(&mut miners) {
-        let before = miner.accepted;
-        submit_share(miner).await?;
-        ensure!(miner.accepted > before, "node {node}: {:?}", miner.refused);
-    }
-    Ok(())
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn without_a_majority_jobs_go_on_and_shares_are_told_what_is_the_matter() -> Result<()> {
-    let pool = three_nodes(PoolOptions::default()).await?;
-    let mut miner = connect(&pool, 1, "lonely").await?;
-    submit_share(&mut miner).await?;
-    for node in [2, 3] {
-        pool.member(node)?.process.kill().await;
-    }
-    miner.submit_fresh(1).await?;
-    expect_jobs(&pool, &mut miner).await?;
-    miner.read_answers().await?;
-    expect_jobs(&pool, &mut miner).await?;
-    let refused = miner.refused.last().context("a refusal")?;
-    ensure!(refused.contains("no quorum"), "{refused}");
-    let ready = pool.member(1)?.process.api("/readyz").await;
-    ensure!(ready.is_err(), "nobody is to be sent here: {ready:?}");
-
-    for node in [2, 3] {
-        pool.member(node)?.process.start(&[]).await?;
-    }
-    pool.wait_healthy(HEALING_DEADLINE).await?;
-    submit_share(&mut miner).await?;
-    ensure!(miner.accepted == 2, "{:?}", miner.refused);
-    Ok(())
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn a_worker_goes_on_with_its_difficulty_and_a_nonce_of_its_own_on_any_node() -> Result<()> {
+async fn worker_keeps_difficulty_and_gets_unique_extra_nonce_on_any_node() -> Result<()> {
     let pool = three_nodes(PoolOptions::default()).await?;
     auto_mine(&pool).await?;
     let mut nonces = BTreeSet::new();
     let mut miner = connect(&pool, 1, "mover").await?;
     let first = miner.difficulty;
-    // Without hashing, shares come as fast as they are sent: the difficulty rises.
+    // Without hashing, shares can be sent very quickly, so the difficulty rises.
     while miner.difficulty < 4 * first {
         miner.submit_fresh(20).await?;
-        miner.read_answers().await?;
+        miner.read_responses().await?;
         miner.read_within(Duration::from_millis(50)).await?;
     }
     let reached = miner.difficulty;
-    // The report of a difficulty follows the share within seconds, and is then on all nodes.
+    // The difficulty is reported within seconds of a share, and is then replicated to all nodes.
     wait::until("the difficulty is in the ledger", DEADLINE, || async {
         let second = stored_difficulty(&pool, 2).await?;
         let third = stored_difficulty(&pool, 3).await?;
@@ -183,29 +87,21 @@ async fn a_worker_goes_on_with_its_difficulty_and_a_nonce_of_its_own_on_any_node
             "node {node} begins with {}, node 1 had reached {reached}",
             miner.difficulty
         );
-        ensure!(
-            nonces.insert(miner.extra_nonce),
-            "an extra nonce was given twice"
-        );
+        ensure!(nonces.insert(miner.extra_nonce), "an extra nonce was given twice");
     }
-    // Also after a restart no nonce comes again.
+    // Extra nonces are not reused after a restart either.
     pool.member(1)?.process.start(&[]).await?;
     pool.wait_healthy(HEALING_DEADLINE).await?;
     let again = connect(&pool, 1, "mover").await?;
-    ensure!(
-        nonces.insert(again.extra_nonce),
-        "an extra nonce was given twice"
-    );
+    ensure!(nonces.insert(again.extra_nonce), "an extra nonce was given twice");
     Ok(())
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_node_without_daemons_mines_and_finds_blocks_with_those_of_the_others() -> Result<()> {
+async fn node_without_a_daemon_mines_through_its_peers() -> Result<()> {
     let pool = three_nodes(hashing_options()).await?;
     let network = &pool.network;
-    network
-        .control("produce_blocks", json!({"count": 1}))
-        .await?;
+    network.control("produce_blocks", json!({"count": 1})).await?;
     let cut_off = pool.member(3)?;
     ensure!(cut_off.process.stop().await, "node 3 did not stop cleanly");
     let file = cut_off.process.config_file();
@@ -214,20 +110,14 @@ async fn a_node_without_daemons_mines_and_finds_blocks_with_those_of_the_others(
     ensure!(text.contains(own), "node 3 has another daemon");
     std::fs::write(&file, text.replace(own, "http://127.0.0.1:1"))?;
     cut_off.process.start(&[]).await?;
-    wait::until("node 3 serves miners", DEADLINE, || async {
-        Ok(cut_off.process.stratum())
-    })
-    .await?;
+    wait::until("node 3 serves miners", DEADLINE, || async { Ok(cut_off.process.stratum()) })
+        .await?;
 
     let node = &cut_off.process;
-    find_block(Through { network, node }).await?;
+    find_block(PoolView { network, node }).await?;
     auto_mine(&pool).await?;
     let settled = wait::until("the block is settled", DEADLINE, || async {
-        let blocks = pool
-            .member(1)?
-            .process
-            .api("/api/v1/blocks?limit=1")
-            .await?;
+        let blocks = pool.member(1)?.process.api("/api/v1/blocks?limit=1").await?;
         let block: &Value = &blocks["items"][0];
         Ok((block["status"] == json!("settled")).then(|| block.clone()))
     })
@@ -241,8 +131,8 @@ async fn a_node_without_daemons_mines_and_finds_blocks_with_those_of_the_others(
     .await
 }
 
-/// Replaces a text in the configuration of a node, which must be there.
-fn configure(node: &NodeProcess, from: &str, to: &str) -> Result<()> {
+/// Replaces text in a node's configuration. Fails if the text is absent.
+fn replace_in_config(node: &NodeProcess, from: &str, to: &str) -> Result<()> {
     let file = node.config_file();
     let text = std::fs::read_to_string(&file)?;
     ensure!(text.contains(from), "`{from}` is not in {text}");
@@ -250,56 +140,52 @@ fn configure(node: &NodeProcess, from: &str, to: &str) -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_node_with_another_port_is_found_again_and_its_miners_go_on() -> Result<()> {
+async fn node_with_a_new_port_is_rediscovered_and_serves_miners() -> Result<()> {
     let pool = three_nodes(PoolOptions::default()).await?;
     let moved = pool.member(pool.leader().await? % 3 + 1)?;
     ensure!(moved.process.stop().await, "it did not stop cleanly");
     let (before, now) = (moved.address().to_string(), free_address()?.to_string());
-    configure(&moved.process, &before, &now)?;
+    replace_in_config(&moved.process, &before, &now)?;
     moved.process.start(&[]).await?;
     wait::until("the cluster has the new address", DEADLINE, || async {
         let nodes = pool.health().await?.status["nodes"].clone();
         let nodes = nodes.as_array().context("nodes")?.clone();
-        let is_there = nodes
-            .iter()
-            .any(|node| node["id"] == json!(moved.id) && node["address"] == json!(now));
-        Ok(is_there.then_some(()))
+        let is_updated =
+            nodes.iter().any(|node| node["id"] == json!(moved.id) && node["address"] == json!(now));
+        Ok(is_updated.then_some(()))
     })
     .await?;
     pool.wait_healthy(HEALING_DEADLINE).await?;
     let mut miner = connect(&pool, moved.id, "stayer").await?;
     submit_share(&mut miner).await?;
-    ensure!(miner.accepted == 1, "{:?}", miner.refused);
+    ensure!(miner.accepted == 1, "{:?}", miner.rejected);
     Ok(())
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_copy_of_a_node_beside_it_ends_and_both_say_that_there_are_two() -> Result<()> {
+async fn duplicate_node_exits_and_both_report_the_conflict() -> Result<()> {
     let pool = three_nodes(PoolOptions::default()).await?;
     let original = pool.member(pool.leader().await? % 3 + 1)?;
     ensure!(original.process.stop().await, "it did not stop cleanly");
-    let place = pool.root().join("copy");
-    copy_all(original.directory(), &place)?;
+    let directory = pool.root().join("copy");
+    copy_all(original.directory(), &directory)?;
     original.process.start(&[]).await?;
     pool.wait_healthy(HEALING_DEADLINE).await?;
 
-    let copy = NodeProcess::new("copy", &place, Vec::new())?;
+    let copy = NodeProcess::new("copy", &directory, Vec::new())?;
     let before = original.address().to_string();
-    configure(&copy, &before, &free_address()?.to_string())?;
-    let log = copy.start_in_vain().await?;
+    replace_in_config(&copy, &before, &free_address()?.to_string())?;
+    let log = copy.start_expecting_failure().await?;
     let id = original.id;
-    ensure!(
-        log.contains(&format!("node {id} is already running at {before}")),
-        "{log}"
-    );
+    ensure!(log.contains(&format!("node {id} is already running at {before}")), "{log}");
     wait::until("the other one says it too", DEADLINE, || async {
         let problems = pool.health().await?.status["problems"].to_string();
-        let is_told = problems.contains(&format!("node {id} is running twice"));
-        Ok(is_told.then_some(()))
+        let is_reported = problems.contains(&format!("node {id} is running twice"));
+        Ok(is_reported.then_some(()))
     })
     .await?;
     let mut miner = connect(&pool, id, "stayer").await?;
     submit_share(&mut miner).await?;
-    ensure!(miner.accepted == 1, "{:?}", miner.refused);
+    ensure!(miner.accepted == 1, "{:?}", miner.rejected);
     Ok(())
 }

@@ -1,7 +1,8 @@
-//! What operators watch a cluster with. The alert rules of `ops/prometheus`: each fires in its
-//! situation, and has a page that tells whoever is woken what to do, with commands that exist. The
-//! dashboards of `ops/grafana`: their expressions can be evaluated. Both ask for metrics that nodes
-//! have.
+//! Checks the monitoring configuration.
+//!
+//! Each alert rule in `ops/prometheus` fires on its condition and has a runbook whose commands
+//! exist. The expressions of the dashboards in `ops/grafana` are valid. Both use only metrics that
+//! nodes export.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -9,7 +10,7 @@ use std::process::Command;
 
 use anyhow::{Context, Result, ensure};
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool};
-use raftpool_tests::command::tell;
+use raftpool_tests::command::run_cli;
 use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::processes::{DEADLINE, MINERS};
 use raftpool_tests::wait;
@@ -24,7 +25,7 @@ fn rules() -> Result<String> {
     std::fs::read_to_string(&path).with_context(|| format!("read {}", path.display()))
 }
 
-/// The files of a directory, without those of directories in it.
+/// Returns the files in a directory under `ops`, non-recursively.
 fn pages_in(directory: &str) -> Result<Vec<std::path::PathBuf>> {
     let mut pages = Vec::new();
     for page in std::fs::read_dir(ops().join(directory))? {
@@ -34,28 +35,28 @@ fn pages_in(directory: &str) -> Result<Vec<std::path::PathBuf>> {
     Ok(pages)
 }
 
-/// What follows `prefix` in the lines that begin with it.
+/// Returns the remainder of each line that starts with `prefix`.
 fn values<'t>(text: &'t str, prefix: &str) -> Vec<&'t str> {
     let lines = text.lines().map(str::trim_start);
     lines.filter_map(|line| line.strip_prefix(prefix)).collect()
 }
 
-/// The words of a text that begin with `prefix` and consist of lower-case letters and `_`.
-fn words(text: &str, prefix: &str) -> BTreeSet<String> {
-    let words = text.split(|c: char| !(c.is_ascii_lowercase() || c == '_'));
-    let named = words.filter(|word| word.starts_with(prefix));
+/// Returns the identifiers in `text`, made of lower-case letters and `_`, that start with `prefix`.
+fn identifiers(text: &str, prefix: &str) -> BTreeSet<String> {
+    let identifiers = text.split(|c: char| !(c.is_ascii_lowercase() || c == '_'));
+    let named = identifiers.filter(|word| word.starts_with(prefix));
     named.map(str::to_owned).collect()
 }
 
 #[test]
-fn every_alert_fires_in_its_situation_and_none_in_a_pool_that_is_well() -> Result<()> {
+fn every_alert_fires_on_its_condition_and_none_when_healthy() -> Result<()> {
     let output = Command::new("promtool")
         .args(["test", "rules", "raftpool.rules.test.yml"])
         .current_dir(ops().join("prometheus"))
         .output()
         .context("run promtool; `make test-tools` installs it (Debian's package prometheus)")?;
-    let said = String::from_utf8_lossy(&output.stdout);
-    ensure!(output.status.success(), "{said}");
+    let printed = String::from_utf8_lossy(&output.stdout);
+    ensure!(output.status.success(), "{printed}");
     let tests = std::fs::read_to_string(ops().join("prometheus/raftpool.rules.test.yml"))?;
     let rules = rules()?;
     let tested: BTreeSet<_> = values(&tests, "- alertname: ").into_iter().collect();
@@ -65,12 +66,9 @@ fn every_alert_fires_in_its_situation_and_none_in_a_pool_that_is_well() -> Resul
 }
 
 #[test]
-fn every_alert_has_its_page_and_every_page_its_alert() -> Result<()> {
+fn alerts_and_runbooks_match_one_to_one() -> Result<()> {
     let rules = rules()?;
-    let alerts: BTreeSet<_> = values(&rules, "- alert: ")
-        .into_iter()
-        .map(str::to_owned)
-        .collect();
+    let alerts: BTreeSet<_> = values(&rules, "- alert: ").into_iter().map(str::to_owned).collect();
     ensure!(alerts.len() > 20, "{alerts:?}");
     let mut pages = BTreeSet::new();
     for path in pages_in("runbooks")? {
@@ -90,23 +88,17 @@ fn every_alert_has_its_page_and_every_page_its_alert() -> Result<()> {
     let overview = std::fs::read_to_string(ops().join("../docs/operations/monitoring.md"))?;
     for alert in &alerts {
         let link = format!("](../../ops/runbooks/{alert}.md)");
-        ensure!(
-            overview.contains(&link),
-            "docs/operations/monitoring.md lacks {alert}"
-        );
+        ensure!(overview.contains(&link), "docs/operations/monitoring.md lacks {alert}");
     }
     Ok(())
 }
 
-/// A command in a page is `raftpool` and the words behind it that no option or file begins.
+/// A command is `raftpool` and the words that follow it, up to the first option or file.
 #[test]
-fn every_command_in_a_page_exists() -> Result<()> {
+fn every_command_in_a_runbook_exists() -> Result<()> {
     let mut tried = 0;
     let runbooks = [pages_in("runbooks")?, pages_in("runbooks/recovery")?].concat();
-    let others = vec![
-        ops().join("../README.md"),
-        ops().join("../docs/setup/first-cluster.md"),
-    ];
+    let others = vec![ops().join("../README.md"), ops().join("../docs/setup/first-cluster.md")];
     for path in [runbooks, others].concat() {
         let text = std::fs::read_to_string(path)?;
         let lines = text.lines().map(str::trim_start);
@@ -115,12 +107,12 @@ fn every_command_in_a_page_exists() -> Result<()> {
             let Some(rest) = quoted.strip_prefix("raftpool ") else {
                 continue;
             };
-            let is_verb = |word: &&str| {
+            let is_subcommand = |word: &&str| {
                 word.chars().all(|c| c.is_ascii_lowercase() || c == '-') && !word.starts_with('-')
             };
-            let mut command: Vec<&str> = rest.split(' ').take_while(is_verb).collect();
+            let mut command: Vec<&str> = rest.split(' ').take_while(is_subcommand).collect();
             command.push("--help");
-            tell(&command).with_context(|| format!("`{quoted}`"))?;
+            run_cli(&command).with_context(|| format!("`{quoted}`"))?;
             tried += 1;
         }
     }
@@ -128,20 +120,19 @@ fn every_command_in_a_page_exists() -> Result<()> {
     Ok(())
 }
 
-/// What the panels of all dashboards ask for, with a node chosen.
+/// Returns the panel expressions of all dashboards, with `$node` substituted.
 fn panel_expressions() -> Result<Vec<String>> {
     let mut expressions = Vec::new();
-    for board in std::fs::read_dir(ops().join("grafana"))? {
-        let path = board?.path();
+    for dashboard in std::fs::read_dir(ops().join("grafana"))? {
+        let path = dashboard?.path();
         let text = std::fs::read_to_string(&path)?;
-        let board: Value =
+        let dashboard: Value =
             serde_json::from_str(&text).with_context(|| format!("read {}", path.display()))?;
-        let panels = board["panels"].as_array().context("no panels")?;
-        let targets = panels
-            .iter()
-            .flat_map(|panel| panel["targets"].as_array().into_iter().flatten());
-        let asked = targets.map(|target| target["expr"].as_str().context("no expression"));
-        for expression in asked {
+        let panels = dashboard["panels"].as_array().context("no panels")?;
+        let targets =
+            panels.iter().flat_map(|panel| panel["targets"].as_array().into_iter().flatten());
+        let queried = targets.map(|target| target["expr"].as_str().context("no expression"));
+        for expression in queried {
             expressions.push(expression?.replace("$node", "node-1:9100"));
         }
     }
@@ -149,17 +140,13 @@ fn panel_expressions() -> Result<Vec<String>> {
     Ok(expressions)
 }
 
-/// Each expression as a recording rule, which promtool reads as Prometheus does.
+/// Wraps each expression in a recording rule, which promtool parses as Prometheus does.
 #[test]
-fn every_panel_asks_what_prometheus_can_answer() -> Result<()> {
+fn every_panel_expression_is_valid_promql() -> Result<()> {
     let rule =
         |(number, expression)| json!({"record": format!("panel:{number}"), "expr": expression});
-    let rules: Vec<_> = panel_expressions()?
-        .into_iter()
-        .enumerate()
-        .map(rule)
-        .collect();
-    // JSON is YAML.
+    let rules: Vec<_> = panel_expressions()?.into_iter().enumerate().map(rule).collect();
+    // JSON is valid YAML.
     let file = json!({"groups": [{"name": "panels", "rules": rules}]});
     let directory = tempfile::tempdir()?;
     let path = directory.path().join("panels.yml");
@@ -169,24 +156,24 @@ fn every_panel_asks_what_prometheus_can_answer() -> Result<()> {
         .arg(&path)
         .output()
         .context("run promtool; `make test-tools` installs it (Debian's package prometheus)")?;
-    let said = String::from_utf8_lossy(&output.stderr);
-    ensure!(output.status.success(), "{said}");
+    let printed = String::from_utf8_lossy(&output.stderr);
+    ensure!(output.status.success(), "{printed}");
     Ok(())
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn every_metric_of_rules_and_dashboards_is_one_that_nodes_have() -> Result<()> {
+async fn rules_and_dashboards_use_only_exported_metrics() -> Result<()> {
     let (rules, panels) = (rules()?, panel_expressions()?);
     let expressions = values(&rules, "expr: ").into_iter();
-    let asked: BTreeSet<String> = expressions
+    let queried: BTreeSet<String> = expressions
         .chain(panels.iter().map(String::as_str))
-        .flat_map(|expression| words(expression, "raftpool_"))
+        .flat_map(|expression| identifiers(expression, "raftpool_"))
         // This pool has no Monero; the tests of `node/monero/mining` check that metric.
         .filter(|name| name != "raftpool_monero_jobs_stopped")
         .collect();
-    ensure!(asked.len() > 40, "only {asked:?}");
+    ensure!(queried.len() > 40, "only {queried:?}");
 
-    // Few entries, so that there is a snapshot soon.
+    // Low limits, so that a snapshot is taken early.
     let options = ClusterOptions {
         nodes: 1,
         snapshot_entries: 4,
@@ -196,19 +183,19 @@ async fn every_metric_of_rules_and_dashboards_is_one_that_nodes_have() -> Result
     let pool = ClusterPool::start(options).await?;
     let member = pool.member(1)?;
     let process = &member.process;
-    process.apply("schemes = [\"pplns\", \"solo\", \"pps\"]\npps_fee_bps = 200")?;
+    process.apply_settings("schemes = [\"pplns\", \"solo\", \"pps\"]\npps_fee_bps = 200")?;
     let stratum = process.stratum().context("no listener")?;
     let mut miner = ScriptedMiner::connect(stratum, MINERS[0], "rig", "x").await?;
     for nonce in 1..=6 {
         miner.submit(nonce).await?;
-        miner.read_answers().await?;
+        miner.read_responses().await?;
     }
-    // One answer of the API, so that it is counted.
+    // Send one API request, so that the request metrics appear.
     process.api("/api/v1/pool").await?;
-    let asked = &asked;
+    let queried = &queried;
     wait::until("every metric is there", DEADLINE, || async move {
-        let exported = words(&process.metrics().await?, "raftpool_");
-        let missing: Vec<_> = asked.difference(&exported).collect();
+        let exported = identifiers(&process.metrics().await?, "raftpool_");
+        let missing: Vec<_> = queried.difference(&exported).collect();
         ensure!(missing.is_empty(), "missing: {missing:?}");
         Ok(Some(()))
     })

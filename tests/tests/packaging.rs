@@ -1,5 +1,5 @@
-//! What operators install: everything in `ops/` and `docker/` that can be checked is valid, and the
-//! recipe for HAProxy does what it says with real nodes.
+//! Validates the deployment files in `ops/` and `docker/`, and tests the HAProxy configuration with
+//! real nodes.
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -14,7 +14,7 @@ use raftpool_tests::processes::{DEADLINE, MINERS, executable};
 use raftpool_tests::wait;
 use serde_json::Value;
 
-/// From where miners come that the nodes shall see behind the balancer.
+/// The address from which the load balancer connects to the nodes.
 const BALANCER: &str = "127.0.0.1";
 
 fn repository() -> PathBuf {
@@ -28,12 +28,10 @@ fn everything_that_operators_install_is_valid() -> Result<()> {
         .stdin(Stdio::null())
         .output()
         .context("run ops/validate.sh")?;
-    let (said, complained) = (
-        String::from_utf8_lossy(&output.stdout),
-        String::from_utf8_lossy(&output.stderr),
-    );
-    ensure!(output.status.success(), "{said}{complained}");
-    println!("{said}");
+    let (stdout, stderr) =
+        (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
+    ensure!(output.status.success(), "{stdout}{stderr}");
+    println!("{stdout}");
     Ok(())
 }
 
@@ -60,12 +58,8 @@ fn only_the_isolated_hasher_unit_may_run_generated_code() -> Result<()> {
     ];
     // A failed hasher must not stop the node.
     check("raftpool.service", &node, &["Requires=", "BindsTo="])?;
-    let listener = [
-        "Accept=yes",
-        &format!("ListenStream={socket}"),
-        "SocketUser=raftpool",
-        "SocketMode=0600",
-    ];
+    let listener =
+        ["Accept=yes", &format!("ListenStream={socket}"), "SocketUser=raftpool", "SocketMode=0600"];
     check("raftpool-hasher.socket", &listener, &[])?;
     let hasher = [
         "ExecStart=/usr/local/bin/raftpool hasher",
@@ -77,21 +71,16 @@ fn only_the_isolated_hasher_unit_may_run_generated_code() -> Result<()> {
         "SystemCallFilter=setpriority",
         &format!("Environment={}={}", TUNABLES.0, TUNABLES.1),
     ];
-    let forbidden = [
-        "MemoryDenyWriteExecute",
-        "ProcSubset",
-        "LoadCredential",
-        "User=",
-    ];
+    let forbidden = ["MemoryDenyWriteExecute", "ProcSubset", "LoadCredential", "User="];
     check("raftpool-hasher@.service", &hasher, &forbidden)
 }
 
-/// Lies beside the one that the tests run; `make build` builds it.
+/// The shipped binary is next to the test binary. `make build` builds it.
 #[test]
-fn the_program_that_is_shipped_has_no_switches_of_the_tests() -> Result<()> {
+fn shipped_binary_has_no_test_hooks() -> Result<()> {
     let tested = executable()?;
     let shipped = tested.with_file_name("raftpool");
-    let has_switches = |program: &Path| -> Result<bool> {
+    let has_test_hooks = |program: &Path| -> Result<bool> {
         let searched = Command::new("grep")
             .args(["--quiet", "--text", "RAFTPOOL_TEST_"])
             .arg(program)
@@ -100,64 +89,59 @@ fn the_program_that_is_shipped_has_no_switches_of_the_tests() -> Result<()> {
         let code = code.with_context(|| format!("no {}; `make build`", program.display()));
         Ok(code? == 0)
     };
-    ensure!(
-        has_switches(&tested)?,
-        "the tests run a program without them"
-    );
-    ensure!(!has_switches(&shipped)?, "{} has them", shipped.display());
+    ensure!(has_test_hooks(&tested)?, "the tests run a program without them");
+    ensure!(!has_test_hooks(&shipped)?, "{} has them", shipped.display());
     Ok(())
 }
 
-/// What `cargo install --git` does about the dashboard: a clone in which nobody has run `make`, of which the
-/// build script changes nothing.
+/// Reproduces the dashboard build of `cargo install --git`: the build script must work in a fresh
+/// clone without `make`, and must not modify the clone.
 #[test]
 fn a_plain_clone_builds_the_dashboard_by_itself() -> Result<()> {
     let directory = tempfile::tempdir()?;
     let [clone, out, script] =
         ["clone", "out", "build-script"].map(|name| directory.path().join(name));
     let repository = repository().canonicalize()?;
-    succeed(
+    run_checked(
         Command::new("git")
             .args(["clone", "--quiet", "--depth=1"])
             .arg(format!("file://{}", repository.display()))
             .arg(&clone),
     )?;
     std::fs::create_dir(&out)?;
-    succeed(
+    run_checked(
         Command::new("rustc")
             .args(["--edition=2024", "-o"])
             .arg(&script)
             .arg(clone.join("node/bin/build.rs")),
     )?;
-    succeed(
+    run_checked(
         Command::new(&script)
             .env("CARGO_MANIFEST_DIR", clone.join("node/bin"))
             .env("OUT_DIR", &out)
             .env("PROFILE", "release")
-            // `make dashboard` has fetched the same packages before.
+            // `make dashboard` has already fetched these packages.
             .env("npm_config_prefer_offline", "true"),
     )?;
     let page = std::fs::read_to_string(out.join("dashboard/index.html"))?;
     ensure!(page.contains("/assets/"), "{page}");
-    let changed = succeed(
-        Command::new("git")
-            .args(["status", "--porcelain", "--ignored"])
-            .current_dir(&clone),
+    let changed = run_checked(
+        Command::new("git").args(["status", "--porcelain", "--ignored"]).current_dir(&clone),
     )?;
     ensure!(changed.is_empty(), "the clone was written to: {changed}");
     Ok(())
 }
 
-/// Runs a command to its end, and returns what it printed.
-fn succeed(command: &mut Command) -> Result<String> {
+/// Runs a command that must succeed, and returns its stdout.
+fn run_checked(command: &mut Command) -> Result<String> {
     let output = command.stdin(Stdio::null()).output();
     let output = output.with_context(|| format!("run {command:?}"))?;
-    let complained = String::from_utf8_lossy(&output.stderr);
-    ensure!(output.status.success(), "{command:?}: {complained}");
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    ensure!(output.status.success(), "{command:?}: {stderr}");
     Ok(String::from_utf8(output.stdout)?)
 }
 
-/// HAProxy with the committed recipe; killed when it is dropped.
+/// HAProxy running the shipped configuration. Killed on drop.
 struct Balancer {
     process: Child,
     miners: SocketAddr,
@@ -172,15 +156,15 @@ impl Drop for Balancer {
 }
 
 impl Balancer {
-    /// Only addresses are replaced, and how many files may be open.
+    /// Starts HAProxy, changing only the addresses and the connection limit in the configuration.
     fn start(directory: &Path, nodes: &[(SocketAddr, SocketAddr)]) -> Result<Self> {
-        let recipe = std::fs::read_to_string(repository().join("ops/haproxy/haproxy.cfg"))?;
+        let template = std::fs::read_to_string(repository().join("ops/haproxy/haproxy.cfg"))?;
         let (miners, statistics) = (free_address()?, free_address()?);
         let mut replacements = vec![
             ("maxconn 60000".to_owned(), "maxconn 100".to_owned()),
             ("bind :5077".to_owned(), format!("bind {miners}")),
             ("127.0.0.1:8404".to_owned(), statistics.to_string()),
-            // Each node has a port of its own for the checks here.
+            // In this test, each node has a different health check port.
             (" check port 8001".to_owned(), " check".to_owned()),
         ];
         for (number, (stratum, health)) in (1..).zip(nodes) {
@@ -188,7 +172,7 @@ impl Balancer {
             let port = health.port();
             replacements.push((line, format!("server node-{number} {stratum} port {port}")));
         }
-        let mut text = recipe;
+        let mut text = template;
         for (from, to) in &replacements {
             ensure!(text.contains(from), "`{from}` is not in the recipe");
             text = text.replace(from, to);
@@ -206,15 +190,11 @@ impl Balancer {
             .stderr(log)
             .spawn()
             .context("run haproxy; `make test-tools` installs it")?;
-        Ok(Self {
-            process,
-            miners,
-            statistics,
-        })
+        Ok(Self { process, miners, statistics })
     }
 
-    /// The state of a node in its eyes, such as `UP` or `DOWN`.
-    async fn state_of(&self, number: u64) -> Result<String> {
+    /// Returns HAProxy's state for a node, such as `UP` or `DOWN`.
+    async fn node_state(&self, number: u64) -> Result<String> {
         let url = format!("http://{}/;csv", self.statistics);
         let table = reqwest::get(url).await?.text().await?;
         let prefix = format!("nodes,node-{number},");
@@ -223,10 +203,10 @@ impl Balancer {
         state.map(str::to_owned).context("no such node")
     }
 
-    async fn wait_for(&self, number: u64, wanted: &str) -> Result<()> {
+    async fn wait_for(&self, number: u64, expected: &str) -> Result<()> {
         wait::until("HAProxy sees the node's state", DEADLINE, || async move {
-            let state = self.state_of(number).await?;
-            ensure!(state == wanted, "node {number} is {state}, not {wanted}");
+            let state = self.node_state(number).await?;
+            ensure!(state == expected, "node {number} is {state}, not {expected}");
             Ok(Some(()))
         })
         .await
@@ -237,7 +217,7 @@ impl Balancer {
     }
 }
 
-/// Gives a node a listener for balancers, and starts it anew.
+/// Adds a PROXY protocol listener to a node and restarts it.
 async fn add_listener(process: &NodeProcess) -> Result<()> {
     let file = process.config_file();
     let listener = format!(
@@ -249,13 +229,13 @@ async fn add_listener(process: &NodeProcess) -> Result<()> {
     process.start(&[]).await
 }
 
-/// Where a node takes miners from balancers, and where it says whether it is ready.
-async fn ports_of(process: &NodeProcess) -> Result<(SocketAddr, SocketAddr)> {
+/// Returns the addresses of a node's proxied stratum listener and its health listener.
+async fn listener_addresses(process: &NodeProcess) -> Result<(SocketAddr, SocketAddr)> {
     wait::until("the node listens for balancers", DEADLINE, || async {
         let addresses = process.addresses().context("not running")?;
         // A node that fails HAProxy's first check gets fewer miners during its slow start.
         ensure!(process.probe("/readyz?for=stratum").await? == 200);
-        // The recipe asks the health listener; where the program has none yet, the API answers.
+        // HAProxy checks the health listener. Fall back to the API if the binary has none.
         let file: Value = serde_json::from_slice(&std::fs::read(process.addresses_file())?)?;
         let health = file["health"].as_str().and_then(|text| text.parse().ok());
         let stratum = addresses.stratum.get(1).copied();
@@ -264,7 +244,7 @@ async fn ports_of(process: &NodeProcess) -> Result<(SocketAddr, SocketAddr)> {
     .await
 }
 
-/// The number of shares that the books of a node have of the miner.
+/// Returns the number of shares that the node's ledger has credited to the miner.
 async fn credited(process: &NodeProcess) -> Result<u64> {
     let path = format!("/api/v1/miners/{}/workers", MINERS[0]);
     let Some(workers) = process.api_if_found(&path).await? else {
@@ -278,14 +258,14 @@ async fn credited(process: &NodeProcess) -> Result<u64> {
     Ok(accepted.sum())
 }
 
-/// Six miners, each with an accepted share, of whom every node has some.
-async fn spread(pool: &ClusterPool, balancer: &Balancer) -> Result<Vec<ScriptedMiner>> {
+/// Connects six miners with one accepted share each, and checks that every node has some of them.
+async fn connect_miners(pool: &ClusterPool, balancer: &Balancer) -> Result<Vec<ScriptedMiner>> {
     let mut miners = Vec::new();
     for number in 0..6 {
         let mut miner = balancer.connect(&format!("rig{number}")).await?;
         miner.submit_fresh(1).await?;
-        miner.read_answers().await?;
-        ensure!(miner.accepted == 1, "{:?}", miner.refused);
+        miner.read_responses().await?;
+        ensure!(miner.accepted == 1, "{:?}", miner.rejected);
         miners.push(miner);
     }
     for member in pool.members() {
@@ -298,8 +278,7 @@ async fn spread(pool: &ClusterPool, balancer: &Balancer) -> Result<Vec<ScriptedM
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn behind_the_haproxy_recipe_miners_survive_a_node_and_nothing_acknowledged_is_lost()
--> Result<()> {
+async fn behind_the_haproxy_config_failover_loses_no_accepted_share() -> Result<()> {
     let pool = ClusterPool::start(ClusterOptions {
         is_plain: true,
         // A stalled process must not cause an election.
@@ -312,52 +291,43 @@ async fn behind_the_haproxy_recipe_miners_survive_a_node_and_nothing_acknowledge
         add_listener(&member.process).await?;
     }
     for member in pool.members() {
-        nodes.push(ports_of(&member.process).await?);
+        nodes.push(listener_addresses(&member.process).await?);
     }
     let balancer = Balancer::start(pool.root(), &nodes)?;
     for number in 1..=3 {
         balancer.wait_for(number, "UP").await?;
     }
 
-    let miners = spread(&pool, &balancer).await?;
+    let miners = connect_miners(&pool, &balancer).await?;
     let leader = pool.leader().await?;
     pool.member(leader)?.process.kill().await;
     let mut acknowledged = 6;
     let mut moved = 0;
     for (number, mut miner) in miners.into_iter().enumerate() {
-        // Those of the dead node are cut off, and come back at the same address.
-        let lives = miner.submit_fresh(1).await.is_ok() && miner.read_answers().await.is_ok();
-        if !lives {
+        // The killed node's miners are disconnected, and reconnect to the same address.
+        let is_connected =
+            miner.submit_fresh(1).await.is_ok() && miner.read_responses().await.is_ok();
+        if !is_connected {
             moved += 1;
             miner = wait::until("a miner is back", DEADLINE, || async {
                 Ok(Some(balancer.connect(&format!("rig{number}")).await?))
             })
             .await?;
             miner.submit_fresh(1).await?;
-            miner.read_answers().await?;
+            miner.read_responses().await?;
         }
-        // One of those that live was counted before.
-        acknowledged += miner.accepted - u64::from(lives);
-        ensure!(miner.refused.is_empty(), "{:?}", miner.refused);
+        // For a miner that stayed connected, the first share is already counted.
+        acknowledged += miner.accepted - u64::from(is_connected);
+        ensure!(miner.rejected.is_empty(), "{:?}", miner.rejected);
     }
-    ensure!(
-        (1..=3).contains(&moved),
-        "{moved} of 6 miners were on the node"
-    );
+    ensure!((1..=3).contains(&moved), "{moved} of 6 miners were on the node");
     balancer.wait_for(leader, "DOWN").await?;
-    ensure!(
-        acknowledged == 12,
-        "{acknowledged} shares were acknowledged"
-    );
+    ensure!(acknowledged == 12, "{acknowledged} shares were acknowledged");
     let survivor = pool.member(if leader == 1 { 2 } else { 1 })?;
-    wait::until(
-        "every acknowledged share is in the books",
-        DEADLINE,
-        || async {
-            let credited = credited(&survivor.process).await?;
-            ensure!(credited >= acknowledged, "{credited} of {acknowledged}");
-            Ok(Some(()))
-        },
-    )
+    wait::until("every acknowledged share is in the books", DEADLINE, || async {
+        let credited = credited(&survivor.process).await?;
+        ensure!(credited >= acknowledged, "{credited} of {acknowledged}");
+        Ok(Some(()))
+    })
     .await
 }

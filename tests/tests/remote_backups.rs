@@ -1,11 +1,12 @@
-//! Backups in a real S3-compatible server: an outage, retention, damage, and a restore on a machine
-//! that has only the configuration.
+//! Backups to a real S3-compatible server: an outage, retention, corruption, and a restore on a
+//! machine that has only the configuration.
 
 use std::collections::BTreeSet;
 
 use anyhow::{Context, Result, ensure};
-use raftpool_storage::{Storage, StorageError};
-use raftpool_tests::command::holds;
+use raftpool_storage::{Bucket, Storage, StorageError};
+use raftpool_tests::cluster::{ClusterOptions, ClusterPool};
+use raftpool_tests::command::{ensure_contains, run};
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::{DEADLINE, Pool, PoolOptions};
 use raftpool_tests::s3::S3Server;
@@ -15,7 +16,7 @@ use serde_json::Value;
 const PREFIX: &str = "pools/main";
 
 #[tokio::test(flavor = "multi_thread")]
-async fn backups_in_a_bucket_survive_an_outage_damage_and_the_loss_of_the_machine() -> Result<()> {
+async fn remote_backups_survive_outage_corruption_and_host_loss() -> Result<()> {
     let Some(mut s3) = S3Server::start().await? else {
         return Ok(());
     };
@@ -36,19 +37,20 @@ async fn backups_in_a_bucket_survive_an_outage_damage_and_the_loss_of_the_machin
         Ok((failures > 0.0).then_some(()))
     })
     .await?;
-    node.tell(&["backup", "create"], &[])?;
-    holds(&node.refusal(&["backup", "list"], &[])?, "cannot access")?;
+    node.run_cli(&["backup", "create"], &[])?;
+    ensure_contains(&node.cli_error(&["backup", "list"], &[])?, "cannot access")?;
     s3.resume().await?;
 
     let mut names = Vec::new();
     for reason in ["first", "second", "third"] {
-        node.tell(&["payout", "pause"], &["--reason", reason])?;
+        node.run_cli(&["payout", "pause"], &["--reason", reason])?;
         names.push(back_up(node).await?);
-        node.tell(&["payout", "resume"], &[])?;
+        node.run_cli(&["payout", "resume"], &[])?;
     }
     ensure!(remote_names(node)? == names[1..], "{names:?}");
-    let newest = check_damage(node, &storage).await?;
-    check_files_are_those_needed(&storage).await?;
+    ensure_contains(&node.run_cli(&["backup", "list"], &[])?, "ledger last changed")?;
+    let newest = check_corruption(node, &storage).await?;
+    check_no_unreferenced_files(&storage).await?;
 
     pool.kill_node().await;
     for directory in ["data", "backups"] {
@@ -58,23 +60,80 @@ async fn backups_in_a_bucket_survive_an_outage_damage_and_the_loss_of_the_machin
     let config = config.replace(data, &format!("id = 2\n{data}"));
     std::fs::write(pool.config_file(), config)?;
     let old = remote_names(&pool.node)?;
-    let verified = pool.node.tell(&["backup", "verify"], &[&newest])?;
-    holds(&verified, "every file is intact")?;
-    let restored = pool.node.tell(&["backup", "restore"], &[&newest])?;
-    holds(&restored, "payouts are paused")?;
+    let verified = pool.node.run_cli(&["backup", "verify"], &[&newest])?;
+    ensure_contains(&verified, "every file is intact")?;
+    let restored = pool.node.run_cli(&["backup", "restore"], &[&newest])?;
+    ensure_contains(&restored, "payouts are paused")?;
     pool.start_node(&[]).await?;
     for _ in 0..2 {
         back_up(&pool.node).await?;
     }
-    // The retention of the new cluster leaves the old cluster's backups alone.
-    pool.node.tell(&["backup", "verify"], &[&old[0]])?;
+    // The new cluster's retention does not delete the old cluster's backups.
+    pool.node.run_cli(&["backup", "verify"], &[&old[0]])?;
     pool.stop_node().await;
-    pool.verify_books()
+    pool.verify_ledger()
 }
 
-/// What backups of a small ledger do not exercise.
+#[tokio::test(flavor = "multi_thread")]
+async fn doctor_reports_unusable_remote_storage() -> Result<()> {
+    let Some(s3) = S3Server::start().await? else {
+        return Ok(());
+    };
+    let mut pool = Pool::start(PoolOptions::default()).await?;
+    pool.stop_node().await;
+    let (file, wrong_secret) = (pool.config_file(), pool.directory().join("wrong"));
+    std::fs::write(&wrong_secret, "wrong")?;
+    let base = std::fs::read_to_string(&file)? + "\n[backup]\ndirectory = \"backups\"\n";
+    let good = s3.section("backup.remote", PREFIX) + "object_lock = true\n";
+    let (start, _) = good.split_once("secret_key_file").context("no secret")?;
+    let secret = |file: &str| format!("{start}secret_key_file = {file:?}\n");
+    for (section, expected) in [
+        (good.clone(), "fine     backup.remote: s3://"),
+        (good.replace("bucket = \"", "bucket = \"no-"), "PROBLEM  backup.remote: cannot access"),
+        (secret("wrong"), "PROBLEM  backup.remote: access to s3://"),
+        (secret("absent"), "RAFTPOOL__BACKUP__REMOTE__SECRET_KEY_FILE"),
+        ("[archive.remote]\ndirectory = \"mount/pool\"".into(), "the directory does not exist"),
+    ] {
+        std::fs::write(&file, format!("{base}{section}"))?;
+        let output = run(&["doctor".as_ref(), file.as_os_str()])?;
+        ensure_contains(&String::from_utf8(output.stdout)?, expected)?;
+    }
+    ensure!(s3.storage(PREFIX)?.list("").await?.is_empty(), "the probe remains");
+    ensure!(!pool.directory().join("mount").exists());
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn node_creates_no_scheduled_backup_before_it_has_caught_up() -> Result<()> {
+    let options = ClusterOptions { is_plain: true, ..ClusterOptions::default() };
+    let pool = ClusterPool::start(options).await?;
+    let leader = pool.member(pool.leader().await?)?;
+    let behind = pool.member(leader.id % 3 + 1)?;
+    behind.process.stop().await;
+    leader.process.run_cli(&["payout", "pause"], &[])?;
+    let status = leader.process.run_cli_json(&["payout", "status"], &[])?;
+    let missed = status["changes"][0]["index"].as_u64().context("no index")?;
+    for member in pool.running().await {
+        member.process.kill().await;
+    }
+
+    let directory = pool.root().join("late-backups").display().to_string();
+    behind.process.start(&[("RAFTPOOL__BACKUP__DIRECTORY", &directory)]).await?;
+    let logs = async |message: &str| {
+        let is_logged = || async { Ok(behind.process.log().contains(message).then_some(())) };
+        wait::until(message, DEADLINE, is_logged).await
+    };
+    logs("backups start when this node has caught up").await?;
+    leader.process.start(&[]).await?;
+    logs("backup created").await?;
+    let first = raftpool_store::list_backups(directory.as_ref())?.remove(0);
+    ensure!(first.info?.index >= missed);
+    Ok(())
+}
+
+/// Tests the storage operations that backups of a small ledger do not exercise.
 async fn check_storage(s3: &S3Server) -> Result<()> {
-    let storage = s3.storage("other")?;
+    let storage = Storage::bucket(&Bucket { sends_checksums: true, ..s3.bucket("other") })?;
     let directory = tempfile::tempdir()?;
     let (file, copy) = (directory.path().join("in"), directory.path().join("out"));
     let large = b"0123456789".repeat(900_000);
@@ -96,26 +155,21 @@ async fn check_storage(s3: &S3Server) -> Result<()> {
     let is_unreachable = matches!(absent, Err(StorageError::Unreachable { .. }));
     ensure!(is_unreachable, "{absent:?}");
     storage.delete("a/large").await?;
-    ensure!(
-        storage
-            .get("a/large")
-            .await
-            .is_err_and(|it| it.is_missing())
-    );
+    ensure!(storage.get("a/large").await.is_err_and(|it| it.is_missing()));
     Ok(())
 }
 
-/// Damages a file that two backups share, and returns the name of the backup that repairs it.
-async fn check_damage(node: &NodeProcess, storage: &Storage) -> Result<String> {
+/// Corrupts a file that two backups share, and returns the name of the backup that repairs it.
+async fn check_corruption(node: &NodeProcess, storage: &Storage) -> Result<String> {
     let name = back_up(node).await?;
-    let verified = node.tell(&["backup", "verify"], &[&name, "--remote"])?;
-    holds(&verified, "not read again")?;
+    let verified = node.run_cli(&["backup", "verify"], &[&name, "--remote"])?;
+    ensure_contains(&verified, "not read again")?;
     let indexes = storage.list("backups").await?;
     let index = indexes.iter().find(|it| it.key.contains(&name));
     let index = storage.get(&index.context("no index")?.key).await?;
     let index: Value = serde_json::from_slice(&index)?;
     let files = index["files"].as_array().context("no files")?;
-    // Every backup of one run of the node has the same `CURRENT`.
+    // All backups from one run of the node share the same `CURRENT` file.
     let file = files.iter().find(|file| file["name"] == "CURRENT");
     let hash = file.and_then(|file| file["blake3"].as_str());
     let hash = hash.context("no hash")?;
@@ -126,21 +180,21 @@ async fn check_damage(node: &NodeProcess, storage: &Storage) -> Result<String> {
     let mut bytes = storage.get(key).await?.to_vec();
     bytes[0] ^= 1;
     storage.put(key, bytes.into()).await?;
-    let refused = node.refusal(&["backup", "verify"], &[&name, "--remote"])?;
-    holds(&refused, key)?;
-    holds(&refused, "is damaged")?;
+    let error = node.cli_error(&["backup", "verify"], &[&name, "--remote"])?;
+    ensure_contains(&error, key)?;
+    ensure_contains(&error, "is damaged")?;
     storage.delete(key).await?;
-    let refused = node.refusal(&["backup", "verify"], &[&name, "--remote"])?;
-    holds(&refused, &format!("{key} is missing"))?;
-    node.tell(&["backup", "verify"], &[&name])?;
+    let error = node.cli_error(&["backup", "verify"], &[&name, "--remote"])?;
+    ensure_contains(&error, &format!("{key} is missing"))?;
+    node.run_cli(&["backup", "verify"], &[&name])?;
 
     let newest = back_up(node).await?;
-    let verified = node.tell(&["backup", "verify"], &[&name, "--remote", "--full"])?;
-    holds(&verified, "every file is intact")?;
+    let verified = node.run_cli(&["backup", "verify"], &[&name, "--remote", "--full"])?;
+    ensure_contains(&verified, "every file is intact")?;
     Ok(newest)
 }
 
-async fn check_files_are_those_needed(storage: &Storage) -> Result<()> {
+async fn check_no_unreferenced_files(storage: &Storage) -> Result<()> {
     let (mut needed, mut references) = (BTreeSet::new(), 0);
     for index in storage.list("backups").await? {
         let index: Value = serde_json::from_slice(&storage.get(&index.key).await?)?;
@@ -159,7 +213,7 @@ async fn check_files_are_those_needed(storage: &Storage) -> Result<()> {
 
 /// Creates a backup, and waits until it is uploaded and retention is applied.
 async fn back_up(node: &NodeProcess) -> Result<String> {
-    let created = node.tell(&["backup", "create"], &[])?;
+    let created = node.run_cli(&["backup", "create"], &[])?;
     let name = created.split(':').next().context("no name")?;
     wait::until("the backup is uploaded", DEADLINE, || async {
         let log = node.log();
@@ -173,9 +227,7 @@ async fn back_up(node: &NodeProcess) -> Result<String> {
 }
 
 fn remote_names(node: &NodeProcess) -> Result<Vec<String>> {
-    let listed = node.tell(&["backup", "list"], &[])?;
-    let remote = listed
-        .lines()
-        .filter_map(|line| line.split_once(": remote, complete, "));
+    let listed = node.run_cli(&["backup", "list"], &[])?;
+    let remote = listed.lines().filter_map(|line| line.split_once(": remote, complete, "));
     Ok(remote.map(|(name, _)| name.to_owned()).collect())
 }

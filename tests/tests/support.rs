@@ -1,5 +1,4 @@
-//! The archive for whoever helps: it tells of a node that runs and of one that does not, and holds
-//! nothing that lets anybody in.
+//! `raftpool support-dump` works for running and stopped nodes, and includes no credentials.
 
 use std::collections::BTreeMap;
 use std::io::Read;
@@ -8,27 +7,21 @@ use std::path::Path;
 use anyhow::{Context, Result, ensure};
 use flate2::read::GzDecoder;
 use raftpool_tests::cluster::free_address;
-use raftpool_tests::command::{holds, run};
+use raftpool_tests::command::{ensure_contains, run};
 use raftpool_tests::processes::{DEADLINE, MINERS, Pool, executable};
-use raftpool_tests::story::{find_block, hashing_options};
+use raftpool_tests::scenario::{find_block, hashing_options};
 use raftpool_tests::wait;
 use serde_json::{Value, json};
 
-/// The files of an archive, by name.
+/// Returns the files in an archive, by name.
 fn read(archive: &Path) -> Result<BTreeMap<String, String>> {
     let file = std::fs::File::open(archive)?;
     let mut files = BTreeMap::new();
     for entry in tar::Archive::new(GzDecoder::new(file)).entries()? {
         let mut entry = entry?;
-        let name = entry
-            .path()?
-            .strip_prefix("raftpool-support")?
-            .display()
-            .to_string();
+        let name = entry.path()?.strip_prefix("raftpool-support")?.display().to_string();
         let mut text = String::new();
-        entry
-            .read_to_string(&mut text)
-            .with_context(|| name.clone())?;
+        entry.read_to_string(&mut text).with_context(|| name.clone())?;
         files.insert(name, text);
     }
     Ok(files)
@@ -43,22 +36,19 @@ fn dump(pool: &Pool, name: &str) -> Result<BTreeMap<String, String>> {
         .arg(&archive)
         .arg("--log")
         .arg(pool.directory().join("node.log"))
-        // Requests to the node must bypass a proxy; this one accepts no connection.
+        // Requests to the node must bypass any proxy. This one refuses all connections.
         .env("http_proxy", format!("http://{}", free_address()?))
         .env_remove("no_proxy")
         .env_remove("NO_PROXY")
         .env("RAFTPOOL__LOG__FILTER", "\"info\"")
-        .env(
-            "RAFTPOOL__BACKUP__COPY_COMMAND",
-            r#"["false", "hunter3", "{path}"]"#,
-        )
+        .env("RAFTPOOL__BACKUP__COPY_COMMAND", r#"["false", "hunter3", "{path}"]"#)
         .output()?;
     ensure!(output.status.success(), "{output:?}");
     read(&archive)
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_archive_for_whoever_helps_tells_all_of_a_node_and_no_secret() -> Result<()> {
+async fn support_dump_is_complete_and_contains_no_secrets() -> Result<()> {
     let mut pool = Pool::start(hashing_options()).await?;
     ensure!(pool.stop_node().await, "the node did not stop cleanly");
     let health = free_address()?;
@@ -80,54 +70,43 @@ copy_command = ["false", "--user", "backup:hunter2", "{path}"]
     })
     .await?;
     find_block(&pool).await?;
-    let made = pool
-        .node
-        .tell(&["token", "make"], &[MINERS[0], "--label", "garage"])?;
-    let token = made
-        .split_whitespace()
-        .find(|word| word.starts_with("rpt_"));
+    let created = pool.node.run_cli(&["token", "make"], &[MINERS[0], "--label", "garage"])?;
+    let token = created.split_whitespace().find(|word| word.starts_with("rpt_"));
     let token = token.context("no token was printed")?;
 
     let files = dump(&pool, "running.tar.gz")?;
-    ensure!(
-        !files.contains_key("missing.txt"),
-        "{}",
-        files["missing.txt"]
-    );
+    ensure!(!files.contains_key("missing.txt"), "{}", files["missing.txt"]);
     for (name, text) in &files {
         ensure!(!text.contains("hunter"), "a password is in {name}: {text}");
         ensure!(!text.contains(token), "a token is in {name}");
     }
-    holds(&files["configuration.toml"], "minimum_difficulty")?;
-    holds(&files["configuration.toml"], "copy_command = [\"false\"")?;
-    holds(&files["environment.txt"], "RAFTPOOL__LOG__FILTER=info")?;
-    holds(&files["metrics.txt"], "raftpool_build_info")?;
-    holds(&files["log.txt"], "serving the admin socket")?;
-    holds(&files["data-directory.txt"], "raft/")?;
+    ensure_contains(&files["configuration.toml"], "minimum_difficulty")?;
+    ensure_contains(&files["configuration.toml"], "copy_command = [\"false\"")?;
+    ensure_contains(&files["environment.txt"], "RAFTPOOL__LOG__FILTER=info")?;
+    ensure_contains(&files["metrics.txt"], "raftpool_build_info")?;
+    ensure_contains(&files["log.txt"], "serving the admin socket")?;
+    ensure_contains(&files["data-directory.txt"], "raft/")?;
     let cluster: Value = serde_json::from_str(&files["cluster.json"])?;
     ensure!(cluster["is_member"] == true, "{cluster}");
     let findings: Value = serde_json::from_str(&files["findings.json"])?;
-    ensure!(
-        findings.as_array().is_some_and(|found| found.len() > 3),
-        "{findings}"
-    );
+    ensure!(findings.as_array().is_some_and(|found| found.len() > 3), "{findings}");
 
-    let taken = run(&[
+    let overwrite = run(&[
         "support-dump".as_ref(),
         pool.config_file().as_os_str(),
         "--without-log".as_ref(),
         "--output".as_ref(),
         pool.directory().join("running.tar.gz").as_os_str(),
     ])?;
-    ensure!(taken.status.code() == Some(1), "{taken:?}");
-    holds(&String::from_utf8(taken.stderr)?, "the file must not exist")?;
+    ensure!(overwrite.status.code() == Some(1), "{overwrite:?}");
+    ensure_contains(&String::from_utf8(overwrite.stderr)?, "the file must not exist")?;
 
     ensure!(pool.stop_node().await, "the node did not stop cleanly");
     let files = dump(&pool, "stopped.tar.gz")?;
     for file in ["cluster.json", "metrics.txt"] {
         ensure!(!files.contains_key(file), "{file} of a stopped node");
-        holds(&files["missing.txt"], file)?;
+        ensure_contains(&files["missing.txt"], file)?;
     }
-    holds(&files["missing.txt"], "the node is not running")?;
-    holds(&files["findings.json"], "not running; checking the host")
+    ensure_contains(&files["missing.txt"], "the node is not running")?;
+    ensure_contains(&files["findings.json"], "not running; checking the host")
 }

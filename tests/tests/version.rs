@@ -1,9 +1,9 @@
-//! Builds can be told apart wherever an operator looks for a version.
+//! The commit hash identifies the build wherever the version is reported.
 
 use std::process::Command;
 
 use anyhow::{Result, ensure};
-use raftpool_tests::command::{holds, tell};
+use raftpool_tests::command::{ensure_contains, run_cli};
 use raftpool_tests::environment;
 use raftpool_tests::processes::{Pool, PoolOptions};
 
@@ -15,11 +15,8 @@ async fn the_commit_is_in_the_version_the_status_the_api_and_the_build_metric() 
         return environment::skip("these sources are not a git clone");
     };
     let version = env!("CARGO_PKG_VERSION");
-    let printed = tell(&["--version"])?;
-    ensure!(
-        printed == format!("raftpool {version} ({commit})\n"),
-        "{printed}"
-    );
+    let printed = run_cli(&["--version"])?;
+    ensure!(printed == format!("raftpool {version} ({commit})\n"), "{printed}");
 
     let pool = Pool::start(PoolOptions::default()).await?;
     let status = raftpool_tests::command::run(&[
@@ -27,11 +24,8 @@ async fn the_commit_is_in_the_version_the_status_the_api_and_the_build_metric() 
         "status".as_ref(),
         pool.config_file().as_os_str(),
     ])?;
-    holds(
-        &String::from_utf8(status.stdout)?,
-        &format!(" {version}+{commit} "),
-    )?;
+    ensure_contains(&String::from_utf8(status.stdout)?, &format!(" {version}+{commit} "))?;
     ensure!(pool.api("/api/v1/pool").await?["node"]["revision"] == commit);
     let metric = format!("raftpool_build_info{{revision=\"{commit}\",version=\"{version}\"}} 1");
-    holds(&pool.node.metrics().await?, &metric)
+    ensure_contains(&pool.node.metrics().await?, &metric)
 }

@@ -1,15 +1,17 @@
-//! A newcomer's walk: `docs/setup/first-cluster.md`, done word for word on three hosts that have nothing
-//! but the program, and a workstation. Only what the page tells its reader to replace is replaced:
-//! addresses, the network, and the directory that `scp` copies to.
+//! Runs `docs/setup/first-cluster.md` verbatim on a workstation and three hosts that have only the
+//! binary.
+//!
+//! Only the values that the page tells the reader to replace are substituted: addresses, the
+//! network, the wallet's password and the invitations.
 
-use std::os::unix::fs::PermissionsExt;
+use std::collections::{BTreeMap, VecDeque};
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail, ensure};
 use raftpool_tests::devnet::SimulatedNetwork;
-use raftpool_tests::hosts::{Hosts, PROGRAM, among};
+use raftpool_tests::hosts::{Hosts, PROGRAM, in_namespace};
 use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::processes::{DEADLINE, MINERS, PoolOptions, executable};
 use raftpool_tests::wait;
@@ -17,23 +19,13 @@ use serde_json::json;
 use tokio::process::{Child, Command};
 
 const NODES: u8 = 3;
-/// Longest time that one block may take.
+/// Timeout for one code block.
 const BLOCK_TIMEOUT: Duration = Duration::from_secs(120);
-/// Stands in for scp: a host's home is a directory here.
-const STAND_IN: &str = r#"#!/bin/sh
-set -e
-while [ $# -gt 1 ]; do
-  case $1 in -*) options="$options $1" ;; *) files="$files $1" ;; esac
-  shift
-done
-host=${1%%.*} path=${1#*:}
-cp $options $files "$WALK_HOMES/$host/$path"
-"#;
 
-/// A block of the page: where it is run, and its lines.
+/// A code block from the page, and the host on which it runs.
 struct Block {
-    place: String,
-    stays: bool,
+    location: String,
+    is_background: bool,
     script: String,
 }
 
@@ -49,11 +41,12 @@ fn blocks() -> Result<Vec<Block>> {
             continue;
         }
         let (head, script) = part.split_once('\n').context("a block without lines")?;
-        let place = head.strip_prefix("sh ");
-        let place = place.with_context(|| format!("`{head}` does not say where it is run"))?;
+        let location = head.strip_prefix("sh ");
+        let location =
+            location.with_context(|| format!("`{head}` does not say where it is run"))?;
         blocks.push(Block {
-            stays: place.ends_with(", stays"),
-            place: place.trim_end_matches(", stays").to_owned(),
+            is_background: location.ends_with(", stays"),
+            location: location.trim_end_matches(", stays").to_owned(),
             script: script.to_owned(),
         });
     }
@@ -61,63 +54,45 @@ fn blocks() -> Result<Vec<Block>> {
     Ok(blocks)
 }
 
-struct Walk {
+struct Walkthrough {
     hosts: Hosts,
     home: PathBuf,
     network: SimulatedNetwork,
-    /// What stays open; it ends with the walk.
-    open: Vec<Child>,
+    /// Background processes, which are killed when the walkthrough is dropped.
+    background: BTreeMap<String, Child>,
+    /// The invitations that were printed and not used yet.
+    invitations: VecDeque<String>,
 }
 
-impl Walk {
-    async fn begin(hosts: Hosts, home: &Path) -> Result<Self> {
-        let options = PoolOptions {
-            network_host: hosts.own_ip(),
-            ..PoolOptions::default()
-        };
-        for place in ["node-1", "node-2", "node-3", "workstation", "bin"] {
-            std::fs::create_dir_all(home.join(place))?;
+impl Walkthrough {
+    async fn start(hosts: Hosts, home: &Path) -> Result<Self> {
+        let options = PoolOptions { network_host: hosts.own_ip(), ..PoolOptions::default() };
+        for location in ["node-1", "node-2", "node-3", "workstation"] {
+            std::fs::create_dir_all(home.join(location))?;
         }
         let network = SimulatedNetwork::start(home, &options).await?;
-        network
-            .control("auto_mine", json!({"every_ms": 1_000}))
-            .await?;
+        network.control("auto_mine", json!({"every_ms": 1_000})).await?;
         let names: String = (1..=u64::from(NODES))
             .map(|id| format!("{} node-{id}.pool.example\n", hosts.host(id).ip))
             .collect();
         std::fs::write(home.join("hosts"), format!("127.0.0.1 localhost\n{names}"))?;
-        let scp = home.join("bin/scp");
-        std::fs::write(&scp, STAND_IN)?;
-        std::fs::set_permissions(&scp, std::fs::Permissions::from_mode(0o755))?;
         std::fs::copy(
             repository().join("ops/prometheus/raftpool.rules.yml"),
             home.join("workstation/raftpool.rules.yml"),
         )?;
-        Ok(Self {
-            hosts,
-            home: home.to_owned(),
-            network,
-            open: Vec::new(),
-        })
+        let (background, invitations) = Default::default();
+        Ok(Self { hosts, home: home.to_owned(), network, background, invitations })
     }
 
-    /// The block as its reader types it on a node.
-    fn as_typed(&self, script: &str, node: Option<u64>) -> String {
+    /// Substitutes the values that a reader would fill in on a node.
+    fn substitute(&self, script: &str) -> String {
         let replaced = [
-            ("NETWORK=mainnet", "NETWORK=devnet".to_owned()),
-            (
-                "xel:YOURADDRESS",
-                self.network.addresses.pool_address.clone(),
-            ),
-            (
-                "http://127.0.0.1:8080\n",
-                format!("{}\n", self.network.addresses.daemon),
-            ),
-            (
-                "http://127.0.0.1:8081\n",
-                format!("{}\n", self.network.addresses.wallet),
-            ),
-            ("NODE=1", format!("NODE={}", node.unwrap_or(0))),
+            ("mainnet", "devnet".to_owned()),
+            ("RPC PASSWORD", "secret".to_owned()),
+            ("xel:YOURADDRESS", self.network.addresses.pool_address.clone()),
+            ("http://127.0.0.1:8080", self.network.addresses.daemon.clone()),
+            ("http://127.0.0.1:8081", self.network.addresses.wallet.clone()),
+            ("INVITATION", self.invitations.front().cloned().unwrap_or_default()),
             ("192.0.2.1", self.hosts.host(1).ip.to_string()),
             ("192.0.2.2", self.hosts.host(2).ip.to_string()),
             ("192.0.2.3", self.hosts.host(3).ip.to_string()),
@@ -129,10 +104,10 @@ impl Walk {
         text
     }
 
-    fn command(&self, place: &str, script: &str) -> Result<Command> {
-        let node = place.strip_prefix("node-").map(str::parse).transpose()?;
-        // A mount of the names that this host knows, which ends with the command.
-        let entered = format!(
+    fn command(&self, location: &str, script: &str) -> Result<Command> {
+        let node = location.strip_prefix("node-").map(str::parse).transpose()?;
+        // Bind-mounts the test's `/etc/hosts` for the duration of the command.
+        let wrapper = format!(
             "mount --bind '{}' /etc/hosts && exec bash -eu -o pipefail -c \"$0\"",
             self.home.join("hosts").display()
         );
@@ -152,59 +127,69 @@ impl Walk {
         let programs = program.parent().context("a directory")?.display();
         let path = std::env::var("PATH").unwrap_or_default();
         command
-            .args(["sh", "-c", &entered])
-            .arg(self.as_typed(script, node))
-            .env(
-                "PATH",
-                format!("{}:{programs}:{path}", self.home.join("bin").display()),
-            )
-            .env("WALK_HOMES", &self.home)
-            .current_dir(self.home.join(place))
+            .args(["sh", "-c", &wrapper])
+            .arg(self.substitute(script))
+            .env("PATH", format!("{programs}:{path}"))
+            .current_dir(self.home.join(location))
             .stdin(Stdio::null())
             .kill_on_drop(true);
         Ok(command)
     }
 
-    async fn run(&mut self, place: &str, block: &Block) -> Result<()> {
-        let mut command = self.command(place, &block.script)?;
-        if block.stays {
-            let log = std::fs::File::create(self.home.join(place).join("node.log"))?;
+    async fn run(&mut self, location: &str, block: &Block) -> Result<()> {
+        let mut command = self.command(location, &block.script)?;
+        if block.is_background {
+            let log = std::fs::File::create(self.home.join(location).join("node.log"))?;
             command.stdout(log.try_clone()?).stderr(log);
-            // The hosts share busy cores, and the page's checks run once and fail during an election.
-            command.env("RAFTPOOL__CLUSTER__ELECTION_TIMEOUT_MS", "2000");
-            self.open.push(command.spawn().context("start a node")?);
+            if let Some(mut running) = self.background.remove(location) {
+                running.kill().await?;
+                std::fs::remove_file(self.home.join(location).join("data/admin.sock"))?;
+                // The hosts share busy cores, and the page's checks fail during an election. The
+                // joining nodes inherit this value.
+                command.env("RAFTPOOL__CLUSTER__ELECTION_TIMEOUT_MS", "2000");
+            }
+            if block.script.contains("INVITATION") {
+                self.invitations.pop_front();
+            }
+            self.background.insert(location.into(), command.spawn().context("start a node")?);
             return Ok(());
         }
         let output = tokio::time::timeout(BLOCK_TIMEOUT, command.output());
         let output = output.await.context("a block does not end")??;
-        let said = String::from_utf8_lossy(&output.stdout);
-        let complained = String::from_utf8_lossy(&output.stderr);
-        println!("--- {place}: {}\n{said}{complained}", block.script.trim());
-        ensure!(output.status.success(), "{place}: {}", output.status);
+        let stdout = String::from_utf8_lossy(&output.stdout);
+        let stderr = String::from_utf8_lossy(&output.stderr);
+        println!("--- {location}: {}\n{stdout}{stderr}", block.script.trim());
+        ensure!(output.status.success(), "{location}: {}", output.status);
+        let invitations = stdout.lines().filter(|line| line.starts_with("raftpool1-"));
+        self.invitations.extend(invitations.map(str::to_owned));
         Ok(())
     }
 
-    /// Whoever follows the page waits until the prompt comes back, and a moment longer after a node
-    /// was started or a cluster was formed.
-    async fn settle(&self, block: &Block) -> Result<()> {
-        let question = if block.stays {
-            "test -S data/admin.sock"
-        } else if block.script.contains("cluster promote") {
-            "curl --fail --silent http://127.0.0.1:8001/readyz?for=stratum && \
-             raftpool cluster status raftpool.toml && raftpool cluster check raftpool.toml && \
-             test \"$(dig +short +time=1 @127.0.0.1 mine.pool.example A | wc -l)\" = 3"
-        } else {
-            return Ok(());
+    /// Waits after a node was started or the cluster was formed, as a reader would before typing
+    /// the next command.
+    async fn wait_until_ready(&self, block: &Block) -> Result<()> {
+        let (check, locations) = match (block.is_background, block.location.as_str()) {
+            (false, _) => return Ok(()),
+            (true, "node-1") => ("raftpool pool show raftpool.toml", 1..=1),
+            (true, "node-2") => ("grep 'together with the next node' node.log", 2..=2),
+            (true, _) => (
+                "grep 'node 3 has joined and is a voter' ../node-3/node.log && \
+                 curl --fail --silent http://127.0.0.1:8001/readyz?for=stratum && \
+                 raftpool cluster status raftpool.toml && raftpool cluster check raftpool.toml && \
+                 test \"$(dig +short +time=1 @127.0.0.1 mine.pool.example A | wc -l)\" = 3",
+                1..=NODES,
+            ),
         };
-        for id in 1..=NODES {
-            let place = format!("node-{id}");
-            let asked = wait::until(question, DEADLINE, || async {
-                let output = self.command(&place, question)?.output().await?;
-                ensure!(output.status.success(), "{place}: {output:?}");
+        for id in locations {
+            let location = format!("node-{id}");
+            let ready = wait::until(check, DEADLINE, || async {
+                let output = self.command(&location, check)?.output().await?;
+                ensure!(output.status.success(), "{location}: {output:?}");
                 Ok(Some(()))
             });
-            asked.await.with_context(|| {
-                std::fs::read_to_string(self.home.join(&place).join("node.log")).unwrap_or_default()
+            ready.await.with_context(|| {
+                std::fs::read_to_string(self.home.join(&location).join("node.log"))
+                    .unwrap_or_default()
             })?;
         }
         Ok(())
@@ -212,39 +197,39 @@ impl Walk {
 
     async fn walk(&mut self) -> Result<()> {
         for block in blocks()? {
-            match block.place.as_str() {
+            match block.location.as_str() {
                 "every-node" => {
                     for id in 1..=NODES {
                         self.run(&format!("node-{id}"), &block).await?;
                     }
                 }
                 "workstation" | "node-1" | "node-2" | "node-3" => {
-                    self.run(&block.place, &block).await?;
+                    self.run(&block.location, &block).await?;
                 }
                 other => bail!("there is no place `{other}`"),
             }
-            self.settle(&block).await?;
+            self.wait_until_ready(&block).await?;
         }
         Ok(())
     }
 
-    /// The pool that came of it takes a miner's work, at the lowest difficulty of its configuration.
-    async fn is_mined_at(&self) -> Result<()> {
+    /// Checks that the resulting pool accepts a share at its minimum difficulty.
+    async fn check_mining(&self) -> Result<()> {
         let stratum = (self.hosts.host(3).ip, 5_077).into();
         let mut miner = ScriptedMiner::connect(stratum, MINERS[0], "rig", "d=1").await?;
         miner.mine(miner.difficulty).await?;
-        ensure!(miner.accepted == 1, "{:?}", miner.refused);
+        ensure!(miner.accepted == 1, "{:?}", miner.rejected);
         Ok(())
     }
 }
 
 #[test]
-fn whoever_follows_the_page_word_for_word_has_a_pool_of_three_nodes() -> Result<()> {
-    let own = "walk::whoever_follows_the_page_word_for_word_has_a_pool_of_three_nodes";
-    among(own, NODES, |hosts| async {
+fn first_cluster_guide_produces_a_working_pool() -> Result<()> {
+    let own = "walk::first_cluster_guide_produces_a_working_pool";
+    in_namespace(own, NODES, |hosts| async {
         let home = tempfile::tempdir()?;
-        let mut walk = Walk::begin(hosts, home.path()).await?;
+        let mut walk = Walkthrough::start(hosts, home.path()).await?;
         walk.walk().await?;
-        walk.is_mined_at().await
+        walk.check_mining().await
     })
 }

@@ -1,7 +1,9 @@
-//! Commands applied per second, on a state in memory: batches of 100 shares of 1,000 miners.
+//! Measures commands applied per second on an in-memory state, with batches of 100 shares from
+//! 1,000 miners.
 //!
-//! Prints the median and the range over some rounds, beside a batch that is refused at once,
-//! which shows what a command costs without shares. `RAFTPOOL_BENCH_ROUNDS` (9) says how many.
+//! Prints the median and range over several rounds. A batch that is rejected immediately serves as
+//! the baseline for the cost of a command without shares. `RAFTPOOL_BENCH_ROUNDS` sets the number
+//! of rounds (default 9).
 
 use std::time::{Duration, Instant};
 
@@ -17,13 +19,13 @@ use raftpool_ledger::{EntryContext, apply, compose};
 
 const ROUNDS: usize = 9;
 const COMMANDS: u64 = 2_000;
-/// Once over the commands takes two milliseconds, which measure the machine more than the ledger.
-const REFUSALS_REPEATED: u64 = 500;
+/// A single pass over the rejected commands takes 2 ms, which is too short to measure reliably.
+const REJECTION_REPEATS: u64 = 500;
 const SHARES: u64 = 100;
 const MINERS: u64 = 1_000;
-/// Entries the store applies to one overlay.
+/// Number of entries that the store applies to one overlay.
 const CHUNK: usize = 64;
-/// A block is expected every 1,000 batches, so that the window holds 2,000 of them.
+/// One block is expected every 1,000 batches, so the window holds 2,000 batches.
 const NETWORK_DIFFICULTY: u64 = SHARES * 1_000 * 1_000;
 
 struct Ledger {
@@ -32,13 +34,10 @@ struct Ledger {
 }
 
 fn main() {
-    let mut ledger = Ledger {
-        state: MemoryState::default(),
-        index: 0,
-    };
+    let mut ledger = Ledger { state: MemoryState::default(), index: 0 };
     ledger.apply(&[command(change_settings(sample_settings()))]);
     let mut sequence = 0;
-    // The window and every record are full before anything is measured.
+    // Warm up: fill the window and all records before measuring.
     let mut batches = || -> Vec<Command> {
         let from = sequence;
         sequence += COMMANDS;
@@ -48,20 +47,10 @@ fn main() {
     ledger.apply(&batches());
 
     let credits = rounds(|| ledger.apply(&batches()));
-    print_rate(
-        "batches of 100 shares, 1,000 miners",
-        &credits,
-        COMMANDS,
-        SHARES,
-    );
+    print_rate("batches of 100 shares, 1,000 miners", &credits, COMMANDS, SHARES);
     let old = vec![batch(0); COMMANDS as usize];
-    let refusals = rounds(|| (0..REFUSALS_REPEATED).map(|_| ledger.apply(&old)).sum());
-    print_rate(
-        "the same, refused as too old",
-        &refusals,
-        COMMANDS * REFUSALS_REPEATED,
-        0,
-    );
+    let rejections = rounds(|| (0..REJECTION_REPEATS).map(|_| ledger.apply(&old)).sum());
+    print_rate("the same, refused as too old", &rejections, COMMANDS * REJECTION_REPEATS, 0);
     let mut number = 0;
     let mut block_rounds = || {
         let commands: Vec<Command> = (0..20).flat_map(|_| block(&mut number)).collect();
@@ -69,21 +58,18 @@ fn main() {
     };
     let blocks = rounds(&mut block_rounds);
     print_rate("blocks of 1,000 miners, found and settled", &blocks, 20, 0);
-    crowd();
+    bench_large_window();
 }
 
-/// Miners of the crowd.
-const CROWD: u64 = 100_000;
+const LARGE_WINDOW_MINERS: u64 = 100_000;
 
-/// Each command of a block whose window holds a hundred thousand miners.
-fn crowd() {
-    let mut ledger = Ledger {
-        state: MemoryState::default(),
-        index: 0,
-    };
+/// Times each command of a block whose window holds 100,000 miners.
+fn bench_large_window() {
+    let mut ledger = Ledger { state: MemoryState::default(), index: 0 };
     ledger.apply(&[command(change_settings(sample_settings()))]);
-    let share = |miner| sample_share(&format!("xel:{miner:059}"), 1_000, 1_000 * CROWD);
-    for (batch, sequence) in (0..CROWD).step_by(10_000).zip(1..) {
+    let share =
+        |miner| sample_share(&format!("xel:{miner:059}"), 1_000, 1_000 * LARGE_WINDOW_MINERS);
+    for (batch, sequence) in (0..LARGE_WINDOW_MINERS).step_by(10_000).zip(1..) {
         let shares = (batch..batch + 10_000).map(share).collect();
         ledger.apply(&[command(credit_shares(sequence, shares))]);
     }
@@ -109,7 +95,7 @@ fn crowd() {
         let longest = times[times.len() - 1];
         let median = times[times.len() / 2];
         println!(
-            "a block of {CROWD} miners, {name}: median {median:.1?}, longest {longest:.1?} of {}",
+            "a block of {LARGE_WINDOW_MINERS} miners, {name}: median {median:.1?}, longest {longest:.1?} of {}",
             times.len()
         );
     }
@@ -117,15 +103,12 @@ fn crowd() {
 
 fn batch(sequence: u64) -> Command {
     let share = |position: u64| {
-        // Every miner comes in every tenth batch.
+        // Each miner appears in every tenth batch.
         let miner = (sequence * SHARES + position) % MINERS;
         let address = format!("xel:{miner:059}");
         sample_share(&address, 1_000, NETWORK_DIFFICULTY)
     };
-    command(credit_shares(
-        sequence + 1,
-        (0..SHARES).map(share).collect(),
-    ))
+    command(credit_shares(sequence + 1, (0..SHARES).map(share).collect()))
 }
 
 fn block(number: &mut u64) -> [Command; 2] {
@@ -134,10 +117,7 @@ fn block(number: &mut u64) -> [Command; 2] {
     hash[..8].copy_from_slice(&number.to_be_bytes());
     let address = format!("xel:{:059}", *number % MINERS);
     let share = sample_share(&address, 1_000, NETWORK_DIFFICULTY);
-    [
-        command(record_block(hash, *number, share)),
-        command(settle_block(hash, 123_456_789, *number)),
-    ]
+    [command(record_block(hash, *number, share)), command(settle_block(hash, 123_456_789, *number))]
 }
 
 fn command(body: Body) -> Command {
@@ -145,17 +125,14 @@ fn command(body: Body) -> Command {
 }
 
 impl Ledger {
-    /// Applies commands in chunks, as a store does; returns how long it took.
+    /// Applies commands in chunks, as the store does, and returns the elapsed time.
     fn apply(&mut self, commands: &[Command]) -> Duration {
         let begin = Instant::now();
         for chunk in commands.chunks(CHUNK) {
             let mut overlay = Overlay::new(&self.state);
             for command in chunk {
                 self.index += 1;
-                let entry = EntryContext {
-                    index: self.index,
-                    term: 1,
-                };
+                let entry = EntryContext { index: self.index, term: 1 };
                 apply(&mut overlay, entry, command).expect("a sample command applies");
             }
             let changes = overlay.into_changes();
@@ -173,14 +150,11 @@ fn rounds(mut round: impl FnMut() -> Duration) -> Vec<Duration> {
     times
 }
 
-fn print_rate(what: &str, times: &[Duration], commands: u64, shares: u64) {
+fn print_rate(label: &str, times: &[Duration], commands: u64, shares: u64) {
     let rate = |time: Duration| commands as f64 / time.as_secs_f64();
     let median = rate(times[times.len() / 2]);
     let (worst, best) = (rate(times[times.len() - 1]), rate(times[0]));
-    print!(
-        "{what}: {median:.0} commands/s (median of {}, {worst:.0} to {best:.0})",
-        times.len()
-    );
+    print!("{label}: {median:.0} commands/s (median of {}, {worst:.0} to {best:.0})", times.len());
     if shares > 0 {
         print!(", {:.0} shares/s", median * shares as f64);
     }

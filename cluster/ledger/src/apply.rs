@@ -1,8 +1,7 @@
-//! Folding one command into the state.
+//! Applies one command to the state.
 //!
-//! A command either changes everything it means to change or nothing: it works on a layer of its
-//! own, which is thrown away when the command is refused. What always changes is the head: the
-//! log index, the ledger's time and the running digest.
+//! Commands are atomic: each runs on its own overlay, which is discarded if the command is
+//! rejected. The head (log index, ledger time and running digest) is updated in either case.
 
 use prost::Message;
 use raftpool_proto::ledger as row;
@@ -12,22 +11,22 @@ use crate::command::Command;
 use crate::command::command::Body;
 use crate::commands::{coin_for, reason, reason_mut, run};
 use crate::draft::Draft;
+use crate::error::{ApplyError, CommandError, EntryContext};
 use crate::reader::{LedgerView, Result as ViewResult};
 use crate::record::load;
 use crate::state::{Changes, Overlay};
-use crate::stop::{ApplyError, EntryContext, Stop};
-use crate::text::{RULE_VERSION, is_plain, shown};
+use crate::text::{RULE_VERSION, is_plain, sanitize};
 use crate::version::FinalizedVersion;
-use crate::version::known::COMMAND_FORMAT;
+use crate::version::supported::COMMAND_FORMAT;
 use crate::{Outcome, Rejection, StateError, StateRead, invariant, key};
 
-/// Room for a key and its record in what is digested.
-const CHANGE_BYTES_USUAL: usize = 256;
+/// Typical size of a key and its record in the digest input.
+const TYPICAL_CHANGE_BYTES: usize = 256;
 
-/// A key with its new record; none deletes it.
+/// A key and its new record; `None` is a deletion.
 type Change = (Vec<u8>, Option<Vec<u8>>);
 
-/// A command in the format of this program.
+/// Creates a command in the current format.
 pub fn compose(author: impl Into<String>, proposed_at_ms: u64, body: Body) -> Command {
     Command {
         format: COMMAND_FORMAT,
@@ -38,14 +37,15 @@ pub fn compose(author: impl Into<String>, proposed_at_ms: u64, body: Body) -> Co
     }
 }
 
-/// Applies one command: the whole meaning of the replicated log.
+/// Applies one command. This function defines the semantics of the replicated log.
 ///
-/// Pure and deterministic: the same commands over the same state give the same state, outcomes
-/// and digest on every node. On an error `state` is left as it was.
+/// It is pure and deterministic: the same commands on the same state produce the same state,
+/// outcomes and digest on every node. On error, `state` is unchanged.
 ///
 /// # Errors
-/// When the state cannot be read, the command comes from a newer program, or an invariant is
-/// broken. All of them are fatal; a refusal is an [`Outcome::Rejected`].
+///
+/// Fails if the state cannot be read, the command comes from a newer release, or an invariant is
+/// violated. All errors are fatal; a rejected command returns [`Outcome::Rejected`] instead.
 pub fn apply(
     state: &mut Overlay<'_>,
     entry: EntryContext,
@@ -56,7 +56,7 @@ pub fn apply(
     Ok(outcome)
 }
 
-/// What came of a command, and what it changes.
+/// Returns the outcome of a command and the changes to apply.
 fn advance(
     state: &dyn StateRead,
     entry: EntryContext,
@@ -66,7 +66,7 @@ fn advance(
         let format = command.format;
         return Err(ApplyError::UnknownFormat { format });
     }
-    let tidy = tidied(state, command)?;
+    let tidy = sanitized(state, command)?;
     let command = tidy.as_ref().unwrap_or(command);
     let body = command.body.as_ref().ok_or(ApplyError::UnknownBody)?;
     let mut head = load(state, &key::head())?.unwrap_or_default();
@@ -74,12 +74,12 @@ fn advance(
     head.index = entry.index;
     head.time_ms = head.time_ms.max(command.proposed_at_ms);
 
-    // A preview through the view of a coin means that coin, as a proposal through its handle does.
-    let named = match command.coin {
+    // A preview through a coin's view targets that coin, like a proposal through the coin's handle.
+    let requested = match command.coin {
         0 => state.coin(),
         number => CoinId::new(number),
     };
-    let coin = coin_for(body, named);
+    let coin = coin_for(body, requested);
     let scoped = (coin != state.coin()).then(|| CoinState::new(state, coin));
     let base = scoped.as_ref().map_or(state, |scoped| scoped);
     let done = Draft::new(base, entry, head.time_ms, &command.author).and_then(|mut draft| {
@@ -89,44 +89,45 @@ fn advance(
     });
     let (outcome, changes) = match done {
         Ok((outcome, draft)) => {
-            // Only `RewindTime` changes it.
+            // Only `RewindTime` changes the draft's time.
             head.time_ms = draft.time_ms;
             match &scoped {
                 Some(scoped) => (outcome, scoped.to_base(draft.into_changes())),
                 None => (outcome, draft.into_changes()),
             }
         }
-        Err(Stop::Refused(rejection)) => (Outcome::Rejected(rejection), Changes::new()),
-        Err(Stop::Fatal(error)) => return Err(error),
+        Err(CommandError::Rejected(rejection)) => (Outcome::Rejected(rejection), Changes::new()),
+        Err(CommandError::Fatal(error)) => return Err(error),
     };
     head.digest = digest(&head, &changes);
     let head = (key::head().into_bytes(), Some(head.encode_to_vec()));
     Ok((outcome, changes.into_iter().chain([head])))
 }
 
-/// The command with a plain author and a plain reason, when they were not and the rule holds; a
-/// reason may quote a wallet or a daemon, and no command must fail for what they say.
-fn tidied(state: &dyn StateRead, command: &Command) -> Result<Option<Command>, StateError> {
+/// Returns a copy of the command with a sanitized author and reason, or `None` if both are plain or
+/// the rule is not finalized yet. A reason may quote a wallet or a daemon, whose output must never
+/// make a command fail.
+fn sanitized(state: &dyn StateRead, command: &Command) -> Result<Option<Command>, StateError> {
     let reason = command.body.as_ref().and_then(reason);
     if is_plain(&command.author) && reason.is_none_or(|reason| is_plain(reason)) {
         return Ok(None);
     }
-    let finalized = FinalizedVersion::of(load(state, &key::finalized_version())?);
+    let finalized = FinalizedVersion::from_record(load(state, &key::finalized_version())?);
     if finalized.version < RULE_VERSION {
         return Ok(None);
     }
-    let mut tidy = command.clone();
-    tidy.author = shown(&tidy.author).into_owned();
-    if let Some(reason) = tidy.body.as_mut().and_then(reason_mut) {
-        *reason = shown(reason).into_owned();
+    let mut sanitized = command.clone();
+    sanitized.author = sanitize(&sanitized.author).into_owned();
+    if let Some(reason) = sanitized.body.as_mut().and_then(reason_mut) {
+        *reason = sanitize(reason).into_owned();
     }
-    Ok(Some(tidy))
+    Ok(Some(sanitized))
 }
 
-/// The next running digest: over the previous one, the head and the changes in key order.
+/// Computes the next running digest from the previous one, the head and the changes in key order.
 fn digest(head: &row::Head, changes: &Changes) -> Vec<u8> {
-    // In one piece, because only then does BLAKE3 work on several chunks at once.
-    let mut input = Vec::with_capacity((1 + changes.len()) * CHANGE_BYTES_USUAL);
+    // Hash one contiguous buffer, because only then does BLAKE3 process several chunks at once.
+    let mut input = Vec::with_capacity((1 + changes.len()) * TYPICAL_CHANGE_BYTES);
     input.extend_from_slice(&head.digest);
     input.extend_from_slice(&head.index.to_be_bytes());
     input.extend_from_slice(&head.time_ms.to_be_bytes());
@@ -136,7 +137,7 @@ fn digest(head: &row::Head, changes: &Changes) -> Vec<u8> {
     };
     for (key, change) in changes {
         part(key);
-        // The leading byte keeps a deletion apart from every value.
+        // The leading byte distinguishes a deletion from any value.
         match change {
             Some(value) => {
                 part(&[1]);
@@ -148,34 +149,27 @@ fn digest(head: &row::Head, changes: &Changes) -> Vec<u8> {
     blake3::hash(&input).as_bytes().to_vec()
 }
 
-/// Trying commands out. Every method fails only when the state cannot be read.
 impl LedgerView<'_> {
-    /// Why a command would be refused if it was the next one; none when it would not, as far as this
-    /// state tells. Nothing changes.
-    pub fn refusal_of(&self, command: &Command) -> ViewResult<Option<Rejection>> {
+    /// Returns the rejection that `command` would get if it were applied next to this state.
+    pub fn preview_rejection(&self, command: &Command) -> ViewResult<Option<Rejection>> {
         Ok(self.preview(command, |_| Ok(()))?.err())
     }
 
-    /// Why a command would stop every node if it was the next one of this term.
-    ///
-    /// # Errors
-    /// With what `apply` would fail.
+    /// Checks that `command` would not stop every node if it were applied next in `term`. Fails
+    /// exactly when `apply` would.
     pub fn dry_run(&self, command: &Command, term: u64) -> Result<(), ApplyError> {
         let index = self.index()?.saturating_add(1);
         advance(self.state, EntryContext { index, term }, command).map(drop)
     }
 
-    /// Reads the state as it would be if a command was the next one, or says why that command would be
-    /// rejected. Nothing changes.
+    /// Runs `read` on the state that would result from applying `command` next, or returns the
+    /// command's rejection. The actual state is unchanged.
     pub fn preview<T>(
         &self,
         command: &Command,
         read: impl FnOnce(&LedgerView<'_>) -> ViewResult<T>,
     ) -> ViewResult<Result<T, Rejection>> {
-        let entry = EntryContext {
-            index: self.index()?.saturating_add(1),
-            term: 0,
-        };
+        let entry = EntryContext { index: self.index()?.saturating_add(1), term: 0 };
         let mut state = Overlay::new(self.state);
         match apply(&mut state, entry, command) {
             Ok(Outcome::Rejected(rejection)) => Ok(Err(rejection)),

@@ -1,26 +1,26 @@
-//! What every command may be asked for, and how it is refused.
+//! Field validation shared by all commands.
 
 use crate::Rejection;
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::record::hash;
-use crate::stop::Stop;
-use crate::version::has_corrections;
+use crate::version::has_correction_rules;
 
-/// Most bytes of a miner's address.
+/// Maximum length of a miner's address.
 pub const ADDRESS_BYTES_MAX: usize = 512;
-/// Most bytes of an address in the settings, and of every address before version 4 of the commands.
+/// Maximum length of an address in the settings, and of any address before command version 4.
 const SHORT_ADDRESS_BYTES_MAX: usize = 128;
-/// Most bytes of a worker's name.
+/// Maximum length of a worker name.
 pub const WORKER_BYTES_MAX: usize = 128;
-/// Most bytes of the reason of a change.
+/// Maximum length of the reason for a change.
 pub const REASON_BYTES_MAX: usize = 500;
 
 pub(crate) fn check_address(
-    books: &Draft<'_>,
+    draft: &Draft<'_>,
     field: &'static str,
     address: &str,
-) -> Result<(), Stop> {
-    if address.len() <= SHORT_ADDRESS_BYTES_MAX || !has_corrections(books)? {
+) -> Result<(), CommandError> {
+    if address.len() <= SHORT_ADDRESS_BYTES_MAX || !has_correction_rules(draft)? {
         return Ok(check_short_address(field, address)?);
     }
     match address.len() {
@@ -37,7 +37,7 @@ pub(crate) fn check_short_address(field: &'static str, address: &str) -> Result<
     }
 }
 
-/// Refuses what cannot be kept beside a change as its reason.
+/// Rejects a reason that is blank or too long.
 pub(crate) fn check_reason(reason: &str) -> Result<(), Rejection> {
     if reason.trim().is_empty() {
         return Err(invalid("reason", "must not be empty"));
@@ -48,8 +48,12 @@ pub(crate) fn check_reason(reason: &str) -> Result<(), Rejection> {
     }
 }
 
-pub(crate) fn check_names(books: &Draft<'_>, miner: &str, worker: &str) -> Result<(), Stop> {
-    check_address(books, "miner", miner)?;
+pub(crate) fn check_names(
+    draft: &Draft<'_>,
+    miner: &str,
+    worker: &str,
+) -> Result<(), CommandError> {
+    check_address(draft, "miner", miner)?;
     if worker.len() > WORKER_BYTES_MAX {
         return Err(invalid("worker", "must be at most 128 bytes long").into());
     }
@@ -57,19 +61,14 @@ pub(crate) fn check_names(books: &Draft<'_>, miner: &str, worker: &str) -> Resul
 }
 
 pub(crate) fn check_hash(field: &'static str, bytes: &[u8]) -> Result<(), Rejection> {
-    hash(bytes)
-        .map(drop)
-        .map_err(|_| invalid(field, "must be 32 bytes long"))
+    hash(bytes).map(drop).map_err(|_| invalid(field, "must be 32 bytes long"))
 }
 
 pub(crate) fn invalid(field: &'static str, problem: impl Into<String>) -> Rejection {
-    Rejection::Invalid {
-        field,
-        problem: problem.into(),
-    }
+    Rejection::Invalid { field, problem: problem.into() }
 }
 
-/// Lower-case hexadecimal text, as explorers show hashes.
+/// Encodes bytes as lower-case hex, as block explorers display hashes.
 pub(crate) fn hex(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }

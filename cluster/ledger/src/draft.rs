@@ -1,41 +1,41 @@
-//! The draft of one command: typed records over the state, thrown away when the command is refused.
+//! Typed record access for one command, on an overlay that is discarded if the command is rejected.
 
 use raftpool_proto::ledger::Reference;
 
 use crate::coin::{CoinId, CoinParams, CoinState};
+use crate::error::{CommandError, EntryContext};
 use crate::journal::Journal;
 use crate::key::{Key, Mark, Range};
 use crate::reader::LedgerView;
 use crate::record::{self, Record};
 use crate::state::{Changes, Overlay};
-use crate::stop::{EntryContext, Stop};
 use crate::{Rejection, StateError, StateRead, invariant};
 
-/// The books as one command changes them.
+/// The ledger with the uncommitted changes of one command.
 pub(crate) struct Draft<'a> {
     state: Overlay<'a>,
-    /// The coin whose records it changes.
+    /// The coin whose records are being changed.
     pub(crate) coin: CoinParams,
-    /// Where the command stands in the log.
+    /// The command's position in the log.
     pub(crate) entry: EntryContext,
-    /// The ledger's time at this command.
+    /// Ledger time of the command.
     pub(crate) time_ms: u64,
-    /// Who asked for it.
     pub(crate) author: &'a str,
-    /// The account that asked for it; 0 when none did.
+    /// ID of the author's account; 0 if there is none.
     pub(crate) author_id: u64,
-    /// The money this command moves.
+    /// The command's transfers.
     pub(crate) journal: Journal,
 }
 
 impl<'a> Draft<'a> {
-    /// A draft for the coin that `base` presents; rejected if the pool does not have that coin.
+    /// Creates a draft for the coin of `base`. Rejects the command if the pool does not have that
+    /// coin.
     pub(crate) fn new(
         base: &'a dyn StateRead,
         entry: EntryContext,
         time_ms: u64,
         author: &'a str,
-    ) -> Result<Self, Stop> {
+    ) -> Result<Self, CommandError> {
         let coin = LedgerView::new(base).coin_params()?;
         Ok(Self {
             state: Overlay::new(base),
@@ -49,18 +49,19 @@ impl<'a> Draft<'a> {
     }
 
     /// Writes the journal and checks the coin's totals.
-    pub(crate) fn close(&mut self) -> Result<(), Stop> {
+    pub(crate) fn close(&mut self) -> Result<(), CommandError> {
         self.close_journal()?;
         Ok(invariant::check_totals(self.state(), &self.coin)?)
     }
 
-    /// Works on another coin's records as part of the same command. `work` must not move funds of a
-    /// coin whose journal an enclosing draft has open, because that draft would overwrite the accounts.
+    /// Runs `work` on another coin's records as part of the same command. `work` must not move
+    /// funds of a coin whose journal is open in an enclosing draft, because that draft would
+    /// overwrite the accounts.
     pub(crate) fn in_coin<T>(
         &mut self,
         coin: CoinId,
-        work: impl FnOnce(&mut Draft<'_>) -> Result<T, Stop>,
-    ) -> Result<T, Stop> {
+        work: impl FnOnce(&mut Draft<'_>) -> Result<T, CommandError>,
+    ) -> Result<T, CommandError> {
         if coin == self.coin.id {
             return work(self);
         }
@@ -74,11 +75,11 @@ impl<'a> Draft<'a> {
         Ok(result)
     }
 
-    /// Does the same work on the records of every coin.
+    /// Runs `work` on the records of every coin.
     pub(crate) fn in_each_coin(
         &mut self,
-        mut work: impl FnMut(&mut Draft<'_>) -> Result<(), Stop>,
-    ) -> Result<(), Stop> {
+        mut work: impl FnMut(&mut Draft<'_>) -> Result<(), CommandError>,
+    ) -> Result<(), CommandError> {
         let coins = self.view().coins()?;
         for coin in coins {
             self.in_coin(coin.params.id, &mut work)?;
@@ -86,12 +87,12 @@ impl<'a> Draft<'a> {
         Ok(())
     }
 
-    /// The state as this command has changed it so far.
+    /// Returns the state, including this command's changes so far.
     pub(crate) fn state(&self) -> &dyn StateRead {
         &self.state
     }
 
-    /// The same, to be asked what readers ask.
+    /// Returns a view that includes this command's changes so far.
     pub(crate) fn view(&self) -> LedgerView<'_> {
         LedgerView::new(&self.state)
     }
@@ -108,7 +109,7 @@ impl<'a> Draft<'a> {
         self.state.put(key.into_bytes(), record.encode_to_vec());
     }
 
-    /// Puts a key that says everything by itself.
+    /// Stores a key with an empty value.
     pub(crate) fn put_mark(&mut self, key: Key<Mark>) {
         self.state.put(key.into_bytes(), Vec::new());
     }
@@ -117,7 +118,7 @@ impl<'a> Draft<'a> {
         self.state.delete(key.into_bytes());
     }
 
-    /// Changes the keys by which the record of a number is found.
+    /// Replaces the index keys `before` with `after` for the record `number`.
     pub(crate) fn reindex(
         &mut self,
         number: u64,
@@ -125,8 +126,8 @@ impl<'a> Draft<'a> {
         after: Vec<Key<Reference>>,
     ) {
         for key in after {
-            match before.iter().position(|known| *known == key) {
-                Some(place) => drop(before.swap_remove(place)),
+            match before.iter().position(|existing| *existing == key) {
+                Some(position) => drop(before.swap_remove(position)),
                 None => self.put(key, &Reference { number }),
             }
         }
@@ -135,7 +136,6 @@ impl<'a> Draft<'a> {
         }
     }
 
-    /// Deletes every record of a range.
     pub(crate) fn delete_all<R>(&mut self, range: Range<R>) -> Result<(), StateError> {
         for key in record::keys(&self.state, range, usize::MAX)? {
             self.delete(key);
@@ -147,12 +147,12 @@ impl<'a> Draft<'a> {
         self.state.into_changes()
     }
 
-    /// Changes one record, which is made when it is missing.
+    /// Updates a record, starting from the default if it is missing.
     pub(crate) fn change<R: Record, T>(
         &mut self,
         key: Key<R>,
-        change: impl FnOnce(&mut R) -> Result<T, Stop>,
-    ) -> Result<T, Stop> {
+        change: impl FnOnce(&mut R) -> Result<T, CommandError>,
+    ) -> Result<T, CommandError> {
         let mut record = self.get_or_default(&key)?;
         let result = change(&mut record)?;
         self.put(key, &record);

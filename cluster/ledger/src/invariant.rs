@@ -1,29 +1,26 @@
-//! What must always hold, by id, and the checks that run with every command, also in release.
+//! The ledger's invariants, and the checks that run on every command, including in release builds.
 //!
-//! The checks here cost a few comparisons because they compare totals that are kept along the
-//! way; [`crate::verify()`] recomputes the totals from single records.
+//! These checks are cheap because they compare running totals; [`crate::verify()`] recomputes those
+//! totals from individual records.
 
 use raftpool_proto::ledger as row;
 
-use crate::accounts::is_outer;
+use crate::accounts::is_external;
 use crate::coin::CoinParams;
 use crate::command::Account;
+use crate::error::{ApplyError, CommandError, EntryContext};
 use crate::record::load;
-use crate::stop::{ApplyError, EntryContext, Stop};
 use crate::{StateRead, key};
 
-/// Something that must always hold.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Invariant {
-    /// How logs, metrics and the registry call it.
+    /// Identifier in logs, metrics and the registry.
     pub id: &'static str,
-    /// What it says.
     pub statement: &'static str,
-    /// Whether a node that finds it broken stops. The others are found by a full scan only.
+    /// Whether a violation stops the node. Other violations are found only by a full scan.
     pub fatal: bool,
 }
 
-/// All of them.
 pub const INVARIANTS: &[Invariant] = &[
     Invariant {
         id: "L1",
@@ -108,28 +105,22 @@ pub const INVARIANTS: &[Invariant] = &[
 ];
 
 pub(crate) fn broken(id: &'static str, detail: String) -> ApplyError {
-    debug_assert!(
-        INVARIANTS.iter().any(|invariant| invariant.id == id),
-        "{id} is not registered"
-    );
+    debug_assert!(INVARIANTS.iter().any(|invariant| invariant.id == id), "{id} is not registered");
     ApplyError::InvariantBroken { id, detail }
 }
 
-/// L3, before a command is applied.
+/// Checks L3 before a command is applied.
 pub(crate) fn check_order(head: &row::Head, entry: EntryContext) -> Result<(), ApplyError> {
     if entry.index > head.index {
         return Ok(());
     }
-    Err(broken(
-        "L3",
-        format!("entry {} follows entry {}", entry.index, head.index),
-    ))
+    Err(broken("L3", format!("entry {} follows entry {}", entry.index, head.index)))
 }
 
-/// L1, L2, L5 and L8 as far as totals tell, after a command is applied.
+/// Checks L1, L2, L5 and L8 on the running totals after a command is applied.
 pub(crate) fn check_totals(state: &dyn StateRead, coin: &CoinParams) -> Result<(), ApplyError> {
     let accounts = load(state, &key::accounts())?.unwrap_or_default();
-    if let Some((id, detail)) = unbalanced(&accounts, coin) {
+    if let Some((id, detail)) = find_imbalance(&accounts, coin) {
         return Err(broken(id, detail));
     }
     let payouts = load(state, &key::payout_head())?.unwrap_or_default();
@@ -149,22 +140,15 @@ pub(crate) fn check_totals(state: &dyn StateRead, coin: &CoinParams) -> Result<(
     let window = load(state, &key::window())?.unwrap_or_default();
     if (window.first_entry == window.next_entry) != window.total_score.is_empty() {
         let (first, next) = (window.first_entry, window.next_entry);
-        return Err(broken(
-            "L8",
-            format!("entries {first} to {next} do not match the total"),
-        ));
+        return Err(broken("L8", format!("entries {first} to {next} do not match the total")));
     }
     Ok(())
 }
 
-/// L5 for sales. A ledger that has never had one does not read their head.
+/// Checks L5 for sales. The sales head is not read if the ledger has never had a sale.
 fn check_sales(state: &dyn StateRead, accounts: &row::Accounts) -> Result<(), ApplyError> {
     let open = match accounts.amounts.contains_key(&i32::from(Account::Selling)) {
-        true => {
-            load(state, &key::sales_head())?
-                .unwrap_or_default()
-                .open_atomic
-        }
+        true => load(state, &key::sales_head())?.unwrap_or_default().open_atomic,
         false => 0,
     };
     let [selling, sold, exchanged] =
@@ -177,14 +161,14 @@ fn check_sales(state: &dyn StateRead, accounts: &row::Accounts) -> Result<(), Ap
     Err(broken("L5", detail))
 }
 
-/// What an account holds.
+/// Returns the signed balance of an account.
 pub(crate) fn amount(accounts: &row::Accounts, account: Account) -> i128 {
     let amount = accounts.amounts.get(&account.into());
     amount.copied().unwrap_or_default().into()
 }
 
-/// What is wrong with the accounts, when they do not balance, and which invariant says so.
-pub(crate) fn unbalanced(
+/// Returns the violated invariant and a description if the accounts do not balance.
+pub(crate) fn find_imbalance(
     accounts: &row::Accounts,
     coin: &CoinParams,
 ) -> Option<(&'static str, String)> {
@@ -196,29 +180,22 @@ pub(crate) fn unbalanced(
         let account = Account::try_from(*number).unwrap_or_default();
         let is_wrong = match account {
             Account::Unspecified => true,
-            account if is_outer(account) => *amount > 0,
+            account if is_external(account) => *amount > 0,
             _ => *amount < 0,
         };
         if is_wrong {
-            return Some((
-                "L2",
-                format!("account {account:?} ({number}) holds {amount}"),
-            ));
+            return Some(("L2", format!("account {account:?} ({number}) holds {amount}")));
         }
     }
-    let came_in = [Account::Income, Account::Deposits, Account::Reconciled];
-    let came_in: i128 = came_in.map(|outer| -amount(accounts, outer)).iter().sum();
-    (came_in > i128::from(coin.supply_max_atomic)).then(|| {
-        (
-            "L2",
-            format!("total inflow {came_in} exceeds the maximum supply"),
-        )
-    })
+    let inflow = [Account::Income, Account::Deposits, Account::Reconciled];
+    let inflow: i128 = inflow.map(|external| -amount(accounts, external)).iter().sum();
+    (inflow > i128::from(coin.supply_max_atomic))
+        .then(|| ("L2", format!("total inflow {inflow} exceeds the maximum supply")))
 }
 
-/// L7, after a miner is changed.
-pub(crate) fn check_miner(address: &str, miner: &row::Miner) -> Result<(), Stop> {
-    let kept = [
+/// Checks L7 after a miner is changed.
+pub(crate) fn check_miner(address: &str, miner: &row::Miner) -> Result<(), CommandError> {
+    let held = [
         miner.balance_atomic,
         miner.in_flight_atomic,
         miner.paid_atomic,
@@ -226,16 +203,12 @@ pub(crate) fn check_miner(address: &str, miner: &row::Miner) -> Result<(), Stop>
         miner.selling_atomic,
         miner.sold_atomic,
     ];
-    let kept: u128 = kept.into_iter().map(u128::from).sum();
-    if u128::from(miner.earned_atomic) + u128::from(miner.debt_atomic) == kept {
+    let held: u128 = held.into_iter().map(u128::from).sum();
+    if u128::from(miner.earned_atomic) + u128::from(miner.debt_atomic) == held {
         return Ok(());
     }
     let earned = miner.earned_atomic;
-    Err(broken(
-        "L7",
-        format!("{address} earned {earned}, but its accounts hold {kept}"),
-    )
-    .into())
+    Err(broken("L7", format!("{address} earned {earned}, but its accounts hold {held}")).into())
 }
 
 #[cfg(test)]

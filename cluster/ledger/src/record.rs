@@ -1,4 +1,4 @@
-//! Reading and writing typed records of a key-value state.
+//! Typed access to the records of a key-value state.
 
 use std::any::type_name;
 use std::ops::ControlFlow;
@@ -9,22 +9,17 @@ use crate::key::{Key, Range};
 use crate::state::Direction;
 use crate::{StateError, StateRead};
 
-/// A message that is kept under a key.
+/// A protobuf message that is stored under a key.
 pub trait Record: Message + Default {}
 
 impl<R: Message + Default> Record for R {}
 
 pub(crate) fn decode<R: Record>(bytes: &[u8]) -> Result<R, StateError> {
-    R::decode(bytes).map_err(|source| StateError::Decode {
-        record: type_name::<R>(),
-        source: source.into(),
-    })
+    R::decode(bytes)
+        .map_err(|source| StateError::Decode { record: type_name::<R>(), source: source.into() })
 }
 
-/// The record under a key.
-///
-/// # Errors
-/// When the state cannot be read.
+/// Loads the record stored under `key`.
 pub fn load<R: Record>(state: &dyn StateRead, key: &Key<R>) -> Result<Option<R>, StateError> {
     let found = state.get(key.as_bytes())?;
     found.map(|bytes| decode(&bytes)).transpose()
@@ -51,7 +46,7 @@ pub(crate) fn each<R: Record>(
     failure.map_or(Ok(()), Err)
 }
 
-/// Visits the keys of a range until `visit` breaks, and does not look at the records.
+/// Visits the keys of a range until `visit` breaks, without decoding the records.
 pub(crate) fn each_key<R>(
     state: &dyn StateRead,
     range: Range<R>,
@@ -62,15 +57,18 @@ pub(crate) fn each_key<R>(
     state.scan(start, end, direction, &mut |key, _| visit(key))
 }
 
-/// The first keys of a range, `limit` at most.
+/// Returns the first `limit` keys of a range.
 pub(crate) fn keys<R>(
     state: &dyn StateRead,
     range: Range<R>,
     limit: usize,
 ) -> Result<Vec<Key<R>>, StateError> {
     let mut keys = Vec::new();
+    if limit == 0 {
+        return Ok(keys);
+    }
     each_key(state, range, Direction::Ascending, |key| {
-        keys.push(Key::of(key.to_vec()));
+        keys.push(Key::from_bytes(key.to_vec()));
         match keys.len() < limit {
             true => ControlFlow::Continue(()),
             false => ControlFlow::Break(()),
@@ -79,7 +77,7 @@ pub(crate) fn keys<R>(
     Ok(keys)
 }
 
-/// How many keys a range has.
+/// Counts the keys in a range.
 pub(crate) fn count<R>(state: &dyn StateRead, range: Range<R>) -> Result<u64, StateError> {
     let mut count = 0;
     each_key(state, range, Direction::Ascending, |_| {
@@ -103,55 +101,53 @@ pub(crate) fn page<R: Record, T>(
     }
     each(state, range, direction, |key, record| {
         page.push(read(key, record)?);
-        Ok(if page.len() < limit {
-            ControlFlow::Continue(())
-        } else {
-            ControlFlow::Break(())
-        })
+        Ok(if page.len() < limit { ControlFlow::Continue(()) } else { ControlFlow::Break(()) })
     })?;
     Ok(page)
 }
 
-/// A 128-bit number out of a record.
-pub(crate) fn wide(bytes: &[u8]) -> Result<u128, StateError> {
+/// Decodes a big-endian `u128` field. An empty field is 0.
+pub(crate) fn decode_u128(bytes: &[u8]) -> Result<u128, StateError> {
     match bytes {
         [] => Ok(0),
-        bytes => bytes
-            .try_into()
-            .map(u128::from_be_bytes)
-            .map_err(|_| damaged("128-bit number")),
+        bytes => bytes.try_into().map(u128::from_be_bytes).map_err(|_| damaged("128-bit number")),
     }
 }
 
-/// A 128-bit number for a record.
-pub(crate) fn wide_bytes(number: u128) -> Vec<u8> {
-    if number == 0 {
-        Vec::new()
-    } else {
-        number.to_be_bytes().to_vec()
-    }
+/// Encodes a `u128` field as big-endian bytes, or as an empty field if it is 0.
+pub(crate) fn encode_u128(number: u128) -> Vec<u8> {
+    if number == 0 { Vec::new() } else { number.to_be_bytes().to_vec() }
 }
 
-/// A hash out of a record.
+/// Decodes a 32-byte hash field.
 pub(crate) fn hash(bytes: &[u8]) -> Result<[u8; 32], StateError> {
     bytes.try_into().map_err(|_| damaged("hash"))
 }
 
-/// A name out of a key.
+/// Decodes the UTF-8 name in a key.
 pub(crate) fn text(bytes: &[u8]) -> Result<String, StateError> {
     match std::str::from_utf8(bytes) {
         Ok(text) => Ok(text.to_owned()),
-        Err(source) => Err(StateError::Decode {
-            record: "name",
-            source: source.into(),
-        }),
+        Err(source) => Err(StateError::Decode { record: "name", source: source.into() }),
     }
 }
 
-/// A record or key that this program cannot have written.
+/// Returns the error for a malformed record or key.
 pub(crate) fn damaged(record: &'static str) -> StateError {
-    StateError::Decode {
-        record,
-        source: "unexpected record format".into(),
+    StateError::Decode { record, source: "unexpected record format".into() }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::key;
+    use crate::state::MemoryState;
+
+    #[test]
+    fn keys_returns_no_more_than_the_limit() {
+        let mut state = MemoryState::default();
+        state.commit([1, 2].map(|it| (key::block(it).into_bytes(), Some(Vec::new()))).into());
+        let count = |limit| keys(&state, key::blocks_below(None), limit).unwrap().len();
+        assert_eq!([0, 1, 2, 3].map(count), [0, 1, 2, 2]);
     }
 }

@@ -1,4 +1,4 @@
-//! A full scan of the books, in which each subject looks for what does not hold.
+//! Helpers for the full ledger scan, in which each module checks its invariants.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Debug;
@@ -13,12 +13,12 @@ use crate::record::{Record, each, each_key, load};
 use crate::state::Direction;
 use crate::{StateError, StateRead};
 
-/// An invariant that does not hold.
+/// A violated invariant.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Violation {
-    /// Its id in [`INVARIANTS`].
+    /// The invariant's ID in [`INVARIANTS`].
     pub id: &'static str,
-    /// What was found.
+    /// Description of the inconsistency.
     pub detail: String,
 }
 
@@ -44,7 +44,6 @@ impl Scan<'_> {
         })
     }
 
-    /// The keys of a range.
     pub(crate) fn keys<R>(&self, range: Range<R>) -> Result<BTreeSet<Vec<u8>>, StateError> {
         let mut keys = BTreeSet::new();
         each_key(self.state, range, Direction::Ascending, |key| {
@@ -54,11 +53,11 @@ impl Scan<'_> {
         Ok(keys)
     }
 
-    /// Reports unless these indexes have exactly the wanted keys, each with its number.
+    /// Reports a violation unless the indexes contain exactly the expected keys and numbers.
     pub(crate) fn check_indexes(
         &mut self,
         indexes: impl IntoIterator<Item = Range<Reference>>,
-        wanted: Vec<(Key<Reference>, u64)>,
+        expected: Vec<(Key<Reference>, u64)>,
     ) -> Result<(), StateError> {
         let mut found = BTreeMap::new();
         for index in indexes {
@@ -67,9 +66,9 @@ impl Scan<'_> {
                 Ok(())
             })?;
         }
-        for (key, number) in wanted {
-            let what = || format!("index key {}", hex(key.as_bytes()));
-            self.check_equal("L10", what, found.remove(key.as_bytes()), Some(number));
+        for (key, number) in expected {
+            let label = || format!("index key {}", hex(key.as_bytes()));
+            self.check_equal("L10", label, found.remove(key.as_bytes()), Some(number));
         }
         for key in found.keys() {
             self.report("L10", format!("index key {} has no record", hex(key)));
@@ -78,25 +77,22 @@ impl Scan<'_> {
     }
 
     pub(crate) fn report(&mut self, id: &'static str, detail: String) {
-        debug_assert!(
-            INVARIANTS.iter().any(|each| each.id == id),
-            "{id} is not registered"
-        );
+        debug_assert!(INVARIANTS.iter().any(|each| each.id == id), "{id} is not registered");
         self.violations.push(Violation { id, detail });
     }
 
     pub(crate) fn check_equal<T: PartialEq + Debug>(
         &mut self,
         id: &'static str,
-        what: impl FnOnce() -> String,
-        kept: T,
+        label: impl FnOnce() -> String,
+        stored: T,
         found: T,
     ) {
-        if kept != found {
-            let what = what();
+        if stored != found {
+            let label = label();
             self.report(
                 id,
-                format!("{what}: the ledger has {kept:?}, but its records give {found:?}"),
+                format!("{label}: the ledger has {stored:?}, but its records give {found:?}"),
             );
         }
     }

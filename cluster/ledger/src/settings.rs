@@ -1,4 +1,4 @@
-//! The pool's settings: what is allowed in them, and their change as a command with an author.
+//! Validation of the pool's settings, and the audited command that changes them.
 
 use raftpool_proto::ledger as row;
 
@@ -10,9 +10,9 @@ use crate::command::{
     ChangeSettings, NetworkFeePayer, Registration, Scheme, SecondFactorRule, Settings,
 };
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::names::scheme_name;
-use crate::stop::Stop;
-use crate::version::has_security;
+use crate::version::has_security_rules;
 use crate::{Outcome, Rejection, archive, incentives, key, sales};
 
 pub use crate::check::{ADDRESS_BYTES_MAX, REASON_BYTES_MAX, WORKER_BYTES_MAX};
@@ -20,52 +20,46 @@ pub use crate::check::{ADDRESS_BYTES_MAX, REASON_BYTES_MAX, WORKER_BYTES_MAX};
 /// Largest PPLNS window, in thousandths of the expected work of a block.
 pub const WINDOW_MILLI_MAX: u32 = 100_000;
 
-/// Highest probability of ruin a reserve can be planned for, in millionths.
+/// Highest configurable ruin probability of the reserve, in millionths.
 pub const RUIN_PER_MILLION_MAX: u32 = 500_000;
 
-const NETWORKS: [&str; 4] = ["mainnet", "testnet", "stagenet", "devnet"];
+/// The names of the networks in the ledger.
+pub const NETWORKS: [&str; 4] = ["mainnet", "testnet", "stagenet", "devnet"];
 
-pub(crate) fn change(books: &mut Draft<'_>, command: &ChangeSettings) -> Result<Outcome, Stop> {
+pub(crate) fn change(
+    draft: &mut Draft<'_>,
+    command: &ChangeSettings,
+) -> Result<Outcome, CommandError> {
     let Some(settings) = &command.settings else {
         return Err(invalid("settings", "are missing: provide the complete settings").into());
     };
-    check_settings(settings, &books.coin)?;
-    let present = books.get(&key::settings())?;
-    if command.replaces.is_some() && command.replaces.as_deref() != present.as_ref() {
+    check_settings(settings, &draft.coin)?;
+    let current = draft.get(&key::settings())?;
+    if command.replaces.is_some() && command.replaces.as_deref() != current.as_ref() {
         return Err(Rejection::SettingsChanged.into());
     }
-    if let Some(present) = present {
-        check_fixed("network", &present.network, &settings.network)?;
-        check_fixed(
-            "pool_address",
-            &present.pool_address,
-            &settings.pool_address,
-        )?;
-    } else if books.coin.id.is_default() && has_security(books)? {
-        let number = books.view().finalized_version()?.version.into();
-        books.put(key::created_with(), &row::Reference { number });
+    if let Some(current) = current {
+        check_fixed("network", &current.network, &settings.network)?;
+        check_fixed("pool_address", &current.pool_address, &settings.pool_address)?;
+    } else if draft.coin.id.is_default() && has_security_rules(draft)? {
+        let number = draft.view().finalized_version()?.version.into();
+        draft.put(key::created_with(), &row::Reference { number });
     }
-    incentives::bonus::announce(books, settings)?;
-    sales::settings::announce(books, settings)?;
-    books.put(key::settings(), settings);
-    audit(
-        books,
-        &command.reason,
-        row::audit::Change::Settings(settings.clone()),
-    )?;
+    incentives::bonus::announce(draft, settings)?;
+    sales::settings::announce_worse_terms(draft, settings)?;
+    draft.put(key::settings(), settings);
+    audit(draft, &command.reason, row::audit::Change::Settings(settings.clone()))?;
     Ok(Outcome::Done)
 }
 
-/// Refuses settings with which the ledger could not do its work.
+/// Validates the settings for a coin.
 ///
 /// # Errors
-/// Names the first field that is out of bounds, and the bounds.
+///
+/// The rejection names the first invalid field and its allowed range.
 pub fn check_settings(settings: &Settings, coin: &CoinParams) -> Result<(), Rejection> {
     if !NETWORKS.contains(&settings.network.as_str()) {
-        return Err(invalid(
-            "network",
-            "must be mainnet, testnet, stagenet or devnet",
-        ));
+        return Err(invalid("network", "must be mainnet, testnet, stagenet or devnet"));
     }
     check_short_address("pool_address", &settings.pool_address)?;
     for (field, part_bps) in [
@@ -81,25 +75,16 @@ pub fn check_settings(settings: &Settings, coin: &CoinParams) -> Result<(), Reje
     }
     check_reserve(settings, coin)?;
     if !(1..=WINDOW_MILLI_MAX).contains(&settings.pplns_window_milli) {
-        return Err(invalid(
-            "pplns_window_milli",
-            "must be 1 to 100000 (2000 equals two blocks)",
-        ));
+        return Err(invalid("pplns_window_milli", "must be 1 to 100000 (2000 equals two blocks)"));
     }
     match Scheme::try_from(settings.default_scheme) {
         Ok(Scheme::Pplns | Scheme::Solo | Scheme::Pps | Scheme::Fpps) => {}
         _ => {
-            return Err(invalid(
-                "default_scheme",
-                "must be pplns, solo, pps or fpps",
-            ));
+            return Err(invalid("default_scheme", "must be pplns, solo, pps or fpps"));
         }
     }
     if !is_offered(settings, settings.default_scheme()) {
-        return Err(invalid(
-            "default_scheme",
-            "must be one of the offered schemes",
-        ));
+        return Err(invalid("default_scheme", "must be one of the offered schemes"));
     }
     if settings.payout_threshold_atomic == 0 {
         return Err(invalid("payout_threshold_atomic", "must be above 0"));
@@ -116,7 +101,7 @@ pub fn check_settings(settings: &Settings, coin: &CoinParams) -> Result<(), Reje
     check_payout_rules(settings, coin)
 }
 
-/// Whether something is set that programs before version 3 of the commands would lose.
+/// Returns whether the settings use a field that nodes before command version 3 would drop.
 pub(crate) fn needs_version_3(settings: &Settings) -> bool {
     settings.registration != 0 || settings.payout_two_approvals || settings.incentives.is_some()
 }
@@ -142,10 +127,7 @@ fn check_pool_wide(settings: &Settings, coin: &CoinParams) -> Result<(), Rejecti
 }
 
 fn check_payout_rules(settings: &Settings, coin: &CoinParams) -> Result<(), Rejection> {
-    let (limit, threshold) = (
-        settings.payout_daily_limit_atomic,
-        settings.payout_threshold_atomic,
-    );
+    let (limit, threshold) = (settings.payout_daily_limit_atomic, settings.payout_threshold_atomic);
     if limit > 0 && limit < threshold {
         let problem = format!(
             "must be 0 (no limit) or at least the payout threshold of {}: a lower limit would \
@@ -160,8 +142,7 @@ fn check_payout_rules(settings: &Settings, coin: &CoinParams) -> Result<(), Reje
     }
 }
 
-/// Whether the pool bears the network fee of payouts.
-pub fn is_fee_borne_by_pool(settings: &Settings) -> bool {
+pub fn pool_pays_network_fee(settings: &Settings) -> bool {
     settings.network_fee_payer() == NetworkFeePayer::Pool
 }
 
@@ -174,39 +155,34 @@ fn check_reserve(settings: &Settings, coin: &CoinParams) -> Result<(), Rejection
         ));
     }
     if settings.reserve_floor_atomic > coin.supply_max_atomic {
-        return Err(invalid(
-            "reserve_floor_atomic",
-            "must not exceed the maximum supply",
-        ));
+        return Err(invalid("reserve_floor_atomic", "must not exceed the maximum supply"));
     }
     Ok(())
 }
 
-/// Every scheme there is.
+/// All payout schemes.
 pub const SCHEMES: [Scheme; 4] = [Scheme::Pplns, Scheme::Pps, Scheme::Fpps, Scheme::Solo];
 
-/// The scheme of this name ([`scheme_name`]), in any case of letters.
-pub fn scheme_of_name(name: &str) -> Option<Scheme> {
-    let named = |scheme: &Scheme| scheme_name(*scheme).eq_ignore_ascii_case(name);
-    SCHEMES.into_iter().find(named)
+/// Parses a scheme name (see [`scheme_name`]), ignoring case.
+pub fn parse_scheme(name: &str) -> Option<Scheme> {
+    let has_name = |scheme: &Scheme| scheme_name(*scheme).eq_ignore_ascii_case(name);
+    SCHEMES.into_iter().find(has_name)
 }
 
-/// Offers these schemes and no others.
-pub fn offer(settings: &mut Settings, schemes: &[Scheme]) {
+/// Offers exactly the given schemes.
+pub fn set_offered_schemes(settings: &mut Settings, schemes: &[Scheme]) {
     settings.pplns_offered = schemes.contains(&Scheme::Pplns);
     settings.solo_offered = schemes.contains(&Scheme::Solo);
     settings.pps_offered = schemes.contains(&Scheme::Pps);
     settings.fpps_offered = schemes.contains(&Scheme::Fpps);
 }
 
-/// What miners may choose for new work, in the order of [`SCHEMES`].
+/// Returns the schemes that miners may choose for new work, in the order of [`SCHEMES`].
 pub fn offered(settings: &Settings) -> impl Iterator<Item = Scheme> + '_ {
-    SCHEMES
-        .into_iter()
-        .filter(|scheme| is_offered(settings, *scheme))
+    SCHEMES.into_iter().filter(|scheme| is_offered(settings, *scheme))
 }
 
-/// Whether miners may choose `scheme` for new work.
+/// Returns whether miners may choose `scheme` for new work.
 pub fn is_offered(settings: &Settings, scheme: Scheme) -> bool {
     match scheme {
         Scheme::Unspecified => false,
@@ -217,7 +193,7 @@ pub fn is_offered(settings: &Settings, scheme: Scheme) -> bool {
     }
 }
 
-/// The pool's fee for blocks of `scheme`.
+/// Returns the pool's fee for `scheme`.
 pub fn fee_bps(settings: &Settings, scheme: Scheme) -> u32 {
     match scheme {
         Scheme::Unspecified | Scheme::Pplns => settings.pplns_fee_bps,
@@ -227,13 +203,13 @@ pub fn fee_bps(settings: &Settings, scheme: Scheme) -> u32 {
     }
 }
 
-fn check_fixed(field: &'static str, current: &str, given: &str) -> Result<(), Rejection> {
-    if current == given {
+fn check_fixed(field: &'static str, current: &str, requested: &str) -> Result<(), Rejection> {
+    if current == requested {
         return Ok(());
     }
-    Err(Rejection::Fixed {
+    Err(Rejection::ImmutableSetting {
         field,
         current: current.to_owned(),
-        given: given.to_owned(),
+        provided: requested.to_owned(),
     })
 }

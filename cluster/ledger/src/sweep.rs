@@ -1,39 +1,39 @@
-//! The leader's housekeeping, in steps so small that no share waits for one.
+//! The leader's housekeeping, in steps that are small enough not to delay shares.
 
 use crate::command::Sweep;
 use crate::draft::Draft;
-use crate::notices::{events, outbox, reports};
+use crate::error::CommandError;
+use crate::notifications::{events, outbox, reports};
 use crate::quota::DAY_MS;
 use crate::reader::{LedgerView, Result as ViewResult};
 use crate::record::keys;
-use crate::stop::Stop;
 use crate::{Outcome, key, sales, users};
 
-/// Most old records of each kind that one step forgets.
-const FORGOTTEN_MAX: usize = 256;
+/// Maximum number of expired records of each kind that one step deletes.
+const DELETIONS_MAX: usize = 256;
 
-pub(crate) fn sweep(books: &mut Draft<'_>, _: &Sweep) -> Result<Outcome, Stop> {
-    outbox::forget_old(books, FORGOTTEN_MAX)?;
-    reports::forget_old(books, FORGOTTEN_MAX)?;
-    let old = key::counts_before(books.time_ms / DAY_MS);
-    for count in keys(books.state(), old, FORGOTTEN_MAX)? {
-        books.delete(count);
+pub(crate) fn sweep(draft: &mut Draft<'_>, _: &Sweep) -> Result<Outcome, CommandError> {
+    outbox::remove_expired(draft, DELETIONS_MAX)?;
+    reports::remove_expired(draft, DELETIONS_MAX)?;
+    let old = key::counts_before(draft.time_ms / DAY_MS);
+    for count in keys(draft.state(), old, DELETIONS_MAX)? {
+        draft.delete(count);
     }
-    events::tell_followers(books)?;
-    users::life::review(books)?;
-    sales::inherited::step(books)?;
+    events::process_events(draft)?;
+    users::lifecycle::review(draft)?;
+    sales::inherited::step(draft)?;
     Ok(Outcome::Done)
 }
 
-/// Every method fails only when the state cannot be read.
+/// Housekeeping queries.
 impl LedgerView<'_> {
-    /// Whether a `Sweep` that is proposed at this time has anything to do.
+    /// Returns whether a `Sweep` proposed at `now_ms` would have any work to do.
     pub fn is_sweep_due(&self, now_ms: u64) -> ViewResult<bool> {
         Ok(self.outbox()?.events > 0
             || self.load(key::destination_review())?.is_some()
             || !keys(self.state, key::user_reviews_until(now_ms), 1)?.is_empty()
             || !keys(self.state, key::report_ends_until(now_ms), 1)?.is_empty()
             || !keys(self.state, key::counts_before(now_ms / DAY_MS), 1)?.is_empty()
-            || !self.old_notices(now_ms, 1)?.is_empty())
+            || !self.expired_notifications(now_ms, 1)?.is_empty())
     }
 }

@@ -1,25 +1,25 @@
-//! What texts may hold that people and programs choose: labels, reasons, names.
+//! Validation and formatting of user-supplied text, such as labels, reasons and names.
 //!
-//! They are shown in pages, terminals, tables and logs, beside what others wrote. A line break or an
-//! escape character would make more of them than a line of text there, a character that turns the
-//! direction around changes what stands beside it, and one that nobody sees makes two names look the
-//! same. One rule says what is allowed, and it is here.
+//! Such text appears in pages, terminals, tables and logs, next to text from others. Line breaks
+//! and escape characters can inject content, bidirectional controls can reorder the surrounding
+//! text, and invisible characters can make two names look identical. This module defines the single
+//! rule for allowed text.
 //!
-//! Books may hold texts from before the rule. They stay as they are, because the same log gives the
-//! same books; whoever shows them uses [`shown`].
+//! The ledger may contain text that predates the rule. It stays unchanged, because replaying a log
+//! must produce the same ledger, so display code must call [`sanitize`].
 
 use std::borrow::Cow;
 use std::fmt::Display;
 
-/// Longest name of a worker; longer ones are shortened when it authorizes.
+/// Maximum length of a worker name. Longer names are truncated during authorization.
 pub const WORKER_CHARS_MAX: usize = 32;
 
-/// Since when the rule holds for what is written into the books.
+/// The command version from which the rule applies to text written to the ledger.
 pub(crate) const RULE_VERSION: u32 = 3;
 
-/// Characters beside the control characters that nobody sees where they stand, among them those that
-/// turn the direction of text around: Unicode's "default ignorable" ones, the separators of lines
-/// and paragraphs, annotations, and the blank of Braille.
+/// Invisible characters other than control characters: Unicode's default ignorable code points,
+/// including bidirectional controls, plus line and paragraph separators, annotation characters and
+/// the Braille blank.
 const HIDDEN: [(char, char); 19] = [
     ('\u{ad}', '\u{ad}'),
     ('\u{34f}', '\u{34f}'),
@@ -39,84 +39,80 @@ const HIDDEN: [(char, char); 19] = [
     ('\u{1bca0}', '\u{1bca3}'),
     ('\u{1d173}', '\u{1d17a}'),
     ('\u{e0000}', '\u{e0fff}'),
-    // Noncharacters, which mean nothing to anybody.
+    // Noncharacters.
     ('\u{fffe}', '\u{ffff}'),
 ];
 
-/// Units of a duration with their length in seconds, the largest first.
-const UNITS: [(u64, &str); 4] = [
-    (86_400, "day"),
-    (3_600, "hour"),
-    (60, "minute"),
-    (1, "second"),
-];
+/// Duration units with their length in seconds, largest first.
+const UNITS: [(u64, &str); 4] = [(86_400, "day"), (3_600, "hour"), (60, "minute"), (1, "second")];
 
-/// Whether nobody sees a character, or it changes how others are seen.
+/// Returns whether a character is invisible or affects how others are displayed.
 pub fn is_hidden(character: char) -> bool {
     if character.is_ascii() {
         return character.is_ascii_control();
     }
-    let is_among = |(first, last): &(char, char)| (*first..=*last).contains(&character);
-    character.is_control() || HIDDEN.iter().any(is_among)
+    let is_in_range = |(first, last): &(char, char)| (*first..=*last).contains(&character);
+    character.is_control() || HIDDEN.iter().any(is_in_range)
 }
 
-/// Whether a character may be in a worker's name, which is shown anywhere without escaping.
-pub fn is_of_worker(character: char) -> bool {
+/// Returns whether a character is allowed in a worker name. Worker names are displayed without
+/// escaping.
+pub fn is_worker_char(character: char) -> bool {
     character.is_ascii_alphanumeric() || "-_.:@".contains(character)
 }
 
-/// Whether a text is what one sees of it, on one line.
+/// Returns whether `text` is a single line without hidden characters.
 pub fn is_plain(text: &str) -> bool {
-    // Nearly all are, and answers are made of many.
+    // Fast path for printable ASCII, which covers nearly all of the many strings in a response.
     text.bytes().all(|byte| matches!(byte, b' '..=b'~')) || !text.chars().any(is_hidden)
 }
 
-/// A text as it can be shown anywhere: a blank for each control character and line break, and
-/// nothing for what nobody would see.
-pub fn shown(text: &str) -> Cow<'_, str> {
+/// Makes text safe to display, by replacing control characters and line breaks with spaces and
+/// removing invisible characters.
+pub fn sanitize(text: &str) -> Cow<'_, str> {
     if is_plain(text) {
         return Cow::Borrowed(text);
     }
-    let breaks =
+    let is_break =
         |character: char| character.is_control() || matches!(character, '\u{2028}' | '\u{2029}');
-    let shown = text.chars().filter_map(|character| match character {
-        _ if breaks(character) => Some(' '),
+    let sanitize = text.chars().filter_map(|character| match character {
+        _ if is_break(character) => Some(' '),
         _ if is_hidden(character) => None,
         _ => Some(character),
     });
-    Cow::Owned(shown.collect())
+    Cow::Owned(sanitize.collect())
 }
 
-/// A number with a noun whose plural ends in "s": "1 payee", "2 payees".
-pub fn counted(count: impl Display, noun: &str) -> String {
+/// Formats a count with a noun whose plural ends in "s": "1 payee", "2 payees".
+pub fn pluralize(count: impl Display, noun: &str) -> String {
     let count = count.to_string();
     let ending = if count == "1" { "" } else { "s" };
     format!("{count} {noun}{ending}")
 }
 
-/// A duration in its largest unit and the next one, rounded down: "7 days", "2 hours 5 minutes".
+/// Formats a duration in its largest unit and the next, rounded down: "7 days", "2 hours 5
+/// minutes".
 pub fn duration(duration_ms: u64) -> String {
-    let mut left = duration_ms / 1_000;
+    let mut remaining = duration_ms / 1_000;
     let parts = UNITS.map(|(length, unit)| {
-        let count = left / length;
-        left %= length;
+        let count = remaining / length;
+        remaining %= length;
         (count, unit)
     });
     let parts = parts.into_iter().skip_while(|(count, _)| *count == 0);
     let parts = parts.take(2).filter(|(count, _)| *count > 0);
-    let parts: Vec<_> = parts.map(|(count, unit)| counted(count, unit)).collect();
+    let parts: Vec<_> = parts.map(|(count, unit)| pluralize(count, unit)).collect();
     match parts.is_empty() {
         true => "0 seconds".into(),
         false => parts.join(" "),
     }
 }
 
-/// PEM text as strict parsers want it: without a byte-order mark, and with a line break between two
-/// files that were joined without one.
-pub fn tidy_pem(pem: &[u8]) -> Vec<u8> {
+/// Normalizes PEM text for strict parsers. Removes byte-order marks, and inserts the missing line
+/// break between concatenated files.
+pub fn normalize_pem(pem: &[u8]) -> Vec<u8> {
     let text = String::from_utf8_lossy(pem).replace('\u{feff}', "");
-    text.replace("----------BEGIN ", "-----\n-----BEGIN ")
-        .into()
+    text.replace("----------BEGIN ", "-----\n-----BEGIN ").into()
 }
 
 #[cfg(test)]
@@ -138,19 +134,13 @@ mod tests {
     }
 
     #[test]
-    fn what_nobody_sees_or_turns_text_around_is_not_plain() {
-        for plain in [
-            "",
-            "Cellar, left",
-            "Wärmepumpe №2",
-            "地下室",
-            "مزرعة",
-            "rig 🦊",
-        ] {
+    fn invisible_and_bidi_characters_are_not_plain() {
+        for plain in ["", "Cellar, left", "Wärmepumpe №2", "地下室", "مزرعة", "rig 🦊"]
+        {
             assert!(is_plain(plain), "{plain}");
-            assert_eq!(shown(plain), plain);
+            assert_eq!(sanitize(plain), plain);
         }
-        for (text, seen) in [
+        for (text, expected) in [
             ("two\nlines", "two lines"),
             ("red\u{1b}[31m", "red [31m"),
             ("c1\u{9b}2J", "c1 2J"),
@@ -163,13 +153,13 @@ mod tests {
             ("\u{feff}bom", "bom"),
         ] {
             assert!(!is_plain(text), "{text:?}");
-            assert_eq!(shown(text), seen, "{text:?}");
-            assert!(is_plain(&shown(text)));
+            assert_eq!(sanitize(text), expected, "{text:?}");
+            assert!(is_plain(&sanitize(text)));
         }
     }
 
     #[test]
-    fn the_table_is_in_order_and_has_no_visible_ascii() {
+    fn hidden_ranges_are_valid_and_exclude_printable_ascii() {
         assert!((' '..='~').all(|character| !is_hidden(character)));
         assert!(HIDDEN.iter().all(|(first, last)| first <= last));
     }

@@ -1,31 +1,34 @@
-//! Recomputing every total from single records: for tests, and for an operator who wants to know.
+//! Full verification, which recomputes every total from the individual records. Used by tests and
+//! operators.
 //!
-//! Reads the whole state once; the memory it takes grows with the number of miners and users.
+//! It reads the whole state once. Memory use grows with the number of miners and users.
 
 use prost::Message;
 use raftpool_proto::ledger as row;
 
 use crate::coin::{CoinParams, CoinState};
-use crate::invariant::unbalanced;
+use crate::invariant::find_imbalance;
 use crate::reader::{LedgerView, Result as ViewResult};
 use crate::scan::{Scan, Violation};
 use crate::{
-    StateError, StateRead, archive, bans, blocks, groups, incentives, journal, key, miners,
-    network, notices, payouts, sales, series, strays, terms, tokens, users, version, window,
+    StateError, StateRead, archive, bans, blocks, groups, incentives, journal, key, miner_settings,
+    miners, network, notifications, payouts, sales, series, strays, tokens, users, version, window,
 };
 
-/// The sums of what a verification found correct, so that the next one does not read it again: the journal,
-/// and the blocks, payouts and summaries of pruned months. Damage to these is found only without it.
+/// Sums of already verified records, which the next verification can skip.
+///
+/// It covers the journal, and the blocks, payouts and summaries of pruned months. Only a
+/// verification without a checkpoint detects later corruption of those.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Checkpoint(row::Checkpoint);
 
 impl Checkpoint {
-    /// Its form for a file.
+    /// Serializes the checkpoint for storage in a file.
     pub fn to_bytes(&self) -> Vec<u8> {
         self.0.encode_to_vec()
     }
 
-    /// `None` if the bytes are no checkpoint.
+    /// Returns `None` if the bytes are not a valid checkpoint.
     pub fn from_bytes(bytes: &[u8]) -> Option<Self> {
         row::Checkpoint::decode(bytes).ok().map(Self)
     }
@@ -33,48 +36,44 @@ impl Checkpoint {
 
 /// The result of a verification.
 #[derive(Debug, Clone, PartialEq)]
-pub struct Verified {
+pub struct VerificationReport {
     /// Empty if every invariant holds.
     pub violations: Vec<Violation>,
-    /// Where the next verification can start; `None` if there are violations.
+    /// Starting point for the next verification, or `None` if there are violations.
     pub checkpoint: Option<Checkpoint>,
-    /// How many journal entries were read with their lines.
+    /// Number of journal entries that were read, including their lines.
     pub entries_read: u64,
 }
 
-/// Checks every invariant over the whole state, whichever coin it presents; an empty list means that all
-/// hold. A violation in a coin other than the default one begins with that coin's name.
+/// Checks every invariant over the whole state, regardless of which coin `state` exposes, and
+/// returns the violations.
 ///
-/// # Errors
-/// When the state cannot be read.
+/// Violations in a coin other than the default are prefixed with the coin's name.
 pub fn verify(state: &dyn StateRead) -> Result<Vec<Violation>, StateError> {
     Ok(verify_from(state, None, &mut |_, _| ())?.violations)
 }
 
-/// The same, without the records that a checkpoint covers. `progress` receives how much of a coin's
-/// journal is done, and the total.
+/// Like [`verify`], but skips the records that a checkpoint covers. `progress` receives the
+/// processed and total size of a coin's journal.
 ///
-/// A checkpoint can be of another ledger, or of this one before a restore, so violations are reported only
-/// after a pass without it.
-///
-/// # Errors
-/// When the state cannot be read.
+/// The checkpoint may belong to another ledger or predate a restore, so violations are reported
+/// only after a second pass without it.
 pub fn verify_from(
     state: &dyn StateRead,
     checkpoint: Option<&Checkpoint>,
     progress: &mut dyn FnMut(u64, u64),
-) -> Result<Verified, StateError> {
+) -> Result<VerificationReport, StateError> {
     let (mut violations, mut next, mut entries_read) = (Vec::new(), row::Checkpoint::default(), 0);
     for coin in LedgerView::new(state).coins()? {
         let id = coin.params.id;
         let state = CoinState::new(state, id);
-        let start = Start {
+        let start = CoinCheckpoint {
             journal: checkpoint.and_then(|it| it.0.coins.get(&id.number())),
             archived: checkpoint.and_then(|it| it.0.archived.get(&id.number())),
         };
         let mut found = verify_coin(&state, &coin.params, start, progress)?;
         if checkpoint.is_some() && !found.violations.is_empty() {
-            found = verify_coin(&state, &coin.params, Start::default(), progress)?;
+            found = verify_coin(&state, &coin.params, CoinCheckpoint::default(), progress)?;
         }
         next.coins.insert(id.number(), found.sums);
         next.archived.insert(id.number(), found.archived);
@@ -90,9 +89,9 @@ pub fn verify_from(
     incentives::verify::check_codes(&mut scan)?;
     users::verify::check(&mut scan)?;
     groups::verify::check(&mut scan)?;
-    notices::verify::check(&mut scan)?;
+    notifications::verify::check(&mut scan)?;
     version::verify::check(&mut scan)?;
-    Ok(Verified {
+    Ok(VerificationReport {
         checkpoint: scan.violations.is_empty().then_some(Checkpoint(next)),
         violations: scan.violations,
         entries_read,
@@ -101,7 +100,7 @@ pub fn verify_from(
 
 /// One coin's part of a checkpoint.
 #[derive(Clone, Copy, Default)]
-struct Start<'a> {
+struct CoinCheckpoint<'a> {
     journal: Option<&'a row::JournalSums>,
     archived: Option<&'a row::ArchivedSums>,
 }
@@ -116,16 +115,13 @@ struct VerifiedCoin {
 fn verify_coin(
     state: &dyn StateRead,
     coin: &CoinParams,
-    start: Start<'_>,
+    start: CoinCheckpoint<'_>,
     progress: &mut dyn FnMut(u64, u64),
 ) -> Result<VerifiedCoin, StateError> {
-    let mut scan = Scan {
-        state,
-        violations: Vec::new(),
-    };
+    let mut scan = Scan { state, violations: Vec::new() };
     let accounts = scan.load(key::accounts())?;
     let totals = scan.load(key::totals())?;
-    if let Some((id, detail)) = unbalanced(&accounts, coin) {
+    if let Some((id, detail)) = find_imbalance(&accounts, coin) {
         scan.report(id, detail);
     }
     let pruned = archive::verify::newest_pruned(&scan)?;
@@ -148,7 +144,7 @@ fn verify_coin(
     let known = archived.payouts.get_or_insert_default();
     payouts::verify::check(&mut scan, &accounts, &totals, known, range.end_payout)?;
     sales::verify::check(&mut scan, &accounts)?;
-    terms::verify::check(&mut scan)?;
+    miner_settings::verify::check(&mut scan)?;
     tokens::verify::check(&mut scan)?;
     bans::verify::check(&mut scan)?;
     let (sums, entries_read) =
@@ -159,32 +155,21 @@ fn verify_coin(
     strays::verify::check(&mut scan)?;
     archive::verify::check(&mut scan, archived.segment)?;
     (archived.segment, archived.segment_hash) = (range.number, pruned.hash);
-    Ok(VerifiedCoin {
-        violations: scan.violations,
-        sums,
-        archived,
-        entries_read,
-    })
+    Ok(VerifiedCoin { violations: scan.violations, sums, archived, entries_read })
 }
 
 impl LedgerView<'_> {
-    /// Every invariant that does not hold over the whole state, as [`crate::verify()`] finds them.
-    ///
-    /// # Errors
-    /// When the state cannot be read.
+    /// Checks every invariant over the whole state. See [`crate::verify()`].
     pub fn verify(&self) -> ViewResult<Vec<Violation>> {
         verify(self.state)
     }
 
-    /// The same from a checkpoint, as [`verify_from`] does it.
-    ///
-    /// # Errors
-    /// When the state cannot be read.
+    /// Verifies the state from a checkpoint. See [`verify_from`].
     pub fn verify_from(
         &self,
         checkpoint: Option<&Checkpoint>,
         progress: &mut dyn FnMut(u64, u64),
-    ) -> ViewResult<Verified> {
+    ) -> ViewResult<VerificationReport> {
         verify_from(self.state, checkpoint, progress)
     }
 }

@@ -1,4 +1,5 @@
-//! What the chain says: samples against an independent reckoning, and the bounds of both tables.
+//! Tests network samples against a reference implementation, and the size limits of the sample and
+//! stray block tables.
 
 use raftpool_ledger::coin::CoinParams;
 use raftpool_ledger::command::command::Body;
@@ -17,10 +18,7 @@ struct Ledger {
 
 impl Ledger {
     fn new() -> Self {
-        let mut ledger = Self {
-            state: MemoryState::default(),
-            index: 0,
-        };
+        let mut ledger = Self { state: MemoryState::default(), index: 0 };
         ledger.apply(change_settings(sample_settings()));
         ledger
     }
@@ -28,10 +26,7 @@ impl Ledger {
     fn apply(&mut self, body: Body) -> Outcome {
         let mut overlay = Overlay::new(&self.state);
         self.index += 1;
-        let entry = EntryContext {
-            index: self.index,
-            term: 1,
-        };
+        let entry = EntryContext { index: self.index, term: 1 };
         let outcome = apply(&mut overlay, entry, &compose("test", 1_000, body)).unwrap();
         let changes = overlay.into_changes();
         self.state.commit(changes);
@@ -72,7 +67,7 @@ fn hash(number: u64) -> Vec<u8> {
     hash.to_vec()
 }
 
-/// A small generator (splitmix64), so that a seed alone repeats a test.
+/// SplitMix64, so that the seed alone reproduces a test.
 fn next(seed: &mut u64) -> u64 {
     *seed = seed.wrapping_add(0x9e37_79b9_7f4a_7c15);
     let mut z = *seed;
@@ -81,9 +76,9 @@ fn next(seed: &mut u64) -> u64 {
     z ^ (z >> 31)
 }
 
-/// The rule as an operator would follow it with a list on paper: keep the newest, strike out the
-/// lowest and the highest tenth one by one, divide.
-fn reckoned(published: &[(u64, u64)]) -> (u64, u64) {
+/// Naive reference implementation: keeps the newest samples, removes the lowest and highest tenth
+/// one by one, and averages the rest.
+fn reference_average(published: &[(u64, u64)]) -> (u64, u64) {
     let mut kept: Vec<(u64, u64)> = published.to_vec();
     while kept.iter().map(|(blocks, _)| blocks).sum::<u64>()
         > CoinParams::DEFAULT.network_blocks_kept
@@ -97,16 +92,16 @@ fn reckoned(published: &[(u64, u64)]) -> (u64, u64) {
     };
     for _ in 0..samples / 10 {
         let mut lowest = 0;
-        for place in 1..kept.len() {
-            if less(&kept[place], &kept[lowest]) {
-                lowest = place;
+        for position in 1..kept.len() {
+            if less(&kept[position], &kept[lowest]) {
+                lowest = position;
             }
         }
         kept.remove(lowest);
         let mut highest = 0;
-        for place in 1..kept.len() {
-            if !less(&kept[place], &kept[highest]) {
-                highest = place;
+        for position in 1..kept.len() {
+            if !less(&kept[position], &kept[highest]) {
+                highest = position;
             }
         }
         kept.remove(highest);
@@ -117,11 +112,9 @@ fn reckoned(published: &[(u64, u64)]) -> (u64, u64) {
 }
 
 #[test]
-fn the_average_is_what_an_independent_reckoning_says_after_every_sample() {
-    let seed: u64 = std::env::var("RAFTPOOL_TEST_SEED")
-        .ok()
-        .and_then(|seed| seed.parse().ok())
-        .unwrap_or(7);
+fn average_fee_matches_reference_after_every_sample() {
+    let seed: u64 =
+        std::env::var("RAFTPOOL_TEST_SEED").ok().and_then(|seed| seed.parse().ok()).unwrap_or(7);
     println!("seed {seed}");
     let mut random = seed;
     let mut ledger = Ledger::new();
@@ -131,7 +124,7 @@ fn the_average_is_what_an_independent_reckoning_says_after_every_sample() {
             0 => 1 + next(&mut random) % SAMPLE_BLOCKS_MAX,
             _ => 120,
         };
-        // Few different means, so that equal ones meet, and now and then an absurd one.
+        // Use few distinct means to produce ties, with an occasional outlier.
         let fees = match next(&mut random) % 20 {
             0 => next(&mut random) % 1_000_000_000_000_000,
             _ => blocks * (next(&mut random) % 4),
@@ -140,7 +133,7 @@ fn the_average_is_what_an_independent_reckoning_says_after_every_sample() {
         first += blocks;
         published.push((blocks, fees));
         let fees = ledger.view().network_fees().unwrap().unwrap();
-        let (average, samples) = reckoned(&published);
+        let (average, samples) = reference_average(&published);
         assert_eq!((fees.average_fees_atomic, fees.samples), (average, samples));
         assert_eq!(fees.last_topoheight + 1, first);
     }
@@ -148,52 +141,40 @@ fn the_average_is_what_an_independent_reckoning_says_after_every_sample() {
 }
 
 #[test]
-fn samples_of_single_blocks_are_bounded_in_number() {
+fn number_of_samples_is_bounded() {
     let mut ledger = Ledger::new();
     for topoheight in 0..NETWORK_SAMPLES_KEPT + 5 {
         ledger.publish(topoheight, 1, topoheight);
     }
     let fees = ledger.view().network_fees().unwrap().unwrap();
-    assert_eq!(
-        (fees.samples, fees.blocks),
-        (NETWORK_SAMPLES_KEPT, NETWORK_SAMPLES_KEPT)
-    );
+    assert_eq!((fees.samples, fees.blocks), (NETWORK_SAMPLES_KEPT, NETWORK_SAMPLES_KEPT));
     assert_eq!(fees.first_topoheight, 5);
-    assert_eq!(
-        ledger.view().network_samples().unwrap().len() as u64,
-        NETWORK_SAMPLES_KEPT
-    );
+    assert_eq!(ledger.view().network_samples().unwrap().len() as u64, NETWORK_SAMPLES_KEPT);
     assert_eq!(verify(&ledger.state).unwrap(), vec![]);
 }
 
 #[test]
-fn a_full_table_of_strays_gives_up_what_was_looked_at_and_nothing_else() {
+fn full_stray_table_evicts_only_acknowledged_blocks() {
     let mut ledger = Ledger::new();
     for number in 1..=STRAY_BLOCKS_MAX {
         assert_eq!(ledger.report(number), Outcome::Done);
     }
-    let places = STRAY_BLOCKS_MAX;
-    let full = Outcome::Rejected(Rejection::StrayBlocksFull { places });
+    let capacity = STRAY_BLOCKS_MAX;
+    let full = Outcome::Rejected(Rejection::StrayBlocksFull { limit: capacity });
     assert_eq!(ledger.report(0), full);
     assert_eq!(ledger.report(1), Outcome::Done, "it is known");
     for number in [9, 4, 5] {
-        let acknowledge = AcknowledgeBlock {
-            hash: hash(number),
-            reason: "seen".into(),
-        };
+        let acknowledge = AcknowledgeBlock { hash: hash(number), reason: "seen".into() };
         let outcome = ledger.apply(Body::AcknowledgeBlock(acknowledge));
         assert_eq!(outcome, Outcome::Done);
     }
-    for (new, gone) in [(0, 4), (5_000, 5)] {
+    for (new, evicted) in [(0, 4), (5_000, 5)] {
         assert_eq!(ledger.report(new), Outcome::Done);
         let strays = ledger.view().stray_blocks().unwrap();
-        assert_eq!(strays.len() as u64, places);
-        assert!(
-            strays.iter().all(|stray| stray.topoheight != gone),
-            "{gone}"
-        );
+        assert_eq!(strays.len() as u64, capacity);
+        assert!(strays.iter().all(|stray| stray.topoheight != evicted), "{evicted}");
     }
     let counts = ledger.view().stray_counts().unwrap();
-    assert_eq!((counts.kept, counts.unacknowledged), (places, places - 1));
+    assert_eq!((counts.total, counts.unacknowledged), (capacity, capacity - 1));
     assert_eq!(verify(&ledger.state).unwrap(), vec![]);
 }

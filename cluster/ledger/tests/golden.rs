@@ -1,20 +1,22 @@
-//! A recorded log of every kind of command, and the records it leaves: what is stored and
-//! replicated keeps its form, and the same log gives the same digest for ever.
+//! Golden tests: a recorded log with every kind of command, and the records that it produces. They
+//! pin the stored and replicated formats, and ensure that a log always yields the same digest.
 //!
-//! `UPDATE_EXPECT=1` records anew. A difference that is not meant is a ledger that cannot read what
-//! an older program wrote, or two versions of it that diverge; one that is meant takes a new format.
+//! `UPDATE_EXPECT=1` regenerates the files. An unintended difference means that the ledger cannot
+//! read data from an older version, or that two versions diverge. An intended difference requires a
+//! new format.
 
 mod approvals;
 mod branding;
 mod corrections;
 mod destinations;
 mod incentives;
+mod node_invitations;
 mod payees;
 mod pool_fees;
 mod price;
 mod refunds;
 mod sales;
-mod story;
+mod scenario;
 mod users;
 mod wallet_history;
 mod wallet_move;
@@ -35,14 +37,12 @@ use raftpool_ledger::{
     version_needed,
 };
 
-use story::story;
+use scenario::scenario;
 
 const ARCHIVE_KINDS: std::ops::RangeInclusive<u8> = 0x90..=0x9f;
 
 fn path(name: &str) -> PathBuf {
-    PathBuf::from(env!("CARGO_MANIFEST_DIR"))
-        .join("testdata/golden")
-        .join(name)
+    PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("testdata/golden").join(name)
 }
 
 fn hex(bytes: &[u8]) -> String {
@@ -55,7 +55,7 @@ fn unhex(text: &str) -> Vec<u8> {
     digits.map(byte).collect()
 }
 
-/// The recorded commands, a line each.
+/// Reads the recorded commands, which are stored one per line.
 pub fn recorded() -> Vec<Command> {
     let text = std::fs::read_to_string(path("log.txt")).unwrap();
     let command = |line| Command::decode(unhex(line).as_slice()).unwrap();
@@ -70,19 +70,20 @@ fn replay(log: &[Command]) -> (MemoryState, Vec<String>) {
         let outcome = apply(&mut overlay, EntryContext { index, term: 1 }, command).unwrap();
         let changes = overlay.into_changes();
         state.commit(changes);
-        outcomes.push(format!("{outcome:?}"));
+        // The recordings never change, and spell this field differently.
+        outcomes.push(format!("{outcome:?}").replace(" rejected: [", " refused: ["));
     }
     (state, outcomes)
 }
 
 #[test]
-fn a_recorded_log_gives_the_recorded_state_for_ever() {
+fn golden_log_reproduces_golden_state() {
     if std::env::var_os("UPDATE_EXPECT").is_some() {
         std::fs::create_dir_all(path("")).unwrap();
-        let commands = story().into_iter().zip(1_u64..);
+        let commands = scenario().into_iter().zip(1_u64..);
         let (mut day, mut was_step) = (0, false);
         let lines = commands.map(|(body, position)| {
-            // Four days pass before each daily run: the first Monday is day 4.
+            // Four days pass before each daily run, because the first Monday is day 4.
             let is_step = body == incentives::STEP;
             day += 4 * u64::from(is_step && !was_step);
             was_step = is_step;
@@ -104,16 +105,16 @@ fn a_recorded_log_gives_the_recorded_state_for_ever() {
     if std::env::var_os("UPDATE_EXPECT").is_some() {
         std::fs::write(path("state.txt"), &text).unwrap();
     }
-    let wanted = std::fs::read_to_string(path("state.txt")).unwrap();
-    for (line, (now, then)) in text.lines().zip(wanted.lines()).enumerate() {
-        assert_eq!(now, then, "line {} of state.txt", line + 1);
+    let expected = std::fs::read_to_string(path("state.txt")).unwrap();
+    for (line, (actual, recorded_line)) in text.lines().zip(expected.lines()).enumerate() {
+        assert_eq!(actual, recorded_line, "line {} of state.txt", line + 1);
     }
-    assert_eq!(text.lines().count(), wanted.lines().count());
+    assert_eq!(text.lines().count(), expected.lines().count());
 }
 
-/// What released programs have written means what it meant then.
+/// Logs written by released versions must keep their meaning.
 #[test]
-fn the_logs_of_earlier_releases_give_the_state_that_they_gave() {
+fn logs_of_earlier_releases_reproduce_their_state() {
     check_recording("version-2");
     check_recording("version-3");
 }
@@ -130,13 +131,14 @@ fn check_recording(directory: &str) {
     for (key, value) in state.pairs() {
         writeln!(text, "{} {}", hex(key), hex(value)).unwrap();
     }
-    let wanted = std::fs::read_to_string(path(directory).join("state.txt")).unwrap();
-    assert!(text == wanted, "the books of {directory} differ");
+    let expected = std::fs::read_to_string(path(directory).join("state.txt")).unwrap();
+    assert!(text == expected, "the state of {directory} differs");
 }
 
-/// Recording anew must not hide that users have changed what other commands mean.
+/// The digest is hard-coded, so regenerating the files cannot hide that user support changed the
+/// effect of other commands.
 #[test]
-fn books_without_users_have_the_digest_of_a_program_that_knows_none() {
+fn digest_without_users_matches_earlier_version() {
     let (state, _) = replay(&recorded()[..61]);
     assert_eq!(
         hex(&LedgerView::new(&state).digest().unwrap()),
@@ -144,9 +146,9 @@ fn books_without_users_have_the_digest_of_a_program_that_knows_none() {
     );
 }
 
-/// Nor that incentives have, while they are off.
+/// The same check for incentives, while they are disabled.
 #[test]
-fn books_without_incentives_have_the_digest_of_a_program_that_knows_none() {
+fn digest_without_incentives_matches_earlier_version() {
     let (state, _) = replay(&recorded()[..88]);
     assert_eq!(
         hex(&LedgerView::new(&state).digest().unwrap()),
@@ -154,81 +156,60 @@ fn books_without_incentives_have_the_digest_of_a_program_that_knows_none() {
     );
 }
 
-/// What is recorded is what the program writes today, and nothing of it is left out.
+/// The recorded log matches the current scenario and omits no kind of command or record.
 #[test]
-fn the_recorded_log_has_every_kind_of_command_and_record() {
+fn golden_log_covers_every_command_and_record_kind() {
     let commands = recorded();
-    let bodies: Vec<Body> = commands
-        .iter()
-        .filter_map(|each| each.body.clone())
-        .collect();
-    assert_eq!(bodies, story(), "record the log anew");
-    let carried = bodies.iter().filter_map(|body| match body {
+    let bodies: Vec<Body> = commands.iter().filter_map(|each| each.body.clone()).collect();
+    assert_eq!(bodies, scenario(), "record the log anew");
+    let nested = bodies.iter().filter_map(|body| match body {
         Body::ByOperator(outer) => outer.command.as_ref()?.body.as_ref(),
         _ => None,
     });
-    let kinds: BTreeSet<&str> = bodies.iter().chain(carried).map(command_name).collect();
-    // The archive needs months of work, and has a recording of its own.
-    let of_archive = [
-        "seal_segment",
-        "store_segment",
-        "prune_segment",
-        "discard_segment",
-    ];
+    let kinds: BTreeSet<&str> = bodies.iter().chain(nested).map(command_name).collect();
+    // The archive needs months of work, so it has a separate recording.
+    let archive_commands = ["seal_segment", "store_segment", "prune_segment", "discard_segment"];
     let names = COMMAND_NAMES.iter().copied();
-    assert_eq!(
-        kinds,
-        names.filter(|name| !of_archive.contains(name)).collect()
-    );
+    assert_eq!(kinds, names.filter(|name| !archive_commands.contains(name)).collect());
     let (state, outcomes) = replay(&commands);
-    let refused: Vec<_> = outcomes
-        .iter()
-        .filter(|each| each.contains("Rejected("))
-        .collect();
-    assert!(refused.is_empty(), "{refused:?}");
-    // The kind of a record is the fifth byte of its key.
+    let rejected: Vec<_> = outcomes.iter().filter(|each| each.contains("Rejected(")).collect();
+    assert!(rejected.is_empty(), "{rejected:?}");
+    // A record's kind is the fifth byte of its key.
     let found: BTreeSet<u8> = state.pairs().keys().map(|key| key[4]).collect();
-    // Paused payouts, maturing blocks, blocks being handed out and due commissions are over by then.
-    // Only a pool that was created with version 6 has 0x0e.
-    // The review of destinations (0x58) ends in the command that starts it.
-    let over = [0x03, 0x32, 0x58, 0x68, 0x85, 0x0e];
+    // Paused payouts, maturing blocks, blocks being distributed and due commissions no longer exist
+    // at the end of the log. Only a pool that was created with version 6 has 0x0e. The destination
+    // review (0x58) finishes in the command that starts it.
+    let transient = [0x03, 0x32, 0x58, 0x68, 0x85, 0x0e];
     let kinds = RECORD_KINDS.iter().map(|(kind, _)| *kind);
-    let kinds = kinds.filter(|kind| !over.contains(kind) && !ARCHIVE_KINDS.contains(kind));
+    let kinds = kinds.filter(|kind| !transient.contains(kind) && !ARCHIVE_KINDS.contains(kind));
     assert_eq!(found, kinds.collect());
 }
 
 /// The digest covers the hashes of all archived rows, so it also pins the tables.
 #[test]
-fn archiving_gives_the_recorded_digest_for_ever() {
+fn archiving_reproduces_golden_digest() {
     let (found, digest) = crate::archive::recorded();
     let kinds = RECORD_KINDS.iter().map(|(kind, _)| kind);
-    assert!(
-        kinds
-            .filter(|kind| ARCHIVE_KINDS.contains(*kind))
-            .all(|kind| found.contains(kind))
-    );
+    assert!(kinds.filter(|kind| ARCHIVE_KINDS.contains(*kind)).all(|kind| found.contains(kind)));
     if std::env::var_os("UPDATE_EXPECT").is_some() {
         std::fs::write(path("archive.txt"), &digest).unwrap();
     }
-    assert_eq!(
-        digest,
-        std::fs::read_to_string(path("archive.txt")).unwrap()
-    );
+    assert_eq!(digest, std::fs::read_to_string(path("archive.txt")).unwrap());
 }
 
-/// The table of versions reaches as far as the program says, and no further.
+/// The versions in the command table span exactly the range that the binary declares.
 #[test]
-fn the_newest_version_of_the_commands_is_that_of_the_newest_command() {
-    let needed = story().iter().map(version_needed).max();
+fn command_version_matches_newest_command() {
+    let needed = scenario().iter().map(version_needed).max();
     assert_eq!(needed, Some(COMMAND_VERSION));
-    let first = story().iter().map(version_needed).min();
+    let first = scenario().iter().map(version_needed).min();
     assert_eq!(first, Some(FIRST_COMMAND_VERSION));
 }
 
-/// Damage to what means money or work is found by a full scan: a record that is missing, and an
-/// index key of no record.
+/// A full scan detects corruption of funds or work data, both missing records and index keys
+/// without a record.
 #[test]
-fn a_full_scan_finds_every_missing_record_and_every_false_key() {
+fn full_scan_detects_missing_records_and_spurious_keys() {
     // Spans from before a rewind cannot be checked against each other.
     let mut commands = recorded();
     commands.retain(|command| !matches!(command.body, Some(Body::RewindTime(_))));
@@ -242,14 +223,14 @@ fn a_full_scan_finds_every_missing_record_and_every_false_key() {
             missed.push(format!("{} missing", hex(key)));
         }
     }
-    let indexes = [
-        0x22, 0x24, 0x32, 0x46, 0x47, 0x62, 0x63, 0x64, 0x65, 0x68, 0x72, 0x75, 0x79, 0x83,
-    ];
+    let indexes =
+        [0x22, 0x24, 0x32, 0x46, 0x47, 0x62, 0x63, 0x64, 0x65, 0x68, 0x72, 0x75, 0x79, 0x83];
     for (key, value) in state.pairs() {
         if indexes.contains(&key[4]) {
             let (mut wrong, mut damaged) = (key.clone(), state.clone());
             wrong[12.min(key.len() - 1)] ^= 1;
-            // Neighbours with lines in one entry have each other's key, which is no damage.
+            // Adjacent miners with lines in the same entry produce each other's key, which is not
+            // corruption.
             if state.pairs().get(&wrong) == Some(value) {
                 continue;
             }

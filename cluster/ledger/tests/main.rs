@@ -1,15 +1,15 @@
-//! The ledger through its public interface.
+//! Integration tests of the ledger's public interface.
 
 #![forbid(unsafe_code)]
 #![allow(clippy::unwrap_used, reason = "a failed step is a failed test")]
 
 mod access;
 mod archive;
-mod books;
 mod chain;
 mod coins;
 mod golden;
 mod incentives;
+mod integrity;
 mod memory_cluster;
 mod properties;
 mod script;

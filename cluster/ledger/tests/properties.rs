@@ -1,16 +1,16 @@
-//! Random commands, among them repeated and stale ones, against a naive model, and the same
-//! commands on several replicas.
+//! Property tests that apply random commands, including duplicate and stale ones, and compare the
+//! ledger with a naive model and with other replicas.
 //!
 //! A failing case is printed, and its seed is written to `properties/regressions.txt`.
 
 mod incentives;
+mod long_running;
 mod model;
 mod owners;
-mod people;
 mod rules;
 mod sales;
-mod seasons;
 mod steps;
+mod users;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -26,23 +26,21 @@ use raftpool_ledger::{EntryContext, Outcome, apply, command_name, compose, verif
 use model::Model;
 use steps::{Step, steps};
 
-/// Log entries: the settings first, then every step as a command; some are proposed again.
+/// A generated log: the prologue followed by one command per step. Some commands are duplicates.
 struct Log {
     entries: Vec<(EntryContext, Command)>,
 }
 
 impl Log {
     fn new(steps: &[Step]) -> Self {
-        let mut log = Self {
-            entries: Vec::new(),
-        };
+        let mut log = Self { entries: Vec::new() };
         let mut state = MemoryState::default();
         let mut term = 1;
         for body in steps::prologue() {
             log.append(&mut state, term, compose("operator", 1_000, body));
         }
         for (step, position) in steps.iter().zip(1..) {
-            // Times that sometimes go back: the proposers' clocks differ.
+            // Timestamps sometimes go backwards, because proposers' clocks differ.
             let day_ms = (position / 25) * 86_400_000;
             let now_ms = 1_000 + day_ms + (position * 7_919) % 50_000;
             let command = match step {
@@ -52,11 +50,9 @@ impl Log {
                 }
                 Step::Repeat(earlier) => log.entries[earlier % log.entries.len()].1.clone(),
                 Step::Command(body) => compose("node 1", now_ms, body.clone()),
-                Step::Payout(step) => compose(
-                    "node 1",
-                    now_ms,
-                    step.resolve(&LedgerView::new(&state), term),
-                ),
+                Step::Payout(step) => {
+                    compose("node 1", now_ms, step.resolve(&LedgerView::new(&state), term))
+                }
             };
             log.append(&mut state, term, command);
         }
@@ -64,10 +60,7 @@ impl Log {
     }
 
     fn append(&mut self, state: &mut MemoryState, term: u64, command: Command) -> Outcome {
-        let entry = EntryContext {
-            index: self.entries.len() as u64 + 1,
-            term,
-        };
+        let entry = EntryContext { index: self.entries.len() as u64 + 1, term };
         let mut overlay = Overlay::new(state);
         let outcome = apply(&mut overlay, entry, &command).unwrap();
         let changes = overlay.into_changes();
@@ -76,7 +69,7 @@ impl Log {
         outcome
     }
 
-    /// Applies all entries, committing after every `chunk` of them.
+    /// Applies all entries, committing every `chunk` entries.
     fn replay(&self, chunk: usize) -> (MemoryState, Vec<Outcome>) {
         let mut state = MemoryState::default();
         let mut outcomes = Vec::new();
@@ -92,8 +85,8 @@ impl Log {
     }
 }
 
-/// What is rare has tests of its own.
-const RARE: &[&str] = &[
+/// Commands that the random scenarios rarely or never reach. They have their own tests.
+const RARE_COMMANDS: &[&str] = &[
     "report_block",
     "acknowledge_block",
     "close_owner_session",
@@ -107,11 +100,13 @@ const RARE: &[&str] = &[
     "set_branding",
     "add_coin",
     "move_wallet",
+    "invite_node",
+    "redeem_node_invitation",
     "import_balances",
     "record_wallet_history",
     "impose_ban",
     "lift_broad_ban",
-    // They have a model of their own: `properties/sales.rs`.
+    // These have their own model in `properties/sales.rs`.
     "reserve_sale",
     "approve_sale",
     "attempt_sale",
@@ -124,17 +119,17 @@ const RARE: &[&str] = &[
     "waive_reconciliation",
     "confirm_destination",
     "sign_destination",
-    // It needs days to pass: `properties/seasons.rs`.
+    // Needs days to pass; covered by the long-running incentive scenarios.
     "credit_miners",
-    // They need months: `archive`.
+    // These need months to pass; covered by the `archive` tests.
     "seal_segment",
     "store_segment",
     "prune_segment",
     "discard_segment",
 ];
 
-/// The commands of users move no money, and have random stories of their own in `users/random.rs`.
-const OF_USERS: &[&str] = &[
+/// User commands move no funds and have their own random scenarios in `users/random.rs`.
+const USER_COMMANDS: &[&str] = &[
     "register_user",
     "log_in",
     "note_failed_log_in",
@@ -156,14 +151,14 @@ const OF_USERS: &[&str] = &[
     "note_notices",
 ];
 
-/// The stories must reach everything, or the properties below would say little.
+/// The properties below are only meaningful if the scenarios cover every command and outcome.
 #[test]
-fn random_stories_reach_every_outcome() {
+fn random_scenarios_cover_every_outcome() {
     let mut runner = TestRunner::deterministic();
     let mut counts: BTreeMap<&str, u32> = BTreeMap::new();
     for _ in 0..3_000 {
-        let story = steps(90).new_tree(&mut runner).unwrap().current();
-        let log = Log::new(&story);
+        let scenario = steps(90).new_tree(&mut runner).unwrap().current();
+        let log = Log::new(&scenario);
         let (_, outcomes) = log.replay(1);
         let mut recorded = BTreeSet::new();
         for ((_, command), outcome) in log.entries.iter().zip(outcomes) {
@@ -181,12 +176,9 @@ fn random_stories_reach_every_outcome() {
     }
     let commands = COMMAND_NAMES
         .iter()
-        .filter(|name| !RARE.contains(name) && !OF_USERS.contains(name));
+        .filter(|name| !RARE_COMMANDS.contains(name) && !USER_COMMANDS.contains(name));
     for kind in commands.chain(&["credited before", "refused", "record_block again"]) {
-        assert!(
-            counts.get(kind).is_some_and(|count| *count >= 20),
-            "{kind}: {counts:?}"
-        );
+        assert!(counts.get(kind).is_some_and(|count| *count >= 20), "{kind}: {counts:?}");
     }
 }
 
@@ -194,7 +186,7 @@ fn config() -> ProptestConfig {
     let regressions = FileFailurePersistence::Direct("tests/properties/regressions.txt");
     ProptestConfig {
         cases: 3_600,
-        // `PROPTEST_RNG_SEED` overrides it.
+        // `PROPTEST_RNG_SEED` overrides this.
         rng_seed: RngSeed::Fixed(7),
         failure_persistence: Some(Box::new(regressions)),
         ..ProptestConfig::default()
@@ -232,7 +224,7 @@ proptest! {
     }
 
     #[test]
-    fn repeating_a_whole_log_of_shares_and_blocks_changes_nothing(steps in steps(40)) {
+    fn replaying_shares_and_blocks_changes_nothing(steps in steps(40)) {
         let mut log = Log::new(&steps);
         log.entries.retain(|(_, command)| steps::is_idempotent(command));
         let (before, _) = log.replay(1);

@@ -1,10 +1,10 @@
-//! How long a new node takes to catch up with a large ledger, beside how long a plain copy of as
-//! many bytes takes on the same disk.
+//! Measures how long a new node takes to catch up with a large ledger, compared with a plain write
+//! of the same size to the same disk.
 //!
-//! One node fills its ledger with workers, a record each, until its database has
-//! `RAFTPOOL_BENCH_STATE_MIB` (1024). Two nodes are then added while nothing else happens, and a
-//! fourth one while batches of new workers are proposed without a pause. All of them run in one
-//! process, over mutual TLS on loopback, with the usual limits but for a short log.
+//! One node fills its ledger with workers, one record each, until its database reaches
+//! `RAFTPOOL_BENCH_STATE_MIB` (default 1024). Two nodes are then added while the cluster is idle,
+//! and a fourth while batches of new workers are proposed continuously. All nodes run in one
+//! process, over mutual TLS on loopback, with the default limits except for a short log.
 
 #![allow(clippy::unwrap_used)]
 
@@ -18,18 +18,17 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-use common::cluster::{Nodes, default_timing, insist, wait_until};
+use common::cluster::{Nodes, default_timing, propose_with_retry, wait_until};
 use common::command;
 use raftpool_ledger::testing::{credit_shares, sample_share};
 use raftpool_raft::RaftNode;
 
-/// Shares of one batch, each of another worker.
+/// Shares per batch, each from a different worker.
 const SHARES: u64 = 1_000;
-/// Batches on their way at the same time.
+/// Number of batches in flight.
 const PROPOSERS: usize = 8;
-/// Length of a worker's name.
 const NAME_BYTES: usize = 120;
-/// The ledger keeps so many workers of one miner apart.
+/// The number of workers that the ledger tracks separately per miner.
 const WORKERS_PER_MINER: u64 = 10_000;
 
 fn main() {
@@ -38,11 +37,11 @@ fn main() {
 }
 
 async fn measure() {
-    let wanted_mib: u64 = match std::env::var("RAFTPOOL_BENCH_STATE_MIB") {
+    let target_mib: u64 = match std::env::var("RAFTPOOL_BENCH_STATE_MIB") {
         Ok(text) => text.parse().expect("RAFTPOOL_BENCH_STATE_MIB is a number"),
         Err(_) => 1_024,
     };
-    // A short log, so that a new node must get the ledger as a snapshot.
+    // Keep the log short, so that a new node must receive the ledger as a snapshot.
     let mut nodes = Nodes::form_with(&[1], |config| {
         default_timing(config);
         config.log_policy.snapshot_entries = 400;
@@ -52,7 +51,7 @@ async fn measure() {
     let leader = nodes.get(1);
     let next = Arc::new(AtomicU64::new(1));
     let started = Instant::now();
-    fill(&leader, &next, wanted_mib << 20).await;
+    fill(&leader, &next, target_mib << 20).await;
     println!(
         "a ledger of {} MiB made by {} shares of as many workers in {:.0} s",
         leader.status().state.database_bytes >> 20,
@@ -66,30 +65,30 @@ async fn measure() {
 
     for id in [2, 3] {
         let new = nodes.start(id).await;
-        let took = catch_up(&nodes, &leader, &new, id).await;
-        report_catch_up("while nothing else happened", &nodes, &new, took);
+        let elapsed = catch_up(&nodes, &leader, &new, id).await;
+        report_catch_up("while nothing else happened", &nodes, &new, elapsed);
     }
     nodes.promote(&leader, &[2, 3]).await;
 
     let quiet = latency_under_load(&leader, &next, Duration::from_secs(5), async || {}).await;
     let new = nodes.start(4).await;
-    let mut took = Duration::ZERO;
+    let mut elapsed = Duration::ZERO;
     let busy = latency_under_load(&leader, &next, Duration::ZERO, async || {
-        took = catch_up(&nodes, &leader, &new, 4).await;
+        elapsed = catch_up(&nodes, &leader, &new, 4).await;
     })
     .await;
-    report_catch_up("under load without a pause", &nodes, &new, took);
+    report_catch_up("under load without a pause", &nodes, &new, elapsed);
     println!(
         "a batch of {SHARES} new workers meanwhile: p50 {} ms, p99 {} ms; before: p50 {} ms, p99 {} ms",
         busy.0, busy.1, quiet.0, quiet.1
     );
-    // Before their directories go.
+    // Stop the nodes before their directories are deleted.
     for id in 1..=4 {
         nodes.stop(id).await;
     }
 }
 
-/// Adds a node and waits until it has applied what was in the log by then.
+/// Adds a node, and returns the time until it has applied the log up to that point.
 async fn catch_up(nodes: &Nodes, leader: &RaftNode, new: &RaftNode, id: u64) -> Duration {
     let begin = Instant::now();
     nodes.add(leader, id).await;
@@ -104,17 +103,17 @@ async fn catch_up(nodes: &Nodes, leader: &RaftNode, new: &RaftNode, id: u64) -> 
     begin.elapsed()
 }
 
-fn report_catch_up(when: &str, nodes: &Nodes, new: &RaftNode, took: Duration) {
+fn report_catch_up(when: &str, nodes: &Nodes, new: &RaftNode, elapsed: Duration) {
     let bytes = new.status().state.database_bytes;
     println!(
         "a new node caught up with {} MiB in {:.1} s {when}; a plain copy with fsync of as much took {:.1} s",
         bytes >> 20,
-        took.as_secs_f64(),
+        elapsed.as_secs_f64(),
         copy_seconds(nodes.root.path(), bytes),
     );
 }
 
-/// Adds workers until the database has so many bytes.
+/// Adds workers until the database reaches `bytes`.
 async fn fill(leader: &Arc<RaftNode>, next: &Arc<AtomicU64>, bytes: u64) {
     let proposers = (0..PROPOSERS).map(|_| {
         let (leader, next) = (leader.clone(), next.clone());
@@ -141,24 +140,19 @@ async fn propose(leader: &RaftNode, next: &AtomicU64) {
         share
     };
     let batch = credit_shares(sequence, (0..SHARES).map(share).collect());
-    insist(leader, &command(batch)).await;
+    propose_with_retry(leader, &command(batch)).await;
 }
 
-/// A long name of its own for every worker, which the database cannot compress away.
+/// Returns a long, unique worker name that the database cannot compress.
 fn incompressible_name(worker: u64) -> String {
-    let mut hash = blake3::Hasher::new()
-        .update(&worker.to_be_bytes())
-        .finalize_xof();
+    let mut hash = blake3::Hasher::new().update(&worker.to_be_bytes()).finalize_xof();
     let mut bytes = [0; NAME_BYTES];
     hash.fill(&mut bytes);
-    bytes
-        .iter()
-        .map(|byte| char::from(b'0' + byte % 64))
-        .collect()
+    bytes.iter().map(|byte| char::from(b'0' + byte % 64)).collect()
 }
 
-/// Proposes one batch after the other while `work` runs, and for `at_least` so long; returns p50
-/// and p99 in milliseconds.
+/// Proposes batches back to back while `work` runs, and for no less than `at_least`. Returns the
+/// p50 and p99 latencies in milliseconds.
 async fn latency_under_load(
     leader: &Arc<RaftNode>,
     next: &Arc<AtomicU64>,
@@ -169,32 +163,31 @@ async fn latency_under_load(
     let proposer = {
         let (leader, next, stop) = (leader.clone(), next.clone(), stop.clone());
         tokio::spawn(async move {
-            let mut took = Vec::new();
+            let mut elapsed = Vec::new();
             while !stop.load(Ordering::Relaxed) {
                 let begin = Instant::now();
                 propose(&leader, &next).await;
-                took.push(begin.elapsed().as_millis() as u64);
+                elapsed.push(begin.elapsed().as_millis() as u64);
             }
-            took
+            elapsed
         })
     };
     let begin = Instant::now();
     work().await;
     tokio::time::sleep(at_least.saturating_sub(begin.elapsed())).await;
     stop.store(true, Ordering::Relaxed);
-    let mut took = proposer.await.unwrap();
-    took.sort_unstable();
-    let at = |percent: usize| took[(took.len() - 1) * percent / 100];
+    let mut elapsed = proposer.await.unwrap();
+    elapsed.sort_unstable();
+    let at = |percent: usize| elapsed[(elapsed.len() - 1) * percent / 100];
     (at(50), at(99))
 }
 
-/// Writes as many bytes into one file and syncs it.
+/// Returns the seconds that it takes to write `bytes` to one file and sync it.
 fn copy_seconds(directory: &Path, bytes: u64) -> f64 {
     let begin = Instant::now();
     let mut file = File::create(directory.join("copy")).unwrap();
-    let block: Vec<u8> = (0..1_u32 << 18)
-        .flat_map(|n| n.wrapping_mul(2_654_435_761).to_be_bytes())
-        .collect();
+    let block: Vec<u8> =
+        (0..1_u32 << 18).flat_map(|n| n.wrapping_mul(2_654_435_761).to_be_bytes()).collect();
     for _ in 0..bytes >> 20 {
         file.write_all(&block).unwrap();
     }

@@ -1,4 +1,4 @@
-//! How much may be in flight, and what became of it.
+//! Admission control and outcome counters for proposals.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -12,10 +12,11 @@ use crate::config::RaftNodeConfig;
 use crate::leader::ChangeError;
 use crate::status::ProposalCounts;
 
-/// Bytes are counted in units of this size, which covers the overhead of a small proposal.
+/// Sizes are rounded up to this unit, which covers the overhead of a small proposal.
 const BYTES_UNIT: usize = 1 << 10;
 
-/// Bounds what is in flight: openraft's own queues are bounded in messages, not in bytes.
+/// Limits the proposals in flight. openraft's own queues are bounded only in messages, not in
+/// bytes.
 ///
 /// The limits apply to each coin separately, so that one coin's load cannot lock another out.
 pub(crate) struct Admission {
@@ -28,14 +29,14 @@ pub(crate) struct Admission {
     stopped: AtomicU64,
 }
 
-/// Room for one proposal, given back when dropped.
+/// Capacity reserved for one proposal, released on drop.
 pub(crate) struct Permit {
     loads: Loads,
     coin: CoinId,
     units: usize,
 }
 
-/// The coins that have proposals in flight.
+/// The load of each coin that has proposals in flight.
 type Loads = Arc<Mutex<BTreeMap<CoinId, Load>>>;
 
 #[derive(Default)]
@@ -69,12 +70,12 @@ impl Admission {
     }
 
     pub(crate) fn admit(&self, coin: CoinId, bytes: usize) -> Result<Permit, ChangeError> {
-        // A command larger than everything may go alone.
+        // A command that exceeds the whole limit is admitted if nothing else is in flight.
         let units = units_of(bytes).min(self.units_max);
         let mut loads = self.loads.lock();
         let load = loads.entry(coin).or_default();
         if load.commands >= self.commands_max || units > self.units_max - load.units {
-            return Err(ChangeError::Refused(format!(
+            return Err(ChangeError::Rejected(format!(
                 "overloaded: {} proposals of about {} KiB are waiting to be committed",
                 load.commands,
                 (load.units * BYTES_UNIT) >> 10,
@@ -135,14 +136,12 @@ mod tests {
     }
 
     #[test]
-    fn proposals_are_bounded_in_number_and_given_back() {
+    fn proposals_are_limited_in_number_and_released_on_drop() {
         let admission = admission(2, 1 << 20);
-        let (first, _second) = (
-            admission.admit(COIN, 10).unwrap(),
-            admission.admit(COIN, 10).unwrap(),
-        );
-        let refused = admission.admit(COIN, 10).err().unwrap();
-        assert!(matches!(refused, ChangeError::Refused(why) if why.starts_with("overloaded")));
+        let (first, _second) =
+            (admission.admit(COIN, 10).unwrap(), admission.admit(COIN, 10).unwrap());
+        let error = admission.admit(COIN, 10).err().unwrap();
+        assert!(matches!(error, ChangeError::Rejected(reason) if reason.starts_with("overloaded")));
         drop(first);
         admission.admit(COIN, 10).unwrap();
         assert_eq!(admission.in_flight(), 1);
@@ -160,7 +159,7 @@ mod tests {
     }
 
     #[test]
-    fn proposals_are_bounded_in_bytes_but_a_large_one_may_go_alone() {
+    fn proposals_are_limited_in_bytes_but_a_lone_large_one_is_admitted() {
         let admission = admission(100, 10 << 10);
         let large = admission.admit(COIN, 1 << 20).unwrap();
         assert!(admission.admit(COIN, 1).is_err());

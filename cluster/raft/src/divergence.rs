@@ -1,13 +1,14 @@
-//! Comparing ledgers: nodes tell each other their digests, and one that differs stops.
+//! Detects ledger divergence. Nodes exchange digests, and a node that differs from the majority
+//! stops.
 //!
-//! A digest runs over everything that was ever applied, so nodes that differ once differ for
-//! ever: a comparison that is missed is made at a later index. A node stops when more than half of
-//! the voters agree on another digest than its own; its ledger cannot be trusted, and it would
-//! hand the damage on with snapshots. Without such a majority nobody can say who is right, and
-//! all go on and say so.
+//! A digest covers everything ever applied, so a difference is permanent, and a missed comparison
+//! is made up for at a later index. A node stops when a majority of voters agree on a digest other
+//! than its own, because its ledger cannot be trusted and its snapshots would spread the
+//! corruption. Without such a majority the correct ledger is unknown, so all nodes keep running and
+//! report the difference.
 //!
-//! In the same answers a node sees that it is no member any more: the leader may have stopped
-//! talking to it before it could hear of its removal.
+//! The same responses let a node detect that it was removed from the cluster, since the leader may
+//! stop replicating to it before it receives the removal.
 
 mod comparison;
 mod removal;
@@ -27,41 +28,40 @@ use raftpool_store::{FailStop, StateReader};
 use tokio::time::Instant;
 
 use self::comparison::{Comparison, Difference, Finding};
+use crate::member_registry::MemberRegistry;
 use crate::monitor::every;
 use crate::network::{Channels, PeerClient, Purpose, checkpoints_of, peer};
 use crate::node::Raft;
-use crate::roster::Roster;
 use crate::status::Role;
 
-pub(crate) use self::removal::MembersKnown;
+pub(crate) use self::removal::MembershipView;
 
-/// How long a peer has to answer.
-const ANSWER_TIMEOUT: Duration = Duration::from_secs(1);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// What comparing has shown so far.
+/// The results of the comparisons so far.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Compared {
-    /// How this node differs from others.
+pub(crate) struct DivergenceStatus {
+    /// A description of how this node differs from others, if it does.
     pub(crate) divergence: Option<String>,
-    /// Newest index at which all nodes that answered agreed.
+    /// Highest index at which all responding nodes agreed.
     pub(crate) index: Option<u64>,
 }
 
-/// The task that compares this node with its peers.
-pub(crate) struct Watcher {
+/// The task that compares this node's ledger with those of its peers.
+pub(crate) struct DivergenceWatcher {
     pub(crate) node_id: u64,
     pub(crate) interval: Duration,
     pub(crate) data_directory: PathBuf,
     pub(crate) channels: Arc<Channels>,
-    pub(crate) roster: Arc<Roster>,
+    pub(crate) registry: Arc<MemberRegistry>,
     pub(crate) raft: Raft,
     pub(crate) reader: StateReader,
     pub(crate) fail_stop: Arc<FailStop>,
-    pub(crate) compared: Arc<Mutex<Compared>>,
+    pub(crate) divergence_status: Arc<Mutex<DivergenceStatus>>,
 }
 
-impl Watcher {
-    /// Ends when this node has stopped.
+impl DivergenceWatcher {
+    /// Runs until the node fail-stops.
     pub(crate) async fn run(self) {
         let mut interval = every(self.interval);
         let mut comparison = Comparison::default();
@@ -69,36 +69,37 @@ impl Watcher {
         while self.fail_stop.reason().is_none() {
             interval.tick().await;
             let (voters, peers) = self.members();
-            let answers = self.ask(peers).await;
-            if let Some(index) = self.removed_at(&answers) {
-                return self.end_removed(index);
+            let responses = self.query_peers(peers).await;
+            if let Some(index) = self.removed_at(&responses) {
+                return self.stop_as_removed(index);
             }
-            let answers = answers.into_iter().map(|(node_id, answer)| {
-                let answer = answer.filter(|status| status.role != Role::Stopped.name());
-                (node_id, answer.map(|status| checkpoints_of(&status)))
+            let responses = responses.into_iter().map(|(node_id, response)| {
+                let response = response.filter(|status| status.role != Role::Stopped.name());
+                (node_id, response.map(|status| checkpoints_of(&status)))
             });
-            let answers = answers.collect();
-            // Read after the others have answered, so that it reaches as far as theirs.
+            let responses = responses.collect();
+            // Read the local checkpoints after the responses arrive, so that they reach as far as
+            // the peers'.
             let own = self.reader.checkpoints();
-            let judgement = comparison.judge(self.node_id, &voters, &own, answers);
-            for finding in &judgement.findings {
+            let result = comparison.evaluate(self.node_id, &voters, &own, responses);
+            for finding in &result.findings {
                 if let Finding::Undecided(difference) = finding {
                     undecided_since.get_or_insert(difference.index);
                 }
                 self.report(finding, voters.len());
             }
-            // Those who were missing are back, and agree with this node.
-            if undecided_since.is_some_and(|index| judgement.confirmed_index >= Some(index)) {
+            // Previously missing voters are back and agree with this node.
+            if undecided_since.is_some_and(|index| result.confirmed_index >= Some(index)) {
                 tracing::info!("a majority of voters has the same ledger as this node");
                 undecided_since = None;
-                self.compared.lock().divergence = None;
+                self.divergence_status.lock().divergence = None;
             }
-            let mut compared = self.compared.lock();
-            compared.index = compared.index.max(judgement.agreed_index);
+            let mut divergence_status = self.divergence_status.lock();
+            divergence_status.index = divergence_status.index.max(result.agreed_index);
         }
     }
 
-    /// The voters, and the addresses of all other members.
+    /// Returns the voters, and the addresses of all other members.
     fn members(&self) -> (BTreeSet<u64>, BTreeMap<u64, String>) {
         let metrics = self.raft.metrics();
         let metrics = metrics.borrow_watched();
@@ -107,23 +108,23 @@ impl Watcher {
         (
             membership.voter_ids().collect(),
             peers
-                .map(|(id, node)| (*id, self.roster.way_to(*id, &node.peer_address)))
+                .map(|(id, node)| (*id, self.registry.dial_address(*id, &node.peer_address)))
                 .collect(),
         )
     }
 
-    /// The entry that removed this node, if it or a peer knows one.
-    fn removed_at(&self, answers: &BTreeMap<u64, Option<peer::StatusResponse>>) -> Option<u64> {
+    /// Returns the index of the entry that removed this node, if this node or a peer knows of one.
+    fn removed_at(&self, responses: &BTreeMap<u64, Option<peer::StatusResponse>>) -> Option<u64> {
         let own = {
             let metrics = self.raft.metrics();
-            MembersKnown::here(&metrics.borrow_watched())
+            MembershipView::from_metrics(&metrics.borrow_watched())
         };
-        let told = answers.values().flatten().map(MembersKnown::told);
-        let mut known = told.chain([own]);
+        let reported = responses.values().flatten().map(MembershipView::from_status);
+        let mut known = reported.chain([own]);
         known.find_map(|known| known.removal_of(self.node_id))
     }
 
-    fn end_removed(&self, index: u64) {
+    fn stop_as_removed(&self, index: u64) {
         let (id, directory) = (self.node_id, self.data_directory.display());
         self.fail_stop.trip(&format!(
             "node {id} was removed from the cluster by entry {index}, and its ID cannot be reused; \
@@ -132,40 +133,35 @@ impl Watcher {
         ));
     }
 
-    /// What all peers say of themselves; `None` of one that does not answer.
-    async fn ask(
+    /// Queries the status of all peers. A peer that does not respond maps to `None`.
+    async fn query_peers(
         &self,
         peers: BTreeMap<u64, String>,
     ) -> BTreeMap<u64, Option<peer::StatusResponse>> {
         let channels = &self.channels;
-        let asked = peers.into_iter().map(|(node_id, address)| async move {
-            let asked_at = Instant::now();
-            let answer = channels.call(
+        let queries = peers.into_iter().map(|(node_id, address)| async move {
+            let sent_at = Instant::now();
+            let response = channels.call(
                 (node_id, &address),
                 Purpose::Forward,
-                ANSWER_TIMEOUT,
+                RESPONSE_TIMEOUT,
                 peer::StatusRequest {},
                 PeerClient::status,
             );
-            let answer = answer.await.ok();
-            if answer.is_some() {
-                self.roster.answered(node_id, asked_at.elapsed());
+            let response = response.await.ok();
+            if response.is_some() {
+                self.registry.record_round_trip(node_id, sent_at.elapsed());
             }
-            (node_id, answer)
+            (node_id, response)
         });
-        join_all(asked).await.into_iter().collect()
+        join_all(queries).await.into_iter().collect()
     }
 
     fn report(&self, finding: &Finding, voters: usize) {
         match finding {
-            Finding::OwnIsWrong {
-                index,
-                own,
-                theirs,
-                nodes,
-            } => {
+            Finding::SelfDiverged { index, own, theirs, nodes } => {
                 let (own, theirs) = (hex::encode(own), hex::encode(theirs));
-                let (id, nodes) = (self.node_id, list(nodes));
+                let (id, nodes) = (self.node_id, format_nodes(nodes));
                 let directory = self.data_directory.display();
                 let reason = format!(
                     "the ledger of node {id} has diverged: at index {index} its digest is {own}, \
@@ -173,14 +169,14 @@ impl Watcher {
                      {directory} for inspection and replace node {id} with a new node (`raftpool \
                      cluster replace`)"
                 );
-                self.compared.lock().divergence = Some(reason.clone());
+                self.divergence_status.lock().divergence = Some(reason.clone());
                 self.fail_stop.trip(&reason);
-                // It must not lead or send snapshots any longer, also while the process still
-                // ends. In a task of its own, because this one is aborted with the node.
+                // Stop leading and sending snapshots now, without waiting for the process to exit.
+                // This needs its own task, because the current one is aborted with the node.
                 let raft = self.raft.clone();
                 tokio::spawn(async move { raft.shutdown().await });
             }
-            Finding::PeerIsWrong(difference) => {
+            Finding::PeerDiverged(difference) => {
                 let difference = self.describe(difference);
                 tracing::error!(
                     difference,
@@ -195,7 +191,7 @@ impl Watcher {
                     "ledgers have diverged and the correct one cannot be determined: neither has a \
                      majority of voters"
                 );
-                self.compared.lock().divergence = Some(format!(
+                self.divergence_status.lock().divergence = Some(format!(
                     "{difference}; neither has a majority of the {voters} voters, so the correct \
                      one cannot be determined"
                 ));
@@ -204,12 +200,7 @@ impl Watcher {
     }
 
     fn describe(&self, difference: &Difference) -> String {
-        let Difference {
-            node_id,
-            index,
-            own,
-            theirs,
-        } = difference;
+        let Difference { node_id, index, own, theirs } = difference;
         let id = self.node_id;
         let (own, theirs) = (hex::encode(own), hex::encode(theirs));
         format!(
@@ -219,8 +210,8 @@ impl Watcher {
     }
 }
 
-/// "node 2", "nodes 2 and 3", "nodes 2, 3 and 5".
-fn list(nodes: &[u64]) -> String {
+/// Formats IDs as "node 2", "nodes 2 and 3" or "nodes 2, 3 and 5".
+fn format_nodes(nodes: &[u64]) -> String {
     let names: Vec<_> = nodes.iter().map(u64::to_string).collect();
     match names.split_last() {
         None => "no node".to_owned(),

@@ -1,4 +1,4 @@
-//! The node as the ledger's cluster handle.
+//! Implements the ledger's [`Cluster`] trait for [`RaftNode`].
 
 use futures_util::stream;
 use openraft::type_config::async_runtime::watch::WatchReceiver;
@@ -29,36 +29,31 @@ impl Cluster for RaftNode {
         let leadership = leadership_of(&self.raft.metrics().borrow_watched());
         match self.fail_stop.reason() {
             None => leadership,
-            Some(_) => Leadership {
-                leader_id: None,
-                ..leadership
-            },
+            Some(_) => Leadership { leader_id: None, ..leadership },
         }
     }
 
     fn watch(&self) -> BoxStream<ClusterEvent> {
         let (mut applied, mut leadership) = (self.reader.applied(), self.leadership.clone());
-        // So that the first look at each counts as a change.
+        // Emit the current values as the first events.
         applied.mark_changed();
         leadership.mark_changed();
-        Box::pin(stream::unfold(
-            (applied, leadership),
-            |(mut applied, mut leadership)| async {
-                let event = next_event(&mut applied, &mut leadership).await?;
-                Some((event, (applied, leadership)))
-            },
-        ))
+        Box::pin(stream::unfold((applied, leadership), |(mut applied, mut leadership)| async {
+            let event = next_event(&mut applied, &mut leadership).await?;
+            Some((event, (applied, leadership)))
+        }))
     }
 }
 
-/// The next change of either; `None` when the node was shut down. However many changes there
-/// were since the last call, only the present state is told.
+/// Waits for either value to change, and returns `None` once the node is shut down. Multiple
+/// changes are coalesced into the latest state.
 async fn next_event(
     applied: &mut watch::Receiver<Option<u64>>,
     leadership: &mut watch::Receiver<Leadership>,
 ) -> Option<ClusterEvent> {
     tokio::select! {
-        // Leadership first: it is rare, and under load there is always something applied.
+        // Check leadership first. It changes rarely, and under load the applied index would starve
+        // it.
         biased;
         changed = leadership.changed() => {
             changed.ok()?;

@@ -1,4 +1,5 @@
-//! A node takes its place: it founds a cluster, goes on in the one it knows, or waits to be added.
+//! Joining a cluster at startup: a node bootstraps a new cluster, rejoins its existing one, or
+//! waits to be added.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -7,65 +8,65 @@ use std::sync::Arc;
 use futures_util::future::join_all;
 use openraft::errors::{Fatal, InitializeError, RaftError};
 use raftpool_store::{PoolNode, TypeConfig};
-use tokio::net::TcpListener;
 
 use crate::error::RaftNodeError;
 use crate::leader::ChangeError;
-use crate::network::{ANYBODY, Listener, Service, peer};
+use crate::network::{ANY_NODE, Incoming, Listener, Service, peer};
 use crate::node::RaftNode;
 
 impl RaftNode {
-    /// Takes the place in the cluster that the data directory and the settings say.
-    pub(crate) async fn join_in(
+    /// Bootstraps, rejoins or waits for a cluster, depending on the data directory and the
+    /// configuration.
+    pub(crate) async fn join(
         self: &Arc<Self>,
-        listener: Option<(TcpListener, SocketAddr)>,
+        listener: Option<(Incoming, SocketAddr)>,
     ) -> Result<(), RaftNodeError> {
-        let is_founded = self.raft.is_initialized().await;
-        let is_founded = is_founded.map_err(|fatal| self.failed(fatal.to_string()))?;
+        let is_initialized = self.raft.is_initialized().await;
+        let is_initialized =
+            is_initialized.map_err(|fatal| self.consensus_error(fatal.to_string()))?;
         let has_peers = self.config.peers.is_some();
-        if is_founded || !has_peers {
+        if is_initialized || !has_peers {
             self.admit();
         }
-        // Before anybody is let in: consensus publishes its figures only a little later.
+        // Load the membership before accepting peers, because openraft publishes its metrics
+        // slightly later.
         let members = self.raft.with_raft_state(|state| {
             let members = &state.membership_state;
             (members.effective().clone(), members.committed().clone())
         });
         let members = members.await;
-        let (effective, committed) = members.map_err(|fatal| self.failed(fatal.to_string()))?;
-        self.roster.learn(&effective, &committed);
+        let (effective, committed) =
+            members.map_err(|fatal| self.consensus_error(fatal.to_string()))?;
+        self.registry.update(&effective, &committed);
         if let (Some(listener), Some(certificates)) = (listener, &self.certificates) {
             let (identity, service) = (self.config.identity, Service::new(self));
             let listener = Listener::serve(listener, identity, certificates.clone(), service);
             *self.listener.lock() = Some(listener);
         }
-        if !is_founded && has_peers {
-            return self.refuse_known_id().await;
+        if !is_initialized && has_peers {
+            return self.check_id_unused().await;
         }
-        if is_founded && !self.raft.voter_ids().eq([self.config.identity.node_id]) {
+        if is_initialized && !self.raft.voter_ids().eq([self.config.identity.node_id]) {
             return Ok(());
         }
-        match is_founded {
-            // Nobody else could lead a node that is alone: no reason to wait for the timer.
+        match is_initialized {
+            // A sole voter is the only possible leader, so skip the election timeout.
             true => self.raft.trigger().elect(false).await,
             false => self.initialize().await,
         }
-        .map_err(|fatal| self.failed(fatal.to_string()))?;
+        .map_err(|fatal| self.consensus_error(fatal.to_string()))?;
         self.wait_recovered().await?;
-        self.tell_address().await
+        self.record_own_address().await
     }
 
-    /// Refuses to wait for being added under an id that the cluster knows already: what the owner
-    /// of that id voted and stored is gone with its disk.
-    async fn refuse_known_id(&self) -> Result<(), RaftNodeError> {
+    /// Fails if the cluster has already used this node's ID. With an empty data directory, that
+    /// ID's vote and log are lost.
+    async fn check_id_unused(&self) -> Result<(), RaftNodeError> {
         let node_id = self.config.identity.node_id;
-        for status in self.ask_seeds().await {
-            let known = status
-                .members
-                .iter()
-                .find(|member| member.node_id == node_id);
+        for status in self.query_seeds().await {
+            let known = status.members.iter().find(|member| member.node_id == node_id);
             let is_used = match known {
-                // A learner of which nobody has seen anything may only have been restarted.
+                // A learner with no known replicated entries may merely have restarted.
                 Some(member) => member.is_voter || member.matched_index.is_some(),
                 None => status.ids_up_to >= node_id,
             };
@@ -73,7 +74,7 @@ impl RaftNode {
                 return Err(RaftNodeError::IdInUse {
                     node_id,
                     is_member: known.is_some(),
-                    told_by: status.node_id,
+                    reported_by: status.node_id,
                     next_node_id: status.ids_up_to + 1,
                 });
             }
@@ -81,20 +82,20 @@ impl RaftNode {
         Ok(())
     }
 
-    /// What the seeds, and the leaders they name, say of the cluster. Seeds that do not answer, or
-    /// are in no cluster, are left out.
-    async fn ask_seeds(&self) -> Vec<peer::StatusResponse> {
+    /// Returns the status of the seeds and of the leaders that they name. Seeds that are
+    /// unresponsive or not in a cluster are omitted.
+    async fn query_seeds(&self) -> Vec<peer::StatusResponse> {
         let seeds = self.config.seeds();
-        let asked = seeds.iter().map(|seed| self.ask_node((ANYBODY, seed)));
-        let mut answers = Vec::new();
-        for (seed, answer) in seeds.iter().zip(join_all(asked).await) {
-            match answer {
-                Ok(status) if status.is_initialized => answers.push(status),
+        let queries = seeds.iter().map(|seed| self.query_status((ANY_NODE, seed)));
+        let mut responses = Vec::new();
+        for (seed, response) in seeds.iter().zip(join_all(queries).await) {
+            match response {
+                Ok(status) if status.is_initialized => responses.push(status),
                 Ok(_) => {}
                 Err(error) => tracing::info!(seed, %error, "seed node is not responding"),
             }
         }
-        let mut leaders: Vec<_> = answers
+        let mut leaders: Vec<_> = responses
             .iter()
             .flat_map(|status| &status.members)
             .filter(|member| member.is_leader)
@@ -103,23 +104,24 @@ impl RaftNode {
         leaders.sort();
         leaders.dedup();
         for (leader, address) in leaders {
-            answers.extend(self.ask_node((leader, &address)).await);
+            responses.extend(self.query_status((leader, &address)).await);
         }
-        answers
+        responses
     }
 
-    /// Founds a cluster of one, when this node waits in an empty data directory. Does nothing in a
-    /// node that is a member of a cluster already.
+    /// Bootstraps a single-node cluster if this node is waiting with an empty data directory. Does
+    /// nothing if it is already a member of a cluster.
     ///
     /// # Errors
-    /// When a seed is a member of a cluster with this id already, or the node has stopped.
-    pub async fn found_cluster(&self) -> Result<(), ChangeError> {
+    ///
+    /// Fails if a seed reports that the cluster already exists, or the node has stopped.
+    pub async fn bootstrap_cluster(&self) -> Result<(), ChangeError> {
         let stopped = |fatal: Fatal<TypeConfig>| ChangeError::Unknown(fatal.to_string());
         if self.raft.is_initialized().await.map_err(stopped)? {
             return Ok(());
         }
-        if let Some(status) = self.ask_seeds().await.first() {
-            return Err(ChangeError::Refused(format!(
+        if let Some(status) = self.query_seeds().await.first() {
+            return Err(ChangeError::Rejected(format!(
                 "node {} reports that the cluster already exists: add this node to it (on a \
                  member: `raftpool cluster add CONFIG {} {}`)",
                 status.node_id, self.config.identity.node_id, self.address
@@ -132,25 +134,22 @@ impl RaftNode {
     }
 
     async fn initialize(&self) -> Result<(), Fatal<TypeConfig>> {
-        let node = PoolNode {
-            peer_address: self.address.clone(),
-            ..PoolNode::default()
-        };
+        let node = PoolNode { peer_address: self.address.clone(), ..PoolNode::default() };
         let members = BTreeMap::from([(self.config.identity.node_id, node)]);
         match self.raft.initialize(members).await {
-            // Somebody was faster, which is as good.
+            // `NotAllowed` means that a concurrent call initialized the node first.
             Ok(()) | Err(RaftError::APIError(InitializeError::NotAllowed(_))) => Ok(()),
             Err(RaftError::Fatal(fatal)) => Err(fatal),
-            // It is its own only member.
+            // Cannot happen, because this node is the only member.
             Err(RaftError::APIError(InitializeError::NotInMembers(_))) => Err(Fatal::Stopped),
         }
     }
 
     async fn wait_recovered(&self) -> Result<(), RaftNodeError> {
         let timeout = self.config.start_timeout;
-        let recovered = self.recovered(timeout).await;
-        if let Some(reason) = self.stopped() {
-            return Err(self.failed(reason));
+        let recovered = self.wait_for_recovery(timeout).await;
+        if let Some(reason) = self.stop_reason() {
+            return Err(self.consensus_error(reason));
         }
         recovered.map_err(|error| RaftNodeError::NoLeader {
             timeout_ms: u64::try_from(timeout.as_millis()).unwrap_or(u64::MAX),
@@ -158,9 +157,9 @@ impl RaftNode {
         })
     }
 
-    /// Writes this node's address into the membership, when it is the only member: it may have
-    /// been alone until now, or have moved. Others learn addresses by being added.
-    async fn tell_address(&self) -> Result<(), RaftNodeError> {
+    /// Writes this node's address into the membership if it is the only member, since it may have
+    /// been standalone or may have moved. Other nodes' addresses are recorded when they are added.
+    async fn record_own_address(&self) -> Result<(), RaftNodeError> {
         let stored = self.stored_membership();
         let node_id = self.config.identity.node_id;
         let mut nodes = stored.membership().nodes();
@@ -171,12 +170,9 @@ impl RaftNode {
         if self.address.is_empty() || own.peer_address == self.address {
             return Ok(());
         }
-        let node = PoolNode {
-            peer_address: self.address.clone(),
-            ..own
-        };
+        let node = PoolNode { peer_address: self.address.clone(), ..own };
         let change = openraft::ChangeMembers::SetNodes(BTreeMap::from([(node_id, node)]));
         let written = self.write_membership(&stored, change, true).await;
-        written.map_err(|error| self.failed(error.to_string()))
+        written.map_err(|error| self.consensus_error(error.to_string()))
     }
 }

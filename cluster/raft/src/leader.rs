@@ -1,8 +1,9 @@
-//! Having the leader do something, here or elsewhere: who that is, what its answers mean, and when it is
-//! asked again.
+//! Runs an operation on the local or remote leader, classifies the result, and retries when that is
+//! safe.
 //!
-//! What certainly has not happened, because nobody led it, is asked for again until the time is up.
-//! What may have happened is not: only whoever wants it can say that it is the same thing.
+//! An operation that no leader accepted has certainly not happened, and is retried until the
+//! deadline. One that may have happened is not retried, because only the caller knows whether
+//! repeating it is safe.
 
 use std::time::Duration;
 
@@ -12,93 +13,88 @@ use raftpool_ledger::Cluster;
 use raftpool_store::TypeConfig;
 use tokio::time::Instant;
 
-use crate::network::AskError;
+use crate::network::PeerRpcError;
 use crate::node::RaftNode;
 
-/// How often something is passed on at most: to the leader, and from a former leader to the next.
+/// Maximum number of times that a request is forwarded: once to the leader, and once from a former
+/// leader to its successor.
 pub(crate) const HOPS_MAX: u32 = 2;
-/// Between two tries, unless leadership changes sooner.
-const RETRY_PAUSE: Duration = Duration::from_millis(30);
+/// Delay between attempts, unless leadership changes sooner.
+const RETRY_DELAY: Duration = Duration::from_millis(30);
 
-/// What the leader was asked for did not happen, or may not have.
+/// An operation on the leader failed, or its outcome is unknown.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ChangeError {
-    /// Nobody led it; it may be tried again.
+    /// No leader accepted the operation. It is safe to retry.
     #[error("no leader accepted the change: {0}")]
-    NotLed(String),
-    /// It was refused, and why.
+    NotLeader(String),
     #[error("rejected: {0}")]
-    Refused(String),
-    /// It may still happen: look what is there, then ask again.
+    Rejected(String),
+    /// The operation may still take effect. Check the state before retrying.
     #[error("outcome unknown: {0}")]
     Unknown(String),
 }
 
 impl ChangeError {
-    /// The reason alone.
     pub(crate) fn into_reason(self) -> String {
         match self {
-            Self::NotLed(reason) | Self::Refused(reason) | Self::Unknown(reason) => reason,
+            Self::NotLeader(reason) | Self::Rejected(reason) | Self::Unknown(reason) => reason,
         }
     }
 
-    /// What openraft's answer to a write means.
-    pub(crate) fn of_write(error: RaftError<TypeConfig, ClientWriteError<TypeConfig>>) -> Self {
+    /// Classifies the error of an openraft write.
+    pub(crate) fn from_write(error: RaftError<TypeConfig, ClientWriteError<TypeConfig>>) -> Self {
         match error {
             RaftError::APIError(ClientWriteError::ForwardToLeader(forward)) => {
-                Self::NotLed(reason_of(&forward))
+                Self::NotLeader(reason_of(&forward))
             }
             RaftError::APIError(ClientWriteError::LogEntryDiscarded(forward)) => {
                 let reason = reason_of(&forward);
-                Self::Unknown(format!(
-                    "the leader changed after the entry was written: {reason}"
-                ))
+                Self::Unknown(format!("the leader changed after the entry was written: {reason}"))
             }
             RaftError::APIError(ClientWriteError::PreconditionFailed(_)) => {
-                Self::NotLed("the membership was changed concurrently".to_owned())
+                Self::NotLeader("the membership was changed concurrently".to_owned())
             }
             RaftError::APIError(error @ ClientWriteError::ChangeMembershipError(_)) => {
-                Self::Refused(error.to_string())
+                Self::Rejected(error.to_string())
             }
             RaftError::Fatal(fatal) => Self::Unknown(format!("the node has stopped: {fatal}")),
         }
     }
 }
 
-pub(crate) fn refused<T>(reason: impl Into<String>) -> Result<T, ChangeError> {
-    Err(ChangeError::Refused(reason.into()))
+pub(crate) fn rejected<T>(reason: impl Into<String>) -> Result<T, ChangeError> {
+    Err(ChangeError::Rejected(reason.into()))
 }
 
-impl From<AskError> for ChangeError {
-    fn from(error: AskError) -> Self {
+impl From<PeerRpcError> for ChangeError {
+    fn from(error: PeerRpcError) -> Self {
         match error {
-            AskError::NotSent(reason) => Self::NotLed(reason),
-            AskError::Refused(reason) => Self::Refused(reason),
-            AskError::NoAnswer(reason) => Self::Unknown(reason),
+            PeerRpcError::NotSent(reason) => Self::NotLeader(reason),
+            PeerRpcError::Rejected(reason) => Self::Rejected(reason),
+            PeerRpcError::NoResponse(reason) => Self::Unknown(reason),
         }
     }
 }
 
-/// The way a command or a change has come.
+/// The forwarding history of a proposal or membership change.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Route {
-    /// The node that wants it.
+    /// The node where the request originated.
     pub(crate) origin: u64,
-    /// How often it was passed on.
+    /// Number of times that the request was forwarded.
     pub(crate) hops: u32,
 }
 
 impl Route {
-    /// It begins here.
+    /// Returns the route of a request that originates on this node.
     pub(crate) fn begin(own_id: u64) -> Self {
-        Self {
-            origin: own_id,
-            hops: 0,
-        }
+        Self { origin: own_id, hops: 0 }
     }
 
-    /// It was passed on by a caller, which may have got it from `origin`.
-    pub(crate) fn of_peer(hops: u32, origin: u64, caller: u64) -> Self {
+    /// Returns the route of a request that `caller` forwarded. An `origin` of 0 means the caller
+    /// itself.
+    pub(crate) fn from_peer(hops: u32, origin: u64, caller: u64) -> Self {
         let origin = match origin {
             0 => caller,
             origin => origin,
@@ -106,23 +102,20 @@ impl Route {
         Self { origin, hops }
     }
 
-    /// It is passed on once more.
+    /// Returns the route after one more hop.
     pub(crate) fn next(self) -> Self {
-        Self {
-            hops: self.hops + 1,
-            ..self
-        }
+        Self { hops: self.hops + 1, ..self }
     }
 }
 
 impl RaftNode {
-    /// Whether this node leads, as far as it knows.
-    pub(crate) fn leads(&self) -> bool {
+    /// Returns whether this node believes that it is the leader.
+    pub(crate) fn is_leader(&self) -> bool {
         self.leadership().is_leader()
     }
 
-    /// Leader and address, when another node leads.
-    pub(crate) fn leader_elsewhere(&self) -> Option<(u64, String)> {
+    /// Returns the leader's ID and address, if another node is the leader.
+    pub(crate) fn remote_leader(&self) -> Option<(u64, String)> {
         let leader = self.leadership().leader_id?;
         if leader == self.config.identity.node_id {
             return None;
@@ -130,21 +123,21 @@ impl RaftNode {
         let metrics = self.raft.metrics();
         let metrics = metrics.borrow_watched();
         let node = metrics.membership_config.membership().get_node(&leader)?;
-        Some((leader, self.roster.way_to(leader, &node.peer_address)))
+        Some((leader, self.registry.dial_address(leader, &node.peer_address)))
     }
 
-    /// Asks again and again until somebody leads it, or the time is up.
-    pub(crate) async fn until_led<T, F>(
+    /// Retries an operation while no leader accepts it, until `deadline`.
+    pub(crate) async fn retry_until_accepted<T, F>(
         &self,
         deadline: Instant,
-        ask: impl Fn() -> F,
+        attempt: impl Fn() -> F,
     ) -> Result<T, ChangeError>
     where
         F: Future<Output = Result<T, ChangeError>>,
     {
         loop {
-            match ask().await {
-                Err(ChangeError::NotLed(_)) if Instant::now() + RETRY_PAUSE < deadline => {
+            match attempt().await {
+                Err(ChangeError::NotLeader(_)) if Instant::now() + RETRY_DELAY < deadline => {
                     self.pause().await;
                 }
                 result => return result,
@@ -152,25 +145,25 @@ impl RaftNode {
         }
     }
 
-    /// Waits a little, or until leadership changes.
+    /// Waits for `RETRY_DELAY` or a leadership change, whichever comes first.
     async fn pause(&self) {
         let mut leadership = self.leadership.clone();
         leadership.mark_unchanged();
-        let _ = tokio::time::timeout(RETRY_PAUSE, leadership.changed()).await;
+        let _ = tokio::time::timeout(RETRY_DELAY, leadership.changed()).await;
     }
 
-    /// Waits for a leader's answer no longer than it leads: it may be dead without a sign, and the next
-    /// one knows whether it wrote anything.
-    pub(crate) async fn while_it_leads<T>(
+    /// Waits for a response from `leader`, but only until another node becomes the leader. The
+    /// former leader may have died silently, and its successor knows whether it wrote anything.
+    pub(crate) async fn await_while_leader<T>(
         &self,
         leader: u64,
-        answer: impl Future<Output = Result<T, AskError>>,
+        response: impl Future<Output = Result<T, PeerRpcError>>,
     ) -> Result<T, ChangeError> {
         let mut leadership = self.leadership.clone();
         let other = leadership.wait_for(|known| known.leader_id.is_some_and(|id| id != leader));
         tokio::select! {
             biased;
-            answer = answer => Ok(answer?),
+            response = response => Ok(response?),
             Ok(_) = other => {
                 let reason = format!("node {leader} did not respond and is no longer the leader");
                 Err(ChangeError::Unknown(reason))

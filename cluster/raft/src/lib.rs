@@ -1,33 +1,37 @@
 //! Consensus: openraft on top of the store, behind the ledger's cluster handle.
 //!
-//! [`RaftNode::start`] opens the data directory, and recovers it or bootstraps a single-node cluster.
-//! With [`PeerSettings`], the node is or becomes a member of a larger cluster, in which any node accepts
-//! proposals and members are added and removed at run time.
-//! The node implements [`raftpool_ledger::Cluster`], so other crates do not depend on Raft.
+//! [`RaftNode::start`] opens the data directory, and recovers it or bootstraps a single-node
+//! cluster. With [`PeerSettings`], the node is or becomes a member of a larger cluster, in which
+//! any node accepts proposals and members are added and removed at run time. The node implements
+//! [`raftpool_ledger::Cluster`], so other crates do not depend on Raft.
 //!
 //! | Module | Contents |
 //! |---|---|
 //! | `network`, `certificates` | The peer transport, which is gRPC over mutual TLS, and the authentication of peers |
 //! | `joining` | Joining a cluster |
+//! | `enrollment` | Carries the request with which a host without a certificate redeems an invitation |
 //! | `leader` | Runs an operation on the leader, whether local or remote |
 //! | `propose`, `read`, `change` | Those operations: proposals, linearizable reads and membership changes |
-//! | `ask` | Carries other crates' requests as opaque bytes |
+//! | `commit_check` | Checks that this node can commit and is current |
+//! | `peer_rpc` | Carries other crates' requests as opaque bytes |
 //! | `succession` | Replaces a leader whose port refuses connections, before its lease expires |
+//! | `peer_contact` | Keeps connections open, and logs when a peer goes and returns |
+//! | `replicas`, `vote_floor` | Detect and repair a follower that has lost acknowledged entries |
 //! | `divergence` | Compares the nodes' ledger digests at every 64th entry |
 //!
-//! The response to a proposal is its position in the log, and the proposing node reads the outcome from
-//! its own ledger.
+//! The response to a proposal is its position in the log, and the proposing node reads the outcome
+//! from its own ledger.
 //!
 //! # Invariants
 //!
 //! - A proposal error states whether the command may be in the log: "not accepted", "unknown" or
-//!   "stopped".
-//!   [`ProposeError::Stopped`](raftpool_ledger::cluster::ProposeError::Stopped) means only that the
-//!   process must exit; the command may still be applied, so it can be repeated only with the same IDs.
-//! - A peer's identity comes from its certificate, and a call that claims another identity is rejected
-//!   before it is processed.
-//! - An empty node does not participate or vote until it bootstraps a cluster or is admitted under an
-//!   unused ID, because it could be a member that lost its disk.
+//!   "stopped". [`ProposeError::Stopped`](raftpool_ledger::cluster::ProposeError::Stopped) means
+//!   only that the process must exit; the command may still be applied, so it can be repeated only
+//!   with the same IDs.
+//! - A peer's identity comes from its certificate, and a call that claims another identity is
+//!   rejected before it is processed.
+//! - An empty node does not participate or vote until it bootstraps a cluster or is admitted under
+//!   an unused ID, because it could be a member that lost its disk.
 //! - Data from a peer is fully validated before it changes this node's state.
 //! - Every call has a deadline.
 //! - openraft's types are not exposed outside the crate.
@@ -41,6 +45,8 @@ mod node;
 
 mod joining;
 
+mod enrollment;
+
 mod leader;
 
 mod propose;
@@ -49,19 +55,27 @@ mod admission;
 
 mod read;
 
+mod commit_check;
+
 mod handle;
 
 mod membership;
 
-mod roster;
+mod member_registry;
 
-mod standing;
+mod leader_contact;
 
 mod succession;
 
-mod whereabouts;
+mod peer_contact;
 
-mod twin;
+mod replicas;
+
+mod vote_floor;
+
+mod discovery;
+
+mod duplicate_node;
 
 mod renewal;
 
@@ -75,7 +89,7 @@ mod divergence;
 
 mod status;
 
-mod ask;
+mod peer_rpc;
 
 mod backup;
 
@@ -89,15 +103,17 @@ mod error;
 #[cfg(test)]
 mod testing;
 
-pub use ask::{NodeStatus, PeerService};
 pub use certificates::{
-    CertificateAuthority, CertificateError, CertificateTerms, PeerName, certified_name,
+    CertificateAuthority, CertificateError, CertificateOptions, PeerName, certified_name,
 };
 pub use config::{LogPolicy, PeerSettings, RaftNodeConfig, Timing};
+pub use enrollment::{Enrollment, EnrollmentError, Inviter, connect_to_peer};
 pub use error::RaftNodeError;
 pub use leader::ChangeError;
 pub use membership::Member;
-pub use network::{AskError, InvalidAddress, PeerAddress, UnknownPeer, look_up_peer};
+pub use network::{Connection, Incoming, Transport};
+pub use network::{InvalidAddress, PeerAddress, PeerRpcError, ResolvePeerError, resolve_peer};
 pub use node::RaftNode;
+pub use peer_rpc::{NodeStatus, PeerService};
 pub use raftpool_store::{Identity, LatencyHistogram, LogStatus, StateStatus, stored_identity};
 pub use status::{PeerStatus, ProposalCounts, RaftStatus, Role};

@@ -1,5 +1,5 @@
-//! What a node does beside answering: publish who leads, notice that consensus has died or that
-//! the disk hangs, and keep the log short.
+//! A node's background tasks: triggering heartbeats, publishing leadership, detecting a consensus
+//! failure or a stalled disk, and compacting the log.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,7 +16,7 @@ use tokio::time::{Interval, MissedTickBehavior};
 use crate::config::{LogPolicy, RaftNodeConfig};
 use crate::node::Raft;
 
-/// Starts the tasks; they must be ended before the store is closed.
+/// Spawns the tasks. They must be stopped before the store is closed.
 pub(crate) fn spawn(
     config: &RaftNodeConfig,
     raft: &Raft,
@@ -26,50 +26,47 @@ pub(crate) fn spawn(
     let fail_stop = store.fail_stop().clone();
     let interval = Duration::from_millis(config.timing.heartbeat_ms);
     vec![
-        tokio::spawn(beat(raft.clone(), interval)),
-        tokio::spawn(publish(raft.clone(), fail_stop.clone(), leadership)),
+        tokio::spawn(send_heartbeats(raft.clone(), interval)),
+        tokio::spawn(publish_leadership(raft.clone(), fail_stop.clone(), leadership)),
         tokio::spawn(watch_disk(store.log(), fail_stop, config.sync_stall_limit)),
-        tokio::spawn(shorten(raft.clone(), store.log(), config.log_policy)),
+        tokio::spawn(compact_log(raft.clone(), store.log(), config.log_policy)),
     ]
 }
 
-/// Ticks at once and then once a period, without catching up on those that were missed.
+/// Returns an interval that ticks immediately and then once per `period`, without catching up on
+/// missed ticks.
 pub(crate) fn every(period: Duration) -> Interval {
     let mut interval = tokio::time::interval(period);
     interval.set_missed_tick_behavior(MissedTickBehavior::Delay);
     interval
 }
 
-/// Who leads, as openraft sees it.
+/// Returns the leadership according to openraft's metrics.
 pub(crate) fn leadership_of(metrics: &RaftMetrics<TypeConfig>) -> Leadership {
     let leader_id = match metrics.running_state {
         Ok(()) => metrics.current_leader,
         Err(_) => None,
     };
-    Leadership {
-        node_id: metrics.id,
-        term: metrics.current_term,
-        leader_id,
-    }
+    Leadership { node_id: metrics.id, term: metrics.current_term, leader_id }
 }
 
-async fn publish(raft: Raft, fail_stop: Arc<FailStop>, leadership: watch::Sender<Leadership>) {
+async fn publish_leadership(
+    raft: Raft,
+    fail_stop: Arc<FailStop>,
+    leadership: watch::Sender<Leadership>,
+) {
     let mut metrics = raft.metrics();
     drop(raft);
     loop {
-        let (present, running) = {
+        let (current, running) = {
             let metrics = metrics.borrow_watched();
             (leadership_of(&metrics), metrics.running_state.clone())
         };
         leadership.send_if_modified(|known| {
-            let changed = *known != present;
+            let changed = *known != current;
             if changed {
-                tracing::info!(
-                    term = present.term,
-                    leader = present.leader_id,
-                    "leadership"
-                );
-                *known = present;
+                tracing::info!(term = current.term, leader = current.leader_id, "leadership");
+                *known = current;
             }
             changed
         });
@@ -84,15 +81,15 @@ async fn publish(raft: Raft, fail_stop: Arc<FailStop>, leadership: watch::Sender
     }
 }
 
-/// Triggers heartbeats in their time; see `Timing::answer_limit_ms`. A node that does not lead sends
-/// none, whoever triggers them.
-async fn beat(raft: Raft, interval: Duration) {
+/// Triggers a heartbeat every `interval`; see `Timing::response_timeout_ms`. Only a leader sends
+/// heartbeats, even if they are triggered on another node.
+async fn send_heartbeats(raft: Raft, interval: Duration) {
     let mut interval = every(interval);
     let metrics = raft.metrics();
     loop {
         interval.tick().await;
-        let leads = metrics.borrow_watched().state == ServerState::Leader;
-        if leads && raft.trigger().heartbeat().await.is_err() {
+        let is_leader = metrics.borrow_watched().state == ServerState::Leader;
+        if is_leader && raft.trigger().heartbeat().await.is_err() {
             return;
         }
     }
@@ -105,18 +102,17 @@ async fn watch_disk(log: LogStore, fail_stop: Arc<FailStop>, limit: Duration) {
         let running = log.sync_running().unwrap_or_default();
         if running >= limit {
             let running_ms = running.as_millis();
-            return fail_stop.trip(&format!(
-                "the disk is stalled: fsync has been running for {running_ms} ms"
-            ));
+            return fail_stop
+                .trip(&format!("the disk is stalled: fsync has been running for {running_ms} ms"));
         }
     }
 }
 
-/// Makes snapshots, after each of which openraft purges what is older than the policy keeps.
-async fn shorten(raft: Raft, log: LogStore, policy: LogPolicy) {
+/// Triggers snapshots. After each one, openraft purges the entries that the policy does not retain.
+async fn compact_log(raft: Raft, log: LogStore, policy: LogPolicy) {
     let mut interval = every(policy.check_interval);
     let mut bytes_before = log.appended_bytes();
-    let mut asked_at = None;
+    let mut requested_index = None;
     loop {
         interval.tick().await;
         let (applied, covered) = {
@@ -127,11 +123,12 @@ async fn shorten(raft: Raft, log: LogStore, policy: LogPolicy) {
             };
             (next(metrics.last_applied), next(metrics.snapshot))
         };
-        // One that was asked for is being made until it covers what was applied then.
-        if asked_at.is_some_and(|asked_at| covered < asked_at) {
+        // A requested snapshot is in progress until it covers the entries that were applied at the
+        // time.
+        if requested_index.is_some_and(|requested_index| covered < requested_index) {
             continue;
         }
-        asked_at = None;
+        requested_index = None;
         let bytes = log.appended_bytes();
         let is_due = applied - covered.min(applied) >= policy.snapshot_entries
             || bytes - bytes_before >= policy.snapshot_bytes;
@@ -140,7 +137,7 @@ async fn shorten(raft: Raft, log: LogStore, policy: LogPolicy) {
             if raft.trigger().snapshot().await.is_err() {
                 return;
             }
-            (asked_at, bytes_before) = (Some(applied), bytes);
+            (requested_index, bytes_before) = (Some(applied), bytes);
         }
     }
 }

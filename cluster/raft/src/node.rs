@@ -1,4 +1,4 @@
-//! Starting and stopping a node.
+//! Node startup and shutdown.
 
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -14,30 +14,32 @@ use raftpool_ledger::cluster::Leadership;
 use raftpool_store::{
     FailStop, LogStatus, StateReader, StateStore, Store, StoreError, StoreOptions, TypeConfig,
 };
-use tokio::net::TcpListener;
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use tokio::time::Instant;
 
 use crate::admission::Admission;
-use crate::ask::PeerService;
 use crate::certificates::CertificateStore;
 use crate::config::{PeerSettings, RaftNodeConfig};
-use crate::divergence::{self, Compared};
+use crate::discovery::{AddressReport, run_discovery};
+use crate::divergence::{self, DivergenceStatus};
 use crate::dry_run::FailedDryRun;
+use crate::duplicate_node::DuplicateDetector;
 use crate::error::RaftNodeError;
+use crate::leader_contact::LeaderContact;
+use crate::member_registry::MemberRegistry;
 use crate::monitor::{self, leadership_of};
-use crate::network::{Channels, Dialer, Listener, Network, bind};
-use crate::renewal::{Renewal, renew_in_time};
-use crate::roster::Roster;
-use crate::standing::Hearing;
+use crate::network::{Channels, Dialer, Incoming, Listener, Network, bind};
+use crate::peer_contact::keep_in_contact;
+use crate::peer_rpc::PeerService;
+use crate::renewal::{Renewal, run_renewal};
+use crate::replicas::{Replicas, watch_replication};
 use crate::status::PeerStatus;
 use crate::succession::watch_leader;
-use crate::twin::Twin;
-use crate::version::finalize_in_time;
-use crate::whereabouts::{Told, keep_in_touch};
+use crate::version::run_auto_finalize;
+use crate::vote_floor::VoteFloor;
 
-/// openraft as this pool uses it.
+/// openraft with this crate's type configuration.
 pub(crate) type Raft = openraft::Raft<TypeConfig, StateStore>;
 
 /// A running node. It implements [`raftpool_ledger::Cluster`].
@@ -45,108 +47,114 @@ pub struct RaftNode {
     pub(crate) config: RaftNodeConfig,
     pub(crate) raft: Raft,
     pub(crate) reader: StateReader,
-    /// For snapshots that come from peers.
+    /// Receives snapshots from peers.
     pub(crate) state: StateStore,
-    /// Held while a snapshot is received.
+    /// Held while a snapshot is being received.
     pub(crate) receiving: tokio::sync::Mutex<()>,
-    /// Held while the membership is changed.
+    /// Held while the membership is being changed.
     pub(crate) changing: tokio::sync::Mutex<()>,
-    /// The way to peers; `None` in a node that runs alone.
+    /// Channels to peers, or `None` on a standalone node.
     pub(crate) channels: Option<Arc<Channels>>,
     pub(crate) certificates: Option<Arc<CertificateStore>>,
-    /// Who the members are, and where.
-    pub(crate) roster: Arc<Roster>,
-    /// When a leader was heard last.
-    pub(crate) hearing: Hearing,
-    /// Another process with this identity, if there is one.
-    pub(crate) twin: Twin,
-    /// What became of telling the others where this node is.
-    pub(crate) told: Told,
-    /// Why its certificate was not renewed.
+    /// The known members and their addresses.
+    pub(crate) registry: Arc<MemberRegistry>,
+    pub(crate) leader_contact: LeaderContact,
+    pub(crate) replicas: Arc<Replicas>,
+    pub(crate) vote_floor: Arc<VoteFloor>,
+    /// Tracks whether another process has this node's identity.
+    pub(crate) duplicate_detector: DuplicateDetector,
+    /// The result of reporting this node's address to the cluster.
+    pub(crate) address_report: AddressReport,
+    /// The latest certificate renewal error, if any.
     pub(crate) renewal: Renewal,
     pub(crate) failed_dry_run: FailedDryRun,
     pub(crate) started_at: Instant,
-    /// Host and port by which peers reach this node; empty in a node that runs alone.
+    /// The advertised host and port. Empty on a standalone node.
     pub(crate) address: String,
-    /// Whether it may take part in consensus: an empty node that waits to be added may not.
+    /// Whether the node may take part in consensus. An empty node that is waiting to be added may
+    /// not.
     admitted: AtomicBool,
     pub(crate) fail_stop: Arc<FailStop>,
-    /// What comparing its ledger with others has shown.
-    pub(crate) compared: Arc<Mutex<Compared>>,
+    pub(crate) divergence_status: Arc<Mutex<DivergenceStatus>>,
     pub(crate) admission: Arc<Admission>,
     pub(crate) leadership: watch::Receiver<Leadership>,
-    /// Where proposals run on, even when whoever proposed stops waiting.
+    /// Runs proposals, so that they continue even if the proposer stops waiting.
     pub(crate) runtime: tokio::runtime::Handle,
-    /// `None` once the node was shut down.
+    /// `None` after shutdown.
     store: Mutex<Option<Store>>,
     monitors: Mutex<Vec<JoinHandle<()>>>,
     pub(crate) listener: Mutex<Option<Listener>>,
-    /// What answers other nodes' questions that are not about consensus.
+    /// Handles application requests from other nodes.
     pub(crate) service: OnceLock<Arc<dyn PeerService>>,
 }
 
-/// What a node needs to have peers, before it has them.
-struct PeerSide {
+/// The networking resources of a node with peers, prepared before Raft starts.
+struct PeerSetup {
     certificates: Arc<CertificateStore>,
     channels: Arc<Channels>,
-    roster: Arc<Roster>,
-    listener: (TcpListener, SocketAddr),
+    registry: Arc<MemberRegistry>,
+    listener: (Incoming, SocketAddr),
     address: String,
 }
 
 impl RaftNode {
-    /// Opens the data directory and recovers what is in it. A node without peers founds a cluster
-    /// of one in a new directory, and returns as soon as it leads and its state is up to date. A
-    /// node with peers returns as soon as it can be reached: who leads then is told by
-    /// [`status`](Self::status), and in a new directory it waits for
-    /// [`found_cluster`](Self::found_cluster) or for being added. Must be called within a tokio
-    /// runtime, on which the node then runs.
+    /// Opens and recovers the data directory, and starts the node on the current tokio runtime.
+    ///
+    /// A standalone node bootstraps a single-node cluster in a new directory, and returns once it
+    /// is the leader and its state is up to date. A node with peers returns once it is reachable,
+    /// and [`status`](Self::status) reports the leader. In a new directory, it then waits to be
+    /// added or for [`bootstrap_cluster`](Self::bootstrap_cluster).
     ///
     /// # Errors
-    /// When the directory or the certificates cannot be used, the listener's address is taken,
-    /// what was recovered does not fit together, nobody leads in time, or the directory is empty
-    /// although the cluster knows the node's id. The directory is free again then.
+    ///
+    /// Fails if the directory or the certificates are unusable, the listen address is taken, the
+    /// recovered state is inconsistent, no leader is elected in time, or the directory is empty
+    /// although the cluster has already used the node's ID. The directory is released on failure.
     pub async fn start(config: RaftNodeConfig) -> Result<Arc<Self>, RaftNodeError> {
         let openraft = config.openraft()?;
-        let side = match &config.peers {
-            Some(peers) => Some(PeerSide::prepare(&config, peers).await?),
+        let peer_setup = match &config.peers {
+            Some(peers) => Some(PeerSetup::prepare(&config, peers).await?),
             None => None,
         };
+        let vote_floor = VoteFloor::open(&config.data_directory);
+        let vote_floor = vote_floor.map_err(|reason| RaftNodeError::Consensus { reason })?;
         let store = open_store(&config).await?;
         let node_id = config.identity.node_id;
-        let roster = side.as_ref().map(|side| side.roster.clone());
+        let registry = peer_setup.as_ref().map(|peer_setup| peer_setup.registry.clone());
         let network = Network {
-            channels: side.as_ref().map(|side| side.channels.clone()),
+            channels: peer_setup.as_ref().map(|peer_setup| peer_setup.channels.clone()),
             snapshot_bytes_per_second: config.snapshot_bytes_per_second,
-            roster: roster.unwrap_or_default(),
+            registry: registry.unwrap_or_default(),
+            replicas: Arc::default(),
+            vote_floor: Arc::new(vote_floor),
         };
         let (log, state) = (store.log(), store.state());
-        let raft = match Raft::new(node_id, openraft, network, log, state).await {
+        let raft = match Raft::new(node_id, openraft, network.clone(), log, state).await {
             Ok(raft) => raft,
             Err(fatal) => {
                 close(store).await;
-                return Err(RaftNodeError::Consensus {
-                    reason: fatal.to_string(),
-                });
+                return Err(RaftNodeError::Consensus { reason: fatal.to_string() });
             }
         };
-        let (node, listener) = Self::assemble(config, raft, store, side);
+        let (node, listener) = Self::assemble(config, raft, store, peer_setup, network);
         let joined = match node.check_own_version() {
-            Ok(()) => node.join_in(listener).await,
+            Ok(()) => node.join(listener).await,
             Err(error) => Err(error),
         };
         if let Err(error) = joined {
             node.shutdown().await;
             return Err(error);
         }
-        if node.channels.is_some() {
-            let touch = tokio::spawn(keep_in_touch(Arc::downgrade(&node)));
-            let renewal = tokio::spawn(renew_in_time(Arc::downgrade(&node)));
+        if let Some(channels) = node.channels.clone() {
+            let discovery = tokio::spawn(run_discovery(Arc::downgrade(&node)));
+            let renewal = tokio::spawn(run_renewal(Arc::downgrade(&node)));
             let succession = tokio::spawn(watch_leader(Arc::downgrade(&node)));
-            node.monitors.lock().extend([touch, renewal, succession]);
+            let contact = tokio::spawn(keep_in_contact(Arc::downgrade(&node), channels));
+            let replication = tokio::spawn(watch_replication(Arc::downgrade(&node)));
+            node.monitors.lock().extend([discovery, renewal, succession, contact, replication]);
         }
         if let Some(after) = node.config.finalize_after {
-            let timer = finalize_in_time(Arc::downgrade(&node), after);
+            let timer = run_auto_finalize(Arc::downgrade(&node), after);
             node.monitors.lock().push(tokio::spawn(timer));
         }
         Ok(node)
@@ -156,30 +164,29 @@ impl RaftNode {
         config: RaftNodeConfig,
         raft: Raft,
         store: Store,
-        side: Option<PeerSide>,
-    ) -> (Arc<Self>, Option<(TcpListener, SocketAddr)>) {
+        peer_setup: Option<PeerSetup>,
+        network: Network,
+    ) -> (Arc<Self>, Option<(Incoming, SocketAddr)>) {
         let leadership = watch::channel(leadership_of(&raft.metrics().borrow_watched()));
         let (mut certificates, mut channels, mut listener) = (None, None, None);
-        let (mut address, compared) = (String::new(), Arc::default());
-        let mut roster = Arc::default();
+        let (mut address, divergence_status) = (String::new(), Arc::default());
         let mut monitors = monitor::spawn(&config, &raft, &store, leadership.0);
-        if let Some(side) = side {
-            monitors.push(tokio::spawn(side.certificates.clone().follow()));
-            let watcher = divergence::Watcher {
+        if let Some(peer_setup) = peer_setup {
+            monitors.push(tokio::spawn(peer_setup.certificates.clone().watch_files()));
+            let watcher = divergence::DivergenceWatcher {
                 node_id: config.identity.node_id,
                 interval: config.digest_interval,
                 data_directory: config.data_directory.clone(),
-                channels: side.channels.clone(),
-                roster: side.roster.clone(),
+                channels: peer_setup.channels.clone(),
+                registry: peer_setup.registry.clone(),
                 raft: raft.clone(),
                 reader: store.reader(),
                 fail_stop: store.fail_stop().clone(),
-                compared: Arc::clone(&compared),
+                divergence_status: Arc::clone(&divergence_status),
             };
             monitors.push(tokio::spawn(watcher.run()));
-            (certificates, channels) = (Some(side.certificates), Some(side.channels));
-            (listener, address) = (Some(side.listener), side.address);
-            roster = side.roster;
+            (certificates, channels) = (Some(peer_setup.certificates), Some(peer_setup.channels));
+            (listener, address) = (Some(peer_setup.listener), peer_setup.address);
         }
         let node = Arc::new(Self {
             reader: store.reader(),
@@ -188,17 +195,19 @@ impl RaftNode {
             changing: tokio::sync::Mutex::default(),
             channels,
             certificates,
-            roster,
-            hearing: Hearing::new(),
-            twin: Twin::default(),
-            told: Told::default(),
+            registry: network.registry,
+            replicas: network.replicas,
+            vote_floor: network.vote_floor,
+            leader_contact: LeaderContact::new(),
+            duplicate_detector: DuplicateDetector::default(),
+            address_report: AddressReport::default(),
             renewal: Renewal::default(),
             failed_dry_run: FailedDryRun::default(),
             started_at: Instant::now(),
             address,
             admitted: AtomicBool::new(false),
             fail_stop: store.fail_stop().clone(),
-            compared,
+            divergence_status,
             admission: Arc::new(Admission::new(&config)),
             leadership: leadership.1,
             runtime: tokio::runtime::Handle::current(),
@@ -212,9 +221,10 @@ impl RaftNode {
         (node, listener)
     }
 
-    /// Stops consensus, writes what is queued and lets go of the data directory: it can be
-    /// opened again when this returns. Later calls of anything fail; calling this again does
-    /// nothing.
+    /// Stops consensus, flushes queued writes and releases the data directory, which can be
+    /// reopened once this returns.
+    ///
+    /// All later operations fail. Calling this again does nothing.
     pub async fn shutdown(&self) {
         let Some(store) = self.store.lock().take() else {
             return;
@@ -226,7 +236,7 @@ impl RaftNode {
         let monitors: Vec<_> = self.monitors.lock().drain(..).collect();
         for monitor in monitors {
             monitor.abort();
-            // Ended either way; only now its handles are gone.
+            // Await the task so that its handles are dropped. The result is irrelevant.
             let _ = monitor.await;
         }
         if let Err(error) = self.raft.shutdown().await {
@@ -235,52 +245,44 @@ impl RaftNode {
         close(store).await;
     }
 
-    /// Figures of the log; `None` once the node was shut down.
+    /// Returns the log's metrics, or `None` after shutdown.
     pub(crate) fn log_status(&self) -> Option<LogStatus> {
         self.store.lock().as_ref().map(|store| store.log().status())
     }
 
-    /// Waits until every entry that this node has taken is on its disk.
+    /// Waits until every entry that this node has accepted is on disk.
     pub(crate) async fn flush_log(&self) -> std::io::Result<()> {
         let log = self.store.lock().as_ref().map(Store::log);
         log.ok_or(StoreError::Closed)?.flush().await
     }
 
-    /// The reason, when this node does nothing any more.
-    pub(crate) fn stopped(&self) -> Option<String> {
+    /// Returns the reason why this node has stopped, or `None` if it is running.
+    pub(crate) fn stop_reason(&self) -> Option<String> {
         if let Some(reason) = self.fail_stop.reason() {
             return Some(reason.to_owned());
         }
-        // A statement of its own, so that the metrics are given back at its end.
+        // A separate statement, so that the metrics borrow is released before the store is locked.
         let running_state = self.raft.metrics().borrow_watched().running_state.clone();
         match running_state {
-            Ok(()) => self
-                .store
-                .lock()
-                .is_none()
-                .then(|| "the node was shut down".to_owned()),
+            Ok(()) => self.store.lock().is_none().then(|| "the node was shut down".to_owned()),
             Err(Fatal::Stopped) => Some("the node was shut down".to_owned()),
             Err(fatal) => Some(fatal.to_string()),
         }
     }
 
-    /// The cluster and the node.
     pub fn identity(&self) -> raftpool_store::Identity {
         self.config.identity
     }
 
-    /// Where peers connect; `None` in a node that runs alone, or was shut down.
+    /// Returns the peer listener's address, or `None` on a standalone node or after shutdown.
     pub fn peer_address(&self) -> Option<SocketAddr> {
-        self.listener
-            .lock()
-            .as_ref()
-            .map(|listener| listener.address)
+        self.listener.lock().as_ref().map(|listener| listener.address)
     }
 
-    /// Waits until somebody leads and everything that was committed before this node started is
-    /// applied here; returns whether that is so.
+    /// Waits until there is a leader and this node has applied everything that was committed before
+    /// it started. Returns `false` on timeout or if the node has stopped.
     pub async fn wait_until_current(&self, timeout: Duration) -> bool {
-        self.recovered(timeout).await.is_ok() && self.stopped().is_none()
+        self.wait_for_recovery(timeout).await.is_ok() && self.stop_reason().is_none()
     }
 
     pub(crate) fn is_admitted(&self) -> bool {
@@ -304,24 +306,22 @@ impl RaftNode {
         })
     }
 
-    pub(crate) fn failed(&self, reason: String) -> RaftNodeError {
-        RaftNodeError::Consensus {
-            reason: self.fail_stop.reason().map_or(reason, str::to_owned),
-        }
+    pub(crate) fn consensus_error(&self, reason: String) -> RaftNodeError {
+        RaftNodeError::Consensus { reason: self.fail_stop.reason().map_or(reason, str::to_owned) }
     }
 
-    /// Waits until somebody leads and everything committed before is applied here.
-    pub(crate) async fn recovered(&self, timeout: Duration) -> Result<(), WaitError> {
+    /// Waits until there is a leader and all previously committed entries are applied locally.
+    pub(crate) async fn wait_for_recovery(&self, timeout: Duration) -> Result<(), WaitError> {
         let wait = self.raft.wait(Some(timeout));
-        let is_led = |metrics: &RaftMetrics<TypeConfig>| {
+        let has_leader = |metrics: &RaftMetrics<TypeConfig>| {
             metrics.current_leader.is_some() || metrics.running_state.is_err()
         };
-        wait.metrics(is_led, "a leader is elected").await?;
+        wait.metrics(has_leader, "a leader is elected").await?;
         self.raft.wait_for_recovery(Some(timeout)).await.map(drop)
     }
 }
 
-impl PeerSide {
+impl PeerSetup {
     async fn prepare(config: &RaftNodeConfig, peers: &PeerSettings) -> Result<Self, RaftNodeError> {
         let data = &config.data_directory;
         let (identity, clock) = (config.identity, config.certificate_clock.clone());
@@ -329,43 +329,37 @@ impl PeerSide {
             CertificateStore::open_renewed(&peers.certificates, data, identity, clock);
         let certificates = Arc::new(certificates.map_err(RaftNodeError::Certificates)?);
         let dialer = Dialer::new(peers.connect_from);
-        let dialer = dialer.map_err(|error| RaftNodeError::Resolver {
-            reason: error.to_string(),
-        })?;
-        let listener = bind(peers.listen).await;
-        let listener = listener.map_err(|source| RaftNodeError::Listen {
-            address: peers.listen,
-            source,
-        })?;
+        let mut dialer =
+            dialer.map_err(|error| RaftNodeError::Resolver { reason: error.to_string() })?;
+        dialer.handshake_timeout = config.timing.handshake_timeout();
+        dialer.transport.clone_from(&config.transport);
+        let listener = match &config.transport {
+            Some(transport) => transport.listen(peers.listen).map(|it| (it, peers.listen)),
+            None => bind(peers.listen).await,
+        };
+        let listener =
+            listener.map_err(|source| RaftNodeError::Listen { address: peers.listen, source })?;
         let address = match peers.address.strip_suffix(":0") {
             Some(host) => format!("{host}:{}", listener.1.port()),
             None => peers.address.clone(),
         };
-        let roster = Arc::new(Roster::default());
+        let registry = Arc::new(MemberRegistry::default());
         let channels = Channels::new(
             config.identity,
             config.instance,
             certificates.clone(),
-            roster.clone(),
+            registry.clone(),
             dialer,
         );
-        Ok(Self {
-            channels: Arc::new(channels),
-            roster,
-            certificates,
-            listener,
-            address,
-        })
+        Ok(Self { channels: Arc::new(channels), registry, certificates, listener, address })
     }
 }
 
 impl Drop for RaftNode {
-    /// A node that was not shut down stops with the process; until then nobody watches it.
+    /// Aborts the monitors. A node that was not shut down keeps running unmonitored until the
+    /// process exits.
     fn drop(&mut self) {
-        self.monitors
-            .get_mut()
-            .drain(..)
-            .for_each(|monitor| monitor.abort());
+        self.monitors.get_mut().drain(..).for_each(|monitor| monitor.abort());
     }
 }
 
@@ -374,9 +368,7 @@ async fn open_store(config: &RaftNodeConfig) -> Result<Store, RaftNodeError> {
     let mut options = StoreOptions::new(directory, config.identity, config.on_fatal.clone());
     options.fault = config.fault.clone();
     let opened = tokio::task::spawn_blocking(move || Store::open(&options)).await;
-    opened
-        .map_err(|_| RaftNodeError::OpenPanicked)?
-        .map_err(RaftNodeError::Store)
+    opened.map_err(|_| RaftNodeError::OpenPanicked)?.map_err(RaftNodeError::Store)
 }
 
 async fn close(store: Store) {

@@ -1,12 +1,12 @@
-//! Proposing: what is let in, who takes it, and what an answer means for whoever proposed.
+//! Proposal admission, forwarding and outcomes.
 //!
-//! The leader writes a proposal; any other node passes it on to the leader, byte for byte. The answer is
-//! a place in the log, and what came of the proposal there, the node that proposed it finds in its own
-//! books.
+//! The leader writes proposals to the log; other nodes forward them to the leader byte for byte.
+//! The leader responds with a log position, and the proposing node looks up the outcome at that
+//! position in its own state.
 //!
-//! Promise P1: nothing is a success before this node has applied it, and only what this node has applied
-//! itself at that place. Promise P2: whoever is told "unknown" proposes the same command again, with the
-//! same ids. Both are tried by `tests/outcomes.rs`.
+//! Guarantee P1: a proposal succeeds only after this node has applied it, and only with the outcome
+//! that this node computed at that position. Guarantee P2: after an unknown outcome, the caller
+//! proposes the same command again with the same IDs. `tests/outcomes.rs` tests both.
 
 #[cfg(test)]
 mod tests;
@@ -14,27 +14,30 @@ mod tests;
 use std::sync::Arc;
 use std::time::Duration;
 
+use openraft::type_config::async_runtime::watch::WatchReceiver;
+use openraft::{RaftMetrics, ServerState};
 use prost::Message;
 use raftpool_ledger::COMMAND_FORMAT;
 use raftpool_ledger::cluster::{Committed, ProposeError};
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::command::Command;
-use raftpool_store::Proposal;
+use raftpool_store::{Proposal, TypeConfig};
 use tokio::time::Instant;
 
 use crate::admission::Permit;
-use crate::leader::{ChangeError, HOPS_MAX, Route, refused};
+use crate::leader::{ChangeError, HOPS_MAX, Route, rejected};
 use crate::network::{PeerClient, outcome_message, peer};
 use crate::node::RaftNode;
 
-/// How far the clock of whoever proposes may be ahead of the leader's. The ledger's time never goes
-/// back: one wrong clock would keep everything that waits for a time from happening. It is long,
-/// because a leader whose own clock is behind must not refuse what is right.
+/// Maximum time by which a proposer's clock may be ahead of the leader's.
+///
+/// Ledger time never goes back, so one wrong clock would stall everything that is scheduled by
+/// time. The limit is generous so that a leader with a slow clock does not reject valid commands.
 const CLOCK_AHEAD_MAX_MS: u64 = 600_000;
 
-/// Where a committed command stands in the log.
+/// Log position of a committed command.
 #[derive(Debug, Clone, Copy)]
-struct Place {
+struct LogPosition {
     index: u64,
     term: u64,
 }
@@ -46,10 +49,10 @@ impl RaftNode {
     ) -> Result<Committed, ProposeError> {
         let result = self.propose_anywhere(command).await;
         let result = result.map_err(|error| match error {
-            ChangeError::NotLed(reason) | ChangeError::Refused(reason) => {
+            ChangeError::NotLeader(reason) | ChangeError::Rejected(reason) => {
                 ProposeError::NotAccepted(reason)
             }
-            ChangeError::Unknown(reason) => match self.stopped() {
+            ChangeError::Unknown(reason) => match self.stop_reason() {
                 Some(reason) => ProposeError::Stopped(reason),
                 None => ProposeError::Unknown(reason),
             },
@@ -65,11 +68,11 @@ impl RaftNode {
         let deadline = Instant::now() + self.config.propose_timeout;
         let route = Route::begin(self.config.identity.node_id);
         let attempt = || self.attempt(&proposal, &permit, deadline, route);
-        let place = self.until_led(deadline, attempt).await?;
-        self.applied_here(place, deadline).await
+        let position = self.retry_until_accepted(deadline, attempt).await?;
+        self.wait_for_outcome(position, deadline).await
     }
 
-    /// Takes a command that another node passed on. It is tried once: the other one tries again.
+    /// Handles a command forwarded by a peer. Makes a single attempt, because the peer retries.
     pub(crate) async fn propose_for_peer(
         &self,
         request: peer::ProposeRequest,
@@ -78,10 +81,10 @@ impl RaftNode {
         let timeout = Duration::from_millis(request.timeout_ms).min(self.config.propose_timeout);
         let deadline = Instant::now() + timeout;
         let command = match Command::decode(request.command.clone()) {
-            // What this program does not know would be lost on the way into its log.
+            // Fields unknown to this binary would be lost when the command is written to the log.
             Ok(command) if command.encode_to_vec() == request.command => command,
             _ => {
-                return refused(
+                return rejected(
                     "the leader does not support all fields of the command: upgrade the leader",
                 );
             }
@@ -90,34 +93,29 @@ impl RaftNode {
         self.check_clock(&command)?;
         let permit = self.admit_proposal(&command)?;
         let proposal = Proposal::new(command);
-        let route = Route::of_peer(request.hops, request.origin, caller);
-        let place = self.attempt(&proposal, &permit, deadline, route).await?;
-        let mut committed = peer::Committed {
-            index: place.index,
-            term: place.term,
-            outcome: None,
-        };
-        // Only programs of 0.1.0 do not say where a command comes from.
+        let route = Route::from_peer(request.hops, request.origin, caller);
+        let position = self.attempt(&proposal, &permit, deadline, route).await?;
+        let mut committed =
+            peer::Committed { index: position.index, term: position.term, outcome: None };
+        // Only version 0.1.0 omits the origin.
         if request.origin == 0 {
-            let outcome = self.applied_here(place, deadline).await?.outcome;
+            let outcome = self.wait_for_outcome(position, deadline).await?.outcome;
             let body = proposal.command().body.as_ref();
             committed.outcome = Some(outcome_message(body, &outcome));
         }
         Ok(committed)
     }
 
-    /// Proposes a command if this node leads. Nobody else is asked, and it is not checked whether its
-    /// version is finalized.
+    /// Proposes a command if this node is the leader. Does not forward it or check that its version
+    /// is finalized.
     pub(crate) async fn propose_as_leader(
         &self,
         command: Command,
     ) -> Result<Committed, ChangeError> {
         let deadline = Instant::now() + self.config.propose_timeout;
         let permit = self.admit_proposal(&command)?;
-        let place = self
-            .write(&Proposal::new(command), &permit, deadline)
-            .await?;
-        self.applied_here(place, deadline).await
+        let position = self.write(&Proposal::new(command), &permit, deadline).await?;
+        self.wait_for_outcome(position, deadline).await
     }
 
     fn admit_proposal(&self, command: &Command) -> Result<Arc<Permit>, ChangeError> {
@@ -131,33 +129,51 @@ impl RaftNode {
         permit: &Arc<Permit>,
         deadline: Instant,
         route: Route,
-    ) -> Result<Place, ChangeError> {
-        if let Some(reason) = self.stopped() {
+    ) -> Result<LogPosition, ChangeError> {
+        if let Some(reason) = self.stop_reason() {
             return Err(ChangeError::Unknown(reason));
         }
-        match self.leader_elsewhere() {
+        match self.remote_leader() {
             None => {
+                self.wait_for_first_acknowledgement().await;
                 self.dry_run(proposal).await?;
                 self.write(proposal, permit, deadline).await
             }
             Some((leader, address)) if route.hops < HOPS_MAX => {
-                self.pass_on(proposal, (leader, &address), deadline, route.next())
-                    .await
+                self.forward_proposal(proposal, (leader, &address), deadline, route.next()).await
             }
-            Some((leader, _)) => Err(ChangeError::NotLed(format!("node {leader} is the leader"))),
+            Some((leader, _)) => {
+                Err(ChangeError::NotLeader(format!("node {leader} is the leader")))
+            }
         }
     }
 
-    /// Writes a proposal into the log, if this node leads.
+    /// Waits briefly if this node has just been elected. openraft rejects writes until a majority has
+    /// responded to the new leader, and a follower's retry would cost another round trip.
+    async fn wait_for_first_acknowledgement(&self) {
+        let is_settled = |metrics: &RaftMetrics<TypeConfig>| {
+            metrics.state != ServerState::Leader
+                || metrics.last_quorum_acked.is_some()
+                || metrics.membership_config.voter_ids().eq([metrics.id])
+        };
+        if is_settled(&self.raft.metrics().borrow_watched()) {
+            return;
+        }
+        let wait = self.raft.wait(Some(self.config.timing.round_trip_max()));
+        // After a timeout, the write reports the reason.
+        let _ = wait.metrics(is_settled, "a majority has responded").await;
+    }
+
+    /// Writes a proposal to the log if this node is the leader.
     async fn write(
         &self,
         proposal: &Proposal,
         permit: &Arc<Permit>,
         deadline: Instant,
-    ) -> Result<Place, ChangeError> {
+    ) -> Result<LogPosition, ChangeError> {
         let (raft, proposal, permit) = (self.raft.clone(), proposal.clone(), permit.clone());
-        // A task of its own: whoever proposed may stop waiting, but the proposal stays in memory
-        // until it is answered, and so long it must count as in flight.
+        // Use a separate task: the caller may stop waiting, but the proposal stays in memory until
+        // it completes and must count as in flight until then.
         let write = self.runtime.spawn(async move {
             let result = raft.client_write(proposal).await;
             drop(permit);
@@ -165,24 +181,24 @@ impl RaftNode {
         });
         let unknown = |reason: &str| Err(ChangeError::Unknown(reason.to_owned()));
         match tokio::time::timeout_at(deadline, write).await {
-            Ok(Ok(Ok(written))) => Ok(Place {
+            Ok(Ok(Ok(written))) => Ok(LogPosition {
                 index: written.log_id.index(),
                 term: written.log_id.committed_leader_id().term,
             }),
-            Ok(Ok(Err(error))) => Err(ChangeError::of_write(error)),
+            Ok(Ok(Err(error))) => Err(ChangeError::from_write(error)),
             Ok(Err(_)) => unknown("the proposal task ended unexpectedly"),
             Err(_) => unknown("not committed in time"),
         }
     }
 
-    /// Passes a proposal on to the leader.
-    async fn pass_on(
+    /// Forwards a proposal to the leader.
+    async fn forward_proposal(
         &self,
         proposal: &Proposal,
         leader: (u64, &str),
         deadline: Instant,
         route: Route,
-    ) -> Result<Place, ChangeError> {
+    ) -> Result<LogPosition, ChangeError> {
         use peer::propose_response::Result as Proposed;
         let timeout = deadline.saturating_duration_since(Instant::now());
         let message = peer::ProposeRequest {
@@ -192,23 +208,21 @@ impl RaftNode {
             timeout_ms: u64::try_from(timeout.as_millis()).unwrap_or(u64::MAX),
         };
         let call = self.forward(leader, timeout, message, PeerClient::propose);
-        match self.while_it_leads(leader.0, call).await?.result {
+        match self.await_while_leader(leader.0, call).await?.result {
             Some(Proposed::Committed(peer::Committed { index, term, .. })) => {
-                Ok(Place { index, term })
+                Ok(LogPosition { index, term })
             }
-            Some(Proposed::NotLeader(reason)) => Err(ChangeError::NotLed(reason)),
-            Some(Proposed::NotAccepted(reason)) => Err(ChangeError::Refused(reason)),
+            Some(Proposed::NotLeader(reason)) => Err(ChangeError::NotLeader(reason)),
+            Some(Proposed::NotAccepted(reason)) => Err(ChangeError::Rejected(reason)),
             Some(Proposed::Unknown(reason)) => Err(ChangeError::Unknown(reason)),
-            None => Err(ChangeError::Unknown(
-                "the response has no result".to_owned(),
-            )),
+            None => Err(ChangeError::Unknown("the response has no result".to_owned())),
         }
     }
 
-    /// What came of a committed command when this node applied it.
-    async fn applied_here(
+    /// Waits until this node has applied a committed command, and returns its outcome.
+    async fn wait_for_outcome(
         &self,
-        Place { index, term }: Place,
+        LogPosition { index, term }: LogPosition,
         deadline: Instant,
     ) -> Result<Committed, ChangeError> {
         let unknown = |reason: &str| ChangeError::Unknown(format!("entry {index} {reason}"));
@@ -216,19 +230,13 @@ impl RaftNode {
             return Err(unknown("was not applied on this node in time"));
         }
         match self.reader.outcome(index, term) {
-            Some(outcome) => Ok(Committed {
-                index,
-                term,
-                outcome,
-            }),
-            // As after a snapshot, which has what came of everything and says it of nothing.
-            None => Err(unknown(
-                "is committed, but its outcome is unknown on this node",
-            )),
+            Some(outcome) => Ok(Committed { index, term, outcome }),
+            // This happens after a snapshot is installed, because snapshots contain no outcomes.
+            None => Err(unknown("is committed, but its outcome is unknown on this node")),
         }
     }
 
-    /// Waits until an index is applied here; returns whether it is.
+    /// Waits until this node has applied `index`. Returns `false` if it has not by the deadline.
     pub(crate) async fn wait_applied(&self, index: u64, deadline: Instant) -> bool {
         let mut applied = self.reader.applied();
         let reached = applied.wait_for(|applied| applied.is_some_and(|applied| applied >= index));
@@ -241,31 +249,31 @@ impl RaftNode {
         };
         match command.proposed_at_ms.saturating_sub(clock.now_ms()) {
             0..=CLOCK_AHEAD_MAX_MS => Ok(()),
-            ahead_ms => Err(ChangeError::Refused(format!(
+            ahead_ms => Err(ChangeError::Rejected(format!(
                 "the proposing node's clock is {} s ahead of the leader's: synchronize the clocks",
                 ahead_ms / 1_000
             ))),
         }
     }
 
-    /// Refuses what would stop every node when it is applied, or what no message could carry.
+    /// Rejects commands that would stop every node when applied, or that exceed the size limit.
     fn check(&self, command: &Command) -> Result<(), ChangeError> {
-        if let Some(reason) = self.stopped() {
+        if let Some(reason) = self.stop_reason() {
             return Err(ChangeError::Unknown(reason));
         }
         if command.format != COMMAND_FORMAT {
             let format = command.format;
-            return refused(format!(
+            return rejected(format!(
                 "unsupported command format {format}: this node uses {COMMAND_FORMAT}"
             ));
         }
         if command.body.is_none() {
-            return refused("the command has no body");
+            return rejected("the command has no body");
         }
         self.check_version(command)?;
         let (bytes, bytes_max) = (command.encoded_len(), self.config.command_bytes_max);
         if bytes > bytes_max {
-            return refused(format!(
+            return rejected(format!(
                 "the command is {bytes} bytes long; the limit is {bytes_max}"
             ));
         }

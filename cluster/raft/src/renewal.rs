@@ -1,8 +1,8 @@
-//! Certificates that nodes renew by themselves, and certificates that count no more.
+//! Automatic renewal and revocation of node certificates.
 //!
-//! A member that keeps the cluster's authority signs new certificates for all members. Each makes its
-//! own key, which never leaves it. What is revoked stands among the members, so that every node knows
-//! it, also one that was away.
+//! A member that holds the cluster's CA signs new certificates for all members. Each node generates
+//! its own private key, which never leaves the node. Revocations are stored in the membership, so
+//! that nodes that were offline learn of them too.
 
 use std::collections::BTreeMap;
 use std::sync::Weak;
@@ -14,32 +14,35 @@ use raftpool_store::PoolNode;
 use rcgen::{KeyPair, PublicKeyData};
 
 use crate::certificates::{AUTHORITY_KEY, CertificateAuthority, CertificateStore};
-use crate::leader::{ChangeError, refused};
+use crate::leader::{ChangeError, rejected};
 use crate::network::{PeerClient, Purpose, peer};
 use crate::node::RaftNode;
 
-/// The version of commands since which programs keep what is revoked: an older one would forget it
-/// when it writes the members down.
+/// First command version that preserves revocations. Older binaries would drop them when writing
+/// the membership.
 const REVOKING_VERSION: u32 = 3;
-/// Between two checks of the certificate's age.
-const LOOK_INTERVAL: Duration = Duration::from_secs(1);
-/// The pause after a failed renewal doubles up to this.
-const PAUSE_MAX: Duration = Duration::from_secs(600);
-/// For one member that is asked for a certificate.
+/// Interval between checks of the certificate's age.
+const CHECK_INTERVAL: Duration = Duration::from_secs(1);
+/// Maximum delay after a failed renewal. The delay doubles on each failure.
+const BACKOFF_MAX: Duration = Duration::from_secs(600);
+/// Timeout of a certificate request to one member.
 const RENEW_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// Why the certificate was not renewed when it was time.
+/// Error of the latest renewal attempt, if it failed.
 #[derive(Debug, Default)]
 pub(crate) struct Renewal {
     problem: Mutex<Option<String>>,
+    /// Why this node cannot use the CA that it holds.
+    authority_problem: Mutex<Option<String>>,
 }
 
-/// Renews the node's certificate when a third of its time has passed, until the node is gone.
-pub(crate) async fn renew_in_time(node: Weak<RaftNode>) {
-    let mut pause = LOOK_INTERVAL;
+/// Renews the node's certificate once a third of its lifetime has passed. Runs until the node
+/// stops.
+pub(crate) async fn run_renewal(node: Weak<RaftNode>) {
+    let mut pause = CHECK_INTERVAL;
     loop {
         tokio::time::sleep(pause).await;
-        let Some(node) = node.upgrade().filter(|node| node.stopped().is_none()) else {
+        let Some(node) = node.upgrade().filter(|node| node.stop_reason().is_none()) else {
             return;
         };
         let problem = match &node.certificates {
@@ -47,27 +50,55 @@ pub(crate) async fn renew_in_time(node: Weak<RaftNode>) {
             _ => None,
         };
         pause = match &problem {
-            Some(_) => (pause * 2).min(PAUSE_MAX),
-            None => LOOK_INTERVAL,
+            Some(_) => (pause * 2).min(BACKOFF_MAX),
+            None => CHECK_INTERVAL,
         };
         *node.renewal.problem.lock() = problem;
+        *node.renewal.authority_problem.lock() = node.authority().err();
     }
 }
 
 impl RaftNode {
-    /// Why the certificate was not renewed, if it was time for that.
+    /// Returns the reason why a due renewal failed.
     pub(crate) fn renewal_problem(&self) -> Option<String> {
         self.renewal.problem.lock().clone()
+    }
+
+    /// Returns why this node cannot use the CA that it holds, which is known long before a renewal
+    /// is due.
+    pub fn authority_problem(&self) -> Option<String> {
+        self.renewal.authority_problem.lock().clone()
+    }
+
+    /// Loads the cluster's CA, or returns `None` if this node does not hold it.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the CA cannot be read or belongs to another cluster.
+    pub fn authority(&self) -> Result<Option<CertificateAuthority>, String> {
+        let directory = self.config.peers.as_ref().and_then(|peers| {
+            let has_key = peers.certificates.join(AUTHORITY_KEY).exists();
+            let fallback = has_key.then_some(&peers.certificates);
+            peers.authority.as_ref().or(fallback)
+        });
+        let Some(directory) = directory else {
+            return Ok(None);
+        };
+        let id = self.config.identity.node_id;
+        let failed = |reason: String| format!("node {id} cannot use the CA: {reason}");
+        let authority = CertificateAuthority::load(directory)
+            .map_err(|error| failed(crate::error::chain(&error)))?;
+        match authority.cluster_id() == self.config.identity.cluster_id {
+            true => Ok(Some(authority)),
+            false => Err(failed("it belongs to another cluster".to_owned())),
+        }
     }
 
     fn is_renewal_due(&self, certificates: &CertificateStore) -> bool {
         let Some(clock) = &self.config.clock else {
             return false;
         };
-        let (from_ms, until_ms) = (
-            certificates.node_from_ms(),
-            certificates.node_expires_at_ms(),
-        );
+        let (from_ms, until_ms) = (certificates.node_from_ms(), certificates.node_expires_at_ms());
         clock.now_ms() >= from_ms + until_ms.saturating_sub(from_ms) / 3
     }
 
@@ -77,11 +108,11 @@ impl RaftNode {
         let (own_id, names) = (self.config.identity.node_id, certificates.dns_names());
         let certificate = match self.sign_certificate(own_id, &public_key, names) {
             Ok(certificate) => certificate,
-            Err(reason) => self.ask_for_certificate(public_key, reason).await?,
+            Err(reason) => self.request_certificate(public_key, reason).await?,
         };
-        let kept = certificates.keep(&certificate, &key.serialize_pem());
-        let kept = kept.and_then(|()| certificates.reload());
-        kept.map_err(|error| crate::error::chain(&error))?;
+        let saved = certificates.save_renewed(&certificate, &key.serialize_pem());
+        let saved = saved.and_then(|()| certificates.reload());
+        saved.map_err(|error| crate::error::chain(&error))?;
         if self.is_renewal_due(certificates) {
             return Err("the new certificate is not signed by a CA in `ca.pem`".into());
         }
@@ -89,79 +120,65 @@ impl RaftNode {
         Ok(())
     }
 
-    /// Asks every other member; most do not keep the authority.
-    async fn ask_for_certificate(
+    /// Requests a certificate from each other member in turn. Most members do not hold the CA.
+    async fn request_certificate(
         &self,
         public_key: Vec<u8>,
         mut problem: String,
     ) -> Result<String, String> {
         use peer::renew_response::Result as Renewed;
-        let request = peer::RenewRequest {
-            public_key: public_key.into(),
-        };
+        let request = peer::RenewRequest { public_key: public_key.into() };
         let channels = self.channels().map_err(|error| error.to_string())?;
         for other in self.other_members() {
-            let address = self.roster.way_to(other, "");
-            let asked = channels.call(
+            let address = self.registry.dial_address(other, "");
+            let call = channels.call(
                 (other, &address),
                 Purpose::Service,
                 RENEW_TIMEOUT,
                 request.clone(),
                 PeerClient::renew,
             );
-            match asked.await.map(|answer| answer.result) {
+            match call.await.map(|response| response.result) {
                 Ok(Some(Renewed::Certificate(certificate))) => return Ok(certificate),
                 Ok(Some(Renewed::Refused(reason))) => problem = reason,
-                // An older program, or a node that is away: another one may have the authority.
+                // The member is outdated or unreachable, but another one may hold the CA.
                 Ok(None) | Err(_) => {}
             }
         }
         Err(problem)
     }
 
-    /// Signs a certificate for a member, with the further names that its last one had, if this node
-    /// keeps the authority.
+    /// Signs a certificate for a member if this node holds the CA. `dns_names` are the additional
+    /// names of the member's previous certificate.
     pub(crate) fn sign_certificate(
         &self,
         node_id: u64,
         public_key: &[u8],
         dns_names: Vec<String>,
     ) -> Result<String, String> {
-        let directory = self.config.peers.as_ref().and_then(|peers| {
-            let has_key = peers.certificates.join(AUTHORITY_KEY).exists();
-            let beside = has_key.then_some(&peers.certificates);
-            peers.authority.as_ref().or(beside)
-        });
-        let (Some(directory), Some(clock)) = (directory, &self.config.clock) else {
+        let (Some(authority), Some(clock)) = (self.authority()?, &self.config.clock) else {
             return Err(
-                "no member holds the certificate authority (`cluster issue --with-ca`)".to_owned(),
+                "no member holds the certificate authority (`cluster issue --with-ca`)".to_owned()
             );
         };
-        let id = self.config.identity.node_id;
-        let failed = |reason: String| format!("node {id} cannot use the CA: {reason}");
-        let authority = CertificateAuthority::load(directory)
-            .map_err(|error| failed(crate::error::chain(&error)))?;
-        if authority.cluster_id() != self.config.identity.cluster_id {
-            return Err(failed("it belongs to another cluster".to_owned()));
-        }
         let signed = authority.renew(node_id, public_key, dns_names, clock.now_ms());
-        let certificate = signed.map_err(|error| failed(crate::error::chain(&error)))?;
+        let certificate = signed.map_err(|error| crate::error::chain(&error))?;
         tracing::info!(for_node = node_id, "signed a certificate");
         Ok(certificate)
     }
 
-    /// Writes down from when on certificates of a member count: since the one it uses now.
+    /// Revokes all certificates of a member that are older than its current one.
     pub(crate) async fn revoke_here(&self, node_id: u64) -> Result<(), ChangeError> {
         let stored = self.stored_membership();
         let Some(node) = stored.membership().get_node(&node_id) else {
-            return refused(format!(
+            return rejected(format!(
                 "node {node_id} is not a member: its certificates are already rejected"
             ));
         };
         let finalized = self.finalized_version();
-        let finalized = finalized.map_err(|error| ChangeError::NotLed(error.to_string()))?;
+        let finalized = finalized.map_err(|error| ChangeError::NotLeader(error.to_string()))?;
         if finalized.version < REVOKING_VERSION {
-            return refused(format!(
+            return rejected(format!(
                 "this requires command version {REVOKING_VERSION}, but the cluster has finalized \
                  version {}: upgrade every node, then run `raftpool cluster finalize`",
                 finalized.version
@@ -170,19 +187,16 @@ impl RaftNode {
         let certificates_from_ms = match node_id == self.config.identity.node_id {
             true => self.status_message().certificate_from_ms,
             false => {
-                let address = self.roster.way_to(node_id, &node.peer_address);
-                let status = self.ask_node((node_id, &address)).await;
-                let status = status.map_err(|error| ChangeError::Refused(error.to_string()))?;
+                let address = self.registry.dial_address(node_id, &node.peer_address);
+                let status = self.query_status((node_id, &address)).await;
+                let status = status.map_err(|error| ChangeError::Rejected(error.to_string()))?;
                 status.certificate_from_ms
             }
         };
         if certificates_from_ms <= node.certificates_from_ms {
             return Ok(());
         }
-        let node = PoolNode {
-            certificates_from_ms,
-            ..node.clone()
-        };
+        let node = PoolNode { certificates_from_ms, ..node.clone() };
         let change = ChangeMembers::SetNodes(BTreeMap::from([(node_id, node)]));
         self.write_membership(&stored, change, true).await?;
         tracing::info!(node = node_id, "revoked a member's older certificates");

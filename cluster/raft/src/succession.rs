@@ -1,57 +1,63 @@
-//! Replaces a leader whose process has ended, without waiting for its lease to run out.
+//! Replaces a leader whose process has exited, without waiting for its lease to expire.
 //!
-//! Silence does not tell a dead leader from a slow one, but a refused connection does: the host is up and
-//! nothing listens. A follower that misses a heartbeat therefore connects to the leader, and on a refusal
-//! ends the lease and asks for pre-votes. Those succeed only when a majority has ended the lease, so one
-//! follower's broken route disturbs nobody. Safety does not rest on leases: reads ask a majority.
+//! Missed heartbeats cannot distinguish a dead leader from a slow one, but a refused connection
+//! can: the host is up and nothing is listening. A follower that misses a heartbeat, or whose stream
+//! of entries breaks, therefore connects to the leader.
+//! If the connection is refused, it ends the lease and requests pre-votes.
+//! These succeed only once a majority has ended the lease, so one follower's broken route causes no
+//! disruption. Safety does not depend on leases, because reads are confirmed by a majority.
 
 use std::sync::Weak;
 use std::time::Duration;
 
 use openraft::raft::TransferLeaderRequest;
 use openraft::type_config::async_runtime::watch::WatchReceiver;
-use tokio::time::sleep;
+use tokio::time::{sleep, timeout};
 
 use crate::node::RaftNode;
 
-/// Turns that each voter gets; the election timer takes over after them.
+/// Number of turns per voter before the election timer takes over.
 const ROUNDS: usize = 2;
 
-/// Runs for as long as the node exists.
+/// Monitors the leader until the node is dropped.
 pub(crate) async fn watch_leader(node: Weak<RaftNode>) {
-    let mut ended_term = 0;
+    let (mut ended_term, mut is_broken) = (0, false);
     while let Some(node) = node.upgrade() {
-        let pause = node.look_at_leader(&mut ended_term).await;
+        let pause = node.check_leader(&mut ended_term, is_broken).await;
+        let broken = node.leader_contact.broken.clone();
         drop(node);
-        sleep(pause).await;
+        is_broken = timeout(pause, broken.notified()).await.is_ok();
     }
 }
 
 impl RaftNode {
-    /// Acts once in a term. Returns the time until the next look.
-    async fn look_at_leader(&self, ended_term: &mut u64) -> Duration {
+    /// Starts a succession if the leader has exited, at most once per term. Returns the delay until
+    /// the next check.
+    async fn check_leader(&self, ended_term: &mut u64, is_broken: bool) -> Duration {
         let timing = self.config.timing;
         let heartbeat = Duration::from_millis(timing.heartbeat_ms);
-        let (overdue, silence) = (heartbeat + heartbeat / 4, self.silence());
-        if silence < overdue {
-            return overdue.saturating_sub(silence);
+        let (overdue, since_contact) =
+            (heartbeat + heartbeat / 4, self.time_since_leader_contact());
+        if since_contact < overdue && !is_broken {
+            return overdue.saturating_sub(since_contact);
         }
         let term = self.leadership.borrow().term;
-        if let (Some(channels), Some((leader, address))) = (&self.channels, self.leader_elsewhere())
+        if let (Some(channels), Some((leader, address))) = (&self.channels, self.remote_leader())
             && term > *ended_term
-            && silence < timing.patience()
-            && channels.is_refused_by(&address).await
-            && self.silence() >= silence
+            && since_contact < timing.leader_loss_timeout()
+            && channels.is_connection_refused(&address).await
+            && (is_broken || self.time_since_leader_contact() >= since_contact)
         {
             tracing::info!(leader, "connection refused by the leader's address");
             *ended_term = term;
-            self.succeed(leader).await;
+            self.start_succession(leader).await;
         }
         heartbeat
     }
 
-    /// Voters take turns in the order of their ids, so that they do not split the vote.
-    async fn succeed(&self, leader: u64) {
+    /// Ends the leader's lease and stands for election. Voters take turns, the highest ID first:
+    /// it wins if several stand in the same term, as happens when a turn is shorter than a round trip.
+    async fn start_succession(&self, leader: u64) {
         let metrics = self.raft.metrics();
         let (vote, voters): (_, Vec<u64>) = {
             let metrics = metrics.borrow_watched();
@@ -61,19 +67,19 @@ impl RaftNode {
             let voters = metrics.membership_config.voter_ids();
             (metrics.vote, voters.filter(|id| *id != leader).collect())
         };
-        // A transfer to another node only ends the lease here.
+        // A transfer to another node only ends the local lease.
         let end_lease = TransferLeaderRequest::new(vote, leader, None);
         if self.raft.handle_transfer_leader(end_lease).await.is_err() {
             return;
         }
         let turn = Duration::from_millis(self.config.timing.election_timeout_ms / 8);
-        for voter in voters.iter().cycle().take(ROUNDS * voters.len()) {
+        for voter in voters.iter().rev().cycle().take(ROUNDS * voters.len()) {
             sleep(turn).await;
             if metrics.borrow_watched().vote != vote {
                 return;
             }
             if *voter == self.config.identity.node_id {
-                // It fails only when consensus has stopped, which is reported elsewhere.
+                // Fails only if Raft has stopped, which is reported elsewhere.
                 let _ = self.raft.trigger().elect(true).await;
             }
         }

@@ -1,4 +1,4 @@
-//! What the tests beside the code share.
+//! Helpers for unit tests.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -8,19 +8,16 @@ use crate::{Identity, RaftNodeConfig};
 pub(crate) const CLUSTER: [u8; 16] = [0xc1; 16];
 
 pub(crate) fn identity(node_id: u64) -> Identity {
-    Identity {
-        cluster_id: CLUSTER,
-        node_id,
-    }
+    Identity { cluster_id: CLUSTER, node_id }
 }
 
-/// A node with the usual limits, whose stop is nobody's concern.
+/// Returns a configuration with default limits that ignores fatal errors.
 pub(crate) fn config(directory: impl Into<PathBuf>, node_id: u64) -> RaftNodeConfig {
     RaftNodeConfig::new(directory, identity(node_id), Arc::new(|_| {}))
 }
 
 #[track_caller]
-pub(crate) fn assert_says(error: impl ToString, part: &str) {
+pub(crate) fn assert_contains(error: impl ToString, part: &str) {
     let text = error.to_string();
     assert!(text.contains(part), "`{part}` is not in: {text}");
 }

@@ -1,5 +1,5 @@
-//! Several nodes: forming a cluster, proposing anywhere, losing nodes, catching up, changing
-//! members.
+//! Multi-node tests: cluster formation, proposals on any node, node failures, catching up and
+//! membership changes.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -14,12 +14,12 @@ use raftpool_ledger::{Clock, Cluster};
 use raftpool_raft::{RaftNode, RaftNodeConfig, Role};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn cluster_of_one_grows_to_three_and_every_node_takes_proposals_and_reads() {
+async fn cluster_grows_to_three_and_every_node_serves_proposals_and_reads() {
     let nodes = Nodes::form(&[1, 2, 3]).await;
     for (sequence, node) in (1..).zip(nodes.all()) {
         let committed = credit(node, sequence).await.unwrap();
         assert_one_credited(&committed);
-        // It is applied on the node that proposed it.
+        // The proposing node has already applied it.
         assert_eq!(credited(node, sequence), 1);
     }
     for node in nodes.all() {
@@ -35,7 +35,7 @@ async fn cluster_of_one_grows_to_three_and_every_node_takes_proposals_and_reads(
         assert!(members.iter().all(|member| member.lag.is_some()));
         assert_eq!(members.iter().filter(|member| member.is_leader).count(), 1);
     }
-    nodes.assert_alike().await;
+    nodes.assert_converged().await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -52,14 +52,14 @@ async fn batch_repeated_through_other_nodes_is_credited_once() {
     }
 }
 
-/// What is proposed through one node, one after the other, and the longest time without an
-/// acknowledgement.
+/// Proposes batches sequentially through one node until `stop` is set. Returns the acknowledged
+/// sequence numbers and the longest wait for an acknowledgement.
 async fn load(node: Arc<RaftNode>, first: u64, stop: Arc<AtomicBool>) -> (Vec<u64>, Duration) {
     let (mut acknowledged, mut gap) = (Vec::new(), Duration::ZERO);
     let mut sequence = first;
     while !stop.load(Ordering::Relaxed) {
         let started = Instant::now();
-        insist(&node, &batch(sequence)).await;
+        propose_with_retry(&node, &batch(sequence)).await;
         gap = gap.max(started.elapsed());
         acknowledged.push(sequence);
         sequence += 1;
@@ -78,19 +78,20 @@ async fn leader_whose_port_refuses_connections_is_replaced_before_its_lease_expi
     let adjust = |config: &mut RaftNodeConfig| config.timing.election_timeout_ms = TIMEOUT_MS;
     let mut nodes = Nodes::form_with(&[1, 2, 3], adjust).await;
     let leader = nodes.leader().await;
-    insist(&nodes.get(leader), &batch(1)).await;
-    nodes.assert_alike().await;
+    propose_with_retry(&nodes.get(leader), &batch(1)).await;
+    nodes.assert_converged().await;
     nodes.stop(leader).await;
-    insist(&nodes.get(leader % 3 + 1), &batch(2)).await;
+    propose_with_retry(&nodes.get(leader % 3 + 1), &batch(2)).await;
     assert_eq!(summary(&nodes.get(leader % 3 + 1)).1, 2);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn lost_leader_is_followed_by_another_and_nothing_acknowledged_is_lost() {
+async fn leader_failover_loses_no_acknowledged_batch() {
     let mut nodes = Nodes::form(&[1, 2, 3]).await;
     let leader = nodes.leader().await;
     let stop = Arc::new(AtomicBool::new(false));
-    // Sequences of one node lie close together: the ledger's window of known batches is bounded.
+    // Keep the sequence numbers close together, because the ledger's window of known batches is
+    // bounded.
     let survivors: Vec<_> = (1..=3).filter(|id| *id != leader).collect();
     let loads: Vec<_> = survivors
         .iter()
@@ -106,7 +107,7 @@ async fn lost_leader_is_followed_by_another_and_nothing_acknowledged_is_lost() {
     let mut gaps = Vec::new();
     for load in loads {
         let (acknowledged, gap) = load.await.unwrap();
-        // What was acknowledged by another node may not be applied on this one yet.
+        // This node may not have applied batches that another node acknowledged.
         witness.linearize().await.unwrap();
         for sequence in acknowledged {
             assert_eq!(credited(&witness, sequence), 1, "batch {sequence}");
@@ -116,12 +117,12 @@ async fn lost_leader_is_followed_by_another_and_nothing_acknowledged_is_lost() {
     println!("leader lost: longest time without an acknowledgement {gaps:?} ms");
     let next = nodes.leader().await;
     assert_ne!(next, leader);
-    nodes.assert_alike().await;
+    nodes.assert_converged().await;
 
-    // The lost one comes back and has everything.
+    // The old leader restarts and catches up.
     nodes.adjust = default_timing;
     nodes.start(leader).await;
-    nodes.assert_alike().await;
+    nodes.assert_converged().await;
     assert_eq!(nodes.leader().await, next, "who comes back disturbs nobody");
 }
 
@@ -134,7 +135,7 @@ async fn leadership_is_handed_over_under_load_without_losing_anything() {
     let load = tokio::spawn(load(nodes.get(follower), 1, stop.clone()));
     let witness = nodes.get(follower);
     wait_shares(&witness, 10).await;
-    // Through a node that does not lead.
+    // Request the transfer through a follower.
     let started = Instant::now();
     nodes.get(follower).transfer(follower).await.unwrap();
     let took_ms = started.elapsed().as_millis();
@@ -151,11 +152,11 @@ async fn leadership_is_handed_over_under_load_without_losing_anything() {
     }
     assert!(nodes.get(follower).hand_over().await);
     assert_ne!(nodes.leader().await, follower);
-    nodes.assert_alike().await;
+    nodes.assert_converged().await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn follower_that_was_away_catches_up_by_the_log() {
+async fn restarted_follower_catches_up_from_the_log() {
     let mut nodes = Nodes::form(&[1, 2, 3]).await;
     let away = nodes.follower().await;
     nodes.stop(away).await;
@@ -163,13 +164,13 @@ async fn follower_that_was_away_catches_up_by_the_log() {
     credit_up_to(&leader, 50).await;
     let node = nodes.start(away).await;
     assert!(node.wait_until_current(Duration::from_secs(30)).await);
-    nodes.assert_alike().await;
+    nodes.assert_converged().await;
     assert_eq!(credited(&node, 50), 1);
     assert_eq!(node.status().snapshot_index, None);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn new_node_and_one_that_was_away_for_long_catch_up_by_a_snapshot() {
+async fn new_and_lagging_nodes_catch_up_from_a_snapshot() {
     let mut nodes = Nodes::form_with(&[1, 2, 3], short_log).await;
     let away = nodes.follower().await;
     nodes.stop(away).await;
@@ -182,23 +183,20 @@ async fn new_node_and_one_that_was_away_for_long_catch_up_by_a_snapshot() {
     assert!(!new.status().joined);
     nodes.add(&leader, 4).await;
     wait_credited(&new, 200).await;
-    println!(
-        "caught up by a snapshot in {} ms",
-        started.elapsed().as_millis()
-    );
+    println!("caught up by a snapshot in {} ms", started.elapsed().as_millis());
     wait_until("the new node knows what it is", async || {
         let status = new.status();
         status.snapshot_index.is_some() && status.joined && status.learners == [4]
     })
     .await;
     assert_eq!(new.status().role, Role::Learner);
-    // A learner takes proposals like any other node.
+    // A learner accepts proposals like any other node.
     credit(&new, 201).await.unwrap();
 
     let back = nodes.start(away).await;
     wait_credited(&back, 201).await;
-    nodes.assert_alike().await;
-    // What was received is installed, and gone from where it was received.
+    nodes.assert_converged().await;
+    // Received snapshots are installed and leave no temporary files.
     for id in [4, away] {
         let directory = nodes.directory(id).join("snapshots");
         wait_until("nothing half received is left", async || {
@@ -213,7 +211,7 @@ async fn new_node_and_one_that_was_away_for_long_catch_up_by_a_snapshot() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn without_a_majority_nothing_is_acknowledged_and_service_returns_with_it() {
+async fn nothing_is_acknowledged_until_quorum_returns() {
     let mut nodes = Nodes::form(&[1, 2, 3]).await;
     // Short timeouts apply only after a restart, because forming the cluster must not time out.
     nodes.adjust = |config| {
@@ -227,7 +225,7 @@ async fn without_a_majority_nothing_is_acknowledged_and_service_returns_with_it(
     for id in 1..=3 {
         nodes.start(id).await;
     }
-    nodes.assert_alike().await;
+    nodes.assert_converged().await;
     let leader = nodes.leader().await;
     let others: Vec<_> = (1..=3).filter(|id| *id != leader).collect();
     for id in &others {
@@ -238,68 +236,52 @@ async fn without_a_majority_nothing_is_acknowledged_and_service_returns_with_it(
     for sequence in 1..=3 {
         let error = credit(&alone, sequence).await.unwrap_err();
         assert!(
-            matches!(
-                error,
-                ProposeError::NotAccepted(_) | ProposeError::Unknown(_)
-            ),
+            matches!(error, ProposeError::NotAccepted(_) | ProposeError::Unknown(_)),
             "{error}"
         );
     }
     alone.linearize().await.unwrap_err();
-    assert_eq!(
-        summary(&alone),
-        before,
-        "reads go on, and nothing has happened"
-    );
+    assert_eq!(summary(&alone), before, "reads go on, and nothing has happened");
 
     nodes.start(others[0]).await;
     for sequence in 1..=3 {
-        insist(&nodes.get(others[0]), &batch(sequence)).await;
+        propose_with_retry(&nodes.get(others[0]), &batch(sequence)).await;
     }
     wait_linearized(&alone).await;
     assert_eq!(summary(&alone).1, 3);
     nodes.start(others[1]).await;
-    nodes.assert_alike().await;
+    nodes.assert_converged().await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn changes_can_be_repeated_and_what_costs_the_majority_is_refused() {
+async fn membership_changes_are_idempotent_and_preserve_quorum() {
     let mut nodes = Nodes::new();
     let one = nodes.start(1).await;
-    found(&one).await;
-    refused(one.remove(1, true).await, "only voter");
-    refused(one.promote(&[2], false).await, "not a member");
+    init_ledger(&one).await;
+    assert_rejected(one.remove(1, true).await, "only voter");
+    assert_rejected(one.promote(&[2], false).await, "not a member");
     nodes.start(2).await;
     nodes.add(&one, 2).await;
     nodes.add(&one, 2).await;
-    refused(
-        one.add_learner(2, "localhost:1").await,
-        "already a member, at",
-    );
-    refused(
-        one.add_learner(3, "localhost").await,
-        "expected a host and port",
-    );
-    refused(
-        one.add_learner(3, &nodes.address(2)).await,
-        "node 2 already uses address",
-    );
-    refused(one.transfer(2).await, "is not a voter");
+    assert_rejected(one.add_learner(2, "localhost:1").await, "already a member, at");
+    assert_rejected(one.add_learner(3, "localhost").await, "expected a host and port");
+    assert_rejected(one.add_learner(3, &nodes.address(2)).await, "node 2 already uses address");
+    assert_rejected(one.transfer(2).await, "is not a voter");
     wait_until("node 2 has caught up", async || {
         let members = one.members().await;
         members.iter().all(|member| member.lag == Some(0))
     })
     .await;
-    refused(one.promote(&[2], false).await, "two voters");
+    assert_rejected(one.promote(&[2], false).await, "two voters");
 
     nodes.start(3).await;
     nodes.add(&one, 3).await;
     nodes.promote(&one, &[2, 3]).await;
     one.promote(&[2, 3], false).await.unwrap();
-    refused(one.remove(2, false).await, "two voters");
-    refused(one.transfer(9).await, "not a member");
+    assert_rejected(one.remove(2, false).await, "two voters");
+    assert_rejected(one.transfer(9).await, "not a member");
 
-    // Replacement: first one more, then one less; the leader hands over before it goes.
+    // Replace a node by adding one and then removing one. The leader hands over before its removal.
     nodes.start(4).await;
     nodes.add(&nodes.get(3), 4).await;
     nodes.promote(&nodes.get(2), &[4]).await;
@@ -314,26 +296,26 @@ async fn changes_can_be_repeated_and_what_costs_the_majority_is_refused() {
     })
     .await;
     credit(&through, 1).await.unwrap();
-    nodes.assert_alike().await;
+    nodes.assert_converged().await;
 
-    // One silent voter: removing another one would leave a single one that answers.
-    let silent = nodes.follower().await;
-    nodes.stop(silent).await;
+    // With one voter offline, removing another would leave only one responsive voter.
+    let offline = nodes.follower().await;
+    nodes.stop(offline).await;
     let through = nodes.get(nodes.leader().await);
     let healthy = nodes.follower().await;
     wait_until("the silence is noticed", async || {
         let members = through.members().await;
         members
             .iter()
-            .any(|member| member.node_id == silent && member.silent_ms > Some(1_100))
+            .any(|member| member.node_id == offline && member.since_contact_ms > Some(1_100))
     })
     .await;
-    refused(through.remove(healthy, true).await, "only 1 respond");
-    through.remove(silent, true).await.unwrap();
+    assert_rejected(through.remove(healthy, true).await, "only 1 respond");
+    through.remove(offline, true).await.unwrap();
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn node_that_was_removed_stops_and_says_so() {
+async fn removed_node_stops_with_a_reason() {
     let mut nodes = Nodes::form_with(&[1, 2, 3, 4], |config| {
         config.digest_interval = Duration::from_millis(30);
     })
@@ -343,7 +325,7 @@ async fn node_that_was_removed_stops_and_says_so() {
         let mut others = (1..=4).filter(|id| *id != leader);
         [others.next().unwrap(), others.next().unwrap()]
     };
-    // One that hears of it only after a restart, and one that runs.
+    // One node learns of its removal after a restart, and the other while running.
     nodes.stop(absent).await;
     for id in [absent, voter] {
         let through = nodes.get(leader);
@@ -352,33 +334,33 @@ async fn node_that_was_removed_stops_and_says_so() {
     let late = nodes.start(absent).await;
     for (id, node) in [(voter, nodes.get(voter)), (absent, late)] {
         let reason = wait_stopped(&node).await;
-        assert_says(reason, &format!("node {id} was removed"));
+        assert_contains(reason, &format!("node {id} was removed"));
     }
     credit(&nodes.get(leader), 1).await.unwrap();
     assert_eq!(nodes.get(leader).status().stopped, None);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn id_of_a_removed_node_is_never_given_again() {
+async fn id_of_a_removed_node_is_never_reused() {
     let mut nodes = Nodes::form(&[1, 2, 3]).await;
     let one = nodes.get(1);
     nodes.start(7).await;
     nodes.add(&one, 7).await;
     one.remove(7, false).await.unwrap();
     nodes.stop(7).await;
-    // Nobody has it any more, and whoever knew may be gone.
+    // No member has the ID any more, and the leader that removed it may have been replaced.
     nodes.get(nodes.leader().await).hand_over().await;
     std::fs::remove_dir_all(nodes.directory(7)).unwrap();
     nodes.start(7).await;
     let again = nodes.get(2).add_learner(7, &nodes.address(7)).await;
-    refused(again, "never reused");
+    assert_rejected(again, "never reused");
     nodes.start(5).await;
     let smaller = nodes.get(2).add_learner(5, &nodes.address(5)).await;
-    refused(smaller, "use 8");
+    assert_rejected(smaller, "use 8");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn node_that_lost_its_disk_takes_part_in_nothing_under_its_old_id() {
+async fn node_that_lost_its_disk_cannot_rejoin_with_its_old_id() {
     let mut nodes = Nodes::form(&[1, 2, 3]).await;
     let lost = [2, 3][usize::from(nodes.leader().await == 2)];
     nodes.stop(lost).await;
@@ -389,7 +371,7 @@ async fn node_that_lost_its_disk_takes_part_in_nothing_under_its_old_id() {
     assert_eq!(empty.status().last_log_index, None);
     assert!(!empty.status().joined);
     let again = through.add_learner(lost, &nodes.address(lost)).await;
-    refused(again, "lost its data");
+    assert_rejected(again, "lost its data");
     assert_eq!(summary(&through).1, 10);
 
     nodes.stop(lost).await;
@@ -397,34 +379,31 @@ async fn node_that_lost_its_disk_takes_part_in_nothing_under_its_old_id() {
     nodes.add(&through, 4).await;
     nodes.promote(&through, &[4]).await;
     through.remove(lost, false).await.unwrap();
-    nodes.assert_alike().await;
+    nodes.assert_converged().await;
 }
 
-/// A clock that stands at a second past the epoch.
-struct StandingClock;
+/// A clock fixed at one second after the Unix epoch.
+struct FixedClock;
 
-impl Clock for StandingClock {
+impl Clock for FixedClock {
     fn now_ms(&self) -> u64 {
         1_000
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_node_whose_clock_is_far_ahead_is_told_so_and_does_not_move_the_ledgers_time() {
+async fn proposal_from_a_clock_far_ahead_is_rejected() {
     let nodes = Nodes::form_with(&[1, 2, 3], |config| {
-        config.clock = Some(Arc::new(StandingClock));
+        config.clock = Some(Arc::new(FixedClock));
     })
     .await;
     let node = nodes.get(nodes.follower().await);
-    let at = |sequence, proposed_at_ms| Command {
-        proposed_at_ms,
-        ..batch(sequence)
-    };
+    let at = |sequence, proposed_at_ms| Command { proposed_at_ms, ..batch(sequence) };
     node.propose(at(1, 601_000)).await.unwrap();
-    let refused = node.propose(at(2, 601_001)).await.unwrap_err();
+    let error = node.propose(at(2, 601_001)).await.unwrap_err();
     assert!(
-        matches!(&refused, ProposeError::NotAccepted(reason) if reason.contains("600 s ahead")),
-        "{refused}"
+        matches!(&error, ProposeError::NotAccepted(reason) if reason.contains("600 s ahead")),
+        "{error}"
     );
     let time_ms = read(node.as_ref(), |state| LedgerView::new(state).time_ms());
     assert_eq!(time_ms.unwrap(), 601_000);

@@ -1,5 +1,7 @@
-//! A node under load is killed at random moments. Batches it did not acknowledge are proposed
-//! again with the same ids; in the end every batch is in the ledger once.
+//! Kills a node under load at random times.
+//!
+//! Unacknowledged batches are proposed again with the same IDs, and every batch must end up in the
+//! ledger exactly once.
 
 use std::collections::BTreeSet;
 use std::io::{BufRead, BufReader, Write};
@@ -7,7 +9,7 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 use std::sync::Arc;
 
-use crate::common::{credit, credited, found, start, summary};
+use crate::common::{credit, credited, init_ledger, start, summary};
 use futures_util::StreamExt;
 use futures_util::stream;
 use raftpool_ledger::Outcome;
@@ -30,34 +32,26 @@ struct Batches {
 }
 
 impl Batches {
-    fn note(&mut self, line: &str) {
-        // Without its end a line was cut, and its number may be another one.
+    fn record_line(&mut self, line: &str) {
+        // A line without its terminator was truncated, so its number may be wrong.
         let Some(line) = line.strip_suffix('.') else {
             return;
         };
-        match line
-            .split_once(' ')
-            .map(|(kind, number)| (kind, number.parse()))
-        {
+        match line.split_once(' ').map(|(kind, number)| (kind, number.parse())) {
             Some(("proposing", Ok(sequence))) => drop(self.proposed.insert(sequence)),
             Some(("acknowledged", Ok(sequence))) => drop(self.acknowledged.insert(sequence)),
             _ => {}
         }
     }
 
-    fn open(&self) -> Vec<u64> {
-        self.proposed
-            .difference(&self.acknowledged)
-            .copied()
-            .collect()
+    fn unacknowledged(&self) -> Vec<u64> {
+        self.proposed.difference(&self.acknowledged).copied().collect()
     }
 }
 
 #[test]
 fn killed_node_credits_every_batch_once() {
-    let seed = std::env::var("RAFTPOOL_SEED")
-        .ok()
-        .and_then(|seed| seed.parse().ok());
+    let seed = std::env::var("RAFTPOOL_SEED").ok().and_then(|seed| seed.parse().ok());
     let seed: u64 = seed.unwrap_or_else(rand::random);
     println!("RAFTPOOL_SEED={seed}");
     let mut random = StdRng::seed_from_u64(seed);
@@ -74,7 +68,7 @@ fn killed_node_credits_every_batch_once() {
     }
     runtime.block_on(async {
         let node = start(directory.path()).await;
-        for sequence in batches.open() {
+        for sequence in batches.unacknowledged() {
             credit(&node, sequence).await.unwrap();
         }
         for sequence in &batches.proposed {
@@ -83,31 +77,20 @@ fn killed_node_credits_every_batch_once() {
         assert_eq!(summary(&node).1, batches.proposed.len() as u64);
         node.shutdown().await;
     });
-    assert!(
-        batches.acknowledged.len() > 100,
-        "{} were acknowledged",
-        batches.acknowledged.len()
-    );
+    assert!(batches.acknowledged.len() > 100, "{} were acknowledged", batches.acknowledged.len());
 }
 
 fn check(node: &RaftNode, round: usize, batches: &Batches) {
     for sequence in &batches.acknowledged {
-        assert_eq!(
-            credited(node, *sequence),
-            1,
-            "round {round}: acknowledged {sequence}"
-        );
+        assert_eq!(credited(node, *sequence), 1, "round {round}: acknowledged {sequence}");
     }
-    for sequence in batches.open() {
-        assert!(
-            credited(node, sequence) <= 1,
-            "round {round}: open {sequence}"
-        );
+    for sequence in batches.unacknowledged() {
+        assert!(credited(node, sequence) <= 1, "round {round}: open {sequence}");
     }
 }
 
 fn kill_under_load(directory: &Path, random: &mut StdRng, batches: &mut Batches) {
-    let again: Vec<_> = batches.open().iter().map(u64::to_string).collect();
+    let again: Vec<_> = batches.unacknowledged().iter().map(u64::to_string).collect();
     let next = batches.proposed.last().map_or(1, |last| last + 1);
     let mut child = Command::new(std::env::current_exe().unwrap())
         .args([
@@ -123,15 +106,12 @@ fn kill_under_load(directory: &Path, random: &mut StdRng, batches: &mut Batches)
         .spawn()
         .unwrap();
     let mut output = BufReader::new(child.stdout.take().unwrap()).lines();
-    // Often enough it is killed while it starts: founding, opening, replaying.
+    // A count of zero kills the child during startup: while bootstrapping, opening or replaying.
     let mut wanted = random.random_range(-40..150).max(0);
     let mut is_started = false;
     loop {
-        let line = output
-            .next()
-            .expect("the child goes on until it is killed")
-            .unwrap();
-        batches.note(&line);
+        let line = output.next().expect("the child goes on until it is killed").unwrap();
+        batches.record_line(&line);
         wanted -= i32::from(line.starts_with("acknowledged"));
         is_started |= line.starts_with("starting");
         if is_started && wanted <= 0 {
@@ -143,55 +123,48 @@ fn kill_under_load(directory: &Path, random: &mut StdRng, batches: &mut Batches)
     }
     child.kill().unwrap();
     child.wait().unwrap();
-    // What is still in the pipe was said as well.
-    output
-        .map_while(Result::ok)
-        .for_each(|line| batches.note(&line));
+    // Lines that are still in the pipe count too.
+    output.map_while(Result::ok).for_each(|line| batches.record_line(&line));
 }
 
-/// Not a test of its own: what the test above starts and kills. Does nothing otherwise.
+/// The child process that the test above starts and kills. Does nothing when run on its own.
 #[test]
 fn child_proposes_until_it_is_killed() {
     let Ok(directory) = std::env::var(CHILD_DIRECTORY) else {
         return;
     };
     let again = std::env::var(CHILD_AGAIN).unwrap();
-    let again: Vec<u64> = again
-        .split(',')
-        .filter_map(|number| number.parse().ok())
-        .collect();
+    let again: Vec<u64> = again.split(',').filter_map(|number| number.parse().ok()).collect();
     let next: u64 = std::env::var(CHILD_NEXT).unwrap().parse().unwrap();
     let runtime = tokio::runtime::Runtime::new().unwrap();
-    // The test harness has begun a line.
+    // End the line that the test harness started.
     println!();
-    runtime.block_on(propose_for_ever(Path::new(&directory), again, next));
+    runtime.block_on(propose_forever(Path::new(&directory), again, next));
 }
 
-fn tell(kind: &str, sequence: u64) {
+fn report(kind: &str, sequence: u64) {
     let mut output = std::io::stdout().lock();
-    output
-        .write_all(format!("{kind} {sequence}.\n").as_bytes())
-        .unwrap();
+    output.write_all(format!("{kind} {sequence}.\n").as_bytes()).unwrap();
     output.flush().unwrap();
 }
 
-async fn propose_for_ever(directory: &Path, again: Vec<u64>, next: u64) {
-    tell("starting", 0);
+async fn propose_forever(directory: &Path, again: Vec<u64>, next: u64) {
+    report("starting", 0);
     let node: Arc<RaftNode> = start(directory).await;
-    let founded = read(&*node, |state| LedgerView::new(state).settings()).unwrap();
-    if founded.is_none() {
-        found(&node).await;
+    let settings = read(&*node, |state| LedgerView::new(state).settings()).unwrap();
+    if settings.is_none() {
+        init_ledger(&node).await;
     }
     let sequences = stream::iter(again.into_iter().chain(next..));
     sequences
         .for_each_concurrent(CONCURRENCY, |sequence| {
             let node = node.clone();
             async move {
-                tell("proposing", sequence);
+                report("proposing", sequence);
                 let outcome = credit(&node, sequence).await.unwrap().outcome;
                 match outcome {
                     Outcome::SharesCredited { credited: 1, .. } | Outcome::AlreadyCredited => {
-                        tell("acknowledged", sequence);
+                        report("acknowledged", sequence);
                     }
                     other => panic!("batch {sequence}: {other:?}"),
                 }

@@ -1,4 +1,4 @@
-//! Nodes and clusters within one process.
+//! In-process tests of single nodes and clusters.
 
 #![forbid(unsafe_code)]
 #![allow(clippy::unwrap_used, reason = "a failed step is a failed test")]
@@ -6,10 +6,12 @@
 mod cluster;
 mod coins;
 mod common;
+mod discovery;
+mod distance;
 mod divergence;
 mod joining;
 mod kill;
 mod node;
 mod outcomes;
+mod reverted;
 mod versions;
-mod whereabouts;

@@ -1,4 +1,4 @@
-//! A node that runs alone: proposing, reading, watching, restarting, failing.
+//! Standalone node tests: proposals, reads, watching, restarts and failures.
 
 use std::io;
 use std::sync::Arc;
@@ -18,8 +18,8 @@ use raftpool_store::Fault;
 
 const DEADLINE: Duration = Duration::from_secs(30);
 
-/// A node that runs alone gets less time than a cluster.
-async fn in_time<T>(wait: impl Future<Output = T>) -> T {
+/// Applies the standalone deadline, which is shorter than a cluster's.
+async fn with_deadline<T>(wait: impl Future<Output = T>) -> T {
     tokio::time::timeout(DEADLINE, wait).await.unwrap()
 }
 
@@ -28,7 +28,7 @@ async fn proposed_command_is_applied_and_read_back() {
     let directory = tempfile::tempdir().unwrap();
     let node = start(directory.path()).await;
     assert!(node.leadership().is_leader());
-    found(&node).await;
+    init_ledger(&node).await;
     let committed = credit(&node, 1).await.unwrap();
     assert_one_credited(&committed);
     assert_eq!(committed.term, node.leadership().term);
@@ -43,34 +43,28 @@ async fn proposed_command_is_applied_and_read_back() {
     assert_eq!(status.voters, [1]);
     assert_eq!(status.proposals.committed, 3);
     assert_eq!(status.in_flight, 0);
-    assert!(
-        status.log.sync.count >= 3 && status.log.entries >= 3,
-        "{status:?}"
-    );
+    assert!(status.log.sync.count >= 3 && status.log.entries >= 3, "{status:?}");
     node.shutdown().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn restarted_node_has_the_ledger_and_still_knows_repeated_batches() {
+async fn restarted_node_keeps_its_ledger_and_detects_duplicate_batches() {
     let directory = tempfile::tempdir().unwrap();
     let node = start(directory.path()).await;
-    found(&node).await;
+    init_ledger(&node).await;
     credit_up_to(&node, 20).await;
     let (before, term) = (summary(&node), node.leadership().term);
     node.shutdown().await;
     assert_eq!(node.status().role, Role::Stopped);
-    let refused = credit(&node, 21).await.unwrap_err();
-    assert!(matches!(refused, ProposeError::Stopped(_)), "{refused}");
+    let error = credit(&node, 21).await.unwrap_err();
+    assert!(matches!(error, ProposeError::Stopped(_)), "{error}");
     assert!(node.linearize().await.is_err());
 
-    // The old handle is still there; the directory must be free all the same.
+    // The directory must be released even though the old handle still exists.
     let restarted = start(directory.path()).await;
     assert_eq!(summary(&restarted), before);
     assert!(restarted.leadership().term > term);
-    assert_eq!(
-        credit(&restarted, 7).await.unwrap().outcome,
-        Outcome::AlreadyCredited
-    );
+    assert_eq!(credit(&restarted, 7).await.unwrap().outcome, Outcome::AlreadyCredited);
     let next = credit(&restarted, 21).await.unwrap();
     assert_one_credited(&next);
     restarted.shutdown().await;
@@ -80,11 +74,11 @@ async fn restarted_node_has_the_ledger_and_still_knows_repeated_batches() {
 async fn state_that_was_lost_is_replayed_from_the_log() {
     let directory = tempfile::tempdir().unwrap();
     let node = start(directory.path()).await;
-    found(&node).await;
+    init_ledger(&node).await;
     credit_up_to(&node, 20).await;
     let before = summary(&node);
     node.shutdown().await;
-    // What a power cut may do to writes that were never synced.
+    // Simulate a power failure that loses all unsynced writes.
     std::fs::remove_dir_all(directory.path().join("state")).unwrap();
     let restarted = start(directory.path()).await;
     assert_eq!(summary(&restarted), before);
@@ -92,17 +86,15 @@ async fn state_that_was_lost_is_replayed_from_the_log() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn watcher_is_told_the_present_and_then_what_is_applied() {
+async fn watcher_receives_current_state_then_applied_indexes() {
     let directory = tempfile::tempdir().unwrap();
     let node = start(directory.path()).await;
-    found(&node).await;
+    init_ledger(&node).await;
     let mut events = node.watch();
     let first = events.next().await.unwrap();
     assert!(matches!(first, ClusterEvent::Leadership(leadership) if leadership.is_leader()));
     let second = events.next().await.unwrap();
-    let ClusterEvent::Applied { index: present } = second else {
-        panic!("{second:?}")
-    };
+    let ClusterEvent::Applied { index: present } = second else { panic!("{second:?}") };
     let mut last = present;
     for sequence in 1..=30 {
         last = credit(&node, sequence).await.unwrap().index;
@@ -129,52 +121,39 @@ async fn command_no_node_could_apply_is_not_accepted() {
     config.command_bytes_max = 2_000;
     let node = RaftNode::start(config).await.unwrap();
     let good = command(change_settings(sample_settings()));
-    let too_large = Command {
-        author: "x".repeat(2_000),
-        ..good.clone()
-    };
-    for bad in [
-        Command {
-            format: 77,
-            ..good.clone()
-        },
-        Command { body: None, ..good },
-        too_large,
-    ] {
-        let refused = node.propose(bad).await.unwrap_err();
-        assert!(matches!(refused, ProposeError::NotAccepted(_)), "{refused}");
+    let too_large = Command { author: "x".repeat(2_000), ..good.clone() };
+    for bad in [Command { format: 77, ..good.clone() }, Command { body: None, ..good }, too_large] {
+        let error = node.propose(bad).await.unwrap_err();
+        assert!(matches!(error, ProposeError::NotAccepted(_)), "{error}");
     }
-    found(&node).await;
+    init_ledger(&node).await;
     assert!(fatal.lock().unwrap().is_empty());
     node.shutdown().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn directory_of_another_node_or_in_use_is_refused() {
+async fn directory_of_another_node_or_in_use_is_rejected() {
     let directory = tempfile::tempdir().unwrap();
     let node = start(directory.path()).await;
-    let refused = RaftNode::start(config(directory.path()).0)
-        .await
-        .err()
-        .unwrap();
-    assert!(matches!(refused, RaftNodeError::Store(_)), "{refused}");
+    let error = RaftNode::start(config(directory.path()).0).await.err().unwrap();
+    assert!(matches!(error, RaftNodeError::Store(_)), "{error}");
     node.shutdown().await;
     let mut other = config(directory.path()).0;
     other.identity.node_id = 2;
-    let refused = RaftNode::start(other).await.err().unwrap();
-    assert_says(std::error::Error::source(&refused).unwrap(), "node 1");
+    let error = RaftNode::start(other).await.err().unwrap();
+    assert_contains(std::error::Error::source(&error).unwrap(), "node 1");
     start(directory.path()).await.shutdown().await;
 }
 
 /// A disk that fails or hangs on demand.
 #[derive(Default)]
-struct Disk {
+struct FaultyDisk {
     fails: AtomicBool,
     hangs: AtomicBool,
     state_fails: AtomicBool,
 }
 
-impl Fault for Disk {
+impl Fault for FaultyDisk {
     fn before_log_sync(&self) -> io::Result<()> {
         while self.hangs.load(Ordering::SeqCst) {
             std::thread::yield_now();
@@ -194,15 +173,16 @@ impl Fault for Disk {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn node_with_a_failed_disk_has_stopped_and_says_so() {
-    let switches: [fn(&Disk) -> &AtomicBool; 2] = [|disk| &disk.fails, |disk| &disk.state_fails];
+async fn disk_failure_stops_the_node_with_a_reason() {
+    let switches: [fn(&FaultyDisk) -> &AtomicBool; 2] =
+        [|disk| &disk.fails, |disk| &disk.state_fails];
     for fails in switches {
         let directory = tempfile::tempdir().unwrap();
         let (mut config, fatal) = config(directory.path());
-        let disk = Arc::new(Disk::default());
+        let disk = Arc::new(FaultyDisk::default());
         config.fault = Some(disk.clone());
         let node = RaftNode::start(config).await.unwrap();
-        found(&node).await;
+        init_ledger(&node).await;
         credit(&node, 1).await.unwrap();
         fails(&disk).store(true, Ordering::SeqCst);
         let during = credit(&node, 2).await.unwrap_err();
@@ -213,11 +193,7 @@ async fn node_with_a_failed_disk_has_stopped_and_says_so() {
         assert_eq!(fatal.lock().unwrap().len(), 1, "told once");
         assert!(!node.leadership().is_leader());
         assert!(node.status().stopped.is_some());
-        assert_eq!(
-            credited(&node, 1),
-            1,
-            "what was acknowledged can still be read"
-        );
+        assert_eq!(credited(&node, 1), 1, "what was acknowledged can still be read");
         node.shutdown().await;
 
         let node = start(directory.path()).await;
@@ -231,12 +207,12 @@ async fn node_with_a_failed_disk_has_stopped_and_says_so() {
 }
 
 /// Starts a node with a short proposal timeout, and makes its disk hang.
-async fn start_with_hanging_disk(mut config: RaftNodeConfig) -> (Arc<RaftNode>, Arc<Disk>) {
+async fn start_with_hanging_disk(mut config: RaftNodeConfig) -> (Arc<RaftNode>, Arc<FaultyDisk>) {
     // The first proposal must not time out, so it is made before the timeout is shortened.
     let node = start(&config.data_directory).await;
-    found(&node).await;
+    init_ledger(&node).await;
     node.shutdown().await;
-    let disk = Arc::new(Disk::default());
+    let disk = Arc::new(FaultyDisk::default());
     config.fault = Some(disk.clone());
     config.propose_timeout = Duration::from_secs(1);
     let node = RaftNode::start(config).await.unwrap();
@@ -244,10 +220,10 @@ async fn start_with_hanging_disk(mut config: RaftNodeConfig) -> (Arc<RaftNode>, 
     (node, disk)
 }
 
-async fn release_disk_and_shut_down(node: &RaftNode, disk: &Disk) {
+async fn release_disk_and_shut_down(node: &RaftNode, disk: &FaultyDisk) {
     disk.hangs.store(false, Ordering::SeqCst);
     let is_idle = async || node.status().in_flight == 0;
-    in_time(wait_until("none is in flight", is_idle)).await;
+    with_deadline(wait_until("none is in flight", is_idle)).await;
     node.shutdown().await;
 }
 
@@ -266,7 +242,7 @@ async fn hanging_disk_makes_outcomes_unknown_and_rejects_overload() {
     for error in second {
         assert!(matches!(&error, ProposeError::NotAccepted(why) if why.starts_with("overloaded")));
     }
-    // Those who stopped waiting have freed nothing: their proposals are still in memory.
+    // Timed-out proposals are still in memory, so they still count as in flight.
     assert_eq!(node.status().in_flight, 4);
     release_disk_and_shut_down(&node, &disk).await;
 }
@@ -278,15 +254,15 @@ async fn hanging_disk_stops_the_node() {
     config.sync_stall_limit = Duration::from_secs(3);
     let (node, disk) = start_with_hanging_disk(config).await;
     credit(&node, 1).await.unwrap_err();
-    in_time(wait_stopped(&node)).await;
+    with_deadline(wait_stopped(&node)).await;
     let is_reported = async || !fatal.lock().unwrap().is_empty();
-    in_time(wait_until("the failure is reported", is_reported)).await;
+    with_deadline(wait_until("the failure is reported", is_reported)).await;
     assert!(fatal.lock().unwrap()[0].contains("the disk is stalled"));
     release_disk_and_shut_down(&node, &disk).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn log_stays_bounded_and_what_was_purged_is_not_missed() {
+async fn log_stays_bounded_and_purging_loses_no_state() {
     let directory = tempfile::tempdir().unwrap();
     let (mut config, _) = config(directory.path());
     config.log_policy = LogPolicy {
@@ -296,36 +272,30 @@ async fn log_stays_bounded_and_what_was_purged_is_not_missed() {
         check_interval: Duration::from_millis(5),
     };
     let node = RaftNode::start(config.clone()).await.unwrap();
-    found(&node).await;
+    init_ledger(&node).await;
     credit_up_to(&node, 400).await;
-    in_time(wait_purged(&node, 250)).await;
-    in_time(wait_until("the log is short", async || {
-        node.status().log.entries < 150
-    }))
-    .await;
+    with_deadline(wait_purged(&node, 250)).await;
+    with_deadline(wait_until("the log is short", async || node.status().log.entries < 150)).await;
     let before = summary(&node);
     node.shutdown().await;
     let node = RaftNode::start(config).await.unwrap();
     assert_eq!(summary(&node), before);
-    assert_eq!(
-        credit(&node, 400).await.unwrap().outcome,
-        Outcome::AlreadyCredited
-    );
+    assert_eq!(credit(&node, 400).await.unwrap().outcome, Outcome::AlreadyCredited);
     assert_eq!(credited(&node, 3), 1);
     node.shutdown().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn proposals_side_by_side_share_their_syncs() {
+async fn concurrent_proposals_share_syncs() {
     let directory = tempfile::tempdir().unwrap();
     let (mut config, _) = config(directory.path());
-    let disk = Arc::new(Disk::default());
+    let disk = Arc::new(FaultyDisk::default());
     config.fault = Some(disk.clone());
     config.propose_timeout = DEADLINE;
     let node = RaftNode::start(config).await.unwrap();
-    found(&node).await;
+    init_ledger(&node).await;
     let before = node.status().log.sync.count;
-    // The first sync is held back: a disk that is faster than the proposals has nothing to share.
+    // Delay the first sync. Otherwise a fast disk could sync each proposal separately.
     disk.hangs.store(true, Ordering::SeqCst);
     let release = async {
         let is_queued = async || node.status().last_log_index >= Some(500);
@@ -341,18 +311,15 @@ async fn proposals_side_by_side_share_their_syncs() {
     node.shutdown().await;
 }
 
-/// Not `tokio::test`: what this looks for blocks threads of the runtime for ever.
+/// Not a `tokio::test`, because the deadlock under test would block the runtime's threads forever.
 #[test]
-fn asking_for_the_status_all_the_time_keeps_nothing_from_going_on() {
+fn polling_status_does_not_block_proposals() {
     let directory = tempfile::tempdir().unwrap();
-    let runtime = tokio::runtime::Builder::new_multi_thread()
-        .worker_threads(2)
-        .enable_all()
-        .build()
-        .unwrap();
+    let runtime =
+        tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap();
     let node = runtime.block_on(async {
         let node = start(directory.path()).await;
-        found(&node).await;
+        init_ledger(&node).await;
         node
     });
     let is_over = Arc::new(AtomicBool::new(false));
@@ -372,7 +339,7 @@ fn asking_for_the_status_all_the_time_keeps_nothing_from_going_on() {
             done.send(()).unwrap();
         }
     });
-    // The deadline is for each proposal: a busy machine is slow, but does not stand still.
+    // The deadline applies per proposal, because a busy machine is slow but still makes progress.
     let ended = (1..=2_000).try_for_each(|_| progress.recv_timeout(DEADLINE));
     is_over.store(true, Ordering::Relaxed);
     if ended.is_ok() {

@@ -1,4 +1,4 @@
-//! File operations that survive a power cut, and what they make is for the owner's eyes alone.
+//! Crash-safe file operations. Created files and directories are accessible only to their owner.
 
 use std::fs::{self, DirBuilder, File, OpenOptions, Permissions};
 use std::io::Write;
@@ -7,38 +7,32 @@ use std::path::{Path, PathBuf};
 
 use crate::error::StoreError;
 
-/// Directories are for their owner alone, whatever the process's umask says.
+/// Owner-only directory mode, regardless of the umask.
 const DIRECTORY_MODE: u32 = 0o700;
-/// So are files.
+/// Owner-only file mode.
 const FILE_MODE: u32 = 0o600;
-/// The bits that let anybody but the owner in.
-const OTHERS: u32 = 0o077;
+/// Permission bits of the group and others.
+const NON_OWNER_BITS: u32 = 0o077;
 
-/// Makes `path` hold `content`, all or nothing: written beside it, synced, and renamed over it.
+/// Atomically replaces `path` by writing a temporary file next to it, syncing it and renaming it.
 pub(crate) fn write_atomically(path: &Path, content: &[u8]) -> Result<(), StoreError> {
     let temporary = path.with_extension("tmp");
     let mut file = create(&temporary)?;
-    file.write_all(content)
-        .map_err(StoreError::file("write", &temporary))?;
-    file.sync_all()
-        .map_err(StoreError::file("sync", &temporary))?;
+    file.write_all(content).map_err(StoreError::file("write", &temporary))?;
+    file.sync_all().map_err(StoreError::file("sync", &temporary))?;
     drop(file);
     fs::rename(&temporary, path).map_err(StoreError::file("rename to", path))?;
     sync_parent(path)
 }
 
-/// An empty file, whether there was one or not.
+/// Creates a file, or truncates an existing one.
 pub(crate) fn create(path: &Path) -> Result<File, StoreError> {
-    let file = OpenOptions::new()
-        .write(true)
-        .create(true)
-        .truncate(true)
-        .mode(FILE_MODE)
-        .open(path);
+    let file =
+        OpenOptions::new().write(true).create(true).truncate(true).mode(FILE_MODE).open(path);
     file.map_err(StoreError::file("create", path))
 }
 
-/// Makes names created, renamed or removed in the directory of `path` durable.
+/// Syncs the parent directory of `path`, making creations, renames and removals in it durable.
 pub(crate) fn sync_parent(path: &Path) -> Result<(), StoreError> {
     match path.parent() {
         Some(parent) if !parent.as_os_str().is_empty() => sync(parent),
@@ -46,14 +40,12 @@ pub(crate) fn sync_parent(path: &Path) -> Result<(), StoreError> {
     }
 }
 
-/// Makes the content of a file, or the names in a directory, durable.
+/// Syncs a file's contents or a directory's entries.
 pub(crate) fn sync(path: &Path) -> Result<(), StoreError> {
-    File::open(path)
-        .and_then(|file| file.sync_all())
-        .map_err(StoreError::file("sync", path))
+    File::open(path).and_then(|file| file.sync_all()).map_err(StoreError::file("sync", path))
 }
 
-/// Makes a directory, durably, if it does not exist.
+/// Durably creates a directory if it does not exist.
 pub(crate) fn create_directory(path: &Path) -> Result<(), StoreError> {
     if path.is_dir() {
         return Ok(());
@@ -71,19 +63,18 @@ pub(crate) fn create_directory_unsynced(path: &Path) -> Result<(), StoreError> {
         .map_err(StoreError::file("create directory", path))
 }
 
-/// Takes a directory that is there already away from everybody but its owner. Where this process may
-/// not do that, the operator is told.
-pub(crate) fn keep_private(path: &Path) {
+/// Restricts an existing directory to its owner. Logs a warning if that fails.
+pub(crate) fn restrict_permissions(path: &Path) {
     let Ok(found) = fs::metadata(path) else {
         return;
     };
     let mode = found.permissions().mode();
-    if mode & OTHERS == 0 {
+    if mode & NON_OWNER_BITS == 0 {
         return;
     }
-    let mended = fs::set_permissions(path, Permissions::from_mode(mode & !OTHERS & 0o7777));
+    let result = fs::set_permissions(path, Permissions::from_mode(mode & !NON_OWNER_BITS & 0o7777));
     let path = path.display();
-    match mended {
+    match result {
         Ok(()) => {
             tracing::info!(%path, "directory was accessible to other users; permissions restricted")
         }
@@ -95,7 +86,7 @@ pub(crate) fn keep_private(path: &Path) {
     }
 }
 
-/// Removes a directory and all in it; it may be missing.
+/// Removes a directory recursively, if it exists.
 pub(crate) fn remove_directory(path: &Path) -> Result<(), StoreError> {
     match fs::remove_dir_all(path) {
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(()),
@@ -103,7 +94,7 @@ pub(crate) fn remove_directory(path: &Path) -> Result<(), StoreError> {
     }
 }
 
-/// The names in a directory, sorted; names that are not text are left out.
+/// Returns the sorted names in a directory, omitting those that are not valid UTF-8.
 pub(crate) fn names(directory: &Path) -> Result<Vec<String>, StoreError> {
     let failed = |source| StoreError::file("list", directory)(source);
     let mut names = Vec::new();
@@ -114,7 +105,7 @@ pub(crate) fn names(directory: &Path) -> Result<Vec<String>, StoreError> {
     Ok(names)
 }
 
-/// A second name for an immutable file, or a copy where the file system offers none.
+/// Hard-links an immutable file, or copies it if linking fails.
 pub(crate) fn link_or_copy(from: &Path, to: &Path) -> Result<(), StoreError> {
     if fs::hard_link(from, to).is_ok() {
         return Ok(());
@@ -122,16 +113,16 @@ pub(crate) fn link_or_copy(from: &Path, to: &Path) -> Result<(), StoreError> {
     copy(from, to)
 }
 
-/// A durable copy.
+/// Copies a file and syncs the copy.
 pub(crate) fn copy(from: &Path, to: &Path) -> Result<(), StoreError> {
     fs::copy(from, to).map_err(StoreError::file("copy to", to))?;
-    // It has the mode of what it was copied from, which an older program may have made.
+    // The copy inherits the source's mode, which an older version may have left too permissive.
     fs::set_permissions(to, Permissions::from_mode(FILE_MODE))
         .map_err(StoreError::file("protect", to))?;
     sync(to)
 }
 
-/// The lock on a data directory; the system releases it when the process ends, however it ends.
+/// A lock on a data directory. The OS releases it when the process exits for any reason.
 #[derive(Debug)]
 pub(crate) struct DirectoryLock {
     _file: File,
@@ -140,20 +131,16 @@ pub(crate) struct DirectoryLock {
 impl DirectoryLock {
     pub(crate) fn acquire(directory: &Path) -> Result<Self, StoreError> {
         let path: PathBuf = directory.join("LOCK");
-        let file = File::options()
-            .create(true)
-            .truncate(false)
-            .write(true)
-            .mode(FILE_MODE)
-            .open(&path);
+        let file =
+            File::options().create(true).truncate(false).write(true).mode(FILE_MODE).open(&path);
         let file = file.map_err(StoreError::file("open", &path))?;
         let locked = file.try_lock();
         Self::of(directory, path, file, locked)
     }
 
-    /// Keeps whoever writes away while somebody looks, without making or changing a file; `None` in a
-    /// directory that was never locked.
-    pub(crate) fn share(directory: &Path) -> Result<Option<Self>, StoreError> {
+    /// Acquires a shared lock that excludes writers, without creating or modifying any file.
+    /// Returns `None` if the directory was never locked.
+    pub(crate) fn acquire_shared(directory: &Path) -> Result<Option<Self>, StoreError> {
         let path = directory.join("LOCK");
         match File::open(&path) {
             Ok(file) => {
@@ -173,9 +160,9 @@ impl DirectoryLock {
     ) -> Result<Self, StoreError> {
         match locked {
             Ok(()) => Ok(Self { _file: file }),
-            Err(fs::TryLockError::WouldBlock) => Err(StoreError::InUse {
-                path: directory.to_owned(),
-            }),
+            Err(fs::TryLockError::WouldBlock) => {
+                Err(StoreError::InUse { path: directory.to_owned() })
+            }
             Err(fs::TryLockError::Error(source)) => Err(StoreError::file("lock", path)(source)),
         }
     }

@@ -1,4 +1,4 @@
-//! The header of a data directory: read before anything else in it.
+//! The data directory's header, which is read before anything else in the directory.
 
 use std::fs;
 use std::io::ErrorKind;
@@ -9,46 +9,45 @@ use hex::FromHex;
 use crate::error::StoreError;
 use crate::files;
 
-/// Version of everything below the data directory. A program refuses directories of newer ones.
+/// Format version of the data directory. Directories with a newer version are rejected.
 ///
-/// Version 1 had a ledger without a journal, version 2 one without work over time. No release has
-/// written them, and they cannot be carried over: what happened when cannot be made up afterwards.
+/// Version 1 had no journal and version 2 had no work history. No release wrote them, and they
+/// cannot be migrated because the history cannot be reconstructed.
 ///
-/// When this rises, the way from the version before belongs into `claim`: it runs once at each start, under
-/// the directory's lock and before a database is opened. The header is to be written last, so that a way that
-/// was broken off is gone again from its beginning. The directory that each version has left is kept in
-/// `tests/testdata/data-directories`.
+/// When this version increases, add the migration to `claim`, which runs once per start, under the
+/// directory lock and before any database is opened. Write the header last, so that an interrupted
+/// migration restarts from the beginning. `tests/testdata/data-directories` holds a directory
+/// written by each version.
 pub const FORMAT_VERSION: u32 = 3;
 
 const MAGIC: &str = "raftpool-data";
 const FILE_NAME: &str = "FORMAT";
 
-/// Whose data a directory holds.
+/// The cluster and node that own a data directory.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Identity {
-    /// Chosen at random when the cluster was made.
+    /// Chosen randomly when the cluster is created.
     pub cluster_id: [u8; 16],
-    /// The node; never used for another one.
+    /// Never reused for another node.
     pub node_id: u64,
 }
 
-/// Whose data `directory` holds, or `None` when it is new. Takes no lock.
+/// Returns the identity stored in `directory`, or `None` if the directory is new. Takes no lock.
 ///
 /// # Errors
-/// When the header is damaged, of a newer version, or missing beside existing databases.
+///
+/// Fails if the header is corrupt, has an unsupported version, or is missing although databases
+/// exist.
 pub fn stored_identity(directory: &Path) -> Result<Option<Identity>, StoreError> {
     let path = directory.join(FILE_NAME);
     match fs::read(&path) {
         Ok(bytes) => parse(directory, &path, &bytes).map(Some),
         Err(error) if error.kind() == ErrorKind::NotFound => {
-            let has_databases = ["raft", "state"]
-                .iter()
-                .any(|name| directory.join(name).exists());
+            let has_databases = ["raft", "state"].iter().any(|name| directory.join(name).exists());
             match has_databases {
-                true => Err(StoreError::MissingHeader {
-                    directory: directory.into(),
-                    header: path,
-                }),
+                true => {
+                    Err(StoreError::MissingHeader { directory: directory.into(), header: path })
+                }
                 false => Ok(None),
             }
         }
@@ -56,7 +55,7 @@ pub fn stored_identity(directory: &Path) -> Result<Option<Identity>, StoreError>
     }
 }
 
-/// Checks that the directory belongs to `identity`, or makes it so when it is new.
+/// Checks that the directory belongs to `identity`, or assigns it if it is new.
 pub(crate) fn claim(directory: &Path, identity: Identity) -> Result<(), StoreError> {
     let Some(found) = stored_identity(directory)? else {
         return replace(directory, identity);
@@ -72,26 +71,22 @@ pub(crate) fn claim(directory: &Path, identity: Identity) -> Result<(), StoreErr
     Ok(())
 }
 
-/// Makes the directory another identity's, whoever it belonged to.
+/// Assigns the directory to `identity`, regardless of its previous owner.
 pub(crate) fn replace(directory: &Path, identity: Identity) -> Result<(), StoreError> {
     files::write_atomically(&directory.join(FILE_NAME), render(identity).as_bytes())
 }
 
-/// Refuses what is of another on-disk version.
+/// Rejects any on-disk version other than the current one.
 pub(crate) fn check_version(path: &Path, found: u32) -> Result<(), StoreError> {
     let path = path.to_owned();
     match found {
         FORMAT_VERSION => Ok(()),
         ..FORMAT_VERSION => Err(StoreError::OlderVersion { path, found }),
-        _ => Err(StoreError::NewerVersion {
-            path,
-            found,
-            supported: FORMAT_VERSION,
-        }),
+        _ => Err(StoreError::NewerVersion { path, found, supported: FORMAT_VERSION }),
     }
 }
 
-/// Refuses what belongs to another cluster.
+/// Rejects data that belongs to another cluster.
 pub(crate) fn check_cluster(
     path: &Path,
     found: [u8; 16],
@@ -109,14 +104,11 @@ pub(crate) fn check_cluster(
 
 fn render(identity: Identity) -> String {
     let cluster = hex::encode(identity.cluster_id);
-    let body = format!(
-        "{MAGIC} {FORMAT_VERSION}\ncluster {cluster}\nnode {}\n",
-        identity.node_id
-    );
-    format!("{body}check {}\n", check_of(&body))
+    let body = format!("{MAGIC} {FORMAT_VERSION}\ncluster {cluster}\nnode {}\n", identity.node_id);
+    format!("{body}check {}\n", checksum(&body))
 }
 
-fn check_of(body: &str) -> String {
+fn checksum(body: &str) -> String {
     blake3::hash(body.as_bytes()).to_hex()[..16].to_owned()
 }
 
@@ -128,47 +120,33 @@ fn parse(directory: &Path, path: &Path, bytes: &[u8]) -> Result<Identity, StoreE
     let text = std::str::from_utf8(bytes).map_err(|_| damaged("not a text file"))?;
     let mut lines = text.lines();
     let mut value_of = |name: &str| {
-        let line = lines
-            .next()
-            .ok_or_else(|| damaged(&format!("missing line `{name}`")))?;
-        let value = line
-            .strip_prefix(name)
-            .and_then(|rest| rest.strip_prefix(' '));
+        let line = lines.next().ok_or_else(|| damaged(&format!("missing line `{name}`")))?;
+        let value = line.strip_prefix(name).and_then(|rest| rest.strip_prefix(' '));
         value.ok_or_else(|| damaged(&format!("expected `{name} ...`, found `{line}`")))
     };
     let version = value_of(MAGIC)?;
-    let version: u32 = version
-        .parse()
-        .map_err(|_| damaged("the version is not a number"))?;
+    let version: u32 = version.parse().map_err(|_| damaged("the version is not a number"))?;
     if version == 0 {
         return Err(damaged("invalid version 0"));
     }
-    // Asked before all else: a newer version may have other lines.
+    // Check the version first, because a newer version may have different lines.
     check_version(directory, version)?;
     let cluster_id = FromHex::from_hex(value_of("cluster")?);
     let cluster_id = cluster_id.map_err(|_| damaged("invalid cluster ID: expected 16 bytes"))?;
-    let node_id = value_of("node")?
-        .parse()
-        .map_err(|_| damaged("the node ID is not a number"))?;
+    let node_id = value_of("node")?.parse().map_err(|_| damaged("the node ID is not a number"))?;
     let check = value_of("check")?;
     let body_end = text.rfind("check ").unwrap_or_default();
-    if check != check_of(&text[..body_end]) {
+    if check != checksum(&text[..body_end]) {
         return Err(damaged("checksum mismatch"));
     }
-    Ok(Identity {
-        cluster_id,
-        node_id,
-    })
+    Ok(Identity { cluster_id, node_id })
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    const IDENTITY: Identity = Identity {
-        cluster_id: [7; 16],
-        node_id: 3,
-    };
+    const IDENTITY: Identity = Identity { cluster_id: [7; 16], node_id: 3 };
 
     fn read(content: &str) -> Result<Option<Identity>, StoreError> {
         let directory = tempfile::tempdir().unwrap();
@@ -177,12 +155,12 @@ mod tests {
     }
 
     #[test]
-    fn header_written_is_read_back() {
+    fn header_round_trips() {
         assert_eq!(read(&render(IDENTITY)).unwrap(), Some(IDENTITY));
     }
 
     #[test]
-    fn every_changed_byte_of_a_header_is_noticed() {
+    fn any_corrupt_header_byte_is_detected() {
         let good = render(IDENTITY);
         for position in 0..good.len() - 1 {
             let mut bytes = good.clone().into_bytes();
@@ -202,11 +180,7 @@ mod tests {
         let error = read("raftpool-data 9\nsomething else\n").unwrap_err();
         assert!(matches!(
             error,
-            StoreError::NewerVersion {
-                found: 9,
-                supported: FORMAT_VERSION,
-                ..
-            }
+            StoreError::NewerVersion { found: 9, supported: FORMAT_VERSION, .. }
         ));
         assert!(error.to_string().contains("run the newer binary"));
     }
@@ -222,21 +196,14 @@ mod tests {
         node.node_id = 4;
         cluster.cluster_id = [8; 16];
         let other_node = claim(path, node).unwrap_err();
-        assert!(matches!(
-            other_node,
-            StoreError::WrongNode {
-                found: 3,
-                expected: 4,
-                ..
-            }
-        ));
+        assert!(matches!(other_node, StoreError::WrongNode { found: 3, expected: 4, .. }));
         let other = claim(path, cluster).unwrap_err();
         assert!(matches!(other, StoreError::WrongCluster { .. }));
         assert!(other.to_string().contains(&hex::encode([7; 16])));
     }
 
     #[test]
-    fn databases_without_header_are_refused() {
+    fn databases_without_header_are_rejected() {
         let directory = tempfile::tempdir().unwrap();
         fs::create_dir(directory.path().join("state")).unwrap();
         let error = stored_identity(directory.path()).unwrap_err();

@@ -1,7 +1,8 @@
-//! How entries, votes and positions are encoded on disk, and on the way to other nodes: protobuf
-//! behind a CRC-32C.
+//! Encoding of entries, votes and positions on disk and on the wire: protobuf prefixed with a
+//! CRC-32C.
 //!
-//! Tags are never reused. openraft's own serialization is not used: it may change with a release.
+//! Tags are never reused. openraft's own serialization is not used, because it may change between
+//! releases.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -82,14 +83,13 @@ struct EntryRecord {
 enum PayloadRecord {
     #[prost(bool, tag = "2")]
     Blank(bool),
-    /// An encoded [`Command`]; kept apart so that encoding does not have to copy the message.
+    /// An encoded [`Command`]. Stored as bytes so that encoding does not have to clone the message.
     #[prost(bytes = "vec", tag = "3")]
     Command(Vec<u8>),
     #[prost(message, tag = "4")]
     Membership(MembershipRecord),
 }
 
-/// Encodes a log entry.
 pub fn encode_entry(entry: &Entry) -> Vec<u8> {
     let payload = match &entry.payload {
         EntryPayload::Blank => PayloadRecord::Blank(true),
@@ -100,7 +100,7 @@ pub fn encode_entry(entry: &Entry) -> Vec<u8> {
             PayloadRecord::Membership(membership_record(membership))
         }
     };
-    seal(&EntryRecord {
+    encode_checksummed(&EntryRecord {
         log_id: Some(log_id_record(&entry.log_id)),
         payload: Some(payload),
     })
@@ -110,26 +110,18 @@ pub fn encode_entry(entry: &Entry) -> Vec<u8> {
 pub(crate) fn decode_entry_at(index: u64, bytes: &[u8]) -> Result<Entry, StoreError> {
     let entry = decode_entry(bytes)?;
     if entry.log_id.index() != index {
-        let problem = format!(
-            "{} is stored under the key of entry {index}",
-            entry.log_id.index()
-        );
+        let problem = format!("{} is stored under the key of entry {index}", entry.log_id.index());
         return Err(StoreError::damaged("log entry", problem));
     }
     Ok(entry)
 }
 
-/// Decodes a log entry.
-///
-/// # Errors
-/// When the record is damaged, or holds what this program does not know.
+/// Decodes a log entry. Fails if the record is corrupt or has an unsupported payload.
 pub fn decode_entry(bytes: &[u8]) -> Result<Entry, StoreError> {
     const WHAT: &str = "log entry";
-    let record: EntryRecord = open(WHAT, bytes)?;
-    let log_id = record
-        .log_id
-        .map(log_id_of)
-        .ok_or_else(|| StoreError::damaged(WHAT, "missing log ID"))?;
+    let record: EntryRecord = decode_checksummed(WHAT, bytes)?;
+    let log_id =
+        record.log_id.map(log_id_of).ok_or_else(|| StoreError::damaged(WHAT, "missing log ID"))?;
     let payload = match record.payload {
         Some(PayloadRecord::Blank(_)) => EntryPayload::Blank,
         Some(PayloadRecord::Command(bytes)) => {
@@ -143,44 +135,31 @@ pub fn decode_entry(bytes: &[u8]) -> Result<Entry, StoreError> {
     Ok(Entry { log_id, payload })
 }
 
-/// Encodes a vote.
 pub fn encode_vote(vote: &Vote) -> Vec<u8> {
     let leader = &vote.leader_id;
     let (term, node_id) = (leader.term, leader.node_id);
-    seal(&VoteRecord {
-        term,
-        node_id,
-        committed: vote.committed,
-    })
+    encode_checksummed(&VoteRecord { term, node_id, committed: vote.committed })
 }
 
-/// Decodes a vote.
-///
-/// # Errors
-/// When the record is damaged.
 pub fn decode_vote(bytes: &[u8]) -> Result<Vote, StoreError> {
-    let record: VoteRecord = open("vote", bytes)?;
+    let record: VoteRecord = decode_checksummed("vote", bytes)?;
     let mut vote = Vote::new(record.term, record.node_id);
     vote.committed = record.committed;
     Ok(vote)
 }
 
-/// Encodes a position in the log.
 pub fn encode_log_id(log_id: &LogId) -> Vec<u8> {
-    seal(&log_id_record(log_id))
+    encode_checksummed(&log_id_record(log_id))
 }
 
-/// Decodes a position in the log; `what` it is appears in the error.
-///
-/// # Errors
-/// When the record is damaged.
+/// Decodes a log position. `what` names the record in errors.
 pub fn decode_log_id(what: &'static str, bytes: &[u8]) -> Result<LogId, StoreError> {
-    Ok(log_id_of(open::<LogIdRecord>(what, bytes)?))
+    Ok(log_id_of(decode_checksummed::<LogIdRecord>(what, bytes)?))
 }
 
 /// Encodes a membership with its position.
 pub(crate) fn encode_membership(stored: &StoredMembership) -> Vec<u8> {
-    seal(&StoredMembershipRecord {
+    encode_checksummed(&StoredMembershipRecord {
         log_id: stored.log_id().as_ref().map(log_id_record),
         membership: Some(membership_record(stored.membership())),
     })
@@ -188,25 +167,25 @@ pub(crate) fn encode_membership(stored: &StoredMembership) -> Vec<u8> {
 
 /// Decodes a membership with its position.
 pub(crate) fn decode_membership(bytes: &[u8]) -> Result<StoredMembership, StoreError> {
-    let record: StoredMembershipRecord = open("membership", bytes)?;
+    let record: StoredMembershipRecord = decode_checksummed("membership", bytes)?;
     let membership = membership_of(record.membership.unwrap_or_default())?;
-    Ok(StoredMembership::new(
-        record.log_id.map(log_id_of),
-        membership,
-    ))
+    Ok(StoredMembership::new(record.log_id.map(log_id_of), membership))
 }
 
-fn seal(record: &impl Message) -> Vec<u8> {
+fn encode_checksummed(record: &impl Message) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(4 + record.encoded_len());
     bytes.extend_from_slice(&[0; 4]);
-    // Writing into a vector that grows cannot fail.
+    // Encoding into a growable vector cannot fail.
     record.encode_raw(&mut bytes);
     let checksum = crc32c::crc32c(&bytes[4..]).to_le_bytes();
     bytes[..4].copy_from_slice(&checksum);
     bytes
 }
 
-fn open<R: Message + Default>(what: &'static str, bytes: &[u8]) -> Result<R, StoreError> {
+fn decode_checksummed<R: Message + Default>(
+    what: &'static str,
+    bytes: &[u8],
+) -> Result<R, StoreError> {
     let Some((checksum, body)) = bytes.split_first_chunk::<4>() else {
         return Err(StoreError::damaged(what, "shorter than its checksum"));
     };
@@ -218,11 +197,7 @@ fn open<R: Message + Default>(what: &'static str, bytes: &[u8]) -> Result<R, Sto
 
 fn log_id_record(log_id: &LogId) -> LogIdRecord {
     let leader = log_id.committed_leader_id();
-    LogIdRecord {
-        term: leader.term,
-        node_id: leader.node_id,
-        index: log_id.index(),
-    }
+    LogIdRecord { term: leader.term, node_id: leader.node_id, index: log_id.index() }
 }
 
 fn log_id_of(record: LogIdRecord) -> LogId {
@@ -232,19 +207,14 @@ fn log_id_of(record: LogIdRecord) -> LogId {
 
 fn membership_record(membership: &Membership) -> MembershipRecord {
     let configs = membership.get_joint_config().iter();
-    let configs = configs.map(|ids| VotersRecord {
-        node_ids: ids.iter().copied().collect(),
-    });
+    let configs = configs.map(|ids| VotersRecord { node_ids: ids.iter().copied().collect() });
     let nodes = membership.nodes().map(|(node_id, node)| NodeRecord {
         node_id: *node_id,
         peer_address: node.peer_address.clone(),
         ids_up_to: node.ids_up_to,
         certificates_from_ms: node.certificates_from_ms,
     });
-    MembershipRecord {
-        configs: configs.collect(),
-        nodes: nodes.collect(),
-    }
+    MembershipRecord { configs: configs.collect(), nodes: nodes.collect() }
 }
 
 fn membership_of(record: MembershipRecord) -> Result<Membership, StoreError> {
@@ -270,11 +240,7 @@ mod tests {
     use super::*;
 
     fn position(term: u64, index: u64) -> LogId {
-        log_id_of(LogIdRecord {
-            term,
-            node_id: 1,
-            index,
-        })
+        log_id_of(LogIdRecord { term, node_id: 1, index })
     }
 
     type Payload = EntryPayload<Proposal, u64, PoolNode>;
@@ -292,7 +258,7 @@ mod tests {
         }))
     }
 
-    /// Members whose certificates from before a time are revoked, or with 0 nobody's.
+    /// Returns a membership that revokes certificates issued before the given time. 0 revokes none.
     fn membership(certificates_from_ms: u64) -> Membership {
         let node = |id| PoolNode {
             peer_address: format!("node{id}:7"),
@@ -305,19 +271,16 @@ mod tests {
     }
 
     #[test]
-    fn entries_of_each_kind_are_read_back() {
-        for payload in [
-            EntryPayload::Blank,
-            command(),
-            EntryPayload::Membership(membership(5_000)),
-        ] {
+    fn entries_of_each_kind_round_trip() {
+        for payload in [EntryPayload::Blank, command(), EntryPayload::Membership(membership(5_000))]
+        {
             let entry = entry(payload);
             assert_eq!(decode_entry_at(7, &encode_entry(&entry)).unwrap(), entry);
         }
     }
 
     #[test]
-    fn every_flipped_bit_of_an_entry_is_noticed() {
+    fn any_flipped_bit_of_an_entry_is_detected() {
         let payload = EntryPayload::Membership(membership(5_000));
         let bytes = encode_entry(&entry(payload));
         for bit in 0..bytes.len() * 8 {
@@ -328,13 +291,13 @@ mod tests {
     }
 
     #[test]
-    fn entry_under_another_key_is_refused() {
+    fn entry_under_the_wrong_key_is_rejected() {
         let bytes = encode_entry(&entry(EntryPayload::Blank));
         assert!(decode_entry_at(8, &bytes).is_err());
     }
 
     #[test]
-    fn votes_and_memberships_are_read_back() {
+    fn votes_and_memberships_round_trip() {
         for vote in [Vote::new(4, 2), Vote::new_committed(4, 2)] {
             assert_eq!(decode_vote(&encode_vote(&vote)).unwrap(), vote);
         }
@@ -342,29 +305,20 @@ mod tests {
             StoredMembership::default(),
             StoredMembership::new(Some(position(1, 2)), membership(5_000)),
         ] {
-            assert_eq!(
-                decode_membership(&encode_membership(&stored)).unwrap(),
-                stored
-            );
+            assert_eq!(decode_membership(&encode_membership(&stored)).unwrap(), stored);
         }
     }
 
-    /// What version 1 of the data directory holds. A change here is a new version of the format,
-    /// and the old one must still be read.
+    /// These are the encodings of data directory version 1. Changing them requires a new format
+    /// version, and the old one must remain readable.
     #[test]
-    fn records_on_disk_stay_what_they_are() {
+    fn on_disk_encoding_is_stable() {
         let encoded = |payload| encode_entry(&entry(payload));
         let stored = StoredMembership::new(Some(position(1, 2)), membership(0));
         for (record, expected) in [
             (encoded(EntryPayload::Blank), "ac6844a10a060803100118071001"),
-            (
-                encoded(command()),
-                "5afff2f10a060803100118071a0a08011a066e6f64652031",
-            ),
-            (
-                encode_vote(&Vote::new_committed(4, 2)),
-                "2f88d821080410021801",
-            ),
+            (encoded(command()), "5afff2f10a060803100118071a0a08011a066e6f64652031"),
+            (encode_vote(&Vote::new_committed(4, 2)), "2f88d821080410021801"),
             (encode_log_id(&position(3, 7)), "f0a12145080310011807"),
             (
                 encode_membership(&stored),

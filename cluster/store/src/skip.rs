@@ -1,7 +1,7 @@
-//! Replacing a log entry that the ledger cannot apply with an empty one, on a stopped node.
+//! Replaces a log entry that the ledger cannot apply with a blank entry, on a stopped node.
 //!
-//! No node has applied such an entry, so nobody was told that it, or any later one, had succeeded. Every
-//! other entry stays, and with it every acknowledged share (promise P1).
+//! No node has applied such an entry, so neither it nor any later entry was reported as successful.
+//! All other entries are kept, and with them every acknowledged share (guarantee P1).
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::PathBuf;
@@ -13,7 +13,7 @@ use raftpool_ledger::{ApplyError, EntryContext, command_name};
 use rocksdb::WriteBatch;
 use tokio::sync::mpsc;
 
-use crate::database::{Claim, Database, family};
+use crate::database::{Database, DirectoryClaim, family};
 use crate::error::StoreError;
 use crate::fail_stop::FailStop;
 use crate::files::{self, DirectoryLock};
@@ -23,30 +23,30 @@ use crate::record;
 use crate::state::{Position, StateView, generation};
 use crate::types::Entry;
 
-/// What was skipped.
+/// Details of a skipped entry.
 #[derive(Debug)]
 pub struct SkippedEntry {
-    /// The name of its command.
+    /// Name of the entry's command.
     pub command: &'static str,
-    /// Why it cannot be applied.
+    /// The reason why it cannot be applied.
     pub failure: String,
-    /// Where the original entry is kept.
+    /// Path of a copy of the original entry.
     pub copy: PathBuf,
 }
 
-/// Empties the entry at `index` after showing that it fails here. `None`: it is empty already, or this
-/// node does not have it and will get the empty one from the leader. Blocks.
+/// Blanks the entry at `index` after confirming that it fails on this node. Blocks.
+///
+/// Returns `None` if the entry is already blank, or if this node lacks it and will receive the
+/// blank entry from the leader.
 ///
 /// # Errors
-/// When the node runs, the entry can be applied, or it fails for a reason that other nodes need not
-/// share: an older program, or a state that cannot be read.
+///
+/// Fails if the node is running, the entry can be applied, or the failure may be specific to this
+/// node, such as an outdated binary or an unreadable state.
 pub fn skip_entry(options: &StoreOptions, index: u64) -> Result<Option<SkippedEntry>, StoreError> {
     let directory = &options.directory;
     let (open, _released) = mpsc::channel(1);
-    let claim = Claim {
-        _lock: Arc::new(DirectoryLock::acquire(directory)?),
-        _open: open,
-    };
+    let claim = DirectoryClaim { _lock: Arc::new(DirectoryLock::acquire(directory)?), _open: open };
     let raft = Database::open_raft(&directory.join("raft"), options, claim.clone())?;
     let fail_stop = Arc::new(FailStop::new(options.on_fatal.clone()));
     let log = LogCore::open(raft, options, fail_stop)?;
@@ -54,7 +54,7 @@ pub fn skip_entry(options: &StoreOptions, index: u64) -> Result<Option<SkippedEn
     let state = Database::open_state(&current, options, claim)?;
     let applied = Position::read(|key| state.meta(key))?.applied;
     let first = applied.map_or(0, |applied| applied.index() + 1);
-    let refused = |problem: String| StoreError::NotSkipped { index, problem };
+    let cannot_skip = |problem: String| StoreError::CannotSkip { index, problem };
 
     let entries = log.read(first.min(index)..index.saturating_add(1), Limits::NONE)?;
     let entry = entries.last().filter(|last| last.log_id.index() == index);
@@ -62,31 +62,25 @@ pub fn skip_entry(options: &StoreOptions, index: u64) -> Result<Option<SkippedEn
         return Ok(None);
     }
     if index < first {
-        return Err(refused("this node has already applied it".into()));
+        return Err(cannot_skip("this node has already applied it".into()));
     }
     let Some(entry) = entry else {
         return Ok(None);
     };
-    let (command, failure) = failure_of_last(&state, &entries).map_err(refused)?;
+    let (command, failure) = failure_of_last(&state, &entries).map_err(cannot_skip)?;
     let copy = directory.join(format!("skipped-entry-{index}"));
     files::write_atomically(&copy, &record::encode_entry(entry))?;
-    let empty = Entry {
-        log_id: entry.log_id,
-        payload: EntryPayload::Blank,
-    };
+    let empty = Entry { log_id: entry.log_id, payload: EntryPayload::Blank };
     let mut batch = WriteBatch::default();
     let entries = log.database.family(family::LOG);
     batch.put_cf(entries, key(index), record::encode_entry(&empty));
     log.database.write("an empty entry", batch)?;
     log.database.sync()?;
-    Ok(Some(SkippedEntry {
-        command,
-        failure,
-        copy,
-    }))
+    Ok(Some(SkippedEntry { command, failure, copy }))
 }
 
-/// Applies the entries in memory; all but the last must succeed.
+/// Applies the entries in memory and returns the last one's command name and failure. All earlier
+/// entries must succeed.
 fn failure_of_last(state: &Database, entries: &[Entry]) -> Result<(&'static str, String), String> {
     let snapshot = state.db().snapshot();
     let view = StateView::of(&snapshot, state.family(family::LEDGER));

@@ -1,29 +1,27 @@
-//! Backups share unchanged files, yet each one is complete, and silent damage is found and repaired.
+//! Backups share unchanged files yet are each complete, and silent corruption is detected and
+//! repaired.
 
 use std::fs;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
 use raftpool_store::{
-    Attachment, BackupRequest, Checks, Founding, Store, backup_files, list_backups, restore_backup,
-    verify_backup, verify_backup_with,
+    Attachment, BackupRequest, Bootstrap, Checks, Store, backup_files, list_backups,
+    restore_backup, verify_backup, verify_backup_with,
 };
 
-use crate::common::{apply_usual, files_of, open, options, paths_in};
+use crate::common::{apply_samples, command, files_of, open, options, paths_in, try_apply};
 
 const DAY_MS: u64 = 86_400_000;
 
 fn archive_in(root: &Path) -> Vec<Attachment> {
-    vec![Attachment {
-        name: "archive".to_owned(),
-        directory: root.join("archive"),
-    }]
+    vec![Attachment { name: "archive".to_owned(), directory: root.join("archive") }]
 }
 
-fn back_up(store: &Store, root: &Path, made_at_ms: u64) -> PathBuf {
+fn back_up(store: &Store, root: &Path, created_at_ms: u64) -> PathBuf {
     let request = BackupRequest {
         directory: root.join("backups"),
-        made_at_ms,
+        created_at_ms,
         program: "test".to_owned(),
         kept_max: 3,
         attachments: archive_in(root),
@@ -36,14 +34,14 @@ fn verify(path: &Path) -> Result<(), String> {
     verified.map(drop).map_err(|error| error.to_string())
 }
 
-/// The number of files that an incremental verification did not read.
+/// Returns the number of files that an incremental verification skipped.
 fn skipped(path: &Path, now_ms: u64) -> Option<usize> {
     let mut checks = Checks::of_backup(path, now_ms);
     let verified = verify_backup_with(path, &mut checks, &|_, _| {}, |_| Ok(()));
     verified.ok().map(|(_, skipped, ())| skipped)
 }
 
-/// Flips a bit as a disk does, without changing the modification time.
+/// Flips a bit without changing the modification time, as disk corruption would.
 fn corrupt(path: &Path) {
     let modified = fs::metadata(path).unwrap().modified().unwrap();
     let mut bytes = fs::read(path).unwrap();
@@ -58,22 +56,22 @@ fn inode(path: &Path) -> u64 {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_unchanged_file_is_stored_once_and_outlives_the_backup_that_stored_it() {
+async fn unchanged_file_is_stored_once_and_outlives_its_first_backup() {
     let root = tempfile::tempdir().unwrap();
     let store = open(&root.path().join("data"));
-    apply_usual(&store, 0..50).await;
+    apply_samples(&store, 0..50).await;
     let first = back_up(&store, root.path(), 1);
     let table = files_of(&first, "sst").remove(0);
     let (name, stored) = (table.file_name().unwrap(), inode(&table));
-    // Earlier releases read a backup without attachments.
-    let about = fs::read_to_string(first.join("backup.json")).unwrap();
-    assert!(about.contains("\"version\": 1") && !about.contains("attachments"));
+    // Earlier releases can read a backup without attachments.
+    let metadata = fs::read_to_string(first.join("backup.json")).unwrap();
+    assert!(metadata.contains("\"version\": 1") && !metadata.contains("attachments"));
 
-    for made_at_ms in 2..6 {
-        let next = back_up(&store, root.path(), made_at_ms);
+    for created_at_ms in 2..6 {
+        let next = back_up(&store, root.path(), created_at_ms);
         assert_eq!(inode(&next.join(name)), stored);
     }
-    apply_usual(&store, 50..60).await;
+    apply_samples(&store, 50..60).await;
     back_up(&store, root.path(), 6);
     store.close().await.unwrap();
     fs::remove_dir_all(root.path().join("data")).unwrap();
@@ -90,7 +88,7 @@ async fn an_unchanged_file_is_stored_once_and_outlives_the_backup_that_stored_it
 async fn silent_damage_is_found_within_a_day_and_repaired_in_every_backup() {
     let root = tempfile::tempdir().unwrap();
     let store = open(&root.path().join("data"));
-    apply_usual(&store, 0..50).await;
+    apply_samples(&store, 0..50).await;
     fs::create_dir(root.path().join("archive")).unwrap();
     fs::write(root.path().join("archive/one"), "history").unwrap();
     let first = back_up(&store, root.path(), 1);
@@ -107,10 +105,7 @@ async fn silent_damage_is_found_within_a_day_and_repaired_in_every_backup() {
     for backup in [&first, &second, &third] {
         verify(backup).unwrap();
     }
-    assert_eq!(
-        inode(&first.join("archive/one")),
-        inode(&third.join("archive/one"))
-    );
+    assert_eq!(inode(&first.join("archive/one")), inode(&third.join("archive/one")));
     store.close().await.unwrap();
 }
 
@@ -118,7 +113,7 @@ async fn silent_damage_is_found_within_a_day_and_repaired_in_every_backup() {
 async fn an_attachment_that_the_node_has_lost_outlives_retention() {
     let root = tempfile::tempdir().unwrap();
     let store = open(&root.path().join("data"));
-    apply_usual(&store, 0..5).await;
+    apply_samples(&store, 0..5).await;
     let archive = root.path().join("archive/journal");
     fs::create_dir_all(&archive).unwrap();
     fs::write(archive.join("1.parquet"), "one").unwrap();
@@ -141,7 +136,7 @@ async fn an_attachment_that_the_node_has_lost_outlives_retention() {
 async fn attachments_are_stored_once_verified_and_restored() {
     let root = tempfile::tempdir().unwrap();
     let store = open(&root.path().join("data"));
-    apply_usual(&store, 0..5).await;
+    apply_samples(&store, 0..5).await;
     let archive = root.path().join("archive/journal");
     fs::create_dir_all(&archive).unwrap();
     fs::write(archive.join("1.parquet"), "one").unwrap();
@@ -157,19 +152,17 @@ async fn attachments_are_stored_once_verified_and_restored() {
     let data = root.path().join("restored");
     let mut options = options(&data);
     (options.identity.cluster_id, options.identity.node_id) = ([2; 16], 9);
-    let founding = Founding {
-        peer_address: String::new(),
-        commands: Vec::new(),
-    };
-    restore_backup(&second, &options, &founding, &archive_in(&data), &|_, _| {}).unwrap();
+    let bootstrap = Bootstrap { peer_address: String::new(), commands: Vec::new() };
+    restore_backup(&second, &options, &bootstrap, &archive_in(&data), &|_, _| {}).unwrap();
     assert_eq!(fs::read(data.join(one)).unwrap(), b"one");
     let two = "archive/journal/2.parquet";
     assert_eq!(fs::read(data.join(two)).unwrap(), b"two");
 
-    // The ledger does not record the file, so nothing shows that the backup's copy is the better one.
+    // The ledger does not record this file, so there is no evidence that the backup's copy is the
+    // correct one.
     fs::write(data.join(two), "other").unwrap();
     options.directory = root.path().join("again");
-    restore_backup(&second, &options, &founding, &archive_in(&data), &|_, _| {}).unwrap();
+    restore_backup(&second, &options, &bootstrap, &archive_in(&data), &|_, _| {}).unwrap();
     assert_eq!(fs::read(data.join(two)).unwrap(), b"other");
 
     fs::remove_file(second.join(two)).unwrap();
@@ -182,14 +175,14 @@ async fn attachments_are_stored_once_verified_and_restored() {
 async fn a_backup_reuses_the_directory_of_an_expired_one_and_corrects_it() {
     let root = tempfile::tempdir().unwrap();
     let store = open(&root.path().join("data"));
-    apply_usual(&store, 0..5).await;
+    apply_samples(&store, 0..5).await;
     let archive = root.path().join("archive/journal");
     fs::create_dir_all(&archive).unwrap();
     for name in ["1.parquet", "2.parquet", "3.parquet"] {
         fs::write(archive.join(name), name).unwrap();
     }
     let first = back_up(&store, root.path(), 1);
-    // The open handle keeps the inode number from being given to a new directory.
+    // The open handle prevents a new directory from reusing the inode number.
     let reused = fs::File::open(first.join("archive/journal")).unwrap();
     back_up(&store, root.path(), 2);
     back_up(&store, root.path(), 3);
@@ -212,4 +205,97 @@ async fn a_backup_reuses_the_directory_of_an_expired_one_and_corrects_it() {
     let contents = Vec::from_iter(contents.map(|path| fs::read_to_string(path).unwrap()));
     assert_eq!(contents, ["1.parquet", "2.parquet", "3.parquet", "new"]);
     assert!(kept.join("2.superseded").exists());
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn backups_of_another_ledger_are_never_pruned() {
+    let root = tempfile::tempdir().unwrap();
+    let old = open(&root.path().join("old"));
+    apply_samples(&old, 0..5).await;
+    let foreign = back_up(&old, root.path(), 1);
+    let unreadable = back_up(&old, root.path(), 2);
+    corrupt(&unreadable.join("backup.json"));
+
+    let mut other = options(&root.path().join("new"));
+    other.identity.cluster_id = [0xc2; 16];
+    let new = Store::open(&other).unwrap();
+    apply_samples(&new, 0..10).await;
+    let own: Vec<_> = (3..8).map(|time_ms| back_up(&new, root.path(), time_ms)).collect();
+
+    let kept = list_backups(&root.path().join("backups")).unwrap();
+    let kept: Vec<_> = kept.into_iter().map(|backup| backup.path).collect();
+    assert_eq!(kept, [&[foreign.clone(), unreadable], &own[2..]].concat());
+    verify(&foreign).unwrap();
+}
+
+/// Applies commands whose reasons stay in the ledger and do not compress.
+async fn grow(store: &Store, indexes: std::ops::Range<u64>) {
+    let entry = |index| {
+        let reason = (0..15).map(|_| format!("{:032x}", rand::random::<u128>()));
+        command(1, index, &reason.collect::<String>())
+    };
+    try_apply(store, Vec::from_iter(indexes.map(entry))).await.unwrap();
+}
+
+/// Returns the bytes that this thread has read, which excludes compactions.
+fn bytes_read() -> u64 {
+    let counters = fs::read_to_string("/proc/thread-self/io").unwrap();
+    let count = counters.lines().find_map(|line| line.strip_prefix("rchar: "));
+    count.unwrap().parse().unwrap()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn incremental_backup_reads_changed_files_twice_and_no_others() {
+    /// Opening the checkpoint and reading the previous backup's metadata.
+    const OVERHEAD_BYTES_MAX: u64 = 256 << 10;
+    let root = tempfile::tempdir().unwrap();
+    let mut options = options(&root.path().join("data"));
+    // Only backups flush, and too rarely to start a compaction.
+    options.memtable_bytes = 64 << 20;
+    let mut store = Store::open(&options).unwrap();
+    apply_samples(&store, 0..2).await;
+    grow(&store, 2..8_000).await;
+    // Empties level 0, where a fourth table would start a compaction that replaces every file.
+    store.state().compact().unwrap();
+    let mut previous = back_up(&store, root.path(), 1);
+    for (created_at_ms, indexes) in [(2, 8_000..8_001), (3, 8_001..10_000)] {
+        grow(&store, indexes).await;
+        let before = bytes_read();
+        let backup = back_up(&store, root.path(), created_at_ms);
+        let read = bytes_read() - before;
+        let (earlier, (info, files)) =
+            (backup_files(&previous).unwrap().1, backup_files(&backup).unwrap());
+        let changed = files.iter().filter(|file| !earlier.contains(file));
+        let changed: u64 = changed.map(|file| file.size_bytes).sum();
+        println!("read {read} bytes for {changed} changed of {}", info.size_bytes);
+        assert!(info.size_bytes - changed > 4 * OVERHEAD_BYTES_MAX);
+        assert!(read <= 2 * changed + OVERHEAD_BYTES_MAX);
+        verify(&backup).unwrap();
+        previous = backup;
+        // The hashes also survive a restart.
+        store.close().await.unwrap();
+        store = Store::open(&options).unwrap();
+    }
+    store.close().await.unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn table_damaged_after_it_was_hashed_never_enters_a_backup() {
+    let root = tempfile::tempdir().unwrap();
+    let store = open(&root.path().join("data"));
+    apply_samples(&store, 0..50).await;
+    back_up(&store, root.path(), 1);
+    let snapshot = paths_in(&root.path().join("data/snapshots")).remove(0);
+    let tables = files_of(&snapshot, "sst").into_iter();
+    corrupt(&tables.max_by_key(|table| fs::metadata(table).unwrap().len()).unwrap());
+    let request = BackupRequest {
+        directory: root.path().join("other"),
+        created_at_ms: 2,
+        program: "test".to_owned(),
+        kept_max: 3,
+        attachments: Vec::new(),
+    };
+    assert!(store.state().back_up(&request).is_err());
+    assert!(list_backups(&request.directory).unwrap().is_empty());
+    store.close().await.unwrap();
 }

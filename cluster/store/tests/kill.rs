@@ -1,4 +1,4 @@
-//! A process that appends is killed at random moments; what it acknowledged must be there.
+//! Kills an appending process at random times and checks that all acknowledged writes survive.
 
 use std::io::{BufRead, BufReader, Write};
 use std::path::Path;
@@ -17,7 +17,7 @@ const CHILD_DIRECTORY: &str = "RAFTPOOL_KILL_TEST_DIRECTORY";
 const CHILD_SEED: &str = "RAFTPOOL_KILL_TEST_SEED";
 const ROUNDS: usize = 24;
 
-/// What is known to be durable.
+/// The writes that the child reported as durable.
 #[derive(Debug, Default)]
 struct Acknowledged {
     index: Option<u64>,
@@ -26,13 +26,13 @@ struct Acknowledged {
 }
 
 impl Acknowledged {
-    fn note(&mut self, line: &str) {
-        // Without its end a line was cut, and its number may be another one.
+    fn record_line(&mut self, line: &str) {
+        // A line without its terminator was truncated, so its number may be wrong.
         let Some(line) = line.strip_suffix('.') else {
             return;
         };
-        let mut words = line.split(' ');
-        let (Some(kind), Some(Ok(number))) = (words.next(), words.next().map(str::parse)) else {
+        let mut fields = line.split(' ');
+        let (Some(kind), Some(Ok(number))) = (fields.next(), fields.next().map(str::parse)) else {
             return;
         };
         match kind {
@@ -50,23 +50,20 @@ fn killed_process_loses_nothing_it_acknowledged() {
     let directory = tempfile::tempdir().unwrap();
     let mut acknowledged = Acknowledged::default();
     for round in 0..ROUNDS {
-        kill_after(
-            random.random_range(1..200),
-            directory.path(),
-            &mut random,
-            &mut acknowledged,
-        );
+        kill_after(random.random_range(1..200), directory.path(), &mut random, &mut acknowledged);
         TypeConfig::run(check(directory.path(), round, &acknowledged));
     }
-    assert!(
-        acknowledged.index.is_some_and(|index| index > 200),
-        "{acknowledged:?}"
-    );
+    assert!(acknowledged.index.is_some_and(|index| index > 200), "{acknowledged:?}");
     assert!(acknowledged.purged.is_some(), "{acknowledged:?}");
 }
 
-/// Runs a child until it has told `lines` things, kills it, and notes all it told.
-fn kill_after(lines: usize, directory: &Path, random: &mut StdRng, noted: &mut Acknowledged) {
+/// Runs a child until it has reported `lines` appends, kills it, and records all of its reports.
+fn kill_after(
+    lines: usize,
+    directory: &Path,
+    random: &mut StdRng,
+    acknowledged: &mut Acknowledged,
+) {
     let mut child: Child = Command::new(std::env::current_exe().unwrap())
         .args([
             "--exact",
@@ -80,15 +77,12 @@ fn kill_after(lines: usize, directory: &Path, random: &mut StdRng, noted: &mut A
         .spawn()
         .unwrap();
     let mut output = BufReader::new(child.stdout.take().unwrap()).lines();
-    let mut told = 0;
+    let mut appended = 0;
     loop {
-        let line = output
-            .next()
-            .expect("the child goes on until it is killed")
-            .unwrap();
-        noted.note(&line);
-        told += usize::from(line.starts_with("appended"));
-        if told >= lines && (told > 0 || line.starts_with("opening")) {
+        let line = output.next().expect("the child goes on until it is killed").unwrap();
+        acknowledged.record_line(&line);
+        appended += usize::from(line.starts_with("appended"));
+        if appended >= lines && (appended > 0 || line.starts_with("opening")) {
             break;
         }
     }
@@ -97,10 +91,8 @@ fn kill_after(lines: usize, directory: &Path, random: &mut StdRng, noted: &mut A
     }
     child.kill().unwrap();
     child.wait().unwrap();
-    // What is still in the pipe was acknowledged as well.
-    output
-        .map_while(Result::ok)
-        .for_each(|line| noted.note(&line));
+    // Lines that are still in the pipe are acknowledgements too.
+    output.map_while(Result::ok).for_each(|line| acknowledged.record_line(&line));
 }
 
 async fn check(directory: &Path, round: usize, acknowledged: &Acknowledged) {
@@ -108,85 +100,62 @@ async fn check(directory: &Path, round: usize, acknowledged: &Acknowledged) {
     let mut log = store.log();
     let state = log.get_log_state().await.unwrap();
     let last = state.last_log_id.map(|last| last.index());
-    assert!(
-        last >= acknowledged.index,
-        "round {round}: {last:?} < {acknowledged:?}"
-    );
+    assert!(last >= acknowledged.index, "round {round}: {last:?} < {acknowledged:?}");
     let purged = state.last_purged_log_id.map(|purged| purged.index());
-    assert!(
-        purged >= acknowledged.purged,
-        "round {round}: {purged:?} < {acknowledged:?}"
-    );
-    let term = log
-        .read_vote()
-        .await
-        .unwrap()
-        .map(|vote| vote.leader_id.term);
-    assert!(
-        term >= acknowledged.term,
-        "round {round}: {term:?} < {acknowledged:?}"
-    );
+    assert!(purged >= acknowledged.purged, "round {round}: {purged:?} < {acknowledged:?}");
+    let term = log.read_vote().await.unwrap().map(|vote| vote.leader_id.term);
+    assert!(term >= acknowledged.term, "round {round}: {term:?} < {acknowledged:?}");
 
     let first = purged.map_or(0, |purged| purged + 1);
     let entries = log.try_get_log_entries(..).await.unwrap();
-    let expected: Vec<_> = (first..last.map_or(0, |last| last + 1))
-        .map(entry)
-        .collect();
+    let expected: Vec<_> = (first..last.map_or(0, |last| last + 1)).map(entry).collect();
     assert!(entries == expected, "round {round}: entries differ");
     drop(log);
     store.close().await.unwrap();
 }
 
-/// The entry at an index is always the same, so that a torn or misplaced one is noticed.
+/// Returns a deterministic entry for `index`, so that torn or misplaced entries are detected.
 fn entry(index: u64) -> Entry {
     let filler = "x".repeat(usize::try_from(index * 37 % 3000).unwrap());
     command(1, index, &format!("{index} {filler}"))
 }
 
-/// Not a test of its own: what the test above starts and kills. Does nothing otherwise.
+/// The child process that the test above starts and kills. Does nothing when run on its own.
 #[test]
 fn child_appends_until_it_is_killed() {
     let Ok(directory) = std::env::var(CHILD_DIRECTORY) else {
         return;
     };
     let seed = std::env::var(CHILD_SEED).unwrap().parse().unwrap();
-    // The test harness has begun a line.
+    // End the line that the test harness started.
     println!();
-    TypeConfig::run(append_for_ever(
-        Path::new(&directory),
-        StdRng::seed_from_u64(seed),
-    ));
+    TypeConfig::run(append_forever(Path::new(&directory), StdRng::seed_from_u64(seed)));
 }
 
-fn tell(kind: &str, number: u64) {
-    // One write per line, past the test harness: the parent reads whole lines.
+fn report(kind: &str, number: u64) {
+    // Write each line in one call, bypassing the harness's capture, because the parent reads whole
+    // lines.
     let line = format!("{kind} {number}.\n");
     std::io::stdout().lock().write_all(line.as_bytes()).unwrap();
     std::io::stdout().lock().flush().unwrap();
 }
 
-async fn append_for_ever(directory: &Path, mut random: StdRng) {
-    tell("opening", 0);
+async fn append_forever(directory: &Path, mut random: StdRng) {
+    report("opening", 0);
     let mut log = open(directory).log();
     let state = log.get_log_state().await.unwrap();
     let mut next = state.last_log_id.map_or(0, |last| last.index() + 1);
     let mut purged = state.last_purged_log_id.map_or(0, |purged| purged.index());
-    let mut term = log
-        .read_vote()
-        .await
-        .unwrap()
-        .map_or(0, |vote| vote.leader_id.term);
+    let mut term = log.read_vote().await.unwrap().map_or(0, |vote| vote.leader_id.term);
     let mut running = FuturesUnordered::new();
     loop {
         let count = random.random_range(1..6);
-        let durable = append(&mut log, (next..next + count).map(entry).collect())
-            .await
-            .unwrap();
+        let durable = append(&mut log, (next..next + count).map(entry).collect()).await.unwrap();
         next += count;
         let last = next - 1;
         running.push(async move {
             durable.await.unwrap();
-            tell("appended", last);
+            report("appended", last);
         });
         while running.len() > 8 {
             running.next().await;
@@ -195,12 +164,12 @@ async fn append_for_ever(directory: &Path, mut random: StdRng) {
             0 => {
                 term += 1;
                 log.save_vote(&Vote::new(term, 1)).await.unwrap();
-                tell("voted", term);
+                report("voted", term);
             }
             1 if next > purged + 100 => {
                 purged = next - 50;
                 log.purge(log_id(1, purged)).await.unwrap();
-                tell("purged", purged);
+                report("purged", purged);
             }
             _ => {}
         }

@@ -1,4 +1,4 @@
-//! Reading the log: across memory and disk, within limits, and while it changes.
+//! Log reads across memory and disk, with limits, and during concurrent changes.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -12,8 +12,8 @@ use raftpool_store::{Entry, LogReader, Store, TypeConfig};
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
 
-/// A store that keeps next to nothing in memory.
-fn open_without_memory(directory: &Path) -> Store {
+/// Opens a store that keeps almost no entries in memory.
+fn open_with_small_tail(directory: &Path) -> Store {
     let mut options = options(directory);
     options.tail_bytes_max = 500;
     Store::open(&options).unwrap()
@@ -24,32 +24,27 @@ fn index_of(entry: &Entry) -> u64 {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn stream_crosses_from_disk_to_memory_without_a_seam() {
+async fn stream_is_contiguous_across_disk_and_memory() {
     let directory = tempfile::tempdir().unwrap();
-    let store = open_without_memory(directory.path());
+    let store = open_with_small_tail(directory.path());
     let mut log = store.log();
     for first in (0..1_000).step_by(100) {
-        let entries = (first..first + 100)
-            .map(|index| command(1, index, "x"))
-            .collect();
+        let entries = (first..first + 100).map(|index| command(1, index, "x")).collect();
         append_durably(&mut log, entries).await;
     }
     assert!(log.status().tail_bytes <= 500);
     let mut reader = log.get_log_reader().await;
     let stream = reader.entries_stream(7..).await;
-    let read: Vec<_> = stream
-        .map(|entry| index_of(&entry.unwrap()))
-        .collect()
-        .await;
+    let read: Vec<_> = stream.map(|entry| index_of(&entry.unwrap())).collect().await;
     assert_eq!(read, (7..1_000).collect::<Vec<_>>());
     drop((log, reader));
     store.close().await.unwrap();
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn limited_read_returns_some_entries_but_never_a_hole() {
+async fn limited_read_is_non_empty_and_has_no_gap() {
     let directory = tempfile::tempdir().unwrap();
-    let store = open_without_memory(directory.path());
+    let store = open_with_small_tail(directory.path());
     let mut log = store.log();
     let large = "x".repeat(700 << 10);
     let entries = (0..6).map(|index| command(1, index, &large)).collect();
@@ -57,11 +52,7 @@ async fn limited_read_returns_some_entries_but_never_a_hole() {
     let mut reader = log.get_log_reader().await;
     for start in 0..6 {
         let read = reader.limited_get_log_entries(start, 6).await.unwrap();
-        assert!(
-            !read.is_empty() && read.len() <= 2,
-            "{} entries of 700 KiB",
-            read.len()
-        );
+        assert!(!read.is_empty() && read.len() <= 2, "{} entries of 700 KiB", read.len());
         assert_eq!(index_of(&read[0]), start);
     }
     drop((log, reader));
@@ -69,11 +60,11 @@ async fn limited_read_returns_some_entries_but_never_a_hole() {
 }
 
 #[test]
-fn readers_see_no_hole_and_no_old_entry_while_the_log_changes() {
+fn readers_see_no_gap_or_stale_entry_while_the_log_changes() {
     let seed = seed();
     TypeConfig::run(async move {
         let directory = tempfile::tempdir().unwrap();
-        let store = open_without_memory(directory.path());
+        let store = open_with_small_tail(directory.path());
         let mut log = store.log();
         let done = Arc::new(AtomicBool::new(false));
         let mut readers = Vec::new();
@@ -90,14 +81,12 @@ fn readers_see_no_hole_and_no_old_entry_while_the_log_changes() {
     });
 }
 
-/// Appends, cuts the tail off and writes it anew in a higher term, and purges.
+/// Randomly appends, purges, and truncates the tail to rewrite it in a higher term.
 async fn change(log: &mut raftpool_store::LogStore, mut random: StdRng) {
     let (mut term, mut next, mut purged) = (1, 0_u64, 0);
     for _ in 0..400 {
         let count = random.random_range(1..10);
-        let entries = (next..next + count)
-            .map(|index| blank(term, index))
-            .collect();
+        let entries = (next..next + count).map(|index| blank(term, index)).collect();
         append_durably(log, entries).await;
         next += count;
         match random.random_range(0..6) {
@@ -124,13 +113,11 @@ async fn read_until(mut reader: LogReader, done: Arc<AtomicBool>, mut random: St
     let mut reads = 0;
     while !done.load(Ordering::SeqCst) {
         let start = random.random_range(0..2_000);
-        let entries = reader
-            .try_get_log_entries(start..start + 500)
-            .await
-            .unwrap();
+        let entries = reader.try_get_log_entries(start..start + 500).await.unwrap();
         for pair in entries.windows(2) {
             assert_eq!(index_of(&pair[0]) + 1, index_of(&pair[1]));
-            // An entry of an older term after one of a newer was cut off already.
+            // An entry with a lower term than its predecessor would be stale data from before a
+            // truncation.
             assert!(pair[0].log_id <= pair[1].log_id, "{pair:?}");
         }
         reads += 1;
@@ -149,13 +136,10 @@ async fn truncated_and_purged_log_is_the_same_after_reopening() {
     log.truncate_after(Some(log_id(1, 19))).await.unwrap();
     append_durably(&mut log, vec![blank(2, 20), blank(2, 21)]).await;
     log.purge(log_id(1, 9)).await.unwrap();
-    // An older purge changes nothing.
+    // Purging to an earlier position has no effect.
     log.purge(log_id(1, 4)).await.unwrap();
     let before = log.try_get_log_entries(..).await.unwrap();
-    assert_eq!(
-        before.iter().map(index_of).collect::<Vec<_>>(),
-        (10..22).collect::<Vec<_>>()
-    );
+    assert_eq!(before.iter().map(index_of).collect::<Vec<_>>(), (10..22).collect::<Vec<_>>());
     drop(log);
     store.close().await.unwrap();
 

@@ -1,14 +1,14 @@
-// What opens an account: password, second factors, sessions, tokens and read-only links.
+// An account's credentials: password, second factors, sessions, tokens and read-only links.
 
 import { queryOptions } from "@tanstack/react-query";
-import { makePasskey } from "@/lib/passkey";
+import { createPasskey } from "@/lib/passkey";
 import { dataOf, doneOf } from "./client";
 import { privateClient as client } from "./private";
-import type { AnswerOf } from "./types";
+import type { ResponseOf } from "./types";
 
 const ACCOUNT = "/api/v1/account";
 
-export type Security = AnswerOf<typeof securityQuery>;
+export type Security = ResponseOf<typeof securityQuery>;
 export type Key = Security["tokens"][number];
 export type KeyKind = "tokens" | "links";
 export type NewKey = { label: string; expires_at_ms?: number; is_read_only?: boolean };
@@ -31,7 +31,7 @@ export function secureAccount(password: string, remove: string[]) {
   return doneOf(client.POST(`${ACCOUNT}/secure`, { body }));
 }
 
-/** A secret for an authenticator app; nothing is stored before a code of it comes back. */
+/** Requests a TOTP secret. Nothing is stored until a code confirms it. */
 export function offerTotp() {
   return dataOf(client.POST(`${ACCOUNT}/totp`));
 }
@@ -49,8 +49,8 @@ export function replaceRecoveryCodes() {
 }
 
 export async function addPasskey(label: string) {
-  const made = await makePasskey(await dataOf(client.POST(`${ACCOUNT}/passkey-options`)));
-  return dataOf(client.POST(`${ACCOUNT}/passkeys`, { body: { label, ...made } }));
+  const created = await createPasskey(await dataOf(client.POST(`${ACCOUNT}/passkey-options`)));
+  return dataOf(client.POST(`${ACCOUNT}/passkeys`, { body: { label, ...created } }));
 }
 
 export function removePasskey(id: string) {
@@ -65,8 +65,8 @@ export function endOtherSessions() {
   return doneOf(client.DELETE(`${ACCOUNT}/sessions`));
 }
 
-/** Makes a token or a link, whose secret is in this answer and nowhere else. */
-export function makeKey(kind: KeyKind, body: NewKey) {
+/** Creates a token or a link. Its secret appears only in this response. */
+export function createKey(kind: KeyKind, body: NewKey) {
   return dataOf(client.POST(`${ACCOUNT}/${kind}`, { body }));
 }
 

@@ -1,21 +1,21 @@
-// An account and its addresses: how it begins, is got back, and ends.
+// Registration, recovery and deletion of an account, and its addresses.
 
 import { type QueryClient, queryOptions } from "@tanstack/react-query";
+import { authResultOf, type SecondFactor } from "./auth";
 import { dataOf, doneOf } from "./client";
-import { type SecondFactor, verdictOf } from "./door";
 import { privateClient as client, isLoggedOut } from "./private";
 import { serviceQuery } from "./service";
-import type { AnswerOf } from "./types";
+import type { ResponseOf } from "./types";
 
 const ACCOUNT = "/api/v1/account";
 const ADDRESS = `${ACCOUNT}/addresses/{address}`;
 
-export type FollowedAddress = AnswerOf<typeof addressesQuery>["items"][number];
+export type FollowedAddress = ResponseOf<typeof addressesQuery>["items"][number];
 type Signed = { text: string; signature: string };
-/** What stands in for a forgotten password: the link of a mail, or a wallet's signature. */
+/** Authorizes a password reset: an emailed link or a wallet signature. */
 export type ResetProof = { token: string } | { wallet: Signed & { name: string; address: string } };
 
-/** Who is logged in; null for nobody, which is an answer and so stays while it is asked again. */
+/** The logged-in account, or null. Null is data, so it stays in place during a refetch. */
 export const accountQuery = queryOptions({
   queryKey: ["account", "self"],
   queryFn: ({ signal }) =>
@@ -30,15 +30,15 @@ export const addressesQuery = queryOptions({
   queryFn: ({ signal }) => dataOf(client.GET(`${ACCOUNT}/addresses`, { signal })),
 });
 
-/** A session has begun: nothing that was read before is of it. */
-export async function noteLoggedIn(queryClient: QueryClient): Promise<void> {
-  noteSession(queryClient, true);
+/** Discards data that was read before the session began. */
+export async function handleLogin(queryClient: QueryClient): Promise<void> {
+  updateSession(queryClient, true);
   await queryClient.resetQueries({ queryKey: ["account"] });
 }
 
-/** The session is over: what it was told is forgotten, for whoever sits at the machine next. */
-export function noteLoggedOut(queryClient: QueryClient): void {
-  noteSession(queryClient, false);
+/** Clears the session's data, so that the next user of this machine cannot see it. */
+export function handleLogout(queryClient: QueryClient): void {
+  updateSession(queryClient, false);
   queryClient.setQueryData(accountQuery.queryKey, null);
   queryClient.removeQueries({
     predicate: ({ queryKey: [subject, part] }) =>
@@ -46,7 +46,7 @@ export function noteLoggedOut(queryClient: QueryClient): void {
   });
 }
 
-function noteSession(queryClient: QueryClient, is_logged_in: boolean): void {
+function updateSession(queryClient: QueryClient, is_logged_in: boolean): void {
   queryClient.setQueryData(serviceQuery.queryKey, (old) => old && { ...old, is_logged_in });
 }
 
@@ -63,8 +63,12 @@ export function removeAddress(address: string) {
   return doneOf(client.DELETE(ADDRESS, { params: { path: { address } } }));
 }
 
-/** A text to be signed, which names the account and what the signature is for. */
-export function askText(body: { purpose: "own" | "reset"; name: string; address: string }) {
+/** Requests a message to sign, which names the account and the purpose. */
+export function requestChallenge(body: {
+  purpose: "own" | "reset";
+  name: string;
+  address: string;
+}) {
   return dataOf(client.POST(`${ACCOUNT}/challenge`, { body }));
 }
 
@@ -72,15 +76,15 @@ export function ownAddress(address: string, body: Signed) {
   return doneOf(client.PUT(`${ADDRESS}/ownership`, { params: { path: { address } }, body }));
 }
 
-export function askResetMail(name: string) {
+export function requestResetEmail(name: string) {
   return doneOf(client.POST(`${ACCOUNT}/reset-mail`, { body: { name } }));
 }
 
 export function resetPassword(body: ResetProof & SecondFactor & { password: string }) {
-  return verdictOf(doneOf(client.POST(`${ACCOUNT}/reset`, { body })));
+  return authResultOf(doneOf(client.POST(`${ACCOUNT}/reset`, { body })));
 }
 
-/** As text, so that no number is rounded on the way. */
+/** Returns text, so that no number is rounded. */
 export function exportAccount() {
   return dataOf(client.GET(`${ACCOUNT}/export`, { parseAs: "text" }));
 }

@@ -1,5 +1,5 @@
-// What a button of somebody who is logged in does: sent once, and then what it touches is read
-// again, also when nobody knows what came of it.
+// A logged-in user's mutation. It is sent once, and the affected queries are refetched even if the
+// outcome is unknown.
 
 import { type QueryKey, useMutation, useQueryClient } from "@tanstack/react-query";
 import { errors } from "@/lib/messages/errors";
@@ -9,17 +9,17 @@ export type Action<V> = {
   run: (value: V) => void;
   isBusy: boolean;
   isDone: boolean;
-  /** Why it failed, for people. */
+  /** The error message to display. */
   error: string | undefined;
   reset: () => void;
 };
 
-/** What the browser refuses before anything is sent, such as a passkey, has a known outcome. */
+/** An error raised before anything is sent, such as a passkey failure, has a known outcome. */
 const isUnknown = (error: Error) => error instanceof ApiError && isOutcomeUnknown(error);
 
 export function useAction<V = void, R = unknown>(
   send: (value: V) => Promise<R>,
-  { onDone, refresh = ["account"] }: { onDone?: (answer: R) => void; refresh?: QueryKey } = {},
+  { onDone, refresh = ["account"] }: { onDone?: (response: R) => void; refresh?: QueryKey } = {},
 ): Action<V> {
   const queryClient = useQueryClient();
   const readAgain = () => queryClient.invalidateQueries({ queryKey: refresh });
@@ -27,8 +27,8 @@ export function useAction<V = void, R = unknown>(
     mutationFn: (value: V) => send(value),
     // Passwords and new secrets are not kept beyond their form.
     gcTime: 0,
-    onSuccess: (answer) => {
-      onDone?.(answer);
+    onSuccess: (response) => {
+      onDone?.(response);
       return readAgain();
     },
     onError: (failure) => {

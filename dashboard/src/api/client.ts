@@ -1,18 +1,18 @@
-// The one client of the API: typed by its OpenAPI document, moving to another node when one does
-// not answer, and turning every failure into an error with words for people.
+// The API client, typed by the OpenAPI document. It fails over to another node when one does not
+// respond, and turns every failure into an error with a user-facing message.
 
 import createClient from "openapi-fetch";
 import { forCoin } from "@/lib/coin";
 import { common } from "@/lib/messages";
 import { errors } from "@/lib/messages/errors";
-import { currentBase, knownBases, leaveBase, minIndexFor, noteIndex } from "./nodes";
+import { currentBase, knownBases, leaveBase, minIndexFor, recordIndex } from "./nodes";
 import type { components, paths } from "./schema";
 
-const ANSWER_TIMEOUT_MS = 8_000;
-/** A node that answers so is there and cannot serve; another one may. */
-const ELSEWHERE = new Set([502, 503, 504]);
+const RESPONSE_TIMEOUT_MS = 8_000;
+/** These statuses mean that the node is up but cannot serve; another one might. */
+const FAILOVER_STATUSES = new Set([502, 503, 504]);
 const UNKNOWN_CODES = new Set(["no_answer", "outcome_unknown", "unknown"]);
-const FROM_BETWEEN = new Set([502, 504]);
+const PROXY_ERRORS = new Set([502, 504]);
 
 type Schemas = components["schemas"];
 
@@ -36,22 +36,22 @@ export class ApiError extends Error {
   }
 }
 
-/** Whether the thing asked for does not exist, as opposed to could not be asked for. */
+/** Whether the resource does not exist, as opposed to the request having failed. */
 export function isMissing(error: unknown): boolean {
   return error instanceof ApiError && error.status === 404;
 }
 
-/** Whether a change that failed may have been made all the same. */
+/** Whether a failed change may nevertheless have been applied. */
 export function isOutcomeUnknown(error: unknown): boolean {
   if (!(error instanceof ApiError)) return true;
   const { status, code } = error;
   if (status >= 400 && status < 500) return false;
-  return UNKNOWN_CODES.has(code) || FROM_BETWEEN.has(status) || status < 400;
+  return UNKNOWN_CODES.has(code) || PROXY_ERRORS.has(status) || status < 400;
 }
 
-/** Asks the node in use, and each of the others at most once when it does not answer. */
+/** Tries the current node, and then each of the others at most once until one responds. */
 export async function fetchFromAnyNode(request: Request): Promise<Response> {
-  // What changes something is sent once: nobody knows whether a lost answer meant "done".
+  // Mutations are sent once, because a lost response may have been a success.
   const attempts = request.method === "GET" ? knownBases() : 1;
   for (let attempt = 1; ; attempt += 1) {
     const base = currentBase.get();
@@ -59,12 +59,12 @@ export async function fetchFromAnyNode(request: Request): Promise<Response> {
       const response = await fetch(addressAt(base, request), {
         method: request.method,
         headers: request.headers,
-        // Without a body, none: an empty one would be given a type.
+        // An empty body must be null, or it would get a content type.
         body: request.method === "GET" ? null : (await request.clone().text()) || null,
         signal: withTimeout(request.signal),
       });
-      if (!ELSEWHERE.has(response.status) || attempt >= attempts) {
-        noteIndex(Number(response.headers.get("x-raftpool-index") ?? 0), base);
+      if (!FAILOVER_STATUSES.has(response.status) || attempt >= attempts) {
+        recordIndex(Number(response.headers.get("x-raftpool-index") ?? 0), base);
         return response;
       }
     } catch (error) {
@@ -78,7 +78,7 @@ export async function fetchFromAnyNode(request: Request): Promise<Response> {
   }
 }
 
-/** Asks the page's own origin, for what other origins are not told. */
+/** Requests from the page's own origin, for data that is not served cross-origin. */
 export async function fetchFromOrigin({ url, signal }: Request): Promise<Response> {
   try {
     return await fetch(forCoin(url), { signal: withTimeout(signal) });
@@ -96,9 +96,9 @@ function addressAt(base: string, request: Request): string {
   return `${base}${forCoin(url.pathname)}${url.search}`;
 }
 
-/** A node whose machine hangs accepts connections and never answers. */
+/** A hung node accepts connections and never responds. */
 function withTimeout(signal: AbortSignal): AbortSignal {
-  return AbortSignal.any([signal, AbortSignal.timeout(ANSWER_TIMEOUT_MS)]);
+  return AbortSignal.any([signal, AbortSignal.timeout(RESPONSE_TIMEOUT_MS)]);
 }
 
 export const client = createClient<paths>({
@@ -106,18 +106,18 @@ export const client = createClient<paths>({
   fetch: fetchFromAnyNode,
 });
 
-/** The data of an answer, or the error it was. */
+/** Returns a response's data, or throws its error. */
 export async function dataOf<T>(
-  answer: Promise<{ data?: T; error?: unknown; response: Response }>,
+  reply: Promise<{ data?: T; error?: unknown; response: Response }>,
 ): Promise<T> {
-  const { data, error, response } = await answer;
+  const { data, error, response } = await reply;
   if (data !== undefined) return data;
   throw problemOf(response.status, error);
 }
 
-/** Whether what was asked for was done, where the answer has nothing else to say. */
-export async function doneOf(answer: Promise<{ error?: unknown; response: Response }>) {
-  const { error, response } = await answer;
+/** Like `dataOf`, for responses without data. */
+export async function doneOf(reply: Promise<{ error?: unknown; response: Response }>) {
+  const { error, response } = await reply;
   if (!response.ok) throw problemOf(response.status, error);
 }
 

@@ -1,6 +1,5 @@
-// Proving that an address is one's own, and what its owner may then set. Whatever changes something
-// is sent once, to the node in use; an answer that does not come means that nobody knows whether it
-// was done.
+// Proof of address ownership, and the owner's settings. Mutations are sent once, to the current
+// node; without a response, their outcome is unknown.
 
 import { type QueryClient, queryOptions } from "@tanstack/react-query";
 import { poolNow } from "@/lib/clock";
@@ -14,18 +13,18 @@ export type MinerSettings = Schemas["At_OwnerSettings"];
 export type OwnToken = Schemas["OwnToken"];
 export type SettingsChange = Schemas["ChangeSettings"];
 export type NewToken = Schemas["MakeOwnToken"];
-export type MadeToken = Schemas["OwnTokenMade"];
+export type CreatedToken = Schemas["OwnTokenMade"];
 type Proof = Schemas["OpenSession"];
 type Signed = { text: string; signature: string };
 
 const OF_MINER = "/api/v1/miners/{address}";
 
-/** A text to be signed by the wallet of an address. */
-export function askChallenge(address: string) {
+/** Requests a message for the address's wallet to sign. */
+export function requestChallenge(address: string) {
   return dataOf(client.POST(`${OF_MINER}/challenge`, { params: { path: { address } } }));
 }
 
-/** Begins a session with a signed text. */
+/** Opens a session with a signed message. */
 export async function proveAddress(address: string, body: Proof): Promise<void> {
   const params = { path: { address } };
   const proved = await dataOf(client.POST(`${OF_MINER}/session`, { params, body }));
@@ -34,28 +33,28 @@ export async function proveAddress(address: string, body: Proof): Promise<void> 
 }
 
 /**
- * Asks with the session of an address, and forgets it when the node does not know it. Without one it
- * asks as the account that is logged in.
+ * Sends a request with the address's session, and drops the session if the node rejects it. Without
+ * a session, the request uses the logged-in account.
  */
 async function asOwner<T>(
   address: string,
-  ask: (proof: {
+  send: (proof: {
     headers?: { Authorization: string };
     fetch?: typeof fetchFromAnyNode;
   }) => Promise<T>,
 ): Promise<T> {
   const session = sessionOf(address);
-  if (session === null) return ask({ fetch: (await import("./private")).fetchPrivately });
+  if (session === null) return send({ fetch: (await import("./private")).fetchPrivately });
   try {
-    return await ask({ headers: { Authorization: `Bearer ${session.secret}` } });
+    return await send({ headers: { Authorization: `Bearer ${session.secret}` } });
   } catch (error) {
-    const isRefused = error instanceof ApiError && error.status === 401;
-    if (isRefused && sessionOf(address)?.secret === session.secret) endSession(address, "refused");
+    const isRejected = error instanceof ApiError && error.status === 401;
+    if (isRejected && sessionOf(address)?.secret === session.secret) endSession(address, "refused");
     throw error;
   }
 }
 
-/** Ends the session here at once, whether or not a node hears of it. */
+/** Ends the session locally at once, even if no node is reached. */
 export async function closeSession(address: string): Promise<void> {
   const over = asOwner(address, (proof) =>
     doneOf(client.DELETE(`${OF_MINER}/session`, { params: { path: { address } }, ...proof })),
@@ -64,7 +63,7 @@ export async function closeSession(address: string): Promise<void> {
   await over;
 }
 
-/** Ends every session of the address, on whatever device; this one only once the pool has said so. */
+/** Ends the address's sessions on all devices; the local one only after the pool confirms. */
 export async function closeAllSessions(address: string): Promise<void> {
   await asOwner(address, (proof) =>
     doneOf(client.DELETE(`${OF_MINER}/sessions`, { params: { path: { address } }, ...proof })),
@@ -84,8 +83,8 @@ export const settingsQuery = (address: string) =>
       }),
   });
 
-/** Forgets what an owner was told, for whoever sits at the machine next. */
-export function forgetSettings(queryClient: QueryClient, address: string): void {
+/** Clears the owner's data, so that the next user of this machine cannot see it. */
+export function clearSettings(queryClient: QueryClient, address: string): void {
   queryClient.removeQueries({ queryKey: settingsKey(address) });
 }
 
@@ -132,7 +131,7 @@ export function bindReferral(address: string, code: string) {
   });
 }
 
-/** Names a worker for people; an empty label takes the name away. */
+/** Sets a worker's label; an empty label removes it. */
 export function setLabel(address: string, worker: string, label: string) {
   return asOwner(address, (proof) => {
     const params = { path: { address, worker } };
@@ -141,8 +140,8 @@ export function setLabel(address: string, worker: string, label: string) {
   });
 }
 
-/** Makes a token, which is in this answer and nowhere else. */
-export function makeToken(address: string, body: NewToken) {
+/** Creates a token. Its secret appears only in this response. */
+export function createToken(address: string, body: NewToken) {
   return asOwner(address, (proof) => {
     const params = { path: { address } };
     return dataOf(client.POST(`${OF_MINER}/tokens`, { params, ...proof, body }));

@@ -1,28 +1,28 @@
-// Requests of somebody who is logged in. They go to the page's own origin alone, because the cookie
-// is of that name: when a node dies, the name leads to another one. A change is sent once, and a
-// second time only after it was refused for want of a fresh proof.
+// Authenticated requests. They go only to the page's origin, because the cookie belongs to that
+// host name, which resolves to another node when one dies. A mutation is sent once, and repeated
+// only after a rejection that requires step-up authentication.
 
 import type { QueryClient } from "@tanstack/react-query";
 import createClient from "openapi-fetch";
 import { useEffect, useEffectEvent } from "react";
 import { forCoin } from "@/lib/coin";
-import { login as words } from "@/lib/messages/login";
+import { login as messages } from "@/lib/messages/login";
 import { ApiError, problemOf } from "./client";
 import type { paths } from "./schema";
 import { createStore, useStore } from "./store";
 
-/** Longer than a node takes for a change at most. */
-const ANSWER_TIMEOUT_MS = 35_000;
+/** Longer than a node's own timeout for a mutation. */
+const RESPONSE_TIMEOUT_MS = 35_000;
 const STEP_UP_REQUIRED = "step_up_required";
 const LOGIN_REQUIRED = "login_required";
 const PRIVATE_KEYS = new Set<unknown>(["account", "panel", "ownership"]);
 
-/** Requests that wait until their sender has proved once more who they are. */
+/** Requests that are waiting for step-up authentication. */
 export type StepUpRequest = { answer: Promise<boolean>; settle: (isProved: boolean) => void };
 
 const stepUp = createStore<StepUpRequest | null>(null);
 const lostSessions = createStore(0);
-/** The secret of the read-only link that is being looked through. */
+/** The secret of the open read-only link. */
 export const readOnlyLink = createStore<string | null>(null);
 
 export const privateClient = createClient<paths>({
@@ -31,7 +31,7 @@ export const privateClient = createClient<paths>({
 });
 
 /** A request of the panel. Operators get the server's own explanation of a rejection. */
-export async function ask<T>(
+export async function panelRequest<T>(
   method: string,
   path: string,
   body?: unknown,
@@ -64,27 +64,27 @@ export function useIsReadOnly(): boolean {
   return useStore(readOnlyLink) !== null;
 }
 
-/** What waits for a fresh proof. Leaving the page that asks for it is a no. */
+/** The pending step-up request. Leaving the page declines it. */
 export function useStepUp(): StepUpRequest | null {
   useEffect(() => () => stepUp.get()?.settle(false), []);
   return useStore(stepUp);
 }
 
-/** Hears when any request finds that the session is over. */
+/** Calls `onLost` when any request finds that the session has ended. */
 export function useSessionLost(onLost: () => void): void {
-  const hear = useEffectEvent(onLost);
-  useEffect(() => lostSessions.subscribe(() => hear()), []);
+  const notify = useEffectEvent(onLost);
+  useEffect(() => lostSessions.subscribe(() => notify()), []);
 }
 
-/** Forgets what somebody was told, for whoever sits at the machine next. */
-export function forgetPrivate(queryClient: QueryClient): void {
+/** Clears private data, so that the next user of this machine cannot see it. */
+export function clearPrivateData(queryClient: QueryClient): void {
   queryClient.removeQueries({ predicate: ({ queryKey }) => PRIVATE_KEYS.has(queryKey[0]) });
 }
 
 export async function fetchPrivately(request: Request): Promise<Response> {
   const first = await send(request);
   if (first.code !== STEP_UP_REQUIRED) return first.response;
-  if (!(await proveAgain())) throw new ApiError(403, STEP_UP_REQUIRED, words.stepUp.declined);
+  if (!(await proveAgain())) throw new ApiError(403, STEP_UP_REQUIRED, messages.stepUp.declined);
   return (await send(request)).response;
 }
 
@@ -97,32 +97,32 @@ async function send(request: Request): Promise<{ response: Response; code: strin
     headers,
     credentials: link === null ? "same-origin" : "omit",
     body: request.method === "GET" ? null : (await request.clone().text()) || null,
-    signal: AbortSignal.any([request.signal, AbortSignal.timeout(ANSWER_TIMEOUT_MS)]),
+    signal: AbortSignal.any([request.signal, AbortSignal.timeout(RESPONSE_TIMEOUT_MS)]),
   }).catch((error: unknown) => {
-    throw request.signal.aborted ? error : new ApiError(0, "no_answer", words.noAnswer);
+    throw request.signal.aborted ? error : new ApiError(0, "no_answer", messages.noAnswer);
   });
   const code = response.ok ? null : (await problemIn(response.clone())).code;
   if (code === LOGIN_REQUIRED) lostSessions.set(lostSessions.get() + 1);
   return { response, code };
 }
 
-/** A proxy's error is no JSON. */
+/** A proxy's error response is not JSON. */
 async function problemIn(response: Response): Promise<ApiError> {
   return problemOf(response.status, await response.json().catch(() => undefined));
 }
 
-/** One question serves all requests that wait. */
+/** All waiting requests share one prompt. */
 function proveAgain(): Promise<boolean> {
   const waiting = stepUp.get();
   if (waiting !== null) return waiting.answer;
   let resolve: (isProved: boolean) => void;
-  const answer = new Promise<boolean>((given) => {
+  const response = new Promise<boolean>((given) => {
     resolve = given;
   });
   const settle = (isProved: boolean) => {
-    if (stepUp.get()?.answer === answer) stepUp.set(null);
+    if (stepUp.get()?.answer === response) stepUp.set(null);
     resolve(isProved);
   };
-  stepUp.set({ answer, settle });
-  return answer;
+  stepUp.set({ answer: response, settle });
+  return response;
 }

@@ -1,5 +1,5 @@
-// Every question to the API, once: its key, and what asks it. Lists that go back in time are
-// infinite queries, whose next page is what the answer's cursor says.
+// The key and fetcher of every public API query. Histories are infinite queries that follow the
+// response's cursor.
 
 import { infiniteQueryOptions, keepPreviousData, queryOptions } from "@tanstack/react-query";
 import { client, dataOf } from "./client";
@@ -25,7 +25,7 @@ export const effortQuery = queryOptions({
   queryFn: ({ signal }) => dataOf(client.GET(`${V1}/pool/effort`, { signal })),
 });
 
-export const latenessQuery = queryOptions({
+export const blockDelaysQuery = queryOptions({
   queryKey: ["lateness"],
   queryFn: ({ signal }) => dataOf(client.GET(`${V1}/pool/lateness`, { signal })),
 });
@@ -70,15 +70,16 @@ export const minerSeriesQuery = (
 
 const before = (cursor: number | null) => (cursor === null ? {} : { before: cursor });
 
-/** A list that goes back in time and is asked with nothing but its cursor. */
-export function pagesBack<Page extends { next_before?: number | null }>(
+/** A history whose only parameter is its cursor. */
+export function historyQuery<Page extends { next_before?: number | null }>(
   queryKey: string[],
-  ask: (query: { limit: number; before?: number }, signal: AbortSignal) => Promise<Page>,
+  fetchPage: (query: { limit: number; before?: number }, signal: AbortSignal) => Promise<Page>,
 ) {
   return infiniteQueryOptions({
     queryKey,
     initialPageParam: null as number | null,
-    queryFn: ({ pageParam, signal }) => ask({ limit: PAGE_ROWS, ...before(pageParam) }, signal),
+    queryFn: ({ pageParam, signal }) =>
+      fetchPage({ limit: PAGE_ROWS, ...before(pageParam) }, signal),
     getNextPageParam: (page) => page.next_before ?? null,
   });
 }
@@ -111,7 +112,7 @@ export const blockQuery = (hash: string) =>
       dataOf(client.GET(`${V1}/blocks/{hash}`, { params: { path: { hash } }, signal })),
   });
 
-export const payoutsQuery = pagesBack(["payouts", "all"], (query, signal) => {
+export const payoutsQuery = historyQuery(["payouts", "all"], (query, signal) => {
   return dataOf(client.GET(`${V1}/payouts`, { params: { query }, signal }));
 });
 
@@ -132,7 +133,7 @@ export const minerQuery = (address: string) =>
       dataOf(client.GET(`${V1}/miners/{address}`, { params: { path: { address } }, signal })),
   });
 
-/** The ledger bounds the workers of a miner; a hundred of them at a time are plenty for a page. */
+/** The ledger bounds a miner's workers; 100 per request are enough for a page. */
 export const workersQuery = (address: string) =>
   infiniteQueryOptions({
     queryKey: ["miner", address, "workers"],
@@ -146,12 +147,12 @@ export const workersQuery = (address: string) =>
   });
 
 export const minerPayoutsQuery = (address: string) =>
-  pagesBack(["miner", address, "payouts"], (query, signal) => {
+  historyQuery(["miner", address, "payouts"], (query, signal) => {
     const params = { path: { address }, query };
     return dataOf(client.GET(`${V1}/miners/{address}/payouts`, { params, signal }));
   });
 
-/** Changes when the operator changes it, so it is asked for rarely. */
+/** Only the operator changes it, so it is rarely refetched. */
 export const connectQuery = queryOptions({
   queryKey: ["connect"],
   queryFn: ({ signal }) => dataOf(client.GET(`${V1}/connect`, { signal })),
@@ -173,13 +174,13 @@ export const workerQuery = (address: string, worker: string) =>
   });
 
 export const statementQuery = (address: string) =>
-  pagesBack(["miner", address, "statement"], (query, signal) => {
+  historyQuery(["miner", address, "statement"], (query, signal) => {
     const params = { path: { address }, query };
     return dataOf(client.GET(`${V1}/miners/{address}/statement`, { params, signal }));
   });
 
 export const rewardsQuery = (address: string) =>
-  pagesBack(["miner", address, "rewards"], (query, signal) => {
+  historyQuery(["miner", address, "rewards"], (query, signal) => {
     const params = { path: { address }, query };
     return dataOf(client.GET(`${V1}/miners/{address}/rewards`, { params, signal }));
   });

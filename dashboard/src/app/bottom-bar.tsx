@@ -15,7 +15,7 @@ const ACTIVE = { className: "!text-accent font-medium" };
 const RANKS: Record<string, number> = { "/account": -1, "/": 1, "/blocks": 1 };
 const rankOf = (path: string) => RANKS[path] ?? 0;
 
-/** What a thumb reaches on small screens. */
+/** The navigation on small screens. */
 export function BottomBar() {
   const [address] = useRecentAddresses();
   const pages = usePages().toSorted((a, b) => rankOf(a.to) - rankOf(b.to));
@@ -23,10 +23,10 @@ export function BottomBar() {
   const path = useRouterState({ select: (state) => state.location.pathname });
   // biome-ignore lint/correctness/useExhaustiveDependencies: another page closes the list.
   useEffect(() => setOpen(false), [path]);
-  const item = (icon: ReactNode, words: string) => (
+  const item = (icon: ReactNode, messages: string) => (
     <>
       {icon}
-      <span>{words}</span>
+      <span>{messages}</span>
     </>
   );
   return (

@@ -4,13 +4,13 @@ import { routeTree } from "@/routes";
 import { Crashed } from "./crashed";
 import { NotFound } from "./not-found";
 
-export function makeRouter(queryClient: QueryClient, basepath: string) {
+export function createAppRouter(queryClient: QueryClient, basepath: string) {
   return createRouter({
     routeTree,
     basepath: basepath || "/",
     context: { queryClient },
     defaultPreload: "intent",
-    // The cache of answers decides what is fresh, not the router.
+    // The query cache decides what is fresh, not the router.
     defaultPreloadStaleTime: 0,
     defaultNotFoundComponent: NotFound,
     defaultErrorComponent: Crashed,
@@ -20,6 +20,6 @@ export function makeRouter(queryClient: QueryClient, basepath: string) {
 
 declare module "@tanstack/react-router" {
   interface Register {
-    router: ReturnType<typeof makeRouter>;
+    router: ReturnType<typeof createAppRouter>;
   }
 }

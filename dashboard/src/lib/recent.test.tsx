@@ -25,14 +25,14 @@ test("five addresses are kept, the newest first and none twice", async () => {
 });
 
 test("they can be cleared", async () => {
-  const { act, rememberAddress, forgetAddresses, shown } = await freshly();
+  const { act, rememberAddress, clearAddresses: forgetAddresses, shown } = await freshly();
   act(() => rememberAddress(address(0)));
   act(() => forgetAddresses());
   expect(shown()).toEqual([]);
   expect(localStorage.getItem("raftpool.addresses")).toBeNull();
 });
 
-test("what somebody else wrote into the storage is not shown", async () => {
+test("foreign data in the storage is ignored", async () => {
   localStorage.setItem("raftpool.addresses", '["<script>", 5]');
   expect((await freshly()).shown()).toEqual([]);
   localStorage.setItem("raftpool.addresses", "not json");

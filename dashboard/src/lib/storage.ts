@@ -1,19 +1,18 @@
-// What this browser remembers. Storage may be full, forbidden or filled by somebody else; then
-// the page works without.
+// Browser storage. It may be full, blocked or contain foreign data; the page then works without it.
 
-/** In the browser until it is cleared, or in this tab until it is closed. */
-export type Place = "browser" | "tab";
+/** Local storage or session storage. */
+export type StorageArea = "browser" | "tab";
 
-const storageOf = (place: Place) => (place === "tab" ? sessionStorage : localStorage);
+const storageOf = (area: StorageArea) => (area === "tab" ? sessionStorage : localStorage);
 
-/** A value that was kept, if it is one that `isValid` knows. */
+/** Returns the stored value if it passes `isValid`. */
 export function remembered<T>(
   key: string,
   isValid: (value: unknown) => value is T,
-  place: Place = "browser",
+  area: StorageArea = "browser",
 ): T | null {
   try {
-    const text = storageOf(place).getItem(`raftpool.${key}`);
+    const text = storageOf(area).getItem(`raftpool.${key}`);
     if (text === null) return null;
     const value: unknown = JSON.parse(text);
     return isValid(value) ? value : null;
@@ -22,17 +21,17 @@ export function remembered<T>(
   }
 }
 
-export function remember(key: string, value: unknown, place: Place = "browser"): void {
+export function remember(key: string, value: unknown, area: StorageArea = "browser"): void {
   try {
-    storageOf(place).setItem(`raftpool.${key}`, JSON.stringify(value));
+    storageOf(area).setItem(`raftpool.${key}`, JSON.stringify(value));
   } catch {
-    // It is forgotten at the next visit, and nothing else happens.
+    // The value is only lost on the next visit.
   }
 }
 
-export function forget(key: string, place: Place = "browser"): void {
+export function forget(key: string, area: StorageArea = "browser"): void {
   try {
-    storageOf(place).removeItem(`raftpool.${key}`);
+    storageOf(area).removeItem(`raftpool.${key}`);
   } catch {
     // As above.
   }

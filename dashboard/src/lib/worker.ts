@@ -1,9 +1,9 @@
-// How a worker does, from what is known of it.
+// A worker's status and rejection rate.
 
 export type WorkerState = "ok" | "low" | "offline" | "banned";
 
-/** Sum of refused shares, and their part of all. */
-export function refusedOf(
+/** The number of rejected shares, and their fraction of all shares. */
+export function rejectedOf(
   shares: number,
   rejects: Record<string, number>,
 ): { count: number; part: number } {

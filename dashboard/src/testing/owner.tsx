@@ -1,10 +1,10 @@
-// The settings of an address as its owner sees them, with a node that keeps what is sent to it.
+// Renders an address's settings for its owner, against a stateful mock node.
 
 import { screen, within } from "@testing-library/react";
 import type { MinerSettings } from "@/api/ownership";
 import { beginSession } from "@/api/session";
 import SettingsTab from "@/features/miner/settings/tab";
-import { type Answers, type Asked, renderPage, serve } from "./render";
+import { type MockResponses, type RecordedRequest, renderPage, serve } from "./render";
 
 export const OWNED = "xel:vs3mfyywt0fjys0rgslue7mm4wr23xdgejsjk0ld7f2kxng4d4nqqnkdufz";
 export const OF_OWNED = `/api/v1/miners/${OWNED}`;
@@ -34,22 +34,22 @@ const workers = {
   next_after: null,
 };
 
-/** The tab of somebody whose session is open, over a node that carries out what it is sent. */
+/** Renders the tab with an open session, against a mock node that applies changes. */
 export function showOwned({
   settings = settingsOf(),
   answers = {},
   left_ms = HALF_AN_HOUR_MS,
 }: {
   settings?: MinerSettings;
-  answers?: Answers;
+  answers?: MockResponses;
   left_ms?: number;
 } = {}) {
   const kept = { settings };
-  const asked = serve({
+  const requests = serve({
     "/api/v1/": 404,
     [`${OF_OWNED}/workers`]: workers,
     [`GET ${OF_OWNED}/settings`]: () => kept.settings,
-    [`PATCH ${OF_OWNED}/settings`]: ({ body }: Asked) => {
+    [`PATCH ${OF_OWNED}/settings`]: ({ body }: RecordedRequest) => {
       kept.settings = { ...kept.settings, ...(body as Partial<MinerSettings>) };
       return kept.settings;
     },
@@ -57,11 +57,17 @@ export function showOwned({
   });
   beginSession(OWNED, { secret: SECRET, ends_at_ms: Date.now() + left_ms });
   const view = renderPage(<SettingsTab address={OWNED} />);
-  const changes = () => asked.filter(({ method }) => method !== "GET");
-  return { ...view, asked, changes, kept, heading: () => screen.findByText("Minimum payout") };
+  const changes = () => requests.filter(({ method }) => method !== "GET");
+  return {
+    ...view,
+    asked: requests,
+    changes,
+    kept,
+    heading: () => screen.findByText("Minimum payout"),
+  };
 }
 
-/** One section of the tab, by its heading: asking by role is slow on a page of this size. */
+/** Finds a section by its heading, because queries by role are slow on a page of this size. */
 export async function sectionOf(title: string) {
   const heading = await screen.findByText(title, { selector: "h2" });
   return within(heading.closest("section") as HTMLElement);

@@ -1,4 +1,4 @@
-// A page around a component: router, cache of answers, and a node that answers what a test says.
+// Renders a component with a router, a query cache and a mock node.
 
 import { QueryClient, QueryClientProvider } from "@tanstack/react-query";
 import {
@@ -13,28 +13,33 @@ import type { ReactNode } from "react";
 import { vi } from "vitest";
 
 /**
- * What the node answers, by the beginning of the path, with the method before it where that matters
- * ("PATCH /api/v1/…"). A number is an error of that status, a function is called with the request,
- * and a `Response` is sent as it is.
+ * Mock responses by path prefix, optionally preceded by the method ("PATCH /api/v1/…"). A number is
+ * an error with that status, a function is called with the request, and a `Response` is sent
+ * unchanged.
  */
-export type Answers = Record<string, unknown>;
+export type MockResponses = Record<string, unknown>;
 
-/** A request as the node got it. */
-export type Asked = { method: string; path: string; body: unknown; authorization: string | null };
+/** A request that the mock node received. */
+export type RecordedRequest = {
+  method: string;
+  path: string;
+  body: unknown;
+  authorization: string | null;
+};
 
-/** Answers in place of a node; what it gives is every request so far. */
-export function serve(answers: Answers): Asked[] {
-  const all: Asked[] = [];
-  const answerTo = async (input: string | Request, init: RequestInit = {}) => {
-    const asked = await read(input, init);
-    all.push(asked);
-    return made(await answerOf(answers, asked), asked.path);
+/** Mocks a node, and returns the growing list of its requests. */
+export function serve(responses: MockResponses): RecordedRequest[] {
+  const all: RecordedRequest[] = [];
+  const respond = async (input: string | Request, init: RequestInit = {}) => {
+    const received = await read(input, init);
+    all.push(received);
+    return toResponse(await responseFor(responses, received), received.path);
   };
-  vi.stubGlobal("fetch", vi.fn(answerTo));
+  vi.stubGlobal("fetch", vi.fn(respond));
   return all;
 }
 
-async function read(input: string | Request, init: RequestInit): Promise<Asked> {
+async function read(input: string | Request, init: RequestInit): Promise<RecordedRequest> {
   const url = typeof input === "string" ? input : input.url;
   const text = typeof init.body === "string" ? init.body : "";
   return {
@@ -45,25 +50,30 @@ async function read(input: string | Request, init: RequestInit): Promise<Asked> 
   };
 }
 
-/** The longest path that fits, one with the method before one without. */
-function answerOf(answers: Answers, asked: Asked): unknown {
+/** The longest matching prefix wins; one with a method beats one without. */
+function responseFor(responses: MockResponses, received: RecordedRequest): unknown {
   const pathOf = (key: string) => key.slice(key.indexOf("/"));
-  const [key] = Object.keys(answers)
-    .filter((known) => `${asked.method} ${asked.path}`.startsWith(known) || fits(known, asked.path))
+  const [key] = Object.keys(responses)
+    .filter(
+      (known) =>
+        `${received.method} ${received.path}`.startsWith(known) || fits(known, received.path),
+    )
     .sort((a, b) => pathOf(b).length - pathOf(a).length || b.length - a.length);
-  const answer = key === undefined ? 404 : answers[key];
-  return typeof answer === "function" ? answer(asked) : answer;
+  const response = key === undefined ? 404 : responses[key];
+  return typeof response === "function" ? response(received) : response;
 }
 
 const fits = (key: string, path: string) => key.startsWith("/") && path.startsWith(key);
 
-function made(answer: unknown, path: string): Response {
-  if (answer instanceof Response) return answer.clone();
-  if (typeof answer === "number") return problem(answer, "test", path, `Status ${answer}`);
-  return new Response(JSON.stringify(answer), { headers: { "content-type": "application/json" } });
+function toResponse(response: unknown, path: string): Response {
+  if (response instanceof Response) return response.clone();
+  if (typeof response === "number") return problem(response, "test", path, `Status ${response}`);
+  return new Response(JSON.stringify(response), {
+    headers: { "content-type": "application/json" },
+  });
 }
 
-/** An error as a node words it. */
+/** An error response in the node's format. */
 export function problem(status: number, code: string, detail: string, title = "Refused"): Response {
   return new Response(JSON.stringify({ code, title, detail }), { status });
 }

@@ -1,13 +1,13 @@
-// What jsdom lacks and pages use, and a clean page after each test. These are set and not stubbed,
+// Polyfills for jsdom, and cleanup after each test. The polyfills are assigned instead of stubbed,
 // because all stubs are removed after each test.
 
 import { cleanup, configure } from "@testing-library/react";
 import { afterEach, vi } from "vitest";
-import { forgetInvitation } from "@/api/invitation";
-import { forgetNodes } from "@/api/nodes";
-import { forgetSessions } from "@/api/session";
+import { clearInvitation } from "@/api/invitation";
+import { resetNodes } from "@/api/nodes";
+import { resetSessions } from "@/api/session";
 import { DEFAULT_ADAPTER } from "@/coins";
-import { DEFAULT_COIN, selectCoin } from "@/lib/coin";
+import { DEFAULT_COIN, selectCoin, setDefaultCoin } from "@/lib/coin";
 
 // The deadline only ends a hung wait; tests do not set their own.
 configure({ asyncUtilTimeout: 60_000 });
@@ -16,10 +16,12 @@ afterEach(() => {
   vi.unstubAllGlobals();
   cleanup();
   localStorage.clear();
-  // Files share their modules: the node that one left would be the one the next begins with.
-  forgetNodes();
-  forgetSessions();
-  forgetInvitation();
+  // Test files share modules, so the next file would otherwise start on this file's node.
+  resetNodes();
+  resetSessions();
+  clearInvitation();
+  document.getElementById("default-coin")?.remove();
+  setDefaultCoin(DEFAULT_COIN);
   selectCoin(DEFAULT_COIN, DEFAULT_ADAPTER);
   history.replaceState(null, "", "/");
   sessionStorage.clear();
@@ -40,7 +42,7 @@ Object.assign(globalThis, {
     disconnect() {}
   },
   scrollTo: () => {},
-  // jsdom brings an AbortSignal of its own, which the Request of Node does not take.
+  // jsdom has its own AbortSignal, which Node's Request rejects.
   Request: class extends NodeRequest {
     constructor(input: RequestInfo | URL, { signal: _, ...init }: RequestInit = {}) {
       super(input, init);
@@ -50,7 +52,7 @@ Object.assign(globalThis, {
 
 Element.prototype.scrollIntoView = () => {};
 
-// The one that is open is the one with the attribute, which is all that tests look at.
+// Tests only check the `open` attribute.
 Object.assign(HTMLDialogElement.prototype, {
   showModal(this: HTMLDialogElement) {
     this.open = true;

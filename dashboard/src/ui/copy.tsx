@@ -10,7 +10,7 @@ async function copyText(text: string): Promise<boolean> {
     await navigator.clipboard.writeText(text);
     return true;
   } catch {
-    // Without a secure context there is no clipboard: fall back to the old way.
+    // The Clipboard API needs a secure context, so fall back to `execCommand`.
     const area = document.createElement("textarea");
     area.value = text;
     document.body.append(area);
@@ -21,7 +21,7 @@ async function copyText(text: string): Promise<boolean> {
   }
 }
 
-/** Copies a text and says so, in the button and to screen readers. */
+/** Copies a text, and confirms it in the button and to screen readers. */
 export function CopyButton({
   text,
   label,
@@ -39,11 +39,12 @@ export function CopyButton({
     const timer = setTimeout(() => setState("idle"), SHOWN_MS);
     return () => clearTimeout(timer);
   }, [state]);
-  const words = state === "copied" ? common.copied : state === "failed" ? common.copyFailed : label;
+  const messages =
+    state === "copied" ? common.copied : state === "failed" ? common.copyFailed : label;
   return (
     <button
       type="button"
-      aria-label={wordy ? undefined : words}
+      aria-label={wordy ? undefined : messages}
       title={label}
       onClick={async () => setState((await copyText(text)) ? "copied" : "failed")}
       className={cx(
@@ -59,7 +60,7 @@ export function CopyButton({
       ) : (
         <Copy size={15} aria-hidden />
       )}
-      {wordy && <span>{state === "idle" ? common.copy : words}</span>}
+      {wordy && <span>{state === "idle" ? common.copy : messages}</span>}
       <span role="status" className="sr-only">
         {state === "copied" ? common.copied : ""}
       </span>

@@ -1,17 +1,16 @@
-//! Accounts: registering, logging in, and all that lets somebody into one.
+//! User accounts: registration, login and credentials.
 //!
-//! A node checks what only it can check (a password, a code, a signature) and proposes what it found;
-//! the ledger judges at the command's place in the log whether that is enough and still true. Challenges
-//! and reset links carry a keyed hash instead of being stored, so any node takes them and strangers who ask
-//! for them write nothing.
+//! A node performs the checks that the ledger cannot (a password, a code, a signature) and proposes
+//! the result. The ledger then decides, at the command's log position, whether that proof is
+//! sufficient and still valid. Challenges and reset links carry a keyed hash instead of being
+//! stored, so any node accepts them and unauthenticated requests for them write nothing.
 //!
-//! `desk` is what a listener serves accounts from, `visit` and `caller` say who asks, `proof` checks
-//! factors, and the other modules are paths by subject.
+//! `service` holds a listener's account state, `request` and `caller` identify the client, and
+//! `proof` verifies authentication factors. The other modules contain the endpoints by subject.
 
 mod addresses;
 mod caller;
 mod client;
-mod desk;
 mod factors;
 mod hashing;
 mod incentives;
@@ -22,19 +21,20 @@ mod payee_signature;
 mod payout_methods;
 mod profile;
 mod proof;
+mod request;
 mod reset;
 mod sales;
 pub(crate) mod sealing;
 mod securing;
+mod service;
 mod sessions;
-mod visit;
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use axum::extract::DefaultBodyLimit;
 use prometheus::{IntCounter, IntCounterVec, Opts, Registry};
-use raftpool_ledger::users::user_name;
+use raftpool_ledger::users::normalize_user_name;
 use raftpool_secrets::{Keyring, Purpose, password};
 use sha2::{Digest, Sha256};
 use utoipa_axum::router::OpenApiRouter;
@@ -43,89 +43,88 @@ use utoipa_axum::routes;
 use crate::app::App;
 use crate::gateways::GatewayAccess;
 use crate::issuer::TokenIssuer;
-use crate::notices::Courier;
+use crate::notifications::DirectSender;
 use crate::problem::Problem;
 use hashing::Hashing;
 
 pub(crate) use caller::Caller;
-pub(crate) use desk::{Desk, Entrance, key_missing, refusal};
-pub use sealing::is_key_right;
-pub(crate) use visit::Visit;
+pub(crate) use request::AccountRequest;
+pub use sealing::is_key_correct;
+pub(crate) use service::{ListenerKind, UserService, key_missing, rejection_problem};
 
-/// What the text of a session, of an API token and of a read-only link begins with.
+/// Prefixes of session secrets, API tokens and read-only links, in that order.
 pub const ACCOUNT_SECRET_PREFIXES: [&str; 3] = ["rpb_", "rpa_", "rpl_"];
 
-/// Longest time for a request that changes an account: a password is hashed when the processor has
-/// nothing better to do, and a mail takes its time.
+/// Timeout of a request that changes an account. It allows for low-priority password hashing and
+/// for sending email.
 pub(crate) const CHANGE_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// Most bytes of a body; a new passkey may come with certificates.
+/// Maximum size of a request body. A new passkey may include certificates.
 const BODY_BYTES_MAX: usize = 16_384;
 
-/// What accounts need beside what a listener has.
-pub struct AccountParts {
-    /// Seals what must not be in the books in clear text; the same on every node.
+/// Dependencies of accounts, in addition to those of the listener.
+pub struct AccountDeps {
+    /// Encrypts values that the ledger must not store in plain text. Must be the same on every
+    /// node.
     pub keys: Arc<Keyring>,
-    /// What links in mails begin with, such as `https://pool.example`; none: no resets by mail.
+    /// Base URL of links in emails, such as `https://pool.example`. `None` disables password resets
+    /// by email.
     pub site_url: Option<String>,
-    /// What authenticator apps and passkeys call the pool; none: its host name.
+    /// The pool's name in authenticator apps and passkeys. Defaults to the host name.
     pub pool_name: Option<String>,
-    /// Sends confirmations, tests and resets.
-    pub courier: Arc<dyn Courier>,
+    /// Sends confirmation, test and password reset messages.
+    pub sender: Arc<dyn DirectSender>,
     /// Onboards miners at the payment providers.
     pub gateways: Arc<dyn GatewayAccess>,
-    /// The process's metrics.
     pub registry: Registry,
-    /// Nice value of the thread that hashes passwords: 19 gives way to everything, 0 leaves it as it is.
+    /// Nice value of the password hashing thread. 19 is the lowest priority, and 0 leaves it
+    /// unchanged.
     pub hashing_nice: i32,
 }
 
-/// Why accounts did not start.
+/// Error returned when accounts fail to start.
 #[derive(Debug, thiserror::Error)]
 pub enum AccountsError {
-    /// The system gives no thread.
     #[error("cannot start the password hashing thread")]
     Thread(#[source] std::io::Error),
-    /// The registry has metrics of these names already.
+    /// Metrics with the same names are already registered.
     #[error("cannot register the account metrics")]
     RegisterMetrics(#[source] prometheus::Error),
 }
 
-/// What all listeners of a node share for accounts. The hashing thread ends with the last clone.
+/// Account state shared by all listeners of a node. The hashing thread exits when the last clone is
+/// dropped.
 #[derive(Clone)]
 pub struct Accounts {
-    parts: Arc<AccountParts>,
+    deps: Arc<AccountDeps>,
     hashing: Hashing,
     logins: IntCounterVec,
     key_check: Arc<sealing::KeyCheck>,
 }
 
 impl Accounts {
-    /// Starts the thread that hashes passwords; once for a node.
-    ///
-    /// # Errors
-    /// When the system gives no thread, or the registry has these metrics already.
-    pub fn start(parts: AccountParts) -> Result<Self, AccountsError> {
-        let (logins, hashes) = metrics(&parts.registry).map_err(AccountsError::RegisterMetrics)?;
+    /// Starts the password hashing thread and registers the metrics. Call once per node.
+    pub fn start(deps: AccountDeps) -> Result<Self, AccountsError> {
+        let (logins, hashes) = metrics(&deps.registry).map_err(AccountsError::RegisterMetrics)?;
         Ok(Self {
-            hashing: Hashing::start(parts.hashing_nice, hashes).map_err(AccountsError::Thread)?,
-            parts: Arc::new(parts),
+            hashing: Hashing::start(deps.hashing_nice, hashes).map_err(AccountsError::Thread)?,
+            deps: Arc::new(deps),
             logins,
             key_check: Arc::default(),
         })
     }
 
-    pub(crate) fn courier(&self) -> &Arc<dyn Courier> {
-        &self.parts.courier
+    pub(crate) fn sender(&self) -> &Arc<dyn DirectSender> {
+        &self.deps.sender
     }
 
-    /// What links begin with, without a slash at its end.
+    /// Returns the base URL of links, without a trailing slash.
     pub(crate) fn site_url(&self) -> Option<&str> {
-        let url = self.parts.site_url.as_deref()?;
+        let url = self.deps.site_url.as_deref()?;
         Some(url.trim_end_matches('/'))
     }
 
-    /// What the books keep of a new password, if it will do.
+    /// Validates a new password, and returns its encrypted hash for storage in the ledger.
     pub(crate) async fn seal_password(
         &self,
         issuer: &dyn TokenIssuer,
@@ -136,33 +135,29 @@ impl Accounts {
         password::check(typed, name).map_err(|weakness| bad_field("password", weakness))?;
         let (typed, salt) = (typed.to_owned(), first_bytes(issuer.random()));
         let hash = self.hashing.run(move |hasher| hasher.hash(&typed, &salt));
-        let (hash, keys) = (hash.await?, &self.parts.keys);
-        Ok(keys.seal(
-            Purpose::PASSWORD,
-            &user.to_be_bytes(),
-            &hash,
-            issuer.random(),
-        ))
+        let (hash, keys) = (hash.await?, &self.deps.keys);
+        Ok(keys.seal(Purpose::PASSWORD, &user.to_be_bytes(), &hash, issuer.random()))
     }
 }
 
-/// Whether a path is one of accounts, which pages of other sites may neither read nor ask.
-pub(crate) fn is_theirs(path: &str) -> bool {
+/// Returns whether `path` is an account endpoint. Other sites may neither call these nor read their
+/// responses.
+pub(crate) fn is_account_path(path: &str) -> bool {
     let rest = path.strip_prefix("/api/v1/account");
     rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
 }
 
-/// The one spelling of an account's name.
-pub(crate) fn name_of(typed: &str) -> Result<String, Problem> {
-    user_name(typed).map_err(|rejection| refusal(&rejection))
+/// Returns the canonical form of an account name.
+pub(crate) fn canonical_name(typed: &str) -> Result<String, Problem> {
+    normalize_user_name(typed).map_err(|rejection| rejection_problem(&rejection))
 }
 
-/// An id as the ledger wants them: random, and not zero.
+/// Returns a random non-zero ID, as the ledger requires.
 pub(crate) fn random_id(issuer: &dyn TokenIssuer) -> u64 {
     short_id(&issuer.random()).max(1)
 }
 
-/// The paths of the public listener.
+/// Returns the account routes of the public listener.
 pub(crate) fn resources() -> OpenApiRouter<App> {
     OpenApiRouter::new()
         .routes(routes!(profile::register_account, profile::delete_account))
@@ -172,10 +167,7 @@ pub(crate) fn resources() -> OpenApiRouter<App> {
         .routes(routes!(keys::make_account_link))
         .routes(routes!(keys::revoke_account_link))
         .routes(routes!(addresses::account_addresses))
-        .routes(routes!(
-            addresses::follow_address,
-            addresses::unfollow_address
-        ))
+        .routes(routes!(addresses::follow_address, addresses::unfollow_address))
         .routes(routes!(addresses::account_challenge))
         .routes(routes!(addresses::own_address))
         .routes(routes!(incentives::account_incentives))
@@ -185,10 +177,7 @@ pub(crate) fn resources() -> OpenApiRouter<App> {
         .routes(routes!(incentives::account_commissions))
         .routes(routes!(incentives::account_credits))
         .routes(routes!(payout_methods::payout_methods))
-        .routes(routes!(
-            payout_methods::choose_payout_method,
-            payout_methods::remove_payout_method
-        ))
+        .routes(routes!(payout_methods::choose_payout_method, payout_methods::remove_payout_method))
         .routes(routes!(payout_methods::start_stripe_onboarding))
         .routes(routes!(sales::account_sales))
         .routes(routes!(sales::account_sale))
@@ -196,11 +185,11 @@ pub(crate) fn resources() -> OpenApiRouter<App> {
         .routes(routes!(reset::ask_reset_mail))
         .routes(routes!(reset::reset_password))
         .layer(DefaultBodyLimit::max(BODY_BYTES_MAX))
-        .merge(entrance())
+        .merge(login_routes())
 }
 
-/// The paths that the panel's listener has as well: logging in, factors and sessions.
-pub(crate) fn entrance<S: Clone + Send + Sync + 'static>() -> OpenApiRouter<S> {
+/// Returns the routes that the panel's listener also serves: login, factors and sessions.
+pub(crate) fn login_routes<S: Clone + Send + Sync + 'static>() -> OpenApiRouter<S> {
     OpenApiRouter::new()
         .routes(routes!(profile::account_service))
         .routes(routes!(profile::account))
@@ -210,11 +199,7 @@ pub(crate) fn entrance<S: Clone + Send + Sync + 'static>() -> OpenApiRouter<S> {
         .routes(routes!(sessions::end_other_sessions))
         .routes(routes!(sessions::end_session))
         .routes(routes!(factors::change_password))
-        .routes(routes!(
-            factors::offer_totp,
-            factors::set_totp,
-            factors::remove_totp
-        ))
+        .routes(routes!(factors::offer_totp, factors::set_totp, factors::remove_totp))
         .routes(routes!(factors::renew_recovery_codes))
         .routes(routes!(passkeys::passkey_challenge))
         .routes(routes!(passkeys::passkey_options))
@@ -233,10 +218,7 @@ fn metrics(registry: &Registry) -> Result<(IntCounterVec, IntCounter), prometheu
     for result in ["accepted", "wrong", "limited"] {
         logins.with_label_values(&[result]);
     }
-    let hashes = IntCounter::new(
-        "raftpool_password_hashes_total",
-        "Password hashes computed.",
-    )?;
+    let hashes = IntCounter::new("raftpool_password_hashes_total", "Password hashes computed.")?;
     registry.register(Box::new(logins.clone()))?;
     registry.register(Box::new(hashes.clone()))?;
     Ok((logins, hashes))
@@ -246,12 +228,12 @@ fn bad_field(field: &str, why: impl std::fmt::Display) -> Problem {
     Problem::field(field, why)
 }
 
-/// 64 bits that stand for any number of bytes.
+/// Hashes `bytes` to a 64-bit ID.
 fn short_id(bytes: &[u8]) -> u64 {
     u64::from_be_bytes(first_bytes(Sha256::digest(bytes).into()))
 }
 
 fn first_bytes<const N: usize>(bytes: [u8; 32]) -> [u8; N] {
     const { assert!(N <= 32) };
-    std::array::from_fn(|place| bytes[place])
+    std::array::from_fn(|index| bytes[index])
 }

@@ -1,17 +1,16 @@
-//! The operators' side: a listener of its own, on a Unix-domain socket.
+//! The operator API, served by its own listener on a Unix domain socket.
 //!
-//! Who may open the socket is decided by the file system: it belongs to the node's user and has
-//! mode 0600, and a peer of any other user but root is closed on. Everything about money that an
-//! operator changes is a command of the ledger, with an author and a reason. The [panel](crate::panel)
-//! serves some of the same handlers. Changes of the members are written into the log by consensus.
+//! The file system controls access: the socket belongs to the node's user and has mode 0600, and
+//! connections from any other user except root are closed. Every operator change that involves
+//! money is a ledger command with an author and a reason. The [panel](crate::panel) serves some of
+//! the same handlers. Membership changes are written to the log by Raft.
 //!
-//! What may surprise: the author is what the client says. The user id of the peer, which nobody
-//! can choose, is in the log beside it.
+//! The author is supplied by the client and is not verified. The peer's user ID, which cannot be
+//! forged, is logged next to it.
 
 mod backups;
 mod bans;
 mod body;
-mod books;
 mod branding;
 mod changes;
 mod credited;
@@ -24,6 +23,7 @@ mod gateways;
 mod import;
 mod impose;
 pub(crate) mod invitations;
+mod ledger;
 mod members;
 mod miners;
 pub(crate) mod overview;
@@ -54,30 +54,31 @@ use tokio::sync::watch;
 use tokio::task::{JoinHandle, JoinSet};
 
 use crate::coins::by_coin;
-use crate::server::serving::{Patience, end_all, serve};
+use crate::server::serving::{ConnectionTimeouts, drain_connections, serve};
 use socket::Socket;
 
 pub(crate) use changes::{Admin, Peer};
-pub use changes::{AdminCoinParts, AdminParts};
-pub(crate) use routes::{BODY_BYTES_MAX, resources, wrong_method};
+pub use changes::{AdminCoinDeps, AdminDeps};
+pub(crate) use routes::{BODY_BYTES_MAX, method_not_allowed, resources};
 pub use socket::AdminError;
 pub use verify::Verifier;
 
-/// Most open connections: operators are few.
+/// Maximum number of open connections.
 const CONNECTIONS_MAX: usize = 32;
-/// Pause after a failed accept, so that a lack of file descriptors is not a busy loop.
+/// Delay after a failed accept, so that running out of file descriptors does not cause a busy loop.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
-/// Longest time a shutdown waits for requests that are under way.
+/// Maximum time that shutdown waits for requests in progress.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(3);
-const PATIENCE: Patience = Patience {
+const TIMEOUTS: ConnectionTimeouts = ConnectionTimeouts {
     header_timeout: Duration::from_secs(10),
-    connection_age_max: Duration::from_secs(300),
+    // An export or a full verification of a large pool takes hours.
+    connection_age_max: Duration::from_secs(2 * 86_400),
 };
 
-/// A running admin socket. Dropping it ends it at once and removes the file;
-/// [`AdminServer::shutdown`] lets requests that are under way finish before.
+/// A running admin socket. Dropping it stops the server immediately and removes the socket file.
+/// [`AdminServer::shutdown`] first lets requests in progress finish.
 pub struct AdminServer {
-    /// One for each coin, beginning with the default coin.
+    /// One per coin, starting with the default coin.
     pub(crate) admins: Vec<Admin>,
     path: PathBuf,
     stop: watch::Sender<bool>,
@@ -85,13 +86,14 @@ pub struct AdminServer {
 }
 
 impl AdminServer {
-    /// Makes the socket at `path`, in place of one that a dead process left, and serves it.
+    /// Creates and serves the socket at `path`, replacing a stale one.
     ///
     /// # Errors
-    /// When the directory does not exist, the path is too long for a socket, is taken by
-    /// something else or by a living process, or cannot be made private; and when the first coin is
-    /// not the default coin.
-    pub async fn start(path: &Path, parts: AdminParts) -> Result<Self, AdminError> {
+    ///
+    /// Fails if the directory does not exist, or if the path is too long for a socket, is used by
+    /// another file or a running process, or cannot be made private. Also fails if the first coin
+    /// is not the default coin.
+    pub async fn start(path: &Path, parts: AdminDeps) -> Result<Self, AdminError> {
         let admins = Admin::for_each_coin(parts);
         let default = admins.first().filter(|admin| admin.coin_id.is_default());
         let coins = Arc::clone(&default.ok_or(AdminError::NoDefaultCoin)?.coins);
@@ -101,18 +103,12 @@ impl AdminServer {
         let (stop, stopped) = watch::channel(false);
         let accepting = tokio::spawn(accept(socket, router, stopped));
         tracing::info!(path = %path.display(), "serving the admin socket");
-        Ok(Self {
-            admins,
-            path: path.into(),
-            stop,
-            accepting,
-        })
+        Ok(Self { admins, path: path.into(), stop, accepting })
     }
 
-    /// Stops listening, lets the requests that are under way finish in time, and removes the
-    /// socket's file.
+    /// Stops listening, waits a limited time for requests in progress, and removes the socket file.
     pub async fn shutdown(mut self) {
-        // The receiver is gone only when the task has ended, which is what is wanted.
+        // Sending fails only if the task has already exited.
         let _ = self.stop.send(true);
         if let Err(error) = (&mut self.accepting).await {
             tracing::error!(%error, "admin listener failed");
@@ -139,11 +135,11 @@ async fn accept(socket: Socket, router: Router, mut stopped: watch::Receiver<boo
         };
         match accepted {
             Ok((stream, _)) if tasks.len() < CONNECTIONS_MAX => {
-                let Some(peer) = admitted(&stream, &socket) else {
+                let Some(peer) = authorize_peer(&stream, &socket) else {
                     continue;
                 };
                 let router = router.clone().layer(Extension(peer));
-                tasks.spawn(serve(stream, None, router, PATIENCE, stopped.clone()));
+                tasks.spawn(serve(stream, None, router, TIMEOUTS, stopped.clone()));
             }
             Ok(_) => tracing::warn!("rejected admin socket connection: too many connections"),
             Err(error) => {
@@ -153,12 +149,12 @@ async fn accept(socket: Socket, router: Router, mut stopped: watch::Receiver<boo
         }
     }
     drop(socket);
-    end_all(tasks, SHUTDOWN_TIMEOUT).await;
+    drain_connections(tasks, SHUTDOWN_TIMEOUT).await;
 }
 
-/// Lets in the socket's owner and root. The file's mode says the same, but only from the moment
-/// it is set, which is after the socket can be connected to.
-fn admitted(stream: &UnixStream, socket: &Socket) -> Option<Peer> {
+/// Admits only the socket's owner and root. The file mode enforces the same, but is set only after
+/// the socket starts accepting connections.
+fn authorize_peer(stream: &UnixStream, socket: &Socket) -> Option<Peer> {
     match stream.peer_cred() {
         Ok(peer) if peer.uid() == 0 || peer.uid() == socket.owner_id => {
             Some(Peer::Socket { uid: peer.uid() })

@@ -1,4 +1,4 @@
-//! What handlers share. Those that need one part of it ask for that part alone.
+//! State shared by the handlers. A handler that needs only one part extracts just that part.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -9,62 +9,64 @@ use raftpool_ledger::branding::Branding;
 use raftpool_ledger::coin::{Coin, CoinId};
 use raftpool_ledger::{Clock, Cluster};
 
-use crate::accounts::Desk;
-use crate::census::Census;
+use crate::accounts::UserService;
 use crate::coins::Coins;
+use crate::compatibility::ActivityCache;
 use crate::control::ClusterControl;
 use crate::dto::worker::OfflineAfter;
 use crate::events::Hub;
-use crate::facts::{About, LiveFacts};
 use crate::health::Checks;
 use crate::issuer::TokenIssuer;
-use crate::metrics::{HttpMetrics, Scraped};
+use crate::metrics::{HttpMetrics, MetricsScraper};
+use crate::miner_stats::MinerStatsCache;
+use crate::node_info::{NodeInfoSource, PoolMetadata};
 use crate::origins::Origins;
 use crate::problem::Problem;
-use crate::rates::Rates;
+use crate::rate_limit::IpRateLimiter;
 use crate::reading::Reader;
 use crate::site::Site;
-use crate::summary::PoolKept;
-use crate::weights::WeightsKept;
+use crate::summary::PoolCache;
+use crate::weights::WeightsCache;
 
-/// Longest time that a page waits for the branding.
+/// Maximum time that a page waits for the branding.
 const BRANDING_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// What the handlers of one coin share.
+/// State shared by the handlers of one coin.
 #[derive(Clone)]
 pub(crate) struct App {
     pub(crate) coin_id: CoinId,
     pub(crate) coins: Arc<Coins>,
     pub(crate) cluster: Arc<dyn Cluster>,
     pub(crate) clock: Arc<dyn Clock>,
-    pub(crate) live: Arc<dyn LiveFacts>,
+    pub(crate) live: Arc<dyn NodeInfoSource>,
     pub(crate) control: Arc<dyn ClusterControl>,
     pub(crate) issuer: Arc<dyn TokenIssuer>,
     pub(crate) reader: Reader,
-    /// For what is of one owner alone, which others cannot keep waiting.
+    /// Reader for an owner's private data, which public reads cannot delay.
     pub(crate) private: Reader,
-    /// For tables to be downloaded, which read much and keep nobody but each other waiting.
+    /// Reader for downloads. They read many rows and delay only each other.
     pub(crate) downloads: Reader,
-    /// For miners' earnings, which read many rows and must not delay the rest of a page.
+    /// Reader for miner earnings, which read many rows and must not delay the rest of a page.
     pub(crate) earnings: Reader,
-    /// For the branding of pages, which are not rate-limited and must not delay the API.
+    /// Reader for page branding. Pages are not rate-limited and must not delay the API.
     pub(crate) pages: Reader,
-    /// None when accounts are off.
-    pub(crate) desk: Option<Desk>,
-    pub(crate) scraped: Scraped,
+    /// `None` if accounts are disabled.
+    pub(crate) account_service: Option<UserService>,
+    pub(crate) scraped: MetricsScraper,
     pub(crate) http_metrics: HttpMetrics,
     pub(crate) checks: Arc<Checks>,
     pub(crate) hub: Arc<Hub>,
     pub(crate) site: Arc<Site>,
-    pub(crate) census: Arc<Census>,
-    pub(crate) weights: Arc<WeightsKept>,
-    pub(crate) pool: Arc<PoolKept>,
-    /// None when requests are not limited.
-    pub(crate) rates: Option<Arc<Rates>>,
+    pub(crate) miner_stats: Arc<MinerStatsCache>,
+    pub(crate) activity: Arc<ActivityCache>,
+    pub(crate) weights: Arc<WeightsCache>,
+    pub(crate) pool: Arc<PoolCache>,
+    /// `None` if rate limiting is disabled.
+    pub(crate) rates: Option<Arc<IpRateLimiter>>,
     pub(crate) origins: Origins,
-    /// Networks of the proxies in front, which say whose requests they pass on.
+    /// Networks of the trusted reverse proxies, which report the client's address.
     pub(crate) proxies: Arc<[IpNet]>,
-    pub(crate) about: Arc<About>,
+    pub(crate) about: Arc<PoolMetadata>,
     pub(crate) request_timeout: Duration,
 }
 
@@ -73,7 +75,8 @@ impl App {
         self.coins.get(self.coin_id)
     }
 
-    /// The branding, for responses that must also work while the ledger is slow or unreadable.
+    /// Returns the branding, or `None` if the ledger is slow or unreadable. For responses that must
+    /// work regardless.
     pub(crate) async fn branding_if_readable(&self) -> Option<Branding> {
         let read = self.pages.read(None, |view| view.branding());
         let read = tokio::time::timeout(BRANDING_TIMEOUT, read).await.ok()?;
@@ -91,7 +94,7 @@ impl FromRef<App> for Arc<Checks> {
     }
 }
 
-impl FromRef<App> for Scraped {
+impl FromRef<App> for MetricsScraper {
     fn from_ref(app: &App) -> Self {
         app.scraped.clone()
     }

@@ -1,6 +1,7 @@
-//! The coins that a listener serves: those that the binary supports and the ledger has.
+//! The coins that a listener serves: those that the binary supports and that have been added to the
+//! ledger.
 //!
-//! Each coin has a router of its own, and `routing` selects one by the prefix of the path.
+//! Each coin has its own router, which `routing` selects by path prefix.
 
 mod routing;
 
@@ -10,49 +11,56 @@ use std::time::Duration;
 use raftpool_ledger::coin::{Coin, CoinId};
 
 use crate::dto::coin::{CoinList, CoinSummary};
+use crate::input::shorten;
 use crate::problem::{self, Problem};
 use crate::reading::{At, Reader};
-use crate::typed::shorten;
 
 pub(crate) use routing::{Unserved, by_coin, split_page};
 
-/// Most concurrent reads that check whether a coin has been added.
+/// Maximum number of concurrent reads that check whether a coin has been added.
 const READS_MAX: usize = 2;
-/// Longest time for such a read, which precedes the request's own deadline.
+/// Timeout for such a read, which happens before the request's own timeout starts.
 const READ_TIMEOUT: Duration = Duration::from_secs(4);
 
 /// The supported coins. A coin's definition never changes, so it is cached once the ledger has it.
 pub(crate) struct Coins {
     reader: Reader,
+    /// Known from the start, because a new node's ledger has no coin yet.
+    pub(crate) default: Coin,
     slots: Vec<(CoinId, OnceLock<Coin>)>,
 }
 
 impl Coins {
-    pub(crate) fn new(reader: &Reader, ids: impl IntoIterator<Item = CoinId>) -> Arc<Self> {
+    pub(crate) fn new(
+        reader: &Reader,
+        default: &Coin,
+        ids: impl IntoIterator<Item = CoinId>,
+    ) -> Arc<Self> {
         let slot = |id: CoinId| match id.is_default() {
-            true => (id, OnceLock::from(Coin::default())),
+            true => (id, OnceLock::from(default.clone())),
             false => (id, OnceLock::new()),
         };
         Arc::new(Self {
             reader: reader.lane(READS_MAX),
+            default: default.clone(),
             slots: ids.into_iter().map(slot).collect(),
         })
     }
 
-    /// A coin that a request has been routed to.
+    /// Returns the coin that a request has been routed to.
     pub(crate) fn get(&self, id: CoinId) -> Result<&Coin, Problem> {
         let found = self.cached().find(|coin| coin.params.id == id);
         found.ok_or_else(|| self.unknown(&id.to_string()))
     }
 
-    /// The served coins, beginning with the default coin. While the ledger is unreadable, they are
-    /// those that were served before, so that metrics and health reports keep working.
+    /// Returns the served coins, starting with the default coin. While the ledger is unreadable,
+    /// returns the cached coins, so that metrics and health reports keep working.
     pub(crate) async fn served(&self) -> Vec<Coin> {
         let _ = self.refresh(None).await;
         self.cached().cloned().collect()
     }
 
-    /// The response of `GET …/coins`.
+    /// Builds the response of `GET …/coins`.
     pub(crate) async fn list(
         &self,
         reader: &Reader,
@@ -61,14 +69,13 @@ impl Coins {
         let all = reader.read(min_index, |view| view.coins()).await?;
         Ok(all.map(|mut coins| {
             coins.retain(|coin| self.slots.iter().any(|(id, _)| *id == coin.params.id));
-            CoinList {
-                coins: coins.into_iter().map(CoinSummary::from).collect(),
-            }
+            coins.splice(..1, [self.default.clone()]);
+            CoinList { coins: coins.into_iter().map(CoinSummary::from).collect() }
         }))
     }
 
-    /// The served coin of this name, in any case of letters.
-    async fn named(&self, name: &str, min_index: Option<u64>) -> Result<CoinId, Problem> {
+    /// Looks up a served coin by name, ignoring case.
+    async fn resolve(&self, name: &str, min_index: Option<u64>) -> Result<CoinId, Problem> {
         if let Some(id) = self.cached_id(name) {
             return Ok(id);
         }
@@ -76,7 +83,7 @@ impl Coins {
         self.cached_id(name).ok_or_else(|| self.unknown(name))
     }
 
-    /// Reads the ledger only while a supported coin has not been added.
+    /// Caches newly added coins. Reads the ledger only while a supported coin is still missing.
     async fn refresh(&self, min_index: Option<u64>) -> Result<(), Problem> {
         if self.cached().count() == self.slots.len() {
             return Ok(());
@@ -97,7 +104,7 @@ impl Coins {
         self.slots.iter().filter_map(|(_, slot)| slot.get())
     }
 
-    /// The coin of this name, if it has been served before.
+    /// Looks up a coin by name in the cache only.
     pub(crate) fn cached_id(&self, name: &str) -> Option<CoinId> {
         let is_named = |coin: &&Coin| coin.name.eq_ignore_ascii_case(name);
         self.cached().find(is_named).map(|coin| coin.params.id)

@@ -1,6 +1,8 @@
-//! What holds for every request: no body but where one is taken, a deadline, a rate, tags, headers for browsers, a metric.
+//! Middleware for every request: rejection of unexpected bodies, timeouts, rate limiting, ETags,
+//! CORS and security headers, and metrics.
 
 use std::net::SocketAddr;
+use std::time::Duration;
 
 use axum::extract::{ConnectInfo, MatchedPath, Request, State};
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode, header};
@@ -11,29 +13,23 @@ use tokio::time::Instant;
 use crate::app::App;
 use crate::coins::Unserved;
 use crate::problem::{self, Problem};
-use crate::rates::Left;
-use crate::routes::asking::methods_of;
-use crate::{accounts, compatibility, visitor};
+use crate::rate_limit::RemainingQuota;
+use crate::routes::common::methods_of;
+use crate::{accounts, client_ip, compatibility};
 
-/// Added to every answer that has not set the header itself.
+/// Default headers, added to every response that does not set them.
 ///
-/// Nearly everything served is public. Nothing may be framed, and nothing but the pages
-/// (which bring their own policy) runs scripts.
+/// Almost everything served is public. Nothing may be framed, and only the pages, which set their
+/// own policy, may run scripts.
 pub(crate) const HEADERS: [(HeaderName, HeaderValue); 6] = [
     (
         header::ACCESS_CONTROL_EXPOSE_HEADERS,
         HeaderValue::from_static(
-            "x-raftpool-index, etag, retry-after, ratelimit, ratelimit-policy",
+            "x-raftpool-index, etag, retry-after, ratelimit, ratelimit-policy, link",
         ),
     ),
-    (
-        header::X_CONTENT_TYPE_OPTIONS,
-        HeaderValue::from_static("nosniff"),
-    ),
-    (
-        header::REFERRER_POLICY,
-        HeaderValue::from_static("no-referrer"),
-    ),
+    (header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff")),
+    (header::REFERRER_POLICY, HeaderValue::from_static("no-referrer")),
     (header::X_FRAME_OPTIONS, HeaderValue::from_static("DENY")),
     (header::CACHE_CONTROL, HeaderValue::from_static("no-store")),
     (
@@ -42,63 +38,71 @@ pub(crate) const HEADERS: [(HeaderName, HeaderValue); 6] = [
     ),
 ];
 
-/// Wraps every request.
+/// A yearly statement reads a line for every block of the year. Downloads have their own few
+/// permits, so a slow one delays no page.
+const DOWNLOAD_TIMEOUT: Duration = Duration::from_secs(60);
+
 pub(crate) async fn guard(State(app): State<App>, mut request: Request, next: Next) -> Response {
-    if let Some(desk) = &app.desk {
-        desk.admit(&mut request);
+    if let Some(account_service) = &app.account_service {
+        account_service.admit(&mut request);
     }
-    visitor::unveil(&mut request, &app.proxies);
+    client_ip::apply_forwarded_for(&mut request, &app.proxies);
     let started = Instant::now();
     let route = request.extensions().get::<MatchedPath>().cloned();
     let allowed_origin = app.origins.allowed(request.headers());
-    let allowed_origin = allowed_origin.filter(|_| !accounts::is_theirs(request.uri().path()));
-    let known_tags = request.headers().get(header::IF_NONE_MATCH).cloned();
-    let mut left = None;
+    let allowed_origin =
+        allowed_origin.filter(|_| !accounts::is_account_path(request.uri().path()));
+    let if_none_match = request.headers().get(header::IF_NONE_MATCH).cloned();
+    let mut quota = None;
     let methods = route.as_ref().and_then(|route| methods_of(route.as_str()));
     let unserved = Unserved::of(&request);
     let mut response = if methods.is_none() && unserved.is_none() && has_body(request.headers()) {
-        refuse_body()
+        reject_body()
     } else if is_preflight(&request) && route.is_some() {
         preflight(methods.unwrap_or("GET, HEAD"))
     } else {
-        let (left_of_rate, refusal) = rate(&app, &request);
-        left = left_of_rate;
-        match refusal.or(unserved) {
+        let (remaining, rejection) = check_rate_limit(&app, &request);
+        quota = remaining;
+        match rejection.or(unserved) {
             Some(problem) => problem.into_response(),
-            None => answer(&app, request, next).await,
+            None => run_with_timeout(&app, request, next).await,
         }
     };
-    if let Some(known) = known_tags {
-        leave_out_what_is_known(&mut response, &known);
+    if let Some(client_tags) = if_none_match {
+        apply_if_none_match(&mut response, &client_tags);
     }
     let headers = response.headers_mut();
-    if let Some(left) = left {
-        left.write(headers);
+    if let Some(quota) = quota {
+        quota.write(headers);
     }
     if let Some(origin) = allowed_origin {
         headers.insert(header::ACCESS_CONTROL_ALLOW_ORIGIN, origin);
     }
-    if !app.origins.are_all() {
+    if !app.origins.allows_all() {
         headers.append(header::VARY, HeaderValue::from_static("origin"));
     }
     for (name, value) in &HEADERS {
         headers.entry(name).or_insert_with(|| value.clone());
     }
     let route = route.as_ref().map_or("unmatched", MatchedPath::as_str);
-    app.http_metrics
-        .observe(route, response.status(), started.elapsed());
+    app.http_metrics.observe(route, response.status(), started.elapsed());
     response
 }
 
-async fn answer(app: &App, request: Request, next: Next) -> Response {
-    let changes = !matches!(*request.method(), Method::GET | Method::HEAD);
-    let timeout = match changes && accounts::is_theirs(request.uri().path()) {
-        true => app.request_timeout.max(accounts::CHANGE_TIMEOUT),
-        false => app.request_timeout,
+async fn run_with_timeout(app: &App, request: Request, next: Next) -> Response {
+    let is_mutation = !matches!(*request.method(), Method::GET | Method::HEAD);
+    let path = request.uri().path();
+    let route = request.extensions().get::<MatchedPath>().map_or("", MatchedPath::as_str);
+    let timeout = if is_mutation && accounts::is_account_path(path) {
+        app.request_timeout.max(accounts::CHANGE_TIMEOUT)
+    } else if route.ends_with(".csv") {
+        app.request_timeout.max(DOWNLOAD_TIMEOUT)
+    } else {
+        app.request_timeout
     };
     match tokio::time::timeout(timeout, next.run(request)).await {
         Ok(response) => response,
-        Err(_) if changes => Problem::new(
+        Err(_) if is_mutation => Problem::new(
             problem::OUTCOME_UNKNOWN,
             "the request timed out and the change may or may not take effect; check the current \
              state before retrying",
@@ -109,32 +113,33 @@ async fn answer(app: &App, request: Request, next: Next) -> Response {
     }
 }
 
-/// Pages, metrics, health and the paths of miners have limits of their own, or none.
-fn rate(app: &App, request: &Request) -> (Option<Left>, Option<Problem>) {
+/// Applies the API rate limit. Pages, metrics, health checks and mining endpoints have their own
+/// limits, or none.
+fn check_rate_limit(app: &App, request: &Request) -> (Option<RemainingQuota>, Option<Problem>) {
     let path = request.uri().path();
     let is_limited = path.starts_with("/api/") || compatibility::is_xelis_pool_path(path);
     let peer = request.extensions().get::<ConnectInfo<SocketAddr>>();
     match (&app.rates, peer) {
         (Some(rates), Some(ConnectInfo(peer))) if is_limited => {
-            let (left, refusal) = rates.count(peer.ip());
-            (Some(left), refusal)
+            let (quota, rejection) = rates.count(peer.ip());
+            (Some(quota), rejection)
         }
         _ => (None, None),
     }
 }
 
-/// Whoever has an answer with the same tag is told so, and not given it again.
-fn leave_out_what_is_known(response: &mut Response, known: &HeaderValue) {
+/// Turns the response into `304 Not Modified` if its ETag matches `If-None-Match`.
+fn apply_if_none_match(response: &mut Response, client_tags: &HeaderValue) {
     let Some(tag) = response.headers().get(header::ETAG) else {
         return;
     };
     let opaque = |tag: &str| tag.trim().trim_start_matches("W/").to_owned();
-    let (Ok(tag), Ok(known)) = (tag.to_str(), known.to_str()) else {
+    let (Ok(tag), Ok(client_tags)) = (tag.to_str(), client_tags.to_str()) else {
         return;
     };
-    let is_known =
-        known.trim() == "*" || known.split(',').any(|known| opaque(known) == opaque(tag));
-    if response.status() == StatusCode::OK && is_known {
+    let is_match = client_tags.trim() == "*"
+        || client_tags.split(',').any(|client_tags| opaque(client_tags) == opaque(tag));
+    if response.status() == StatusCode::OK && is_match {
         *response.status_mut() = StatusCode::NOT_MODIFIED;
         *response.body_mut() = axum::body::Body::empty();
         let headers = response.headers_mut();
@@ -145,14 +150,12 @@ fn leave_out_what_is_known(response: &mut Response, known: &HeaderValue) {
 }
 
 fn has_body(headers: &HeaderMap) -> bool {
-    let is_empty = headers
-        .get(header::CONTENT_LENGTH)
-        .is_none_or(|length| length == "0");
+    let is_empty = headers.get(header::CONTENT_LENGTH).is_none_or(|length| length == "0");
     !is_empty || headers.contains_key(header::TRANSFER_ENCODING)
 }
 
-/// The body is never read: the connection ends after the answer.
-fn refuse_body() -> Response {
+/// Rejects the request without reading its body, and closes the connection.
+fn reject_body() -> Response {
     let problem = Problem::new(
         problem::BODY_NOT_ALLOWED,
         "this endpoint is read-only; send a GET request without a body",
@@ -162,13 +165,11 @@ fn refuse_body() -> Response {
 
 fn is_preflight(request: &Request) -> bool {
     request.method() == Method::OPTIONS
-        && request
-            .headers()
-            .contains_key(header::ACCESS_CONTROL_REQUEST_METHOD)
+        && request.headers().contains_key(header::ACCESS_CONTROL_REQUEST_METHOD)
 }
 
-/// An owner's session is given as a header, so any page that may read may also ask for changes. Cookies
-/// are allowed to none.
+/// Responds to a CORS preflight. An owner's session is sent in a header, so any origin that may
+/// read may also request changes. Cookies are never allowed.
 fn preflight(methods: &'static str) -> Response {
     let headers = [
         (header::ACCESS_CONTROL_ALLOW_METHODS, methods),

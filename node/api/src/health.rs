@@ -1,7 +1,7 @@
-//! Is the process well (`/livez`), and should anybody be sent to it (`/readyz`)?
+//! Liveness (`/livez`) and readiness (`/readyz`) probes.
 //!
-//! The same answers come from two listeners: that of the API, and one of its own for probes
-//! (`server`), which serves nothing else and so answers also when the API is full.
+//! Both are served by the API listener and by a dedicated probe listener (`server`), which keeps
+//! responding when the API is saturated.
 
 mod checks;
 mod server;
@@ -15,12 +15,12 @@ use axum::http::{StatusCode, Uri};
 use axum::response::{IntoResponse, Response};
 
 use crate::dto::node::{ConditionState, Readiness};
-use crate::facts::Condition;
-use crate::parameters::Parameters;
+use crate::node_info::Condition;
+use crate::parameters::RawParams;
 use crate::problem::Problem;
 
 pub(crate) use checks::Checks;
-pub use server::{HealthCoinParts, HealthError, HealthParts, HealthServer};
+pub use server::{HealthCoinDeps, HealthDeps, HealthError, HealthServer};
 
 use checks::Purpose;
 
@@ -29,7 +29,7 @@ pub(crate) async fn livez(
     State(checks): State<Arc<Checks>>,
     uri: Uri,
 ) -> Result<Response, Problem> {
-    answer_livez(&checks, &uri)
+    respond_livez(&checks, &uri)
 }
 
 /// `GET /readyz` on the API's listener, which is public.
@@ -42,26 +42,26 @@ pub(crate) async fn readyz(
     Ok(readiness_response(conditions, is_verbose))
 }
 
-/// Answers from memory alone.
-fn answer_livez(checks: &Arc<Checks>, uri: &Uri) -> Result<Response, Problem> {
-    let parameters = Parameters::of(uri, &["verbose"])?;
+/// Responds from memory only.
+fn respond_livez(checks: &Arc<Checks>, uri: &Uri) -> Result<Response, Problem> {
+    let parameters = RawParams::parse(uri, &["verbose"])?;
     let liveness = checks.liveness();
     if parameters.has("verbose") {
-        return Ok(in_lines("livez", &[liveness]));
+        return Ok(verbose_response("livez", &[liveness]));
     }
     let status = status_of(liveness.met);
     Ok((status, Json(ConditionState::from(liveness))).into_response())
 }
 
 /// `GET /readyz` on the private listener.
-async fn answer_readyz(checks: &Arc<Checks>, uri: &Uri) -> Result<Response, Problem> {
+async fn respond_readyz(checks: &Arc<Checks>, uri: &Uri) -> Result<Response, Problem> {
     let (conditions, is_verbose) = check_readiness(checks, uri).await?;
     Ok(readiness_response(conditions, is_verbose))
 }
 
-/// The requested conditions of the ledger, the cluster and the daemons, and whether `verbose` is set.
+/// Evaluates the requested readiness conditions. Also returns whether `verbose` is set.
 async fn check_readiness(checks: &Checks, uri: &Uri) -> Result<(Vec<Condition>, bool), Problem> {
-    let parameters = Parameters::of(uri, &["for", "verbose"])?;
+    let parameters = RawParams::parse(uri, &["for", "verbose"])?;
     let purpose: Option<Purpose> = parameters.read("for")?;
     let purpose = purpose.unwrap_or(Purpose::Everything);
     Ok((checks.readiness(purpose).await, parameters.has("verbose")))
@@ -69,21 +69,17 @@ async fn check_readiness(checks: &Checks, uri: &Uri) -> Result<(Vec<Condition>, 
 
 fn readiness_response(conditions: Vec<Condition>, is_verbose: bool) -> Response {
     if is_verbose {
-        return in_lines("readyz", &conditions);
+        return verbose_response("readyz", &conditions);
     }
     let readiness = Readiness::from(conditions);
     (status_of(readiness.ready), Json(readiness)).into_response()
 }
 
-fn in_lines(name: &str, conditions: &[Condition]) -> Response {
+fn verbose_response(name: &str, conditions: &[Condition]) -> Response {
     let is_met = conditions.iter().all(Condition::is_satisfied);
     (status_of(is_met), verbose::lines(name, conditions)).into_response()
 }
 
 fn status_of(is_met: bool) -> StatusCode {
-    if is_met {
-        StatusCode::OK
-    } else {
-        StatusCode::SERVICE_UNAVAILABLE
-    }
+    if is_met { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE }
 }

@@ -1,8 +1,8 @@
-//! JSON as it leaves: what strangers and people have written is in it as one line that one can see.
+//! JSON serialization for responses, which reduces every string to one line of visible text.
 //!
-//! Books may hold labels, names and reasons from before there was a rule for them
-//! ([`raftpool_ledger::text`]). They are made plain here, where all answers pass, so that no field can
-//! be forgotten.
+//! The ledger may contain labels, names and reasons that predate their validation
+//! ([`raftpool_ledger::text`]). All responses pass through this module, so sanitizing here cannot
+//! miss a field.
 
 use std::io::{self, Write};
 
@@ -12,20 +12,17 @@ use raftpool_ledger::text;
 use serde::Serialize;
 use serde_json::ser::{CharEscape, Formatter, Serializer};
 
-/// Writes a value.
-///
-/// # Errors
-/// When the value cannot be written as JSON.
+/// Serializes a value as compact JSON with sanitized strings.
 pub(crate) fn to_text(value: &impl Serialize) -> Result<String, serde_json::Error> {
     let mut bytes = Vec::with_capacity(1_024);
-    value.serialize(&mut Serializer::with_formatter(&mut bytes, PlainTexts))?;
+    value.serialize(&mut Serializer::with_formatter(&mut bytes, SanitizingFormatter))?;
     String::from_utf8(bytes).map_err(serde::ser::Error::custom)
 }
 
-/// An answer that is a value and nothing else.
-pub(crate) struct Plain<T>(pub(crate) T);
+/// A response whose body is the value alone, without a log index.
+pub(crate) struct SanitizedJson<T>(pub(crate) T);
 
-impl<T: Serialize> IntoResponse for Plain<T> {
+impl<T: Serialize> IntoResponse for SanitizedJson<T> {
     fn into_response(self) -> Response {
         let json = HeaderValue::from_static("application/json");
         match to_text(&self.0) {
@@ -38,16 +35,16 @@ impl<T: Serialize> IntoResponse for Plain<T> {
     }
 }
 
-/// Nothing between the parts, and plain texts.
-struct PlainTexts;
+/// Writes compact JSON and sanitizes strings.
+struct SanitizingFormatter;
 
-impl Formatter for PlainTexts {
+impl Formatter for SanitizingFormatter {
     fn write_string_fragment<W: ?Sized + Write>(
         &mut self,
         writer: &mut W,
         fragment: &str,
     ) -> io::Result<()> {
-        writer.write_all(text::shown(fragment).as_bytes())
+        writer.write_all(text::sanitize(fragment).as_bytes())
     }
 
     fn write_char_escape<W: ?Sized + Write>(
@@ -72,7 +69,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn texts_are_one_line_of_what_one_sees() {
+    fn strings_are_sanitized_to_one_visible_line() {
         let value = json!({
             "label": "two\nlines \"quoted\" \\ \u{1b}[2J\u{202e}",
             "list": [1, null, true, "wärme", "a\u{2028}b"],

@@ -1,16 +1,15 @@
 //! The HTTP server: the REST API under `/api/v1`, an event stream, metrics, health checks and the
-//! dashboard's files.
+//! dashboard's files. Start reading at [`server`].
 //!
-//! Operators use [`admin`], on a Unix domain socket, and the [`panel`].
-//! The crate knows the cluster only as the [`raftpool_ledger::Cluster`] handle.
-//! The state of the running process comes through [`LiveFacts`], and that of the other nodes through
-//! [`ClusterControl`].
+//! Operators use [`admin`], on a Unix domain socket, and the [`panel`]. The crate accesses the
+//! cluster only through the [`raftpool_ledger::Cluster`] handle. The state of the running process
+//! comes from [`NodeInfoSource`], and that of the other nodes from [`ClusterControl`].
 //!
 //! # Requests
 //!
 //! | Module | Contents |
 //! |---|---|
-//! | [`dto`] | The response types. An enumerated value that only a newer node knows is preserved (`dto::word`) |
+//! | [`dto`] | The response types. An enumerated value that only a newer node knows is preserved (`dto::open_enum`) |
 //! | `readers`, `reading` | Build responses from the ledger, in a single read per request |
 //! | `parameters` | The request parameters |
 //! | `routes`, [`admin`], `router` | The handlers, and the mapping from paths to handlers |
@@ -20,7 +19,7 @@
 //! | [`panel`] | Exposes the admin socket's handlers to the roles in `panel::rights` |
 //! | `panel::health` | The source of all health reports |
 //! | `compatibility` | The read APIs of Miningcore and xelis-pool, over the same readers |
-//! | `document` | Generates the OpenAPI document from the code |
+//! | `openapi` | Generates the OpenAPI document from the code |
 //!
 //! # Serving
 //!
@@ -35,15 +34,15 @@
 //!
 //! # Invariants
 //!
-//! - Each response comes from one consistent read and includes its log index, so a client that moves to
-//!   another node can request a state that is at least as recent.
+//! - Each response comes from one consistent read and includes its log index, so a client that
+//!   moves to another node can request a state that is at least as recent.
 //! - The public listener proposes only logins and the changes that address owners and users make to
-//!   their own data.
-//!   Every other change comes through the admin socket or the admin panel, with an author and a reason.
+//!   their own data. Every other change comes through the admin socket or the admin panel, with an
+//!   author and a reason.
 //! - The ledger checks sessions and roles at the command's position in the log.
 //! - Ledger types are never serialized, and amounts and work are returned as decimal strings.
-//! - `/livez` queries neither the cluster nor a daemon, so a node is not restarted while it waits for a
-//!   quorum.
+//! - `/livez` queries neither the cluster nor a daemon, so a node is not restarted while it waits
+//!   for a quorum.
 
 #![forbid(unsafe_code)]
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]
@@ -52,13 +51,13 @@ pub mod bans;
 pub mod control;
 pub mod drain;
 pub mod export;
-pub mod facts;
+pub mod input;
 pub mod issuer;
-pub mod notices;
+pub mod node_info;
+pub mod notifications;
 pub mod panel;
 pub mod paths;
 pub mod payouts;
-pub mod typed;
 
 mod backups;
 pub mod server;
@@ -68,30 +67,30 @@ pub mod admin;
 mod accounts;
 mod app;
 mod branding;
-mod census;
+mod client_ip;
 mod coins;
 mod compatibility;
-mod document;
 mod events;
 mod gateways;
 mod groups;
 mod guard;
 mod health;
 mod json;
+mod miner_stats;
 mod naming;
+mod openapi;
 mod origins;
 mod owners;
 mod privacy;
 mod private;
 mod proposing;
-mod rates;
+mod rate_limit;
 mod referral_code;
 mod router;
 mod routes;
 mod site;
 mod spreadsheet;
 mod summary;
-mod visitor;
 mod weights;
 
 mod parameters;
@@ -104,20 +103,22 @@ mod number;
 
 mod metrics;
 
-pub use accounts::{ACCOUNT_SECRET_PREFIXES, AccountParts, Accounts, AccountsError, is_key_right};
-pub use admin::{AdminCoinParts, AdminError, AdminParts, AdminServer, Verifier};
-pub use backups::{BackupControl, BackupMade};
+pub use accounts::{ACCOUNT_SECRET_PREFIXES, AccountDeps, Accounts, AccountsError, is_key_correct};
+pub use admin::{AdminCoinDeps, AdminDeps, AdminError, AdminServer, Verifier};
+pub use backups::{BackupControl, CreatedBackup};
 pub use bans::LocalBans;
-pub use control::{ChangeRefusal, ClusterControl, MemberChanged};
-pub use document::openapi_json;
+pub use control::{ClusterControl, MemberChangeError, MemberChangeStatus};
 pub use drain::DrainControl;
-pub use facts::{About, BuildFacts, Condition, LiveFacts, NodeFacts, PayoutFacts, TemplateFacts};
 pub use gateways::{GatewayAccess, Onboarding, OnboardingError};
-pub use health::{HealthCoinParts, HealthError, HealthParts, HealthServer};
+pub use health::{HealthCoinDeps, HealthDeps, HealthError, HealthServer};
 pub use issuer::TokenIssuer;
-pub use payouts::{BlockOrigin, BlockPayment, Finding, PayoutInsight};
+pub use node_info::{
+    BuildInfo, Condition, NodeInfo, NodeInfoSource, PayoutInfo, PoolMetadata, TemplateInfo,
+};
+pub use openapi::openapi_json;
+pub use payouts::{BlockOrigin, BlockPayment, PayoutInspector, ReconciliationReport};
 pub use problem::ProblemBody;
 pub use reading::At;
-pub use server::{ApiConfig, ApiError, ApiParts, ApiServer, ApiTls, CoinParts};
+pub use server::{ApiConfig, ApiDeps, ApiError, ApiServer, ApiTls, CoinDeps};
 pub use site::SiteFile;
-pub use spreadsheet::TableWriter;
+pub use spreadsheet::CsvWriter;

@@ -1,11 +1,12 @@
-//! The admin panel: the operators' side in a browser, on a listener of its own.
+//! The admin panel: a browser interface for operators, on its own listener.
 //!
-//! It serves the handlers of the [admin socket](crate::admin) that `rights` lists, to accounts with a
-//! role. `guard` has what holds before anybody is logged in. A change has the session's account as its
-//! author, and the ledger judges session and role once more at its place in the log.
+//! It serves the [admin socket](crate::admin) handlers that `permissions` lists to accounts with a
+//! role. `guard` contains the checks that precede authentication. The session's account is the
+//! author of each change, and the ledger checks the session and role again when it applies the
+//! command.
 //!
-//! What may surprise: without a majority nobody can tell whether a session has ended, so the panel
-//! shows nothing then. The socket does.
+//! Without a majority, a node cannot tell whether a session has ended, so the panel is unavailable.
+//! The admin socket keeps working.
 
 mod coin_health;
 mod config;
@@ -13,7 +14,7 @@ mod document;
 mod gauges;
 mod guard;
 mod health;
-mod rights;
+mod permissions;
 mod routes;
 mod runbooks;
 
@@ -24,96 +25,100 @@ use std::time::Duration;
 use axum::{Router, middleware};
 use tokio::sync::watch;
 
-use crate::accounts::{Desk, Entrance};
+use crate::accounts::{ListenerKind, UserService};
 use crate::admin::AdminServer;
 use crate::coins::by_coin;
-use crate::server::accept::{Bounds, Door, Listening};
-use crate::server::serving::Patience;
+use crate::server::accept::{Acceptor, Listener, ListenerLimits};
+use crate::server::serving::ConnectionTimeouts;
 use crate::server::tls::TlsPort;
 use crate::server::{ApiTls, https};
 use crate::site::{Site, SiteFile};
 use guard::Guard;
 
-pub use coin_health::judge_coins;
+pub use coin_health::merge_coin_findings;
 pub use config::{PanelConfig, PanelError};
 pub use document::openapi_json;
 pub(crate) use health::public_health;
-pub use health::{JOBS_FAULT, PRICE_FAULT, PRICE_SOURCE_FAULT, TEST_MODE_FAULT, findings, judge};
+pub use health::{
+    CUT_OFF_FAULT, JOBS_FAULT, PRICE_FAULT, PRICE_SOURCE_FAULT, STALLED_FAULT, TEST_MODE_FAULT,
+    evaluate, findings,
+};
 pub use runbooks::ALERTS;
 
-/// Most open connections, and those of one address.
+/// Maximum number of open connections, in total and per IP address.
 const CONNECTIONS_MAX: usize = 256;
 const CONNECTIONS_PER_IP_MAX: usize = 64;
-/// Most reads at the same time for operators, and as many for whoever tries to log in.
+/// Maximum number of concurrent reads for operators. Login attempts have a separate limit of the
+/// same size.
 const READS_MAX: usize = 8;
-/// Longest time a shutdown waits for requests that are under way.
+/// Maximum time that a shutdown waits for in-flight requests.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(3);
-const PATIENCE: Patience = Patience {
+const TIMEOUTS: ConnectionTimeouts = ConnectionTimeouts {
     header_timeout: Duration::from_secs(10),
     connection_age_max: Duration::from_secs(300),
 };
 
-/// What the panel serves from.
-pub struct PanelParts<'a> {
-    /// The admin socket, whose handlers it shares.
+/// The panel's dependencies.
+pub struct PanelDeps<'a> {
+    /// The admin socket, whose handlers the panel shares.
     pub admin: &'a AdminServer,
-    /// The files of the dashboard.
+    /// The dashboard's files.
     pub site: Vec<SiteFile>,
-    /// How it speaks TLS; `None`: it does not.
+    /// TLS settings, or `None` for plain HTTP.
     pub tls: Option<ApiTls>,
 }
 
-/// A running panel. Dropping it ends it at once; [`PanelServer::shutdown`] ends it gently.
+/// A running panel. Dropping it aborts it; [`PanelServer::shutdown`] stops it gracefully.
 pub struct PanelServer {
-    listening: Listening,
+    listener: Listener,
 }
 
 impl PanelServer {
-    /// Starts to listen and serve.
+    /// Binds the listener and starts serving.
     ///
     /// # Errors
-    /// When the configuration does not pass [`PanelConfig::check`], accounts are off, or the address
-    /// cannot be listened on.
-    pub async fn start(config: PanelConfig, parts: PanelParts<'_>) -> Result<Self, PanelError> {
-        config.check(parts.tls.is_some())?;
-        let router = make_router(&config, &parts)?;
-        let port = parts.tls.map(|tls| TlsPort::new(tls.certificate));
-        let bounds = Bounds {
+    ///
+    /// Fails if the configuration does not pass [`PanelConfig::check`], accounts are disabled, or
+    /// the address cannot be bound.
+    pub async fn start(config: PanelConfig, deps: PanelDeps<'_>) -> Result<Self, PanelError> {
+        config.check(deps.tls.is_some())?;
+        let router = build_router(&config, &deps)?;
+        let port = deps.tls.map(|tls| TlsPort::new(tls.certificate));
+        let limits = ListenerLimits {
             connections_max: CONNECTIONS_MAX,
             connections_per_ip_max: CONNECTIONS_PER_IP_MAX,
-            patience: PATIENCE,
+            timeouts: TIMEOUTS,
             shutdown_timeout: SHUTDOWN_TIMEOUT,
             proxies: config.proxied_from.clone(),
         };
-        let door = Door::new(router, port.transpose().map_err(PanelError::Tls)?, bounds);
-        let door = door.only_from(config.peers());
+        let acceptor = Acceptor::new(router, port.transpose().map_err(PanelError::Tls)?, limits);
+        let acceptor = acceptor.only_from(config.peers());
         let address = config.listen;
-        let listening = Listening::start(address, door, watch::Sender::new(false)).await;
-        let listening = listening.map_err(|source| PanelError::Listen { address, source })?;
-        tracing::info!(local_addr = %listening.local_addr(), "serving the admin panel");
-        Ok(Self { listening })
+        let listener = Listener::start(address, acceptor, watch::Sender::new(false)).await;
+        let listener = listener.map_err(|source| PanelError::Listen { address, source })?;
+        tracing::info!(local_addr = %listener.local_addr(), "serving the admin panel");
+        Ok(Self { listener })
     }
 
-    /// Where it listens.
     pub fn local_addr(&self) -> SocketAddr {
-        self.listening.local_addr()
+        self.listener.local_addr()
     }
 
-    /// Stops listening, lets the requests that are under way finish in time, and ends.
+    /// Stops listening and waits a limited time for in-flight requests to finish.
     pub async fn shutdown(self) {
-        self.listening.shutdown().await;
+        self.listener.shutdown().await;
     }
 }
 
-/// The coins share the rate limit, the login throttles and the read turns.
-fn make_router(config: &PanelConfig, parts: &PanelParts<'_>) -> Result<Router, PanelError> {
-    let admins = &parts.admin.admins;
+/// Builds the router. All coins share the rate limit, the login throttles and the read permits.
+fn build_router(config: &PanelConfig, deps: &PanelDeps<'_>) -> Result<Router, PanelError> {
+    let admins = &deps.admin.admins;
     let default = admins.first().ok_or(PanelError::AccountsOff)?;
-    // Browsers must not keep the command line waiting.
+    // A separate lane keeps browsers from delaying the command line.
     let reader = default.reader.lane(READS_MAX);
-    let desk = Desk::new(
+    let service = UserService::new(
         default.accounts.clone().ok_or(PanelError::AccountsOff)?,
-        Entrance::Panel,
+        ListenerKind::Panel,
         Arc::clone(&default.cluster),
         Arc::clone(&default.clock),
         Arc::clone(&default.issuer),
@@ -121,15 +126,15 @@ fn make_router(config: &PanelConfig, parts: &PanelParts<'_>) -> Result<Router, P
         config.proxied_from.clone().into(),
     );
     let guard = Arc::new(Guard::new(config)?);
-    let site = Arc::new(Site::new(parts.site.clone()));
+    let site = Arc::new(Site::new(deps.site.clone(), &default.coins.default));
     let routers = admins.iter().cloned().map(|mut admin| {
-        admin.reader = reader.over(&admin.cluster);
-        let (id, desk) = (admin.coin_id, desk.for_coin(&admin.cluster, &admin.issuer));
+        admin.reader = reader.for_cluster(&admin.cluster);
+        let (id, service) = (admin.coin_id, service.for_coin(&admin.cluster, &admin.issuer));
         let mut router = routes::router(admin, Arc::clone(&site));
-        if let Some(tls) = &parts.tls {
-            router = https::lead(router, tls, &config.proxied_from);
+        if let Some(tls) = &deps.tls {
+            router = https::with_https_policy(router, tls, &config.proxied_from);
         }
-        let guard = middleware::from_fn_with_state((Arc::clone(&guard), desk), guard::guard);
+        let guard = middleware::from_fn_with_state((Arc::clone(&guard), service), guard::guard);
         (id, router.layer(guard))
     });
     Ok(by_coin(Arc::clone(&default.coins), routers.collect()))

@@ -1,11 +1,11 @@
-//! Query parameters: known ones only, each at most once, with errors that name the way out.
+//! Query parameter parsing. Unknown and duplicate parameters are rejected with an explanation.
 //!
-//! What a path takes is declared once, as a type beside its handler ([`takes`]) or, where several
-//! paths take the same, in [`shared`]: the names that are accepted, what each may be, and what the
-//! document says of it all come from there.
+//! An endpoint's parameters are declared once, as a type next to its handler ([`query_params`]) or,
+//! if several endpoints use them, in [`shared`]. The accepted names, their validation and their
+//! OpenAPI descriptions all derive from that declaration.
 
 mod kinds;
-pub(crate) mod places;
+pub(crate) mod path_params;
 pub(crate) mod shared;
 
 use axum::extract::{FromRequestParts, Query};
@@ -14,53 +14,51 @@ use axum::http::request::Parts;
 use utoipa::openapi::path::{Parameter as Described, ParameterBuilder, ParameterIn};
 use utoipa::openapi::{Object, Required};
 
+use crate::input::shorten;
 use crate::problem::Problem;
-use crate::typed::shorten;
 
-pub(crate) use kinds::{Address, Cursor, Kind, Rows, TEXT_LENGTH_MAX, Year, text_like};
+pub(crate) use kinds::{Address, Cursor, ParamValue, Rows, TEXT_LENGTH_MAX, Year, pattern_schema};
 
-/// What a request asks for beside its path.
-pub(crate) struct Asked<T = ()> {
-    /// The index the answer must contain at least.
+/// Extractor for a request's query parameters.
+pub(crate) struct QueryParams<T = ()> {
+    /// The minimum log index of the response.
     pub(crate) min_index: Option<u64>,
-    /// What else the path takes.
-    pub(crate) by: T,
+    /// The endpoint's own parameters.
+    pub(crate) params: T,
 }
 
-/// What a path takes in its query.
-pub(crate) trait Takes: Sized {
-    /// Names of all.
+/// The set of query parameters that an endpoint accepts.
+pub(crate) trait QuerySpec: Sized {
     fn names() -> Vec<&'static str>;
 
-    /// Reads them.
-    fn read(given: &Parameters) -> Result<Self, Problem>;
+    fn read(raw: &RawParams) -> Result<Self, Problem>;
 
-    /// What the document says of them.
+    /// Returns the OpenAPI descriptions of the parameters.
     fn document() -> Vec<Described>;
 }
 
-/// One parameter, which may be missing.
+/// A query parameter that may be absent.
 pub(crate) trait Parameter: Sized {
-    /// What the document says it may be.
-    fn form() -> Object;
+    /// Returns the parameter's OpenAPI schema.
+    fn param_schema() -> Object;
 
-    /// Reads what was given under the name.
-    fn read(name: &str, given: Option<&str>) -> Result<Self, Problem>;
+    /// Parses the value of the parameter `name`, or handles its absence.
+    fn read(name: &str, raw: Option<&str>) -> Result<Self, Problem>;
 }
 
-impl<T: Kind> Parameter for Option<T> {
-    fn form() -> Object {
-        T::form()
+impl<T: ParamValue> Parameter for Option<T> {
+    fn param_schema() -> Object {
+        T::param_schema()
     }
 
-    fn read(name: &str, given: Option<&str>) -> Result<Self, Problem> {
-        given.map(|text| T::read(name, text)).transpose()
+    fn read(name: &str, raw: Option<&str>) -> Result<Self, Problem> {
+        raw.map(|text| T::read(name, text)).transpose()
     }
 }
 
-/// Declares what a path takes in its query: a type with a field for each parameter, and at the end
-/// perhaps a group of them that other paths take as well.
-macro_rules! takes {
+/// Declares an endpoint's query parameters as a struct with one field per parameter, optionally
+/// followed by a group shared with other endpoints.
+macro_rules! query_params {
     (
         $(#[doc = $doc:literal])+
         $name:ident {
@@ -74,29 +72,29 @@ macro_rules! takes {
             $(pub(crate) $group: $shared,)?
         }
 
-        impl $crate::parameters::Takes for $name {
+        impl $crate::parameters::QuerySpec for $name {
             fn names() -> Vec<&'static str> {
                 let own = vec![$(stringify!($field)),*];
-                [own, $(<$shared as $crate::parameters::Takes>::names())?].concat()
+                [own, $(<$shared as $crate::parameters::QuerySpec>::names())?].concat()
             }
 
             fn read(
-                given: &$crate::parameters::Parameters,
+                params: &$crate::parameters::RawParams,
             ) -> Result<Self, $crate::problem::Problem> {
                 Ok(Self {
-                    $($field: given.read(stringify!($field))?,)*
-                    $($group: <$shared as $crate::parameters::Takes>::read(given)?,)?
+                    $($field: params.read(stringify!($field))?,)*
+                    $($group: <$shared as $crate::parameters::QuerySpec>::read(params)?,)?
                 })
             }
 
             fn document() -> Vec<utoipa::openapi::path::Parameter> {
-                let own = vec![$($crate::parameters::described(
+                let own = vec![$($crate::parameters::describe_param(
                     stringify!($field),
                     utoipa::openapi::path::ParameterIn::Query,
                     concat!($($about),+),
-                    <$kind as $crate::parameters::Parameter>::form(),
+                    <$kind as $crate::parameters::Parameter>::param_schema(),
                 )),*];
-                [own, $(<$shared as $crate::parameters::Takes>::document())?].concat()
+                [own, $(<$shared as $crate::parameters::QuerySpec>::document())?].concat()
             }
         }
 
@@ -104,20 +102,20 @@ macro_rules! takes {
             fn into_params(
                 _: impl Fn() -> Option<utoipa::openapi::path::ParameterIn>,
             ) -> Vec<utoipa::openapi::path::Parameter> {
-                <Self as $crate::parameters::Takes>::document()
+                <Self as $crate::parameters::QuerySpec>::document()
             }
         }
     };
 }
 
-pub(crate) use takes;
+pub(crate) use query_params;
 
-impl Takes for () {
+impl QuerySpec for () {
     fn names() -> Vec<&'static str> {
         Vec::new()
     }
 
-    fn read(_: &Parameters) -> Result<Self, Problem> {
+    fn read(_: &RawParams) -> Result<Self, Problem> {
         Ok(())
     }
 
@@ -126,64 +124,66 @@ impl Takes for () {
     }
 }
 
-impl<T: Takes> Asked<T> {
-    /// What the query of `uri` asks for.
-    pub(crate) fn of(uri: &Uri) -> Result<Self, Problem> {
-        let given = Parameters::of(uri, &T::names())?;
-        Ok(Self {
-            min_index: given.read(MIN_INDEX)?,
-            by: T::read(&given)?,
-        })
+impl<T: QuerySpec> QueryParams<T> {
+    /// Parses the query string of `uri`.
+    pub(crate) fn parse(uri: &Uri) -> Result<Self, Problem> {
+        let raw = RawParams::parse(uri, &T::names())?;
+        Ok(Self { min_index: raw.read(MIN_INDEX)?, params: T::read(&raw)? })
     }
 }
 
-impl<S: Sync, T: Takes> FromRequestParts<S> for Asked<T> {
+impl<S: Sync, T: QuerySpec> FromRequestParts<S> for QueryParams<T> {
     type Rejection = Problem;
 
     async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Self, Problem> {
-        Self::of(&parts.uri)
+        Self::parse(&parts.uri)
     }
 }
 
-/// Every path knows this one.
+/// Accepted by every endpoint.
 const MIN_INDEX: &str = "min_index";
 
-/// What the document says of the parameter that every path knows.
+/// Returns the OpenAPI description of `min_index`.
 pub(crate) fn min_index() -> Described {
-    let about = "Minimum log index of the response. The node waits briefly to reach this index, \
+    let description = "Minimum log index of the response. The node waits briefly to reach this index, \
                  and returns 503 `index_not_reached` if it does not.";
-    described(MIN_INDEX, ParameterIn::Query, about, u64::form())
+    describe_param(MIN_INDEX, ParameterIn::Query, description, u64::param_schema())
 }
 
-/// A parameter as the document has it.
-pub(crate) fn described(name: &str, place: ParameterIn, about: &str, form: Object) -> Described {
-    let required = match place {
+/// Builds a parameter's OpenAPI description.
+pub(crate) fn describe_param(
+    name: &str,
+    location: ParameterIn,
+    description: &str,
+    param_schema: Object,
+) -> Described {
+    let required = match location {
         ParameterIn::Path => Required::True,
         _ => Required::False,
     };
     ParameterBuilder::new()
         .name(name)
-        .parameter_in(place)
+        .parameter_in(location)
         .required(required)
-        .description(Some(about.trim()))
-        .schema(Some(form))
+        .description(Some(description.trim()))
+        .schema(Some(param_schema))
         .build()
 }
 
-/// The query parameters of one request.
+/// The unparsed query parameters of a request.
 #[derive(Debug)]
-pub(crate) struct Parameters {
+pub(crate) struct RawParams {
     pairs: Vec<(String, String)>,
 }
 
-impl Parameters {
-    /// Reads the parameters of `uri`; every path knows `min_index` besides the `known` ones.
-    pub(crate) fn of(uri: &Uri, known: &[&str]) -> Result<Self, Problem> {
+impl RawParams {
+    /// Splits the query string of `uri`, accepting `min_index` and the `known` names.
+    pub(crate) fn parse(uri: &Uri, known: &[&str]) -> Result<Self, Problem> {
         let Query(pairs) = Query::<Vec<(String, String)>>::try_from_uri(uri).map_err(|_| {
             Problem::parameter("", "invalid query string: expected name=value&name=value")
         })?;
         let is_known = |name: &str| name == MIN_INDEX || known.contains(&name);
-        for (place, (name, _)) in pairs.iter().enumerate() {
+        for (location, (name, _)) in pairs.iter().enumerate() {
             if !is_known(name) {
                 let known: String = known.iter().map(|name| format!("{name}, ")).collect();
                 return Err(Problem::parameter(
@@ -191,34 +191,27 @@ impl Parameters {
                     format!("unknown parameter; this endpoint accepts {known}{MIN_INDEX}"),
                 ));
             }
-            if pairs[..place].iter().any(|(earlier, _)| earlier == name) {
-                return Err(Problem::parameter(
-                    name,
-                    "duplicate parameter; specify it only once",
-                ));
+            if pairs[..location].iter().any(|(earlier, _)| earlier == name) {
+                return Err(Problem::parameter(name, "duplicate parameter; specify it only once"));
             }
         }
         let parameters = Self { pairs };
-        // Every path knows it, also one that has no use for it.
+        // Validate it even on endpoints that ignore it.
         parameters.read::<Option<u64>>(MIN_INDEX)?;
         Ok(parameters)
     }
 
-    /// Whether there is such a parameter.
     pub(crate) fn has(&self, name: &str) -> bool {
-        self.text_of(name).is_some()
+        self.value_of(name).is_some()
     }
 
-    /// The parameter of this name.
+    /// Parses the parameter `name`.
     pub(crate) fn read<T: Parameter>(&self, name: &str) -> Result<T, Problem> {
-        T::read(name, self.text_of(name))
+        T::read(name, self.value_of(name))
     }
 
-    fn text_of(&self, name: &str) -> Option<&str> {
-        self.pairs
-            .iter()
-            .find(|(known, _)| known == name)
-            .map(|(_, value)| value.as_str())
+    fn value_of(&self, name: &str) -> Option<&str> {
+        self.pairs.iter().find(|(known, _)| known == name).map(|(_, value)| value.as_str())
     }
 }
 
@@ -228,42 +221,34 @@ mod tests {
     use super::*;
     use crate::dto::page::ROWS_DEFAULT;
 
-    fn of(query: &str) -> Result<BackInTime, Problem> {
+    fn parse(query: &str) -> Result<BackInTime, Problem> {
         let uri = format!("/x?{query}").parse().unwrap();
-        Asked::of(&uri).map(|asked| asked.by)
+        QueryParams::parse(&uri).map(|query| query.params)
     }
 
     #[test]
     fn numbers_are_plain_digits() {
-        assert_eq!(of("before=12").unwrap().before, Some(12));
-        assert_eq!(of("").unwrap().before, None);
-        for wrong in [
-            "",
-            "-1",
-            "%2B1",
-            "1.0",
-            "0x1",
-            "18446744073709551616",
-            "1%20",
-        ] {
-            assert!(of(&format!("before={wrong}")).is_err(), "{wrong}");
+        assert_eq!(parse("before=12").unwrap().before, Some(12));
+        assert_eq!(parse("").unwrap().before, None);
+        for invalid in ["", "-1", "%2B1", "1.0", "0x1", "18446744073709551616", "1%20"] {
+            assert!(parse(&format!("before={invalid}")).is_err(), "{invalid}");
         }
     }
 
     #[test]
-    fn limits_have_bounds_and_a_default() {
-        assert_eq!(of("").unwrap().limit, ROWS_DEFAULT);
-        assert_eq!(of("limit=1").unwrap().limit, 1);
-        assert_eq!(of("limit=100").unwrap().limit, 100);
-        for wrong in ["0", "101", "18446744073709551615"] {
-            assert!(of(&format!("limit={wrong}")).is_err(), "{wrong}");
+    fn limit_is_bounded_and_has_a_default() {
+        assert_eq!(parse("").unwrap().limit, ROWS_DEFAULT);
+        assert_eq!(parse("limit=1").unwrap().limit, 1);
+        assert_eq!(parse("limit=100").unwrap().limit, 100);
+        for invalid in ["0", "101", "18446744073709551615"] {
+            assert!(parse(&format!("limit={invalid}")).is_err(), "{invalid}");
         }
     }
 
     #[test]
-    fn unknown_and_repeated_names_are_refused() {
-        assert!(of("befor=1").is_err());
-        assert!(of("before=1&before=2").is_err());
-        assert!(of("min_index=1&before=1&limit=2").is_ok());
+    fn unknown_and_duplicate_params_are_rejected() {
+        assert!(parse("befor=1").is_err());
+        assert!(parse("before=1&before=2").is_err());
+        assert!(parse("min_index=1&before=1&limit=2").is_ok());
     }
 }

@@ -1,25 +1,25 @@
-//! What can be asked over the admin socket, and what programs of the pool ask of the public API: each
-//! path once, with what is sent there and what is answered.
+//! Typed endpoints of the admin socket, and those of the public API that the pool's own programs
+//! use.
 //!
-//! The node serves these paths and the command line asks for them, so that both mean the same by them.
+//! Each path is declared once, with its request and response types. The node and the command line
+//! share these declarations, so they cannot disagree.
 
 use std::borrow::Cow;
 use std::fmt;
 use std::marker::PhantomData;
 
-use crate::backups::BackupMade;
+use crate::backups::CreatedBackup;
 use crate::dto::PageBack;
 use crate::dto::admin::{
     Changed, MoveRequest, MoveWalletRequest, PauseRequest, ReleaseRequest, ReverseRequest,
     SettingsInForce, SettingsRequest, Status, Verified,
 };
 use crate::dto::archive::{ArchiveStatus, VerifyProgress};
+use crate::dto::audit::ChangeByHand;
 use crate::dto::ban::{BanImposed, BanRequest, Bans, LiftRequest};
 use crate::dto::block::Block;
-use crate::dto::books::AccountsAndReserve;
 use crate::dto::branding::{BrandingRequest, BrandingSettings};
-use crate::dto::change::ChangeByHand;
-use crate::dto::cluster::{ClusterStatus, MemberAnswer, MemberRequest, Nodes};
+use crate::dto::cluster::{ClusterStatus, MemberChangeResponse, MemberRequest, Nodes};
 use crate::dto::coin::CoinList;
 use crate::dto::drain::{DrainRequest, DrainStatus, UndrainRequest};
 use crate::dto::finance::{IncomePage, PoolFees, ReviewRequest, SettingsReview, WithdrawRequest};
@@ -31,6 +31,7 @@ use crate::dto::import::{ImportLookup, ImportRequest, ImportWallet, OpeningBalan
 use crate::dto::incentive::PayeeConfirmation;
 use crate::dto::invitation::{InvitationCreated, Invitations, InviteRequest};
 use crate::dto::journal::BlockProof;
+use crate::dto::ledger_accounts::AccountsAndReserve;
 use crate::dto::miner::MinerDetail;
 use crate::dto::miner_admin::{LargestMiners, MinerWorkers};
 use crate::dto::panel::{
@@ -39,13 +40,13 @@ use crate::dto::panel::{
     Users,
 };
 use crate::dto::payout::{PaymentProof, PayoutSummary};
-use crate::dto::pool::PoolAndNode;
-use crate::dto::price::{PriceRequest, PriceStatus};
-use crate::dto::reconcile::{ReconcileRequest, Reconciliation};
-use crate::dto::rules::{
+use crate::dto::payout_rules::{
     AbandonRequest, DecisionRequest, History, HoldRequest, Holds, MinerTerms, PreferencesRequest,
     Simulation,
 };
+use crate::dto::pool::PoolAndNode;
+use crate::dto::price::{PriceRequest, PriceStatus};
+use crate::dto::reconcile::{ReconcileRequest, Reconciliation};
 use crate::dto::settings::incentives::{ForecastAnswer, ForecastRequest};
 use crate::dto::stray::{
     AcknowledgeRequest, ConfirmRequest, DistributeRequest, Distribution, StrayBlocks,
@@ -55,60 +56,52 @@ use crate::dto::token::{
 };
 use crate::reading::At;
 
-/// The paths after which a coin's prefix is inserted.
+/// The roots after which a coin's prefix is inserted.
 pub(crate) const API_ROOTS: [&str; 2] = ["/api/v1", "/admin/v1"];
-/// What precedes a coin's name in a path.
+/// The segment that precedes a coin's name in a path.
 pub(crate) const COIN_PREFIX: &str = "/coins/";
 
-/// The path of an endpoint or of a page for the coin of this name. Releases without coins do not
-/// serve it, not even for the default coin.
+/// Returns the path of an endpoint or page for the named coin. Single-coin releases do not serve
+/// such paths, even for the default coin.
 pub fn for_coin(path: &str, coin_name: &str) -> String {
     let root = API_ROOTS.into_iter().find(|root| path.starts_with(*root));
     let (root, rest) = path.split_at(root.map_or(0, str::len));
     format!("{root}{COIN_PREFIX}{coin_name}{rest}")
 }
 
-/// Something to read, which is answered with a `T`.
+/// A GET endpoint with response type `T`.
 pub struct Get<T> {
     path: Cow<'static, str>,
     parameters: Vec<(&'static str, String)>,
-    answer: PhantomData<fn() -> T>,
+    response: PhantomData<fn() -> T>,
 }
 
-/// Something to ask for with a `B`, which is answered with a `T`.
+/// A POST endpoint with request body `B` and response type `T`.
 pub struct Post<B, T> {
     path: Cow<'static, str>,
-    about: PhantomData<fn(B) -> T>,
+    types: PhantomData<fn(B) -> T>,
 }
 
 impl<T> Get<T> {
     const fn new(path: &'static str) -> Self {
-        Self {
-            path: Cow::Borrowed(path),
-            parameters: Vec::new(),
-            answer: PhantomData,
-        }
+        Self { path: Cow::Borrowed(path), parameters: Vec::new(), response: PhantomData }
     }
 
-    /// The path, as routers and clients have it.
     pub fn path(&self) -> &str {
         &self.path
     }
 
-    /// The parameters of the query.
+    /// Returns the query parameters.
     pub fn parameters(&self) -> &[(&'static str, String)] {
         &self.parameters
     }
 
-    /// The same with this in place of the part in braces.
-    pub fn of(self, part: &str) -> Self {
-        Self {
-            path: filled(&self.path, part).into(),
-            ..self
-        }
+    /// Replaces the path's `{placeholder}`.
+    pub fn with_segment(self, segment: &str) -> Self {
+        Self { path: fill_placeholder(&self.path, segment).into(), ..self }
     }
 
-    /// The same with a parameter.
+    /// Adds a query parameter.
     pub fn with(mut self, name: &'static str, value: impl fmt::Display) -> Self {
         self.parameters.push((name, value.to_string()));
         self
@@ -117,35 +110,27 @@ impl<T> Get<T> {
 
 impl<B, T> Post<B, T> {
     const fn new(path: &'static str) -> Self {
-        Self {
-            path: Cow::Borrowed(path),
-            about: PhantomData,
-        }
+        Self { path: Cow::Borrowed(path), types: PhantomData }
     }
 
-    /// The path, as routers and clients have it.
     pub fn path(&self) -> &str {
         &self.path
     }
 
-    /// The same with this in place of the part in braces.
-    pub fn of(self, part: &str) -> Self {
-        Self {
-            path: filled(&self.path, part).into(),
-            ..self
-        }
+    /// Replaces the path's `{placeholder}`.
+    pub fn with_segment(self, segment: &str) -> Self {
+        Self { path: fill_placeholder(&self.path, segment).into(), ..self }
     }
 }
 
-/// A path with `part` in place of what stands in braces.
-fn filled(path: &str, part: &str) -> String {
+fn fill_placeholder(path: &str, segment: &str) -> String {
     let parts = path.split_once('{');
     let parts = parts.and_then(|(before, rest)| Some((before, rest.split_once('}')?.1)));
     let (before, after) = parts.unwrap_or((path, ""));
-    format!("{before}{part}{after}")
+    format!("{before}{segment}{after}")
 }
 
-/// Declares paths with what is read there, or sent and answered.
+/// Declares endpoints with their request and response types.
 macro_rules! paths {
     ($($(#[doc = $doc:literal])+ $name:ident: $kind:ident<$($type:ty),+> = $path:literal;)+) => {
         $($(#[doc = $doc])+ pub const $name: $kind<$($type),+> = $kind::new($path);)+
@@ -333,7 +318,7 @@ paths! {
     CLUSTER: Get<ClusterStatus> = "/admin/v1/cluster";
     /// Changes who they are; the part in braces is the [name](crate::dto::cluster::MemberChange::name)
     /// of the change.
-    CHANGE_MEMBERS: Post<MemberRequest, MemberAnswer> = "/admin/v1/cluster/{change}";
+    CHANGE_MEMBERS: Post<MemberRequest, MemberChangeResponse> = "/admin/v1/cluster/{change}";
     /// How far the node is in letting go of its work.
     NODE: Get<DrainStatus> = "/admin/v1/node";
     /// Has it let go of its work.
@@ -341,10 +326,10 @@ paths! {
     /// Has it take up its work again.
     UNDRAIN: Post<UndrainRequest, DrainStatus> = "/admin/v1/node/undrain";
     /// Makes a backup; what is sent does not matter.
-    BACK_UP: Post<(), BackupMade> = "/admin/v1/backups";
+    BACK_UP: Post<(), CreatedBackup> = "/admin/v1/backups";
 }
 
-// What only the panel serves.
+// Endpoints that only the panel serves.
 paths! {
     /// Who is logged in, and what the role allows.
     OPERATOR: Get<Operator> = "/admin/v1/operator";
@@ -362,7 +347,7 @@ paths! {
     REVOKE_INVITATION: Post<UserRequest, Changed> = "/admin/v1/invitations/revoke";
 }
 
-/// Paths of the public API that programs of the pool ask for; the document of the API has all.
+/// The public endpoints that the pool's own programs use. The OpenAPI document lists all of them.
 pub mod public {
     use super::{
         At, Block, CoinList, Get, MinerDetail, Nodes, PageBack, PayoutSummary, PoolAndNode,
@@ -389,15 +374,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_path_is_filled_in_and_keeps_its_parameters() {
-        let tokens = TOKENS.with("min_index", 7).of("xel:abc");
+    fn filling_placeholder_keeps_query_parameters() {
+        let tokens = TOKENS.with("min_index", 7).with_segment("xel:abc");
         assert_eq!(tokens.path(), "/admin/v1/tokens/xel:abc");
         assert_eq!(tokens.parameters(), [("min_index", "7".to_owned())]);
-        assert_eq!(CHANGE_MEMBERS.of("add").path(), "/admin/v1/cluster/add");
+        assert_eq!(CHANGE_MEMBERS.with_segment("add").path(), "/admin/v1/cluster/add");
     }
 
     #[test]
-    fn the_coin_follows_the_root_of_an_api_and_precedes_a_page() {
+    fn coin_prefix_follows_api_root_and_precedes_page() {
         assert_eq!(for_coin(STATUS.path(), "a"), "/admin/v1/coins/a/status");
         assert_eq!(for_coin("/api/v1/pool", "a"), "/api/v1/coins/a/pool");
         assert_eq!(for_coin("/miner/x", "a"), "/coins/a/miner/x");

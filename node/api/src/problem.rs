@@ -1,4 +1,5 @@
-//! Errors as `application/problem+json` (RFC 9457): what was wrong, and what would be right.
+//! Error responses as `application/problem+json` (RFC 9457), which say what was wrong and how to
+//! correct it.
 
 use std::fmt::Display;
 
@@ -10,14 +11,14 @@ use utoipa::openapi::RefOr;
 use utoipa::openapi::schema::Schema;
 use utoipa::{PartialSchema, ToSchema};
 
-use crate::dto::names::{ProblemReason, ProblemReasonName};
-use crate::dto::word::one_of;
-use crate::json::Plain;
+use crate::dto::enums::{ProblemReason, ProblemReasonName};
+use crate::dto::open_enum::one_of;
+use crate::json::SanitizedJson;
 
-/// Carries the log index an answer was read at.
+/// The log index at which a response was read.
 pub(crate) const INDEX_HEADER: HeaderName = HeaderName::from_static("x-raftpool-index");
 
-/// One kind of problem; the table below is all there are.
+/// A kind of problem. All kinds are declared below.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Kind {
     status: StatusCode,
@@ -25,7 +26,7 @@ pub(crate) struct Kind {
     title: &'static str,
 }
 
-/// Declares kinds of problems, and a list of them that has their order; `_` for none.
+/// Declares problem kinds and an ordered list of them. Pass `_` if the list is not needed.
 macro_rules! kinds {
     ($all:tt: $($(#[doc = $doc:literal])+ $name:ident = $status:ident $code:literal: $title:literal;)+) => {
         $($(#[doc = $doc])+ pub(crate) const $name: Kind = Kind {
@@ -37,7 +38,7 @@ macro_rules! kinds {
     };
 }
 
-// What the public API refuses with.
+// Errors of the public API.
 kinds! {
     PUBLIC:
     /// A query parameter is unknown, repeated, or has a value that cannot be used.
@@ -109,7 +110,7 @@ kinds! {
     ONBOARDING_INCOMPLETE = CONFLICT "onboarding_incomplete": "Onboarding not complete";
 }
 
-// What only operators meet.
+// Errors that only operators see.
 kinds! {
     _:
     /// The resource is read with GET, or changed with POST, and not the other way.
@@ -132,7 +133,10 @@ kinds! {
     MEMBERS_REFUSED = CONFLICT "members_refused": "Membership change rejected";
 }
 
-/// A refusal of one request.
+/// The node does not drain. Released clients know it by the code of a membership change.
+pub(crate) const DRAIN_REJECTED: Kind = Kind { title: "Drain rejected", ..MEMBERS_REFUSED };
+
+/// An error response.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Problem {
     kind: Kind,
@@ -144,7 +148,7 @@ pub(crate) struct Problem {
 }
 
 impl Problem {
-    /// A problem of a kind, with what was wrong and what would be right.
+    /// Creates a problem. `detail` says what was wrong and how to correct it.
     pub(crate) fn new(kind: Kind, detail: impl Into<String>) -> Self {
         Self {
             kind,
@@ -156,62 +160,49 @@ impl Problem {
         }
     }
 
-    /// A query parameter that cannot be used.
+    /// Creates a problem for an invalid query parameter.
     pub(crate) fn parameter(name: &str, detail: impl Into<String>) -> Self {
-        Self::new(BAD_PARAMETER, detail).about(name)
+        Self::new(BAD_PARAMETER, detail).with_parameter(name)
     }
 
-    /// An invalid field of the request body.
+    /// Creates a problem for an invalid field of the request body.
     pub(crate) fn field(name: &str, problem: impl Display) -> Self {
-        Self::new(BAD_BODY, format!("{name}: {problem}")).about(name)
+        Self::new(BAD_BODY, format!("{name}: {problem}")).with_parameter(name)
     }
 
-    /// A rejection by the ledger, with its field and reason if it has them.
+    /// Creates a problem from a ledger rejection, with its field and reason if it has them.
     pub(crate) fn rejected(kind: Kind, rejection: &Rejection) -> Self {
-        let problem = Self {
-            reason: reason_of(rejection),
-            ..Self::new(kind, rejection.to_string())
-        };
+        let problem =
+            Self { reason: reason_of(rejection), ..Self::new(kind, rejection.to_string()) };
         match rejection {
-            Rejection::Invalid { field, .. } | Rejection::Fixed { field, .. } => {
-                problem.about(field)
+            Rejection::Invalid { field, .. } | Rejection::ImmutableSetting { field, .. } => {
+                problem.with_parameter(field)
             }
             _ => problem,
         }
     }
 
     /// Names the parameter or field that the client must change.
-    pub(crate) fn about(self, name: &str) -> Self {
-        Self {
-            parameter: Some(name.into()),
-            ..self
-        }
+    pub(crate) fn with_parameter(self, name: &str) -> Self {
+        Self { parameter: Some(name.into()), ..self }
     }
 
-    /// What was wrong, and what would be right.
     pub(crate) fn detail(&self) -> &str {
         &self.detail
     }
 
-    /// Whether it is of this kind.
     pub(crate) fn is(&self, kind: Kind) -> bool {
         self.kind == kind
     }
 
-    /// Says after how many seconds to ask again.
+    /// Sets the `Retry-After` header.
     pub(crate) fn retry_after(self, seconds: u64) -> Self {
-        Self {
-            retry_after_s: Some(seconds),
-            ..self
-        }
+        Self { retry_after_s: Some(seconds), ..self }
     }
 
-    /// Says which state the answer was read from.
-    pub(crate) fn at(self, index: u64) -> Self {
-        Self {
-            index: Some(index),
-            ..self
-        }
+    /// Sets the log index of the state that the response refers to.
+    pub(crate) fn at_index(self, index: u64) -> Self {
+        Self { index: Some(index), ..self }
     }
 }
 
@@ -230,8 +221,8 @@ fn reason_of(rejection: &Rejection) -> Option<ProblemReason> {
             User::Suspended => Reason::AccountSuspended,
             User::Exists(_) => Reason::AlreadyExists,
             User::TooMany { .. } => Reason::LimitReached,
-            User::TooOften { .. } => Reason::DailyLimitReached,
-            User::ConfirmationOver => Reason::CodeExpired,
+            User::DailyLimitReached { .. } => Reason::DailyLimitReached,
+            User::ConfirmationExpired => Reason::CodeExpired,
             User::NotOwned(_) => Reason::NotOwned,
             User::NewRecoveryMethod { .. } => Reason::RecoveryTooNew,
             User::OperatorAccount | User::LastOwner => Reason::OperatorAccount,
@@ -269,15 +260,12 @@ pub struct ProblemBody {
     pub index: Option<u64>,
 }
 
-/// Kinds of problems of the public API.
+/// The OpenAPI schema of the public API's error codes.
 pub(crate) enum ProblemCode {}
 
 impl PartialSchema for ProblemCode {
     fn schema() -> RefOr<Schema> {
-        one_of(
-            "Machine-readable error code.",
-            PUBLIC.iter().map(|kind| kind.code),
-        )
+        one_of("Machine-readable error code.", PUBLIC.iter().map(|kind| kind.code))
     }
 }
 
@@ -295,12 +283,9 @@ impl IntoResponse for Problem {
             reason: self.reason.map(Into::into),
             index: self.index,
         };
-        let mut response = (self.kind.status, Plain(body)).into_response();
+        let mut response = (self.kind.status, SanitizedJson(body)).into_response();
         let headers = response.headers_mut();
-        headers.insert(
-            header::CONTENT_TYPE,
-            HeaderValue::from_static("application/problem+json"),
-        );
+        headers.insert(header::CONTENT_TYPE, HeaderValue::from_static("application/problem+json"));
         if let Some(index) = self.index {
             headers.insert(INDEX_HEADER, HeaderValue::from(index));
         }

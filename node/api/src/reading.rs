@@ -1,22 +1,24 @@
-//! One consistent read per request, within bounds of time and number.
+//! One consistent ledger read per request, with limits on time and concurrency.
 //!
-//! Reads take turns, and each lane has turns of its own: what many may ask for at length must not keep
-//! an owner from signing in. A read ends with its request: when nobody waits for the answer any more,
-//! the next look into the ledger fails.
+//! Each read needs a permit, and each lane has its own permits, so that slow public queries cannot
+//! keep an owner from signing in. A read is cancelled with its request: once the caller stops
+//! waiting, the next ledger access fails. A public read also has a budget of archive rows.
 
 use std::borrow::Cow;
 use std::ops::ControlFlow;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::Duration;
 
 use axum::http::{HeaderValue, header};
 use axum::response::{IntoResponse, Response};
 use futures_util::StreamExt;
-use raftpool_ledger::archive::Archive;
+use raftpool_ledger::archive::{
+    Archive, ArchiveError, ArchiveFile, Projection, ReserveRows, Row, Value,
+};
 use raftpool_ledger::cluster::{BoxStream, ClusterEvent, ReadError};
 use raftpool_ledger::coin::CoinId;
-use raftpool_ledger::state::{Direction, Visit};
+use raftpool_ledger::state::{Direction, ScanVisitor};
 use raftpool_ledger::view::LedgerView;
 use raftpool_ledger::{Cluster, StateError, StateRead};
 use serde::{Deserialize, Serialize};
@@ -27,18 +29,24 @@ use utoipa::ToSchema;
 use crate::json;
 use crate::problem::{self, INDEX_HEADER, Problem};
 
-/// How long a request waits for its turn before it is told that the node is busy.
-const TURN_TIMEOUT: Duration = Duration::from_millis(500);
+/// How long a request waits for a permit before it fails as busy.
+const PERMIT_TIMEOUT: Duration = Duration::from_millis(500);
 
-/// Reads the ledger for the handlers.
+/// Maximum number of archive rows that one public read decodes.
+pub(crate) const ARCHIVE_ROWS_MAX: usize = 500_000;
+/// The same for a download or an account, which cover years of history.
+pub(crate) const DOWNLOAD_ARCHIVE_ROWS_MAX: usize = 4_000_000;
+
+/// Reads the ledger for handlers.
 ///
-/// Reads touch the disk, so they run beside the network runtime; their number is bounded,
-/// because a visitor must not be able to keep the disk from the miners.
+/// Reads access the disk, so they run on blocking threads. Their concurrency is limited, so that
+/// API clients cannot starve miners of disk access.
 #[derive(Clone)]
 pub(crate) struct Reader {
     cluster: Arc<dyn Cluster>,
-    turns: Arc<Semaphore>,
+    permits: Arc<Semaphore>,
     min_index_timeout: Duration,
+    archive_rows_max: usize,
 }
 
 /// A value, with the log index and ledger time at which it was read.
@@ -54,36 +62,20 @@ pub struct At<T> {
 }
 
 impl<T> At<T> {
-    /// The same moment with another value.
+    /// Maps the value, keeping the log index and ledger time.
     pub(crate) fn map<U>(self, change: impl FnOnce(T) -> U) -> At<U> {
-        let Self {
-            index,
-            ledger_time_ms,
-            value,
-        } = self;
-        At {
-            index,
-            ledger_time_ms,
-            value: change(value),
-        }
+        let Self { index, ledger_time_ms, value } = self;
+        At { index, ledger_time_ms, value: change(value) }
     }
 }
 
 impl<T> At<Option<T>> {
-    /// The value, or a "not found" that says at which index it was missing.
+    /// Returns the value, or a "not found" error with the log index of the read.
     pub(crate) fn or_not_found(self, detail: impl FnOnce() -> String) -> Result<At<T>, Problem> {
-        let Self {
-            index,
-            ledger_time_ms,
-            value,
-        } = self;
+        let Self { index, ledger_time_ms, value } = self;
         match value {
-            Some(value) => Ok(At {
-                index,
-                ledger_time_ms,
-                value,
-            }),
-            None => Err(Problem::new(problem::NOT_FOUND, detail()).at(index)),
+            Some(value) => Ok(At { index, ledger_time_ms, value }),
+            None => Err(Problem::new(problem::NOT_FOUND, detail()).at_index(index)),
         }
     }
 }
@@ -91,7 +83,7 @@ impl<T> At<Option<T>> {
 impl<T: Serialize> IntoResponse for At<T> {
     fn into_response(self) -> Response {
         match json::to_text(&self.value) {
-            Ok(value) => of_text(self.index, self.ledger_time_ms, &value),
+            Ok(value) => json_response(self.index, self.ledger_time_ms, &value),
             Err(error) => {
                 tracing::error!(%error, "cannot serialize an API response");
                 let detail = "cannot serialize the response";
@@ -101,26 +93,23 @@ impl<T: Serialize> IntoResponse for At<T> {
     }
 }
 
-/// An answer, with a tag for its value alone: while shares come the index rises every second, and a
-/// list that stays the same need not be sent again for it.
-fn of_text(index: u64, ledger_time_ms: u64, value: &str) -> Response {
+/// Builds a response whose ETag covers only the value. The index rises every second while shares
+/// arrive, and that alone should not invalidate an unchanged list.
+fn json_response(index: u64, ledger_time_ms: u64, value: &str) -> Response {
     let tag = entity_tag(value.as_bytes());
     let fields = value.strip_prefix('{').unwrap_or("}");
     let comma = if fields == "}" { "" } else { "," };
     let body = format!("{{\"index\":{index},\"ledger_time_ms\":{ledger_time_ms}{comma}{fields}");
     let headers = [
         (INDEX_HEADER, HeaderValue::from(index)),
-        (
-            header::CONTENT_TYPE,
-            HeaderValue::from_static("application/json"),
-        ),
+        (header::CONTENT_TYPE, HeaderValue::from_static("application/json")),
         (header::CACHE_CONTROL, HeaderValue::from_static("no-cache")),
         (header::ETAG, tag),
     ];
     (headers, body).into_response()
 }
 
-/// A weak tag: equal ones are answers that say the same.
+/// Returns a weak ETag: responses with equal tags are semantically equivalent.
 pub(crate) fn entity_tag(bytes: &[u8]) -> HeaderValue {
     let digest = Sha256::digest(bytes);
     let tag = format!("W/\"{}\"", hex::encode(&digest[..16]));
@@ -128,36 +117,32 @@ pub(crate) fn entity_tag(bytes: &[u8]) -> HeaderValue {
 }
 
 impl Reader {
-    /// A reader that runs at most `reads_max` reads at once.
+    /// Creates a reader that runs at most `reads_max` reads at once.
     pub(crate) fn new(
         cluster: Arc<dyn Cluster>,
         reads_max: usize,
         min_index_timeout: Duration,
     ) -> Self {
-        Self {
-            cluster,
-            turns: Arc::new(Semaphore::new(reads_max)),
-            min_index_timeout,
-        }
+        let permits = Arc::new(Semaphore::new(reads_max));
+        Self { cluster, permits, min_index_timeout, archive_rows_max: usize::MAX }
     }
 
-    /// The same ledger, read in turns of their own.
+    /// Limits the number of archive rows that each read decodes.
+    pub(crate) fn with_archive_budget(self, archive_rows_max: usize) -> Self {
+        Self { archive_rows_max, ..self }
+    }
+
+    /// Returns a reader of the same ledger with its own permits.
     pub(crate) fn lane(&self, reads_max: usize) -> Self {
-        Self {
-            turns: Arc::new(Semaphore::new(reads_max)),
-            ..self.clone()
-        }
+        Self { permits: Arc::new(Semaphore::new(reads_max)), ..self.clone() }
     }
 
-    /// Another coin's ledger, read in the same turns.
-    pub(crate) fn over(&self, cluster: &Arc<dyn Cluster>) -> Self {
-        Self {
-            cluster: Arc::clone(cluster),
-            ..self.clone()
-        }
+    /// Returns a reader of another coin's ledger that shares this reader's permits.
+    pub(crate) fn for_cluster(&self, cluster: &Arc<dyn Cluster>) -> Self {
+        Self { cluster: Arc::clone(cluster), ..self.clone() }
     }
 
-    /// Runs `query` over the ledger as of one moment, at `min_index` or later.
+    /// Runs `query` on a consistent snapshot of the ledger at `min_index` or later.
     pub(crate) async fn read<T: Send + 'static>(
         &self,
         min_index: Option<u64>,
@@ -167,12 +152,16 @@ impl Reader {
             self.wait_for(min_index).await?;
         }
         let cluster = Arc::clone(&self.cluster);
-        // Dropped with this future, whatever ends it: a deadline, or a client that has gone.
-        let waiting = Waiting::default();
-        let is_over = Arc::clone(&waiting.is_over);
-        let answer = self.run(move || read_while(&*cluster, &is_over, query));
-        let answer = answer.await?;
-        answer.map_err(|error| {
+        // Dropped with this future, whether it ends by a timeout or a client disconnect.
+        let cancel_guard = CancelOnDrop(Arc::new(Budget::new(self.archive_rows_max)));
+        let budget = Arc::clone(&cancel_guard.0);
+        let result = self.run(move || read_within(&*cluster, &budget, query)).await?;
+        result.map_err(|error| {
+            if cancel_guard.0.is_exceeded() {
+                let detail = "the request covers too much archived history; request fewer items \
+                              or a shorter period";
+                return Problem::new(problem::TOO_SLOW, detail);
+            }
             tracing::error!(
                 error = &error as &dyn std::error::Error,
                 "cannot read the ledger for an API request"
@@ -187,16 +176,16 @@ impl Reader {
         })
     }
 
-    /// Runs blocking work when it is its turn.
+    /// Runs blocking work once a permit is available.
     pub(crate) async fn run<T: Send + 'static>(
         &self,
         work: impl FnOnce() -> T + Send + 'static,
     ) -> Result<T, Problem> {
-        let turn = self.turn().await?;
-        // The turn ends with the work and not with the request, which may give up earlier.
+        let permit = self.permit().await?;
+        // Hold the permit until the work ends, which may be after the request is cancelled.
         let done = tokio::task::spawn_blocking(move || {
             let value = work();
-            drop(turn);
+            drop(permit);
             value
         });
         done.await.map_err(|error| {
@@ -205,23 +194,20 @@ impl Reader {
         })
     }
 
-    async fn turn(&self) -> Result<OwnedSemaphorePermit, Problem> {
-        let turn = Arc::clone(&self.turns).acquire_owned();
-        match tokio::time::timeout(TURN_TIMEOUT, turn).await {
-            Ok(Ok(turn)) => Ok(turn),
-            _ => Err(Problem::new(
-                problem::BUSY,
-                "retry in a second, or try another node",
-            )),
+    async fn permit(&self) -> Result<OwnedSemaphorePermit, Problem> {
+        let permit = Arc::clone(&self.permits).acquire_owned();
+        match tokio::time::timeout(PERMIT_TIMEOUT, permit).await {
+            Ok(Ok(permit)) => Ok(permit),
+            _ => Err(Problem::new(problem::BUSY, "retry in a second, or try another node")),
         }
     }
 
-    /// What is applied, beginning with the present state.
+    /// Subscribes to cluster events, starting with the current state.
     pub(crate) fn events(&self) -> BoxStream<ClusterEvent> {
         self.cluster.watch()
     }
 
-    /// Waits a moment until this node has come to an index.
+    /// Waits briefly for this node to apply `min_index`.
     pub(crate) async fn wait_for(&self, min_index: u64) -> Result<(), Problem> {
         let mut events = self.events();
         let mut newest = 0;
@@ -244,48 +230,85 @@ impl Reader {
             "min_index={min_index} was requested, but this node has applied only {newest}; retry, \
              try another node, or omit min_index"
         );
-        Err(Problem::new(problem::INDEX_NOT_REACHED, detail).at(newest))
+        Err(Problem::new(problem::INDEX_NOT_REACHED, detail).at_index(newest))
     }
 }
 
-/// Somebody who waits for an answer.
-#[derive(Default)]
-struct Waiting {
-    is_over: Arc<AtomicBool>,
+/// What one read may still do.
+struct Budget {
+    is_cancelled: AtomicBool,
+    archive_rows: AtomicUsize,
+    archive_rows_max: usize,
 }
 
-impl Drop for Waiting {
-    fn drop(&mut self) {
-        self.is_over.store(true, Ordering::Relaxed);
+impl Budget {
+    fn new(archive_rows_max: usize) -> Self {
+        Self { is_cancelled: false.into(), archive_rows: 0.into(), archive_rows_max }
     }
-}
 
-/// A state that can be read only while somebody waits.
-struct Awaited<'a> {
-    state: &'a dyn StateRead,
-    is_over: &'a AtomicBool,
-}
+    fn is_exceeded(&self) -> bool {
+        self.archive_rows.load(Ordering::Relaxed) > self.archive_rows_max
+    }
 
-impl Awaited<'_> {
     fn check(&self) -> Result<(), StateError> {
-        match self.is_over.load(Ordering::Relaxed) {
+        match self.is_cancelled.load(Ordering::Relaxed) || self.is_exceeded() {
             true => Err(StateError::Read("the request was cancelled".into())),
             false => Ok(()),
         }
     }
 }
 
-impl StateRead for Awaited<'_> {
+/// Cancels a read when dropped.
+struct CancelOnDrop(Arc<Budget>);
+
+impl Drop for CancelOnDrop {
+    fn drop(&mut self) {
+        self.0.is_cancelled.store(true, Ordering::Relaxed);
+    }
+}
+
+/// An archive whose scans are charged to a budget.
+struct BudgetedArchive<'a> {
+    archive: &'a dyn Archive,
+    budget: &'a Budget,
+}
+
+impl Archive for BudgetedArchive<'_> {
+    fn scan(
+        &self,
+        file: &ArchiveFile,
+        projection: Projection,
+        start: &[Value],
+        reserve: ReserveRows<'_>,
+        visit: &mut dyn FnMut(Row) -> ControlFlow<()>,
+    ) -> Result<(), ArchiveError> {
+        let charge = |rows| {
+            self.budget.archive_rows.fetch_add(rows, Ordering::Relaxed);
+            self.budget.check()?;
+            reserve(rows)
+        };
+        self.archive.scan(file, projection, start, &charge, visit)
+    }
+}
+
+/// A state whose reads fail once the request is cancelled or has exceeded its budget.
+struct BudgetedState<'a> {
+    state: &'a dyn StateRead,
+    archive: Option<BudgetedArchive<'a>>,
+    budget: &'a Budget,
+}
+
+impl StateRead for BudgetedState<'_> {
     fn coin(&self) -> CoinId {
         self.state.coin()
     }
 
     fn archive(&self) -> Option<&dyn Archive> {
-        self.state.archive()
+        self.archive.as_ref().map(|archive| archive as &dyn Archive)
     }
 
     fn get(&self, key: &[u8]) -> Result<Option<Cow<'_, [u8]>>, StateError> {
-        self.check()?;
+        self.budget.check()?;
         self.state.get(key)
     }
 
@@ -294,61 +317,70 @@ impl StateRead for Awaited<'_> {
         start: &[u8],
         end: &[u8],
         direction: Direction,
-        visit: Visit<'_>,
+        visit: ScanVisitor<'_>,
     ) -> Result<(), StateError> {
-        self.check()?;
-        self.state
-            .scan(start, end, direction, &mut |key, value| match self
-                .is_over
-                .load(Ordering::Relaxed)
-            {
-                true => ControlFlow::Break(()),
-                false => visit(key, value),
-            })?;
-        self.check()
+        self.budget.check()?;
+        self.state.scan(start, end, direction, &mut |key, value| match self.budget.check() {
+            Ok(()) => visit(key, value),
+            Err(_) => ControlFlow::Break(()),
+        })?;
+        self.budget.check()
     }
 }
 
-/// Runs `query` over the ledger as of one moment.
+/// Runs `query` on a consistent snapshot of the ledger.
 pub(crate) fn read_at<T: Send>(
     cluster: &dyn Cluster,
     query: impl FnOnce(&LedgerView<'_>) -> Result<T, StateError> + Send,
 ) -> Result<At<T>, ReadError> {
-    read_while(cluster, &AtomicBool::new(false), query)
+    read_within(cluster, &Budget::new(usize::MAX), query)
 }
 
-fn read_while<T: Send>(
+fn read_within<T: Send>(
     cluster: &dyn Cluster,
-    is_over: &AtomicBool,
+    budget: &Budget,
     query: impl FnOnce(&LedgerView<'_>) -> Result<T, StateError> + Send,
 ) -> Result<At<T>, ReadError> {
     let mut query = Some(query);
-    let mut answer = None;
+    let mut result = None;
     let index = cluster.read(&mut |state| {
         if let Some(query) = query.take() {
-            let awaited = Awaited { state, is_over };
-            let view = LedgerView::new(&awaited);
-            answer = Some((view.time_ms()?, query(&view)?));
+            let archive = state.archive().map(|archive| BudgetedArchive { archive, budget });
+            let budgeted = BudgetedState { state, archive, budget };
+            let view = LedgerView::new(&budgeted);
+            result = Some((view.time_ms()?, query(&view)?));
         }
         Ok(())
     })?;
     let (ledger_time_ms, value) =
-        answer.ok_or_else(|| ReadError::NotCurrent("the query was not run".into()))?;
-    Ok(At {
-        index,
-        ledger_time_ms,
-        value,
-    })
+        result.ok_or_else(|| ReadError::NotCurrent("the query was not run".into()))?;
+    Ok(At { index, ledger_time_ms, value })
 }
 
 #[cfg(test)]
 mod tests {
+    use raftpool_ledger::archive::ArchivedCluster;
     use raftpool_ledger::testing::MemoryCluster;
+    use raftpool_ledger::view::JournalQuery;
 
     use super::*;
+    use crate::weights::tests::pruned_pool;
+
+    #[tokio::test]
+    async fn read_stops_at_its_budget_of_archive_rows() {
+        let (cluster, archive) = pruned_pool();
+        let cluster = ArchivedCluster::wrap(Arc::new(cluster), archive.clone());
+        let reader = Reader::new(cluster, 1, Duration::ZERO).with_archive_budget(50);
+        let journal =
+            |limit| reader.read(None, move |view| view.journal(JournalQuery::After(None), limit));
+        let problem = journal(51).await.unwrap_err();
+        assert!(format!("{problem:?}").contains("too_slow"), "{problem:?}");
+        assert_eq!(archive.take_rows_read(), 50);
+        assert_eq!(journal(50).await.unwrap().value.len(), 50);
+    }
 
     #[tokio::test(flavor = "multi_thread")]
-    async fn a_read_ends_with_its_request_and_gives_its_turn_back() {
+    async fn cancelled_read_stops_and_releases_its_permit() {
         let cluster = Arc::new(MemoryCluster::new());
         let reader = Reader::new(cluster, 1, Duration::ZERO);
         let endless = reader.read(None, |view| -> Result<(), StateError> {
@@ -356,8 +388,8 @@ mod tests {
                 view.index()?;
             }
         });
-        let given_up = tokio::time::timeout(Duration::from_millis(50), endless).await;
-        assert!(given_up.is_err());
+        let timed_out = tokio::time::timeout(Duration::from_millis(50), endless).await;
+        assert!(timed_out.is_err());
         let next = reader.read(None, |view| view.index()).await;
         assert_eq!(next.unwrap().value, 0);
     }
@@ -366,7 +398,7 @@ mod tests {
     async fn lanes_do_not_wait_for_each_other() {
         let cluster = Arc::new(MemoryCluster::new());
         let reader = Reader::new(cluster, 1, Duration::ZERO);
-        let _taken = reader.turn().await.unwrap();
+        let _permit = reader.permit().await.unwrap();
         assert!(reader.read(None, |view| view.index()).await.is_err());
         assert!(reader.lane(1).read(None, |view| view.index()).await.is_ok());
     }

@@ -1,4 +1,4 @@
-//! The listener: accepts connections within limits, serves them, and ends them in time.
+//! The API server: accepts connections within limits, serves them and shuts down gracefully.
 
 pub(crate) mod accept;
 mod apps;
@@ -17,66 +17,66 @@ use std::time::Duration;
 use axum::Router;
 use ipnet::IpNet;
 use prometheus::Registry;
-use raftpool_ledger::coin::CoinId;
+use raftpool_ledger::coin::{Coin, CoinId};
 use raftpool_ledger::{Clock, Cluster};
 use tokio::sync::watch;
 
 use crate::accounts::Accounts;
 use crate::control::ClusterControl;
-use crate::facts::{About, LiveFacts};
 use crate::issuer::TokenIssuer;
+use crate::node_info::{NodeInfoSource, PoolMetadata};
 use crate::router;
 use crate::site::SiteFile;
-use accept::{Bounds, Door, Listening};
+use accept::{Acceptor, Listener, ListenerLimits};
 use apps::Shared;
-use serving::Patience;
+use serving::ConnectionTimeouts;
 use tls::TlsPort;
 
 pub use tls::ApiTls;
 
-/// Limits of the API; none of them changes what is answered.
+/// The API's listen addresses and limits. None of them affects the content of responses.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ApiConfig {
-    /// Where to listen; port 0 picks a free one.
+    /// Listen address. Port 0 picks a free port.
     pub listen: SocketAddr,
-    /// Further addresses for the same.
+    /// Additional listen addresses.
     pub listen_also: Vec<SocketAddr>,
-    /// Most open connections; more are closed at once.
+    /// Maximum number of open connections. Excess connections are closed immediately.
     pub connections_max: usize,
-    /// Most open connections of one address; a proxy in front needs as many as it opens.
+    /// Maximum number of open connections per IP address. An unlisted proxy counts as one address.
     pub connections_per_ip_max: usize,
-    /// Most reads of the ledger at the same time.
+    /// Maximum number of concurrent ledger reads.
     pub reads_max: usize,
-    /// Most tables that are made at the same time, beside those reads.
+    /// Maximum number of concurrent CSV downloads, in addition to `reads_max`.
     pub downloads_max: usize,
-    /// Longest time for one request.
+    /// Maximum duration of a request.
     pub request_timeout_ms: u64,
-    /// Longest time a client may take to send the head of a request.
+    /// Maximum time for a client to send the request headers.
     pub header_timeout_ms: u64,
-    /// Longest life of a connection; it is closed after the request it is in.
+    /// Maximum age of a connection. It is closed after its current request.
     pub connection_age_ms_max: u64,
-    /// Longest time `min_index` waits.
+    /// Maximum time to wait for `min_index`.
     pub min_index_timeout_ms: u64,
-    /// Sites whose pages may read the API: origins, or "*" for all.
+    /// Origins that may read the API, or "*" for all.
     pub cors_origins: Vec<String>,
-    /// Networks of the proxies in front: the visitor's address is what they say it is
-    /// (`X-Forwarded-For`), and they may open as many connections as there may be.
+    /// Networks of trusted proxies. Their `X-Forwarded-For` header determines the client's address,
+    /// and the per-IP connection limit does not apply to them.
     pub proxied_from: Vec<IpNet>,
-    /// Most requests under `/api` of one address in a minute, half of which may come at once; 0: no
-    /// limit.
+    /// Maximum requests per minute under `/api` from one IP address, with a burst of half that. 0
+    /// means unlimited.
     pub requests_per_minute_per_ip_max: u32,
-    /// Most open streams of events; each is a connection as well.
+    /// Maximum number of open event streams. Each also counts as a connection.
     pub event_streams_max: usize,
-    /// Most open streams of events of one address.
+    /// Maximum number of open event streams per IP address.
     pub event_streams_per_ip_max: usize,
-    /// Longest life of a stream of events.
+    /// Maximum age of an event stream.
     pub event_stream_age_ms_max: u64,
-    /// Longest time a shutdown waits for requests that are under way.
+    /// Maximum time that a shutdown waits for in-flight requests.
     pub shutdown_timeout_ms: u64,
 }
 
 impl ApiConfig {
-    /// The limits for a public listener on a small machine.
+    /// Returns the default limits, which suit a public listener on a small machine.
     pub fn new(listen: SocketAddr) -> Self {
         Self {
             listen,
@@ -99,11 +99,11 @@ impl ApiConfig {
         }
     }
 
-    fn bounds(&self) -> Bounds {
-        Bounds {
+    fn limits(&self) -> ListenerLimits {
+        ListenerLimits {
             connections_max: self.connections_max,
             connections_per_ip_max: self.connections_per_ip_max,
-            patience: Patience {
+            timeouts: ConnectionTimeouts {
                 header_timeout: Duration::from_millis(self.header_timeout_ms),
                 connection_age_max: Duration::from_millis(self.connection_age_ms_max),
             },
@@ -113,93 +113,93 @@ impl ApiConfig {
     }
 }
 
-/// What the API serves from.
-pub struct ApiParts {
-    /// The cluster; read, and asked to book what owners of addresses change.
+/// The API's dependencies.
+pub struct ApiDeps {
+    /// Used for reads and to propose owners' changes.
     pub cluster: Arc<dyn Cluster>,
-    /// Wall-clock time, for ages.
+    /// Wall-clock time, used to compute ages.
     pub clock: Arc<dyn Clock>,
-    /// The coins, beginning with the default coin. Each is served from the moment the ledger has it.
-    pub coins: Vec<CoinParts>,
-    /// The files of the dashboard, with their paths; none when it was not built.
+    /// The coins, starting with the default coin. Each is served as soon as it is in the ledger.
+    pub coins: Vec<CoinDeps>,
+    /// The coin of paths without a coin prefix.
+    pub default_coin: Coin,
+    /// The dashboard's files. Empty if the dashboard was not built.
     pub site: Vec<SiteFile>,
-    /// Paths for miners, which are served beside the API's own. A handler finds the remote
-    /// address as `ConnectInfo<SocketAddr>`, and `Scheme::HTTPS` among the extensions of what came
-    /// over TLS; a connection it upgrades is its own from then on: neither the limits of the API nor
-    /// its shutdown concern it.
+    /// Routes for miners, served alongside the API's own.
+    ///
+    /// The request extensions contain the remote address as `ConnectInfo<SocketAddr>`, and
+    /// `Scheme::HTTPS` if the request used TLS. A handler owns any connection that it upgrades: the
+    /// API's limits and shutdown no longer apply to it.
     pub miners: Router,
-    /// How it speaks TLS, beside plain HTTP on the same port; `None`: it does not.
+    /// TLS settings, or `None` to disable TLS. Plain HTTP is still served on the same port.
     pub tls: Option<ApiTls>,
-    /// What accounts are served with; `None`: they are off.
+    /// Account support, or `None` to disable accounts.
     pub accounts: Option<Accounts>,
 }
 
-/// What the API serves one coin from.
-pub struct CoinParts {
-    /// The coin.
+/// The API's dependencies for one coin.
+pub struct CoinDeps {
     pub id: CoinId,
-    /// What only the running process knows.
-    pub live: Arc<dyn LiveFacts>,
-    /// What is known of the other nodes, as far as it concerns this coin.
+    /// Live state of the running process.
+    pub live: Arc<dyn NodeInfoSource>,
+    /// The other nodes' status for this coin.
     pub control: Arc<dyn ClusterControl>,
-    /// Randomness, addresses and signatures.
+    /// Provides randomness and validates addresses and signatures.
     pub issuer: Arc<dyn TokenIssuer>,
-    /// What the operator says of the pool.
-    pub about: About,
-    /// The coin's metrics, to which the API adds its own. The default coin's are those of the process.
+    /// The operator's description of the pool.
+    pub about: PoolMetadata,
+    /// The coin's metrics, to which the API adds its own. The default coin's registry also holds
+    /// the process metrics.
     pub registry: Registry,
 }
 
-/// Why the API did not start.
+/// An error while starting the API.
 #[derive(Debug, thiserror::Error)]
 pub enum ApiError {
-    /// The list of coins is wrong.
     #[error("cannot start the API: the first coin must be the default coin")]
     NoDefaultCoin,
-    /// The address cannot be listened on.
     #[error("cannot listen on {address} for the API")]
     Listen {
-        /// The address.
         address: SocketAddr,
-        /// What the system said.
         #[source]
         source: std::io::Error,
     },
-    /// The registry has metrics of these names already.
+    /// The registry already has metrics with these names.
     #[error("cannot register the API metrics")]
     RegisterMetrics(#[source] prometheus::Error),
-    /// The cryptographic library does not do what TLS needs.
+    /// The crypto provider does not support the required TLS versions.
     #[error("cannot set up TLS")]
     Tls(#[source] tokio_rustls::rustls::Error),
 }
 
-/// A running API. Dropping it ends it at once; [`ApiServer::shutdown`] ends it gently.
+/// A running API server. Dropping it aborts it; [`ApiServer::shutdown`] stops it gracefully.
 pub struct ApiServer {
-    first: Listening,
-    others: Vec<Listening>,
+    first: Listener,
+    others: Vec<Listener>,
 }
 
 impl ApiServer {
-    /// Starts to listen and serve.
+    /// Binds the listeners and starts serving.
     ///
     /// # Errors
-    /// When the address cannot be listened on, the first coin is not the default coin, or a registry
-    /// has these metrics already.
-    pub async fn start(config: ApiConfig, mut parts: ApiParts) -> Result<Self, ApiError> {
+    ///
+    /// Fails if an address cannot be bound, the first coin is not the default coin, or a registry
+    /// already has the API's metrics.
+    pub async fn start(config: ApiConfig, mut deps: ApiDeps) -> Result<Self, ApiError> {
         let (stop, stopped) = watch::channel(false);
-        let tls = parts.tls.take();
-        let mut router = make_router(&config, parts, stopped)?;
+        let tls = deps.tls.take();
+        let mut router = build_router(&config, deps, stopped)?;
         if let Some(tls) = &tls {
-            router = https::lead(router, tls, &config.proxied_from);
+            router = https::with_https_policy(router, tls, &config.proxied_from);
         }
         let port = tls.map(|tls| TlsPort::new(tls.certificate)).transpose();
         let port = port.map_err(ApiError::Tls)?;
-        let door = Door::new(router, port, config.bounds());
+        let acceptor = Acceptor::new(router, port, config.limits());
         let listen = async |address| {
-            let listening = Listening::start(address, door.clone(), stop.clone()).await;
-            let listening = listening.map_err(|source| ApiError::Listen { address, source })?;
-            tracing::info!(local_addr = %listening.local_addr(), "serving the API");
-            Ok::<_, ApiError>(listening)
+            let listener = Listener::start(address, acceptor.clone(), stop.clone()).await;
+            let listener = listener.map_err(|source| ApiError::Listen { address, source })?;
+            tracing::info!(local_addr = %listener.local_addr(), "serving the API");
+            Ok::<_, ApiError>(listener)
         };
         let first = listen(config.listen).await?;
         let mut others = Vec::new();
@@ -209,20 +209,19 @@ impl ApiServer {
         Ok(Self { first, others })
     }
 
-    /// Where it listens first of all.
+    /// Returns the primary listen address.
     pub fn local_addr(&self) -> SocketAddr {
         self.first.local_addr()
     }
 
-    /// Where it listens as well.
-    pub fn further_addresses(&self) -> Vec<SocketAddr> {
-        self.others.iter().map(Listening::local_addr).collect()
+    pub fn additional_addresses(&self) -> Vec<SocketAddr> {
+        self.others.iter().map(Listener::local_addr).collect()
     }
 
-    /// Stops listening, lets the requests that are under way finish within the configured time,
-    /// and ends. After that nothing here holds on to the facts.
+    /// Stops listening and waits up to the configured timeout for in-flight requests. Afterwards
+    /// the server holds no references to its dependencies.
     pub async fn shutdown(self) {
-        // Told to one, it is told to all; so they end at the same time.
+        // The listeners share one stop signal, so they all shut down concurrently.
         self.first.shutdown().await;
         for other in self.others {
             other.shutdown().await;
@@ -230,14 +229,14 @@ impl ApiServer {
     }
 }
 
-fn make_router(
+fn build_router(
     config: &ApiConfig,
-    parts: ApiParts,
+    deps: ApiDeps,
     stopped: watch::Receiver<bool>,
 ) -> Result<Router, ApiError> {
-    let shared = Shared::new(config, &parts, stopped)?;
-    let apps: Result<Vec<_>, _> = parts.coins.iter().map(|coin| shared.app(coin)).collect();
+    let shared = Shared::new(config, &deps, stopped)?;
+    let apps: Result<Vec<_>, _> = deps.coins.iter().map(|coin| shared.app(coin)).collect();
     let apps = apps.map_err(ApiError::RegisterMetrics)?;
     let coins = Arc::clone(&shared.coins);
-    Ok(router::router(coins, apps, &parts.miners))
+    Ok(router::router(coins, apps, &deps.miners))
 }

@@ -1,5 +1,5 @@
-//! Frozen weights of the newest blocks, kept in memory: a page of rewards needs those of each block,
-//! and everybody's page those of the same blocks.
+//! An in-memory cache of the frozen weights of recent blocks. A page of rewards needs the weights
+//! of each block, and all miners' pages use the same blocks.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -7,75 +7,73 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use raftpool_ledger::StateError;
 use raftpool_ledger::view::{FrozenWeights, LedgerView};
 
-/// Of how many of the newest blocks weights are kept. The ledger keeps those of ten times as many, and
-/// what it has they are, so that an answer never rests on weights the ledger has forgotten.
+/// Number of recent blocks whose weights are cached. The ledger retains ten times as many and never
+/// changes them, so a response never relies on weights that the ledger has pruned.
 const BLOCKS_MAX: u64 = 1_000;
 
-/// Most records that are kept; each has at most 1,024 miners, in 24 bytes each.
+/// Maximum number of cached records. Each has at most 1,024 miners of 24 bytes each.
 const RECORDS_MAX: usize = 512;
 
-/// A block and the first miner of a record.
-type Place = (u64, u64);
+/// A record's block number and first miner number.
+type RecordKey = (u64, u64);
 
-/// Records that were read before.
 #[derive(Default)]
-pub(crate) struct WeightsKept {
-    records: Mutex<BTreeMap<Place, Kept>>,
+pub(crate) struct WeightsCache {
+    records: Mutex<BTreeMap<RecordKey, CachedRecord>>,
 }
 
 #[derive(Clone)]
-struct Kept {
-    /// No miner from the first one to this one is in another record.
+struct CachedRecord {
+    /// No miner from the record's first up to this one is in another record.
     covers_to: u64,
     weights: Arc<FrozenWeights>,
 }
 
-impl WeightsKept {
-    /// The weight a miner has in a block; 0 when it has none, or the ledger has forgotten.
-    ///
-    /// `blocks` is how many blocks there are as of the view.
-    pub(crate) fn of(
+impl WeightsCache {
+    /// Returns a miner's weight in a block, or 0 if it has none or the ledger has pruned it.
+    /// `blocks` is the number of blocks in the view.
+    pub(crate) fn weight_of(
         &self,
         view: &LedgerView<'_>,
         block: u64,
         miner: u64,
         blocks: u64,
     ) -> Result<u128, StateError> {
-        let is_new = block.saturating_add(BLOCKS_MAX) > blocks;
-        if is_new && let Some(weights) = self.known(block, miner) {
-            return Ok(weights.of(miner));
+        let is_recent = block.saturating_add(BLOCKS_MAX) > blocks;
+        if is_recent && let Some(weights) = self.get(block, miner) {
+            return Ok(weights.weight(miner));
         }
         let Some(weights) = view.weights_around(block, miner)? else {
             return Ok(0);
         };
-        let weight = weights.of(miner);
-        if is_new {
-            self.keep(block, miner, weights);
+        let weight = weights.weight(miner);
+        if is_recent {
+            self.insert(block, miner, weights);
         }
         Ok(weight)
     }
 
-    fn records(&self) -> MutexGuard<'_, BTreeMap<Place, Kept>> {
+    fn records(&self) -> MutexGuard<'_, BTreeMap<RecordKey, CachedRecord>> {
         self.records.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn known(&self, block: u64, miner: u64) -> Option<Arc<FrozenWeights>> {
+    fn get(&self, block: u64, miner: u64) -> Option<Arc<FrozenWeights>> {
         let records = self.records();
-        let (_, kept) = records.range((block, 0)..=(block, miner)).next_back()?;
-        (miner <= kept.covers_to).then(|| Arc::clone(&kept.weights))
+        let (_, cached) = records.range((block, 0)..=(block, miner)).next_back()?;
+        (miner <= cached.covers_to).then(|| Arc::clone(&cached.weights))
     }
 
-    /// When there is no room, what is of the oldest block goes.
-    fn keep(&self, block: u64, miner: u64, weights: FrozenWeights) {
-        let place = (block, weights.first_miner());
+    /// Caches a record. If the cache is full, evicts a record of the oldest block.
+    fn insert(&self, block: u64, miner: u64, weights: FrozenWeights) {
+        let key = (block, weights.first_miner());
         let covers_to = weights.last_miner().max(miner);
         let mut records = self.records();
-        if let Some(kept) = records.get_mut(&place) {
-            kept.covers_to = kept.covers_to.max(covers_to);
+        if let Some(cached) = records.get_mut(&key) {
+            cached.covers_to = cached.covers_to.max(covers_to);
             return;
         }
         let weights = Arc::new(weights);
-        records.insert(place, Kept { covers_to, weights });
+        records.insert(key, CachedRecord { covers_to, weights });
         if records.len() > RECORDS_MAX {
             records.pop_first();
         }

@@ -1,4 +1,4 @@
-//! One node's copy of the archive. Every method blocks.
+//! A node's local copy of the archive. All methods block.
 
 #[cfg(test)]
 mod tests;
@@ -11,32 +11,35 @@ use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 
 use parking_lot::Mutex;
-use raftpool_ledger::archive::{Archive, ArchiveError, ContentHash, Row, Table, Value};
+use raftpool_ledger::archive::{
+    Archive, ArchiveError, ContentHash, Projection, ReserveRows, Row, Table, Value,
+};
 use raftpool_ledger::command::ArchiveFile;
 use raftpool_storage::is_key;
 
 use crate::cache::Cache;
-use crate::error::Failure;
+use crate::error::ArchiverError;
 use crate::format::{Footer, memory_bytes};
 
 const FOOTER_CACHE_BYTES: usize = 16 << 20;
 const ROW_CACHE_BYTES: usize = 64 << 20;
-/// The file being written in a table's directory. Backups and `*.parquet` both skip it.
+/// Name of the temporary file in a table's directory. Backups and the `*.parquet` glob both skip
+/// it.
 const PARTIAL: &str = ".partial";
 const WRONG_SIZE: &str = "its size differs from the one in the ledger";
 const WRONG_HASH: &str = "its hash differs from the one in the ledger";
 
-/// A directory in which each file has the name that the ledger records.
+/// A directory of archive files, each stored under the name recorded in the ledger.
 pub struct ArchiveDirectory {
     root: PathBuf,
-    /// The latest hash of each file that this process has read in full.
+    /// The most recent hash of each file that this process has read in full.
     hashes: Mutex<BTreeMap<String, (Stamp, [u8; 32])>>,
     /// Both caches are keyed by the file's hash.
     footers: Cache<Vec<u8>, Footer>,
-    groups: Cache<(Vec<u8>, usize), Vec<Row>>,
+    slices: Cache<(Vec<u8>, usize, Projection), Vec<Row>>,
 }
 
-/// Changes when a file is replaced or modified: its inode, size and modification time.
+/// A file's inode, size and modification time, used to detect replacement or modification.
 type Stamp = (u64, u64, i64, i64);
 
 fn stamp_of(file: &Metadata) -> Stamp {
@@ -44,22 +47,20 @@ fn stamp_of(file: &Metadata) -> Stamp {
 }
 
 impl ArchiveDirectory {
-    /// The directory is created when the first file is written.
+    /// Creates a handle. The directory itself is created when the first file is written.
     pub fn new(root: impl Into<PathBuf>) -> Self {
         Self {
             root: root.into(),
             hashes: Mutex::default(),
             footers: Cache::new(FOOTER_CACHE_BYTES),
-            groups: Cache::new(ROW_CACHE_BYTES),
+            slices: Cache::new(ROW_CACHE_BYTES),
         }
     }
 
-    /// Checks that a file exists, has the right size and is not known to be damaged. It reads the file
-    /// only if it has changed since it was last read.
+    /// Checks that a file exists, has the expected size and is not known to be damaged.
     ///
-    /// # Errors
-    /// When the file is missing, damaged or unreadable.
-    pub fn probe(&self, file: &ArchiveFile) -> Result<(), Failure> {
+    /// The content is hashed only if the file has changed since it was last read.
+    pub fn probe(&self, file: &ArchiveFile) -> Result<(), ArchiverError> {
         let is_known = self.hashes.lock().contains_key(&file.name);
         match is_known {
             true => self.open_verified(file).map(drop),
@@ -67,26 +68,21 @@ impl ArchiveDirectory {
         }
     }
 
-    /// Reads a whole file and compares its hash with the ledger's.
-    ///
-    /// # Errors
-    /// When the file is missing, damaged or unreadable.
-    pub fn check(&self, file: &ArchiveFile) -> Result<(), Failure> {
+    /// Reads the whole file and compares its hash with the one in the ledger.
+    pub fn check(&self, file: &ArchiveFile) -> Result<(), ArchiverError> {
         let (opened, stamp) = self.open(file)?;
         self.rehash(file, &opened, stamp)
     }
 
-    /// Checks a file's hash, decodes it, and compares its rows with the content hash in the ledger.
-    ///
-    /// # Errors
-    /// When the file is missing, damaged or unreadable.
-    pub fn check_rows(&self, file: &ArchiveFile, table: Table) -> Result<(), Failure> {
+    /// Checks a file's hash, decodes the file, and compares its rows with the content hash in the
+    /// ledger.
+    pub fn check_rows(&self, file: &ArchiveFile, table: Table) -> Result<(), ArchiverError> {
         self.check(file)?;
         let (opened, _) = self.open(file)?;
         let decoded = Footer::read(&opened, table).and_then(|footer| {
             let mut content = ContentHash::new(table);
-            for group in footer.groups_from(0) {
-                for row in footer.rows(&opened, group)? {
+            for slice in footer.slices_from(0) {
+                for row in footer.rows(&opened, slice, table.into())? {
                     content.add(&row);
                 }
             }
@@ -94,126 +90,120 @@ impl ArchiveDirectory {
         });
         match decoded {
             Ok(content) if has_content(file, &content) => Ok(()),
-            Ok(_) => Err(Failure::wrong_rows(&file.name, "its content hash differs")),
-            Err(_) => Err(Failure::wrong_rows(&file.name, "it cannot be decoded")),
+            Ok(_) => Err(ArchiverError::wrong_rows(&file.name, "its content hash differs")),
+            Err(_) => Err(ArchiverError::wrong_rows(&file.name, "it cannot be decoded")),
         }
     }
 
-    pub(crate) fn path(&self, name: &str) -> Result<PathBuf, Failure> {
+    pub(crate) fn path(&self, name: &str) -> Result<PathBuf, ArchiverError> {
         match is_key(name) {
             true => Ok(self.root.join(name)),
-            false => Err(Failure::damaged(name, "its name is invalid")),
+            false => Err(ArchiverError::damaged(name, "its name is invalid")),
         }
     }
 
-    /// Creates the temporary file in the directory of `name`. Only that coin's keeper writes there.
-    pub(crate) fn create_partial(&self, name: &str) -> Result<(File, PathBuf), Failure> {
+    /// Creates the temporary file in the directory of `name`. Only that coin's archiver writes
+    /// there.
+    pub(crate) fn create_partial(&self, name: &str) -> Result<(File, PathBuf), ArchiverError> {
         let path = self.path(name)?.with_file_name(PARTIAL);
         let parent = path.parent().unwrap_or(&self.root);
         let created = DirBuilder::new().recursive(true).mode(0o700).create(parent);
-        created.map_err(Failure::file("create", parent))?;
+        created.map_err(ArchiverError::file("create", parent))?;
         let mut options = File::options();
         options.write(true).create(true).truncate(true).mode(0o600);
-        let file = options
-            .open(&path)
-            .map_err(Failure::file("create", &path))?;
+        let file = options.open(&path).map_err(ArchiverError::file("create", &path))?;
         Ok((file, path))
     }
 
-    /// Verifies the temporary file and durably gives it the name of `file`.
-    pub(crate) fn install(&self, partial: &Path, file: &ArchiveFile) -> Result<(), Failure> {
-        let opened = File::open(partial).map_err(Failure::file("open", partial))?;
-        let hash = hash_of(&opened).map_err(Failure::file("read", partial))?;
+    /// Verifies the temporary file and durably renames it to the name of `file`.
+    pub(crate) fn install(&self, partial: &Path, file: &ArchiveFile) -> Result<(), ArchiverError> {
+        let opened = File::open(partial).map_err(ArchiverError::file("open", partial))?;
+        let hash = hash_of(&opened).map_err(ArchiverError::file("read", partial))?;
         if file.hash != hash {
-            return Err(Failure::damaged(&file.name, WRONG_HASH));
+            return Err(ArchiverError::damaged(&file.name, WRONG_HASH));
         }
-        opened.sync_all().map_err(Failure::file("sync", partial))?;
+        opened.sync_all().map_err(ArchiverError::file("sync", partial))?;
         let path = self.path(&file.name)?;
-        std::fs::rename(partial, &path).map_err(Failure::file("rename to", &path))?;
-        // Every directory up to the root may be new.
-        let parents = path
-            .ancestors()
-            .skip(1)
-            .take(file.name.split('/').count() + 1);
+        std::fs::rename(partial, &path).map_err(ArchiverError::file("rename to", &path))?;
+        // Any directory up to the root may be newly created, so sync them all.
+        let parents = path.ancestors().skip(1).take(file.name.split('/').count() + 1);
         for parent in parents.filter(|parent| !parent.as_os_str().is_empty()) {
             let synced = File::open(parent).and_then(|directory| directory.sync_all());
-            synced.map_err(Failure::file("sync", parent))?;
+            synced.map_err(ArchiverError::file("sync", parent))?;
         }
-        let metadata = opened.metadata().map_err(Failure::file("inspect", &path))?;
+        let metadata = opened.metadata().map_err(ArchiverError::file("inspect", &path))?;
         let known = (stamp_of(&metadata), hash);
         self.hashes.lock().insert(file.name.clone(), known);
         Ok(())
     }
 
     /// Opens a file and checks its size.
-    pub(crate) fn open(&self, file: &ArchiveFile) -> Result<(File, Stamp), Failure> {
+    pub(crate) fn open(&self, file: &ArchiveFile) -> Result<(File, Stamp), ArchiverError> {
         let path = self.path(&file.name)?;
         let opened = File::open(&path).map_err(|error| match error.kind() {
-            ErrorKind::NotFound => Failure::Missing {
-                name: file.name.clone(),
-            },
-            _ => Failure::file("open", &path)(error),
+            ErrorKind::NotFound => ArchiverError::Missing { name: file.name.clone() },
+            _ => ArchiverError::file("open", &path)(error),
         })?;
-        let metadata = opened.metadata().map_err(Failure::file("inspect", &path))?;
+        let metadata = opened.metadata().map_err(ArchiverError::file("inspect", &path))?;
         match metadata.len() == file.size_bytes {
             true => Ok((opened, stamp_of(&metadata))),
-            false => Err(Failure::damaged(&file.name, WRONG_SIZE)),
+            false => Err(ArchiverError::damaged(&file.name, WRONG_SIZE)),
         }
     }
 
-    /// Opens a file whose hash was checked since it last changed.
-    fn open_verified(&self, file: &ArchiveFile) -> Result<File, Failure> {
+    /// Opens a file, verifying its hash unless that was done since the file last changed.
+    fn open_verified(&self, file: &ArchiveFile) -> Result<File, ArchiverError> {
         let (opened, stamp) = self.open(file)?;
         let known = self.hashes.lock().get(&file.name).copied();
         match known.filter(|(known, _)| *known == stamp) {
             Some((_, hash)) if file.hash == hash => {}
-            Some(_) => return Err(Failure::damaged(&file.name, WRONG_HASH)),
+            Some(_) => return Err(ArchiverError::damaged(&file.name, WRONG_HASH)),
             None => self.rehash(file, &opened, stamp)?,
         }
         Ok(opened)
     }
 
-    fn rehash(&self, file: &ArchiveFile, opened: &File, stamp: Stamp) -> Result<(), Failure> {
+    fn rehash(&self, file: &ArchiveFile, opened: &File, stamp: Stamp) -> Result<(), ArchiverError> {
         let hash = hash_of(opened);
-        // A file with unreadable sectors must be replaced like one with wrong bytes.
+        // Cache a read failure as a wrong hash, so that a file with unreadable sectors is replaced
+        // too.
         let known = (stamp, hash.as_ref().copied().unwrap_or_default());
         self.hashes.lock().insert(file.name.clone(), known);
         let path = self.path(&file.name)?;
-        let hash = hash.map_err(Failure::file("read", &path))?;
+        let hash = hash.map_err(ArchiverError::file("read", &path))?;
         match file.hash == hash {
             true => Ok(()),
-            false => Err(Failure::damaged(&file.name, WRONG_HASH)),
+            false => Err(ArchiverError::damaged(&file.name, WRONG_HASH)),
         }
     }
 
     fn visit_rows(
         &self,
         file: &ArchiveFile,
-        table: Table,
+        projection: Projection,
         start: &[Value],
+        reserve: ReserveRows<'_>,
         visit: &mut dyn FnMut(Row) -> ControlFlow<()>,
-    ) -> Result<(), Failure> {
+    ) -> Result<(), ArchiverError> {
         let opened = self.open_verified(file)?;
         let footer = self.footers.get_or_load(file.hash.clone(), || {
-            let footer = Footer::read(&opened, table)?;
+            let footer = Footer::read(&opened, projection.table())?;
             let size_bytes = footer.memory_bytes();
-            Ok::<_, Failure>((footer, size_bytes))
+            Ok::<_, ArchiverError>((footer, size_bytes))
         })?;
         let key = match start.first() {
             Some(Value::Unsigned(key)) => *key,
             _ => 0,
         };
-        for group in footer.groups_from(key) {
-            let rows = self.groups.get_or_load((file.hash.clone(), group), || {
-                let rows = footer.rows(&opened, group)?;
+        for slice in footer.slices_from(key) {
+            let rows = self.slices.get_or_load((file.hash.clone(), slice, projection), || {
+                reserve(footer.row_count(slice)).map_err(ArchiverError::Aborted)?;
+                let rows = footer.rows(&opened, slice, projection)?;
                 let size_bytes = memory_bytes(&rows);
-                Ok::<_, Failure>((rows, size_bytes))
+                Ok::<_, ArchiverError>((rows, size_bytes))
             })?;
             let first = rows.partition_point(|row| row.iter().take(start.len()).lt(start.iter()));
-            if rows[first..]
-                .iter()
-                .any(|row| visit(row.clone()).is_break())
-            {
+            if rows[first..].iter().any(|row| visit(row.clone()).is_break()) {
                 break;
             }
         }
@@ -225,13 +215,15 @@ impl Archive for ArchiveDirectory {
     fn scan(
         &self,
         file: &ArchiveFile,
-        table: Table,
+        projection: Projection,
         start: &[Value],
+        reserve: ReserveRows<'_>,
         visit: &mut dyn FnMut(Row) -> ControlFlow<()>,
     ) -> Result<(), ArchiveError> {
-        let visited = self.visit_rows(file, table, start, visit);
-        if let Err(Failure::Format(_)) = visited {
-            // The disk may have changed the file silently; recording that has it replaced.
+        let visited = self.visit_rows(file, projection, start, reserve, visit);
+        if let Err(ArchiverError::Format(_)) = visited {
+            // The file may be silently corrupted. Rehashing records that, which triggers its
+            // replacement.
             self.check(file)?;
         }
         Ok(visited?)

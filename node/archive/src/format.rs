@@ -10,26 +10,25 @@
 //!
 //! Parquet has no 128-bit integer, and DuckDB reads a decimal of more than 38 digits as a float. A
 //! larger value is therefore an error, never rounded; it would take 5 * 10^18 blocks' worth of work.
+//!
+//! Both [`Layout`]s store the same columns and rows, so a query or a content hash does not depend on
+//! the layout. The encodings are limited to those that DuckDB reads.
 
 mod read;
 mod write;
 
 use std::sync::Arc;
 
-use parquet::basic::{Compression, LogicalType, Repetition, Type as Physical, ZstdLevel};
+use parquet::basic::{LogicalType, Repetition, Type as Physical};
 use parquet::errors::{ParquetError, Result};
 use parquet::schema::types::{Type, TypePtr};
 use raftpool_ledger::archive::{Column, ColumnKind, Row, Table, Value};
 
 pub(crate) use read::Footer;
-pub(crate) use write::TableWriter;
+pub(crate) use write::{Layout, TableWriter};
 
 const WIDE_DIGITS: u32 = 38;
 const WIDE_BYTES: i32 = 16;
-
-fn compression() -> Compression {
-    Compression::ZSTD(ZstdLevel::default())
-}
 
 fn schema(table: Table) -> Result<TypePtr> {
     let fields = table.columns().iter().map(field).collect::<Result<_>>()?;
@@ -53,12 +52,10 @@ fn field(column: &Column) -> Result<TypePtr> {
         ColumnKind::Text => of(Physical::BYTE_ARRAY).with_logical_type(Some(LogicalType::String)),
         ColumnKind::Bytes => of(Physical::BYTE_ARRAY),
     };
-    Ok(Arc::new(
-        builder.with_repetition(Repetition::REQUIRED).build()?,
-    ))
+    Ok(Arc::new(builder.with_repetition(Repetition::REQUIRED).build()?))
 }
 
-/// The bytes of a row's texts and byte strings.
+/// Returns the total length of a row's text and byte values.
 fn payload_bytes(row: &Row) -> usize {
     let of = |value: &Value| match value {
         Value::Text(text) => text.len(),
@@ -68,7 +65,7 @@ fn payload_bytes(row: &Row) -> usize {
     row.iter().map(of).sum()
 }
 
-/// The memory that decoded rows take.
+/// Returns the memory used by decoded rows.
 pub(crate) fn memory_bytes(rows: &[Row]) -> usize {
     let of = |row: &Row| size_of::<Row>() + size_of_val(row.as_slice()) + payload_bytes(row);
     rows.iter().map(of).sum()

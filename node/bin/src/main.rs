@@ -1,11 +1,11 @@
-//! The `raftpool` program: all of it is in the library.
+//! Entry point of the `raftpool` binary. The implementation is in the `raftpool` library.
 
 #![forbid(unsafe_code)]
 
 use std::process::ExitCode;
 
-use raftpool::node::Interference;
+use raftpool::node::TestHooks;
 
 fn main() -> ExitCode {
-    raftpool::command::main(raftpool_embedded::embedded(), Interference::none)
+    raftpool::command::main(raftpool_embedded::embedded(), TestHooks::none)
 }

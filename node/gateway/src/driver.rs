@@ -1,7 +1,8 @@
 //! The leader's control loop for one coin and one provider.
 //!
-//! Every step starts from the ledger. Memory only sets the pace, so a new leader needs nothing from the
-//! old one. `send.rs` advances open sales, and `reconcile.rs` compares the ledger with the provider.
+//! Each step starts from the ledger. In-memory state only controls timing, so a new leader needs no
+//! handover. `send.rs` advances open sales, and `reconcile.rs` compares the ledger with the
+//! provider.
 
 mod alarms;
 mod keyless;
@@ -26,70 +27,68 @@ pub use alarms::{Alarm, AlarmKind};
 
 const TICK: Duration = Duration::from_secs(1);
 const RESERVE_INTERVAL_MS: u64 = 10_000;
-/// The most due addresses that one step reads, of all providers, and the most that it reserves.
+/// Maximum number of due addresses read per step, across all providers. At most `RESERVATIONS_MAX`
+/// of them are reserved.
 const DUE_MAX: usize = 1_000;
 const RESERVATIONS_MAX: usize = 16;
-/// The interval between credential checks, and the wait for the next one after any failure.
+/// Interval between credential checks. After any failure, the next check follows in `RECHECK_MS`.
 const CHECK_INTERVAL_MS: u64 = HOUR_MS;
 const RECHECK_MS: u64 = 30_000;
 
-/// What a [`Driver`] works with.
+/// Dependencies of a [`Driver`].
 #[derive(Clone)]
-pub struct DriverParts {
-    /// The provider that this driver is responsible for.
+pub struct DriverDeps {
     pub id: ProviderId,
-    /// Its client, or why this node has none.
+    /// The provider's client, or the reason why this node has none.
     pub provider: Result<Arc<dyn Provider>, String>,
-    /// Decrypts destinations; `None` on a node without accounts.
+    /// Keys for decrypting destinations. `None` on a node without accounts.
     pub keys: Option<Arc<Keyring>>,
-    /// The coin's cluster handle.
     pub cluster: Arc<dyn Cluster>,
-    /// The wall clock.
     pub clock: Arc<dyn Clock>,
-    /// The pool's configured name, which the ledger's branding overrides.
+    /// The configured pool name. The ledger's branding overrides it.
     pub pool_name: String,
-    /// The coin's metrics.
     pub metrics: Metrics,
 }
 
 /// Reserves, sends and reconciles sales while this node is the leader.
 pub struct Driver {
-    parts: DriverParts,
-    tenure: Tenure,
+    deps: DriverDeps,
+    leader_state: LeaderState,
 }
 
-/// What this node remembers while it leads in one term.
+/// In-memory state for one term of leadership.
 #[derive(Default)]
-struct Tenure {
+struct LeaderState {
     /// `None` until the node has caught up with the log.
     term: Option<u64>,
     next_check_ms: u64,
     next_reservation_ms: u64,
     next_reconciliation_ms: u64,
-    /// By sale ID.
+    /// Earliest time of the next provider call, by sale ID.
     next_call_ms: BTreeMap<u64, u64>,
-    /// Since when and why the provider fails. No new request to pay is sent until a check passes.
+    /// The start time and latest error of the current provider failure. No new payment request is
+    /// sent until a check succeeds.
     failure: Option<(u64, ProviderError)>,
     reconciliation_failure: Option<String>,
-    /// The transaction IDs that were looked up for recent sales, by the provider's ID of the payment.
+    /// Cached transaction IDs of recent sales, keyed by the provider's payment ID.
     transaction_ids: BTreeMap<String, String>,
-    /// The sales whose refund the ledger cannot record before the upgrade is finalized.
+    /// Sales whose refund the ledger cannot record until the upgrade is finalized.
     unrecorded_refunds: BTreeSet<u64>,
 }
 
-/// The ledger's records of this provider.
+/// The ledger's records for this provider.
 #[derive(Default)]
 struct Snapshot {
     is_offered: bool,
     gateway: Gateway,
     open: Vec<Sale>,
-    /// The paid sales whose refund waits for an operator.
+    /// Paid sales whose refund awaits an operator.
     refunded: Vec<Sale>,
 }
 
-/// Why a step ended early.
+/// An error that ends a step early.
 #[derive(Debug, thiserror::Error)]
-enum Interrupted {
+enum StepError {
     #[error(transparent)]
     Provider(#[from] ProviderError),
     #[error(transparent)]
@@ -98,19 +97,15 @@ enum Interrupted {
     Read(#[from] ReadError),
 }
 
-type Step<T = ()> = Result<T, Interrupted>;
+type Step<T = ()> = Result<T, StepError>;
 
 impl Driver {
-    /// A driver that has not started.
-    pub fn new(parts: DriverParts) -> Self {
-        Self {
-            parts,
-            tenure: Tenure::default(),
-        }
+    pub fn new(deps: DriverDeps) -> Self {
+        Self { deps, leader_state: LeaderState::default() }
     }
 
-    /// Steps once a second, and reports the current alarms after each step. It never returns, and can be
-    /// dropped at any point.
+    /// Runs a step every second and reports the current alarms after each. Never returns; the
+    /// future can be dropped at any point.
     pub async fn run(mut self, mut report: impl FnMut(Vec<Alarm>) + Send) {
         loop {
             report(self.step().await);
@@ -118,25 +113,24 @@ impl Driver {
         }
     }
 
-    /// Does whatever is due, and returns what needs an operator. Only the leader does either.
+    /// Performs all due work and returns the current alarms. Does nothing unless this node is the
+    /// leader.
     pub async fn step(&mut self) -> Vec<Alarm> {
-        let (id, leadership) = (self.parts.id, self.parts.cluster.leadership());
+        let (id, leadership) = (self.deps.id, self.deps.cluster.leadership());
         if !leadership.is_leader() {
-            self.tenure = Tenure::default();
-            self.parts.metrics.observe(id, &Gateway::default(), &[]);
+            self.leader_state = LeaderState::default();
+            self.deps.metrics.observe(id, &Gateway::default(), &[]);
             return Vec::new();
         }
         if let Err(error) = self.lead(leadership.term).await {
             tracing::warn!(provider = provider_name(id), %error, "gateway step failed");
-            if let Interrupted::Provider(error) = error {
-                self.note_failure(error);
+            if let StepError::Provider(error) = error {
+                self.record_failure(error);
             }
         }
         // An unreadable ledger has its own alert.
         let snapshot = self.snapshot().unwrap_or_default();
-        self.parts
-            .metrics
-            .observe(id, &snapshot.gateway, &snapshot.open);
+        self.deps.metrics.observe(id, &snapshot.gateway, &snapshot.open);
         self.alarms(&snapshot)
     }
 
@@ -147,19 +141,16 @@ impl Driver {
         if !snapshot.is_needed() && latest.is_none_or(|latest| latest.payments == 0) {
             return Ok(());
         }
-        if self.tenure.term != Some(term) {
-            self.parts.cluster.linearize().await?;
-            self.tenure = Tenure {
-                term: Some(term),
-                ..Tenure::default()
-            };
+        if self.leader_state.term != Some(term) {
+            self.deps.cluster.linearize().await?;
+            self.leader_state = LeaderState { term: Some(term), ..LeaderState::default() };
         }
         self.check().await;
         self.reconcile_if_due().await?;
         self.reserve().await?;
         let open = self.snapshot()?.open;
         let is_open = |id: &u64| open.iter().any(|sale| sale.id == *id);
-        self.tenure.next_call_ms.retain(|id, _| is_open(id));
+        self.leader_state.next_call_ms.retain(|id, _| is_open(id));
         for sale in &open {
             self.advance(sale).await?;
         }
@@ -167,53 +158,50 @@ impl Driver {
     }
 
     async fn check(&mut self) {
-        let Ok(provider) = self.parts.provider.clone() else {
+        let Ok(provider) = self.deps.provider.clone() else {
             return;
         };
-        if self.now_ms() < self.tenure.next_check_ms {
+        if self.now_ms() < self.leader_state.next_check_ms {
             return;
         }
         match provider.check().await {
             Ok(()) => {
-                self.tenure.failure = None;
-                self.tenure.next_check_ms = self.now_ms() + CHECK_INTERVAL_MS;
+                self.leader_state.failure = None;
+                self.leader_state.next_check_ms = self.now_ms() + CHECK_INTERVAL_MS;
             }
             Err(error) => {
-                let provider = provider_name(self.parts.id);
+                let provider = provider_name(self.deps.id);
                 tracing::warn!(provider, %error, "cannot use the payment provider");
-                self.note_failure(error);
+                self.record_failure(error);
             }
         }
     }
 
-    fn note_failure(&mut self, error: ProviderError) {
+    fn record_failure(&mut self, error: ProviderError) {
         let now_ms = self.now_ms();
-        let since_ms = self.tenure.failure.take().map_or(now_ms, |it| it.0);
-        self.tenure.failure = Some((since_ms, error));
-        self.tenure.next_check_ms = now_ms + RECHECK_MS;
+        let since_ms = self.leader_state.failure.take().map_or(now_ms, |it| it.0);
+        self.leader_state.failure = Some((since_ms, error));
+        self.leader_state.next_check_ms = now_ms + RECHECK_MS;
     }
 
-    /// The provider, unless it is failing. An attempt that is bound to fail would only make a later
-    /// rejection inconclusive.
+    /// Returns the provider unless it is failing. An attempt that is bound to fail would only make
+    /// a later rejection inconclusive.
     fn working_provider(&self) -> Option<Arc<dyn Provider>> {
-        let provider = self.parts.provider.clone().ok();
-        provider.filter(|_| self.tenure.failure.is_none())
+        let provider = self.deps.provider.clone().ok();
+        provider.filter(|_| self.leader_state.failure.is_none())
     }
 
     async fn reserve(&mut self) -> Step {
-        let (id, now_ms) = (self.parts.id, self.now_ms());
-        let can_pay = self.working_provider().is_some() && self.parts.keys.is_some();
-        if !can_pay || now_ms < self.tenure.next_reservation_ms {
+        let (id, now_ms) = (self.deps.id, self.now_ms());
+        let can_pay = self.working_provider().is_some() && self.deps.keys.is_some();
+        if !can_pay || now_ms < self.leader_state.next_reservation_ms {
             return Ok(());
         }
-        self.tenure.next_reservation_ms = now_ms + RESERVE_INTERVAL_MS;
+        self.leader_state.next_reservation_ms = now_ms + RESERVE_INTERVAL_MS;
         let due = self.view(|view| {
             let mut due = Vec::new();
             for miner in view.sales_due(now_ms, DUE_MAX)? {
-                if view
-                    .destination(&miner)?
-                    .is_some_and(|(_, it)| it.provider() == id)
-                {
+                if view.destination(&miner)?.is_some_and(|(_, it)| it.provider() == id) {
                     due.push(miner);
                 }
             }
@@ -230,18 +218,14 @@ impl Driver {
         Ok(())
     }
 
-    /// Keeps the reason of an earlier pause.
+    /// Pauses the gateway. If it is already paused, the earlier reason is kept.
     async fn pause(&self, reason: String) -> Step {
         if self.snapshot()?.gateway.is_paused {
             return Ok(());
         }
-        tracing::error!(
-            provider = provider_name(self.parts.id),
-            reason,
-            "pausing the gateway"
-        );
+        tracing::error!(provider = provider_name(self.deps.id), reason, "pausing the gateway");
         let pause = PauseGateway {
-            provider: self.parts.id.into(),
+            provider: self.deps.id.into(),
             paused: true,
             until_reconciled: false,
             reason,
@@ -249,13 +233,11 @@ impl Driver {
         self.propose(Body::PauseGateway(pause)).await.map(drop)
     }
 
-    /// Returns whether the ledger accepted the command.
+    /// Proposes a command and returns whether the ledger accepted it.
     async fn propose(&self, body: Body) -> Step<bool> {
-        let (cluster, command) = (&self.parts.cluster, command_name(&body));
+        let (cluster, command) = (&self.deps.cluster, command_name(&body));
         let author = format!("node {}", cluster.leadership().node_id);
-        let committed = cluster
-            .propose(compose(author, self.now_ms(), body))
-            .await?;
+        let committed = cluster.propose(compose(author, self.now_ms(), body)).await?;
         if let Outcome::Rejected(rejection) = committed.outcome {
             tracing::warn!(command, %rejection, "gateway command rejected");
             return Ok(false);
@@ -264,7 +246,7 @@ impl Driver {
     }
 
     fn snapshot(&self) -> Step<Snapshot> {
-        let id = self.parts.id;
+        let id = self.deps.id;
         self.view(|view| {
             let settings = view.gateway_settings()?;
             let is_offered = settings.providers().any(|offered| offered == id);
@@ -272,16 +254,11 @@ impl Driver {
             open.retain(|sale| sale.provider() == id);
             let mut refunded = view.refunded_sales()?;
             refunded.retain(|sale| sale.provider() == id);
-            Ok(Snapshot {
-                refunded,
-                is_offered,
-                gateway: view.gateway(id)?,
-                open,
-            })
+            Ok(Snapshot { refunded, is_offered, gateway: view.gateway(id)?, open })
         })
     }
 
-    /// Whether the ledger knows refunds and retries.
+    /// Returns whether the finalized version supports refunds and retries.
     fn is_finalized(&self) -> Step<bool> {
         self.view(|view| Ok(view.finalized_version()?.version >= ACCESS_VERSION))
     }
@@ -290,18 +267,17 @@ impl Driver {
         &self,
         query: impl FnOnce(&LedgerView<'_>) -> Result<T, StateError> + Send,
     ) -> Step<T> {
-        Ok(read(&*self.parts.cluster, |state| {
-            query(&LedgerView::new(state))
-        })?)
+        Ok(read(&*self.deps.cluster, |state| query(&LedgerView::new(state)))?)
     }
 
-    /// The term in which this node caught up. The ledger rejects it once another has begun.
+    /// Returns the term in which this node caught up. The ledger rejects it once a later term has
+    /// begun.
     fn term(&self) -> u64 {
-        self.tenure.term.unwrap_or_default()
+        self.leader_state.term.unwrap_or_default()
     }
 
     fn now_ms(&self) -> u64 {
-        self.parts.clock.now_ms()
+        self.deps.clock.now_ms()
     }
 }
 

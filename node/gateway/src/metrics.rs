@@ -1,4 +1,4 @@
-//! The crate's metrics, all named `raftpool_gateway_…`.
+//! Gateway metrics, all prefixed with `raftpool_gateway_`.
 
 use prometheus::{IntCounterVec, IntGaugeVec, Opts, Registry};
 use raftpool_ledger::command::{Provider, SaleState};
@@ -7,14 +7,10 @@ use raftpool_ledger::sales::{Gateway, PROVIDERS, Sale, provider_name, state_name
 use crate::ProviderError;
 
 const RESULTS: [&str; 4] = ["accepted", "rejected", "unavailable", "unknown"];
-const OPEN_STATES: [SaleState; 4] = [
-    SaleState::Reserved,
-    SaleState::Sending,
-    SaleState::Sent,
-    SaleState::Unknown,
-];
+const OPEN_STATES: [SaleState; 4] =
+    [SaleState::Reserved, SaleState::Sending, SaleState::Sent, SaleState::Unknown];
 
-/// What the drivers of one coin count.
+/// Metrics shared by the drivers of one coin.
 #[derive(Clone)]
 pub struct Metrics {
     attempts: IntCounterVec,
@@ -24,10 +20,7 @@ pub struct Metrics {
 }
 
 impl Metrics {
-    /// Creates the metrics and registers them.
-    ///
-    /// # Errors
-    /// When the registry has them already.
+    /// Creates and registers the metrics. Fails if they are already registered.
     pub fn new(registry: &Registry) -> prometheus::Result<Self> {
         let gauge = |name: &str, help: &str, labels: &[&str]| {
             let help = format!("{help}; reported by the leader");
@@ -83,15 +76,11 @@ impl Metrics {
         let name = provider_name(provider);
         for state in OPEN_STATES {
             let count = open.iter().filter(|sale| sale.state() == state).count();
-            let gauge = self
-                .open_sales
-                .with_label_values(&[name, state_name(state)]);
+            let gauge = self.open_sales.with_label_values(&[name, state_name(state)]);
             gauge.set(i64::try_from(count).unwrap_or(i64::MAX));
         }
         let seconds = i64::try_from(gateway.reconciled_at_ms / 1_000).unwrap_or(i64::MAX);
         self.reconciled.with_label_values(&[name]).set(seconds);
-        self.paused
-            .with_label_values(&[name])
-            .set(i64::from(gateway.is_paused));
+        self.paused.with_label_values(&[name]).set(i64::from(gateway.is_paused));
     }
 }

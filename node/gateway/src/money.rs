@@ -1,21 +1,22 @@
-//! Fiat amounts in one unit, because the providers disagree about the minor units of some currencies.
+//! Fiat amounts in a common unit, because providers disagree about the minor units of some
+//! currencies.
 
 use std::fmt;
 
-/// No currency has more decimal places.
+/// The maximum number of decimal places of any currency.
 const DECIMALS: u32 = 3;
 
 /// An amount of a fiat currency.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Money {
-    /// Three upper-case letters.
+    /// The three-letter currency code in upper case.
     pub currency: String,
     /// Thousandths of the main unit.
     pub thousandths: u64,
 }
 
 impl Money {
-    /// An amount in units of 10^-`decimals`, or `None` if it is out of range.
+    /// Creates an amount from units of 10^-`decimals`. Returns `None` if it is out of range.
     pub fn from_minor(currency: &str, minor: u64, decimals: u32) -> Option<Self> {
         Some(Self {
             currency: currency.to_ascii_uppercase(),
@@ -23,7 +24,7 @@ impl Money {
         })
     }
 
-    /// The amount in units of 10^-`decimals`, or `None` if that would require rounding.
+    /// Returns the amount in units of 10^-`decimals`, or `None` if that would require rounding.
     pub fn minor(&self, decimals: u32) -> Option<u64> {
         let unit = unit(decimals)?;
         let is_exact = self.thousandths.is_multiple_of(unit);
@@ -41,13 +42,10 @@ impl Money {
         Self::from_minor(currency, digits.parse().ok()?, decimals)
     }
 
-    /// The number with exactly `decimals` places, or `None` if that would require rounding.
+    /// Formats the amount with exactly `decimals` places. Returns `None` if that would require
+    /// rounding.
     pub(crate) fn text(&self, decimals: u32) -> Option<String> {
-        let (minor, one, width) = (
-            self.minor(decimals)?,
-            10_u64.pow(decimals),
-            decimals as usize,
-        );
+        let (minor, one, width) = (self.minor(decimals)?, 10_u64.pow(decimals), decimals as usize);
         Some(match decimals {
             0 => minor.to_string(),
             _ => format!("{}.{:0width$}", minor / one, minor % one),
@@ -58,12 +56,7 @@ impl Money {
 impl fmt::Display for Money {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         let number = [0, 2, DECIMALS].into_iter().find_map(|it| self.text(it));
-        write!(
-            formatter,
-            "{} {}",
-            number.unwrap_or_default(),
-            self.currency
-        )
+        write!(formatter, "{} {}", number.unwrap_or_default(), self.currency)
     }
 }
 
@@ -84,16 +77,7 @@ mod tests {
         let yen = Money::from_minor("JPY", 700, 0).unwrap();
         assert_eq!(yen.text(0).unwrap(), "700");
         assert_eq!(Money::parse("JPY", "700.00"), Some(yen));
-        for text in [
-            "",
-            ".",
-            "-1",
-            "+1",
-            "1e3",
-            "1.2.3",
-            "0.0001",
-            "18446744073709551615",
-        ] {
+        for text in ["", ".", "-1", "+1", "1e3", "1.2.3", "0.0001", "18446744073709551615"] {
             assert_eq!(Money::parse("USD", text), None, "{text}");
         }
     }

@@ -1,7 +1,8 @@
-//! PayPal Payouts. Each payment is a batch of one item, because one invalid item fails a whole batch.
+//! The PayPal Payouts client. Each payment is a single-item batch, because one invalid item fails a
+//! whole batch.
 //!
-//! Only `sender_batch_id` prevents a second payment, and only for 30 days.
-//! `errors.rs` classifies PayPal's errors, and `history.rs` reads its transaction history.
+//! Only `sender_batch_id` prevents a duplicate payment, and only for 30 days. `errors.rs`
+//! classifies PayPal's errors, and `history.rs` reads its transaction history.
 
 mod errors;
 mod history;
@@ -27,17 +28,17 @@ pub(crate) use history::{date, parse_date};
 
 const PAYOUTS: &str = "/v1/payments/payouts";
 const PAYOUTS_SCOPE: &str = "https://uri.paypal.com/payments/payouts";
-/// Marks an ID from the history, from which PayPal offers no way to the batch.
+/// Marks a transaction ID from the history. PayPal cannot resolve such an ID to its batch.
 const TRANSACTION_PREFIX: &str = "transaction-";
-/// Keeps the subject within PayPal's 255 bytes.
+/// Keeps the email subject within PayPal's limit of 255 bytes.
 const SENDER_CHARS_MAX: usize = 64;
 
-/// A client of one PayPal business account.
+/// A client for one PayPal business account.
 pub struct PayPal {
     transport: Transport,
     basic_authorization: String,
     clock: Arc<dyn Clock>,
-    /// The authorization header and when to renew it. PayPal rate-limits requests for tokens.
+    /// The cached authorization header and its renewal time. PayPal rate-limits token requests.
     token: Mutex<Option<(String, u64)>>,
 }
 
@@ -63,18 +64,13 @@ impl PayPal {
         if let Some((header, _)) = cached.filter(|(_, renew_at_ms)| now_ms < *renew_at_ms) {
             return Ok(header);
         }
-        let headers = [
-            ("authorization", self.basic_authorization.as_str()),
-            ("content-type", FORM),
-        ];
+        let headers =
+            [("authorization", self.basic_authorization.as_str()), ("content-type", FORM)];
         let body = Some(form(&[("grant_type", "client_credentials")]));
-        // Whatever happens to this request, the one that needs the token has not been sent.
+        // If the token request fails, the actual request has certainly not been sent.
         let unavailable =
             |cause: String| ProviderError::Unavailable(format!("cannot get a token: {cause}"));
-        let response = self
-            .transport
-            .send("/v1/oauth2/token", &headers, body)
-            .await;
+        let response = self.transport.send("/v1/oauth2/token", &headers, body).await;
         let response = response.map_err(|error| unavailable(error.to_string()))?;
         let (body, summary) = (&response.body, response.summary(&response.body["error"]));
         let token = match (response.status, body["access_token"].as_str()) {
@@ -86,17 +82,14 @@ impl PayPal {
         if body["scope"].as_str().is_some_and(lacks_payouts) {
             return Err(ProviderError::Denied("the app cannot use Payouts".into()));
         }
-        let lifetime_ms = body["expires_in"]
-            .as_u64()
-            .unwrap_or(0)
-            .saturating_mul(1_000);
+        let lifetime_ms = body["expires_in"].as_u64().unwrap_or(0).saturating_mul(1_000);
         let renew_at_ms = now_ms.saturating_add(lifetime_ms.saturating_sub(5 * MINUTE_MS));
         let header = format!("Bearer {token}");
         *self.token.lock() = Some((header.clone(), renew_at_ms));
         Ok(header)
     }
 
-    /// Repeats the request once with a new token if PayPal has revoked the cached one.
+    /// Sends a request, retrying once with a new token if PayPal has revoked the cached one.
     async fn send(&self, path: &str, body: Option<String>) -> Result<Response, ProviderError> {
         let response = self.send_once(path, body.clone()).await?;
         match response.status {
@@ -107,12 +100,10 @@ impl PayPal {
 
     async fn send_once(&self, path: &str, body: Option<String>) -> Result<Response, ProviderError> {
         let authorization = self.authorization().await?;
-        let headers = [
-            ("authorization", authorization.as_str()),
-            ("content-type", "application/json"),
-        ];
+        let headers =
+            [("authorization", authorization.as_str()), ("content-type", "application/json")];
         let response = self.transport.send(path, &headers, body).await?;
-        // A token keeps the permissions that it was issued with.
+        // A token keeps the permissions that it was issued with, so discard it to pick up new ones.
         if matches!(response.status, 401 | 403) {
             *self.token.lock() = None;
         }
@@ -122,9 +113,7 @@ impl PayPal {
     async fn batch(&self, reference: &str) -> Result<Value, ProviderError> {
         let response = self.send(&path_of(PAYOUTS, reference)?, None).await?;
         match response.status {
-            404 => Err(ProviderError::Rejected(
-                response.summary(&response.body["name"]),
-            )),
+            404 => Err(ProviderError::Rejected(response.summary(&response.body["name"]))),
             _ => success(response),
         }
     }
@@ -153,7 +142,7 @@ impl Provider for PayPal {
                 }],
             });
             let response = self.send(PAYOUTS, Some(request.to_string())).await?;
-            match duplicate(&response) {
+            match duplicate_key_detail(&response) {
                 Some(detail) => first_batch(detail).ok_or(ProviderError::KeyUsed),
                 None if response.is_success() => {
                     identifier(&response.body["batch_header"]["payout_batch_id"])
@@ -190,11 +179,9 @@ impl Provider for PayPal {
     }
 }
 
-/// A reference from the history as PayPal shows it. Any other reference is returned unchanged.
+/// Strips the history prefix from a reference. Other references are returned unchanged.
 pub(crate) fn transaction_id(reference: &str) -> &str {
-    reference
-        .strip_prefix(TRANSACTION_PREFIX)
-        .unwrap_or(reference)
+    reference.strip_prefix(TRANSACTION_PREFIX).unwrap_or(reference)
 }
 
 fn decimals(currency: &str) -> u32 {
@@ -204,7 +191,7 @@ fn decimals(currency: &str) -> u32 {
     }
 }
 
-/// The subject and the note of PayPal's email. Only the note may have other characters than ASCII.
+/// Returns the subject and note for PayPal's email. Only the note may contain non-ASCII characters.
 fn message(sender: &str) -> (String, String) {
     let printable = sender.chars().filter(|it| !it.is_control());
     let name: String = printable.take(SENDER_CHARS_MAX).collect();
@@ -215,8 +202,8 @@ fn message(sender: &str) -> (String, String) {
     (subject, format!("{name} has bought your mining balance."))
 }
 
-/// The error detail with which PayPal rejects a key that it has seen.
-fn duplicate(response: &Response) -> Option<&Value> {
+/// Returns the error detail with which PayPal rejects a reused key.
+fn duplicate_key_detail(response: &Response) -> Option<&Value> {
     let details = response.body["details"].as_array()?;
     let is_about_key = |detail: &&Value| {
         let field = detail["field"].as_str();
@@ -225,7 +212,8 @@ fn duplicate(response: &Response) -> Option<&Value> {
     details.iter().find(is_about_key)
 }
 
-/// Takes only the ID from the link, so that the token never goes to a host that a response names.
+/// Extracts the original batch's ID from the link. The link is not followed, so that the token is
+/// never sent to a host named in a response.
 fn first_batch(detail: &Value) -> Option<String> {
     let (_, id) = detail["link"][0]["href"].as_str()?.split_once(PAYOUTS)?;
     let id = id.strip_prefix('/')?;
@@ -274,9 +262,7 @@ fn record(reference: &str, batch: &Value) -> Result<Record, ProviderError> {
 
 fn payment_of(header: &Value, item: &Value) -> Option<Payment> {
     Some(Payment {
-        key: header["sender_batch_header"]["sender_batch_id"]
-            .as_str()?
-            .to_owned(),
+        key: header["sender_batch_header"]["sender_batch_id"].as_str()?.to_owned(),
         destination: item["receiver"].as_str()?.to_owned(),
         amount: money(&item["amount"])?,
         sender: String::new(),

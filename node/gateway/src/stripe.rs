@@ -1,16 +1,17 @@
-//! Stripe Connect: transfers to connected accounts, and the onboarding of those accounts.
+//! The Stripe Connect client: transfers to connected accounts, and onboarding of those accounts.
 //!
-//! Stripe keeps an idempotency key for 24 hours and replays its first response, even an internal error.
-//! The key is therefore also the transfer's group, by which the transfer can be found at any time.
+//! Stripe retains an idempotency key for 24 hours and replays its first response, even an internal
+//! error. The key is therefore also used as the transfer group, which allows finding the transfer
+//! at any time.
 //!
-//! Accounts are created through Accounts v1, because v2 requires the miner's email address and older
-//! platforms must first register for it. New platforms enable v1 in Stripe's dashboard.
+//! Accounts are created through Accounts v1, because v2 requires the miner's email address and
+//! older platforms must first register for it. New platforms enable v1 in Stripe's dashboard.
 
 use serde_json::Value;
 
 use crate::Money;
 use crate::provider::{
-    Attribution, Call, Listed, Listing, Payment, Provider, ProviderError, Record, Status,
+    Attribution, Call, ListedPayment, Listing, Payment, Provider, ProviderError, Record, Status,
 };
 use crate::transport::{
     FORM, PAGES_MAX, Response, Transport, form, identifier, malformed, path_of, too_many_pages,
@@ -25,41 +26,41 @@ const CROSS_BORDER_COUNTRIES: [&str; 34] = [
     "HR", "HU", "IE", "IS", "IT", "LI", "LT", "LU", "LV", "MT", "NL", "NO", "PL", "PT", "RO", "SE",
     "SI", "SK",
 ];
-/// The most of Stripe's message that an error repeats.
+/// Maximum length of a Stripe message included in an error.
 const MESSAGE_CHARS_MAX: usize = 500;
 
-/// A client of one Stripe platform account.
+/// A client for one Stripe platform account.
 pub struct Stripe {
     transport: Transport,
     authorization: String,
 }
 
 impl Stripe {
-    /// The API. The key selects production or a sandbox.
+    /// The API's base URL. The secret key selects production or a sandbox.
     pub const URL: &str = "https://api.stripe.com";
 
     /// Creates a client without contacting Stripe.
     pub fn new(transport: Transport, secret_key: &str) -> Self {
-        Self {
-            transport,
-            authorization: format!("Bearer {secret_key}"),
-        }
+        Self { transport, authorization: format!("Bearer {secret_key}") }
     }
 
     /// Creates a connected account under the full service agreement, which cross-border transfers
-    /// require, and returns its ID. An empty `country` means the platform's. Returns `None` without
-    /// creating an account if the platform cannot pay that country.
+    /// require, and returns its ID.
+    ///
+    /// An empty `country` selects the platform's country. Returns `None` without creating an
+    /// account if the platform cannot pay that country.
     ///
     /// # Errors
-    /// See [`ProviderError`]; a rejection has Stripe's message, and is meant for the operator. An
-    /// account whose ID is lost is never used.
+    ///
+    /// A rejection includes Stripe's message and is intended for the operator. If the response is
+    /// lost, the account may exist but is never used.
     pub async fn create_account(&self, country: &str) -> Result<Option<String>, ProviderError> {
         let mut fields = vec![
             ("controller[stripe_dashboard][type]", "express"),
             ("controller[fees][payer]", "application"),
             ("controller[losses][payments]", "application"),
             ("capabilities[transfers][requested]", "true"),
-            // Under the full agreement, Stripe must approve a platform that requests transfers alone.
+            // Under the full agreement, requesting only transfers requires Stripe's approval.
             ("capabilities[card_payments][requested]", "true"),
         ];
         if !country.is_empty() {
@@ -75,13 +76,11 @@ impl Stripe {
         if is_about_country && !country.is_empty() {
             return Ok(None);
         }
-        identifier(&explained(response)?["id"]).map(Some)
+        identifier(&success_with_message(response)?["id"]).map(Some)
     }
 
-    /// A single-use link to Stripe's onboarding form, which expires within minutes.
-    ///
-    /// # Errors
-    /// As [`Stripe::create_account`].
+    /// Creates a single-use link to Stripe's onboarding form, which expires within minutes. Errors
+    /// are as for [`Stripe::create_account`].
     pub async fn onboarding_url(
         &self,
         account: &str,
@@ -93,16 +92,13 @@ impl Stripe {
             ("refresh_url", return_url),
             ("return_url", return_url),
         ];
-        let link = explained(self.post("/v1/account_links", &fields, None).await?)?;
+        let link = success_with_message(self.post("/v1/account_links", &fields, None).await?)?;
         let is_web = |url: &&str| url.starts_with("https://") || url.starts_with("http://");
         let url = link["url"].as_str().filter(is_web);
         url.map(str::to_owned).ok_or_else(malformed)
     }
 
-    /// Whether a connected account can receive transfers.
-    ///
-    /// # Errors
-    /// See [`ProviderError`].
+    /// Returns whether a connected account can receive transfers.
     pub async fn is_account_ready(&self, account: &str) -> Result<bool, ProviderError> {
         let account = self.get(&path_of(ACCOUNTS, account)?).await?;
         Ok(account["capabilities"]["transfers"] == "active")
@@ -115,8 +111,10 @@ impl Stripe {
         Ok(own == country || is_in_region(own) && is_in_region(country))
     }
 
-    /// Stripe uses the same codes for restrictions of the platform and of the connected account, so a
-    /// rejection counts against the account only if its own state confirms it.
+    /// Determines the party responsible for a rejected transfer.
+    ///
+    /// Stripe uses the same codes for restrictions on the platform and on the connected account, so
+    /// a rejection counts against the account only if the account's state confirms it.
     async fn attribute(&self, summary: String, account: &str) -> ProviderError {
         let found = match path_of(ACCOUNTS, account) {
             Ok(path) => self.get(&path).await,
@@ -155,13 +153,10 @@ impl Stripe {
     }
 
     fn headers(&self) -> Vec<(&'static str, &str)> {
-        vec![
-            ("authorization", self.authorization.as_str()),
-            ("stripe-version", API_VERSION),
-        ]
+        vec![("authorization", self.authorization.as_str()), ("stripe-version", API_VERSION)]
     }
 
-    /// One page of transfers, and whether there are more.
+    /// Returns one page of transfers and whether there are more.
     async fn transfers(&self, query: String) -> Result<(Vec<Value>, bool), ProviderError> {
         let page = self.get(&format!("{TRANSFERS}?{query}")).await?;
         let transfers = page["data"].as_array().ok_or_else(malformed)?;
@@ -217,7 +212,7 @@ impl Provider for Stripe {
     fn look_up<'a>(&'a self, reference: &'a str) -> Call<'a, Option<Record>> {
         Box::pin(async move {
             let transfer = self.get(&path_of(TRANSFERS, reference)?).await?;
-            let (payment, status) = read(&transfer).ok_or_else(malformed)?;
+            let (payment, status) = parse_transfer(&transfer).ok_or_else(malformed)?;
             Ok(Some(Record {
                 reference: reference.to_owned(),
                 transaction_id: None,
@@ -226,17 +221,13 @@ impl Provider for Stripe {
                 // Stripe bills Connect fees monthly, not with the transfer.
                 fee: None,
                 cause: String::new(),
-                attribution: Attribution::Nobody,
+                attribution: Attribution::Unknown,
             }))
         })
     }
 
     fn cancel<'a>(&'a self, _reference: &'a str) -> Call<'a, ()> {
-        Box::pin(async {
-            Err(ProviderError::Rejected(
-                "a transfer is never unclaimed".into(),
-            ))
-        })
+        Box::pin(async { Err(ProviderError::Rejected("a transfer is never unclaimed".into())) })
     }
 
     fn list<'a>(&'a self, key_prefix: &'a str, from_ms: u64, to_ms: u64) -> Call<'a, Listing> {
@@ -252,15 +243,11 @@ impl Provider for Stripe {
                 for transfer in &transfers {
                     let key = transfer["transfer_group"].as_str().unwrap_or_default();
                     if key.starts_with(key_prefix) {
-                        payments.push(listed(transfer).ok_or_else(malformed)?);
+                        payments.push(parse_listed(transfer).ok_or_else(malformed)?);
                     }
                 }
                 if !has_more {
-                    return Ok(Listing {
-                        payments,
-                        keyless: Vec::new(),
-                        complete_until_ms: to_ms,
-                    });
+                    return Ok(Listing { payments, keyless: Vec::new(), complete_until_ms: to_ms });
                 }
                 let last = identifier(&transfers.last().ok_or_else(malformed)?["id"])?;
                 query = format!("{period}&starting_after={last}");
@@ -270,7 +257,8 @@ impl Provider for Stripe {
     }
 }
 
-/// Stripe counts HUF, ISK, TWD and UGX in hundredths, although they have no smaller unit in use.
+/// Returns Stripe's decimal places for a currency. Stripe counts HUF, ISK, TWD and UGX in
+/// hundredths, although no smaller unit is in use.
 fn decimals(currency: &str) -> u32 {
     match currency.to_ascii_uppercase().as_str() {
         "BIF" | "CLP" | "DJF" | "GNF" | "JPY" | "KMF" | "KRW" | "MGA" | "PYG" | "RWF" | "VND"
@@ -288,24 +276,22 @@ fn success(response: Response) -> Result<Value, ProviderError> {
     let summary = response.summary(&error["code"]);
     let retry = response.headers.get("stripe-should-retry");
     let should_retry = retry.is_some_and(|value| value == "true");
-    Err(
-        match (response.status, error["type"].as_str().unwrap_or_default()) {
-            (401 | 403, _) => ProviderError::Denied(summary),
-            (429, _) => ProviderError::Unavailable(summary),
-            _ if should_retry => ProviderError::Unknown(summary),
-            (400, "idempotency_error") => ProviderError::KeyUsed,
-            (400 | 402, _) if error["code"] == "balance_insufficient" => {
-                ProviderError::InsufficientFunds
-            }
-            (400 | 402 | 404, "invalid_request_error") => ProviderError::Rejected(summary),
-            _ => ProviderError::Unknown(summary),
-        },
-    )
+    Err(match (response.status, error["type"].as_str().unwrap_or_default()) {
+        (401 | 403, _) => ProviderError::Denied(summary),
+        (429, _) => ProviderError::Unavailable(summary),
+        _ if should_retry => ProviderError::Unknown(summary),
+        (400, "idempotency_error") => ProviderError::KeyUsed,
+        (400 | 402, _) if error["code"] == "balance_insufficient" => {
+            ProviderError::InsufficientFunds
+        }
+        (400 | 402 | 404, "invalid_request_error") => ProviderError::Rejected(summary),
+        _ => ProviderError::Unknown(summary),
+    })
 }
 
-/// Adds Stripe's message to a rejection, because those that concern the platform's setup have no code.
-/// Words that contain a key or an account's ID are left out.
-fn explained(response: Response) -> Result<Value, ProviderError> {
+/// Like `success`, but adds Stripe's message to a rejection, because errors about the platform's
+/// setup have no code. Words that contain an API key or an account ID are removed.
+fn success_with_message(response: Response) -> Result<Value, ProviderError> {
     let is_private = |word: &str| ["acct_", "sk_", "rk_"].iter().any(|it| word.contains(it));
     let message = response.body["error"]["message"].as_str();
     let words = message.unwrap_or_default().split_whitespace();
@@ -320,13 +306,10 @@ fn explained(response: Response) -> Result<Value, ProviderError> {
     })
 }
 
-fn read(transfer: &Value) -> Option<(Payment, Status)> {
+fn parse_transfer(transfer: &Value) -> Option<(Payment, Status)> {
     let currency = transfer["currency"].as_str()?;
     let payment = Payment {
-        key: transfer["transfer_group"]
-            .as_str()
-            .unwrap_or_default()
-            .to_owned(),
+        key: transfer["transfer_group"].as_str().unwrap_or_default().to_owned(),
         destination: transfer["destination"].as_str()?.to_owned(),
         amount: Money::from_minor(currency, transfer["amount"].as_u64()?, decimals(currency))?,
         sender: String::new(),
@@ -338,14 +321,14 @@ fn read(transfer: &Value) -> Option<(Payment, Status)> {
     Some((payment, status))
 }
 
-fn listed(transfer: &Value) -> Option<Listed> {
-    let (Payment { amount, .. }, status) = read(transfer)?;
+fn parse_listed(transfer: &Value) -> Option<ListedPayment> {
+    let (Payment { amount, .. }, status) = parse_transfer(transfer)?;
     let (currency, reversed) = (&amount.currency, transfer["amount_reversed"].as_u64()?);
     let partial_reversal = match status == Status::Paid && reversed > 0 {
         true => Some(Money::from_minor(currency, reversed, decimals(currency))?),
         false => None,
     };
-    Some(Listed {
+    Some(ListedPayment {
         key: identifier(&transfer["transfer_group"]).ok()?,
         reference: identifier(&transfer["id"]).ok()?,
         created_ms: transfer["created"].as_u64()?.checked_mul(1_000)?,

@@ -1,4 +1,4 @@
-//! Tells operators when an alarm of the pool or of one of its coins begins and when it ends.
+//! Notifies operators when an alarm of the pool or of one of its coins is raised or resolved.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -7,31 +7,32 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use raftpool_ledger::coin::{Coin, CoinId};
 use raftpool_ledger::command::{Fact, Finding, NoticeKind};
-use raftpool_ledger::text::shown;
+use raftpool_ledger::text::sanitize;
 use raftpool_ledger::view::{self, ContactState, LedgerView, Report};
 
-use crate::message::cut;
-use crate::{Obstacle, Service};
+use crate::message::truncate;
+use crate::{NotifyError, Service};
 
-/// How the keys of their reports begin.
-const PREFIX: &str = "alarm ";
+/// Prefix of the report keys for alarms.
+const KEY_PREFIX: &str = "alarm ";
 const ALARMS_MAX: usize = 100;
 const KEY_BYTES_MAX: usize = 200;
 const TEXT_BYTES_MAX: usize = 500;
-/// Longest wait for the program's answer.
-const ASKING: Duration = Duration::from_secs(30);
+/// Timeout for querying the host's alarms.
+const QUERY_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// Something an operator has to look at.
+/// A condition that needs an operator's attention.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Alarm {
-    /// The same as long as it stands, on every node; it is the title.
+    /// Identifies the alarm on every node for as long as it is active. Also used as the title.
     pub key: String,
-    /// What is wrong.
+    /// Description of the problem.
     pub text: String,
 }
 
-/// Believes what two looks in a row agree on, so that a restart wakes nobody.
-pub struct AlarmWatch {
+/// Reports alarm changes. A change must be seen in two consecutive polls, so that a restart does
+/// not page anyone.
+pub struct AlarmWatcher {
     service: Arc<Service>,
     coins: BTreeMap<CoinId, CoinAlarms>,
 }
@@ -39,26 +40,24 @@ pub struct AlarmWatch {
 /// Watches the alarms of one coin.
 struct CoinAlarms {
     coin: Coin,
-    /// Reads and proposes for that coin.
+    /// The service, scoped to this coin.
     service: Service,
-    /// What the last look saw, by the key of its report.
+    /// The alarms seen in the previous poll, by report key.
     before: Option<BTreeMap<Vec<u8>, Fact>>,
 }
 
-impl AlarmWatch {
-    /// One that has seen nothing.
+impl AlarmWatcher {
     pub fn new(service: Arc<Service>) -> Self {
-        Self {
-            service,
-            coins: BTreeMap::new(),
-        }
+        Self { service, coins: BTreeMap::new() }
     }
 
-    /// Compares the alarms with what operators were told, if this node leads.
+    /// Compares the active alarms with those already reported to operators. Only acts on the
+    /// leader.
     ///
     /// # Errors
-    /// The first [`Obstacle`]; the other coins are still checked.
-    pub async fn look(&mut self) -> Result<(), Obstacle> {
+    ///
+    /// Returns the first error; the other coins are still checked.
+    pub async fn poll(&mut self) -> Result<(), NotifyError> {
         let coins = self.service.coins().await;
         for coin in coins.inspect_err(|_| self.coins.clear())? {
             let id = coin.params.id;
@@ -68,59 +67,46 @@ impl AlarmWatch {
                 before: None,
             });
         }
-        // Concurrently, so that a coin whose status is slow does not delay the others.
-        let mut looks = Vec::new();
+        // Poll concurrently, so that a coin whose status is slow does not delay the others.
+        let mut polls = Vec::new();
         for alarms in self.coins.values_mut() {
-            looks.push(alarms.look());
+            polls.push(alarms.poll());
         }
-        join_all(looks).await.into_iter().collect()
+        join_all(polls).await.into_iter().collect()
     }
 }
 
 impl CoinAlarms {
-    async fn look(&mut self) -> Result<(), Obstacle> {
+    async fn poll(&mut self) -> Result<(), NotifyError> {
         let before = self.before.take();
-        let operators = self.service.read(|view, _| told(view)).await?;
+        let operators = self.service.read(|view, _| operator_reports(view)).await?;
         let Some(term) = self.service.term().filter(|_| !operators.is_empty()) else {
             return Ok(());
         };
-        let asking = self.service.host.alarms(self.coin.clone());
-        let Ok(Some(alarms)) = tokio::time::timeout(ASKING, asking).await else {
+        let query = self.service.host.alarms(self.coin.clone());
+        let Ok(Some(alarms)) = tokio::time::timeout(QUERY_TIMEOUT, query).await else {
             return Ok(());
         };
         let now_ms = self.service.clock.now_ms();
-        let facts = alarms
-            .iter()
-            .take(ALARMS_MAX)
-            .map(|alarm| keyed(alarm, now_ms));
-        let now = self.before.insert(facts.collect());
+        let entries = alarms.iter().take(ALARMS_MAX).map(|alarm| keyed_fact(alarm, now_ms));
+        let now = self.before.insert(entries.collect());
         let Some(before) = before else {
             return Ok(());
         };
         let mut findings = Vec::new();
         for (user_id, reports) in operators {
-            let mut find = |key, fact, is_end| {
-                findings.push(Finding {
-                    user_id,
-                    key,
-                    fact,
-                    keep_ms: 0,
-                    is_end,
-                })
+            let mut add_finding = |key, fact, is_end| {
+                findings.push(Finding { user_id, key, fact, keep_ms: 0, is_end })
             };
             for (key, fact) in &before {
                 if now.contains_key(key) && !reports.iter().any(|report| report.key == *key) {
-                    find(key.clone(), Some(fact.clone()), false);
+                    add_finding(key.clone(), Some(fact.clone()), false);
                 }
             }
             for Report { key, fact, .. } in reports {
                 if !now.contains_key(&key) && !before.contains_key(&key) {
-                    let over = |fact| Fact {
-                        is_resolved: true,
-                        time_ms: now_ms,
-                        ..fact
-                    };
-                    find(key, fact.map(over), true);
+                    let resolved = |fact| Fact { is_resolved: true, time_ms: now_ms, ..fact };
+                    add_finding(key, fact.map(resolved), true);
                 }
             }
         }
@@ -128,30 +114,27 @@ impl CoinAlarms {
     }
 }
 
-/// The operators who can be reached, with the alarms they know of.
-fn told(view: &LedgerView<'_>) -> view::Result<Vec<(u64, Vec<Report>)>> {
+/// Returns the operators with an enabled contact, and the alarms already reported to each.
+fn operator_reports(view: &LedgerView<'_>) -> view::Result<Vec<(u64, Vec<Report>)>> {
     let mut operators = Vec::new();
     for user in view.operators()? {
-        let contacts = view.notice_settings(user.id)?.contacts;
-        if contacts
-            .iter()
-            .any(|contact| contact.state() == ContactState::On)
-        {
+        let contacts = view.notification_settings(user.id)?.contacts;
+        if contacts.iter().any(|contact| contact.state() == ContactState::On) {
             let mut reports = view.reports(user.id)?;
-            reports.retain(|report| report.key.starts_with(PREFIX.as_bytes()));
+            reports.retain(|report| report.key.starts_with(KEY_PREFIX.as_bytes()));
             operators.push((user.id, reports));
         }
     }
     Ok(operators)
 }
 
-fn keyed(alarm: &Alarm, now_ms: u64) -> (Vec<u8>, Fact) {
+fn keyed_fact(alarm: &Alarm, now_ms: u64) -> (Vec<u8>, Fact) {
     let fact = Fact {
         kind: NoticeKind::Alarm.into(),
         since_ms: now_ms,
-        name: cut(&shown(&alarm.key), KEY_BYTES_MAX),
-        text: cut(&shown(&alarm.text), TEXT_BYTES_MAX),
+        name: truncate(&sanitize(&alarm.key), KEY_BYTES_MAX),
+        text: truncate(&sanitize(&alarm.text), TEXT_BYTES_MAX),
         ..Fact::default()
     };
-    (format!("{PREFIX}{}", fact.name).into_bytes(), fact)
+    (format!("{KEY_PREFIX}{}", fact.name).into_bytes(), fact)
 }

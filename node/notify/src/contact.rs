@@ -1,4 +1,4 @@
-//! Where somebody is reached: from what people type to the one form that is kept.
+//! Contacts, and the normalization of user input to the stored form.
 
 use std::net::SocketAddr;
 
@@ -7,40 +7,30 @@ use url::{Host, Url};
 
 use crate::guard::{Guard, HTTPS_PORT};
 
-/// Longest contact.
 pub(crate) const CONTACT_BYTES_MAX: usize = 400;
-/// What a path of SMTP holds.
+/// Maximum length of an address in an SMTP path.
 const MAILBOX_BYTES_MAX: usize = 254;
 
-/// How a message travels.
+/// The medium over which a message is delivered.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub enum Way {
-    /// E-mail.
+pub enum Transport {
     Mail,
-    /// A text message to a phone.
     Sms,
     /// Signed JSON to any URL.
     Webhook,
-    /// From the pool's bot to a chat.
+    /// A message from the pool's bot to a chat.
     Telegram,
-    /// To the webhook of a channel.
+    /// A Discord channel webhook.
     Discord,
-    /// To a topic.
+    /// An ntfy topic.
     Ntfy,
 }
 
-impl Way {
-    /// All of them.
-    pub const ALL: [Self; 6] = [
-        Self::Mail,
-        Self::Sms,
-        Self::Webhook,
-        Self::Telegram,
-        Self::Discord,
-        Self::Ntfy,
-    ];
+impl Transport {
+    pub const ALL: [Self; 6] =
+        [Self::Mail, Self::Sms, Self::Webhook, Self::Telegram, Self::Discord, Self::Ntfy];
 
-    /// What metrics and the command line call it.
+    /// Returns the name used in metrics and on the command line.
     pub fn name(self) -> &'static str {
         match self {
             Self::Mail => "mail",
@@ -52,7 +42,7 @@ impl Way {
         }
     }
 
-    /// The channel's name in human-readable text.
+    /// Returns the name used in human-readable text.
     pub(crate) fn label(self) -> &'static str {
         match self {
             Self::Mail => "email",
@@ -64,38 +54,34 @@ impl Way {
     }
 }
 
-/// A receiver. Not `Debug`, so that it reaches no log.
+/// A recipient. Does not implement `Debug`, which keeps it out of logs.
 #[derive(Clone)]
 pub struct Contact {
-    /// How it is reached.
-    pub way: Way,
-    /// A mailbox, a phone number, a URL, or the number of a chat.
+    pub transport: Transport,
+    /// An email address, phone number, URL or chat ID.
     pub to: String,
-    /// What signs a webhook (`whsec_…`), or the token of a topic of ntfy.
+    /// A webhook's signing secret (`whsec_…`) or an ntfy topic's token.
     pub secret: Option<String>,
 }
 
 impl Contact {
-    /// From the text that is sealed in the ledger.
-    pub(crate) fn of_plain(way: Way, plain: &[u8]) -> Self {
+    /// Parses the decrypted form of a contact stored in the ledger.
+    pub(crate) fn from_plaintext(transport: Transport, plain: &[u8]) -> Self {
         let plain = String::from_utf8_lossy(plain);
         let mut lines = plain.splitn(2, '\n').map(str::to_owned);
-        Self {
-            way,
-            to: lines.next().unwrap_or_default(),
-            secret: lines.next(),
-        }
+        Self { transport, to: lines.next().unwrap_or_default(), secret: lines.next() }
     }
 
-    /// Enough to recognize it, and too little to carry a message of whoever chose it.
+    /// Returns a masked form that is recognizable but too short to carry an attacker-chosen
+    /// message.
     pub(crate) fn masked(&self) -> String {
         let ending = |text: &str| {
             let start = text.floor_char_boundary(text.len().saturating_sub(3));
             text[start..].to_owned()
         };
-        match (self.way, self.to.split_once('@')) {
-            (Way::Mail, Some((name, domain))) => format!("{name:.2}***@{domain:.30}"),
-            (Way::Webhook | Way::Discord | Way::Ntfy, _) => {
+        match (self.transport, self.to.split_once('@')) {
+            (Transport::Mail, Some((name, domain))) => format!("{name:.2}***@{domain:.30}"),
+            (Transport::Webhook | Transport::Discord | Transport::Ntfy, _) => {
                 format!("at {:.30}", self.host().unwrap_or_default())
             }
             _ => format!("***{}", ending(&self.to)),
@@ -106,76 +92,76 @@ impl Contact {
         Url::parse(&self.to).ok()?.host_str().map(str::to_owned)
     }
 
-    /// The whole, and the parts by which a server may name it.
+    /// Returns the strings to redact from server responses: the address, its components and the
+    /// secret.
     pub(crate) fn secrets(&self) -> Vec<String> {
-        let place = self.to.trim_start_matches("https://");
-        let parts = place.split(['@', '+', '/', '?', '&', '=', ':']);
-        let all = parts
-            .chain([self.to.as_str()])
-            .chain(self.secret.as_deref());
+        let location = self.to.trim_start_matches("https://");
+        let parts = location.split(['@', '+', '/', '?', '&', '=', ':']);
+        let all = parts.chain([self.to.as_str()]).chain(self.secret.as_deref());
         all.map(str::to_owned).collect()
     }
 }
 
-/// Why a text is no contact, in words for whoever typed it.
+/// The reason an input is not a valid contact. The messages are shown to users.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ContactError {
-    /// The operator has not set this way up.
+    /// The operator has not configured this transport.
     #[error("this pool does not offer {} notifications", .0.label())]
-    NotOffered(Way),
-    /// It does not look as it has to.
+    NotOffered(Transport),
+    /// The input is malformed. Contains the expected format.
     #[error("expected {0}")]
-    Form(&'static str),
-    /// With the beginnings that are served.
+    InvalidFormat(&'static str),
+    /// The number is outside the supported countries. Contains the allowed prefixes.
     #[error("this pool sends SMS only to numbers that begin with {0}")]
-    Country(String),
-    /// It leads into a private network, or to another port.
+    UnsupportedCountry(String),
+    /// The URL targets a private network or a port other than 443.
     #[error("the URL must point to port 443 of a public address")]
     NotPublic,
 }
 
-/// In lower case, and without what relays take for a route (`%`, `!`, quotes, literals).
-pub(crate) fn mailbox(typed: &str) -> Result<String, ContactError> {
-    let wrong = || ContactError::Form("an email address such as name@example.org");
-    let lower = typed.to_lowercase();
-    let bracketed = lower
-        .strip_suffix('>')
-        .and_then(|rest| rest.split_once('<'));
+/// Normalizes an email address to lower case. Rejects syntax that relays treat as routing (`%`,
+/// `!`, quotes, address literals).
+pub(crate) fn normalize_email(input: &str) -> Result<String, ContactError> {
+    let invalid = || ContactError::InvalidFormat("an email address such as name@example.org");
+    let lower = input.to_lowercase();
+    let bracketed = lower.strip_suffix('>').and_then(|rest| rest.split_once('<'));
     let bare = bracketed.map_or(lower.trim_start_matches("mailto:"), |(_, bare)| bare);
-    let (name, domain) = bare.split_once('@').ok_or_else(wrong)?;
+    let (name, domain) = bare.split_once('@').ok_or_else(invalid)?;
     let Ok(Host::Domain(domain)) = Host::parse(domain) else {
-        return Err(wrong());
+        return Err(invalid());
     };
     let address = format!("{name}@{domain}");
-    let is_right = is_made_of(name, ".+-_='&#")
-        && is_made_of(&domain, ".-")
+    let is_valid = is_alphanumeric_or(name, ".+-_='&#")
+        && is_alphanumeric_or(&domain, ".-")
         && domain.contains('.')
         && address.len() <= MAILBOX_BYTES_MAX
         && address.parse::<lettre::Address>().is_ok();
-    is_right.then_some(address).ok_or_else(wrong)
+    is_valid.then_some(address).ok_or_else(invalid)
 }
 
-/// As E.164 has it.
-pub(crate) fn phone(typed: &str, countries: &[String]) -> Result<String, ContactError> {
-    let typed = typed.replace("(0)", "");
-    let international = match typed.strip_prefix("00") {
+/// Normalizes a phone number to E.164.
+pub(crate) fn normalize_phone(input: &str, countries: &[String]) -> Result<String, ContactError> {
+    let input = input.replace("(0)", "");
+    let international = match input.strip_prefix("00") {
         Some(rest) => format!("+{rest}"),
-        None => typed,
+        None => input,
     };
-    // The library would read letters as the digits of their keys.
+    // The library would convert letters to their keypad digits.
     let parsed = parse_phone(&international);
     let parsed = parsed.filter(|_| !international.contains(char::is_alphabetic));
     let number = parsed.map(|number| number.format().mode(Mode::E164).to_string());
     let number = number.filter(|number| (8..=16).contains(&number.len()));
-    let wrong = ContactError::Form("a phone number with a country code, such as +44 7700 900123");
-    let number = number.ok_or(wrong)?;
+    let invalid =
+        ContactError::InvalidFormat("a phone number with a country code, such as +44 7700 900123");
+    let number = number.ok_or(invalid)?;
     match countries.iter().any(|country| number.starts_with(country)) {
         true => Ok(number),
-        false => Err(ContactError::Country(countries.join(", "))),
+        false => Err(ContactError::UnsupportedCountry(countries.join(", "))),
     }
 }
 
-/// A number in a range that the library does not know still loses its country's trunk prefix.
+/// Parses a phone number, stripping the country's trunk prefix even if the library does not know
+/// the number's range.
 fn parse_phone(international: &str) -> Option<PhoneNumber> {
     let number = phonenumber::parse(None, international).ok()?;
     if number.country().id().is_some() {
@@ -186,62 +172,59 @@ fn parse_phone(international: &str) -> Option<PhoneNumber> {
     phonenumber::parse(main, international).ok()
 }
 
-pub(crate) fn chat(typed: &str) -> Result<String, ContactError> {
-    let wrong = ContactError::Form("a chat ID, which the pool's bot sends in reply to /start");
-    typed
-        .parse()
-        .map(|id: i64| id.to_string())
-        .map_err(|_| wrong)
+pub(crate) fn normalize_chat_id(input: &str) -> Result<String, ContactError> {
+    let invalid =
+        ContactError::InvalidFormat("a chat ID, which the pool's bot sends in reply to /start");
+    input.parse().map(|id: i64| id.to_string()).map_err(|_| invalid)
 }
 
-/// Refuses what can be seen without asking anybody; a name is judged each time it is used.
-pub(crate) fn url(way: Way, typed: &str, guard: &Guard) -> Result<String, ContactError> {
-    let wrong = || {
-        ContactError::Form(match way {
-            Way::Discord => "a webhook URL such as https://discord.com/api/webhooks/123/abc",
-            Way::Ntfy => "a topic URL such as https://ntfy.sh/my-topic",
+/// Normalizes a URL and applies the checks that need no DNS lookup. The addresses of a host name
+/// are checked on each use.
+pub(crate) fn url(
+    transport: Transport,
+    input: &str,
+    guard: &Guard,
+) -> Result<String, ContactError> {
+    let invalid = || {
+        ContactError::InvalidFormat(match transport {
+            Transport::Discord => "a webhook URL such as https://discord.com/api/webhooks/123/abc",
+            Transport::Ntfy => "a topic URL such as https://ntfy.sh/my-topic",
             _ => "an https:// URL without a username or password",
         })
     };
-    let scheme = if typed.contains("://") {
-        ""
-    } else {
-        "https://"
-    };
-    let mut url = Url::parse(&format!("{scheme}{typed}")).map_err(|_| wrong())?;
+    let scheme = if input.contains("://") { "" } else { "https://" };
+    let mut url = Url::parse(&format!("{scheme}{input}")).map_err(|_| invalid())?;
     url.set_fragment(None);
     let path = url.path().trim_end_matches('/').to_owned();
-    let has_its_form = match (way, path.split('/').collect::<Vec<_>>().as_slice()) {
-        (Way::Webhook, _) => true,
-        (Way::Discord, ["", "api", .., "webhooks", id, _]) => is_number(id),
-        (Way::Ntfy, ["", topic]) => topic.len() <= 64 && is_made_of(topic, "-_"),
+    let is_well_formed = match (transport, path.split('/').collect::<Vec<_>>().as_slice()) {
+        (Transport::Webhook, _) => true,
+        (Transport::Discord, ["", "api", .., "webhooks", id, _]) => is_number(id),
+        (Transport::Ntfy, ["", topic]) => topic.len() <= 64 && is_alphanumeric_or(topic, "-_"),
         _ => false,
     };
-    if !has_its_form || url.scheme() != "https" || url.authority().contains('@') {
-        return Err(wrong());
+    if !is_well_formed || url.scheme() != "https" || url.authority().contains('@') {
+        return Err(invalid());
     }
-    if way != Way::Webhook {
+    if transport != Transport::Webhook {
         url.set_path(&path);
     }
     let port = url.port().unwrap_or(HTTPS_PORT);
-    let may_pass = match url.host().ok_or_else(wrong)? {
-        Host::Ipv4(address) => guard.lets_through(SocketAddr::from((address, port))),
-        Host::Ipv6(address) => guard.lets_through(SocketAddr::from((address, port))),
+    let is_allowed = match url.host().ok_or_else(invalid)? {
+        Host::Ipv4(address) => guard.allows(SocketAddr::from((address, port))),
+        Host::Ipv6(address) => guard.allows(SocketAddr::from((address, port))),
         Host::Domain(name) => {
             !guard.allowed.is_empty() || (port == HTTPS_PORT && name.contains('.'))
         }
     };
-    may_pass.then(|| url.into()).ok_or(ContactError::NotPublic)
+    is_allowed.then(|| url.into()).ok_or(ContactError::NotPublic)
 }
 
 pub(crate) fn is_number(text: &str) -> bool {
     !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())
 }
 
-/// Whether it has something, and nothing but ASCII letters, digits and these signs.
-pub(crate) fn is_made_of(text: &str, signs: &str) -> bool {
+/// Returns whether `text` is non-empty and contains only ASCII letters, digits and `extra_chars`.
+pub(crate) fn is_alphanumeric_or(text: &str, extra_chars: &str) -> bool {
     !text.is_empty()
-        && text
-            .chars()
-            .all(|one| one.is_ascii_alphanumeric() || signs.contains(one))
+        && text.chars().all(|one| one.is_ascii_alphanumeric() || extra_chars.contains(one))
 }

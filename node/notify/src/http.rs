@@ -1,7 +1,7 @@
-//! A client of HTTP/1.1 and HTTPS: a connection for each request, no redirects, no proxy.
+//! An HTTP/1.1 and HTTPS client with one connection per request, no redirects and no proxy.
 //!
-//! Looking a name up and connecting are two steps here, so that the address that was checked is the
-//! one that is used, and an error says whether the request may have arrived.
+//! Name resolution and connecting are separate steps, so that the checked address is the one that
+//! is used, and an error shows whether the request may have arrived.
 
 use std::io;
 use std::net::{IpAddr, SocketAddr};
@@ -29,60 +29,57 @@ use tokio_util::either::Either;
 use crate::ConfigError;
 use crate::guard::{Guard, HTTPS_PORT};
 
-/// Longest answer.
-const ANSWER_BYTES_MAX: usize = 1 << 20;
-/// Most addresses of a name that are tried.
+const RESPONSE_BYTES_MAX: usize = 1 << 20;
+/// Maximum number of addresses tried per host name.
 const ADDRESSES_MAX: u32 = 8;
-/// How long after one address the next is tried beside it, as RFC 8305 has it.
-const NEXT_ADDRESS: Duration = Duration::from_millis(250);
+/// Delay before the next address is tried in parallel, as in RFC 8305.
+const CONNECTION_ATTEMPT_DELAY: Duration = Duration::from_millis(250);
 
 type Cause = Box<dyn std::error::Error + Send + Sync>;
 type Stream = Either<TlsStream<TcpStream>, TcpStream>;
 
-/// Whose certificates are believed.
+/// The CA certificates to trust.
 #[derive(Debug, Clone, Copy)]
-pub enum Authorities<'a> {
-    /// Those that the system trusts.
+pub enum TrustRoots<'a> {
+    /// The system's certificates.
     System,
-    /// Those in this PEM text alone.
+    /// Only the certificates in this PEM data.
     Only(&'a [u8]),
-    /// Both.
-    Also(&'a [u8]),
+    /// The system's certificates and those in this PEM data.
+    SystemAnd(&'a [u8]),
 }
 
-/// All that a client does to the network; tests bring their own.
+/// The client's network operations. Tests provide their own implementation.
 pub trait Network: Send + Sync + 'static {
-    /// The addresses that a name has now.
+    /// Resolves a host name to its current addresses.
     fn resolve<'a>(&'a self, name: &'a str) -> BoxFuture<'a, io::Result<Vec<IpAddr>>>;
 
-    /// Opens a connection.
     fn connect(&self, target: SocketAddr) -> BoxFuture<'_, io::Result<TcpStream>>;
 }
 
-/// Why there is no answer. Only after [`HttpError::Exchange`] may the request have arrived.
+/// A failed request. Only after [`HttpError::Exchange`] may it have reached the server.
 #[derive(Debug, thiserror::Error)]
 pub enum HttpError {
-    /// It has no host, or is not of HTTP.
+    /// The URL has no host or an unsupported scheme.
     #[error("invalid URL")]
     Url,
-    /// The name has no address.
     #[error("cannot resolve the host name")]
     Resolve(#[source] io::Error),
-    /// The guard has refused it.
+    /// The guard denied the address.
     #[error("the URL does not point to port 443 of a public address")]
     NotPublic,
-    /// No address took a connection.
+    /// No address accepted a connection.
     #[error("cannot connect")]
     Connect(#[source] io::Error),
-    /// The handshake failed.
     #[error("TLS handshake failed")]
     Tls(#[source] io::Error),
-    /// The answer did not come, broke off, or is too long.
+    /// The response was missing, truncated or too large.
     #[error("incomplete or oversized response")]
     Exchange(#[source] Cause),
 }
 
-/// Sends requests. It has no time-out: whoever stops waiting closes the connection.
+/// An HTTP client. It has no timeout; callers cancel a request by dropping its future, which closes
+/// the connection.
 #[derive(Clone)]
 pub struct Client {
     tls: TlsConnector,
@@ -90,30 +87,23 @@ pub struct Client {
 }
 
 impl Client {
-    /// A client on the system's network. Blocks.
-    ///
-    /// # Errors
-    /// When there is no authority to trust.
-    pub fn new(authorities: Authorities<'_>) -> Result<Self, ConfigError> {
-        let roots = roots(authorities)?;
+    /// Creates a client on the system's network. Blocks while loading certificates, and fails if
+    /// there are none.
+    pub fn new(trust_roots: TrustRoots<'_>) -> Result<Self, ConfigError> {
+        let roots = roots(trust_roots)?;
         if roots.is_empty() {
-            return Err(ConfigError::NoAuthority);
+            return Err(ConfigError::NoCaCertificates);
         }
-        Self::on(Arc::new(SystemNetwork), roots)
+        Self::with_network(Arc::new(SystemNetwork), roots)
     }
 
-    /// A client for plain HTTP, which works on a system without CA certificates.
-    ///
-    /// # Errors
-    /// When TLS cannot be set up.
-    pub fn without_authorities() -> Result<Self, ConfigError> {
-        Self::on(Arc::new(SystemNetwork), RootCertStore::empty())
+    /// Creates a client for plain HTTP, which works on a system without CA certificates.
+    pub fn without_ca_certs() -> Result<Self, ConfigError> {
+        Self::with_network(Arc::new(SystemNetwork), RootCertStore::empty())
     }
 
-    /// Sends a request with an absolute URI, wherever that leads, and reads at most 1 MiB.
-    ///
-    /// # Errors
-    /// See [`HttpError`]; a status is none.
+    /// Sends a request to an absolute URI, without the address guard, and reads at most 1 MiB of
+    /// the response. An HTTP error status is not an `Err`.
     pub async fn send<B>(&self, request: Request<B>) -> Result<Response<Bytes>, HttpError>
     where
         B: Body<Data: Send, Error: Into<Cause>> + Send + 'static,
@@ -124,7 +114,10 @@ impl Client {
         Ok(Response::from_parts(parts, read(body).await?))
     }
 
-    pub(crate) fn on(network: Arc<dyn Network>, roots: RootCertStore) -> Result<Self, ConfigError> {
+    pub(crate) fn with_network(
+        network: Arc<dyn Network>,
+        roots: RootCertStore,
+    ) -> Result<Self, ConfigError> {
         #[expect(deprecated, reason = "ring is the only provider that is built")]
         let config =
             ClientConfig::builder_with_provider(Arc::new(crypto::ring::default_provider()))
@@ -136,7 +129,8 @@ impl Client {
         Ok(Self { tls, network })
     }
 
-    /// Connects; with a guard only over TLS, and only when all addresses of the name pass it.
+    /// Opens a connection. With a guard, TLS is required and every address of the host must be
+    /// allowed.
     pub(crate) async fn open(&self, uri: &Uri, guard: Option<&Guard>) -> Result<Stream, HttpError> {
         let (has_tls, port) = match (uri.scheme_str(), guard) {
             (Some("https"), _) => (true, HTTPS_PORT),
@@ -147,17 +141,10 @@ impl Client {
         let host = uri.host().ok_or(HttpError::Url)?.trim_matches(['[', ']']);
         let addresses = match host.parse() {
             Ok(address) => vec![address],
-            Err(_) => self
-                .network
-                .resolve(host)
-                .await
-                .map_err(HttpError::Resolve)?,
+            Err(_) => self.network.resolve(host).await.map_err(HttpError::Resolve)?,
         };
-        let targets: Vec<_> = addresses
-            .into_iter()
-            .map(|ip| SocketAddr::new(ip, port))
-            .collect();
-        if guard.is_some_and(|guard| !targets.iter().all(|target| guard.lets_through(*target))) {
+        let targets: Vec<_> = addresses.into_iter().map(|ip| SocketAddr::new(ip, port)).collect();
+        if guard.is_some_and(|guard| !targets.iter().all(|target| guard.allows(*target))) {
             return Err(HttpError::NotPublic);
         }
         let stream = self.connect(targets).await.map_err(HttpError::Connect)?;
@@ -170,21 +157,21 @@ impl Client {
     }
 
     async fn connect(&self, targets: Vec<SocketAddr>) -> io::Result<TcpStream> {
-        let mut tries = FuturesUnordered::new();
-        for (place, target) in (0..ADDRESSES_MAX).zip(targets) {
-            tries.push(async move {
-                tokio::time::sleep(NEXT_ADDRESS * place).await;
+        let mut attempts = FuturesUnordered::new();
+        for (index, target) in (0..ADDRESSES_MAX).zip(targets) {
+            attempts.push(async move {
+                tokio::time::sleep(CONNECTION_ATTEMPT_DELAY * index).await;
                 self.network.connect(target).await
             });
         }
-        let mut last = io::ErrorKind::AddrNotAvailable.into();
-        while let Some(tried) = tries.next().await {
-            match tried {
+        let mut last_error = io::ErrorKind::AddrNotAvailable.into();
+        while let Some(attempt) = attempts.next().await {
+            match attempt {
                 Ok(stream) => return stream.set_nodelay(true).map(|()| stream),
-                Err(error) => last = error,
+                Err(error) => last_error = error,
             }
         }
-        Err(last)
+        Err(last_error)
     }
 }
 
@@ -203,22 +190,23 @@ impl Network for SystemNetwork {
     }
 }
 
-/// The system may have none; a text that was given must.
-pub(crate) fn roots(authorities: Authorities<'_>) -> Result<RootCertStore, ConfigError> {
+/// Loads the root certificates. The system store may be empty, but supplied PEM data must contain a
+/// certificate.
+pub(crate) fn roots(trust_roots: TrustRoots<'_>) -> Result<RootCertStore, ConfigError> {
     let mut roots = RootCertStore::empty();
-    if let Authorities::Only(pem) | Authorities::Also(pem) = authorities {
+    if let TrustRoots::Only(pem) | TrustRoots::SystemAnd(pem) = trust_roots {
         roots.add_parsable_certificates(CertificateDer::pem_slice_iter(pem).filter_map(Result::ok));
         if roots.is_empty() {
-            return Err(ConfigError::NoAuthority);
+            return Err(ConfigError::NoCaCertificates);
         }
     }
-    if !matches!(authorities, Authorities::Only(_)) {
+    if !matches!(trust_roots, TrustRoots::Only(_)) {
         roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
     }
     Ok(roots)
 }
 
-/// Sends a request and waits for the head of the answer.
+/// Sends a request and waits for the response head.
 pub(crate) async fn exchange<B>(
     stream: Stream,
     mut request: Request<B>,
@@ -232,21 +220,15 @@ where
     headers.insert(HOST, host.ok_or(HttpError::Url)?);
     let agent = HeaderValue::from_static(concat!("raftpool/", env!("CARGO_PKG_VERSION")));
     headers.entry(USER_AGENT).or_insert(agent);
-    *request.uri_mut() = uri
-        .path_and_query()
-        .cloned()
-        .map(Uri::from)
-        .unwrap_or_default();
+    *request.uri_mut() = uri.path_and_query().cloned().map(Uri::from).unwrap_or_default();
     let broken = |error: hyper::Error| HttpError::Exchange(error.into());
-    let (mut sender, connection) = http1::handshake(TokioIo::new(stream))
-        .await
-        .map_err(broken)?;
-    // It ends with the answer, or when nobody waits for that any more.
+    let (mut sender, connection) = http1::handshake(TokioIo::new(stream)).await.map_err(broken)?;
+    // The task ends when the response completes or is dropped.
     tokio::spawn(connection);
     sender.send_request(request).await.map_err(broken)
 }
 
 pub(crate) async fn read(body: Incoming) -> Result<Bytes, HttpError> {
-    let whole = Limited::new(body, ANSWER_BYTES_MAX).collect().await;
-    Ok(whole.map_err(HttpError::Exchange)?.to_bytes())
+    let collected = Limited::new(body, RESPONSE_BYTES_MAX).collect().await;
+    Ok(collected.map_err(HttpError::Exchange)?.to_bytes())
 }

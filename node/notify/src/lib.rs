@@ -1,14 +1,14 @@
-//! Notifications: the events that cause them, and the channels that deliver them.
+//! Detects events that cause notifications, and delivers the notifications.
 //!
-//! [`Ways`] sends one [`Message`] to one [`Contact`] through a channel.
-//! On the leader, [`Service`] runs these loops:
+//! [`Transports`] sends one [`Message`] to one [`Contact`]. On the leader, [`Service`] runs these
+//! loops:
 //!
-//! - The [`Watcher`] detects worker problems, using the rules in [`judge`].
-//! - The [`AlarmWatch`] forwards the pool's alarms.
+//! - The [`Watcher`] detects worker problems, using the tests in [`detector`].
+//! - The [`AlarmWatcher`] forwards the pool's alarms.
 //! - The [`Sender`] claims a notification in the ledger's outbox, sends it, and records the result.
 //!
-//! All coins share the outbox and the sender.
-//! Workers and alarms are watched separately for each coin in the ledger.
+//! All coins share the outbox and the sender. Workers and alarms are watched separately for each
+//! coin in the ledger.
 //!
 //! # Invariants
 //!
@@ -19,19 +19,19 @@
 #![forbid(unsafe_code)]
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]
 
-// One message to one contact.
+// Delivery of one message to one contact.
 mod config;
 mod contact;
 mod guard;
 pub mod http;
 mod message;
-mod ways;
+mod transports;
 
-// What the leader does.
+// The leader's loops.
 mod alarms;
 mod chats;
 mod delivery;
-pub mod judge;
+pub mod detector;
 mod links;
 mod local_time;
 mod metrics;
@@ -42,15 +42,15 @@ mod texts;
 mod throttle;
 mod watcher;
 
-pub use alarms::{Alarm, AlarmWatch};
+pub use alarms::{Alarm, AlarmWatcher};
 pub use config::{
     Config, ConfigError, MailConfig, MailTls, SmsConfig, SmsProvider, TELEGRAM_URL, TWILIO_URL,
     TelegramConfig, VONAGE_URL,
 };
-pub use contact::{Contact, ContactError, Way};
+pub use contact::{Contact, ContactError, Transport};
 pub use message::{Failure, FailureKind, Message};
 pub use metrics::Metrics;
 pub use sender::Sender;
-pub use service::{Host, Obstacle, Service};
+pub use service::{Host, NotifyError, Service};
+pub use transports::{Transports, webhook_signature};
 pub use watcher::Watcher;
-pub use ways::{Ways, webhook_signature};

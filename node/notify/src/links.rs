@@ -1,4 +1,4 @@
-//! The page that a notification links to.
+//! Selects the page that a notification links to.
 
 use raftpool_ledger::command::NoticeKind;
 use raftpool_ledger::text::is_plain;
@@ -6,14 +6,14 @@ use raftpool_ledger::view::Notice;
 
 const GROUPS: &str = "/account/groups";
 
-/// The path of the page, with its leading slash. `coin_name` is `None` for the default coin.
-pub(crate) fn path_of(notice: &Notice, coin_name: Option<&str>) -> String {
-    let path = match notice.kind() {
+/// Returns the page's path, with a leading slash. `coin_name` is `None` for the default coin.
+pub(crate) fn page_path(notification: &Notice, coin_name: Option<&str>) -> String {
+    let path = match notification.kind() {
         NoticeKind::NewLogIn | NoticeKind::Security => "/account/security".into(),
         NoticeKind::WorkerSilent
         | NoticeKind::WorkerBack
         | NoticeKind::LowWork
-        | NoticeKind::Refusals => of_workers(notice),
+        | NoticeKind::Refusals => workers_path(notification),
         NoticeKind::Overflow | NoticeKind::Alarm => "/account/notifications".into(),
         _ => "/account".into(),
     };
@@ -23,17 +23,17 @@ pub(crate) fn path_of(notice: &Notice, coin_name: Option<&str>) -> String {
     }
 }
 
-/// The narrowest page that shows every worker of the notification.
-fn of_workers(notice: &Notice) -> String {
-    let facts = &notice.facts;
-    let Some(first) = facts.first().filter(|_| notice.more == 0) else {
+/// Returns the most specific page that shows every worker in the notification.
+fn workers_path(notification: &Notice) -> String {
+    let facts = &notification.facts;
+    let Some(first) = facts.first().filter(|_| notification.more == 0) else {
         return GROUPS.into();
     };
     if first.miner.is_empty() || facts.iter().any(|fact| fact.miner != first.miner) {
         return GROUPS.into();
     }
     let (address, name) = (&first.miner, first.worker());
-    // Browsers resolve a segment of dots, even an escaped one.
+    // Browsers resolve dot segments even when they are percent-encoded.
     let has_page = is_plain(name) && !name.trim_matches('.').is_empty();
     match has_page && facts.iter().all(|fact| fact.worker == first.worker) {
         true => format!("/miner/{address}/{}", escaped(name)),
@@ -41,7 +41,8 @@ fn of_workers(notice: &Notice) -> String {
     }
 }
 
-/// Anyone can choose a worker's name, so it must not end the link or read as a host name.
+/// Percent-encodes a worker name. The name is untrusted, so it must not terminate the link or look
+/// like a host name.
 fn escaped(name: &str) -> String {
     let escape = |byte: u8| match byte.is_ascii_alphanumeric() || byte == b'-' {
         true => char::from(byte).to_string(),
@@ -62,16 +63,16 @@ mod tests {
             worker: Some((*worker).into()),
             ..Fact::default()
         };
-        let notice = Notice {
+        let notification = Notice {
             kind: NoticeKind::WorkerSilent.into(),
             facts: workers.iter().map(fact).collect(),
             ..Notice::default()
         };
-        path_of(&notice, None)
+        page_path(&notification, None)
     }
 
     #[test]
-    fn the_link_leads_to_the_worker_or_to_a_page_that_lists_all_of_them() {
+    fn link_targets_narrowest_page_listing_all_workers() {
         assert_eq!(path(&[("a", "rack2-02")]), "/miner/a/rack2-02");
         assert_eq!(path(&[("a", "x.y/ä ?")]), "/miner/a/x%2Ey%2F%C3%A4%20%3F");
         assert_eq!(path(&[("a", "")]), "/miner/a");

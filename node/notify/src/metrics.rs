@@ -5,13 +5,12 @@ use std::sync::Arc;
 use prometheus::{IntCounter, IntCounterVec, IntGauge, Opts, Registry};
 use raftpool_ledger::command::Delivery;
 
-use crate::Way;
+use crate::Transport;
 use crate::outages::Outages;
 
-/// What the loops count.
 #[derive(Clone)]
 pub struct Metrics {
-    tries: IntCounterVec,
+    attempts: IntCounterVec,
     pub(crate) outages: Arc<Outages>,
     pub(crate) waiting: IntGauge,
     pub(crate) oldest_due_s: IntGauge,
@@ -20,23 +19,18 @@ pub struct Metrics {
 }
 
 impl Metrics {
-    /// Makes the metrics and registers them.
-    ///
-    /// # Errors
-    /// When the registry has them already.
+    /// Creates and registers the metrics. Fails if they are already registered.
     pub fn new(registry: &Registry) -> prometheus::Result<Self> {
         let gauge = |name: &str, help: &str| {
             let metric = IntGauge::new(format!("raftpool_notices_{name}"), help)?;
             registry.register(Box::new(metric.clone())).map(|()| metric)
         };
-        let opts = Opts::new(
-            "raftpool_notices_total",
-            "Notification delivery attempts by this node",
-        );
-        let tries = IntCounterVec::new(opts, &["way", "result"])?;
-        registry.register(Box::new(tries.clone()))?;
+        let opts =
+            Opts::new("raftpool_notices_total", "Notification delivery attempts by this node");
+        let attempts = IntCounterVec::new(opts, &["way", "result"])?;
+        registry.register(Box::new(attempts.clone()))?;
         let metrics = Self {
-            tries,
+            attempts,
             outages: Arc::default(),
             waiting: gauge(
                 "waiting",
@@ -57,22 +51,23 @@ impl Metrics {
                 "Monitored workers that are offline or banned; reported by the leader",
             )?,
         };
-        // From 0, so that the first try shows as a rise.
-        for way in Way::ALL {
+        // Initialize the series to 0, so that the first attempt shows as an increase.
+        for transport in Transport::ALL {
             use Delivery::{Failed, Refused, Retry, Sent, Unknown};
             for delivery in [Sent, Retry, Refused, Failed, Unknown] {
-                metrics.tries(way, delivery);
+                metrics.attempts(transport, delivery);
             }
         }
         Ok(metrics)
     }
 
-    /// The channels on which this node, as leader, gets nothing through, with the newest response.
+    /// Describes the transports on which all of this leader's deliveries are failing, with the
+    /// latest response.
     pub fn failing(&self, now_ms: u64) -> Option<String> {
         self.outages.describe(now_ms)
     }
 
-    pub(crate) fn tries(&self, way: Way, delivery: Delivery) -> IntCounter {
+    pub(crate) fn attempts(&self, transport: Transport, delivery: Delivery) -> IntCounter {
         let result = match delivery {
             Delivery::Sent => "sent",
             Delivery::Retry | Delivery::Postponed => "retry",
@@ -80,6 +75,6 @@ impl Metrics {
             Delivery::Failed => "failed",
             Delivery::Unknown | Delivery::Unspecified => "unknown",
         };
-        self.tries.with_label_values(&[way.name(), result])
+        self.attempts.with_label_values(&[transport.name(), result])
     }
 }

@@ -1,4 +1,4 @@
-//! What the loops are given, how they read and propose, and their pace.
+//! The notification service: its dependencies, ledger access and loop scheduling.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -7,92 +7,91 @@ use raftpool_ledger::cluster::{self, BoxFuture, ProposeError, ReadError};
 use raftpool_ledger::coin::{Coin, CoinCluster, CoinId};
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Finding, RaiseNotices, Sweep};
-use raftpool_ledger::notices::FINDINGS_MAX;
+use raftpool_ledger::notifications::FINDINGS_MAX;
 use raftpool_ledger::view::{self, LedgerView};
 use raftpool_ledger::{Clock, Cluster, Outcome, Rejection, compose};
 use raftpool_secrets::Keyring;
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
-use crate::{Alarm, AlarmWatch, Metrics, Sender, Watcher, Ways};
+use crate::{Alarm, AlarmWatcher, Metrics, Sender, Transports, Watcher};
 
-/// Between two looks into the outbox, and between two at workers and alarms.
+/// Interval between outbox polls. Workers and alarms are polled every `WATCH_INTERVAL`.
 const TICK: Duration = Duration::from_secs(1);
-const LOOK: Duration = Duration::from_secs(60);
-/// The watcher rests at least so many times as long as it has worked.
-const REST: u32 = 3;
-/// How long a node that stops waits for what is on its way.
-const LAST_WAIT: Duration = Duration::from_secs(3);
-/// How often a command is proposed; with the growing pauses, longer than an election takes.
+const WATCH_INTERVAL: Duration = Duration::from_secs(60);
+/// The watcher sleeps for at least this multiple of the duration of its last poll.
+const WATCHER_IDLE_FACTOR: u32 = 3;
+/// How long a stopping node waits for deliveries in flight.
+const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(3);
+/// Maximum number of attempts to propose a command. With the growing pauses, they outlast an
+/// election.
 const PROPOSALS_MAX: u32 = 8;
 const PROPOSAL_PAUSE: Duration = Duration::from_millis(250);
-/// Most steps of housekeeping in a tick.
+/// Maximum number of sweep commands per tick.
 const SWEEPS_MAX: usize = 10;
 
-/// What only the program knows.
+/// Information that the embedding node provides.
 pub trait Host: Send + Sync + 'static {
-    /// The active alarms of a coin; `None` when they are not known now. Alarms that concern every
-    /// coin, such as a full disk, belong to the default coin.
+    /// Returns the active alarms of a coin, or `None` if they are currently unknown. Alarms that
+    /// concern every coin, such as a full disk, belong to the default coin.
     fn alarms(&self, coin: Coin) -> BoxFuture<'_, Option<Vec<Alarm>>>;
 
-    /// The longest share interval that any node has had lately for a coin. Silence is judged by it.
+    /// Returns the longest share interval that any node has recently used for a coin. Offline
+    /// detection is based on it.
     fn share_interval_ms(&self, coin: CoinId) -> u64;
 
-    /// A transaction in the coin's explorer; none when the pool names none.
+    /// Returns the explorer URL of a transaction, or `None` if no explorer is configured.
     fn transaction_url(&self, coin: &Coin, hash: &str) -> Option<String>;
 
-    /// Where a POST switches a contact off; none when the pool has no public address.
+    /// Returns the URL at which a POST disables a contact, or `None` if the pool has no public
+    /// address.
     fn unsubscribe_url(&self, user: u64, contact: u64) -> Option<String>;
 }
 
-/// The leader's work on notices. It runs on every node, and rests while another leads.
+/// The notification service. It runs on every node but is idle except on the leader.
 #[derive(Clone)]
 pub struct Service {
-    /// The books.
     pub cluster: Arc<dyn Cluster>,
     /// The wall clock.
     pub clock: Arc<dyn Clock>,
-    /// What sends.
-    pub ways: Arc<Ways>,
-    /// What opens contacts.
+    pub transports: Arc<Transports>,
+    /// Decrypts contacts.
     pub keys: Arc<Keyring>,
-    /// The rest of the program.
     pub host: Arc<dyn Host>,
-    /// Where the dashboard is; without it messages have no link.
+    /// The dashboard's base URL. Without it, messages have no link.
     pub url: Option<String>,
-    /// What is counted.
     pub metrics: Metrics,
 }
 
-/// Why a step was not finished. The next one goes on from the books.
+/// The reason a step did not complete. The next step resumes from the ledger's state.
 #[derive(Debug, thiserror::Error)]
-pub enum Obstacle {
-    /// The books could not be read.
+pub enum NotifyError {
+    /// The ledger could not be read.
     #[error(transparent)]
     Read(#[from] ReadError),
-    /// The thread that read them has ended.
+    /// The blocking read task panicked or was cancelled.
     #[error(transparent)]
     Thread(#[from] tokio::task::JoinError),
-    /// A command is not known to be in the log.
+    /// A command is not known to have been committed.
     #[error(transparent)]
     Propose(#[from] ProposeError),
-    /// A command was refused, such as that of a former leader.
+    /// The ledger rejected a command, for example one from a former leader.
     #[error("rejected: {0}")]
     Rejected(Rejection),
 }
 
 impl Service {
-    /// Runs the loops until `stop`.
+    /// Runs the loops until `stop` is cancelled.
     pub async fn run(self, stop: CancellationToken) {
         let service = Arc::new(self);
-        // It outlives a term, so that what is on its way is still noted.
+        // The sender outlives a term, so that deliveries in flight are still recorded.
         let mut sender = Sender::new(service.clone());
         let terms = async {
             loop {
                 let term = service.term();
                 tokio::select! {
-                    () = service.end_of(term) => {}
-                    () = service.lead(&mut sender), if term.is_some() => {}
+                    () = service.wait_for_term_change(term) => {}
+                    () = service.run_as_leader(&mut sender), if term.is_some() => {}
                 }
                 service.metrics.outages.clear();
                 service.metrics.waiting.set(0);
@@ -102,15 +101,12 @@ impl Service {
             }
         };
         stop.run_until_cancelled(terms).await;
-        let _ = timeout(LAST_WAIT, sender.land()).await;
+        let _ = timeout(SHUTDOWN_TIMEOUT, sender.drain()).await;
     }
 
-    /// Has the ledger make notices of its events, forget old ones and expire idle accounts.
-    /// Proposes nothing when there is nothing to do.
-    ///
-    /// # Errors
-    /// See [`Obstacle`].
-    pub async fn sweep(&self) -> Result<(), Obstacle> {
+    /// Proposes sweeps, which turn ledger events into notifications, prune old notifications and
+    /// expire idle accounts. Proposes nothing if no sweep is due.
+    pub async fn sweep(&self) -> Result<(), NotifyError> {
         for _ in 0..SWEEPS_MAX {
             if !self.read(|view, now_ms| view.is_sweep_due(now_ms)).await? {
                 break;
@@ -120,30 +116,28 @@ impl Service {
         Ok(())
     }
 
-    /// The term in which this node leads.
+    /// Returns the current term if this node is the leader.
     pub(crate) fn term(&self) -> Option<u64> {
         let leadership = self.cluster.leadership();
         leadership.is_leader().then_some(leadership.term)
     }
 
-    /// The coins that the ledger has now, beginning with the default coin.
-    pub(crate) async fn coins(&self) -> Result<Vec<Coin>, Obstacle> {
+    /// Returns the ledger's current coins, starting with the default coin.
+    pub(crate) async fn coins(&self) -> Result<Vec<Coin>, NotifyError> {
         self.read(|view, _| view.coins()).await
     }
 
-    /// The same service, whose reads and commands concern another coin.
+    /// Returns a copy of the service whose reads and commands are scoped to `coin`.
     pub(crate) fn for_coin(&self, coin: CoinId) -> Self {
-        Self {
-            cluster: CoinCluster::of(self.cluster.clone(), coin),
-            ..self.clone()
-        }
+        Self { cluster: CoinCluster::wrap(self.cluster.clone(), coin), ..self.clone() }
     }
 
-    /// Reads off the runtime's threads, with the time that the next command would have.
+    /// Runs a query on a blocking thread, passing it the timestamp that the next command would
+    /// have.
     pub(crate) async fn read<T: Send + 'static>(
         &self,
         query: impl FnOnce(&LedgerView<'_>, u64) -> view::Result<T> + Send + 'static,
-    ) -> Result<T, Obstacle> {
+    ) -> Result<T, NotifyError> {
         let (cluster, now_ms) = (self.cluster.clone(), self.clock.now_ms());
         let reading = tokio::task::spawn_blocking(move || {
             cluster::read(&*cluster, |state| {
@@ -154,79 +148,74 @@ impl Service {
         Ok(reading.await??)
     }
 
-    /// Proposes until the fate is known; every command of this crate may be applied twice.
-    pub(crate) async fn propose(&self, body: Body) -> Result<(), Obstacle> {
+    /// Proposes a command, retrying while its outcome is unknown. Every command of this crate is
+    /// safe to apply twice.
+    pub(crate) async fn propose(&self, body: Body) -> Result<(), NotifyError> {
         let author = format!("node {}", self.cluster.leadership().node_id);
         let command = compose(author, self.clock.now_ms(), body);
-        let mut tries = 1;
+        let mut attempts = 1;
         loop {
-            match self
-                .cluster
-                .propose(command.clone())
-                .await
-                .map(|done| done.outcome)
-            {
-                Ok(Outcome::Rejected(rejection)) => return Err(Obstacle::Rejected(rejection)),
+            match self.cluster.propose(command.clone()).await.map(|done| done.outcome) {
+                Ok(Outcome::Rejected(rejection)) => return Err(NotifyError::Rejected(rejection)),
                 Ok(_) => return Ok(()),
                 Err(ProposeError::Unknown(_) | ProposeError::NotAccepted(_))
-                    if tries < PROPOSALS_MAX => {}
+                    if attempts < PROPOSALS_MAX => {}
                 Err(error) => return Err(error.into()),
             }
-            sleep(PROPOSAL_PAUSE * tries).await;
-            tries += 1;
+            sleep(PROPOSAL_PAUSE * attempts).await;
+            attempts += 1;
         }
     }
 
-    pub(crate) async fn raise(&self, term: u64, findings: &[Finding]) -> Result<(), Obstacle> {
+    pub(crate) async fn raise(&self, term: u64, findings: &[Finding]) -> Result<(), NotifyError> {
         for findings in findings.chunks(FINDINGS_MAX) {
             let findings = findings.to_vec();
-            self.propose(Body::RaiseNotices(RaiseNotices { term, findings }))
-                .await?;
+            self.propose(Body::RaiseNotices(RaiseNotices { term, findings })).await?;
         }
         Ok(())
     }
 
-    async fn end_of(&self, term: Option<u64>) {
+    async fn wait_for_term_change(&self, term: Option<u64>) {
         while self.term() == term {
             sleep(TICK).await;
         }
     }
 
-    async fn lead(self: &Arc<Self>, sender: &mut Sender) {
+    async fn run_as_leader(self: &Arc<Self>, sender: &mut Sender) {
         let sending = async {
             loop {
                 let next = Instant::now() + TICK;
-                log("housekeeping", self.sweep().await);
-                log("sender", sender.send_due(TICK).await);
+                log_failure("housekeeping", self.sweep().await);
+                log_failure("sender", sender.send_due(TICK).await);
                 tokio::time::sleep_until(next).await;
             }
         };
         let watching = async {
             let mut watcher = Watcher::new(self.clone());
             loop {
-                let began = Instant::now();
-                log("watcher", watcher.look().await);
-                sleep(LOOK.max(began.elapsed() * REST)).await;
+                let started = Instant::now();
+                log_failure("watcher", watcher.poll().await);
+                sleep(WATCH_INTERVAL.max(started.elapsed() * WATCHER_IDLE_FACTOR)).await;
             }
         };
         let alarming = async {
-            let mut alarms = AlarmWatch::new(self.clone());
+            let mut alarms = AlarmWatcher::new(self.clone());
             loop {
-                log("alarms", alarms.look().await);
-                sleep(LOOK).await;
+                log_failure("alarms", alarms.poll().await);
+                sleep(WATCH_INTERVAL).await;
             }
         };
-        let greeting = async {
-            if let Some(bot) = &self.ways.telegram {
-                bot.greet(self).await;
+        let bot_updates = async {
+            if let Some(bot) = &self.transports.telegram {
+                bot.run_updates(self).await;
             }
         };
-        tokio::join!(sending, watching, alarming, greeting);
+        tokio::join!(sending, watching, alarming, bot_updates);
     }
 }
 
-pub(crate) fn log(step: &'static str, result: Result<(), Obstacle>) {
-    if let Err(obstacle) = result {
-        tracing::warn!(step, %obstacle, "notification processing delayed");
+pub(crate) fn log_failure(step: &'static str, result: Result<(), NotifyError>) {
+    if let Err(error) = result {
+        tracing::warn!(step, obstacle = %error, "notification processing delayed");
     }
 }

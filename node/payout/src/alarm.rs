@@ -1,4 +1,5 @@
-//! What an operator must look at. An alarm stands until the condition is seen to be gone.
+//! Alarms that need an operator's attention. An alarm stays active until its condition is observed
+//! to have ended.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -7,69 +8,68 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 use prometheus::IntGaugeVec;
 
-/// What is wrong.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub enum AlarmKind {
-    /// A recorded block pays another key than the pool's; it is never settled.
+    /// A recorded block pays a key other than the pool's. It is never settled.
     ForeignMiner,
-    /// Daemons that can be trusted say different things of the same stable block.
+    /// Trusted daemons disagree about the same stable block.
     DaemonsDisagree,
-    /// A daemon says that a block pays more than the chain can create, or one alone that its fees
-    /// are more than plausible.
+    /// A daemon reports a block reward above the chain's maximum, or implausible fees that no
+    /// second daemon confirms.
     ImplausibleReward,
-    /// A block cannot be orphaned, because a daemon of the configuration cannot be asked.
+    /// A block cannot be orphaned because a configured daemon cannot be queried.
     DaemonMissing,
-    /// A daemon cannot show what is needed, because it has pruned it.
+    /// A daemon has pruned data that is needed.
     HistoryPruned,
-    /// Blocks pay the pool's address that its books do not have, and nobody has looked at them.
+    /// Blocks that are not in the ledger pay the pool's address and have not been reviewed.
     StrayBlocks,
-    /// The ledger refused a command that the chain's facts call for.
-    CommandRefused,
-    /// The ledger's settings name another network or pool address than this node serves.
+    /// The ledger rejected a command that the chain's state requires.
+    CommandRejected,
+    /// The ledger's settings specify a different network or pool address than this node's.
     SettingsDiffer,
-    /// The daemon serves another network.
+    /// The daemon is on a different network.
     WrongNetwork,
     /// Payouts or the settlement of a block need a wallet, and no node has a working one.
     NoWallet,
     /// The wallet is not the pool's wallet.
     WalletAddress,
-    /// The wallet refuses this node, has not answered for minutes, or cannot be brought online.
+    /// The wallet denies this node access, has been unresponsive for minutes, or cannot be brought
+    /// online.
     WalletUnusable,
     /// The wallet holds less than the pool owes.
     Insolvent,
-    /// The nonce of an open payout was used by a transaction the ledger does not know.
+    /// The open payout's nonce was used by a transaction that is not in the ledger.
     ForeignSpend,
-    /// Nonces were used since the last payout that the ledger does not know of.
+    /// Since the last payout, nonces were used that the ledger does not account for.
     UnexplainedNonce,
-    /// The chain's next nonce stays below one that the ledger knows as used.
+    /// The chain's next nonce stays below one that the ledger has recorded as used.
     NonceBehind,
-    /// Daemons say that another transaction waits with the nonce of the open payout.
+    /// Daemons report another pending transaction with the open payout's nonce.
     NonceContested,
-    /// Every variant of the open payout is refused, and no more may be built.
+    /// Every variant of the open payout was rejected, and no more may be built.
     VariantsExhausted,
-    /// The wallet does not build the open payout.
+    /// The wallet fails to build the open payout.
     BuildFailing,
-    /// A payout should be on its way, and nothing has moved for most of a minute.
-    Standstill,
+    /// A payout should be in progress, but has not advanced for most of a minute.
+    Stalled,
     /// Payees are excluded because the wallet fails on them, or no wallet can pay their addresses.
     PayeeQuarantined,
-    /// The open payout waits for an operator's approval.
+    /// The open payout awaits an operator's approval.
     ApprovalWanted,
-    /// The pool shall bear the network fee and has too little for it.
+    /// The pool is configured to pay the network fee, but its funds are too low.
     PoolFeesTooLow,
-    /// PPS and FPPS are paid from a reserve that is below one and a half times what it should hold.
+    /// The reserve that funds PPS and FPPS is below 1.5 times its required amount.
     ReserveLow,
-    /// The reserve is used up: new work of PPS and FPPS is booked under PPLNS, or refused.
+    /// The reserve is exhausted: new PPS and FPPS work is credited under PPLNS or rejected.
     ReserveExhausted,
-    /// A transaction of an abandoned payout was executed after all, and the cluster's command version
-    /// does not allow to charge it yet.
+    /// A transaction of an abandoned payout was executed, and the cluster's command version does
+    /// not yet allow charging it.
     AbandonedExecuted,
     /// The daily run of rebates, commissions and bonuses has been due for an hour.
     CreditsOverdue,
 }
 
 impl AlarmKind {
-    /// Every kind.
     pub const ALL: &'static [Self] = &[
         Self::ForeignMiner,
         Self::DaemonsDisagree,
@@ -77,7 +77,7 @@ impl AlarmKind {
         Self::DaemonMissing,
         Self::HistoryPruned,
         Self::StrayBlocks,
-        Self::CommandRefused,
+        Self::CommandRejected,
         Self::SettingsDiffer,
         Self::WrongNetwork,
         Self::NoWallet,
@@ -90,7 +90,7 @@ impl AlarmKind {
         Self::NonceContested,
         Self::VariantsExhausted,
         Self::BuildFailing,
-        Self::Standstill,
+        Self::Stalled,
         Self::PayeeQuarantined,
         Self::ApprovalWanted,
         Self::PoolFeesTooLow,
@@ -100,7 +100,7 @@ impl AlarmKind {
         Self::CreditsOverdue,
     ];
 
-    /// The name in metrics, logs and the API.
+    /// Returns the name used in metrics, logs and the API.
     pub fn as_str(self) -> &'static str {
         match self {
             Self::ForeignMiner => "foreign_miner",
@@ -109,7 +109,7 @@ impl AlarmKind {
             Self::DaemonMissing => "daemon_missing",
             Self::HistoryPruned => "history_pruned",
             Self::StrayBlocks => "stray_blocks",
-            Self::CommandRefused => "command_refused",
+            Self::CommandRejected => "command_refused",
             Self::SettingsDiffer => "settings_differ",
             Self::WrongNetwork => "wrong_network",
             Self::NoWallet => "no_wallet",
@@ -122,7 +122,7 @@ impl AlarmKind {
             Self::NonceContested => "nonce_contested",
             Self::VariantsExhausted => "variants_exhausted",
             Self::BuildFailing => "build_failing",
-            Self::Standstill => "standstill",
+            Self::Stalled => "standstill",
             Self::PayeeQuarantined => "payee_quarantined",
             Self::ApprovalWanted => "approval_wanted",
             Self::PoolFeesTooLow => "pool_fees_too_low",
@@ -140,24 +140,24 @@ impl fmt::Display for AlarmKind {
     }
 }
 
-/// One alarm that stands.
+/// An active alarm.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Alarm {
-    /// What is wrong.
     pub kind: AlarmKind,
-    /// The particulars, with what would help.
+    /// A description of the problem and its remedy.
     pub detail: String,
-    /// Since when, in milliseconds since the Unix epoch.
+    /// When the alarm was raised, in milliseconds since the Unix epoch.
     pub since_ms: u64,
 }
 
-/// The detail and start of each active alarm, by kind and scope.
-type Standing = BTreeMap<(AlarmKind, u64), (String, u64)>;
+/// The detail and start time of each active alarm, by kind and scope.
+type ActiveAlarms = BTreeMap<(AlarmKind, u64), (String, u64)>;
 
-/// The alarms of one control loop, as one scope raises and clears them.
+/// A handle to one control loop's alarms, which raises and clears them within one scope.
 pub struct Alarms {
-    standing: Arc<Mutex<Standing>>,
-    /// A payout's ID, so that one payout's progress does not clear another's alarm; 0 for the rest.
+    active: Arc<Mutex<ActiveAlarms>>,
+    /// A payout ID, so that one payout's progress does not clear another's alarm, or 0 for all
+    /// other alarms.
     scope: u64,
     control_loop: &'static str,
     gauge: IntGaugeVec,
@@ -166,41 +166,30 @@ pub struct Alarms {
 impl Alarms {
     pub(crate) fn new(control_loop: &'static str, gauge: IntGaugeVec) -> Self {
         for kind in AlarmKind::ALL {
-            gauge
-                .with_label_values(&[control_loop, kind.as_str()])
-                .set(0);
+            gauge.with_label_values(&[control_loop, kind.as_str()]).set(0);
         }
-        Self {
-            standing: Arc::default(),
-            scope: 0,
-            control_loop,
-            gauge,
-        }
+        Self { active: Arc::default(), scope: 0, control_loop, gauge }
     }
 
-    /// The same alarms in another scope.
+    /// Returns a handle to the same alarms with a different scope.
     pub(crate) fn scoped(&self, scope: u64) -> Arc<Self> {
         Arc::new(Self {
-            standing: self.standing.clone(),
+            active: self.active.clone(),
             scope,
             control_loop: self.control_loop,
             gauge: self.gauge.clone(),
         })
     }
 
-    /// Raises an alarm, or brings the particulars of a standing one up to date.
+    /// Raises an alarm, or updates the detail of an active one.
     pub(crate) fn raise(&self, kind: AlarmKind, detail: String, now_ms: u64) {
-        let mut standing = self.standing.lock();
-        let (old, _) = standing
-            .entry((kind, self.scope))
-            .or_insert_with(|| (String::new(), now_ms));
+        let mut active = self.active.lock();
+        let (old, _) = active.entry((kind, self.scope)).or_insert_with(|| (String::new(), now_ms));
         if *old != detail {
             tracing::error!(reconciler = self.control_loop, alarm = %kind, detail, "payout alarm");
             *old = detail;
         }
-        self.gauge
-            .with_label_values(&[self.control_loop, kind.as_str()])
-            .set(1);
+        self.gauge.with_label_values(&[self.control_loop, kind.as_str()]).set(1);
     }
 
     pub(crate) fn clear(&self, kind: AlarmKind) {
@@ -212,33 +201,27 @@ impl Alarms {
         self.clear_where(|(_, other)| other == scope);
     }
 
-    /// This node does not lead any more: what it saw is not its business now.
+    /// Clears all alarms. Called when this node loses leadership.
     pub(crate) fn clear_all(&self) {
         self.clear_where(|_| true);
     }
 
-    fn clear_where(&self, is_over: impl Fn((AlarmKind, u64)) -> bool) {
-        let mut standing = self.standing.lock();
-        let over: Vec<_> = standing
-            .keys()
-            .copied()
-            .filter(|key| is_over(*key))
-            .collect();
-        for key @ (kind, _) in over {
-            standing.remove(&key);
-            if standing.keys().all(|(other, _)| *other != kind) {
+    fn clear_where(&self, should_clear: impl Fn((AlarmKind, u64)) -> bool) {
+        let mut active = self.active.lock();
+        let cleared: Vec<_> = active.keys().copied().filter(|key| should_clear(*key)).collect();
+        for key @ (kind, _) in cleared {
+            active.remove(&key);
+            if active.keys().all(|(other, _)| *other != kind) {
                 tracing::info!(reconciler = self.control_loop, alarm = %kind, "payout alarm cleared");
-                self.gauge
-                    .with_label_values(&[self.control_loop, kind.as_str()])
-                    .set(0);
+                self.gauge.with_label_values(&[self.control_loop, kind.as_str()]).set(0);
             }
         }
     }
 
-    /// One alarm for each active kind, with the details of all scopes.
+    /// Returns one alarm per active kind, combining the details of all scopes.
     pub fn list(&self) -> Vec<Alarm> {
         let mut alarms: Vec<Alarm> = Vec::new();
-        for ((kind, _), (detail, since_ms)) in self.standing.lock().iter() {
+        for ((kind, _), (detail, since_ms)) in self.active.lock().iter() {
             match alarms.last_mut().filter(|last| last.kind == *kind) {
                 Some(last) => {
                     if !last.detail.contains(detail) {
@@ -246,11 +229,9 @@ impl Alarms {
                     }
                     last.since_ms = last.since_ms.min(*since_ms);
                 }
-                None => alarms.push(Alarm {
-                    kind: *kind,
-                    detail: detail.clone(),
-                    since_ms: *since_ms,
-                }),
+                None => {
+                    alarms.push(Alarm { kind: *kind, detail: detail.clone(), since_ms: *since_ms })
+                }
             }
         }
         alarms

@@ -1,5 +1,7 @@
-//! How patient and how careful the control loops are. Nothing here changes who is owed what:
-//! thresholds, intervals and fees are settings in the ledger.
+//! Timeouts and safety margins of the control loops.
+//!
+//! Nothing here affects the amounts owed: thresholds, payout intervals and fees are ledger
+//! settings.
 
 use std::time::Duration;
 
@@ -8,53 +10,54 @@ use raftpool_ledger::network::SAMPLE_BLOCKS_MAX;
 
 use crate::StartError;
 
-/// Local behaviour of the control loops; every node may have its own.
+/// Node-local configuration of the control loops.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PayoutConfig {
-    /// Time between two looks at the chain when nothing else wakes a control loop.
+    /// Interval between chain polls when nothing else wakes a control loop.
     pub step_interval: Duration,
-    /// Shortest time between two looks that changes of the ledger cause.
-    pub poke_gap: Duration,
+    /// Minimum interval between steps triggered by ledger changes.
+    pub wake_debounce: Duration,
     /// Heights past stability before an unordered or unknown block may be orphaned.
     pub orphan_margin_heights: u64,
-    /// How often in a row a block has to be seen missing before it is orphaned.
-    pub orphan_sightings: u32,
-    /// How often in a row a slot has to be seen used by somebody else before payouts stop.
-    pub foreign_sightings: u32,
-    /// Shortest time between two sightings that count as two.
-    pub sighting_gap: Duration,
-    /// Stable blocks of the network that one published sample sums up; 1 to 1440, and the same on
-    /// all nodes.
+    /// Consecutive observations of a missing block before it is orphaned.
+    pub orphan_observations: u32,
+    /// Consecutive observations of a slot used by an unknown transaction before payouts are paused.
+    pub foreign_observations: u32,
+    /// Minimum time between two observations for them to count separately.
+    pub observation_gap: Duration,
+    /// Number of stable blocks summarized by one published network sample. Must be 1 to 1440, and
+    /// the same on all nodes.
     pub sample_blocks: u64,
-    /// Topoheights the daemon may be behind its best peer and still be believed.
+    /// Maximum topoheights by which a trusted daemon may lag its best peer.
     pub daemon_lag_max: u64,
-    /// Topoheights the wallet may be away from the daemon and still be used.
+    /// Maximum difference in topoheights between a usable wallet and the daemon.
     pub wallet_lag_max: u64,
-    /// Fee of a transaction in percent of the wallet's estimate, at least 100. The margin lets it in
-    /// when the base fee rises after signing: daemons never replace a pending transaction.
+    /// Transaction fee in percent of the wallet's estimate, at least 100. The margin covers a rise
+    /// of the base fee after signing, because daemons never replace a pending transaction.
     pub fee_signed_percent: u32,
-    /// Smallest fee budget of a payout in percent of the wallet's estimate, at least 100.
+    /// Minimum fee budget of a payout in percent of the wallet's estimate, at least 100.
     pub fee_headroom_percent: u32,
-    /// Fee budget where the payers can afford it, which leaves room for dearer variants.
+    /// Fee budget in percent of the estimate if the payers can afford it. Leaves room for variants
+    /// with higher fees.
     pub fee_budget_percent: u32,
-    /// Largest part of a payee's debit that may go into fees, in percent.
+    /// Maximum percentage of a payee's debit that may be spent on fees.
     pub fee_share_max_percent: u32,
     /// Failed builds or fee estimates after which the payees are probed one by one.
     pub builds_max: u32,
-    /// Permanent refusals of one variant after which another one is built.
-    pub refusals_max: u32,
-    /// Most variants of one payout.
+    /// Permanent rejections of a variant before another one is built.
+    pub rejections_max: u32,
+    /// Maximum number of variants per payout.
     pub variants_max: u32,
-    /// Time between two sendings of the same transaction.
+    /// Interval between broadcasts of the same transaction.
     pub resend_interval: Duration,
-    /// Time between two tries of something that failed: a build, a reservation.
+    /// Delay before a failed build or reservation is retried.
     pub retry_interval: Duration,
-    /// How long payouts may stand still, where something should move, before that is an alarm. With
-    /// the time between two looks it is to be below a minute.
-    pub standstill_max: Duration,
-    /// How long the wallet may take to say what it knows without building anything.
-    pub wallet_patience: Duration,
-    /// Shortest time for which a payee on whom the wallet fails is excluded.
+    /// How long payouts may make no expected progress before an alarm is raised. Together with
+    /// `step_interval`, this should stay below a minute.
+    pub stall_timeout: Duration,
+    /// Timeout for wallet queries that do not build a transaction.
+    pub wallet_timeout: Duration,
+    /// Minimum time for which a payee that causes wallet failures is excluded.
     pub payee_quarantine: Duration,
     /// Providers through which this node makes no sales. Their miners are paid on chain.
     pub disabled_gateways: Vec<Provider>,
@@ -64,11 +67,11 @@ impl Default for PayoutConfig {
     fn default() -> Self {
         Self {
             step_interval: Duration::from_secs(5),
-            poke_gap: Duration::from_secs(1),
+            wake_debounce: Duration::from_secs(1),
             orphan_margin_heights: 24,
-            orphan_sightings: 3,
-            foreign_sightings: 3,
-            sighting_gap: Duration::from_secs(10),
+            orphan_observations: 3,
+            foreign_observations: 3,
+            observation_gap: Duration::from_secs(10),
             // Ten minutes.
             sample_blocks: 120,
             daemon_lag_max: 5,
@@ -78,12 +81,12 @@ impl Default for PayoutConfig {
             fee_budget_percent: 200,
             fee_share_max_percent: 10,
             builds_max: 3,
-            refusals_max: 3,
+            rejections_max: 3,
             variants_max: 8,
             resend_interval: Duration::from_secs(15),
             retry_interval: Duration::from_secs(30),
-            standstill_max: Duration::from_secs(40),
-            wallet_patience: Duration::from_secs(10),
+            stall_timeout: Duration::from_secs(40),
+            wallet_timeout: Duration::from_secs(10),
             payee_quarantine: Duration::from_secs(3600),
             disabled_gateways: Vec::new(),
         }
@@ -93,19 +96,16 @@ impl Default for PayoutConfig {
 impl PayoutConfig {
     pub(crate) fn validate(&self) -> Result<(), StartError> {
         let counts = [
-            ("orphan_sightings", self.orphan_sightings),
-            ("foreign_sightings", self.foreign_sightings),
+            ("orphan_sightings", self.orphan_observations),
+            ("foreign_sightings", self.foreign_observations),
             ("fee_share_max_percent", self.fee_share_max_percent),
             ("builds_max", self.builds_max),
-            ("refusals_max", self.refusals_max),
+            ("refusals_max", self.rejections_max),
             ("variants_max", self.variants_max),
         ];
         for (field, value) in counts {
             if value == 0 {
-                return Err(StartError::Config {
-                    field,
-                    problem: "must be at least 1",
-                });
+                return Err(StartError::Config { field, problem: "must be at least 1" });
             }
         }
         for (field, percent) in [
@@ -119,10 +119,7 @@ impl PayoutConfig {
         }
         if self.fee_share_max_percent > 100 {
             let problem = "must be at most 100";
-            return Err(StartError::Config {
-                field: "fee_share_max_percent",
-                problem,
-            });
+            return Err(StartError::Config { field: "fee_share_max_percent", problem });
         }
         if !(1..=SAMPLE_BLOCKS_MAX).contains(&self.sample_blocks) {
             return Err(StartError::Config {
@@ -131,10 +128,7 @@ impl PayoutConfig {
             });
         }
         if self.step_interval.is_zero() {
-            return Err(StartError::Config {
-                field: "step_interval",
-                problem: "must not be zero",
-            });
+            return Err(StartError::Config { field: "step_interval", problem: "must not be zero" });
         }
         Ok(())
     }

@@ -1,4 +1,5 @@
-//! What the control loops share: the cluster, the daemons, and the rules for believing them.
+//! State shared by the control loops: the cluster, the daemons and the checks applied to their
+//! data.
 
 use std::sync::Arc;
 
@@ -11,23 +12,22 @@ use raftpool_ledger::{Clock, Cluster, Outcome, StateError, compose};
 use crate::alarm::{AlarmKind, Alarms};
 use crate::chain::{Chain, Tip};
 use crate::metrics::Metrics;
-use crate::obstacle::{Obstacle, with_causes};
+use crate::wait_reason::{WaitReason, with_causes};
 use crate::{PayoutConfig, PayoutPoint, StepHook};
 
-/// What the control loops share.
+/// State shared by the control loops.
 pub struct Context {
-    /// The configuration.
     pub config: PayoutConfig,
     pub(crate) cluster: Arc<dyn Cluster>,
     pub(crate) clock: Arc<dyn Clock>,
     pub(crate) chain: Arc<Chain>,
     pub(crate) hook: Option<StepHook>,
     pub(crate) metrics: Metrics,
-    /// Up to this topoheight the scanner has looked for blocks of the pool, while this node leads.
-    pub(crate) looked_up_to: Mutex<Option<u64>>,
+    /// The topoheight up to which the scanner has searched for pool blocks. Set only on the leader.
+    pub(crate) scanned_up_to: Mutex<Option<u64>>,
 }
 
-/// A command's body with its name and the points around its proposal.
+/// A command body with its step name and the hook points around its proposal.
 pub(crate) struct Proposal {
     pub(crate) step: &'static str,
     pub(crate) before: PayoutPoint,
@@ -36,8 +36,8 @@ pub(crate) struct Proposal {
 }
 
 impl Context {
-    /// The term, while this node leads. Captured once per step and carried by its commands, so
-    /// that the ledger refuses what a deposed leader still proposes.
+    /// Returns the current term if this node is the leader. Each step captures it once and puts it
+    /// in its commands, so that the ledger rejects proposals from a deposed leader.
     pub(crate) fn leading_term(&self) -> Option<u64> {
         let leadership = self.cluster.leadership();
         leadership.is_leader().then_some(leadership.term)
@@ -47,7 +47,7 @@ impl Context {
         self.clock.now_ms()
     }
 
-    pub(crate) fn at(&self, point: PayoutPoint) {
+    pub(crate) fn run_hook(&self, point: PayoutPoint) {
         if let Some(hook) = &self.hook {
             hook(point);
         }
@@ -56,125 +56,101 @@ impl Context {
     pub(crate) fn read<T: Send>(
         &self,
         query: impl FnOnce(&LedgerView<'_>) -> Result<T, StateError> + Send,
-    ) -> Result<T, Obstacle> {
-        let answer = read(self.cluster.as_ref(), |state| {
-            query(&LedgerView::new(state))
-        });
-        answer.map_err(|error| self.unreadable(&error))
+    ) -> Result<T, WaitReason> {
+        let result = read(self.cluster.as_ref(), |state| query(&LedgerView::new(state)));
+        result.map_err(|error| self.read_failed(&error))
     }
 
-    /// Waits until this node has applied everything committed, so that it acts on the row as it
-    /// is and not as it was when another node led.
-    pub(crate) async fn linearize(&self) -> Result<(), Obstacle> {
-        let answer = self.cluster.linearize().await;
-        answer.map(drop).map_err(|error| self.unreadable(&error))
+    /// Waits until this node has applied all committed entries, so that it does not act on a record
+    /// that is stale from another leader's term.
+    pub(crate) async fn linearize(&self) -> Result<(), WaitReason> {
+        let result = self.cluster.linearize().await;
+        result.map(drop).map_err(|error| self.read_failed(&error))
     }
 
-    fn unreadable(&self, error: &ReadError) -> Obstacle {
+    fn read_failed(&self, error: &ReadError) -> WaitReason {
         self.metrics.failed("read_ledger");
-        Obstacle::Ledger(with_causes(error))
+        WaitReason::Ledger(with_causes(error))
     }
 
-    /// Proposes a command. An unknown fate is no success: the next step reads what became of it.
-    pub(crate) async fn propose(&self, proposal: Proposal) -> Result<Committed, Obstacle> {
-        let Proposal {
-            step,
-            before,
-            after,
-            body,
-        } = proposal;
-        self.at(before);
+    /// Proposes a command. An unknown outcome is an error; the next step reads the result from the
+    /// ledger.
+    pub(crate) async fn propose(&self, proposal: Proposal) -> Result<Committed, WaitReason> {
+        let Proposal { step, before, after, body } = proposal;
+        self.run_hook(before);
         let committed = self.commit(step, body).await;
-        self.at(after);
+        self.run_hook(after);
         committed
     }
 
-    /// The same for a command that moves no funds and has no points around it.
+    /// Like [`Self::propose`], for a command that moves no funds and has no hook points.
     pub(crate) async fn commit(
         &self,
         step: &'static str,
         body: Body,
-    ) -> Result<Committed, Obstacle> {
+    ) -> Result<Committed, WaitReason> {
         let author = format!("node {}", self.cluster.leadership().node_id);
         let command = compose(author, self.now_ms(), body);
         match self.cluster.propose(command).await {
-            Ok(Committed {
-                outcome: Outcome::Rejected(rejection),
-                ..
-            }) => {
+            Ok(Committed { outcome: Outcome::Rejected(rejection), .. }) => {
                 self.metrics.failed(step);
-                Err(Obstacle::Rejected { step, rejection })
+                Err(WaitReason::Rejected { step, rejection })
             }
             Ok(committed) => Ok(committed),
             Err(error) => {
                 self.metrics.failed(step);
-                Err(Obstacle::NotCommitted {
-                    step,
-                    error: with_causes(&error),
-                })
+                Err(WaitReason::NotCommitted { step, error: with_causes(&error) })
             }
         }
     }
 
-    /// The same as [`Chain::believed_tip`], with an alarm for a daemon of another network.
-    pub(crate) async fn synced_tip(&self, alarms: &Alarms) -> Result<Tip, Obstacle> {
-        let tip = self.chain.believed_tip().await;
+    /// Like [`Chain::trusted_tip`], but raises an alarm if the daemon is on another network.
+    pub(crate) async fn synced_tip(&self, alarms: &Alarms) -> Result<Tip, WaitReason> {
+        let tip = self.chain.trusted_tip().await;
         match &tip {
-            Err(obstacle @ Obstacle::WrongNetwork { .. }) => {
-                alarms.raise(AlarmKind::WrongNetwork, obstacle.to_string(), self.now_ms());
+            Err(reason @ WaitReason::WrongNetwork { .. }) => {
+                alarms.raise(AlarmKind::WrongNetwork, reason.to_string(), self.now_ms());
             }
-            // Which network it is on is not known.
-            Err(Obstacle::Daemon { .. }) => {}
+            // The daemon's network is unknown.
+            Err(WaitReason::Daemon { .. }) => {}
             _ => alarms.clear(AlarmKind::WrongNetwork),
         }
         tip
     }
 
-    /// Fails if the coin has moved to another wallet since this node started. What its daemons and wallet
-    /// report then concerns the former wallet.
-    pub(crate) fn check_wallet_is_current(&self) -> Result<(), Obstacle> {
+    /// Fails if the coin has moved to another wallet since this node started, in which case its
+    /// daemons and wallet still report on the former one.
+    pub(crate) fn check_wallet_is_current(&self) -> Result<(), WaitReason> {
         let settings = self.read(|view| view.settings())?;
-        let settings = settings.ok_or(Obstacle::NoSettings)?;
+        let settings = settings.ok_or(WaitReason::NoSettings)?;
         let mismatch = self.identity_mismatch(&settings.network, &settings.pool_address);
         mismatch.map_or(Ok(()), Err)
     }
 
-    fn identity_mismatch(&self, network: &str, pool_address: &str) -> Option<Obstacle> {
+    fn identity_mismatch(&self, network: &str, pool_address: &str) -> Option<WaitReason> {
         let ours = self.chain.coin.network();
         if network != ours {
-            Some(Obstacle::SettingsDiffer {
-                field: "network",
-                ledger: network.into(),
-                ours,
-            })
+            Some(WaitReason::SettingsDiffer { field: "network", ledger: network.into(), ours })
         } else if pool_address != self.chain.pool() {
             let ours = self.chain.pool().to_owned();
             let ledger = pool_address.to_owned();
-            Some(Obstacle::SettingsDiffer {
-                field: "pool address",
-                ledger,
-                ours,
-            })
+            Some(WaitReason::SettingsDiffer { field: "pool address", ledger, ours })
         } else {
             None
         }
     }
 
-    /// Compares the ledger's settings with what this node was started for.
+    /// Checks that the ledger's network and pool address match this node's configuration.
     pub(crate) fn check_identity(
         &self,
         network: &str,
         pool_address: &str,
         alarms: &Alarms,
-    ) -> Result<(), Obstacle> {
+    ) -> Result<(), WaitReason> {
         match self.identity_mismatch(network, pool_address) {
-            Some(obstacle) => {
-                alarms.raise(
-                    AlarmKind::SettingsDiffer,
-                    obstacle.to_string(),
-                    self.now_ms(),
-                );
-                Err(obstacle)
+            Some(reason) => {
+                alarms.raise(AlarmKind::SettingsDiffer, reason.to_string(), self.now_ms());
+                Err(reason)
             }
             None => {
                 alarms.clear(AlarmKind::SettingsDiffer);

@@ -1,9 +1,9 @@
-//! Takes the steps of the daily run, which credits rebates, commissions and bonuses, and then credits
-//! the fee recipients.
+//! Drives the daily run that credits rebates, commissions and bonuses, and then credits the fee
+//! recipients.
 //!
-//! The books say which step is next, so a proposal too many, of whichever node, credits nothing twice.
-//! Credits only move money between accounts: no wallet or daemon is asked, and a pause of payouts does
-//! not hold them up.
+//! The ledger tracks the next step, so a duplicate proposal from any node credits nothing twice.
+//! Credits only move funds between accounts: they need no wallet or daemon, and continue while
+//! payouts are paused.
 
 use std::fmt;
 use std::sync::Arc;
@@ -16,29 +16,30 @@ use crate::PayoutPoint;
 use crate::alarm::{AlarmKind, Alarms};
 use crate::context::{Context, Proposal};
 use crate::control_loop::{ControlLoop, Step};
-use crate::obstacle::Obstacle;
+use crate::wait_reason::WaitReason;
 
-/// The rest after a step, in times what the step took. Shares wait while one is applied, and a busy
-/// log makes steps slow, so the run gives way the more the busier the pool is.
-const REST_FACTOR: u32 = 4;
-/// A step that waited for a distant or lost majority has not kept the books busy all that time.
-const REST_MAX: Duration = Duration::from_millis(500);
-/// A run that is due for so long is an alarm.
+/// The pause after a step, as a multiple of the step's duration. Shares wait while a step is
+/// applied, and a busy log slows steps down, so the run backs off as the pool's load rises.
+const PAUSE_FACTOR: u32 = 4;
+/// Caps the pause, because a step that waited for a distant or lost quorum did not occupy the
+/// ledger for all that time.
+const PAUSE_MAX: Duration = Duration::from_millis(500);
+/// How long a run may remain due before an alarm is raised.
 const OVERDUE: Duration = Duration::from_secs(3_600);
 
-/// What one look at the daily run led to.
+/// The result of one step of the daily run.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum CreditStep {
     NotLeading,
     NotDue,
-    Waiting(Obstacle),
+    Waiting(WaitReason),
     Taken,
 }
 
 pub(crate) struct CreditRunner {
     ctx: Arc<Context>,
     alarms: Arc<Alarms>,
-    /// Since when this node has seen the run due, while it leads.
+    /// When this node, as the leader, first saw the run as due.
     due_since: Option<Instant>,
 }
 
@@ -47,7 +48,7 @@ impl ControlLoop for CreditRunner {
 
     const NAME: &'static str = "credits";
 
-    /// Takes a step if one is due, and rests after it.
+    /// Takes a step if one is due, then pauses.
     async fn step(&mut self) -> CreditStep {
         let step = match self.ctx.leading_term() {
             Some(_) => self.advance().await.unwrap_or_else(CreditStep::Waiting),
@@ -59,8 +60,7 @@ impl ControlLoop for CreditRunner {
         }
         if self.due_since.is_some_and(|due| due.elapsed() >= OVERDUE) {
             let detail = format!("the daily incentive run is more than an hour overdue; {step}");
-            self.alarms
-                .raise(AlarmKind::CreditsOverdue, detail, self.ctx.now_ms());
+            self.alarms.raise(AlarmKind::CreditsOverdue, detail, self.ctx.now_ms());
         }
         step
     }
@@ -68,14 +68,10 @@ impl ControlLoop for CreditRunner {
 
 impl CreditRunner {
     pub(crate) fn new(ctx: Arc<Context>, alarms: Arc<Alarms>) -> Self {
-        Self {
-            ctx,
-            alarms,
-            due_since: None,
-        }
+        Self { ctx, alarms, due_since: None }
     }
 
-    async fn advance(&mut self) -> Result<CreditStep, Obstacle> {
+    async fn advance(&mut self) -> Result<CreditStep, WaitReason> {
         let (now_ms, metrics) = (self.ctx.now_ms(), &self.ctx.metrics);
         if !self.ctx.read(|view| view.is_credit_due(now_ms))? {
             if let Some(due) = self.due_since.take() {
@@ -96,12 +92,12 @@ impl CreditRunner {
         self.ctx.propose(proposal).await?;
         let took = began.elapsed();
         metrics.credit_step_seconds.observe(took.as_secs_f64());
-        tokio::time::sleep((took * REST_FACTOR).min(REST_MAX)).await;
+        tokio::time::sleep((took * PAUSE_FACTOR).min(PAUSE_MAX)).await;
         Ok(CreditStep::Taken)
     }
 
-    /// Follows the incentive run, which returns the fees that it did not use.
-    async fn pay_fee_recipients(&self, now_ms: u64) -> Result<CreditStep, Obstacle> {
+    /// Runs after the incentive run, which returns the fees that it did not use.
+    async fn pay_fee_recipients(&self, now_ms: u64) -> Result<CreditStep, WaitReason> {
         if !self.ctx.read(|view| view.are_fee_recipients_due(now_ms))? {
             return Ok(CreditStep::NotDue);
         }
@@ -131,7 +127,7 @@ impl fmt::Display for CreditStep {
         match self {
             Self::NotLeading => write!(f, "another node is the leader"),
             Self::NotDue => write!(f, "no daily incentive run is due"),
-            Self::Waiting(obstacle) => write!(f, "waiting: {obstacle}"),
+            Self::Waiting(reason) => write!(f, "waiting: {reason}"),
             Self::Taken => write!(f, "the run is in progress"),
         }
     }

@@ -1,15 +1,14 @@
-//! Drives each open payout from its row in the ledger to its end, and opens the next one.
+//! Drives each open payout from its ledger record to completion, and opens the next one.
 //!
-//! Each step reads the row, gathers facts and does at most one thing, so that a process may die
-//! between any two of them: whoever leads next reads the same row and goes on. Nothing that this
-//! node remembers matters for safety, only for pace. Bytes are sent from the row and from nowhere
-//! else, hence never before they are committed.
+//! Each step reads the record, queries the chain and performs at most one action. A process may
+//! therefore die between any two steps, and the next leader continues from the same record.
+//! In-memory state affects only timing, never safety. Transaction bytes are sent only from the
+//! record, so never before they are committed.
 
 mod abandoned;
 mod build;
 pub(crate) mod eviction;
 mod fee;
-pub(crate) mod insight;
 mod isolation;
 mod lanes;
 mod reservation;
@@ -17,50 +16,51 @@ pub(crate) mod sent;
 mod signed;
 pub(crate) mod snapshot;
 mod solvency;
-mod standstill;
+mod stall;
+pub(crate) mod view;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use parking_lot::Mutex;
 use raftpool_ledger::command::{PausePayouts, Payee, ReleasePayout, command::Body};
-use raftpool_ledger::text::counted;
+use raftpool_ledger::text::pluralize;
 use raftpool_ledger::view::{Payout, PayoutStatus};
 use tokio::time::Instant;
 
 use crate::PayoutPoint;
 use crate::alarm::{AlarmKind, Alarms};
 use crate::chain::PoolWallet;
-use crate::chain::slots::{NonceFacts, TakenSlot};
+use crate::chain::slots::{NonceInfo, TakenSlot};
 use crate::context::{Context, Proposal};
 use crate::control_loop::ControlLoop;
-use crate::driver::insight::Insight;
 use crate::driver::isolation::AddressAudit;
 use crate::driver::lanes::{Lane, Turn};
 use crate::driver::snapshot::LedgerSnapshot;
-use crate::obstacle::Obstacle;
-use crate::plan::suspicion::Suspicion;
-use crate::sightings::Sightings;
+use crate::driver::view::DriverView;
+use crate::observations::ObservationCounter;
+use crate::plan::quarantine::PayeeIsolation;
 use crate::status::PayoutStep;
+use crate::wait_reason::WaitReason;
 
-/// The control loop of payouts.
+/// The payout control loop.
 pub struct PayoutDriver {
     ctx: Arc<Context>,
     alarms: Arc<Alarms>,
-    memory: Memory,
-    /// The lane whose turn it is; `alarms` has the same scope.
+    state: VolatileState,
+    /// The active lane. `alarms` is scoped to it.
     lane: Lane,
-    insight: Arc<Mutex<Insight>>,
+    driver_view: Arc<Mutex<DriverView>>,
 }
 
-/// Derived state: lost with the process or the leadership, and found out again.
-struct Memory {
-    suspicion: Suspicion,
+/// Derived state that is lost on a restart or a leadership change and then rebuilt.
+struct VolatileState {
+    isolation: PayeeIsolation,
     audit: AddressAudit,
-    /// Looks at which the chain's next free slot was found too low.
-    behind: Sightings<u64>,
-    /// Looks at which the wallet did not cover what the pool owes.
-    short: Sightings<()>,
+    /// Observations that the chain's next free slot is too low.
+    behind: ObservationCounter<u64>,
+    /// Observations that the wallet does not cover the pool's liabilities.
+    shortfalls: ObservationCounter<()>,
     /// Abandoned payouts whose slot another transaction has used permanently.
     defunct: BTreeSet<u64>,
     /// The lanes of open payouts between their turns.
@@ -69,13 +69,13 @@ struct Memory {
     acted: Turn,
 }
 
-impl Memory {
+impl VolatileState {
     fn new(ctx: &Context) -> Self {
         Self {
-            suspicion: Suspicion::default(),
+            isolation: PayeeIsolation::default(),
             audit: AddressAudit::default(),
-            behind: Sightings::new(ctx.config.sighting_gap),
-            short: Sightings::new(ctx.config.sighting_gap),
+            behind: ObservationCounter::new(ctx.config.observation_gap),
+            shortfalls: ObservationCounter::new(ctx.config.observation_gap),
             defunct: BTreeSet::new(),
             lanes: BTreeMap::new(),
             acted: Turn::Opening,
@@ -88,73 +88,65 @@ impl ControlLoop for PayoutDriver {
 
     const NAME: &'static str = "payouts";
 
-    /// Does the next thing about payouts, if there is one.
+    /// Performs the next payout action, if any.
     async fn step(&mut self) -> PayoutStep {
-        self.look().await
+        self.run_step().await
     }
 }
 
 impl PayoutDriver {
-    /// A driver that remembers nothing.
     pub fn new(ctx: Arc<Context>, alarms: Arc<Alarms>) -> Self {
-        let memory = Memory::new(&ctx);
-        Self {
-            lane: Lane::new(&ctx),
-            ctx,
-            alarms,
-            memory,
-            insight: Arc::default(),
-        }
+        let state = VolatileState::new(&ctx);
+        Self { lane: Lane::new(&ctx), ctx, alarms, state, driver_view: Arc::default() }
     }
 
-    /// What others may see of its memory, as of the newest step.
-    pub fn insight(&self) -> Arc<Mutex<Insight>> {
-        self.insight.clone()
+    /// Returns a shared view of the driver's state, updated after each step.
+    pub fn driver_view(&self) -> Arc<Mutex<DriverView>> {
+        self.driver_view.clone()
     }
 
-    /// What it works with.
     pub fn context(&self) -> Arc<Context> {
         self.ctx.clone()
     }
 
-    async fn look(&mut self) -> PayoutStep {
+    async fn run_step(&mut self) -> PayoutStep {
         let Some(term) = self.ctx.leading_term() else {
-            self.memory = Memory::new(&self.ctx);
+            self.state = VolatileState::new(&self.ctx);
             self.lane = Lane::new(&self.ctx);
             self.alarms.clear_all();
-            *self.insight.lock() = Insight::default();
+            *self.driver_view.lock() = DriverView::default();
             return PayoutStep::NotLeading;
         };
         let step = self.take_turns(term).await;
-        let lanes = self.memory.lanes.values().chain([&self.lane]);
-        *self.insight.lock() = Insight {
+        let lanes = self.state.lanes.values().chain([&self.lane]);
+        *self.driver_view.lock() = DriverView {
             is_leading: true,
             slots: lanes.filter_map(|lane| lane.slot.clone()).collect(),
-            defunct: self.memory.defunct.clone(),
-            suspicion: self.memory.suspicion.clone(),
+            defunct: self.state.defunct.clone(),
+            isolation: self.state.isolation.clone(),
         };
         step
     }
 
     async fn take_turn(&mut self, term: u64, turn: Turn) -> PayoutStep {
         let outcome = self.advance(term, turn).await;
-        self.conclude(outcome)
+        self.finish_turn(outcome)
     }
 
-    fn conclude(&mut self, outcome: Result<PayoutStep, Obstacle>) -> PayoutStep {
-        self.watch_standstill(&outcome);
+    fn finish_turn(&mut self, outcome: Result<PayoutStep, WaitReason>) -> PayoutStep {
+        self.check_stall(&outcome);
         match outcome {
             Ok(step) => step,
-            Err(obstacle) => {
-                self.note(&obstacle);
-                PayoutStep::Waiting(obstacle.to_string())
+            Err(reason) => {
+                self.report_wait(&reason);
+                PayoutStep::Waiting(reason.to_string())
             }
         }
     }
 
-    async fn advance(&mut self, term: u64, turn: Turn) -> Result<PayoutStep, Obstacle> {
+    async fn advance(&mut self, term: u64, turn: Turn) -> Result<PayoutStep, WaitReason> {
         let snapshot = self.read_ledger()?;
-        self.note_open(turn.payout(&snapshot));
+        self.update_open_payout(turn.payout(&snapshot));
         if !matches!(turn, Turn::Payout(_)) {
             if let Some(confirmed) = self.follow_abandoned(&snapshot).await? {
                 return Ok(confirmed);
@@ -163,15 +155,14 @@ impl PayoutDriver {
                 self.check_due(&snapshot)?;
             }
         }
-        // What was read so far only told whether to go on; now the row itself must be current.
+        // The earlier read only decided whether to continue. Acting requires a current record.
         self.ctx.linearize().await?;
         let snapshot = self.read_ledger()?;
-        let settings = snapshot.settings.as_ref().ok_or(Obstacle::NoSettings)?;
-        self.ctx
-            .check_identity(&settings.network, &settings.pool_address, &self.alarms)?;
+        let settings = snapshot.settings.as_ref().ok_or(WaitReason::NoSettings)?;
+        self.ctx.check_identity(&settings.network, &settings.pool_address, &self.alarms)?;
         match turn.payout(&snapshot) {
             None => match turn {
-                Turn::Payout(id) => Err(Obstacle::Ended(id)),
+                Turn::Payout(id) => Err(WaitReason::Ended(id)),
                 Turn::Everything | Turn::Opening => self.reserve(&snapshot, term).await,
             },
             Some(payout) if payout.status == PayoutStatus::Reserved => {
@@ -181,15 +172,13 @@ impl PayoutDriver {
         }
     }
 
-    fn read_ledger(&self) -> Result<LedgerSnapshot, Obstacle> {
+    fn read_ledger(&self) -> Result<LedgerSnapshot, WaitReason> {
         let now_ms = self.ctx.now_ms();
         let snapshot = self.ctx.read(|view| LedgerSnapshot::read(view, now_ms))?;
         let metrics = &self.ctx.metrics;
         metrics.paused.set(i64::from(snapshot.paused.is_some()));
         let in_flight = snapshot.accounts.in_flight_atomic;
-        metrics
-            .in_flight_atomic
-            .set(i64::try_from(in_flight).unwrap_or(i64::MAX));
+        metrics.in_flight_atomic.set(i64::try_from(in_flight).unwrap_or(i64::MAX));
         let owed = i64::try_from(snapshot.owed_atomic()).unwrap_or(i64::MAX);
         metrics.owed_atomic.set(owed);
         let taken = i64::try_from(snapshot.taken_today_atomic).unwrap_or(i64::MAX);
@@ -201,14 +190,14 @@ impl PayoutDriver {
         Ok(snapshot)
     }
 
-    /// Brings what is known of the open payout, and the call for an approval, up to date.
-    fn note_open(&mut self, open: Option<&Payout>) {
+    /// Updates the lane's open payout and the approval alarm.
+    fn update_open_payout(&mut self, open: Option<&Payout>) {
         let open_id = open.map(|payout| payout.id);
         self.lane.open_id = open_id.unwrap_or(0);
         if open_id.is_none() {
             self.alarms.clear(AlarmKind::ForeignSpend);
         }
-        let is_open = |slot: &NonceFacts| Some(slot.payout_id) == open_id;
+        let is_open = |slot: &NonceInfo| Some(slot.payout_id) == open_id;
         self.lane.slot = self.lane.slot.take().filter(is_open);
         let Some(payout) = open.filter(|open| open.awaits_approval()) else {
             return self.alarms.clear(AlarmKind::ApprovalWanted);
@@ -223,63 +212,60 @@ impl PayoutDriver {
             payout.id,
             total(|payee| payee.debit_atomic),
             total(|payee| payee.transfer_atomic),
-            counted(payout.payees.len(), "recipient")
+            pluralize(payout.payees.len(), "recipient")
         );
-        self.alarms
-            .raise(AlarmKind::ApprovalWanted, detail, self.ctx.now_ms());
+        self.alarms.raise(AlarmKind::ApprovalWanted, detail, self.ctx.now_ms());
     }
 
-    /// Counts failures and turns the obstacles into alarms that a human must clear.
-    fn note(&self, obstacle: &Obstacle) {
+    /// Counts failures, and raises alarms for wait reasons that need an operator.
+    fn report_wait(&self, reason: &WaitReason) {
         let now_ms = self.ctx.now_ms();
-        match obstacle {
-            Obstacle::Rejected { rejection, .. } if !is_overtaken(rejection) => {
-                self.alarms
-                    .raise(AlarmKind::CommandRefused, obstacle.to_string(), now_ms);
+        match reason {
+            WaitReason::Rejected { rejection, .. } if !is_lost_race(rejection) => {
+                self.alarms.raise(AlarmKind::CommandRejected, reason.to_string(), now_ms);
             }
-            Obstacle::NoWallet => {
+            WaitReason::NoWallet => {
                 let detail = "payouts are due, but the leader has no wallet and no other node has \
                     a working one: configure or start a wallet on any node";
-                self.alarms
-                    .raise(AlarmKind::NoWallet, detail.to_owned(), now_ms);
+                self.alarms.raise(AlarmKind::NoWallet, detail.to_owned(), now_ms);
             }
-            Obstacle::Daemon { .. } => self.ctx.metrics.failed("daemon"),
-            Obstacle::Wallet { .. } => self.ctx.metrics.failed("wallet"),
+            WaitReason::Daemon { .. } => self.ctx.metrics.failed("daemon"),
+            WaitReason::Wallet { .. } => self.ctx.metrics.failed("wallet"),
             _ => {}
         }
     }
 
-    /// Proposes and, when the ledger takes it, ends an earlier refusal's alarm.
-    async fn propose(&self, proposal: Proposal) -> Result<(), Obstacle> {
+    /// Proposes a command and, on success, clears the alarm for an earlier rejection.
+    async fn propose(&self, proposal: Proposal) -> Result<(), WaitReason> {
         self.ctx.propose(proposal).await?;
-        self.alarms.clear(AlarmKind::CommandRefused);
+        self.alarms.clear(AlarmKind::CommandRejected);
         Ok(())
     }
 
-    /// A wallet that can sign. That takes its history only on a chain of outputs.
-    async fn ready_wallet(&self, topoheight: u64) -> Result<PoolWallet, Obstacle> {
+    /// Returns a wallet that can sign. Its history is checked only on an output-based chain.
+    async fn ready_wallet(&self, topoheight: u64) -> Result<PoolWallet, WaitReason> {
         if self.ctx.chain.has_outputs() {
             return self.trusted_wallet(topoheight).await;
         }
         let wallet = self.ctx.chain.ready_wallet(Some(topoheight)).await;
-        self.note_wallet(&wallet);
+        self.update_wallet_alarms(&wallet);
         wallet
     }
 
-    /// A wallet of the pool that follows the same chain as the daemon, and agrees with the ledger.
-    async fn trusted_wallet(&self, topoheight: u64) -> Result<PoolWallet, Obstacle> {
+    /// Returns a pool wallet that is in sync with the daemon and agrees with the ledger.
+    async fn trusted_wallet(&self, topoheight: u64) -> Result<PoolWallet, WaitReason> {
         let wallet = self.ctx.trusted_wallet(topoheight).await;
-        self.note_wallet(&wallet);
+        self.update_wallet_alarms(&wallet);
         wallet
     }
 
-    fn note_wallet(&self, wallet: &Result<PoolWallet, Obstacle>) {
+    fn update_wallet_alarms(&self, wallet: &Result<PoolWallet, WaitReason>) {
         match wallet {
-            Err(obstacle @ Obstacle::WalletAddress { .. }) => {
+            Err(reason @ WaitReason::WalletAddress { .. }) => {
                 let (kind, now_ms) = (AlarmKind::WalletAddress, self.ctx.now_ms());
-                self.alarms.raise(kind, obstacle.to_string(), now_ms);
+                self.alarms.raise(kind, reason.to_string(), now_ms);
             }
-            Err(Obstacle::WalletHistory(detail)) => {
+            Err(WaitReason::WalletHistory(detail)) => {
                 let (kind, now_ms) = (AlarmKind::WalletUnusable, self.ctx.now_ms());
                 self.alarms.scoped(0).raise(kind, detail.clone(), now_ms);
             }
@@ -292,28 +278,28 @@ impl PayoutDriver {
         }
     }
 
-    /// A slot is used up for good by nothing the ledger knows. Seen often enough, all payouts
-    /// stop: money has left the wallet that these books do not explain.
-    async fn slot_taken(
+    /// Handles a slot that was irreversibly used by a transaction unknown to the ledger. After
+    /// enough observations, pauses all payouts, because unexplained funds have left the wallet.
+    async fn handle_taken_slot(
         &mut self,
         snapshot: &LedgerSnapshot,
         taken: TakenSlot,
-    ) -> Result<PayoutStep, Obstacle> {
+    ) -> Result<PayoutStep, WaitReason> {
         let slot = taken.slot;
         let seen = self.lane.taken.add(&slot);
-        let obstacle = match self.ctx.chain.has_outputs() {
-            true => Obstacle::UnknownSpend { seen },
-            false => Obstacle::SlotTaken { slot, seen },
+        let reason = match self.ctx.chain.has_outputs() {
+            true => WaitReason::UnknownSpend { seen },
+            false => WaitReason::SlotTaken { slot, seen },
         };
-        if seen < self.ctx.config.foreign_sightings {
-            return Err(obstacle);
+        if seen < self.ctx.config.foreign_observations {
+            return Err(reason);
         }
         let now_ms = self.ctx.now_ms();
         self.alarms.raise(taken.kind, taken.detail.clone(), now_ms);
         if snapshot.paused.is_some() {
-            return Err(obstacle);
+            return Err(reason);
         }
-        self.stop_payouts(PausePayouts {
+        self.pause_payouts(PausePayouts {
             paused: true,
             reason: taken.detail,
             unexplained_nonce: taken.unexplained_nonce,
@@ -322,9 +308,9 @@ impl PayoutDriver {
         .await
     }
 
-    /// Stops payouts, and keeps in the books what for: whoever leads next does not stop them again
-    /// for what an operator has accepted.
-    async fn stop_payouts(&self, pause: PausePayouts) -> Result<PayoutStep, Obstacle> {
+    /// Pauses payouts and records the cause in the ledger, so that a later leader does not pause
+    /// again for a cause that an operator has accepted.
+    async fn pause_payouts(&self, pause: PausePayouts) -> Result<PayoutStep, WaitReason> {
         let reason = pause.reason.clone();
         let (before, after) = (PayoutPoint::BeforePause, PayoutPoint::AfterPause);
         self.propose(Proposal {
@@ -338,13 +324,13 @@ impl PayoutDriver {
         Ok(PayoutStep::Stopped { reason })
     }
 
-    /// Gives back what an unsigned payout set aside.
+    /// Releases the funds reserved by an unsigned payout.
     async fn release(
         &mut self,
         payout: &Payout,
         term: u64,
         reason: String,
-    ) -> Result<PayoutStep, Obstacle> {
+    ) -> Result<PayoutStep, WaitReason> {
         let body = Body::ReleasePayout(ReleasePayout {
             is_manual: false,
             payout_id: payout.id,
@@ -352,13 +338,7 @@ impl PayoutDriver {
             term,
         });
         let (before, after) = (PayoutPoint::BeforeRelease, PayoutPoint::AfterRelease);
-        self.propose(Proposal {
-            step: "release_payout",
-            before,
-            after,
-            body,
-        })
-        .await?;
+        self.propose(Proposal { step: "release_payout", before, after, body }).await?;
         tracing::warn!(
             step = "release",
             payout_id = payout.id,
@@ -366,10 +346,7 @@ impl PayoutDriver {
             reason,
             "payout step"
         );
-        Ok(PayoutStep::Released {
-            payout_id: payout.id,
-            reason,
-        })
+        Ok(PayoutStep::Released { payout_id: payout.id, reason })
     }
 
     fn retry_later(&mut self, reason: String) {
@@ -377,9 +354,9 @@ impl PayoutDriver {
         self.lane.retry = Some((at, reason));
     }
 
-    fn check_retry(&mut self) -> Result<(), Obstacle> {
+    fn check_retry(&mut self) -> Result<(), WaitReason> {
         match &self.lane.retry {
-            Some((at, reason)) if Instant::now() < *at => Err(Obstacle::Retrying(reason.clone())),
+            Some((at, reason)) if Instant::now() < *at => Err(WaitReason::Retrying(reason.clone())),
             _ => {
                 self.lane.retry = None;
                 Ok(())
@@ -388,8 +365,9 @@ impl PayoutDriver {
     }
 }
 
-/// Refusals that only say that somebody else, or an earlier try with a lost answer, was first.
-fn is_overtaken(rejection: &raftpool_ledger::Rejection) -> bool {
+/// Returns whether a rejection only means that another command, or an earlier attempt whose
+/// response was lost, was applied first.
+fn is_lost_race(rejection: &raftpool_ledger::Rejection) -> bool {
     use raftpool_ledger::Rejection as R;
     matches!(
         rejection,

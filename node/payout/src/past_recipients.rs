@@ -1,12 +1,12 @@
-//! Whom the wallet paid before this pool used it: evidence of balances that the previous pool paid
-//! without recording it.
+//! Lists the wallet's payments from before this pool used it. They are evidence of balances that
+//! the previous pool paid without recording the payment.
 
 use std::collections::BTreeMap;
 
 use crate::context::Context;
-use crate::obstacle::Obstacle;
+use crate::wait_reason::WaitReason;
 
-/// What the wallet sent before the pool's first payout.
+/// The wallet's payments before the pool's first payout.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct PastPayments {
     /// The known transfers, by recipient.
@@ -15,7 +15,7 @@ pub struct PastPayments {
     pub unexplained_transactions: u64,
 }
 
-/// What the wallet sent to one recipient.
+/// The wallet's payments to one recipient.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct PastRecipient {
     /// The plain address.
@@ -31,15 +31,15 @@ pub struct PastRecipient {
 }
 
 /// Reads the history of this node's own wallet; peers do not serve theirs.
-pub(crate) async fn past_recipients(ctx: &Context) -> Result<PastPayments, Obstacle> {
+pub(crate) async fn past_recipients(ctx: &Context) -> Result<PastPayments, WaitReason> {
     let first_payout =
         ctx.read(|view| view.stored_payout(view.wallet_history()?.first_payout_id))?;
-    let wallet = ctx.chain.wallet.clone().ok_or(Obstacle::NoWallet)?;
-    let tip = ctx.chain.believed_tip().await?;
+    let wallet = ctx.chain.wallet.clone().ok_or(WaitReason::NoWallet)?;
+    let tip = ctx.chain.trusted_tip().await?;
     let ready = crate::chain::PoolWallet::new(ctx.chain.clone(), wallet.clone());
     ready.check_ready(Some(tip.topoheight)).await?;
     let spends = wallet.spends(0).await;
-    let mut spends = spends.map_err(Obstacle::wallet("history"))?;
+    let mut spends = spends.map_err(WaitReason::wallet("history"))?;
     if let Some(first) = first_payout {
         spends.retain(|spend| match first.inputs.is_empty() {
             true => spend.nonce < first.nonce,
@@ -53,19 +53,13 @@ pub(crate) async fn past_recipients(ctx: &Context) -> Result<PastPayments, Obsta
         unexplained_transactions +=
             u64::from(spend.transfers.is_empty() && spend.amount_atomic > 0);
         for transfer in spend.transfers {
-            let recipient = recipients
-                .entry((transfer.address, transfer.data))
-                .or_default();
+            let recipient = recipients.entry((transfer.address, transfer.data)).or_default();
             recipient.total_atomic += u128::from(transfer.amount_atomic);
             recipient.last_atomic = transfer.amount_atomic;
             recipient.last_tx_hash = spend.hash;
         }
     }
-    let named = |((address, data), recipient)| PastRecipient {
-        address,
-        data,
-        ..recipient
-    };
+    let named = |((address, data), recipient)| PastRecipient { address, data, ..recipient };
     Ok(PastPayments {
         recipients: recipients.into_iter().map(named).collect(),
         unexplained_transactions,

@@ -1,18 +1,20 @@
-//! Who is paid by the next payout, and what each one gets: the same code for the driver, which
-//! reserves it, and for a simulation, which only shows it.
+//! Selects the payees and amounts of the next payout, for both the driver and simulations.
 //!
-//! Largest balances come first; half of the suspects while there are any. A balance for which the
-//! day's limit leaves no room is paid in part, if the part reaches the threshold, the miner's own
-//! as well; one that no day reaches is paid by whole days. Who bears the network fee changes what is
-//! sent, and not who is paid: a balance too small for its part of the fee waits also when the pool
-//! bears it, or dust would eat the pool's fees.
+//! The largest balances come first. While there are suspects, a payout takes half of them instead.
+//! A balance that exceeds the remaining daily limit is paid in part if that part reaches both the
+//! pool's and the miner's threshold. If the miner's threshold exceeds the daily limit, the balance
+//! is paid one full daily limit at a time.
+//!
+//! The choice of fee payer changes the amounts sent but not the payees. A balance that is too small
+//! for its share of the fee waits even if the pool pays the fee, as dust would otherwise drain the
+//! pool's fee balance.
 
 mod batch;
 pub(crate) mod claims;
 pub(crate) mod fees;
+pub(crate) mod quarantine;
 pub(crate) mod search;
 pub(crate) mod simulation;
-pub(crate) mod suspicion;
 
 use std::mem::take;
 
@@ -20,34 +22,34 @@ use raftpool_coin::payout::{Input, InputRequest, Selection, WalletErrorKind};
 use raftpool_ledger::StateError;
 use raftpool_ledger::coin::{CoinParams, Currency};
 use raftpool_ledger::command::{Payee, Settings};
-use raftpool_ledger::settings::is_fee_borne_by_pool;
+use raftpool_ledger::settings::pool_pays_network_fee;
 use raftpool_ledger::view::LedgerView;
 
 use crate::chain::PoolWallet;
 use crate::context::Context;
 use crate::driver::snapshot::LedgerSnapshot;
-use crate::obstacle::Obstacle;
 use crate::plan::claims::Claims;
-use crate::plan::fees::{FeeLimits, FeeShares, fee_budget_atomic, share_fee};
+use crate::plan::fees::{FeeLimits, FeeSplit, fee_budget_atomic, split_fee};
+use crate::plan::quarantine::PayeeIsolation;
 use crate::plan::search::{Probe, Search};
-use crate::plan::suspicion::Suspicion;
+use crate::wait_reason::WaitReason;
 
-/// What the ledger allows the next payout.
+/// The ledger's constraints on the next payout.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Rules {
+pub(crate) struct PlanLimits {
     pub(crate) threshold_atomic: u64,
     pub(crate) payees_max: usize,
-    /// What today's payouts may still take; none: all there is.
+    /// The remainder of today's limit, or `None` if unlimited.
     pub(crate) left_today_atomic: Option<u64>,
-    /// What a day's payouts may take in all; 0: all there is.
+    /// The daily payout limit, or 0 if unlimited.
     pub(crate) daily_limit_atomic: u64,
     pub(crate) is_fee_borne_by_pool: bool,
     pub(crate) pool_fees_atomic: u128,
     pub(crate) currency: Currency,
 }
 
-impl Rules {
-    pub(crate) fn of(settings: &Settings, snapshot: &LedgerSnapshot, params: CoinParams) -> Self {
+impl PlanLimits {
+    pub(crate) fn new(settings: &Settings, snapshot: &LedgerSnapshot, params: CoinParams) -> Self {
         let limit = settings.payout_daily_limit_atomic;
         Self {
             threshold_atomic: settings.payout_threshold_atomic.max(1),
@@ -55,7 +57,7 @@ impl Rules {
             left_today_atomic: (limit > 0)
                 .then(|| limit.saturating_sub(snapshot.taken_today_atomic)),
             daily_limit_atomic: limit,
-            is_fee_borne_by_pool: is_fee_borne_by_pool(settings),
+            is_fee_borne_by_pool: pool_pays_network_fee(settings),
             pool_fees_atomic: snapshot.accounts.pool_fees_atomic(),
             currency: params.currency,
         }
@@ -64,7 +66,7 @@ impl Rules {
 
 /// A payout that could be reserved.
 #[derive(Debug, Default, PartialEq)]
-pub(crate) struct Planned {
+pub(crate) struct PayoutPlan {
     pub(crate) payees: Vec<Payee>,
     pub(crate) pool_fee_budget_atomic: u64,
     /// Empty on a chain with nonces.
@@ -73,77 +75,76 @@ pub(crate) struct Planned {
     pub(crate) continues_round: bool,
 }
 
-/// Addresses, each with the amount that would leave its balance.
+/// Addresses, each with the amount to debit from its balance.
 type Candidates = Vec<(String, u64)>;
 
-/// Plans with what this node suspects; it may find an address that no transaction can pay, which
-/// then is left out.
+/// Plans payouts around this node's excluded and suspect payees. Unpayable addresses found while
+/// planning are excluded as well.
 pub(crate) struct Planner<'a> {
     pub(crate) ctx: &'a Context,
-    pub(crate) suspicion: &'a mut Suspicion,
+    pub(crate) isolation: &'a mut PayeeIsolation,
 }
 
 impl Planner<'_> {
-    /// Whom the next payout would pay, and how much would leave each balance.
-    ///
-    /// # Errors
-    /// When nobody may be paid now, with the reason.
-    pub(crate) fn candidates(&mut self, rules: &Rules) -> Result<Vec<(String, u64)>, Obstacle> {
-        let chosen = self.choose(rules, &Claims::default());
-        Ok(chosen
-            .inspect_err(|_| self.suspicion.note_nothing_planned())?
-            .0)
+    /// Returns the payees of the next payout and the amount to debit from each. Fails if no balance
+    /// is currently payable.
+    pub(crate) fn candidates(
+        &mut self,
+        limits: &PlanLimits,
+    ) -> Result<Vec<(String, u64)>, WaitReason> {
+        let chosen = self.choose(limits, &Claims::default());
+        Ok(chosen.inspect_err(|_| self.isolation.record_nothing_planned())?.0)
     }
 
-    /// The candidates, whether others were left out for lack of room, and whether one of those has a
-    /// larger balance than a candidate.
+    /// Returns the candidates, whether others were left out for lack of room, and whether one of
+    /// those has a larger balance than a candidate.
     fn choose(
         &mut self,
-        rules: &Rules,
+        limits: &PlanLimits,
         claims: &Claims,
-    ) -> Result<(Candidates, bool, bool), Obstacle> {
-        let (mut found, is_searching) = match self.suspects(rules, claims)? {
+    ) -> Result<(Candidates, bool, bool), WaitReason> {
+        let (mut found, is_searching) = match self.suspects(limits, claims)? {
             Some(suspects) => (suspects, true),
-            None => (self.largest(rules, claims)?, false),
+            None => (self.largest(limits, claims)?, false),
         };
         let payable = found.len();
-        let has_skipped = batch::fill(&*self.ctx.chain.coin, &mut found, rules.payees_max);
+        let has_skipped = batch::fill(&*self.ctx.chain.coin, &mut found, limits.payees_max);
         let has_more = is_searching || found.len() < payable || !claims.payees.is_empty();
         if found.is_empty() {
-            return Err(Obstacle::NothingPayable);
+            return Err(WaitReason::NothingPayable);
         }
-        let Some(left_atomic) = rules.left_today_atomic else {
+        let Some(left_atomic) = limits.left_today_atomic else {
             return Ok((found, has_more, has_skipped));
         };
         let fitting = self.ctx.read(|view| {
-            fit_into_day(found, left_atomic, |address| {
-                let own_atomic = view.terms(address)?.threshold_atomic;
-                Ok(least_part(rules, own_atomic))
+            fit_within_limit(found, left_atomic, |address| {
+                let own_atomic = view.miner_settings(address)?.threshold_atomic;
+                Ok(min_partial_amount(limits, own_atomic))
             })
         })?;
         if fitting.is_empty() {
-            let limit_atomic = rules.daily_limit_atomic;
-            return Err(Obstacle::DailyLimit {
+            let limit_atomic = limits.daily_limit_atomic;
+            return Err(WaitReason::DailyLimit {
                 left_atomic,
                 limit_atomic,
-                currency: rules.currency,
+                currency: limits.currency,
             });
         }
         Ok((fitting, has_more, has_skipped))
     }
 
-    /// Half of the suspects that may be paid; none when there are no such.
+    /// Returns half of the payable suspects, or `None` if there are none.
     fn suspects(
         &mut self,
-        rules: &Rules,
+        limits: &PlanLimits,
         claims: &Claims,
-    ) -> Result<Option<Vec<(String, u64)>>, Obstacle> {
-        let mut suspects = self.suspicion.suspects();
+    ) -> Result<Option<Vec<(String, u64)>>, WaitReason> {
+        let mut suspects = self.isolation.suspects();
         suspects.retain(|address| !claims.payees.contains(address));
         if suspects.is_empty() {
             return Ok(None);
         }
-        let threshold = rules.threshold_atomic;
+        let threshold = limits.threshold_atomic;
         let mut found = self.ctx.read(|view| {
             let mut found = Vec::new();
             for address in suspects {
@@ -154,27 +155,32 @@ impl Planner<'_> {
             Ok(found)
         })?;
         if found.is_empty() {
-            self.suspicion.drop_suspects();
+            self.isolation.drop_suspects();
             return Ok(None);
         }
         found.sort_by(|a, b| b.1.cmp(&a.1).then_with(|| a.0.cmp(&b.0)));
-        found.truncate(found.len().div_ceil(2).min(rules.payees_max));
+        found.truncate(found.len().div_ceil(2).min(limits.payees_max));
         Ok(Some(found))
     }
 
-    /// The largest payable balances: more than fit into a payout, if there are that many.
-    fn largest(&mut self, rules: &Rules, claims: &Claims) -> Result<Vec<(String, u64)>, Obstacle> {
-        let left_out = self.suspicion.excluded().len();
-        let mut limit = rules.payees_max + left_out + claims.payees.len() + batch::SKIPPED_MAX;
+    /// Returns the largest payable balances, including more than fit into a payout if there are
+    /// that many.
+    fn largest(
+        &mut self,
+        limits: &PlanLimits,
+        claims: &Claims,
+    ) -> Result<Vec<(String, u64)>, WaitReason> {
+        let excluded = self.isolation.excluded().len();
+        let mut limit = limits.payees_max + excluded + claims.payees.len() + batch::SKIPPED_MAX;
         loop {
             let disabled = &self.ctx.config.disabled_gateways;
             let mut found = self
                 .ctx
-                .read(|view| view.payable_without(disabled, rules.threshold_atomic, limit))?;
+                .read(|view| view.payable_without(disabled, limits.threshold_atomic, limit))?;
             let is_complete = found.len() < limit;
-            found.retain(|(address, _)| self.suspicion.admit(&self.ctx.chain, address));
+            found.retain(|(address, _)| self.isolation.admit(&self.ctx.chain, address));
             found.retain(|(address, _)| !claims.payees.contains(address));
-            if is_complete || found.len() > rules.payees_max {
+            if is_complete || found.len() > limits.payees_max {
                 return Ok(found);
             }
             // Any number of addresses may be unpayable, and they must not hide other balances.
@@ -182,58 +188,56 @@ impl Planner<'_> {
         }
     }
 
-    /// The next payout, with a fee budget that the wallet's estimate fits into.
+    /// Plans the next payout with a fee budget that covers the wallet's estimate.
     ///
     /// # Errors
-    /// When nobody may be paid now, the wallet does not answer, or the fee is too much for
-    /// everyone or for the pool that shall bear it.
+    ///
+    /// Fails if no balance is payable, the wallet does not respond, or the fee is too high for
+    /// every payee or for the pool when it pays the fee.
     pub(crate) async fn plan(
         &mut self,
-        rules: &Rules,
+        limits: &PlanLimits,
         wallet: &PoolWallet,
         attempts: &[Claims],
-    ) -> Result<Planned, Obstacle> {
-        let mut planned = Err(Obstacle::NothingPayable);
+    ) -> Result<PayoutPlan, WaitReason> {
+        let mut planned = Err(WaitReason::NothingPayable);
         for claims in attempts {
-            planned = self.plan_affordable(rules, wallet, claims).await;
-            if !matches!(
-                planned,
-                Err(Obstacle::FundsLocked | Obstacle::NothingPayable)
-            ) {
+            planned = self.plan_affordable(limits, wallet, claims).await;
+            if !matches!(planned, Err(WaitReason::FundsLocked | WaitReason::NothingPayable)) {
                 break;
             }
         }
         match &planned {
-            Ok(_) => self.suspicion.has_cancelled_payees = false,
-            Err(Obstacle::FundsLocked) => {}
-            Err(obstacle) if obstacle.is_rest() => self.suspicion.note_nothing_planned(),
+            Ok(_) => self.isolation.has_cancelled_payees = false,
+            Err(WaitReason::FundsLocked) => {}
+            Err(reason) if reason.is_idle() => self.isolation.record_nothing_planned(),
             Err(_) => {}
         }
         planned
     }
 
-    /// A payee that needs its own transaction may be unable to bear the whole fee, while smaller balances
-    /// can share one. It is then passed over (promise P9).
+    /// Plans a payout, skipping any payee that needs its own transaction but cannot afford the
+    /// whole fee, since smaller balances may still be able to share one (guarantee P9).
     async fn plan_affordable(
         &mut self,
-        rules: &Rules,
+        limits: &PlanLimits,
         wallet: &PoolWallet,
         claims: &Claims,
-    ) -> Result<Planned, Obstacle> {
-        let mut planned = self.plan_within(rules, wallet, claims).await;
-        let may_share = rules.payees_max > 1 && self.suspicion.suspects().is_empty();
+    ) -> Result<PayoutPlan, WaitReason> {
+        let mut planned = self.plan_within(limits, wallet, claims).await;
+        let may_share = limits.payees_max > 1 && self.isolation.suspects().is_empty();
         let mut rest = claims.clone();
         for _ in 0..batch::SKIPPED_MAX {
-            if !may_share || !matches!(planned, Err(Obstacle::FeesTooHigh { .. })) {
+            if !may_share || !matches!(planned, Err(WaitReason::FeesTooHigh { .. })) {
                 break;
             }
-            let (candidates, ..) = self.choose(rules, &rest)?;
+            let (candidates, ..) = self.choose(limits, &rest)?;
             let [(address, _)] = &candidates[..] else {
                 break;
             };
             rest.payees.insert(address.clone());
-            match self.plan_within(rules, wallet, &rest).await {
-                Err(Obstacle::NothingPayable) => break,
+            match self.plan_within(limits, wallet, &rest).await {
+                Err(WaitReason::NothingPayable) => break,
                 result => planned = result,
             }
         }
@@ -242,50 +246,43 @@ impl Planner<'_> {
 
     async fn plan_within(
         &mut self,
-        rules: &Rules,
+        limits: &PlanLimits,
         wallet: &PoolWallet,
         claims: &Claims,
-    ) -> Result<Planned, Obstacle> {
-        let (mut candidates, mut has_more, has_skipped) = self.choose(rules, claims)?;
+    ) -> Result<PayoutPlan, WaitReason> {
+        let (mut candidates, mut has_more, has_skipped) = self.choose(limits, claims)?;
         let mut inputs = Vec::new();
-        // Each round has either more inputs, which raise the fee, or a smaller total.
+        // Each iteration has either more inputs, which raise the fee, or a smaller total.
         loop {
             let chosen = candidates.len();
-            let planned = self.price(rules, wallet, &mut candidates, &inputs).await?;
+            let planned = self.price(limits, wallet, &mut candidates, &inputs).await?;
             if !self.ctx.chain.has_outputs() {
                 return Ok(planned);
             }
-            // The balances after one that is too small for its fee are smaller still.
+            // Balances ranked below one that is too small for its fee are smaller still.
             has_more &= candidates.len() == chosen || has_skipped;
             let budget_atomic = planned.pool_fee_budget_atomic;
             let debits = candidates.iter().map(|(_, amount)| *amount);
             let amount_atomic = debits.fold(budget_atomic, u64::saturating_add);
-            let request = InputRequest {
-                amount_atomic,
-                anchor: claims.anchor,
-                taken: &claims.inputs,
-            };
+            let request =
+                InputRequest { amount_atomic, anchor: claims.anchor, taken: &claims.inputs };
             match wallet.select_inputs(request).await? {
                 Selection::Inputs(more) if more.len() > inputs.len() => inputs = more,
                 Selection::Inputs(inputs) => {
-                    return Ok(Planned {
-                        inputs,
-                        continues_round: has_more,
-                        ..planned
-                    });
+                    return Ok(PayoutPlan { inputs, continues_round: has_more, ..planned });
                 }
                 Selection::Short { spendable_atomic } => {
                     let left_atomic = spendable_atomic.saturating_sub(budget_atomic);
                     candidates = self.ctx.read(|view| {
-                        fit_into_day(candidates, left_atomic, |address| {
+                        fit_within_limit(candidates, left_atomic, |address| {
                             Ok(view
-                                .terms(address)?
+                                .miner_settings(address)?
                                 .threshold_atomic
-                                .max(rules.threshold_atomic))
+                                .max(limits.threshold_atomic))
                         })
                     })?;
                     if candidates.is_empty() || spendable_atomic >= amount_atomic {
-                        return Err(Obstacle::FundsLocked);
+                        return Err(WaitReason::FundsLocked);
                     }
                     has_more = true;
                 }
@@ -293,103 +290,96 @@ impl Planner<'_> {
         }
     }
 
-    /// Shares the fee, and removes the candidates that cannot afford it.
+    /// Splits the fee, and removes the candidates that cannot afford their share.
     async fn price(
         &mut self,
-        rules: &Rules,
+        plan_limits: &PlanLimits,
         wallet: &PoolWallet,
         candidates: &mut Vec<(String, u64)>,
         inputs: &[Input],
-    ) -> Result<Planned, Obstacle> {
+    ) -> Result<PayoutPlan, WaitReason> {
         let limits = FeeLimits {
             headroom_percent: self.ctx.config.fee_headroom_percent,
             share_max_percent: self.ctx.config.fee_share_max_percent,
             budget_percent: self.ctx.config.fee_budget_percent,
-            available_atomic: match rules.is_fee_borne_by_pool {
-                true => rules.pool_fees_atomic,
+            available_atomic: match plan_limits.is_fee_borne_by_pool {
+                true => plan_limits.pool_fees_atomic,
                 false => u128::MAX,
             },
         };
         let mut fee_atomic = 0;
         while !candidates.is_empty() {
             fee_atomic = self.estimate(wallet, candidates, inputs).await?;
-            match share_fee(candidates, fee_atomic, limits) {
-                FeeShares::Pay(payees) => return bear(rules, payees),
-                FeeShares::Fewer(keep) => candidates.truncate(keep),
+            match split_fee(candidates, fee_atomic, limits) {
+                FeeSplit::Pay(payees) => return assign_fee(plan_limits, payees),
+                FeeSplit::Fewer(keep) => candidates.truncate(keep),
             }
         }
-        Err(Obstacle::FeesTooHigh {
-            fee_atomic,
-            currency: rules.currency,
-        })
+        Err(WaitReason::FeesTooHigh { fee_atomic, currency: plan_limits.currency })
     }
 
-    /// The wallet's estimate. After repeated failures the candidates are probed, so that the next plan
-    /// omits those that cause them.
+    /// Returns the wallet's fee estimate. After repeated failures, probes the candidates so that
+    /// the next plan omits those that cause them.
     async fn estimate(
         &mut self,
         wallet: &PoolWallet,
         candidates: &[(String, u64)],
         inputs: &[Input],
-    ) -> Result<u64, Obstacle> {
-        let failed = Obstacle::wallet("estimate fee");
-        if let Some(error) = self.suspicion.estimates.due() {
-            let probe = Probe {
-                ctx: self.ctx,
-                wallet,
-                payout: None,
-            };
-            let mut search = take(&mut self.suspicion.estimates);
-            let finding = search.run(probe, candidates, self.suspicion).await?;
+    ) -> Result<u64, WaitReason> {
+        let failed = WaitReason::wallet("estimate fee");
+        if let Some(error) = self.isolation.estimates.due() {
+            let probe = Probe { ctx: self.ctx, wallet, payout: None };
+            let mut search = take(&mut self.isolation.estimates);
+            let finding = search.run(probe, candidates, self.isolation).await?;
             tracing::info!(?finding, "probed the payees");
-            self.suspicion.estimates = search;
+            self.isolation.estimates = search;
             return Err(failed(error));
         }
         let estimate = wallet.estimate(candidates, inputs).await;
-        let search = &mut self.suspicion.estimates;
+        let search = &mut self.isolation.estimates;
         match &estimate {
             Ok(_) => *search = Search::default(),
             Err(error) if error.kind == WalletErrorKind::Unreachable => {}
             Err(error) => {
-                search.note_failure(error, self.ctx.config.builds_max);
+                search.record_failure(error, self.ctx.config.builds_max);
             }
         }
         estimate.map_err(failed)
     }
 }
 
-/// A miner's balance, if it may be paid by its own terms.
+/// Returns a miner's balance if it reaches the thresholds and is not on hold.
 fn payable_balance(
     view: &LedgerView<'_>,
     address: &str,
     threshold_atomic: u64,
 ) -> Result<Option<u64>, StateError> {
-    let terms = view.terms(address)?;
+    let terms = view.miner_settings(address)?;
     let miner = view.miner(address)?;
     let balance = miner.map_or(0, |miner| miner.balance_atomic);
-    let least = terms.threshold_atomic.max(threshold_atomic);
-    Ok((terms.hold.is_none() && balance >= least).then_some(balance))
+    let minimum = terms.threshold_atomic.max(threshold_atomic);
+    Ok((terms.hold.is_none() && balance >= minimum).then_some(balance))
 }
 
-/// The least part of a balance that is sent: what the miner wants to wait for, or the whole limit
-/// of a day when that is less.
-fn least_part(rules: &Rules, own_atomic: u64) -> u64 {
-    let reachable_atomic = own_atomic.min(rules.daily_limit_atomic);
-    reachable_atomic.max(rules.threshold_atomic)
+/// Returns the minimum partial payment: the miner's threshold capped at the daily limit, and at
+/// least the pool's threshold.
+fn min_partial_amount(limits: &PlanLimits, own_atomic: u64) -> u64 {
+    let reachable_atomic = own_atomic.min(limits.daily_limit_atomic);
+    reachable_atomic.max(limits.threshold_atomic)
 }
 
-/// Takes the candidates in their order as long as the day has room; one for which there is not
-/// enough is paid in part, if the part reaches the least one.
-fn fit_into_day(
+/// Takes candidates in order while `left_atomic` lasts. One that does not fit is paid in part if
+/// the part reaches its minimum.
+fn fit_within_limit(
     candidates: Vec<(String, u64)>,
     mut left_atomic: u64,
-    least_part: impl Fn(&str) -> Result<u64, StateError>,
+    min_partial_amount: impl Fn(&str) -> Result<u64, StateError>,
 ) -> Result<Vec<(String, u64)>, StateError> {
     let mut fitting = Vec::new();
     for (address, balance_atomic) in candidates {
         let amount_atomic = balance_atomic.min(left_atomic);
         let is_whole = amount_atomic == balance_atomic;
-        if is_whole || amount_atomic >= least_part(&address)? {
+        if is_whole || amount_atomic >= min_partial_amount(&address)? {
             left_atomic -= amount_atomic;
             fitting.push((address, amount_atomic));
         }
@@ -397,31 +387,24 @@ fn fit_into_day(
     Ok(fitting)
 }
 
-/// Lets the pool bear the fee where it shall. It never falls to the payees because the pool has
-/// too little: they were promised their whole balance.
-fn bear(rules: &Rules, mut payees: Vec<Payee>) -> Result<Planned, Obstacle> {
-    if !rules.is_fee_borne_by_pool {
-        return Ok(Planned {
-            payees,
-            ..Planned::default()
-        });
+/// Charges the fee to the pool if so configured. If the pool cannot cover it, this fails instead of
+/// charging the payees, who were promised their whole balance.
+fn assign_fee(limits: &PlanLimits, mut payees: Vec<Payee>) -> Result<PayoutPlan, WaitReason> {
+    if !limits.is_fee_borne_by_pool {
+        return Ok(PayoutPlan { payees, ..PayoutPlan::default() });
     }
     let budget_atomic = fee_budget_atomic(&payees);
-    if u128::from(budget_atomic) > rules.pool_fees_atomic {
-        return Err(Obstacle::PoolFeesTooLow {
+    if u128::from(budget_atomic) > limits.pool_fees_atomic {
+        return Err(WaitReason::PoolFeesTooLow {
             budget_atomic,
-            pool_fees_atomic: rules.pool_fees_atomic,
-            currency: rules.currency,
+            pool_fees_atomic: limits.pool_fees_atomic,
+            currency: limits.currency,
         });
     }
     for payee in &mut payees {
         payee.transfer_atomic = payee.debit_atomic;
     }
-    Ok(Planned {
-        payees,
-        pool_fee_budget_atomic: budget_atomic,
-        ..Planned::default()
-    })
+    Ok(PayoutPlan { payees, pool_fee_budget_atomic: budget_atomic, ..PayoutPlan::default() })
 }
 
 #[cfg(test)]
@@ -430,9 +413,7 @@ mod tests {
 
     fn candidates(balances: &[u64]) -> Vec<(String, u64)> {
         let named = balances.iter().enumerate();
-        named
-            .map(|(number, balance)| (format!("miner-{number}"), *balance))
-            .collect()
+        named.map(|(number, balance)| (format!("miner-{number}"), *balance)).collect()
     }
 
     fn amounts(fitting: Vec<(String, u64)>) -> Vec<u64> {
@@ -440,9 +421,9 @@ mod tests {
     }
 
     #[test]
-    fn what_does_not_fit_into_the_day_is_paid_in_part_or_waits() {
+    fn balance_over_daily_limit_is_paid_partially_or_waits() {
         let fit = |left| {
-            let fitting = fit_into_day(candidates(&[900, 500, 300]), left, |_| Ok(100));
+            let fitting = fit_within_limit(candidates(&[900, 500, 300]), left, |_| Ok(100));
             amounts(fitting.unwrap())
         };
         assert_eq!(fit(1_700), [900, 500, 300]);
@@ -453,8 +434,8 @@ mod tests {
     }
 
     #[test]
-    fn a_part_reaches_the_threshold_of_the_miner_as_far_as_a_day_does() {
-        let rules = Rules {
+    fn partial_minimum_is_miner_threshold_capped_by_daily_limit() {
+        let limits = PlanLimits {
             threshold_atomic: 100,
             payees_max: 1,
             left_today_atomic: Some(1),
@@ -463,18 +444,14 @@ mod tests {
             currency: CoinParams::DEFAULT.currency,
             pool_fees_atomic: 0,
         };
-        let least = [0, 99, 500, 1_001].map(|own| least_part(&rules, own));
-        assert_eq!(least, [100, 100, 500, 1_000]);
+        let minimum = [0, 99, 500, 1_001].map(|own| min_partial_amount(&limits, own));
+        assert_eq!(minimum, [100, 100, 500, 1_000]);
     }
 
     #[test]
-    fn the_pool_bears_the_fee_only_when_it_can() {
-        let payees = vec![Payee {
-            address: "a".into(),
-            debit_atomic: 500,
-            transfer_atomic: 460,
-        }];
-        let rules = |pool_fees_atomic| Rules {
+    fn pool_pays_fee_only_if_its_balance_covers_it() {
+        let payees = vec![Payee { address: "a".into(), debit_atomic: 500, transfer_atomic: 460 }];
+        let limits = |pool_fees_atomic| PlanLimits {
             threshold_atomic: 1,
             payees_max: 1,
             left_today_atomic: None,
@@ -483,16 +460,10 @@ mod tests {
             currency: CoinParams::DEFAULT.currency,
             pool_fees_atomic,
         };
-        let planned = bear(&rules(40), payees.clone()).unwrap();
+        let planned = assign_fee(&limits(40), payees.clone()).unwrap();
         assert_eq!(planned.pool_fee_budget_atomic, 40);
         assert_eq!(planned.payees[0].transfer_atomic, 500);
-        let too_low = bear(&rules(39), payees).unwrap_err();
-        assert!(matches!(
-            too_low,
-            Obstacle::PoolFeesTooLow {
-                budget_atomic: 40,
-                ..
-            }
-        ));
+        let too_low = assign_fee(&limits(39), payees).unwrap_err();
+        assert!(matches!(too_low, WaitReason::PoolFeesTooLow { budget_atomic: 40, .. }));
     }
 }

@@ -1,4 +1,4 @@
-//! The control loops as one service: started, asked and stopped together.
+//! Starts, monitors and stops the control loops as one service.
 
 use std::sync::Arc;
 
@@ -11,7 +11,7 @@ use tokio::sync::watch;
 use crate::chain::Chain;
 use crate::chain::wallet_watch::WalletWatch;
 use crate::context::Context;
-use crate::control_loop::Running;
+use crate::control_loop::LoopHandle;
 use crate::credits::{CreditRunner, CreditStep};
 use crate::driver::PayoutDriver;
 use crate::metrics::Metrics;
@@ -21,15 +21,14 @@ use crate::settler::BlockSettler;
 use crate::status::{BlockStep, PayoutStep, ScanStep, ServiceStatus};
 use crate::{PayoutConfig, StepHook};
 
-/// Everything the service works with.
-pub struct PayoutParts {
+/// Dependencies of the payout service.
+pub struct PayoutDeps {
     /// The replicated ledger.
     pub cluster: Arc<dyn Cluster>,
     /// Wall-clock time.
     pub clock: Arc<dyn Clock>,
     /// The chain and the wallets.
     pub coin: PayoutCoin,
-    /// Where the metrics are registered.
     pub registry: Registry,
     /// Called around every externally visible action.
     pub step_hook: Option<StepHook>,
@@ -38,57 +37,53 @@ pub struct PayoutParts {
 /// The service cannot be started.
 #[derive(Debug, thiserror::Error)]
 pub enum StartError {
-    /// A value of the configuration makes no sense.
+    /// A configuration value is invalid.
     #[error("invalid payout configuration: {field} {problem}")]
     Config {
-        /// Which value.
         field: &'static str,
-        /// What would be right.
+        /// The violated constraint.
         problem: &'static str,
     },
-    /// The metrics could not be registered, because they are registered already.
+    /// The metrics are already registered.
     #[error("cannot register the payout metrics")]
     Metrics(#[source] prometheus::Error),
 }
 
-/// The running control loops. They act only while this node leads.
+/// The running control loops. They act only while this node is the leader.
 pub struct PayoutService {
-    blocks: Running<BlockStep>,
-    payouts: Running<PayoutStep>,
-    scans: Running<ScanStep>,
-    credits: Running<CreditStep>,
+    blocks: LoopHandle<BlockStep>,
+    payouts: LoopHandle<PayoutStep>,
+    scans: LoopHandle<ScanStep>,
+    credits: LoopHandle<CreditStep>,
     wallet: WalletWatch,
     queries: PayoutQueries,
     stop: watch::Sender<bool>,
 }
 
 impl PayoutService {
-    /// Starts the control loops on the present tokio runtime.
-    ///
-    /// # Errors
-    /// When the configuration makes no sense or the metrics are registered already.
-    pub fn start(config: PayoutConfig, parts: PayoutParts) -> Result<Self, StartError> {
-        let ctx = Arc::new(Context::new(config, parts)?);
+    /// Starts the control loops on the current tokio runtime.
+    pub fn start(config: PayoutConfig, deps: PayoutDeps) -> Result<Self, StartError> {
+        let ctx = Arc::new(Context::new(config, deps)?);
         let (stop, stopped) = watch::channel(false);
-        let mut insight = None;
+        let mut driver_view = None;
         let driver = |ctx, alarms| {
             let driver = PayoutDriver::new(ctx, alarms);
-            insight = Some(driver.insight());
+            driver_view = Some(driver.driver_view());
             driver
         };
-        let payouts = Running::start(&ctx, stopped.clone(), driver);
+        let payouts = LoopHandle::start(&ctx, stopped.clone(), driver);
         Ok(Self {
-            blocks: Running::start(&ctx, stopped.clone(), BlockSettler::new),
+            blocks: LoopHandle::start(&ctx, stopped.clone(), BlockSettler::new),
             payouts,
-            scans: Running::start(&ctx, stopped.clone(), Scanner::new),
-            credits: Running::start(&ctx, stopped.clone(), CreditRunner::new),
+            scans: LoopHandle::start(&ctx, stopped.clone(), Scanner::new),
+            credits: LoopHandle::start(&ctx, stopped.clone(), CreditRunner::new),
             wallet: WalletWatch::start(&ctx, stopped),
-            queries: PayoutQueries::new(ctx, insight.unwrap_or_default()),
+            queries: PayoutQueries::new(ctx, driver_view.unwrap_or_default()),
             stop,
         })
     }
 
-    /// What each control loop did last, and every alarm that stands.
+    /// Returns each control loop's latest steps and all active alarms.
     pub fn status(&self) -> ServiceStatus {
         let (blocks, blocks_acted) = self.blocks.steps();
         let (payouts, payouts_acted) = self.payouts.steps();
@@ -113,35 +108,35 @@ impl PayoutService {
         }
     }
 
-    /// Questions about payouts that outlive a look at the service.
+    /// Returns a query handle that does not borrow the service.
     pub fn queries(&self) -> PayoutQueries {
         self.queries.clone()
     }
 
-    /// Stops the control loops. A step under way is abandoned, which is as safe as a crash.
+    /// Stops the control loops. A step in progress is cancelled, which is as safe as a crash.
     pub async fn shutdown(self) {
         self.stop.send_replace(true);
-        self.blocks.ended().await;
-        self.payouts.ended().await;
-        self.scans.ended().await;
-        self.credits.ended().await;
-        self.wallet.ended().await;
+        self.blocks.join().await;
+        self.payouts.join().await;
+        self.scans.join().await;
+        self.credits.join().await;
+        self.wallet.join().await;
     }
 }
 
 impl Context {
     /// Checks the configuration and registers the metrics.
-    pub fn new(config: PayoutConfig, parts: PayoutParts) -> Result<Self, StartError> {
+    pub fn new(config: PayoutConfig, deps: PayoutDeps) -> Result<Self, StartError> {
         config.validate()?;
-        let metrics = Metrics::register(&parts.registry)?;
+        let metrics = Metrics::register(&deps.registry)?;
         Ok(Self {
-            chain: Arc::new(Chain::new(parts.coin, config.clone())),
+            chain: Arc::new(Chain::new(deps.coin, config.clone())),
             config,
-            cluster: parts.cluster,
-            clock: parts.clock,
-            hook: parts.step_hook,
+            cluster: deps.cluster,
+            clock: deps.clock,
+            hook: deps.step_hook,
             metrics,
-            looked_up_to: Mutex::default(),
+            scanned_up_to: Mutex::default(),
         })
     }
 }

@@ -1,4 +1,4 @@
-//! What the control loops did last, for the API, the log and the operator.
+//! The latest steps of the control loops, as reported to the API and the log.
 
 use std::fmt;
 
@@ -7,50 +7,39 @@ use raftpool_ledger::coin::Currency;
 use crate::Alarm;
 use crate::control_loop::Step;
 
-/// What one look at the found blocks led to.
+/// The result of one step of the block settler.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum BlockStep {
-    /// Another node is in charge.
+    /// This node is not the leader.
     NotLeading,
     /// Every found block is final.
     NothingMaturing,
-    /// Blocks wait for stability.
+    /// Blocks are waiting to become stable.
     Maturing {
-        /// How many are not final.
+        /// Number of blocks that are not final.
         blocks: usize,
     },
-    /// Something is in the way.
+    /// The step is blocked for this reason.
     Waiting(String),
-    /// A block was settled.
     Settled {
-        /// Its hash.
         hash: String,
-        /// What the chain paid.
         amount_atomic: u64,
-        /// The currency of the amount.
         currency: Currency,
     },
-    /// Some more miners got their part of a settled block.
+    /// Part of a settled block was distributed to its miners.
     Distributed {
-        /// Its hash.
         hash: String,
     },
-    /// A block was orphaned.
     Orphaned {
-        /// Its hash.
         hash: String,
-        /// Why.
         reason: String,
     },
 }
 
 impl BlockStep {
-    /// Whether anything was changed, so that another look is worth while at once.
+    /// Returns whether the step changed anything, in which case the next step runs immediately.
     pub fn acted(&self) -> bool {
-        matches!(
-            self,
-            Self::Settled { .. } | Self::Distributed { .. } | Self::Orphaned { .. }
-        )
+        matches!(self, Self::Settled { .. } | Self::Distributed { .. } | Self::Orphaned { .. })
     }
 }
 
@@ -61,11 +50,9 @@ impl fmt::Display for BlockStep {
             Self::NothingMaturing => write!(f, "all found blocks are final"),
             Self::Maturing { blocks } => write!(f, "{blocks} blocks are waiting to become stable"),
             Self::Waiting(reason) => write!(f, "waiting: {reason}"),
-            Self::Settled {
-                hash,
-                amount_atomic,
-                currency,
-            } => write!(f, "settled {hash}: {}", currency.amount(*amount_atomic)),
+            Self::Settled { hash, amount_atomic, currency } => {
+                write!(f, "settled {hash}: {}", currency.amount(*amount_atomic))
+            }
             Self::Distributed { hash } => write!(f, "distributed part of {hash}"),
             Self::Orphaned { hash, reason } => write!(f, "orphaned {hash}: {reason}"),
         }
@@ -82,57 +69,38 @@ impl Step for BlockStep {
     }
 }
 
-/// What one look at the payouts led to.
+/// The result of one step of the payout driver.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum PayoutStep {
-    /// Another node is in charge.
+    /// This node is not the leader.
     NotLeading,
-    /// There is nothing to do, or something is in the way.
+    /// The driver is idle or blocked for this reason.
     Waiting(String),
-    /// Balances were set aside.
-    Reserved {
-        /// The payout.
-        payout_id: u64,
-    },
+    /// Balances were reserved for a payout.
+    Reserved { payout_id: u64 },
     /// Signed bytes were stored.
-    Signed {
-        /// The payout.
-        payout_id: u64,
-        /// The transaction.
-        tx_hash: String,
-    },
+    Signed { payout_id: u64, tx_hash: String },
     /// Stored bytes were sent.
     Sent {
-        /// The payout.
         payout_id: u64,
-        /// The transaction.
         tx_hash: String,
-        /// What the daemons said of it.
-        answer: String,
+        /// The daemons' response.
+        response: String,
     },
     /// A payout is final.
     Confirmed {
-        /// The payout.
         payout_id: u64,
         /// The transaction that was executed.
         tx_hash: String,
     },
-    /// An unsigned payout was undone, to be planned anew.
-    Released {
-        /// The payout.
-        payout_id: u64,
-        /// Why.
-        reason: String,
-    },
-    /// All payouts were stopped; an operator has to look.
-    Stopped {
-        /// Why.
-        reason: String,
-    },
+    /// An unsigned payout was cancelled and will be planned again.
+    Released { payout_id: u64, reason: String },
+    /// All payouts were paused and need an operator's attention.
+    Stopped { reason: String },
 }
 
 impl PayoutStep {
-    /// Whether anything was changed, so that another look is worth while at once.
+    /// Returns whether the step changed anything, in which case the next step runs immediately.
     pub fn acted(&self) -> bool {
         !matches!(self, Self::NotLeading | Self::Waiting(_))
     }
@@ -147,12 +115,8 @@ impl fmt::Display for PayoutStep {
             Self::Signed { payout_id, tx_hash } => {
                 write!(f, "stored {tx_hash} for payout {payout_id}")
             }
-            Self::Sent {
-                payout_id,
-                tx_hash,
-                answer,
-            } => {
-                write!(f, "sent {tx_hash} of payout {payout_id}: {answer}")
+            Self::Sent { payout_id, tx_hash, response } => {
+                write!(f, "sent {tx_hash} of payout {payout_id}: {response}")
             }
             Self::Confirmed { payout_id, tx_hash } => {
                 write!(f, "payout {payout_id} is confirmed by {tx_hash}")
@@ -175,41 +139,28 @@ impl Step for PayoutStep {
     }
 }
 
-/// What one look at the network's stable blocks led to.
+/// The result of one step of the scanner.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ScanStep {
-    /// Another node is in charge.
+    /// This node is not the leader.
     NotLeading,
     /// The next sample is not complete yet.
     UpToDate {
-        /// The newest block that was looked at; none before the first.
+        /// The last topoheight scanned, or `None` before the first scan.
         topoheight: Option<u64>,
     },
-    /// Something is in the way.
+    /// The step is blocked for this reason.
     Waiting(String),
-    /// A block was reported that pays the pool and is not in its books.
-    Reported {
-        /// Its hash.
-        hash: String,
-        /// What the chain paid for it.
-        amount_atomic: u64,
-        /// The currency of the amount.
-        currency: Currency,
-    },
-    /// An orphaned block is followed again, because the chain pays it.
-    Reopened {
-        /// Its hash.
-        hash: String,
-    },
+    /// A block that pays the pool but is not in the ledger was reported.
+    Reported { hash: String, amount_atomic: u64, currency: Currency },
+    /// An orphaned block was reopened because the chain paid it.
+    Reopened { hash: String },
     /// A sample was published.
     Published {
-        /// Its first block.
         first_topoheight: u64,
-        /// Its last block.
         last_topoheight: u64,
-        /// The fees of its blocks.
+        /// The total transaction fees of the sampled blocks.
         fees_atomic: u64,
-        /// The currency of the amount.
         currency: Currency,
     },
 }
@@ -217,10 +168,7 @@ pub enum ScanStep {
 impl ScanStep {
     /// Whether anything was changed, so that another look is worth while at once.
     pub fn acted(&self) -> bool {
-        matches!(
-            self,
-            Self::Reported { .. } | Self::Reopened { .. } | Self::Published { .. }
-        )
+        matches!(self, Self::Reported { .. } | Self::Reopened { .. } | Self::Published { .. })
     }
 }
 
@@ -239,26 +187,15 @@ impl fmt::Display for ScanStep {
         match self {
             Self::NotLeading => write!(f, "another node is the leader"),
             Self::UpToDate { topoheight: None } => write!(f, "no blocks scanned yet"),
-            Self::UpToDate {
-                topoheight: Some(topoheight),
-            } => write!(f, "scanned all blocks up to topoheight {topoheight}"),
+            Self::UpToDate { topoheight: Some(topoheight) } => {
+                write!(f, "scanned all blocks up to topoheight {topoheight}")
+            }
             Self::Waiting(reason) => write!(f, "waiting: {reason}"),
-            Self::Reported {
-                hash,
-                amount_atomic,
-                currency,
-            } => write!(
-                f,
-                "reported stray block {hash}: {}",
-                currency.amount(*amount_atomic)
-            ),
+            Self::Reported { hash, amount_atomic, currency } => {
+                write!(f, "reported stray block {hash}: {}", currency.amount(*amount_atomic))
+            }
             Self::Reopened { hash } => write!(f, "reopened orphaned block {hash}"),
-            Self::Published {
-                first_topoheight,
-                last_topoheight,
-                fees_atomic,
-                currency,
-            } => write!(
+            Self::Published { first_topoheight, last_topoheight, fees_atomic, currency } => write!(
                 f,
                 "published {} in fees for topoheights {first_topoheight} to {last_topoheight}",
                 currency.amount(*fees_atomic)
@@ -267,32 +204,31 @@ impl fmt::Display for ScanStep {
     }
 }
 
-/// A step and when it was taken.
+/// A step and the time at which it was taken.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Last<T> {
-    /// What was done.
+pub struct StepRecord<T> {
     pub step: T,
-    /// When, in milliseconds since the Unix epoch.
+    /// Milliseconds since the Unix epoch.
     pub at_ms: u64,
 }
 
 /// A snapshot of the control loops.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ServiceStatus {
-    /// Whether all control loops run; false after a shutdown or a fault in the program.
+    /// Whether all control loops are running. False after a shutdown or a panic.
     pub running: bool,
-    /// What the block settler did last; none before its first look.
-    pub blocks: Option<Last<BlockStep>>,
-    /// The newest action on a block since the start.
-    pub blocks_acted: Option<Last<BlockStep>>,
-    /// What the driver of payouts did last; none before its first look.
-    pub payouts: Option<Last<PayoutStep>>,
-    /// The newest action on a payout since the start.
-    pub payouts_acted: Option<Last<PayoutStep>>,
-    /// What the scanner of the network's blocks did last; none before its first look.
-    pub scans: Option<Last<ScanStep>>,
-    /// The newest sample or report since the start.
-    pub scans_acted: Option<Last<ScanStep>>,
-    /// Everything an operator must look at.
+    /// The block settler's latest step, if any.
+    pub blocks: Option<StepRecord<BlockStep>>,
+    /// The latest action on a block since startup.
+    pub blocks_acted: Option<StepRecord<BlockStep>>,
+    /// The payout driver's latest step, if any.
+    pub payouts: Option<StepRecord<PayoutStep>>,
+    /// The latest action on a payout since startup.
+    pub payouts_acted: Option<StepRecord<PayoutStep>>,
+    /// The scanner's latest step, if any.
+    pub scans: Option<StepRecord<ScanStep>>,
+    /// The latest sample or report since startup.
+    pub scans_acted: Option<StepRecord<ScanStep>>,
+    /// All active alarms.
     pub alarms: Vec<Alarm>,
 }

@@ -1,29 +1,31 @@
-//! What the wallet holds beyond the ledger's accounts, which is the most that a deposit can be.
+//! Computes the wallet's balance in excess of the ledger's accounts, which is the upper limit for a
+//! deposit.
 
 use crate::context::Context;
-use crate::obstacle::Obstacle;
+use crate::wait_reason::WaitReason;
 use crate::wallet_start;
 
-/// How often the wallet is asked when its balance changes in between.
+/// Number of attempts if the wallet's balance changes during the query.
 const ATTEMPTS: usize = 3;
 
-/// In atomic units; below zero when the wallet lacks money. Stray blocks that are not acknowledged
-/// belong to their miners, and are no surplus.
-pub(crate) async fn surplus_atomic(ctx: &Context) -> Result<i128, Obstacle> {
+/// Returns the surplus in atomic units, negative for a deficit. Unacknowledged stray blocks belong
+/// to their miners and are not counted as surplus.
+pub(crate) async fn surplus_atomic(ctx: &Context) -> Result<i128, WaitReason> {
     if ctx.chain.has_outputs() {
-        // No backup may have a deposit without the funding that exposes a wallet that lacks it.
+        // Record the funding first, so that any backup containing a deposit can detect a wallet
+        // that lacks it.
         wallet_start::record_missing(ctx).await?;
     }
     for _ in 1..ATTEMPTS {
-        match compare(ctx).await {
-            Err(Obstacle::WalletMoved) => {}
-            answer => return answer,
+        match compute_surplus(ctx).await {
+            Err(WaitReason::WalletMoved) => {}
+            result => return result,
         }
     }
-    compare(ctx).await
+    compute_surplus(ctx).await
 }
 
-async fn compare(ctx: &Context) -> Result<i128, Obstacle> {
+async fn compute_surplus(ctx: &Context) -> Result<i128, WaitReason> {
     ctx.linearize().await?;
     let (accounts, open, maturing, strays) = ctx.read(|view| {
         let maturing = view.blocks_maturing()?;
@@ -32,19 +34,16 @@ async fn compare(ctx: &Context) -> Result<i128, Obstacle> {
         Ok((accounts, view.open_payouts()?, maturing, strays))
     })?;
     let chain = &ctx.chain;
-    let tip = chain.believed_tip().await?;
+    let tip = chain.trusted_tip().await?;
     let wallet = ctx.trusted_wallet(tip.topoheight).await?;
-    let held = wallet.holdings(&maturing).await?;
-    let mut surplus = i128::from(held.balance_atomic) - i128::from(held.unsettled_atomic);
+    let holdings = wallet.holdings(&maturing).await?;
+    let mut surplus = i128::from(holdings.balance_atomic) - i128::from(holdings.unsettled_atomic);
     surplus -= accounts.expected_in_wallet_atomic();
-    for stray in strays
-        .iter()
-        .filter(|stray| stray.acknowledgement.is_none())
-    {
+    for stray in strays.iter().filter(|stray| stray.acknowledgement.is_none()) {
         surplus -= i128::from(stray.amount_atomic);
     }
-    // An execution leaves the wallet before the ledger confirms it.
-    for (payout, fee_atomic) in chain.spent_on(&open, &held).await? {
+    // An executed payout leaves the wallet before the ledger confirms it.
+    for (payout, fee_atomic) in chain.spent_on(&open, &holdings).await? {
         let transfers = payout.payees.iter().map(|payee| payee.transfer_atomic);
         surplus += i128::from(transfers.sum::<u64>() + fee_atomic);
     }

@@ -1,8 +1,9 @@
-//! Passkeys: what a relying party checks by sections 7.1 and 7.2 of Web Authentication.
+//! Passkey verification for a relying party, following sections 7.1 and 7.2 of Web Authentication.
 //!
-//! Attestation is not asked for and not looked at: any make of authenticator will do. User verification
-//! is required, so a passkey is two factors by itself. Whether a challenge is the pool's and unused, and
-//! whether a counter has risen, is the caller's affair: both are handed back.
+//! Attestation is neither requested nor checked, so any authenticator model is accepted. User
+//! verification is required, which makes a passkey two factors by itself. The challenge and the
+//! counter are returned to the caller, which must check that the challenge is the pool's and unused
+//! and that the counter has increased.
 
 mod cbor;
 mod cose;
@@ -17,9 +18,9 @@ use cose::PublicKey;
 
 pub use cose::ALGORITHMS;
 
-/// Most bytes of a credential's id, by the specification.
+/// Maximum length of a credential ID, per the specification.
 const ID_BYTES_MAX: usize = 1_023;
-/// Bytes that name the make of an authenticator.
+/// Length of the identifier of the authenticator model.
 const AAGUID_BYTES: usize = 16;
 
 const USER_PRESENT: u8 = 0x01;
@@ -28,66 +29,60 @@ const BACKUP_ELIGIBLE: u8 = 0x08;
 const BACKED_UP: u8 = 0x10;
 const HAS_CREDENTIAL: u8 = 0x40;
 
-/// The site that a passkey is used at.
+/// The site for which a passkey is used.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RelyingParty {
-    /// Its host name, such as `pool.example`.
+    /// The host name, such as `pool.example`.
     pub id: String,
-    /// Where its pages are, such as `https://pool.example:8443`.
+    /// The web origin, such as `https://pool.example:8443`.
     pub origin: String,
 }
 
-/// A passkey that an authenticator has just made.
+/// A newly created passkey.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Registered {
-    /// What the authenticator knows it by.
+pub struct RegisteredPasskey {
+    /// The credential ID.
     pub id: Vec<u8>,
-    /// To be stored for [`verify`]: the hash of its site's name, and its COSE key.
+    /// The relying party ID hash followed by the COSE key. Must be stored for [`verify`].
     pub public_key: Vec<u8>,
     /// One of [`ALGORITHMS`].
     pub algorithm: i32,
-    /// Its challenge and counter.
-    pub answered: Answered,
+    pub response: VerifiedResponse,
 }
 
-/// What is left to check of a good answer.
+/// The parts of a valid response that the caller must still check.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Answered {
-    /// The challenge that it answers.
+pub struct VerifiedResponse {
     pub challenge: Vec<u8>,
-    /// The authenticator's counter; always 0 for one that does not count.
+    /// The signature counter, always 0 if the authenticator does not keep one.
     pub sign_count: u32,
 }
 
-/// What `navigator.credentials.get` gives.
+/// The result of `navigator.credentials.get`.
 #[derive(Debug, Clone, Copy)]
 pub struct Assertion<'a> {
-    /// What the browser says.
     pub client_data_json: &'a [u8],
-    /// What the authenticator says.
     pub authenticator_data: &'a [u8],
-    /// The signature over both.
+    /// The signature over the authenticator data and the hash of the client data.
     pub signature: &'a [u8],
 }
 
-/// Why an authenticator's answer is not taken.
+/// The reason an authenticator's response was rejected.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum PasskeyError {
-    /// This part cannot be read.
+    /// The named part cannot be parsed.
     #[error("malformed {0}")]
     Malformed(&'static str),
-    /// It was made for another site, or in a frame of one.
+    /// The response was created for another site, or in a cross-origin frame.
     #[error("the response is for another site")]
     OtherSite,
-    /// Nobody was there, or nobody showed who he is.
+    /// The user presence or user verification flag is not set.
     #[error(
         "the authenticator did not verify the user with a PIN, fingerprint or face recognition"
     )]
     NotVerified,
-    /// The key is of another kind.
     #[error("unsupported key type: expected Ed25519, ES256, or RS256 with 2,048 to 4,096 bits")]
     Algorithm,
-    /// The signature is not the key's over this answer.
     #[error("invalid signature")]
     Signature,
 }
@@ -103,66 +98,60 @@ struct ClientData {
 }
 
 struct AuthenticatorData<'a> {
-    site_hash: &'a [u8],
+    rp_id_hash: &'a [u8],
     flags: u8,
     sign_count: u32,
     rest: &'a [u8],
 }
 
-/// Checks what `navigator.credentials.create` gives.
-///
-/// # Errors
-/// When it is no new passkey for this site whose user was verified.
+/// Verifies the result of `navigator.credentials.create`. It must be a new passkey for this site,
+/// created with user verification.
 pub fn register(
     site: &RelyingParty,
     client_data_json: &[u8],
     attestation_object: &[u8],
-) -> Result<Registered, PasskeyError> {
-    let challenge = challenge_of(site, client_data_json, "webauthn.create")?;
+) -> Result<RegisteredPasskey, PasskeyError> {
+    let challenge = parse_client_data(site, client_data_json, "webauthn.create")?;
     let object = cbor::read(attestation_object);
-    let data = object.and_then(|(object, _)| object.bytes_at(&Item::Text(b"authData")));
+    let data = object.and_then(|(object, _)| object.get_bytes(&Item::Text(b"authData")));
     let data = data.ok_or(PasskeyError::Malformed("attestation object"))?;
-    let data = AuthenticatorData::checked(site, data)?;
+    let data = AuthenticatorData::parse_and_validate(site, data)?;
     let credential = data.credential();
     let (id, key) = credential.ok_or(PasskeyError::Malformed("credential"))?;
     let (algorithm, _) = PublicKey::read(key).ok_or(PasskeyError::Algorithm)?;
-    Ok(Registered {
+    Ok(RegisteredPasskey {
         id: id.to_vec(),
         algorithm,
-        public_key: [data.site_hash, key].concat(),
-        answered: Answered {
-            challenge,
-            sign_count: data.sign_count,
-        },
+        public_key: [data.rp_id_hash, key].concat(),
+        response: VerifiedResponse { challenge, sign_count: data.sign_count },
     })
 }
 
-/// Checks an assertion against the `public_key` that [`register`] gave.
-///
-/// # Errors
-/// When that passkey has not signed it, for this site and with its user verified.
+/// Verifies an assertion against the `public_key` returned by [`register`]. It must be signed by
+/// that passkey for this site, with user verification.
 pub fn verify(
     site: &RelyingParty,
     public_key: &[u8],
     assertion: Assertion<'_>,
-) -> Result<Answered, PasskeyError> {
-    let challenge = challenge_of(site, assertion.client_data_json, "webauthn.get")?;
-    let data = AuthenticatorData::checked(site, assertion.authenticator_data)?;
-    let key = public_key.strip_prefix(data.site_hash);
+) -> Result<VerifiedResponse, PasskeyError> {
+    let challenge = parse_client_data(site, assertion.client_data_json, "webauthn.get")?;
+    let data = AuthenticatorData::parse_and_validate(site, assertion.authenticator_data)?;
+    let key = public_key.strip_prefix(data.rp_id_hash);
     let key = PublicKey::read(key.ok_or(PasskeyError::OtherSite)?);
     let (_, key) = key.ok_or(PasskeyError::Algorithm)?;
     let client_hash = digest(&SHA256, assertion.client_data_json);
     let signed = [assertion.authenticator_data, client_hash.as_ref()].concat();
-    if !key.has_signed(&signed, assertion.signature) {
+    if !key.verify(&signed, assertion.signature) {
         return Err(PasskeyError::Signature);
     }
-    Ok(Answered {
-        challenge,
-        sign_count: data.sign_count,
-    })
+    Ok(VerifiedResponse { challenge, sign_count: data.sign_count })
 }
 
-fn challenge_of(site: &RelyingParty, json: &[u8], ceremony: &str) -> Result<Vec<u8>, PasskeyError> {
+fn parse_client_data(
+    site: &RelyingParty,
+    json: &[u8],
+    ceremony: &str,
+) -> Result<Vec<u8>, PasskeyError> {
     let malformed = PasskeyError::Malformed("client data");
     let data: ClientData = serde_json::from_slice(json).map_err(|_| malformed)?;
     if data.r#type != ceremony {
@@ -177,11 +166,11 @@ fn challenge_of(site: &RelyingParty, json: &[u8], ceremony: &str) -> Result<Vec<
 }
 
 impl<'a> AuthenticatorData<'a> {
-    fn checked(site: &RelyingParty, bytes: &'a [u8]) -> Result<Self, PasskeyError> {
+    fn parse_and_validate(site: &RelyingParty, bytes: &'a [u8]) -> Result<Self, PasskeyError> {
         let data =
             Self::read(bytes).filter(|data| data.has(BACKUP_ELIGIBLE) || !data.has(BACKED_UP));
         let data = data.ok_or(PasskeyError::Malformed("authenticator data"))?;
-        if data.site_hash != digest(&SHA256, site.id.as_bytes()).as_ref() {
+        if data.rp_id_hash != digest(&SHA256, site.id.as_bytes()).as_ref() {
             return Err(PasskeyError::OtherSite);
         }
         if !data.has(USER_PRESENT | USER_VERIFIED) {
@@ -191,22 +180,17 @@ impl<'a> AuthenticatorData<'a> {
     }
 
     fn read(bytes: &'a [u8]) -> Option<Self> {
-        let (site_hash, rest) = bytes.split_at_checked(SHA256.output_len())?;
+        let (rp_id_hash, rest) = bytes.split_at_checked(SHA256.output_len())?;
         let (flags, rest) = rest.split_first()?;
         let (sign_count, rest) = rest.split_first_chunk()?;
-        Some(Self {
-            site_hash,
-            flags: *flags,
-            sign_count: u32::from_be_bytes(*sign_count),
-            rest,
-        })
+        Some(Self { rp_id_hash, flags: *flags, sign_count: u32::from_be_bytes(*sign_count), rest })
     }
 
     fn has(&self, flags: u8) -> bool {
         self.flags & flags == flags
     }
 
-    /// The id and the COSE key of a new credential; extensions may follow them.
+    /// Returns the ID and the COSE key of a new credential. Extensions may follow them.
     fn credential(&self) -> Option<(&'a [u8], &'a [u8])> {
         let (length, rest) = self.rest.get(AAGUID_BYTES..)?.split_first_chunk()?;
         let (id, rest) = rest.split_at_checked(u16::from_be_bytes(*length).into())?;

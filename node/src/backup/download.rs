@@ -1,4 +1,4 @@
-//! Finding remote backups, and assembling one as a local directory.
+//! Lists remote backups and downloads one into a local directory.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -7,7 +7,7 @@ use anyhow::Context;
 use raftpool_storage::{Storage, StorageError};
 use raftpool_store::{BackupFile, Checks, StoreError};
 
-use super::{RemoteBackup, subject_of};
+use super::{RemoteBackup, check_key};
 use crate::progress::Progress;
 
 /// The result of [`download`].
@@ -15,23 +15,24 @@ use crate::progress::Progress;
 pub(crate) struct Downloaded {
     /// The number of files that were taken from a local backup.
     pub(crate) skipped: usize,
-    /// One error for each attached file that is missing or damaged remotely.
-    pub(crate) damage: Vec<anyhow::Error>,
+    /// One error for each attached file that is missing or corrupt remotely.
+    pub(crate) corrupt_files: Vec<anyhow::Error>,
 }
 
-/// The backups of all nodes and clusters in a location, ordered by log index.
+/// Lists the backups of all nodes and clusters in a location, ordered by log index.
 pub(crate) async fn list_remote(storage: &Storage) -> anyhow::Result<Vec<RemoteBackup>> {
     let indexes = storage.list("backups").await?;
-    let mut backups: Vec<_> = indexes.iter().filter_map(RemoteBackup::of_index).collect();
+    let mut backups: Vec<_> = indexes.iter().filter_map(RemoteBackup::from_index_object).collect();
     backups.sort_by(|a, b| a.name.cmp(&b.name));
     Ok(backups)
 }
 
-/// Assembles `backup` in `target` and checks each file's hash. A file that `checks` vouches for is
-/// taken from the backup of the same name in `local`, if possible.
+/// Assembles `backup` in `target` and verifies each file's hash. A file recently verified according
+/// to `checks` is taken from the backup of the same name in `local`, if possible.
 ///
 /// # Errors
-/// When a request fails, or a file of the ledger is missing or damaged; the error names the file.
+///
+/// Fails if a request fails or a ledger file is missing or corrupt. The error names the file.
 pub(crate) async fn download(
     storage: &Storage,
     backup: &RemoteBackup,
@@ -40,9 +41,7 @@ pub(crate) async fn download(
 ) -> anyhow::Result<Downloaded> {
     let index = backup.index(storage).await??;
     let stored = storage.list(&backup.files_prefix()).await?;
-    let checked = stored
-        .iter()
-        .filter(|object| checks.contains(&subject_of(storage, object)));
+    let checked = stored.iter().filter(|object| checks.contains(&check_key(storage, object)));
     let checked: BTreeSet<&String> = checked.map(|object| &object.key).collect();
     let progress = Progress::bytes("downloading", index.info.size_bytes);
     let mut downloaded = Downloaded::default();
@@ -63,7 +62,7 @@ pub(crate) async fn download(
                 return Err(error);
             }
             if !index.info.missing.contains(file) {
-                downloaded.damage.push(error);
+                downloaded.corrupt_files.push(error);
             }
         }
         progress.advance(file.size_bytes);
@@ -81,6 +80,5 @@ async fn fetch(
     let name = format!("`{}` of {}", file.name, backup.name);
     let fetched = storage.get_to_file(&key, path).await;
     fetched.with_context(|| format!("cannot download {name}"))?;
-    file.verify(path)
-        .with_context(|| format!("{storage}/{key}, which is {name}, is damaged"))
+    file.verify(path).with_context(|| format!("{storage}/{key}, which is {name}, is damaged"))
 }

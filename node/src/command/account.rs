@@ -1,4 +1,4 @@
-//! `raftpool account`
+//! The `raftpool account` command.
 
 mod key;
 mod list;
@@ -19,7 +19,7 @@ use crate::arguments::reason;
 use crate::config::read_secret;
 use crate::system::user_name;
 
-pub(super) use key::make_key_file;
+pub(super) use key::create_key_file;
 
 const ROLES: [&str; 5] = ["viewer", "support", "cashier", "owner", "none"];
 
@@ -150,13 +150,13 @@ pub(super) async fn execute(command: &AccountCommand) -> anyhow::Result<ExitCode
     Ok(ExitCode::SUCCESS)
 }
 
-/// 96 random bits, in groups that can be typed.
+/// Generates a password of 96 random bits, grouped for easy typing.
 fn new_password() -> String {
     rand::random::<[[u8; 3]; 4]>().map(hex::encode).join("-")
 }
 
 async fn create(CreateArgs { new, role }: &CreateArgs) -> anyhow::Result<()> {
-    let client = AdminClient::of(&new.account.config)?;
+    let client = AdminClient::from_config_file(&new.account.config)?;
     let request = CreateUserRequest {
         author: user_name(),
         reason: reason(new.account.reason.as_deref(), "account created"),
@@ -165,12 +165,12 @@ async fn create(CreateArgs { new, role }: &CreateArgs) -> anyhow::Result<()> {
         role: Some(role.clone()),
     };
     let index = client.post(paths::CREATE_USER, &request).await?.index;
-    new.tell("created account", index, &request.password);
+    new.print_result("created account", index, &request.password);
     Ok(())
 }
 
 async fn set_password(args: &PasswordArgs) -> anyhow::Result<()> {
-    let client = AdminClient::of(&args.account.config)?;
+    let client = AdminClient::from_config_file(&args.account.config)?;
     let request = PasswordRequest {
         author: user_name(),
         reason: reason(args.account.reason.as_deref(), "password set"),
@@ -178,12 +178,12 @@ async fn set_password(args: &PasswordArgs) -> anyhow::Result<()> {
         password: args.password()?,
     };
     let index = client.post(paths::SET_PASSWORD, &request).await?.index;
-    args.tell("changed the password of", index, &request.password);
+    args.print_result("changed the password of", index, &request.password);
     Ok(())
 }
 
 async fn confirm_payee(PayeeArgs { account, address }: &PayeeArgs) -> anyhow::Result<()> {
-    let client = AdminClient::of(&account.config)?;
+    let client = AdminClient::from_config_file(&account.config)?;
     let request = PayeeConfirmation {
         author: user_name(),
         reason: reason(account.reason.as_deref(), "commission address confirmed"),
@@ -191,15 +191,12 @@ async fn confirm_payee(PayeeArgs { account, address }: &PayeeArgs) -> anyhow::Re
         payee: address.clone(),
     };
     let index = client.post(paths::CONFIRM_PAYEE, &request).await?.index;
-    println!(
-        "confirmed the commission address of {} at log index {index}",
-        account.name
-    );
+    println!("confirmed the commission address of {} at log index {index}", account.name);
     Ok(())
 }
 
 async fn set_role(RoleArgs { account, role }: &RoleArgs) -> anyhow::Result<()> {
-    let client = AdminClient::of(&account.config)?;
+    let client = AdminClient::from_config_file(&account.config)?;
     let request = RoleRequest {
         author: user_name(),
         reason: reason(account.reason.as_deref(), "role changed"),
@@ -207,20 +204,13 @@ async fn set_role(RoleArgs { account, role }: &RoleArgs) -> anyhow::Result<()> {
         role: Some(role.clone()),
     };
     let index = client.post(paths::SET_ROLE, &request).await?.index;
-    println!(
-        "set the role of {} to {role} at log index {index}",
-        account.name
-    );
+    println!("set the role of {} to {role} at log index {index}", account.name);
     Ok(())
 }
 
 async fn suspend(args: &AccountArgs, is_suspended: bool) -> anyhow::Result<()> {
-    let client = AdminClient::of(&args.config)?;
-    let state = if is_suspended {
-        "account suspended"
-    } else {
-        "account activated"
-    };
+    let client = AdminClient::from_config_file(&args.config)?;
+    let state = if is_suspended { "account suspended" } else { "account activated" };
     let request = SuspendRequest {
         author: user_name(),
         reason: reason(args.reason.as_deref(), state),
@@ -228,17 +218,13 @@ async fn suspend(args: &AccountArgs, is_suspended: bool) -> anyhow::Result<()> {
         is_suspended,
     };
     let index = client.post(paths::SUSPEND_USER, &request).await?.index;
-    let done = if is_suspended {
-        "suspended"
-    } else {
-        "activated"
-    };
+    let done = if is_suspended { "suspended" } else { "activated" };
     println!("{done} account {} at log index {index}", args.name);
     Ok(())
 }
 
 async fn reset_factors(args: &AccountArgs) -> anyhow::Result<()> {
-    let client = AdminClient::of(&args.config)?;
+    let client = AdminClient::from_config_file(&args.config)?;
     let request = args.request("2FA reset");
     let index = client.post(paths::RESET_FACTORS, &request).await?.index;
     println!(
@@ -250,7 +236,7 @@ async fn reset_factors(args: &AccountArgs) -> anyhow::Result<()> {
 }
 
 async fn delete(args: &AccountArgs) -> anyhow::Result<()> {
-    let client = AdminClient::of(&args.config)?;
+    let client = AdminClient::from_config_file(&args.config)?;
     let request = args.request("account deleted");
     let index = client.post(paths::DELETE_USER, &request).await?.index;
     println!("deleted account {} at log index {index}", args.name);
@@ -275,9 +261,10 @@ impl PasswordArgs {
         }
     }
 
-    /// A password that was made here goes alone to standard output, so that a script gets nothing else.
-    fn tell(&self, what: &str, index: u64, password: &str) {
-        let done = format!("{what} {} at log index {index}", self.account.name);
+    /// Prints the result. A generated password is the only output on stdout, so that scripts can
+    /// capture it.
+    fn print_result(&self, action: &str, index: u64, password: &str) {
+        let done = format!("{action} {} at log index {index}", self.account.name);
         if self.password_file.is_some() {
             println!("{done}");
         } else {

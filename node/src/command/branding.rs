@@ -12,11 +12,12 @@ use raftpool_api::paths;
 use raftpool_ledger::branding::LOGO_BYTES_MAX;
 
 use crate::admin_client::AdminClient;
-use crate::arguments::{LookArgs, reason};
+use crate::arguments::{QueryArgs, reason};
 use crate::coin_option::{Access, CoinOption};
 use crate::system::user_name;
 
-/// More than the longest terms take in UTF-8; the ledger counts their characters.
+/// Size limit of the terms file. It exceeds the UTF-8 size of the longest valid terms; the ledger
+/// enforces a limit in characters.
 const TERMS_BYTES_MAX: usize = 80 * 1024;
 
 const EXAMPLES: &str = r"Examples:
@@ -33,7 +34,7 @@ const EXAMPLES: &str = r"Examples:
 #[derive(Debug, Subcommand)]
 pub(crate) enum BrandingCommand {
     /// Show the branding
-    Show(LookArgs),
+    Show(QueryArgs),
     /// Change the branding
     ///
     /// Only the specified fields change. All texts are plain text.
@@ -69,13 +70,7 @@ pub(crate) struct SetArgs {
     #[arg(long, value_name = "FILE", group = "change")]
     terms: Option<PathBuf>,
     /// Restore the default of a field; repeatable
-    #[arg(
-        long,
-        value_name = "FIELD",
-        value_enum,
-        value_delimiter = ',',
-        group = "change"
-    )]
+    #[arg(long, value_name = "FIELD", value_enum, value_delimiter = ',', group = "change")]
     clear: Vec<Field>,
     /// Reason for the change: one line, stored permanently in the ledger
     #[arg(long, value_name = "TEXT")]
@@ -99,15 +94,15 @@ pub(super) async fn execute(
 ) -> anyhow::Result<ExitCode> {
     match command {
         BrandingCommand::Show(args) => {
-            let client = AdminClient::of(&args.config)?;
+            let client = AdminClient::from_config_file(&args.config)?;
             let client = client.select(option, Access::Ordinary).await?;
             let shown = client.show(paths::BRANDING, args.output, |at| listing(&at.value));
             shown.await?;
         }
         BrandingCommand::Set(args) => {
-            let request = request_of(args)?;
-            let mut client = AdminClient::of(&args.config)?;
-            // All coins share the other fields.
+            let request = build_request(args)?;
+            let mut client = AdminClient::from_config_file(&args.config)?;
+            // Only the headline is per coin. All coins share the other fields.
             if request.headline.is_some() {
                 client = client.select(option, Access::Ordinary).await?;
             }
@@ -118,12 +113,9 @@ pub(super) async fn execute(
     Ok(ExitCode::SUCCESS)
 }
 
-fn request_of(args: &SetArgs) -> anyhow::Result<BrandingRequest> {
+fn build_request(args: &SetArgs) -> anyhow::Result<BrandingRequest> {
     let logo = args.logo.as_deref().map(|file| read(file, LOGO_BYTES_MAX));
-    let terms = args
-        .terms
-        .as_deref()
-        .map(|file| read(file, TERMS_BYTES_MAX));
+    let terms = args.terms.as_deref().map(|file| read(file, TERMS_BYTES_MAX));
     let terms = terms.transpose()?.map(String::from_utf8).transpose();
     let terms = terms.context("invalid --terms: expected a UTF-8 text file")?;
     let logo = logo.transpose()?.map(|image| encode_logo(&image));
@@ -142,12 +134,12 @@ fn request_of(args: &SetArgs) -> anyhow::Result<BrandingRequest> {
 }
 
 impl SetArgs {
-    /// The value to send for a field: an empty one clears it.
-    fn value<T: Default>(&self, field: Field, given: Option<T>) -> anyhow::Result<Option<T>> {
+    /// Returns the value to send for a field. An empty value clears the field.
+    fn value<T: Default>(&self, field: Field, provided: Option<T>) -> anyhow::Result<Option<T>> {
         if !self.clear.contains(&field) {
-            return Ok(given);
+            return Ok(provided);
         }
-        ensure!(given.is_none(), "cannot both set and clear the same field");
+        ensure!(provided.is_none(), "cannot both set and clear the same field");
         Ok(Some(T::default()))
     }
 }
@@ -158,20 +150,13 @@ fn read(file: &Path, bytes_max: usize) -> anyhow::Result<Vec<u8>> {
         .and_then(|open| open.take(bytes_max as u64 + 1).read_to_end(&mut bytes))
         .with_context(|| format!("cannot read {name}"))?;
     ensure!(!bytes.is_empty(), "{name} is empty");
-    ensure!(
-        bytes.len() <= bytes_max,
-        "{name} is larger than {} KiB",
-        bytes_max / 1024
-    );
+    ensure!(bytes.len() <= bytes_max, "{name} is larger than {} KiB", bytes_max / 1024);
     Ok(bytes)
 }
 
-fn parse_link(typed: &str) -> Result<BrandLink, String> {
-    let (label, url) = typed.split_once('=').ok_or("expected LABEL=URL")?;
-    Ok(BrandLink {
-        label: label.to_owned(),
-        url: url.to_owned(),
-    })
+fn parse_link(input: &str) -> Result<BrandLink, String> {
+    let (label, url) = input.split_once('=').ok_or("expected LABEL=URL")?;
+    Ok(BrandLink { label: label.to_owned(), url: url.to_owned() })
 }
 
 fn listing(branding: &BrandingSettings) -> String {

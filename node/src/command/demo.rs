@@ -1,12 +1,14 @@
-//! `raftpool demo`: a whole pool on one machine and one screen.
+//! `raftpool demo`: runs a complete pool on one machine and shows it on one screen.
 //!
-//! Real processes of this very program (a simulated network, three nodes and miners) talk over
-//! loopback as they would in production; the screen reads the public API of a node that lives.
+//! The simulated network, three nodes and the miners are separate processes of this binary. They
+//! communicate over loopback as they would in production. The screen reads the public API of any
+//! running node.
 
 mod account;
 mod api;
 mod balancer;
 mod directory;
+mod event_log;
 mod frame;
 mod gateway;
 mod history;
@@ -18,9 +20,8 @@ mod operator;
 mod pool;
 mod price;
 mod retarget;
-mod scene;
 mod screen;
-mod story;
+mod snapshot;
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -36,14 +37,14 @@ use tokio::time::MissedTickBehavior;
 use super::examples;
 use crate::arguments::dialect;
 use crate::process::DevnetAddresses;
+use event_log::EventLog;
 use network::Layout;
 use pool::DemoPool;
-use screen::{Access, Screen};
-use story::Story;
+use screen::{AccessInfo, Screen};
 
 const DEFAULT_DIRECTORY: &str = ".demo";
 
-/// How often the screen is brought up to date.
+/// Screen refresh interval.
 const REFRESH: Duration = Duration::from_millis(1_000);
 
 /// Run a complete pool on a simulated XELIS network
@@ -142,8 +143,8 @@ fn coin(text: &str) -> Result<DemoCoin, &'static str> {
     DemoCoin::from_str(text.trim(), true).map_err(|_| "expected xelis or monero")
 }
 
-/// Runs the demo until Ctrl-C, or until the wanted number of payouts; or does something to one
-/// that runs.
+/// Runs the demo until Ctrl-C or the requested number of payouts, or applies an action to a running
+/// demo.
 pub(super) async fn execute(args: &DemoArgs) -> anyhow::Result<ExitCode> {
     match &args.action {
         Some(DemoAction::Kill { node, directory }) => kill(directory, *node)?,
@@ -181,8 +182,8 @@ async fn run(args: &DemoRunArgs) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// The shortest length that the pool accepts, so that a login fits on one row. The demo listens only on
-/// loopback addresses.
+/// Generates a password of the minimum length that the pool accepts, so that a login fits on one
+/// row. The demo listens only on loopback addresses.
 fn new_password() -> String {
     let groups = rand::random::<[u16; 4]>().map(|bits| format!("{:03x}", bits >> 4));
     groups.join("-")
@@ -213,20 +214,16 @@ async fn switch_wallet(args: &WalletArgs, is_on: bool) -> anyhow::Result<()> {
         .build()?
         .post(format!("{}/control/wallet", network.control))
         .json(&serde_json::json!({"wallet": args.node - 1, "on": is_on}));
-    request
-        .send()
-        .await
-        .with_context(no_demo)?
-        .error_for_status()?;
+    request.send().await.with_context(no_demo)?.error_for_status()?;
     let state = if is_on { "running" } else { "stopped" };
     println!("the wallet of node {} is {state}", args.node);
     Ok(())
 }
 
-async fn show(args: &DemoRunArgs, pool: &mut DemoPool, access: Access) -> anyhow::Result<()> {
+async fn show(args: &DemoRunArgs, pool: &mut DemoPool, access: AccessInfo) -> anyhow::Result<()> {
     let coins = 1 + usize::from(access.monero_stratum.is_some());
     let mut screen = Screen::new(access, args.plain);
-    let mut story = Story::default();
+    let mut event_log = EventLog::default();
     let mut ticks = tokio::time::interval(REFRESH);
     // After a stall, a burst of requests would only hit the rate limit.
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -237,25 +234,22 @@ async fn show(args: &DemoRunArgs, pool: &mut DemoPool, access: Access) -> anyhow
             _ = ticks.tick() => {}
             _ = &mut interrupted => return Ok(()),
         }
-        pool.look_after().await?;
-        // While all nodes are away there is nothing to show.
-        let Some(scene) = pool.scene().await? else {
+        pool.supervise().await?;
+        // There is nothing to show while all nodes are down.
+        let Some(snapshot) = pool.snapshot().await? else {
             continue;
         };
-        pool.retarget(&scene).await;
-        story.follow(&scene);
+        pool.retarget(&snapshot).await;
+        event_log.update(&snapshot);
         for line in pool.take_events() {
-            story.add(line);
+            event_log.add(line);
         }
-        let drawn = screen.draw(&scene, &mut story, &pool.away());
+        let drawn = screen.draw(&snapshot, &mut event_log, &pool.pending_restarts());
         if crate::output::is_closed() {
             return Ok(());
         }
         drawn?;
-        if args
-            .until_payouts
-            .is_some_and(|wanted| story.has_payouts(wanted, coins))
-        {
+        if args.until_payouts.is_some_and(|wanted| event_log.has_payouts(wanted, coins)) {
             return Ok(());
         }
     }

@@ -6,17 +6,19 @@ use std::sync::Arc;
 
 use anyhow::Context;
 use clap::Args;
-use raftpool_devnet::{DEFAULT_WALLET_SEED, Devnet, DevnetConfig, Dialect, DifficultyRule, Listen};
+use raftpool_devnet::{
+    DEFAULT_WALLET_SEED, Devnet, DevnetConfig, Dialect, DifficultyRule, ListenConfig,
+};
 
 use crate::arguments::{AlgorithmName, dialect};
 use crate::process::{DevnetAddresses, write_addresses};
-use crate::stop;
+use crate::shutdown;
 use crate::system::now_ms;
 
-/// Further ahead, the simulated network refuses a block as the real one does.
+/// Like the real network, the simulated one rejects a block whose timestamp is further ahead.
 const MAX_CLOCK_AHEAD_MS: u64 = 2_000;
 
-/// The wallet's password when no file is given: fine on loopback, for coins worth nothing.
+/// The wallet's password if no file is given. Acceptable on loopback, for coins that have no value.
 const DEFAULT_PASSWORD: &str = "pool";
 
 /// Run a simulated XELIS network: daemon, wallet and control interface
@@ -87,9 +89,8 @@ pub(crate) struct DevnetArgs {
 
 pub(super) async fn execute(args: &DevnetArgs) -> anyhow::Result<ExitCode> {
     crate::system::log_to_stderr("info");
-    let devnet = Devnet::start(configuration(args)?)
-        .await
-        .context("cannot start the simulated network")?;
+    let devnet =
+        Devnet::start(configuration(args)?).await.context("cannot start the simulated network")?;
     devnet.control().set_traffic(0, args.traffic_bytes);
     let addresses = DevnetAddresses::of(&devnet);
     for (daemon, wallet) in addresses.daemons.iter().zip(&addresses.wallets) {
@@ -102,12 +103,9 @@ pub(super) async fn execute(args: &DevnetArgs) -> anyhow::Result<ExitCode> {
         write_addresses(file, &addresses)
             .with_context(|| format!("cannot write {}", file.display()))?;
     }
-    let reason = stop::requested(args.exit_on_stdin_close).await?;
+    let reason = shutdown::requested(args.exit_on_stdin_close).await?;
     tracing::info!(reason, "stopping");
-    devnet
-        .shutdown()
-        .await
-        .context("cannot save the network state")?;
+    devnet.shutdown().await.context("cannot save the network state")?;
     Ok(ExitCode::SUCCESS)
 }
 
@@ -132,7 +130,7 @@ fn configuration(args: &DevnetArgs) -> anyhow::Result<DevnetConfig> {
         wallet_username: args.wallet_username.clone(),
         wallet_password,
         wallet_seed: args.wallet_seed.clone(),
-        listen: Listen {
+        listen: ListenConfig {
             host: args.host,
             daemon_port: args.daemon_port,
             wallet_port: args.wallet_port,

@@ -5,16 +5,16 @@ use std::process::ExitCode;
 use clap::Args;
 
 use super::examples;
-use crate::arguments::{LookArgs, OutputFormat};
+use crate::arguments::{OutputFormat, QueryArgs};
 use crate::config::{Config, environment};
-use crate::doctor::{Severity, examine, listing};
+use crate::doctor::{Severity, examine, format_findings};
 
-/// Exit code when the node cannot work, or does not.
+/// Exit code when the node cannot work or is not working.
 const EXIT_PROBLEM: u8 = 2;
 
 /// Diagnose a running node, or a host before a node starts on it
 ///
-/// Checks resource limits, disk, clock, ports, DNS names, certificates and the cluster, and the
+/// Checks resource limits, disk, clock, ports, DNS names, remote storage, certificates and the cluster, and the
 /// daemons, wallet and payouts of every coin. Reports each problem with a remedy, most severe first, and changes nothing.
 ///
 /// Exit codes: 0 if all checks pass; 1 if there are warnings; 2 if the node cannot work.
@@ -23,14 +23,14 @@ const EXIT_PROBLEM: u8 = 2;
 pub(crate) struct DoctorArgs {
     /// Which node to examine, and how to show what is found
     #[command(flatten)]
-    look: LookArgs,
+    look: QueryArgs,
 }
 
-pub(super) async fn execute(DoctorArgs { look }: &DoctorArgs) -> anyhow::Result<ExitCode> {
-    let config = Config::load_without_secrets(&look.config, environment()?)?;
-    let findings = examine(&config, &look.config).await?;
-    match look.output {
-        OutputFormat::Text => print!("{}", listing(&findings)),
+pub(super) async fn execute(DoctorArgs { look: args }: &DoctorArgs) -> anyhow::Result<ExitCode> {
+    let config = Config::load_without_secrets(&args.config, environment()?)?;
+    let findings = examine(&config, &args.config).await?;
+    match args.output {
+        OutputFormat::Text => print!("{}", format_findings(&findings)),
         OutputFormat::Json => println!("{}", serde_json::to_string_pretty(&findings)?),
     }
     Ok(match findings.first().map(|finding| finding.severity) {

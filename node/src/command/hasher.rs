@@ -70,39 +70,26 @@ fn serve() -> anyhow::Result<()> {
 }
 
 fn run_bench(args: &BenchArgs) -> anyhow::Result<()> {
-    // glibc reads its tunables at startup, and both sides must allocate memory in the same way.
+    // glibc reads its tunables at startup, and both measurements must allocate memory in the same
+    // way.
     if std::env::var_os(TUNABLES.0).is_none() {
         let error = this_binary().args(std::env::args_os().skip(1)).exec();
         return Err(error).context("cannot restart with the hasher's environment");
     }
     let cores = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
     let threads = args.threads.map_or(cores.min(THREADS_MAX), usize::from);
-    let launcher = Launcher {
-        socket: None,
-        ..launcher()
-    };
+    let launcher = Launcher { socket: None, ..launcher() };
     let is_fast = args.mode == BenchMode::Fast;
-    let result = bench::measure(
-        launcher,
-        is_fast,
-        threads,
-        Duration::from_secs(args.seconds),
-    )?;
+    let result = bench::measure(launcher, is_fast, threads, Duration::from_secs(args.seconds))?;
     let status = &result.status;
     let yes_or_no = |is_true| if is_true { "yes" } else { "no" };
-    println!(
-        "mode:            {}",
-        if status.is_fast { "fast" } else { "light" }
-    );
+    println!("mode:            {}", if status.is_fast { "fast" } else { "light" });
     println!("threads:         {threads}");
     println!("JIT compiler:    {}", yes_or_no(status.is_jit));
     println!("huge pages:      {}", yes_or_no(status.has_huge_pages));
     println!("bare library:    {:.1} H/s per thread", result.bare_rate);
     println!("hasher process:  {:.1} H/s per thread", result.process_rate);
-    println!(
-        "ratio:           {:.1} %",
-        100.0 * result.process_rate / result.bare_rate
-    );
+    println!("ratio:           {:.1} %", 100.0 * result.process_rate / result.bare_rate);
     println!("resident memory: {} MiB", status.resident_bytes >> 20);
     Ok(())
 }

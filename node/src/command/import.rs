@@ -1,7 +1,7 @@
 //! `raftpool import`
 
+mod amounts;
 mod bolt;
-mod coins;
 mod plan;
 mod rows;
 mod spreadsheet;
@@ -31,10 +31,10 @@ use crate::config::{Config, environment};
 use crate::pool_coin::PoolCoin;
 use crate::system::user_name;
 
-/// Largest CSV file; about two million rows.
+/// Maximum size of a CSV file; about two million rows.
 const CSV_BYTES_MAX: u64 = 256 << 20;
-/// How long a request is repeated while the cluster has no leader.
-const RETRY_FOR: Duration = Duration::from_secs(30);
+/// How long a request is retried while the cluster has no leader.
+const RETRY_TIMEOUT: Duration = Duration::from_secs(30);
 const RETRY_INTERVAL: Duration = Duration::from_millis(250);
 
 /// Import unpaid balances and payout thresholds from another pool
@@ -53,12 +53,12 @@ pub(crate) struct ImportArgs {
     /// Show the totals and run all checks, but change nothing
     #[arg(long)]
     dry_run: bool,
-    /// Reason for the import: one line, shown in the miners' statements
+    /// Reason for the import: one line, stored permanently in the ledger and shown only to operators
     #[arg(long, value_name = "TEXT", required_unless_present = "dry_run")]
     reason: Option<String>,
     /// What to do with balances that the wallet's history suggests were already paid
     #[arg(long, value_name = "ACTION")]
-    already_paid: Option<Decision>,
+    already_paid: Option<AlreadyPaid>,
     /// What to do with xelis-pool's provisional credits for blocks that had not matured
     #[arg(long, value_name = "ACTION")]
     pending: Option<Decision>,
@@ -81,12 +81,20 @@ enum Decision {
     Skip,
 }
 
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+enum AlreadyPaid {
+    /// Credit each balance less the part that was already paid
+    Deduct,
+    /// Credit the whole balances
+    Import,
+    /// Leave the whole balances out
+    Skip,
+}
+
 pub(super) async fn execute(args: &ImportArgs, option: &CoinOption) -> anyhow::Result<ExitCode> {
     let config = Config::load_without_secrets(&args.config, environment()?)?;
     let client = AdminClient::new(&config, &args.config)?;
-    let client = client
-        .select(option, Access::financial_if(!args.dry_run))
-        .await?;
+    let client = client.select(option, Access::financial_if(!args.dry_run)).await?;
     let coin = client.coin();
     let target = Target::new(config.coin(Some(&coin.name))?)?;
     let balances = read(args, coin, &target)
@@ -95,21 +103,15 @@ pub(super) async fn execute(args: &ImportArgs, option: &CoinOption) -> anyhow::R
     let mut plan = Plan::new(args.undo, coin.clone());
     for batch in balances.chunks(IMPORTED_MAX) {
         let miners = batch.iter().map(|it| it.address.clone());
-        let lookup = ImportLookup {
-            miners: miners.collect(),
-        };
-        plan.add(
-            batch,
-            &post(&client, || paths::IMPORT_LOOKUP, &lookup).await?,
-        );
+        let lookup = ImportLookup { miners: miners.collect() };
+        plan.add(batch, &post(&client, || paths::IMPORT_LOOKUP, &lookup).await?);
     }
-    if !args.undo && !args.force && !plan.new.is_empty() {
-        let wallet = client.get_slowly(paths::IMPORT_WALLET).await?;
+    if !args.undo && !args.force && plan.needs_wallet(args.already_paid) {
+        let wallet = client.get_long_running(paths::IMPORT_WALLET).await?;
         plan.compare_with_wallet(&wallet, args.already_paid);
     }
     print!("{}", plan.preview());
-    plan.check(args.already_paid)
-        .context("nothing was imported")?;
+    plan.check(args.already_paid).context("nothing was imported")?;
     match &args.reason {
         Some(reason) if !args.dry_run => apply(&client, args, reason, &plan).await?,
         _ => println!("Dry run: nothing has changed."),
@@ -129,11 +131,7 @@ fn read(args: &ImportArgs, coin: &PoolCoin, target: &Target) -> anyhow::Result<V
         let is_address = |text: &str| target.canonical(text).is_ok();
         return spreadsheet::read(&bytes, coin.currency, &is_address);
     }
-    ensure!(
-        coin.is_default,
-        "xelis-pool's database has no balances in {}",
-        coin.name
-    );
+    ensure!(coin.is_xelis(), "xelis-pool's database has no balances in {}", coin.name);
     let database = xelis_pool::read(file)?;
     let (blocks, pending_atomic) = (database.pending_blocks, database.pending_atomic());
     if pending_atomic > 0 && !args.undo && args.pending.is_none() {
@@ -183,13 +181,13 @@ fn to_request(balance: &Balance) -> ImportedBalance {
     }
 }
 
-/// Sends a request that is safe to repeat, through a change of leader.
+/// Sends an idempotent request, retrying across leader changes.
 async fn post<B: Serialize, T: DeserializeOwned>(
     client: &AdminClient,
     path: impl Fn() -> Post<B, T>,
     body: &B,
 ) -> anyhow::Result<T> {
-    let deadline = Instant::now() + RETRY_FOR;
+    let deadline = Instant::now() + RETRY_TIMEOUT;
     loop {
         match client.post(path(), body).await {
             Err(error) if is_transient(&error) && Instant::now() < deadline => {

@@ -1,6 +1,6 @@
 //! `raftpool run`
 
-mod condemned;
+mod diverged;
 mod supervisor;
 
 use std::path::PathBuf;
@@ -10,19 +10,20 @@ use anyhow::Context;
 use clap::Args;
 use rustix::process::{DumpableBehavior, set_dumpable_behavior};
 
-use super::Interfere;
+use super::TestHooksLoader;
 use super::examples;
 use crate::config::{Config, ConfigError, environment};
 use crate::node::{LastStop, Node};
+use crate::open_files::OpenFiles;
 use crate::process::write_addresses;
-use crate::stop::{Asked, Stop};
-use crate::system::{OTHER_FILES, log_as_configured};
+use crate::shutdown::{ShutdownRequest, ShutdownSignal, ignore_hangups};
+use crate::system::log_as_configured;
 
 /// Start a pool node
 ///
 /// The node stores its ledger in the configured data directory, accepts miner connections, serves
 /// the API, settles found blocks and sends payouts. On Ctrl-C or SIGTERM, it moves its miners to
-/// other nodes and shuts down gracefully; a second signal stops it immediately.
+/// other nodes and shuts down gracefully; a second signal stops it immediately. SIGHUP is ignored.
 ///
 /// Exit codes: 64 if the configuration is invalid; 1 if the node failed.
 #[derive(Debug, Args)]
@@ -38,101 +39,107 @@ pub(crate) struct RunArgs {
     exit_on_stdin_close: bool,
 }
 
-pub(super) fn execute(args: &RunArgs, interfere: Interfere) -> anyhow::Result<ExitCode> {
-    let config = Config::load(&args.config, environment()?)?;
-    log_as_configured(&config.raw.log).map_err(|problem| ConfigError::Value {
-        key: "log.filter".into(),
-        problem,
-    })?;
-    for doubt in config.doubts() {
-        tracing::warn!(doubt, "possible configuration mistake");
+impl RunArgs {
+    pub(super) fn new(config: PathBuf) -> Self {
+        Self { config, addresses_file: None, exit_on_stdin_close: false }
     }
-    crate::owner::must_own(&config.raw.node.data_directory)?;
-    crate::files::keep_private();
-    let coins = config.raw.coin_configs().into_iter();
-    let limits = coins.map(|coin| coin.sections.stratum.connections_max as u64);
-    let connections = limits.fold(0, u64::saturating_add);
-    if let Err(allowed) = crate::system::allow_open_files(connections + OTHER_FILES) {
-        tracing::warn!(
-            allowed,
-            connections,
-            "open file limit is too low for [stratum] connections_max"
-        );
+}
+
+pub(super) fn execute(args: &RunArgs, interfere: TestHooksLoader) -> anyhow::Result<ExitCode> {
+    let mut config = Config::load(&args.config, environment()?)?;
+    crate::log_queue::install().context("cannot start the log thread")?;
+    log_as_configured(&config.raw.log)
+        .map_err(|problem| ConfigError::Value { key: "log.filter".into(), problem })?;
+    for warning in config.warnings() {
+        tracing::warn!(doubt = warning, "possible configuration mistake");
     }
+    crate::owner::ensure_owner(&config.raw.node.data_directory)?;
+    crate::files::restrict_umask();
+    OpenFiles::raise(&config.raw).fit(&mut config.raw);
     let runtime = super::runtime()?;
     let last = LastStop::read(&config.raw.node.data_directory);
     let served = runtime.block_on(async {
+        ignore_hangups()?;
         match last.filter(|last| last.is_ledger_wrong) {
-            Some(last) => condemned::show(args, &config, &last).await,
+            Some(last) => diverged::serve_probes(args, &config, &last).await,
             None => serve(args, config, interfere).await,
         }
     });
-    // Not waited for: a read of the standard input may never end.
+    // Do not wait for the remaining tasks: a blocking read of standard input may never return.
     runtime.shutdown_background();
     served
 }
 
-async fn serve(args: &RunArgs, config: Config, interfere: Interfere) -> anyhow::Result<ExitCode> {
-    let mut stop = Stop::listen(args.exit_on_stdin_close)?;
+async fn serve(
+    args: &RunArgs,
+    config: Config,
+    interfere: TestHooksLoader,
+) -> anyhow::Result<ExitCode> {
+    let mut stop = ShutdownSignal::listen(args.exit_on_stdin_close)?;
     let node = Node::start(config, interfere()?).await?;
-    // Until the very end: a node that hangs while it stops is to be ended as well.
-    let _watched = supervisor::tell_ready();
-    let ended = tokio::select! {
-        () = wind_down(&node, &mut stop) => Ok(()),
+    // Keep the watchdog until the very end, so that a node that hangs during shutdown is killed
+    // too.
+    let _watchdog = supervisor::notify_ready();
+    let result = tokio::select! {
+        () = wait_for_shutdown(&node, &mut stop) => Ok(()),
         reason = node.failed() => {
-            node.leave_word(&reason).await;
-            end_at_once(&reason)
+            node.record_failure(&reason).await;
+            abort_process(&reason)
         }
         served = serve_miners(args, &node) => served,
     };
     node.shutdown().await;
-    ended?;
+    result?;
     tracing::info!("stopped");
     Ok(ExitCode::SUCCESS)
 }
 
-/// Waits until the process is to stop. After a signal miners are let go in good order, unless there
-/// is a second one.
-async fn wind_down(node: &Node, stop: &mut Stop) {
-    let asked = stop.asked().await;
-    supervisor::tell_stopping();
-    match asked {
-        Asked::StdinClosed => tracing::info!(reason = "standard input closed", "stopping"),
-        Asked::BySignal(reason) => {
+/// Waits for a shutdown request. After a signal, disconnects the miners gracefully, unless a second
+/// signal arrives.
+async fn wait_for_shutdown(node: &Node, stop: &mut ShutdownSignal) {
+    let request = stop.received().await;
+    supervisor::notify_stopping();
+    match request {
+        ShutdownRequest::StdinClosed => {
+            tracing::info!(reason = "standard input closed", "stopping")
+        }
+        ShutdownRequest::BySignal(reason) => {
             tracing::info!(reason, "stopping; send another signal to stop immediately");
             tokio::select! {
-                () = node.leave() => {}
-                _ = stop.asked() => tracing::info!("stopping immediately"),
+                () = node.drain_for_shutdown() => {}
+                _ = stop.received() => tracing::info!("stopping immediately"),
             }
         }
     }
 }
 
-/// Ends the process where it stands. Nothing is saved by a graceful stop when the disk or the
-/// books have failed, and the database's threads may hang in a write that never returns; a plain
-/// exit would run destructors under them.
-fn end_at_once(reason: &str) -> ! {
+/// Aborts the process. A graceful shutdown saves nothing once the disk or the ledger has failed.
+/// The database's threads may also be stuck in a write, and a normal exit would run destructors
+/// while they are still active.
+fn abort_process(reason: &str) -> ! {
     eprintln!("raftpool: the node has stopped: {reason}");
-    // A dump of the memory would hold the keys of certificates and wallets; without this it is
-    // left to the system's settings.
+    crate::log_queue::flush();
+    // Disable core dumps, which would contain certificate and wallet keys. Otherwise this would
+    // depend on the system's settings.
     let _ = set_dumpable_behavior(DumpableBehavior::NotDumpable);
     std::process::abort();
 }
 
-/// Ends only with an error.
+/// Serves miners and publishes address changes. Returns only on error.
 async fn serve_miners(args: &RunArgs, node: &Node) -> anyhow::Result<()> {
-    // A node that may wait for long is found by those who could end that.
+    // A cluster node may wait a long time to be added, so publish its addresses first: they are
+    // needed to add it.
     if node.addresses().peer.is_some() {
-        tell_addresses(args, node)?;
+        publish_addresses(args, node)?;
     }
     node.serve().await?;
     loop {
-        tell_addresses(args, node)?;
+        publish_addresses(args, node)?;
         node.addresses_changed().await;
     }
 }
 
-fn tell_addresses(args: &RunArgs, node: &Node) -> anyhow::Result<()> {
+fn publish_addresses(args: &RunArgs, node: &Node) -> anyhow::Result<()> {
     let addresses = node.addresses();
     tracing::info!(
         stratum = ?addresses.stratum,

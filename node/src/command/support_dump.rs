@@ -1,10 +1,10 @@
-//! `raftpool support-dump`: what somebody who helps from afar needs to see of a node, in one archive and
+//! `raftpool support-dump`: collects a node's diagnostics for remote support into one archive,
 //! without secrets.
 //!
-//! Whatever cannot be had is named in `missing.txt` and keeps nothing else from being there, so that
-//! a node that does not run, or hangs, can be told of as well. Left out on purpose: keys, passwords
-//! and tokens, which no file named here holds; lists of bans, which name IP addresses; people's
-//! accounts; the books.
+//! Anything that cannot be collected is listed in `missing.txt` and does not affect the rest, so
+//! the command also works for a stopped or hung node. The archive deliberately omits keys,
+//! passwords and tokens, which none of the collected files contains; ban lists, which contain IP
+//! addresses; user accounts; and the ledger.
 
 mod collect;
 mod redact;
@@ -17,11 +17,11 @@ use clap::Args;
 use flate2::Compression;
 use flate2::write::GzEncoder;
 
-use crate::files::{PRIVATE, WholeFile};
+use crate::files::{AtomicFile, PRIVATE};
+use crate::formatting::error_chain;
 use crate::system::now_ms;
-use crate::words::chain_of;
 use collect::{LogSource, collect};
-use redact::Redaction;
+use redact::Redactor;
 
 /// Create a diagnostic archive for support, without secrets
 ///
@@ -61,8 +61,8 @@ pub(super) async fn execute(args: &SupportArgs) -> anyhow::Result<ExitCode> {
     let missing = dump.missing().to_vec();
     dump.write(&file, now_ms)?;
     println!("{} contains {}", file.display(), names.join(", "));
-    for one in missing {
-        println!("not collected: {one}");
+    for item in missing {
+        println!("not collected: {item}");
     }
     println!(
         "the archive contains no passwords, keys or tokens, but the log and the change history \
@@ -71,7 +71,7 @@ pub(super) async fn execute(args: &SupportArgs) -> anyhow::Result<ExitCode> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// The files of an archive, by name.
+/// The contents of an archive.
 #[derive(Debug, Default)]
 struct Dump {
     files: Vec<(String, Vec<u8>)>,
@@ -83,18 +83,19 @@ impl Dump {
         self.files.push((name.to_owned(), content.into()));
     }
 
-    fn add_or_miss<T: Into<Vec<u8>>>(&mut self, name: &str, content: anyhow::Result<T>) {
+    fn try_add<T: Into<Vec<u8>>>(&mut self, name: &str, content: anyhow::Result<T>) {
         match content {
             Ok(content) => self.add(name, content),
             Err(error) => {
-                let reason = chain_of(&error);
+                let reason = error_chain(&error);
                 self.missing.push(format!("{name}: {reason}"));
             }
         }
     }
 
-    /// Takes secrets out of what was not made with care for them: logs, answers and complaints.
-    fn scrub(&mut self, redaction: &Redaction) {
+    /// Removes secrets from content that may contain them by accident: logs, responses and error
+    /// messages.
+    fn scrub(&mut self, redaction: &Redactor) {
         for (_, content) in &mut self.files {
             *content = redaction.scrub(content);
         }
@@ -104,26 +105,22 @@ impl Dump {
         }
     }
 
-    /// What could not be had, and why.
+    /// Returns the items that could not be collected, each with the reason.
     fn missing(&self) -> &[String] {
         &self.missing
     }
 
-    /// The names of the files.
     fn names(&self) -> impl Iterator<Item = &str> {
         self.files.iter().map(|(name, _)| name.as_str())
     }
 
-    /// Writes the archive to a new file that only this user may read.
-    ///
-    /// # Errors
-    /// When there is such a file already, or it cannot be written.
-    fn write(mut self, file: &Path, made_at_ms: u64) -> anyhow::Result<()> {
+    /// Writes the archive to a new file that only its owner can read. Fails if the file exists.
+    fn write(mut self, file: &Path, created_at_ms: u64) -> anyhow::Result<()> {
         if !self.missing.is_empty() {
             let lines = self.missing.join("\n") + "\n";
             self.add("missing.txt", lines);
         }
-        let opened = WholeFile::new(file, PRIVATE).with_context(|| {
+        let opened = AtomicFile::new(file, PRIVATE).with_context(|| {
             format!("cannot create {} (the file must not exist)", file.display())
         })?;
         let mut archive = tar::Builder::new(GzEncoder::new(opened, Compression::default()));
@@ -131,7 +128,7 @@ impl Dump {
             let mut header = tar::Header::new_gnu();
             header.set_size(content.len() as u64);
             header.set_mode(PRIVATE);
-            header.set_mtime(made_at_ms / 1_000);
+            header.set_mtime(created_at_ms / 1_000);
             let path = format!("raftpool-support/{name}");
             archive.append_data(&mut header, path, content.as_slice())?;
         }

@@ -1,4 +1,4 @@
-//! The section about certificates that the node gets by itself.
+//! The `[api.tls.acme]` section: automatically obtained certificates.
 
 use std::path::PathBuf;
 
@@ -8,9 +8,9 @@ use serde::Deserialize;
 use super::sections::require;
 use super::{ConfigError, forms};
 
-/// Most names of a certificate, by the rules of Let's Encrypt.
+/// Maximum number of names per certificate at Let's Encrypt.
 const NAMES_MAX: usize = 100;
-/// Longest name of the DNS.
+/// Maximum length of a DNS name.
 const NAME_BYTES_MAX: usize = 253;
 
 /// How the pool proves that it answers for its names.
@@ -42,7 +42,7 @@ pub struct AcmeSection {
     pub directory: String,
     /// Challenge type. With "http" (HTTP-01), every node must be reachable on port 80. With "dns"
     /// (DNS-01), the name servers configured in `[dns]` respond to the challenge.
-    #[serde(default, deserialize_with = "forms::word", rename = "challenge")]
+    #[serde(default, deserialize_with = "forms::case_insensitive", rename = "challenge")]
     pub proof: Proof,
     /// PEM file with the CA certificates to trust when connecting to the ACME directory. Defaults
     /// to the system trust store.
@@ -55,7 +55,7 @@ impl AcmeSection {
         "https://acme-v02.api.letsencrypt.org/directory".to_owned()
     }
 
-    /// `zone` is the one of the node's own name server.
+    /// `zone` is the zone of the node's own name server, if it has one.
     pub(super) fn check(&self, zone: Option<&str>) -> Result<(), ConfigError> {
         require(
             self.agrees_to_terms,
@@ -80,10 +80,7 @@ impl AcmeSection {
                 Proof::Dns => name.strip_prefix("*.").unwrap_or(name),
             };
             let is_label = |label: &str| {
-                !label.is_empty()
-                    && label
-                        .bytes()
-                        .all(|c| c.is_ascii_alphanumeric() || c == b'-')
+                !label.is_empty() && label.bytes().all(|c| c.is_ascii_alphanumeric() || c == b'-')
             };
             let is_name = bare.len() <= NAME_BYTES_MAX && bare.contains('.');
             require(
@@ -91,9 +88,9 @@ impl AcmeSection {
                 "api.tls.acme.names",
                 format!("invalid name `{name}`: expected a domain name such as \"pool.example\""),
             )?;
-            let is_ours = zone.is_some_and(|zone| is_within(bare, zone));
+            let is_in_zone = zone.is_some_and(|zone| is_within(bare, zone));
             require(
-                self.proof == Proof::Http || is_ours,
+                self.proof == Proof::Http || is_in_zone,
                 "api.tls.acme.challenge",
                 format!("the \"dns\" challenge requires {name} to be within this node's dns.zone"),
             )?;
@@ -105,6 +102,6 @@ impl AcmeSection {
 fn is_within(name: &str, zone: &str) -> bool {
     let (name, zone) = (name.to_lowercase(), zone.to_lowercase());
     let zone = zone.trim_end_matches('.');
-    let above = name.strip_suffix(zone);
-    above.is_some_and(|above| above.is_empty() || above.ends_with('.'))
+    let prefix = name.strip_suffix(zone);
+    prefix.is_some_and(|prefix| prefix.is_empty() || prefix.ends_with('.'))
 }

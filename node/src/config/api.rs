@@ -1,4 +1,4 @@
-//! The section about the HTTP side: where it listens, whom it serves how much, and its TLS.
+//! The `[api]` section: HTTP listeners, client limits and TLS.
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -12,11 +12,10 @@ use super::acme::AcmeSection;
 use super::sections::require;
 use super::{ConfigError, forms};
 
-/// In the data directory: the certificate that the cluster got by itself, with its chain and key.
+/// The file in the data directory that holds the ACME certificate, with its chain and key.
 pub(crate) const CERTIFICATE_FILE: &str = "api-certificate.pem";
 
-/// Longest time for which browsers may be told to refuse plain HTTP: what they ask for to know a site
-/// as one of HTTPS alone.
+/// Maximum HSTS max-age: two years, the value that browsers ask for to list a site as HTTPS-only.
 const HSTS_SECONDS_MAX: u64 = 2 * 365 * 86_400;
 
 /// `[api]`
@@ -49,6 +48,9 @@ pub struct ApiSection {
     pub event_streams_max: usize,
     /// Maximum number of open event streams per IP address (or IPv6 /64).
     pub event_streams_per_ip_max: usize,
+    /// The API's part of an open file limit that is too low.
+    #[serde(skip)]
+    pub files_max: Option<usize>,
     /// HTTPS on the same addresses as plain HTTP. The protocol is detected for each connection.
     pub tls: Option<ApiTlsSection>,
 }
@@ -79,11 +81,11 @@ impl ApiTlsSection {
         true
     }
 
-    /// The files with the certificate and with its key, in which `data_directory` has what the node
-    /// got by itself.
+    /// Returns the certificate and key paths. With ACME, both are [`CERTIFICATE_FILE`] in
+    /// `data_directory`.
     pub(crate) fn files(&self, data_directory: &Path) -> [PathBuf; 2] {
-        let own = || data_directory.join(CERTIFICATE_FILE);
-        [&self.certificate, &self.key].map(|file| file.clone().unwrap_or_else(own))
+        let acme_file = || data_directory.join(CERTIFICATE_FILE);
+        [&self.certificate, &self.key].map(|file| file.clone().unwrap_or_else(acme_file))
     }
 
     fn check(&self, zone: Option<&str>) -> Result<(), ConfigError> {
@@ -136,37 +138,36 @@ impl Default for ApiSection {
             requests_per_minute_per_ip_max,
             event_streams_max,
             event_streams_per_ip_max,
+            files_max: None,
         }
     }
 }
 
 impl ApiSection {
-    /// The limits of the API.
     pub fn to_config(&self) -> ApiConfig {
-        let usual = ApiConfig::new(self.listen);
+        let files_max = self.files_max.unwrap_or(usize::MAX);
+        let defaults = ApiConfig::new(self.listen);
         ApiConfig {
             listen_also: self.listen_also.clone(),
             cors_origins: self.cors_origins.clone(),
             proxied_from: self.proxied_from.clone(),
             requests_per_minute_per_ip_max: self.requests_per_minute_per_ip_max,
-            event_streams_max: self.event_streams_max,
+            event_streams_max: self.event_streams_max.min(files_max / 2),
             event_streams_per_ip_max: self.event_streams_per_ip_max,
-            // A stream is a connection, and other questions need some as well.
-            connections_max: usual.connections_max + self.event_streams_max,
-            connections_per_ip_max: usual.connections_per_ip_max + self.event_streams_per_ip_max,
-            ..usual
+            // Each event stream occupies a connection, and other requests need connections too.
+            connections_max: (defaults.connections_max + self.event_streams_max).min(files_max),
+            connections_per_ip_max: defaults.connections_per_ip_max + self.event_streams_per_ip_max,
+            ..defaults
         }
     }
 
-    /// `zone` is the one of the node's own name server.
+    /// `zone` is the zone of the node's own name server, if it has one.
     pub(super) fn check(&self, zone: Option<&str>) -> Result<(), ConfigError> {
         if let Some(tls) = &self.tls {
             tls.check(zone)?;
         }
         for origin in &self.cors_origins {
-            let host = origin
-                .strip_prefix("https://")
-                .or_else(|| origin.strip_prefix("http://"));
+            let host = origin.strip_prefix("https://").or_else(|| origin.strip_prefix("http://"));
             let is_origin = host.is_some_and(|host| {
                 let is_plain = |byte: u8| byte.is_ascii_graphic() && byte != b'/';
                 !host.is_empty() && host.bytes().all(is_plain)

@@ -1,4 +1,4 @@
-//! The section about backups.
+//! The `[backup]` section.
 
 use std::path::PathBuf;
 
@@ -61,9 +61,9 @@ impl BackupSection {
             "backup.interval_ms",
             "must be at least 1000 (1 second)".into(),
         )?;
-        let words = &self.copy_command;
+        let args = &self.copy_command;
         require(
-            words.is_empty() || words.iter().skip(1).any(|word| word.contains("{path}")),
+            args.is_empty() || args.iter().skip(1).any(|arg| arg.contains("{path}")),
             "backup.copy_command",
             "one argument must contain `{path}`, the placeholder for the backup's directory".into(),
         )?;
@@ -76,10 +76,8 @@ impl BackupSection {
 }
 
 impl Config {
-    /// Opens `[backup.remote]`, if it is configured. Blocks, but sends no request.
-    ///
-    /// # Errors
-    /// When its credentials cannot be read.
+    /// Opens `[backup.remote]`, if it is configured. Blocks to read the credentials, but sends no
+    /// request.
     pub(crate) fn open_backup_remote(&self) -> Result<Option<Storage>, ConfigError> {
         let backup = self.raw.backup.as_ref();
         let remote = backup.and_then(|backup| backup.remote.as_ref());

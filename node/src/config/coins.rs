@@ -1,9 +1,10 @@
-//! `[coins.NAME]`, and the complete configuration of one coin, wherever its sections are.
+//! The `[coins.NAME]` sections, and the complete configuration of a coin, whether it is in the
+//! top-level sections or under `[coins]`.
 
 use std::path::PathBuf;
 
 use raftpool_api::dto::settings::SettingsSection;
-use raftpool_api::typed::trimmed;
+use raftpool_api::input::trimmed;
 use raftpool_ledger::command::Settings;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
@@ -16,7 +17,7 @@ use super::{
 };
 use crate::coins::{self, CoinKind};
 
-/// Sections whose absence has a meaning, so a coin's defaults do not create them.
+/// Sections whose absence is significant, so a coin's defaults do not create them.
 pub(super) const OPTIONAL_SECTIONS: [&str; 2] = ["wallet", "price"];
 
 /// The sections that exist once per coin.
@@ -25,25 +26,22 @@ pub(super) const OPTIONAL_SECTIONS: [&str; 2] = ["wallet", "price"];
 pub struct CoinSections {
     /// The network and the pool's address.
     pub pool: CoinPoolSection,
-    /// The coin's daemons.
     pub daemon: DaemonSection,
-    /// The wallet that signs its payouts.
+    /// The wallet that signs the coin's payouts.
     pub wallet: Option<WalletSection>,
-    /// Its mining server.
     #[serde(default)]
     pub stratum: StratumSection,
-    /// The timing of its payout service.
+    /// Timing of the payout service.
     #[serde(default)]
     pub payout: PayoutSection,
-    /// Its fees, windows and thresholds, with amounts in its own atomic unit.
+    /// Fees, windows and thresholds, with amounts in the coin's atomic units.
     #[serde(default)]
     pub settings: SettingsSection,
-    /// Its price feed.
     pub price: Option<PriceSection>,
-    /// Its explorer URLs, and overrides of `[public]`.
+    /// Explorer URLs, and overrides of `[public]`.
     #[serde(default)]
     pub public: PublicSection,
-    /// Keys that only this coin has; see [`CoinConfig::options`].
+    /// Coin-specific keys; see [`CoinConfig::options`].
     #[serde(default)]
     pub options: toml::Table,
 }
@@ -52,46 +50,48 @@ pub struct CoinSections {
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct CoinPoolSection {
-    /// The network; after validation, under its name in the ledger.
+    /// The network. Validation normalizes it to the name that the ledger uses.
     pub network: String,
-    /// The address that receives block rewards; after validation, in canonical form.
+    /// The address that receives block rewards. Validation converts it to canonical form.
     pub address: String,
 }
 
 /// The complete configuration of one coin.
 #[derive(Debug, Clone)]
 pub struct CoinConfig {
-    /// The coin.
     pub kind: &'static dyn CoinKind,
-    /// Its sections, with defaults and inherited values filled in.
+    /// The coin's sections, with defaults and inherited values filled in.
     pub sections: CoinSections,
     /// The wallet's password; `None` without a password file, or if secrets were not loaded.
     pub wallet_password: Option<String>,
+    /// The keys of `[settings]` that the operator wrote, as opposed to defaults.
+    pub written_settings: Vec<String>,
 }
 
 impl Config {
-    /// Every configured coin, beginning with the default coin.
+    /// Returns every configured coin, starting with the default coin.
     pub fn coins(&self) -> Vec<CoinConfig> {
         let mut all = self.raw.coin_configs();
         for coin in &mut all {
             coin.wallet_password = self.wallet_passwords.get(&coin.kind.coin().name).cloned();
+            let prefix = coin.key("settings.");
+            let written = self.raw.written_settings.iter();
+            coin.written_settings =
+                written.filter_map(|key| key.strip_prefix(&prefix)).map(Into::into).collect();
         }
         all
     }
 
-    /// The configuration of the coin with this name or symbol in any letter case, or of the default coin.
-    ///
-    /// # Errors
-    /// When the coin is unknown or has no section.
+    /// Returns the configuration of the coin with this name or symbol (case-insensitive), or of the
+    /// default coin for `None`. Fails if the coin is unknown or not configured.
     pub fn coin(&self, name: Option<&str>) -> Result<CoinConfig, ConfigError> {
-        let default = &coins::default_coin().coin().name;
-        let name = forms::name(name.unwrap_or(default.as_str()));
+        let name = forms::name(name.unwrap_or(&self.raw.pool.coin));
         let is_named = |kind: &&'static dyn CoinKind| {
             let coin = kind.coin();
             coin.name == name || coin.params.currency.symbol().eq_ignore_ascii_case(&name)
         };
-        let coin = coins::all().find(is_named).map(|kind| kind.coin());
-        let coin = coin.ok_or_else(|| ConfigError::value("coins", unknown(&name)))?;
+        let coin = self.raw.kinds().into_iter().find(is_named).map(|kind| kind.coin());
+        let coin = coin.ok_or_else(|| ConfigError::value("coins", unknown_coin_message(&name)))?;
         let mut configured = self.coins().into_iter();
         let found = configured.find(|config| config.kind.coin() == coin);
         let key = format!("coins.{}", coin.name);
@@ -100,11 +100,22 @@ impl Config {
 }
 
 impl RawConfig {
-    /// The top-level sections, without the secrets.
+    /// Returns the supported coins as this pool numbers them, starting with the default coin.
+    pub fn kinds(&self) -> Vec<&'static dyn CoinKind> {
+        // Validation rejects an unknown name.
+        coins::of_pool(&self.pool.coin).unwrap_or_else(|| coins::all().collect())
+    }
+
+    /// Returns the coin that top-level sections and paths without a coin refer to.
+    pub fn default_kind(&self) -> &'static dyn CoinKind {
+        self.kinds()[0]
+    }
+
+    /// Returns the default coin's configuration from the top-level sections, without secrets.
     pub(super) fn default_coin(&self) -> CoinConfig {
         let sections = CoinSections {
             pool: CoinPoolSection {
-                network: self.pool.network.to_string(),
+                network: self.pool.network.clone(),
                 address: self.pool.address.clone(),
             },
             daemon: self.daemon.clone(),
@@ -114,22 +125,23 @@ impl RawConfig {
             settings: self.settings.clone(),
             price: self.price.clone(),
             public: self.public.clone(),
-            options: toml::Table::new(),
+            options: self.options.clone(),
         };
-        CoinConfig::new(coins::default_coin(), sections)
+        CoinConfig::new(self.default_kind(), sections)
     }
 
-    /// Every configured coin without its secrets, beginning with the default coin.
+    /// Returns every configured coin without its secrets, starting with the default coin.
     pub fn coin_configs(&self) -> Vec<CoinConfig> {
+        let kinds = self.kinds();
         let others = self.coins.iter().filter_map(|(name, sections)| {
             let mut sections = sections.clone();
             sections.public = sections.public.inheriting(&self.public);
-            Some(CoinConfig::new(coins::find(name)?, sections))
+            Some(CoinConfig::new(section_kind(&kinds, name).ok()?, sections))
         });
         std::iter::once(self.default_coin()).chain(others).collect()
     }
 
-    /// The password file of every coin's wallet, with the key that names it.
+    /// Returns the configuration key and the path of each wallet password file.
     pub(crate) fn wallet_password_files(&self) -> Vec<(String, PathBuf)> {
         let files = self.coin_configs().into_iter().filter_map(|coin| {
             let key = coin.key("wallet.password_file");
@@ -138,11 +150,15 @@ impl RawConfig {
         files.collect()
     }
 
-    /// Brings each coin's network and address into the form that the ledger stores.
+    /// Normalizes each coin's network and address to the form that the ledger stores.
     pub(super) fn normalize_coins(&mut self) -> Result<(), ConfigError> {
+        self.pool.coin = forms::name(&self.pool.coin);
+        let kinds =
+            pool_kinds(&self.pool.coin).map_err(|it| ConfigError::value("pool.coin", it))?;
+        normalize_pool(kinds[0], &mut self.pool.network, &mut self.pool.address)?;
         for (name, sections) in &mut self.coins {
-            let kind = kind_of_section(name).map_err(|it| ConfigError::value("coins", it))?;
-            normalize(kind, sections).map_err(|error| in_section(kind, error))?;
+            let kind = section_kind(&kinds, name).map_err(|it| ConfigError::value("coins", it))?;
+            normalize(kind, sections).map_err(|error| qualify_error(kind, error))?;
         }
         Ok(())
     }
@@ -150,18 +166,11 @@ impl RawConfig {
 
 impl CoinConfig {
     fn new(kind: &'static dyn CoinKind, sections: CoinSections) -> Self {
-        Self {
-            kind,
-            sections,
-            wallet_password: None,
-        }
+        Self { kind, sections, wallet_password: None, written_settings: Vec::new() }
     }
 
-    /// The configuration of a node without the coin's section: the coin's defaults, the ledger's network
-    /// and address, and no daemons, wallet or listeners.
-    ///
-    /// # Errors
-    /// When the coin's defaults are invalid.
+    /// Creates the configuration for a node that has no section for the coin: the coin's defaults,
+    /// the ledger's network and address, and no daemons, wallet or listeners.
     pub fn remote(kind: &'static dyn CoinKind, settings: &Settings) -> anyhow::Result<Self> {
         let defaults: toml::Table = toml::from_str(kind.defaults())?;
         let mut table = serde_json::to_value(defaults)?;
@@ -174,7 +183,8 @@ impl CoinConfig {
         Ok(Self::new(kind, serde_json::from_value(table)?))
     }
 
-    /// The key, the configured value and the ledger's value, if the network or the address differs.
+    /// Returns the key, the configured value and the ledger's value if the network or the address
+    /// differs.
     pub(crate) fn identity_mismatch<'a>(
         &'a self,
         stored: &'a Settings,
@@ -188,15 +198,13 @@ impl CoinConfig {
         Some((self.key(key), configured.as_str(), stored.as_str()))
     }
 
-    /// The full name of a key, such as `coins.NAME.daemon.urls` for `daemon.urls`.
+    /// Returns the full name of a key, such as `coins.NAME.daemon.urls` for `daemon.urls`.
     pub fn key(&self, key: &str) -> String {
         full_key(self.kind, key)
     }
 
-    /// `[coins.NAME.options]` as the coin's own type, which should deny unknown fields.
-    ///
-    /// # Errors
-    /// When a key or value does not fit the type.
+    /// Deserializes `[coins.NAME.options]` into the coin's own type, which should deny unknown
+    /// fields.
     pub fn options<T: DeserializeOwned>(&self) -> Result<T, ConfigError> {
         let options = toml::Value::Table(self.sections.options.clone());
         T::deserialize(options).map_err(|error| {
@@ -204,21 +212,18 @@ impl CoinConfig {
         })
     }
 
-    /// Reads the wallet's password from its file; `None` if there is no such file.
-    ///
-    /// # Errors
-    /// When the file cannot be read, or is not text.
+    /// Reads the wallet's password, or returns `None` if no password file is configured.
     pub fn read_wallet_password(&self) -> Result<Option<String>, ConfigError> {
         let Some(wallet) = &self.sections.wallet else {
             return Ok(None);
         };
         let password = wallet.read_password();
-        password.map_err(|error| in_section(self.kind, error))
+        password.map_err(|error| qualify_error(self.kind, error))
     }
 
     pub(super) fn check(&self) -> Result<(), ConfigError> {
         let checked = self.check_sections();
-        checked.map_err(|error| in_section(self.kind, error))?;
+        checked.map_err(|error| qualify_error(self.kind, error))?;
         self.ledger_settings().map(drop)
     }
 
@@ -249,32 +254,38 @@ impl CoinConfig {
     }
 }
 
-/// The coin of `[coins.NAME]`.
-pub(super) fn kind_of_section(name: &str) -> Result<&'static dyn CoinKind, String> {
-    match coins::find(name) {
+/// Returns the supported coins of a pool with this `pool.coin`.
+pub(super) fn pool_kinds(default: &str) -> Result<Vec<&'static dyn CoinKind>, String> {
+    coins::of_pool(default).ok_or_else(|| unknown_coin_message(default))
+}
+
+/// Returns the coin among `kinds` that `[coins.NAME]` configures.
+pub(super) fn section_kind(
+    kinds: &[&'static dyn CoinKind],
+    name: &str,
+) -> Result<&'static dyn CoinKind, String> {
+    match kinds.iter().copied().find(|kind| kind.coin().name == name) {
         Some(kind) if kind.coin().params.id.is_default() => Err(format!(
             "[coins.{name}] is not allowed: the top-level sections configure this coin"
         )),
         Some(kind) => Ok(kind),
-        None => Err(unknown(name)),
+        None => Err(unknown_coin_message(name)),
     }
 }
 
-/// Adds the coin's section to the key of an error.
-pub(super) fn in_section(kind: &dyn CoinKind, error: ConfigError) -> ConfigError {
+/// Prefixes the key of an error with the coin's section.
+pub(super) fn qualify_error(kind: &dyn CoinKind, error: ConfigError) -> ConfigError {
     match error {
         ConfigError::Value { key, problem } => ConfigError::value(&full_key(kind, &key), problem),
-        ConfigError::Secret { key, path, source } => ConfigError::Secret {
-            key: full_key(kind, &key),
-            path,
-            source,
-        },
+        ConfigError::Secret { key, path, source } => {
+            ConfigError::Secret { key: full_key(kind, &key), path, source }
+        }
         other => other,
     }
 }
 
-/// The keys that `[coins]` adds, as a part of the configuration's schema. A support dump removes the value
-/// of any key that the schema lacks.
+/// Returns the keys under `[coins]` as a fragment of the configuration schema. A support dump
+/// removes the value of any key that the schema lacks.
 pub(super) fn schema() -> Value {
     let coin = |kind: &'static dyn CoinKind| {
         let options = kind.options_schema().unwrap_or_else(|| json!({}));
@@ -285,14 +296,22 @@ pub(super) fn schema() -> Value {
     json!({ "properties": { "coins": { "properties": coins } } })
 }
 
-fn normalize(kind: &dyn CoinKind, sections: &mut CoinSections) -> Result<(), ConfigError> {
-    let pool = &mut sections.pool;
-    pool.network = kind
-        .network(&forms::name(&pool.network))
+fn normalize_pool(
+    kind: &dyn CoinKind,
+    network: &mut String,
+    address: &mut String,
+) -> Result<(), ConfigError> {
+    *network = kind
+        .network(&forms::name(network))
         .map_err(|problem| ConfigError::value("pool.network", problem))?;
-    pool.address = kind
-        .pool_address(&pool.network, trimmed(&pool.address))
+    *address = kind
+        .pool_address(network, trimmed(address))
         .map_err(|problem| ConfigError::value("pool.address", problem))?;
+    Ok(())
+}
+
+fn normalize(kind: &dyn CoinKind, sections: &mut CoinSections) -> Result<(), ConfigError> {
+    normalize_pool(kind, &mut sections.pool.network, &mut sections.pool.address)?;
     let public = &sections.public;
     for (key, value) in [
         ("public.node_name", &public.node_name),
@@ -313,7 +332,7 @@ fn full_key(kind: &dyn CoinKind, key: &str) -> String {
     }
 }
 
-fn unknown(name: &str) -> String {
+fn unknown_coin_message(name: &str) -> String {
     let names: Vec<_> = coins::all().map(|kind| kind.coin().name.as_str()).collect();
     let names = names.join(", ");
     format!("unknown coin `{name}`: this version supports {names}")

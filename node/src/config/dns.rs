@@ -1,4 +1,4 @@
-//! The section about the name server for the pool's name.
+//! The `[dns]` section: the authoritative name server for the pool's domain.
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
@@ -11,9 +11,9 @@ use super::sections::require;
 use super::{ConfigError, forms};
 use crate::dns::Zone;
 
-/// Longest time an answer may be remembered, in seconds: a day.
+/// Maximum TTL in seconds: one day.
 const TTL_S_MAX: u32 = 86_400;
-/// Longest text of a TXT record.
+/// Maximum length of a TXT record string.
 const TEXT_BYTES_MAX: usize = 255;
 
 /// `[dns]`: without the section there is no name server.
@@ -22,10 +22,7 @@ const TEXT_BYTES_MAX: usize = 255;
 pub struct DnsSection {
     /// Address to listen on, for both UDP and TCP. Either 0.0.0.0 or \[::\] binds all IPv4 and IPv6
     /// addresses of the host. Each response is sent from the address that received the query.
-    #[serde(
-        default = "DnsSection::default_listen",
-        deserialize_with = "forms::address"
-    )]
+    #[serde(default = "DnsSection::default_listen", deserialize_with = "forms::address")]
     #[schemars(with = "String")]
     pub listen: SocketAddr,
     /// The pool's domain name, for which this node is authoritative. Must be the same on every
@@ -45,7 +42,7 @@ pub struct DnsSection {
     /// Rate limit for UDP responses to one network (an IPv4 /24 or IPv6 /56), per second. Clients
     /// above the limit must use TCP.
     #[serde(
-        default = "DnsSection::default_answers_per_second_max",
+        default = "DnsSection::default_responses_per_second_max",
         rename = "responses_per_second_max"
     )]
     pub answers_per_second_max: NonZeroU32,
@@ -68,11 +65,11 @@ impl DnsSection {
         20
     }
 
-    fn default_answers_per_second_max() -> NonZeroU32 {
+    fn default_responses_per_second_max() -> NonZeroU32 {
         const { NonZeroU32::new(50).expect("50 is not 0") }
     }
 
-    /// The addresses that are configured for a node.
+    /// Returns the addresses configured for a node.
     pub(crate) fn addresses_of(&self, id: u64) -> Option<&[IpAddr]> {
         self.nodes.get(&id.to_string()).map(Vec::as_slice)
     }
@@ -92,9 +89,7 @@ impl DnsSection {
             format!("must be between 1 and {TTL_S_MAX}"),
         )?;
         for id in self.nodes.keys() {
-            let is_id = id
-                .parse()
-                .is_ok_and(|number: u64| number.to_string() == *id);
+            let is_id = id.parse().is_ok_and(|number: u64| number.to_string() == *id);
             let problem = format!("invalid node ID `{id}`: expected a number such as 1");
             require(is_id, "dns.nodes", problem)?;
         }

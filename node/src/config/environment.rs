@@ -2,17 +2,13 @@
 
 use toml::de::DeValue;
 
-use super::document::Mistake;
+use super::document::ParseError;
 use super::{ConfigError, aliases};
 
-/// What an override's variable begins with.
 const PREFIX: &str = "RAFTPOOL__";
 
-/// The variables of this process that are meant for the configuration. Others may hold anything, and
-/// need not be text.
-///
-/// # Errors
-/// When the value of one is not text.
+/// Returns the environment variables that override the configuration. Fails if the value of one is
+/// not UTF-8. All other variables are ignored, and need not be UTF-8.
 pub fn environment() -> Result<Vec<(String, String)>, ConfigError> {
     let variables = std::env::vars_os().filter_map(|(name, value)| {
         let name = name.into_string().ok()?;
@@ -29,40 +25,37 @@ pub fn environment() -> Result<Vec<(String, String)>, ConfigError> {
         .collect()
 }
 
-/// One variable that stands for a key.
+/// An environment variable that overrides a key.
 pub(super) struct Override {
     pub(super) variable: String,
-    /// Its sections, then its key, by their current names.
+    /// The section names followed by the key, with aliases resolved.
     names: Vec<String>,
     pub(super) value: String,
 }
 
-/// The variables of the environment that are meant for the configuration, in order of their keys: a
-/// whole section comes before the keys in it.
+/// Extracts the overrides from `environment`, sorted by path, so that a whole section precedes the
+/// keys in it.
 pub(super) fn overrides(environment: impl IntoIterator<Item = (String, String)>) -> Vec<Override> {
     let mut overrides: Vec<Override> = environment
         .into_iter()
         .filter_map(|(variable, value)| {
             let path = variable.strip_prefix(PREFIX)?.to_lowercase();
-            Some(Override {
-                names: aliases::current_path(path.split("__")),
-                variable,
-                value,
-            })
+            Some(Override { names: aliases::current_path(path.split("__")), variable, value })
         })
         .collect();
     overrides.sort_by(|a, b| (&a.names, &a.variable).cmp(&(&b.names, &b.variable)));
     overrides
 }
 
-/// Rejects two of the sorted variables that set one key under both of its names.
-pub(super) fn check_distinct(overrides: &[Override]) -> Result<(), Mistake> {
-    for (one, next) in overrides.iter().zip(overrides.iter().skip(1)) {
-        if one.names == next.names && !one.variable.eq_ignore_ascii_case(&next.variable) {
-            return Err(one.mistake(format!(
+/// Fails if two variables set the same key under its current name and its alias. `overrides` must
+/// be sorted.
+pub(super) fn check_distinct(overrides: &[Override]) -> Result<(), ParseError> {
+    for (entry, next) in overrides.iter().zip(overrides.iter().skip(1)) {
+        if entry.names == next.names && !entry.variable.eq_ignore_ascii_case(&next.variable) {
+            return Err(entry.error(format!(
                 "{} also sets `{}`; use only one of them",
                 next.variable,
-                one.names.join(".")
+                entry.names.join(".")
             )));
         }
     }
@@ -70,20 +63,20 @@ pub(super) fn check_distinct(overrides: &[Override]) -> Result<(), Mistake> {
 }
 
 impl Override {
-    /// The sections, outermost first, and the key.
-    pub(super) fn path(&self) -> Result<(&[String], &str), Mistake> {
+    /// Returns the sections, outermost first, and the key.
+    pub(super) fn path(&self) -> Result<(&[String], &str), ParseError> {
         match self.names.split_last() {
             Some((key, sections)) if !sections.is_empty() && !key.is_empty() => Ok((sections, key)),
-            _ => Err(self.mistake(format!("invalid name: expected {PREFIX}SECTION__KEY"))),
+            _ => Err(self.error(format!("invalid name: expected {PREFIX}SECTION__KEY"))),
         }
     }
 
-    /// Whether it stands for this key, named with its sections.
-    pub(super) fn is_of(&self, key: &str) -> bool {
+    /// Returns whether this variable overrides `key`, which is a full dotted path.
+    pub(super) fn sets_key(&self, key: &str) -> bool {
         key.split('.').eq(&self.names)
     }
 
-    /// The value as TOML reads it (number, boolean, list), or as plain text.
+    /// Parses the value as TOML (number, boolean or list), falling back to a plain string.
     pub(super) fn typed_value(&self) -> DeValue<'_> {
         let text = self.value.trim();
         if let Ok(value) = DeValue::parse(text) {
@@ -96,11 +89,8 @@ impl Override {
         }
     }
 
-    /// What is wrong with it.
-    pub(super) fn mistake(&self, message: String) -> Mistake {
-        Mistake::InVariable {
-            variable: self.variable.clone(),
-            message,
-        }
+    /// Creates an error attributed to this variable.
+    pub(super) fn error(&self, message: String) -> ParseError {
+        ParseError::InVariable { variable: self.variable.clone(), message }
     }
 }

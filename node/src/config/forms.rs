@@ -1,44 +1,44 @@
-//! Values in the forms in which people write them: one instead of a list, names in any letter case,
-//! blanks around them.
+//! Lenient deserializers, which accept a single value instead of a list, names in any letter case,
+//! and surrounding whitespace.
 
 use std::collections::BTreeMap;
 use std::fmt::{self, Formatter};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
 use ipnet::IpNet;
-use raftpool_api::typed::trimmed;
+use raftpool_api::input::trimmed;
 use serde::Deserialize;
 use serde::de::{
     self, DeserializeSeed, Deserializer, IntoDeserializer, MapAccess, SeqAccess, Visitor,
 };
 
-/// Reads a text with a function, whose problem then has its place in the file.
-struct Text<T> {
-    wanted: &'static str,
-    read: fn(&str) -> Result<T, String>,
+/// A visitor that parses a string with a function, so that errors carry their position in the file.
+struct StringParser<T> {
+    expected: &'static str,
+    parse: fn(&str) -> Result<T, String>,
 }
 
-impl<T> Clone for Text<T> {
+impl<T> Clone for StringParser<T> {
     fn clone(&self) -> Self {
         *self
     }
 }
 
-impl<T> Copy for Text<T> {}
+impl<T> Copy for StringParser<T> {}
 
-impl<'de, T> Visitor<'de> for Text<T> {
+impl<'de, T> Visitor<'de> for StringParser<T> {
     type Value = T;
 
     fn expecting(&self, formatter: &mut Formatter<'_>) -> fmt::Result {
-        formatter.write_str(self.wanted)
+        formatter.write_str(self.expected)
     }
 
     fn visit_str<E: de::Error>(self, text: &str) -> Result<T, E> {
-        (self.read)(trimmed(text)).map_err(E::custom)
+        (self.parse)(trimmed(text)).map_err(E::custom)
     }
 }
 
-impl<'de, T> DeserializeSeed<'de> for Text<T> {
+impl<'de, T> DeserializeSeed<'de> for StringParser<T> {
     type Value = T;
 
     fn deserialize<D: Deserializer<'de>>(self, value: D) -> Result<T, D::Error> {
@@ -46,16 +46,17 @@ impl<'de, T> DeserializeSeed<'de> for Text<T> {
     }
 }
 
-/// A list of them. A text alone stands for a list of one, or of several with commas between them.
+/// A visitor for a list of strings. A single string is accepted as a list of one or, with
+/// `splits_on_commas`, as a comma-separated list.
 struct List<T> {
-    of: Text<T>,
-    has_commas: bool,
+    of: StringParser<T>,
+    splits_on_commas: bool,
 }
 
 impl<T> List<T> {
-    const fn of(of: Text<T>) -> Self {
-        let has_commas = true;
-        Self { of, has_commas }
+    const fn of(of: StringParser<T>) -> Self {
+        let splits_on_commas = true;
+        Self { of, splits_on_commas }
     }
 }
 
@@ -63,15 +64,11 @@ impl<'de, T> Visitor<'de> for List<T> {
     type Value = Vec<T>;
 
     fn expecting(&self, formatter: &mut Formatter<'_>) -> fmt::Result {
-        write!(
-            formatter,
-            "an array in which each element is {}",
-            self.of.wanted
-        )
+        write!(formatter, "an array in which each element is {}", self.of.expected)
     }
 
     fn visit_str<E: de::Error>(self, text: &str) -> Result<Vec<T>, E> {
-        if !self.has_commas {
+        if !self.splits_on_commas {
             return Ok(vec![self.of.visit_str(text)?]);
         }
         let parts = text.split(',');
@@ -87,28 +84,26 @@ impl<'de, T> Visitor<'de> for List<T> {
     }
 }
 
-const ADDRESS: Text<SocketAddr> = Text {
-    wanted: "a listen address such as \"127.0.0.1:8000\"",
-    read: listen_address,
+const ADDRESS: StringParser<SocketAddr> =
+    StringParser { expected: "a listen address such as \"127.0.0.1:8000\"", parse: listen_address };
+
+const URL: StringParser<String> = StringParser {
+    expected: "a URL such as \"http://127.0.0.1:8080\"",
+    parse: |text| Ok(with_scheme(text)),
 };
 
-const URL: Text<String> = Text {
-    wanted: "a URL such as \"http://127.0.0.1:8080\"",
-    read: |text| Ok(with_scheme(text)),
-};
-
-const IP: Text<IpAddr> = Text {
-    wanted: "an IP address",
-    read: |text| {
+const IP: StringParser<IpAddr> = StringParser {
+    expected: "an IP address",
+    parse: |text| {
         let no_ip =
             |_| format!("invalid IP address `{text}`: expected an address such as \"192.0.2.1\"");
         text.parse().map_err(no_ip)
     },
 };
 
-const NETWORK: Text<IpNet> = Text {
-    wanted: "a network such as \"10.0.0.0/8\", or an IP address",
-    read: |text| {
+const NETWORK: StringParser<IpNet> = StringParser {
+    expected: "a network such as \"10.0.0.0/8\", or an IP address",
+    parse: |text| {
         if let Ok(ip) = text.parse::<IpAddr>() {
             return Ok(ip.into());
         }
@@ -119,66 +114,61 @@ const NETWORK: Text<IpNet> = Text {
     },
 };
 
-const WORDS: Text<String> = Text {
-    wanted: "a string",
-    read: |text| Ok(text.to_owned()),
+const STRING: StringParser<String> =
+    StringParser { expected: "a string", parse: |text| Ok(text.to_owned()) };
+
+const HOST: StringParser<String> = StringParser {
+    expected: "a host name or an IP address",
+    parse: |text| Ok(host_of(text).to_owned()),
 };
 
-const HOST: Text<String> = Text {
-    wanted: "a host name or an IP address",
-    read: |text| Ok(host_of(text).to_owned()),
-};
-
-/// An address to listen on.
+/// Deserializes a listen address.
 pub(super) fn address<'de, D: Deserializer<'de>>(value: D) -> Result<SocketAddr, D::Error> {
     value.deserialize_any(ADDRESS)
 }
 
-/// Addresses to listen on.
+/// Deserializes a list of listen addresses.
 pub(super) fn addresses<'de, D: Deserializer<'de>>(value: D) -> Result<Vec<SocketAddr>, D::Error> {
     value.deserialize_any(List::of(ADDRESS))
 }
 
-/// The URL of a daemon or wallet, which speaks HTTP when it does not say.
+/// Deserializes the URL of a daemon or wallet. The scheme defaults to HTTP.
 pub(super) fn url<'de, D: Deserializer<'de>>(value: D) -> Result<String, D::Error> {
     value.deserialize_any(URL)
 }
 
-/// URLs of daemons.
+/// Deserializes a list of daemon URLs.
 pub(super) fn urls<'de, D: Deserializer<'de>>(value: D) -> Result<Vec<String>, D::Error> {
     value.deserialize_any(List::of(URL))
 }
 
-/// Networks. An address alone is one of itself.
+/// Deserializes a list of networks. A bare IP address is a single-host network.
 pub(super) fn networks<'de, D: Deserializer<'de>>(value: D) -> Result<Vec<IpNet>, D::Error> {
     value.deserialize_any(List::of(NETWORK))
 }
 
-/// Texts.
+/// Deserializes a list of strings.
 pub(super) fn texts<'de, D: Deserializer<'de>>(value: D) -> Result<Vec<String>, D::Error> {
-    value.deserialize_any(List::of(WORDS))
+    value.deserialize_any(List::of(STRING))
 }
 
-/// The name or address of a host, out of whatever leads there.
+/// Deserializes a host name or IP address, stripping any scheme, port or trailing slash.
 pub(super) fn host<'de, D: Deserializer<'de>>(value: D) -> Result<Option<String>, D::Error> {
     value.deserialize_any(HOST).map(Some)
 }
 
-/// By name: addresses.
+/// Deserializes a table of IP address lists.
 pub(super) fn ips_by_name<'de, D: Deserializer<'de>>(
     value: D,
 ) -> Result<BTreeMap<String, Vec<IpAddr>>, D::Error> {
     lists_by_name(value, || List::of(IP))
 }
 
-/// By name: texts, which may have commas in them.
+/// Deserializes a table of string lists. The strings may contain commas.
 pub(super) fn texts_by_name<'de, D: Deserializer<'de>>(
     value: D,
 ) -> Result<BTreeMap<String, Vec<String>>, D::Error> {
-    lists_by_name(value, || List {
-        of: WORDS,
-        has_commas: false,
-    })
+    lists_by_name(value, || List { of: STRING, splits_on_commas: false })
 }
 
 fn lists_by_name<'de, T, D: Deserializer<'de>>(
@@ -214,8 +204,8 @@ impl<'de, T> DeserializeSeed<'de> for List<T> {
     }
 }
 
-/// One of a few names, in any letter case.
-pub(crate) fn word<'de, D, T>(value: D) -> Result<T, D::Error>
+/// Deserializes an enum variant in any letter case.
+pub(crate) fn case_insensitive<'de, D, T>(value: D) -> Result<T, D::Error>
 where
     D: Deserializer<'de>,
     T: Deserialize<'de>,
@@ -224,21 +214,22 @@ where
     T::deserialize(name(&text).into_deserializer())
 }
 
-/// The same where none may be given.
-pub(super) fn optional_word<'de, D, T>(value: D) -> Result<Option<T>, D::Error>
+/// Like [`case_insensitive`], for an optional value.
+pub(super) fn optional_case_insensitive<'de, D, T>(value: D) -> Result<Option<T>, D::Error>
 where
     D: Deserializer<'de>,
     T: Deserialize<'de>,
 {
-    word(value).map(Some)
+    case_insensitive(value).map(Some)
 }
 
-/// A name as this program spells it: in lower case.
+/// Normalizes a name by trimming and lowercasing it.
 pub(super) fn name(text: &str) -> String {
     trimmed(text).to_lowercase()
 }
 
-/// Reads what is to be listened on. "localhost" is the one name that always means the same.
+/// Parses a listen address. "localhost" is the only accepted host name, because it always resolves
+/// the same way.
 pub(super) fn listen_address(text: &str) -> Result<SocketAddr, String> {
     if let Ok(address) = text.parse() {
         return Ok(address);
@@ -259,10 +250,10 @@ pub(super) fn listen_address(text: &str) -> Result<SocketAddr, String> {
     }
 }
 
-/// People copy it with what stands around it: a scheme, a port, a slash.
+/// Strips the scheme, port and trailing slash that users tend to copy along with a host.
 fn host_of(text: &str) -> &str {
-    let behind = text.split_once("://").map_or(text, |(_, rest)| rest);
-    let host = behind.trim_end_matches('/');
+    let after_scheme = text.split_once("://").map_or(text, |(_, rest)| rest);
+    let host = after_scheme.trim_end_matches('/');
     if let Some((address, _)) = host.strip_prefix('[').and_then(|rest| rest.split_once(']')) {
         return address;
     }

@@ -1,14 +1,15 @@
-//! The sections with the credentials of the payment providers. The terms of sales are pool settings.
+//! The `[gateways]` sections: credentials of the payment providers. The terms of sales are pool
+//! settings.
 
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use hyper::Uri;
-use raftpool_api::typed::trimmed;
+use raftpool_api::input::trimmed;
 use raftpool_gateway::{PayPal, Provider, REQUEST_TIMEOUT, Stripe, Transport};
 use raftpool_ledger::command::Provider as ProviderId;
-use raftpool_notify::http::{Authorities, Client};
+use raftpool_notify::http::{Client, TrustRoots};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -83,22 +84,19 @@ impl GatewaysSection {
 
     pub(super) fn secret_files_mut(&mut self) -> Vec<(&'static str, &mut PathBuf)> {
         let files = [
-            self.paypal
-                .as_mut()
-                .map(|it| (PAYPAL_SECRET, &mut it.secret_file)),
-            self.stripe
-                .as_mut()
-                .map(|it| (STRIPE_SECRET, &mut it.secret_file)),
+            self.paypal.as_mut().map(|it| (PAYPAL_SECRET, &mut it.secret_file)),
+            self.stripe.as_mut().map(|it| (STRIPE_SECRET, &mut it.secret_file)),
         ];
         files.into_iter().flatten().collect()
     }
 }
 
 impl RawConfig {
-    /// Reads a provider's credentials and creates its client; `None` without its section. Blocks.
+    /// Reads a provider's credentials and creates its client, or returns `None` if it is not
+    /// configured. Performs blocking I/O.
     ///
-    /// # Errors
-    /// When the secret is unreadable or is one of the pool's own, or the system trusts no CA.
+    /// Fails if the secret is unreadable or is one of the pool's own secrets, or if the system
+    /// trusts no CA.
     pub(crate) fn provider(
         &self,
         id: ProviderId,
@@ -120,7 +118,8 @@ impl RawConfig {
         Ok(Some(Stripe::new(transport, &secret)))
     }
 
-    /// Whether the provider's section names something that pays no real money. Blocks.
+    /// Returns whether the provider is configured with a sandbox or a simulation, which pays no
+    /// real money. Performs blocking I/O.
     pub(crate) fn is_sandbox(&self, id: ProviderId) -> bool {
         let is_test_key = |key: String| key.split('_').nth(1) == Some("test");
         match (id, &self.gateways.paypal, &self.gateways.stripe) {
@@ -144,12 +143,7 @@ impl RawConfig {
         };
         let transport = transport(section.url.as_deref().unwrap_or(official))?;
         let client_id = trimmed(&section.client_id);
-        Ok(Some(PayPal::new(
-            transport,
-            client_id,
-            &secret,
-            Arc::new(SystemClock),
-        )))
+        Ok(Some(PayPal::new(transport, client_id, &secret, Arc::new(SystemClock))))
     }
 
     fn gateway_secret(&self, key: &'static str, file: &Path) -> Result<String, ConfigError> {
@@ -161,8 +155,8 @@ impl RawConfig {
 fn transport(url: &str) -> Result<Transport, ConfigError> {
     let base_url = trimmed(url).trim_end_matches('/').to_owned();
     let client = match base_url.starts_with("http://") {
-        true => Client::without_authorities(),
-        false => Client::new(Authorities::System),
+        true => Client::without_ca_certs(),
+        false => Client::new(TrustRoots::System),
     };
     Ok(Transport {
         client: client.map_err(|error| ConfigError::value("gateways", error))?,
@@ -171,7 +165,8 @@ fn transport(url: &str) -> Result<Transport, ConfigError> {
     })
 }
 
-/// The credentials can move money, so they go only to the provider or to this host.
+/// The credentials can move money, so they may be sent only to the provider or to a loopback
+/// address.
 fn check_loopback(key: &'static str, url: Option<&str>) -> Result<(), ConfigError> {
     let problem = "invalid URL: expected a loopback address, such as \"http://127.0.0.1:8080\"";
     require(url.is_none_or(is_loopback), key, problem.into())

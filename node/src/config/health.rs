@@ -1,14 +1,14 @@
-//! The section about the listener for probes.
+//! The `[health]` section: the listener for probes and metrics.
 
 use std::net::SocketAddr;
 
-use raftpool_api::typed::trimmed;
+use raftpool_api::input::trimmed;
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer};
 
 use super::forms::{listen_address, name};
 
-/// What `listen` says when there is no listener.
+/// The value of `listen` that disables the listener.
 const OFF: &str = "off";
 
 /// `[health]`
@@ -24,9 +24,7 @@ pub struct HealthSection {
 
 impl Default for HealthSection {
     fn default() -> Self {
-        Self {
-            listen: Some(SocketAddr::from(([127, 0, 0, 1], 8001))),
-        }
+        Self { listen: Some(SocketAddr::from(([127, 0, 0, 1], 8001))) }
     }
 }
 

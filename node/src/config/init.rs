@@ -1,154 +1,157 @@
-//! A configuration for a new node: the commented example, with what is known of the node filled in.
+//! Generates the short configuration file of a new node.
 
 use std::path::Path;
 
-use super::{Config, ConfigError, example};
+use raftpool_api::input::trimmed;
+use raftpool_ledger::settings::NETWORKS;
+use toml::Value;
 
-/// What a new node is to be.
+use super::{Config, ConfigError, forms};
+use crate::coins::{self, CoinKind};
+
+const HEADER: &str = "\
+# Raftpool node configuration. `raftpool config reference` describes every key, and
+# `raftpool config check FILE` validates this file. Relative paths start at its directory.
+# To see and change fees and payout thresholds, use `raftpool pool show` and `raftpool pool set`.
+";
+
+/// The values to configure for a new node.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NewNode {
-    /// mainnet, testnet, stagenet or devnet.
+    /// The coin's network, such as mainnet.
     pub network: String,
-    /// The address that blocks pay to.
+    /// The address that receives block rewards. Its coin becomes the pool's default coin.
     pub pool_address: String,
-    /// Its number in the cluster.
+    /// The node's ID in the cluster.
     pub id: u32,
-    /// Where it keeps the ledger.
+    /// The directory that stores the ledger.
     pub data_directory: String,
-    /// `http://host:port` of its daemons, the preferred one first.
+    /// Daemon URLs (`http://host:port`), in order of preference. If empty, the local daemon.
     pub daemons: Vec<String>,
-    /// Its place in a cluster; `None` when it runs alone.
+    /// `None` for a standalone node.
     pub membership: Option<Membership>,
-    /// The wallet that pays; `None` when this node never pays.
+    /// `None` if the node sends no payouts.
     pub wallet: Option<NewWallet>,
 }
 
-/// How the other nodes find a new one, and it finds them.
+/// The cluster addresses of a new node and its peers.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Membership {
-    /// By what the others find it: host and port, or a service name.
+    /// The address advertised to the other nodes: a host and port, or a service name.
     pub address: String,
-    /// The others.
+    /// Addresses of the other nodes.
     pub peers: Vec<String>,
 }
 
-/// The wallet of a new node.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NewWallet {
-    /// `http://host:port` of its RPC server.
+    /// URL of the RPC server (`http://host:port`).
     pub url: String,
-    /// Its user name.
     pub username: String,
-    /// The file that will have its password, relative to the configuration.
+    /// Path of the password file, relative to the configuration file. It need not exist yet.
     pub password_file: String,
 }
 
-/// Why no configuration was made.
-#[derive(Debug, thiserror::Error)]
-pub enum InitError {
-    /// A value is not acceptable; the error names its key.
-    #[error(transparent)]
-    Value(#[from] ConfigError),
-    /// The example lacks a key: a mistake of the program.
-    #[error("the example configuration has no key {key} in [{section}]; please report this bug")]
-    Example {
-        /// The section.
-        section: &'static str,
-        /// The key.
-        key: &'static str,
-    },
-}
-
 impl NewNode {
-    /// The file for this node. Its `path` appears in errors only; nothing is written.
-    ///
-    /// # Errors
-    /// When a value is not acceptable in a configuration.
-    pub fn to_text(&self, path: &Path) -> Result<String, InitError> {
-        let mut example = Example::new();
-        example.set("pool", "network", self.network.as_str())?;
-        example.set("pool", "address", self.pool_address.as_str())?;
-        example.set("node", "id", i64::from(self.id))?;
-        example.set("node", "data_directory", self.data_directory.as_str())?;
-        example.set("daemon", "urls", self.daemons.clone())?;
-        if let Some(membership) = &self.membership {
-            example.enable("cluster", "certificates")?;
-            example.set("cluster", "address", membership.address.as_str())?;
-            example.set("cluster", "peers", membership.peers.clone())?;
-        }
-        if let Some(wallet) = &self.wallet {
-            example.set("wallet", "url", wallet.url.as_str())?;
-            example.set("wallet", "username", wallet.username.as_str())?;
-            example.set("wallet", "password_file", wallet.password_file.as_str())?;
-        }
-        let text = example.to_text();
-        // The operator has yet to write the password's file.
-        Config::parse_without_secrets(path, &text, [])?;
+    /// Generates and validates the text of the configuration file. `path` is used only in errors;
+    /// nothing is written.
+    pub fn to_text(&self, path: &Path) -> Result<String, ConfigError> {
+        let mut text = self.sections(self.coin()?);
+        // Skip the secrets, because the operator has not created the password file yet.
+        let raw = Config::parse_without_secrets(path, &text, [])?.raw;
+        let listen = Vec::from_iter(raw.stratum.listen.iter().map(ToString::to_string));
+        text += &section("stratum", "Miners connect here.", [("listen", listen.into())]);
+        let listen = raw.api.listen.to_string();
+        let comment = "The site and the API. Set up HTTPS before you make them public.";
+        text += &section("api", comment, [("listen", listen.into())]);
         Ok(text)
     }
-}
 
-/// The lines of the example.
-struct Example {
-    lines: Vec<String>,
-}
-
-impl Example {
-    fn new() -> Self {
-        Self {
-            lines: example().lines().map(str::to_owned).collect(),
+    /// Returns the coin of the pool's address, even if the address is for another network.
+    fn coin(&self) -> Result<&'static dyn CoinKind, ConfigError> {
+        let mut problems = Vec::new();
+        for kind in coins::built_in() {
+            let check = |network: &str| {
+                kind.addresses(network)?.canonical(trimmed(&self.pool_address)).map(drop)
+            };
+            match check(&forms::name(&self.network)) {
+                Err(problem) if NETWORKS.iter().all(|network| check(network).is_err()) => {
+                    problems.push(format!("for {}, {problem}", kind.coin().display_name));
+                }
+                _ => return Ok(kind),
+            }
         }
+        Err(ConfigError::value("pool.address", problems.join("; ")))
     }
 
-    /// Gives a key a value, in its place, also where it or its section was commented out.
-    fn set(
-        &mut self,
-        section: &'static str,
-        key: &'static str,
-        value: impl Into<toml::Value>,
-    ) -> Result<(), InitError> {
-        let line = self.find(section, key)?;
-        self.lines[line] = format!("{key} = {}", value.into());
-        Ok(())
-    }
-
-    /// Has a key, and its section, count with the value that the example shows.
-    fn enable(&mut self, section: &'static str, key: &'static str) -> Result<(), InitError> {
-        let line = self.find(section, key)?;
-        self.lines[line] = uncommented(&self.lines[line]).to_owned();
-        Ok(())
-    }
-
-    /// The line of a key. Its section counts from now on.
-    fn find(&mut self, section: &'static str, key: &'static str) -> Result<usize, InitError> {
-        let missing = InitError::Example { section, key };
-        let header = format!("[{section}]");
-        let is_header = |line: &String| uncommented(line) == header;
-        let Some(start) = self.lines.iter().position(is_header) else {
-            return Err(missing);
+    fn sections(&self, kind: &dyn CoinKind) -> String {
+        let coin = kind.coin();
+        // Releases before 0.4.0 reject the key, so it is omitted where it is not needed.
+        let name = (!coin.params.is_implicit()).then(|| ("coin", coin.name.as_str().into()));
+        let pool = [
+            ("network", self.network.as_str().into()),
+            ("address", self.pool_address.as_str().into()),
+        ];
+        let mut text = HEADER.to_owned();
+        text += &section("pool", "", name.into_iter().chain(pool));
+        let directory = self.data_directory.as_str().into();
+        let id = i64::from(self.id).into();
+        text += &section("node", "", [("id", id), ("data_directory", directory)]);
+        if let Some(membership) = &self.membership {
+            let keys = [
+                ("address", membership.address.as_str().into()),
+                ("peers", membership.peers.clone().into()),
+                ("certificates", "certificates".into()),
+            ];
+            text += &section("cluster", "", keys);
+        }
+        let urls = match self.daemons.is_empty() {
+            true => vec![kind.local_daemon_url().to_owned()],
+            false => self.daemons.clone(),
         };
-        let rest = self.lines.iter().enumerate().skip(start + 1);
-        let mut section_lines = rest.take_while(|(_, line)| !uncommented(line).starts_with('['));
-        let begins = format!("{key} = ");
-        let found = section_lines.find(|(_, line)| uncommented(line).starts_with(&begins));
-        let Some((line, _)) = found else {
-            return Err(missing);
-        };
-        self.lines[start] = header;
-        Ok(line)
+        text += &section("daemon", "", [("urls", urls.into())]);
+        if let Some(wallet) = &self.wallet {
+            let keys = [
+                ("url", wallet.url.as_str().into()),
+                ("username", wallet.username.as_str().into()),
+                ("password_file", wallet.password_file.as_str().into()),
+            ];
+            text += &section("wallet", "", keys);
+        }
+        let comment = "Hourly backups. Prefer another disk, and add a remote copy.";
+        text + &section("backup", comment, [("directory", self.backup_directory().into())])
     }
 
-    fn to_text(&self) -> String {
-        self.lines.join("\n") + "\n"
+    /// Returns a sibling of the data directory, because backups must outlive its contents.
+    fn backup_directory(&self) -> String {
+        let data = Path::new(&self.data_directory);
+        let sibling = match data.file_name() {
+            Some(name) => data.with_file_name(format!("{}-backups", name.display())),
+            None => data.join("../backups"),
+        };
+        sibling.display().to_string()
     }
 }
 
-fn uncommented(line: &str) -> &str {
-    line.trim_start_matches('#').trim_start()
+fn section(
+    name: &str,
+    comment: &str,
+    keys: impl IntoIterator<Item = (&'static str, Value)>,
+) -> String {
+    let mut text = format!("\n[{name}]\n");
+    if !comment.is_empty() {
+        text += &format!("# {comment}\n");
+    }
+    for (key, value) in keys {
+        text += &format!("{key} = {value}\n");
+    }
+    text
 }
 
 #[cfg(test)]
 mod tests {
+    use raftpool_monero_chain::regtest;
+
     use super::*;
 
     fn node() -> NewNode {
@@ -157,26 +160,26 @@ mod tests {
             pool_address: "xel:vs3mfyywt0fjys0rgslue7mm4wr23xdgejsjk0ld7f2kxng4d4nqqnkdufz".into(),
             id: 2,
             data_directory: "/var/lib/raftpool".into(),
-            daemons: vec![
-                "http://127.0.0.1:8080".into(),
-                "http://10.0.0.9:8080".into(),
-            ],
+            daemons: vec!["http://127.0.0.1:8080".into(), "http://10.0.0.9:8080".into()],
             membership: None,
             wallet: None,
         }
     }
 
     fn config_of(node: &NewNode) -> super::super::RawConfig {
-        let text = node.to_text(Path::new("raftpool.toml")).unwrap();
-        toml::from_str(&text).unwrap()
+        let path = Path::new("raftpool.toml");
+        Config::parse_without_secrets(path, &node.to_text(path).unwrap(), []).unwrap().raw
     }
 
     #[test]
-    fn what_is_given_is_in_the_file_and_every_comment_too() {
-        let alone = config_of(&node());
-        assert_eq!((alone.node.id, alone.daemon.urls.len()), (2, 2));
-        assert_eq!(alone.node.data_directory, Path::new("/var/lib/raftpool"));
-        assert!(alone.cluster.is_none() && alone.wallet.is_none() && alone.dns.is_none());
+    fn generated_file_is_short_and_has_given_values_and_backups() {
+        let standalone = config_of(&node());
+        assert_eq!((standalone.node.id, standalone.daemon.urls.len()), (2, 2));
+        assert_eq!(standalone.node.data_directory, Path::new("/var/lib/raftpool"));
+        assert_eq!(standalone.backup.unwrap().directory, Path::new("/var/lib/raftpool-backups"));
+        assert!(
+            standalone.cluster.is_none() && standalone.wallet.is_none() && standalone.dns.is_none()
+        );
 
         let member = NewNode {
             membership: Some(Membership {
@@ -196,29 +199,37 @@ mod tests {
         assert_eq!(cluster.peers, ["node-1.pool.example:5078"]);
         assert_eq!(config.wallet.unwrap().username.as_deref(), Some("payer"));
         let text = member.to_text(Path::new("raftpool.toml")).unwrap();
-        assert_eq!(text.lines().count(), example().lines().count());
+        assert!(text.lines().count() < 40 && text.contains("config reference"), "{text}");
+        assert!(!text.contains("coin ="), "{text}");
     }
 
     #[test]
-    fn what_no_configuration_takes_is_refused_by_name() {
-        let refused = |node: NewNode, expected: &str| {
+    fn address_selects_the_coin_and_its_defaults() {
+        let xelis = config_of(&NewNode { daemons: Vec::new(), ..node() });
+        assert_eq!(xelis.daemon.urls, ["http://127.0.0.1:8080"]);
+        let pool_address = regtest::address(1).to_string();
+        let monero = config_of(&NewNode { pool_address, daemons: Vec::new(), ..node() });
+        assert_eq!(monero.daemon.urls, ["http://127.0.0.1:18081"]);
+        assert_eq!(monero.stratum.listen[0].port(), 3333);
+        assert_eq!((monero.pool.coin.as_str(), monero.coin_configs().len()), ("monero", 1));
+    }
+
+    #[test]
+    fn invalid_values_are_rejected_with_their_key() {
+        let assert_rejected = |node: NewNode, expected: &str| {
             let error = node.to_text(Path::new("raftpool.toml")).unwrap_err();
             let shown = format!("{:#}", anyhow::Error::from(error));
             assert!(shown.contains(expected), "{shown}");
         };
         let network = "moon".into();
-        refused(NewNode { network, ..node() }, "invalid network `moon`");
+        assert_rejected(NewNode { network, ..node() }, "invalid network `moon`");
         let pool_address = "xet:nonsense\"".into();
-        refused(
-            NewNode {
-                pool_address,
-                ..node()
-            },
-            "pool.address",
-        );
+        assert_rejected(NewNode { pool_address, ..node() }, "pool.address");
         let id = 0;
-        refused(NewNode { id, ..node() }, "node.id: must be at least 1");
-        let daemons = Vec::new();
-        refused(NewNode { daemons, ..node() }, "daemon.urls");
+        assert_rejected(NewNode { id, ..node() }, "node.id: must be at least 1");
+        let (network, pool_address) = ("stagenet".into(), regtest::address(1).to_string());
+        assert_rejected(NewNode { network, pool_address, ..node() }, "address: invalid Monero");
+        let daemons = vec!["ftp://host".into()];
+        assert_rejected(NewNode { daemons, ..node() }, "daemon.urls");
     }
 }

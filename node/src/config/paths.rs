@@ -1,16 +1,16 @@
-//! Where the files and directories of the configuration are.
+//! Resolves the paths in the configuration.
 
 use std::path::{Path, PathBuf};
 
-use raftpool_api::typed::trimmed;
+use raftpool_api::input::trimmed;
 
 use super::backup::REMOTE_KEYS;
-use super::coins::in_section;
+use super::coins::qualify_error;
 use super::sections::{RawConfig, require};
 use super::{ConfigError, StratumSection, WalletSection};
 
-/// Makes every path one that does not depend on where the program is started: in the file they are
-/// relative to the file.
+/// Resolves every path against the directory of the configuration file, so that none depends on the
+/// working directory.
 pub(super) fn resolve(raw: &mut RawConfig, config: &Path) -> Result<(), ConfigError> {
     let resolve = |key, path: &mut PathBuf| {
         *path = resolved(config, key, path)?;
@@ -18,11 +18,12 @@ pub(super) fn resolve(raw: &mut RawConfig, config: &Path) -> Result<(), ConfigEr
     };
     resolve("node.data_directory", &mut raw.node.data_directory)?;
     resolve_coin(config, raw.wallet.as_mut(), &mut raw.stratum)?;
-    for kind in crate::coins::all() {
+    resolve_options(config, &mut raw.options)?;
+    for kind in raw.kinds() {
         if let Some(coin) = raw.coins.get_mut(&kind.coin().name) {
             resolve_coin(config, coin.wallet.as_mut(), &mut coin.stratum)
                 .and_then(|()| resolve_options(config, &mut coin.options))
-                .map_err(|error| in_section(kind, error))?;
+                .map_err(|error| qualify_error(kind, error))?;
         }
     }
     if let Some(tls) = &mut raw.api.tls {
@@ -82,7 +83,7 @@ fn resolve_coin(
     Ok(())
 }
 
-/// An option whose name ends in `_file` is a path.
+/// Resolves the options whose names end in `_file`.
 fn resolve_options(config: &Path, options: &mut toml::Table) -> Result<(), ConfigError> {
     for (name, value) in options.iter_mut() {
         if let toml::Value::String(text) = value
@@ -95,13 +96,19 @@ fn resolve_options(config: &Path, options: &mut toml::Table) -> Result<(), Confi
     Ok(())
 }
 
-/// A path that only a shell would understand is refused, unless there is something of that name.
+/// Joins `path` to the directory of the configuration file.
+pub(super) fn beside(config: &Path, path: impl AsRef<Path>) -> PathBuf {
+    config.parent().unwrap_or(Path::new("")).join(path)
+}
+
+/// Resolves one path. A path that needs shell expansion or has surrounding whitespace is rejected
+/// unless it exists literally.
 fn resolved(config: &Path, key: &str, path: &Path) -> Result<PathBuf, ConfigError> {
-    let resolved = config.parent().unwrap_or(Path::new("")).join(path);
+    let resolved = crate::service::locate(beside(config, path));
     let text = path.to_string_lossy();
-    let is_for_shells = text.starts_with(['~', '$', '%']);
-    let is_plain = !is_for_shells && !text.is_empty() && trimmed(&text) == text;
-    let problem = match is_for_shells {
+    let needs_expansion = text.starts_with(['~', '$', '%']);
+    let is_plain = !needs_expansion && !text.is_empty() && trimmed(&text) == text;
+    let problem = match needs_expansion {
         true => format!(
             "invalid path `{text}`: `~` and environment variables are not expanded; use the full \
              path"
@@ -110,10 +117,6 @@ fn resolved(config: &Path, key: &str, path: &Path) -> Result<PathBuf, ConfigErro
             "invalid path `{text}`: must not be empty or have leading or trailing whitespace"
         ),
     };
-    require(
-        is_plain || (!text.is_empty() && resolved.exists()),
-        key,
-        problem,
-    )?;
+    require(is_plain || (!text.is_empty() && resolved.exists()), key, problem)?;
     Ok(resolved)
 }

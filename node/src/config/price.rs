@@ -1,7 +1,7 @@
-//! The section about the price feed.
+//! The `[price]` section, which configures the price feed.
 
 use hyper::Uri;
-use raftpool_api::typed::trimmed;
+use raftpool_api::input::trimmed;
 use raftpool_ledger::command::GatewaySettings;
 use raftpool_ledger::price::is_currency;
 use schemars::JsonSchema;
@@ -18,10 +18,7 @@ const DAY_MS: u64 = 86_400_000;
 #[serde(deny_unknown_fields)]
 pub struct PriceSection {
     /// Three-letter code of the currency in which all sources quote the coin.
-    #[serde(
-        default = "PriceSection::default_currency",
-        deserialize_with = "upper_case"
-    )]
+    #[serde(default = "PriceSection::default_currency", deserialize_with = "upper_case")]
     pub currency: String,
     /// Interval between polls of the sources.
     #[serde(default = "PriceSection::default_interval_ms")]
@@ -50,7 +47,7 @@ pub struct PriceSource {
 }
 
 impl PriceSection {
-    /// The currency of a pool that configures none.
+    /// Returns the currency that is used if none is configured.
     pub(crate) fn default_currency() -> String {
         "USD".into()
     }
@@ -92,9 +89,7 @@ impl PriceSection {
                 format!("invalid URL in source {number}: expected https://HOST/PATH"),
             )?;
             require(
-                self.source[..index]
-                    .iter()
-                    .all(|other| other.url != source.url),
+                self.source[..index].iter().all(|other| other.url != source.url),
                 "price.source.url",
                 format!("source {number} repeats an earlier URL, so it would confirm itself"),
             )?;
@@ -112,8 +107,8 @@ impl PriceSection {
 }
 
 impl PriceSource {
-    /// The name of the source in messages, because the rest of the URL may contain an API key.
-    /// `None` if the URL is not usable.
+    /// Returns the URL's host, or `None` if the URL is unusable. Messages identify a source by its
+    /// host, because the rest of the URL may contain an API key.
     pub(crate) fn host(&self) -> Option<String> {
         let uri: Uri = self.url.parse().ok()?;
         let has_user = uri.authority()?.as_str().contains('@');
@@ -123,7 +118,7 @@ impl PriceSource {
 }
 
 impl CoinConfig {
-    /// Why the gateways that this file offers would get no price from its feed.
+    /// Returns a warning if the configured gateways would get no usable price from the feed.
     pub(crate) fn gateway_price_warning(&self) -> Option<String> {
         let missing = || {
             self.sale_currency()?;
@@ -138,7 +133,7 @@ impl CoinConfig {
         self.price_currency_mismatch().or_else(missing)
     }
 
-    /// The same, only for a feed in another currency.
+    /// Returns a warning if the feed and the gateways use different currencies.
     pub(crate) fn price_currency_mismatch(&self) -> Option<String> {
         let quoted = &self.sections.price.as_ref()?.currency;
         let needed = self.sale_currency().filter(|it| it != quoted)?;
@@ -150,9 +145,9 @@ impl CoinConfig {
     }
 
     fn sale_currency(&self) -> Option<String> {
-        let terms: Option<Box<GatewaySettings>> = self.sections.settings.gateway.clone().into();
-        let offered = terms.filter(|terms| !terms.providers.is_empty());
-        offered.map(|terms| terms.currency)
+        let settings: Option<Box<GatewaySettings>> = self.sections.settings.gateway.clone().into();
+        let offered = settings.filter(|settings| !settings.providers.is_empty());
+        offered.map(|settings| settings.currency)
     }
 }
 

@@ -1,4 +1,4 @@
-//! The section about what strangers are told of this node and of the pool.
+//! The `[public]` section: information about this node and the pool that is shown to everyone.
 
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -6,7 +6,7 @@ use serde::Deserialize;
 use super::sections::require;
 use super::{ConfigError, forms};
 
-/// Longest name or address in this section.
+/// Maximum length of a name or URL in this section.
 const TEXT_BYTES_MAX: usize = 256;
 
 /// `[public]`: all of it is shown to everybody.
@@ -40,7 +40,7 @@ pub struct PublicSection {
 }
 
 impl PublicSection {
-    /// A coin's section, completed with the keys of `[public]` that are not specific to a coin.
+    /// Fills in a coin's section with the keys of `[public]` that are not specific to a coin.
     pub(crate) fn inheriting(self, node: &Self) -> Self {
         let node = node.clone();
         Self {
@@ -72,21 +72,9 @@ impl PublicSection {
         let urls = [
             ("public.api_url", &self.api_url, None),
             ("public.contact_url", &self.contact_url, None),
-            (
-                "public.explorer_block_url",
-                &self.explorer_block_url,
-                Some("{hash}"),
-            ),
-            (
-                "public.explorer_transaction_url",
-                &self.explorer_transaction_url,
-                Some("{hash}"),
-            ),
-            (
-                "public.explorer_address_url",
-                &self.explorer_address_url,
-                Some("{address}"),
-            ),
+            ("public.explorer_block_url", &self.explorer_block_url, Some("{hash}")),
+            ("public.explorer_transaction_url", &self.explorer_transaction_url, Some("{hash}")),
+            ("public.explorer_address_url", &self.explorer_address_url, Some("{address}")),
         ];
         for (key, url, placeholder) in urls {
             if let Some(url) = url {
@@ -105,18 +93,16 @@ impl PublicSection {
     }
 }
 
-/// What is wrong here would be a dead link on a page, or a hole in its policy of what it may load.
+/// Validates a URL. An invalid one would be a dead link on the site or weaken its Content Security
+/// Policy.
 pub(super) fn check_url(
     key: &'static str,
     url: &str,
     placeholder: Option<&str>,
 ) -> Result<(), ConfigError> {
-    let rest = ["https://", "http://", "mailto:"]
-        .iter()
-        .find_map(|scheme| url.strip_prefix(scheme));
-    let is_plain = url
-        .bytes()
-        .all(|byte| byte.is_ascii_graphic() && !b"\"'<>;,".contains(&byte));
+    let rest =
+        ["https://", "http://", "mailto:"].iter().find_map(|scheme| url.strip_prefix(scheme));
+    let is_plain = url.bytes().all(|byte| byte.is_ascii_graphic() && !b"\"'<>;,".contains(&byte));
     let is_link = rest.is_some_and(|rest| !rest.is_empty()) && is_plain;
     require(
         is_link && url.len() <= TEXT_BYTES_MAX,
@@ -131,11 +117,9 @@ pub(super) fn check_url(
         )?;
     }
     match placeholder {
-        Some(placeholder) => require(
-            url.contains(placeholder),
-            key,
-            format!("`{url}` must contain {placeholder}"),
-        ),
+        Some(placeholder) => {
+            require(url.contains(placeholder), key, format!("`{url}` must contain {placeholder}"))
+        }
         None => Ok(()),
     }
 }

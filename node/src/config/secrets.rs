@@ -1,18 +1,18 @@
-//! The files with the keys of the accounts and the credentials of other services. No error quotes
-//! from one.
+//! Reads the files that hold the accounts key and credentials for other services. Errors never
+//! quote their contents.
 
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
-use raftpool_api::typed::trimmed;
+use raftpool_api::input::trimmed;
 
 use super::ConfigError;
 use super::backup::REMOTE_KEYS;
-use super::faults::READABLE_BY_ALL;
+use super::certificate_check::WORLD_READABLE;
 use super::sections::{RawConfig, require};
 use super::text::decode;
 
-/// The text of the file that `key` names.
+/// Reads the text file that is configured under `key`.
 pub(super) fn read_text(key: &'static str, file: &Path) -> Result<String, ConfigError> {
     let shown = file.display();
     let bytes = std::fs::read(file).map_err(|error| ConfigError::Value {
@@ -25,23 +25,21 @@ pub(super) fn read_text(key: &'static str, file: &Path) -> Result<String, Config
     Ok(read.text)
 }
 
-/// A password or token, without what an editor or a clipboard has put around it.
+/// Reads a password or token, trimming stray characters that an editor or clipboard added around
+/// it.
 pub(crate) fn read_secret(key: &'static str, file: &Path) -> Result<String, ConfigError> {
     let text = read_text(key, file)?;
     let secret = trimmed(&text);
     require(
         !secret.is_empty() && !secret.contains(char::is_control),
         key,
-        format!(
-            "{} must contain only the secret, on one line",
-            file.display()
-        ),
+        format!("{} must contain only the secret, on one line", file.display()),
     )?;
     Ok(secret.to_owned())
 }
 
 impl RawConfig {
-    /// Each of these files with the key that names it.
+    /// Returns each secret file with its configuration key.
     pub(crate) fn secret_files(&self) -> Vec<(&'static str, PathBuf)> {
         let mut copy = self.clone();
         let files = copy.secret_files_mut().into_iter();
@@ -86,11 +84,11 @@ impl RawConfig {
         })
     }
 
-    pub(super) fn doubts_about_secret_files(&self) -> impl Iterator<Item = String> {
+    pub(super) fn secret_file_warnings(&self) -> impl Iterator<Item = String> {
         self.secret_files().into_iter().filter_map(|(key, file)| {
             let mode = file.metadata().ok()?.permissions().mode();
             let file = file.display();
-            (mode & READABLE_BY_ALL != 0).then(|| {
+            (mode & WORLD_READABLE != 0).then(|| {
                 format!("{key}: {file} is world-readable; restrict access with `chmod o-r`")
             })
         })

@@ -1,4 +1,4 @@
-//! The sections of the file as they are written, with their defaults and bounds.
+//! The sections of the configuration file, with their defaults and limits.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use raftpool_api::dto::settings::SettingsSection;
 use raftpool_chain::{Network, PeersNeeded};
+use raftpool_ledger::coin::Coin;
 use raftpool_payout::PayoutConfig;
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -21,7 +22,7 @@ use super::dns::DnsSection;
 use super::forms;
 use super::gateways::GatewaysSection;
 use super::health::HealthSection;
-use super::notices::NoticesSection;
+use super::notifications::NoticesSection;
 use super::price::PriceSection;
 use super::public::PublicSection;
 use super::stratum::StratumSection;
@@ -32,7 +33,7 @@ use super::text::decode;
 #[serde(deny_unknown_fields)]
 #[schemars(extend("x-aliases" = super::aliases::schema(), "x-coins" = super::coins::schema()))]
 pub struct RawConfig {
-    /// The pool's network and wallet address.
+    /// The pool's default coin, network and wallet address.
     pub pool: PoolSection,
     /// This node's identity, data directory, and drain and shutdown timing.
     pub node: NodeSection,
@@ -41,7 +42,7 @@ pub struct RawConfig {
     /// On-disk storage of the ledger.
     #[serde(default)]
     pub storage: StorageSection,
-    /// The XELIS daemons that this node connects to.
+    /// The daemons that this node connects to.
     pub daemon: DaemonSection,
     /// The wallet that signs payouts. A leader without a wallet uses another node's wallet.
     pub wallet: Option<WalletSection>,
@@ -84,14 +85,21 @@ pub struct RawConfig {
     /// Public information about the pool and this node.
     #[serde(default)]
     pub public: PublicSection,
-    /// Fees, windows and thresholds. They take effect when the cluster is created; apply later
-    /// changes with `raftpool pool apply`.
+    /// Fees, windows and thresholds. They take effect when the cluster is created; change them later
+    /// with `raftpool pool set` or `raftpool pool apply`.
     #[serde(default)]
     pub settings: SettingsSection,
+    /// The full keys of the settings that the file or the environment sets, for all coins.
+    #[serde(skip)]
+    pub written_settings: Vec<String>,
     /// Log format and verbosity.
     #[serde(default)]
     pub log: LogSection,
-    /// The coins other than XELIS, by name.
+    /// The keys that only the default coin has.
+    #[serde(default)]
+    #[schemars(skip)]
+    pub options: toml::Table,
+    /// The other coins, by name.
     #[serde(default)]
     #[schemars(skip)]
     pub coins: BTreeMap<String, CoinSections>,
@@ -101,21 +109,20 @@ pub struct RawConfig {
 #[derive(Debug, Clone, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PoolSection {
-    /// XELIS network: mainnet, testnet, stagenet or devnet.
-    #[serde(deserialize_with = "network")]
-    #[schemars(with = "String")]
-    pub network: Network,
+    /// The pool's default coin, which the top-level sections configure: xelis or monero. Cannot
+    /// change once the pool is created.
+    #[serde(default = "PoolSection::default_coin")]
+    pub coin: String,
+    /// The coin's network: mainnet, testnet, stagenet, or devnet for XELIS and regtest for Monero.
+    pub network: String,
     /// Address that receives block rewards. Must be the address of the pool's wallet.
     pub address: String,
 }
 
-fn network<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<Network, D::Error> {
-    let text = String::deserialize(deserializer)?;
-    forms::name(&text).parse().map_err(|_| {
-        serde::de::Error::custom(format!(
-            "invalid network `{text}`: expected mainnet, testnet, stagenet or devnet"
-        ))
-    })
+impl PoolSection {
+    pub(super) fn default_coin() -> String {
+        Coin::default().name
+    }
 }
 
 /// `[node]`: this node alone.
@@ -181,13 +188,14 @@ pub struct DaemonSection {
     #[serde(default = "DaemonSection::default_template_poll_ms")]
     pub template_poll_ms: u64,
     /// Whether to stop using a daemon that remains without peers, because it may be on a dead
-    /// chain. Enabled by default on mainnet and testnet. Set it to `false` to allow isolated
-    /// daemons.
+    /// chain. Enabled by default on mainnet and testnet. On mainnet, or if set to `true`, a daemon
+    /// whose newest block is over 3 minutes old is not used either. Set it to `false` to allow
+    /// isolated daemons.
     pub peers_needed: Option<bool>,
 }
 
 impl DaemonSection {
-    /// What its daemons need to be believed.
+    /// Returns whether a daemon must have peers to be used.
     pub fn peers_needed(&self, network: Network) -> PeersNeeded {
         match self.peers_needed {
             None => PeersNeeded::on(network),
@@ -202,11 +210,7 @@ impl DaemonSection {
             "daemon.urls",
             "must list at least one daemon, such as \"http://127.0.0.1:8080\"".into(),
         )?;
-        require(
-            self.timeout_ms > 0,
-            "daemon.timeout_ms",
-            "must be greater than 0".into(),
-        )?;
+        require(self.timeout_ms > 0, "daemon.timeout_ms", "must be greater than 0".into())?;
         require(
             self.template_poll_ms >= 50,
             "daemon.template_poll_ms",
@@ -244,10 +248,7 @@ pub struct WalletSection {
 }
 
 impl WalletSection {
-    /// Reads the password from its file; `None` if the wallet has no authentication.
-    ///
-    /// # Errors
-    /// When the file cannot be read, or is no text.
+    /// Reads the password file. Returns `None` if the wallet has no authentication.
     pub fn read_password(&self) -> Result<Option<String>, ConfigError> {
         let Some(file) = &self.password_file else {
             return Ok(None);
@@ -296,11 +297,11 @@ pub struct PayoutSection {
 }
 
 impl PayoutSection {
-    /// The payout service's defaults, with this timing.
+    /// Returns the payout service's default configuration with this section's timing.
     pub fn to_config(&self) -> PayoutConfig {
         PayoutConfig {
             step_interval: Duration::from_millis(self.step_interval_ms),
-            sighting_gap: Duration::from_millis(self.sighting_gap_ms),
+            observation_gap: Duration::from_millis(self.sighting_gap_ms),
             resend_interval: Duration::from_millis(self.resend_interval_ms),
             retry_interval: Duration::from_millis(self.retry_interval_ms),
             orphan_margin_heights: self.orphan_margin_heights,
@@ -336,7 +337,7 @@ pub enum LogFormat {
 #[serde(deny_unknown_fields, default)]
 pub struct LogSection {
     /// Log format: human-readable text, or one JSON object per line.
-    #[serde(deserialize_with = "forms::word")]
+    #[serde(deserialize_with = "forms::case_insensitive")]
     pub format: LogFormat,
     /// Log level, or a filter such as `info,raftpool_stratum=debug`.
     pub filter: String,
@@ -344,15 +345,12 @@ pub struct LogSection {
 
 impl Default for LogSection {
     fn default() -> Self {
-        Self {
-            format: LogFormat::Text,
-            filter: "info,openraft=warn".into(),
-        }
+        Self { format: LogFormat::Text, filter: "info,openraft=error".into() }
     }
 }
 
 impl RawConfig {
-    /// Checks the bounds that types cannot express.
+    /// Checks the constraints that the types cannot express.
     pub(super) fn check(&self) -> Result<(), ConfigError> {
         require(self.node.id > 0, "node.id", "must be at least 1".into())?;
         require(
@@ -361,9 +359,8 @@ impl RawConfig {
             "must fit in 32 bits, because it is part of every extra nonce".into(),
         )?;
         self.coin_configs().iter().try_for_each(CoinConfig::check)?;
-        self.check_listening()?;
-        self.api
-            .check(self.dns.as_ref().map(|dns| dns.zone.as_str()))?;
+        self.check_listeners()?;
+        self.api.check(self.dns.as_ref().map(|dns| dns.zone.as_str()))?;
         if let Some(dns) = &self.dns {
             dns.check()?;
         }
@@ -382,9 +379,9 @@ impl RawConfig {
     }
 }
 
-/// Nothing when it holds, otherwise that the key's value has a problem.
-pub(super) fn require(holds: bool, key: &str, problem: String) -> Result<(), ConfigError> {
-    match holds {
+/// Returns an error for `key` unless `condition` is true.
+pub(super) fn require(condition: bool, key: &str, problem: String) -> Result<(), ConfigError> {
+    match condition {
         true => Ok(()),
         false => Err(ConfigError::value(key, problem)),
     }

@@ -1,37 +1,37 @@
-//! The section that is proposed as a command: what changes money.
+//! Converts `[settings]` to ledger settings. They affect funds, so they are proposed as a command.
 
-use raftpool_api::dto::settings::Choice;
-use raftpool_api::dto::settings::incentives::spell_addresses;
-use raftpool_api::typed::trimmed;
+use raftpool_api::dto::settings::incentives::canonicalize_addresses;
+use raftpool_api::dto::settings::{AdminSettings, Choice};
+use raftpool_api::input::trimmed;
 use raftpool_ledger::command::{Scheme, Settings};
 use raftpool_ledger::settings::check_settings;
+use toml::de::DeTable;
 
 use super::sections::RawConfig;
 use super::{CoinConfig, ConfigError};
 
 impl RawConfig {
-    /// The default coin's settings as the ledger knows them.
-    ///
-    /// # Errors
-    /// See [`CoinConfig::ledger_settings`].
+    /// Returns the default coin's ledger settings. See [`CoinConfig::ledger_settings`].
     pub fn ledger_settings(&self) -> Result<Settings, ConfigError> {
         self.default_coin().ledger_settings()
     }
 }
 
 impl CoinConfig {
-    /// The settings as the ledger knows them.
+    /// Converts the coin's `[settings]` to ledger settings.
     ///
     /// # Errors
-    /// When an address in them does not belong to the network, or the ledger would reject them.
+    /// Fails if an address does not belong to the network, or if the ledger would reject the
+    /// settings.
     pub fn ledger_settings(&self) -> Result<Settings, ConfigError> {
         let (pool, params) = (self.sections.pool.clone(), &self.kind.coin().params);
         let invalid = |problem: String| ConfigError::value(&self.key("settings"), problem);
         let addresses = self.kind.addresses(&pool.network).map_err(invalid)?;
         let section = self.sections.settings.clone();
         let mut settings = section.held(pool.network, pool.address);
-        let canonical = |typed: &str| addresses.canonical(trimmed(typed));
-        spell_addresses(&mut settings, canonical).map_err(|error| invalid(error.to_string()))?;
+        let canonical = |input: &str| addresses.canonical(trimmed(input));
+        canonicalize_addresses(&mut settings, canonical)
+            .map_err(|error| invalid(error.to_string()))?;
         for recipient in settings.fee_recipients_bps.keys() {
             let checked = addresses.check_payee(recipient, &settings.pool_address);
             checked
@@ -48,9 +48,38 @@ impl CoinConfig {
         check_settings(&settings, params).map_err(|rejection| invalid(rejection.to_string()))?;
         Ok(settings)
     }
+
+    /// Returns the full keys of the settings that the file sets to another value than `stored`. An
+    /// omitted key is no difference, because it may have been changed on another node.
+    ///
+    /// # Errors
+    /// Fails like [`Self::ledger_settings`].
+    pub fn unapplied_settings(&self, stored: &Settings) -> Result<Vec<String>, ConfigError> {
+        let [own, stored] = [self.ledger_settings()?, stored.clone()].map(AdminSettings::from);
+        let keys = self.written_settings.iter();
+        let different = keys.filter(|key| own.0.get(*key) != stored.0.get(*key));
+        Ok(different.map(|key| self.key(&format!("settings.{key}"))).collect())
+    }
+}
+
+/// Returns the full keys in every `[settings]` table. Call it before a coin's defaults are added.
+pub(super) fn written_keys(document: &DeTable<'_>) -> Vec<String> {
+    fn table<'a, 't>(parent: &'a DeTable<'t>, name: &str) -> Option<&'a DeTable<'t>> {
+        parent.get(name)?.get_ref().as_table()
+    }
+    let coins = table(document, "coins").into_iter().flat_map(DeTable::iter);
+    let coins = coins.filter_map(|(name, sections)| {
+        Some((format!("coins.{}.", name.get_ref()), sections.get_ref().as_table()?))
+    });
+    let mut keys = Vec::new();
+    for (prefix, sections) in coins.chain([(String::new(), document)]) {
+        let written = table(sections, "settings").into_iter().flat_map(DeTable::keys);
+        keys.extend(written.map(|key| format!("{prefix}settings.{}", key.get_ref())));
+    }
+    keys
 }
 
 pub(super) fn scheme(key: &'static str, name: &str) -> Result<Scheme, ConfigError> {
-    let Choice(scheme) = Choice::named(name).map_err(|problem| ConfigError::value(key, problem))?;
+    let Choice(scheme) = Choice::parse(name).map_err(|problem| ConfigError::value(key, problem))?;
     Ok(scheme)
 }

@@ -1,4 +1,4 @@
-//! The section about miners: where they connect, and on which terms.
+//! The `[stratum]` section: miner listeners, difficulty, limits and bans.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -72,7 +72,7 @@ pub struct StratumSection {
     pub bans: BansSection,
     /// Share verification mode. Values other than "full" are for load tests only. On mainnet,
     /// "without-hashing" is ignored and "cost-only" is rejected.
-    #[serde(deserialize_with = "forms::word")]
+    #[serde(deserialize_with = "forms::case_insensitive")]
     pub verification: VerificationMode,
 }
 
@@ -123,8 +123,7 @@ impl Default for BansSection {
 }
 
 impl BansSection {
-    /// In the terms of the miners' side.
-    pub fn to_rules(self) -> BanConfig {
+    pub fn to_config(self) -> BanConfig {
         BanConfig {
             window_ms: self.window_ms,
             shares_min: self.shares_min,
@@ -142,11 +141,7 @@ impl BansSection {
             "stratum.bans.invalid_percent",
             format!("{} exceeds the maximum of 100", self.bad_percent),
         )?;
-        require(
-            self.shares_min > 0,
-            "stratum.bans.shares_min",
-            "must be at least 1".into(),
-        )?;
+        require(self.shares_min > 0, "stratum.bans.shares_min", "must be at least 1".into())?;
         let times = [
             ("stratum.bans.window_ms", self.window_ms),
             ("stratum.bans.duration_ms", self.duration_ms),
@@ -207,11 +202,11 @@ pub struct ListenerSection {
     #[schemars(with = "String")]
     pub address: SocketAddr,
     /// Mining protocol: "stratum", "xatum" or "getwork".
-    #[serde(default, deserialize_with = "forms::word")]
+    #[serde(default, deserialize_with = "forms::case_insensitive")]
     pub dialect: DialectMode,
     /// Whether the listener accepts "plain" connections, "tls" or "both". Defaults to the behaviour
     /// of `stratum.listen`.
-    #[serde(default, deserialize_with = "forms::optional_word")]
+    #[serde(default, deserialize_with = "forms::optional_case_insensitive")]
     pub encryption: Option<EncryptionMode>,
     /// Networks of trusted proxies, which must send a PROXY protocol v2 header.
     #[serde(default, deserialize_with = "forms::networks")]
@@ -252,27 +247,22 @@ impl Default for StratumSection {
 }
 
 impl StratumSection {
-    /// Every listener, those of `listen` first.
-    ///
-    /// # Errors
-    /// When one names an unknown scheme.
+    /// Returns all listeners, starting with those in `listen`. Fails if one names an unknown
+    /// scheme.
     pub fn listeners(&self) -> Result<Vec<Listener>, ConfigError> {
-        let usual = self.listen.iter().map(|address| {
-            Ok(Listener {
-                encryption: self.usual_encryption(),
-                ..Listener::plain(*address)
-            })
+        let standard = self.listen.iter().map(|address| {
+            Ok(Listener { encryption: self.default_encryption(), ..Listener::plain(*address) })
         });
-        let special = self.listener.iter().map(|section| {
+        let custom = self.listener.iter().map(|section| {
             Ok(Listener {
                 address: section.address,
-                speaks: match section.dialect {
+                protocol: match section.dialect {
                     DialectMode::Stratum => Protocol::STRATUM,
                     DialectMode::Xatum => XATUM,
                     DialectMode::Getwork => GETWORK,
                 },
                 encryption: match section.encryption {
-                    None => self.usual_encryption(),
+                    None => self.default_encryption(),
                     Some(EncryptionMode::Plain) => Encryption::Plain,
                     Some(EncryptionMode::Tls) => Encryption::Tls,
                     Some(EncryptionMode::Both) => Encryption::Both,
@@ -287,10 +277,10 @@ impl StratumSection {
                 difficulty_after_dot: section.difficulty_after_dot,
             })
         });
-        usual.chain(special).collect()
+        standard.chain(custom).collect()
     }
 
-    fn usual_encryption(&self) -> Encryption {
+    fn default_encryption(&self) -> Encryption {
         match self.tls {
             Some(_) => Encryption::Both,
             None => Encryption::Plain,
@@ -314,25 +304,15 @@ impl StratumSection {
         )?;
         let connections = [
             ("stratum.connections_max", self.connections_max),
-            (
-                "stratum.connections_per_ip_max",
-                self.connections_per_ip_max,
-            ),
-            (
-                "stratum.connections_per_network_max",
-                self.connections_per_network_max,
-            ),
+            ("stratum.connections_per_ip_max", self.connections_per_ip_max),
+            ("stratum.connections_per_network_max", self.connections_per_network_max),
             (
                 "stratum.connects_per_minute_per_ip_max",
                 self.connects_per_minute_per_ip_max as usize,
             ),
         ];
         for (key, value) in connections {
-            require(
-                value > 0,
-                key,
-                "must be at least 1, or no miner can connect".into(),
-            )?;
+            require(value > 0, key, "must be at least 1, or no miner can connect".into())?;
         }
         require(
             self.unverified_shares_per_ip_max > 0,
@@ -387,7 +367,7 @@ impl StratumSection {
             ),
         )?;
         require(
-            listener.speaks != XATUM
+            listener.protocol != XATUM
                 || listener.encryption != Encryption::Plain
                 || !listener.proxied_from.is_empty(),
             "stratum.listener.dialect",
@@ -398,9 +378,7 @@ impl StratumSection {
         )?;
         let bounds = self.minimum_difficulty..=self.maximum_difficulty;
         require(
-            listener
-                .starting_difficulty
-                .is_none_or(|difficulty| bounds.contains(&difficulty)),
+            listener.starting_difficulty.is_none_or(|difficulty| bounds.contains(&difficulty)),
             "stratum.listener.starting_difficulty",
             format!(
                 "the value for {address} must be between minimum_difficulty ({}) and \

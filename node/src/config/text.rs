@@ -1,20 +1,20 @@
-//! From the bytes of a file to its text, in whatever form an editor has saved it.
+//! Detects the encoding of a text file and decodes it.
 //!
-//! UTF-8 with and without a mark, and UTF-16, tell what they are. Older code pages do not: a letter
-//! beyond ASCII could be any, so it may stand in a comment, and nowhere else.
+//! UTF-8, with or without a BOM, and UTF-16 can be detected. Legacy code pages cannot, so their
+//! non-ASCII characters are ambiguous and allowed only in comments.
 
 use toml::de::{DeTable, DeValue};
 
-use super::document::place_of;
+use super::document::line_and_column;
 
-/// A text, and whether it has letters that could not be read.
+/// Decoded text, and whether any characters were undecodable.
 #[derive(Debug, PartialEq)]
 pub(super) struct Decoded {
     pub(super) text: String,
     pub(super) has_unreadable: bool,
 }
 
-/// Reads text. Letters that cannot be read are U+FFFD in it.
+/// Decodes `bytes`, replacing undecodable characters with U+FFFD.
 pub(super) fn decode(bytes: &[u8]) -> Decoded {
     if let Some(order) = utf_16(bytes) {
         let units = bytes.chunks(2).map(|pair| match pair {
@@ -30,20 +30,14 @@ pub(super) fn decode(bytes: &[u8]) -> Decoded {
                 })
             })
             .collect();
-        return Decoded {
-            text: plain(&text),
-            has_unreadable,
-        };
+        return Decoded { text: normalize(&text), has_unreadable };
     }
     let text = String::from_utf8_lossy(bytes);
-    Decoded {
-        has_unreadable: std::str::from_utf8(bytes).is_err(),
-        text: plain(&text),
-    }
+    Decoded { has_unreadable: std::str::from_utf8(bytes).is_err(), text: normalize(&text) }
 }
 
-/// The order of its bytes, if this is UTF-16: by its mark, or because half of the bytes of plain
-/// letters are 0, which no other text has.
+/// Returns the code unit decoder if `bytes` is UTF-16. It is recognized by its BOM, or by the zero
+/// byte in a leading ASCII character, which no other text has.
 fn utf_16(bytes: &[u8]) -> Option<fn([u8; 2]) -> u16> {
     match bytes {
         [0xff, 0xfe, ..] | [1..=255, 0, ..] => Some(u16::from_le_bytes),
@@ -52,8 +46,8 @@ fn utf_16(bytes: &[u8]) -> Option<fn([u8; 2]) -> u16> {
     }
 }
 
-/// Without its mark, and with line ends that every reader knows: old ones have carriage returns alone.
-fn plain(text: &str) -> String {
+/// Strips the BOM and converts CR-only line endings to LF.
+fn normalize(text: &str) -> String {
     let text = text.strip_prefix('\u{feff}').unwrap_or(text);
     match text.contains('\n') {
         true => text.to_owned(),
@@ -61,15 +55,15 @@ fn plain(text: &str) -> String {
     }
 }
 
-/// Where a letter that could not be read matters: in a key or a value. Nothing when all of them are in
-/// comments, or the file has other mistakes, which come first.
+/// Returns an error message for the first undecodable character in a key or value. Returns `None`
+/// if all are in comments, or if the file has a syntax error, which takes precedence.
 pub(super) fn first_unreadable(text: &str) -> Option<String> {
     let document = DeTable::parse(text).ok()?;
-    let byte = in_table(document.get_ref())?;
+    let byte = unreadable_in_table(document.get_ref())?;
     Some(format!(
         "{}: invalid characters: the file uses a legacy encoding (\"ANSI\", Windows-1252, \
          Latin-1); save it as UTF-8",
-        place_of(text, byte)
+        line_and_column(text, byte)
     ))
 }
 
@@ -77,22 +71,22 @@ fn is_unreadable(text: &str) -> bool {
     text.contains(char::REPLACEMENT_CHARACTER)
 }
 
-fn in_table(table: &DeTable<'_>) -> Option<usize> {
-    let places = table.iter().filter_map(|(key, value)| {
-        let of_key = is_unreadable(key.get_ref()).then(|| key.span().start);
-        of_key.or_else(|| in_value(value.get_ref(), value.span().start))
+fn unreadable_in_table(table: &DeTable<'_>) -> Option<usize> {
+    let positions = table.iter().filter_map(|(key, value)| {
+        let key_position = is_unreadable(key.get_ref()).then(|| key.span().start);
+        key_position.or_else(|| in_value(value.get_ref(), value.span().start))
     });
-    places.min()
+    positions.min()
 }
 
-fn in_value(value: &DeValue<'_>, place: usize) -> Option<usize> {
+fn in_value(value: &DeValue<'_>, position: usize) -> Option<usize> {
     match value {
-        DeValue::String(text) => is_unreadable(text).then_some(place),
+        DeValue::String(text) => is_unreadable(text).then_some(position),
         DeValue::Array(values) => {
             let mut values = values.iter();
             values.find_map(|value| in_value(value.get_ref(), value.span().start))
         }
-        DeValue::Table(table) => in_table(table),
+        DeValue::Table(table) => unreadable_in_table(table),
         _ => None,
     }
 }
@@ -102,7 +96,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_text_is_read_in_every_form_that_says_what_it_is() {
+    fn utf_8_and_utf_16_are_detected() {
         let text = "# Größe\r\nid = 1\r\n";
         let utf_16 = |order: fn(u16) -> [u8; 2]| -> Vec<u8> {
             text.encode_utf16().flat_map(order).collect()
@@ -118,10 +112,7 @@ mod tests {
         ];
         for form in forms {
             let decoded = decode(&form);
-            assert_eq!(
-                (decoded.text.as_str(), decoded.has_unreadable),
-                (text, false)
-            );
+            assert_eq!((decoded.text.as_str(), decoded.has_unreadable), (text, false));
         }
         let cut_off = marked(b"\xff\xfe", b"a\0b");
         assert!(decode(&cut_off).has_unreadable);
@@ -130,16 +121,16 @@ mod tests {
     }
 
     #[test]
-    fn letters_of_an_older_code_page_matter_only_outside_of_comments() {
-        let place = |bytes: &[u8]| {
+    fn legacy_encoding_is_allowed_only_in_comments() {
+        let position = |bytes: &[u8]| {
             let decoded = decode(bytes);
             assert!(decoded.has_unreadable);
             first_unreadable(&decoded.text)
         };
-        assert_eq!(place(b"# Gr\xf6\xdfe\nid = 1\n"), None);
-        let in_value = place(b"id = 1\nname = \"Gr\xf6\xdfe\"\n").unwrap();
+        assert_eq!(position(b"# Gr\xf6\xdfe\nid = 1\n"), None);
+        let in_value = position(b"id = 1\nname = \"Gr\xf6\xdfe\"\n").unwrap();
         assert!(in_value.starts_with("line 2, column 8: "), "{in_value}");
-        let in_list = place(b"[a]\nnames = [\"a\", \"\xf6\"]\n").unwrap();
+        let in_list = position(b"[a]\nnames = [\"a\", \"\xf6\"]\n").unwrap();
         assert!(in_list.starts_with("line 2, column 15: "), "{in_list}");
     }
 }

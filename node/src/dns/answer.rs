@@ -1,56 +1,59 @@
-//! From the bytes of a question to the bytes of its answer.
+//! Decodes a DNS query and encodes its response.
 
 use hickory_proto::op::{Edns, Message, MessageType, OpCode, ResponseCode};
 
-use super::roster::Roster;
+use super::members::Members;
 use super::zone::Zone;
 
-/// Most bytes over UDP, whatever the other side can take: larger ones may be broken into pieces on
-/// their way and lost (DNS flag day 2020).
+/// Maximum UDP response size, even if the client advertises more. Larger responses may be
+/// fragmented and lost (DNS flag day 2020).
 const UDP_BYTES_MAX: u16 = 1_232;
-/// Most bytes over UDP for those who do not say.
+/// Maximum UDP response size for clients without EDNS.
 const PLAIN_UDP_BYTES_MAX: u16 = 512;
 
-/// How the question came.
+/// The transport and rate limit status of a query.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Way {
-    /// Over UDP.
+pub(super) enum QueryMode {
     Udp,
-    /// Over UDP, and its sender shall come over TCP.
+    /// UDP from a rate-limited source, which must retry over TCP.
     OverLimit,
-    /// Over TCP.
     Tcp,
 }
 
-/// Answers one message; `None` when it deserves none.
-pub(super) fn answer(question: &[u8], zone: &Zone, roster: &Roster, way: Way) -> Option<Vec<u8>> {
-    let question = match Message::from_vec(question) {
-        Ok(question) => question,
-        Err(_) => return malformed(question),
+/// Returns the response to one message, or `None` if it must be ignored.
+pub(super) fn answer(
+    request: &[u8],
+    zone: &Zone,
+    member_list: &Members,
+    mode: QueryMode,
+) -> Option<Vec<u8>> {
+    let request = match Message::from_vec(request) {
+        Ok(request) => request,
+        Err(_) => return malformed(request),
     };
-    // An answer to an answer could go on for ever.
-    if question.metadata.message_type != MessageType::Query {
+    // Responding to a response could cause an endless loop.
+    if request.metadata.message_type != MessageType::Query {
         return None;
     }
-    let (id, op_code) = (question.metadata.id, question.metadata.op_code);
+    let (id, op_code) = (request.metadata.id, request.metadata.op_code);
     let mut answer = Message::response(id, op_code);
-    answer.metadata.recursion_desired = question.metadata.recursion_desired;
-    answer.add_queries(question.queries.iter().cloned());
-    if question.edns.is_some() {
+    answer.metadata.recursion_desired = request.metadata.recursion_desired;
+    answer.add_queries(request.queries.iter().cloned());
+    if request.edns.is_some() {
         let mut edns = Edns::new();
         edns.set_max_payload(UDP_BYTES_MAX);
         answer.set_edns(edns);
     }
-    if way == Way::OverLimit {
+    if mode == QueryMode::OverLimit {
         answer.metadata.truncation = true;
         return answer.to_vec().ok();
     }
-    fill(&mut answer, &question, zone, roster);
+    fill(&mut answer, &request, zone, member_list);
     let bytes = answer.to_vec().ok()?;
-    let size_max = question.edns.as_ref().map_or(PLAIN_UDP_BYTES_MAX, |edns| {
+    let size_max = request.edns.as_ref().map_or(PLAIN_UDP_BYTES_MAX, |edns| {
         edns.max_payload().clamp(PLAIN_UDP_BYTES_MAX, UDP_BYTES_MAX)
     });
-    if way == Way::Tcp || bytes.len() <= size_max.into() {
+    if mode == QueryMode::Tcp || bytes.len() <= size_max.into() {
         return Some(bytes);
     }
     answer.take_all_sections().for_each(drop);
@@ -58,27 +61,22 @@ pub(super) fn answer(question: &[u8], zone: &Zone, roster: &Roster, way: Way) ->
     answer.to_vec().ok()
 }
 
-fn fill(answer: &mut Message, question: &Message, zone: &Zone, roster: &Roster) {
-    let version = question.edns.as_ref().map_or(0, Edns::version);
-    let asked = match question.queries.as_slice() {
-        _ if question.metadata.op_code != OpCode::Query => Err(ResponseCode::NotImp),
+fn fill(answer: &mut Message, request: &Message, zone: &Zone, member_list: &Members) {
+    let version = request.edns.as_ref().map_or(0, Edns::version);
+    let query = match request.queries.as_slice() {
+        _ if request.metadata.op_code != OpCode::Query => Err(ResponseCode::NotImp),
         _ if version > 0 => Err(ResponseCode::BADVERS),
-        [asked] => Ok(asked),
+        [query] => Ok(query),
         _ => Err(ResponseCode::FormErr),
     };
-    let asked = match asked {
-        Ok(asked) => asked,
+    let query = match query {
+        Ok(query) => query,
         Err(code) => {
             set_code(answer, code);
             return;
         }
     };
-    let reply = zone.reply(
-        asked.name(),
-        asked.query_type(),
-        asked.query_class(),
-        roster,
-    );
+    let reply = zone.reply(query.name(), query.query_type(), query.query_class(), member_list);
     set_code(answer, reply.code);
     answer.metadata.authoritative = reply.code != ResponseCode::Refused;
     answer.add_answers(reply.answers);
@@ -93,9 +91,9 @@ fn set_code(answer: &mut Message, code: ResponseCode) {
     }
 }
 
-/// Tells a sender whose message cannot be read, as far as it can be told whose it is.
-fn malformed(question: &[u8]) -> Option<Vec<u8>> {
-    let [high, low, flags, ..] = *question else {
+/// Returns FORMERR for an undecodable message, if its header has an ID and marks it as a query.
+fn malformed(request: &[u8]) -> Option<Vec<u8>> {
+    let [high, low, flags, ..] = *request else {
         return None;
     };
     let is_query = flags & 0x80 == 0;
@@ -113,7 +111,7 @@ mod tests {
     use rand::rngs::StdRng;
     use rand::{Rng, SeedableRng};
 
-    use super::super::roster::Host;
+    use super::super::members::Host;
     use super::*;
 
     fn zone() -> Zone {
@@ -121,7 +119,7 @@ mod tests {
         Zone::new(&toml::from_str(section).unwrap()).unwrap()
     }
 
-    fn roster(hosts: u8) -> Roster {
+    fn member_list(hosts: u8) -> Members {
         let host = |id: u8| Host {
             id: id.into(),
             addresses: vec![IpAddr::from([192, 0, 2, id])],
@@ -129,10 +127,10 @@ mod tests {
             is_ready: true,
             connections: 0,
         };
-        Roster::new((1..=hosts).map(host).collect())
+        Members::new((1..=hosts).map(host).collect())
     }
 
-    fn question() -> Vec<u8> {
+    fn request() -> Vec<u8> {
         let mut message = Message::query();
         let name = Name::from_ascii("pool.example.").unwrap();
         message.add_query(Query::query(name, RecordType::A));
@@ -140,39 +138,39 @@ mod tests {
     }
 
     #[test]
-    fn an_answer_too_large_for_udp_is_cut_and_whole_over_tcp() {
-        let ask = |way| {
-            let bytes = answer(&question(), &zone(), &roster(60), way).unwrap();
+    fn large_response_is_truncated_over_udp_but_not_tcp() {
+        let query = |mode| {
+            let bytes = answer(&request(), &zone(), &member_list(60), mode).unwrap();
             (bytes.len(), Message::from_vec(&bytes).unwrap())
         };
-        let (length, cut) = ask(Way::Udp);
-        assert!(length <= 512 && cut.metadata.truncation && cut.answers.is_empty());
-        let (_, whole) = ask(Way::Tcp);
+        let (length, truncated) = query(QueryMode::Udp);
+        assert!(length <= 512 && truncated.metadata.truncation && truncated.answers.is_empty());
+        let (_, whole) = query(QueryMode::Tcp);
         assert!(!whole.metadata.truncation && whole.answers.len() == 60);
-        let (length, cut) = ask(Way::OverLimit);
-        assert!(length == question().len() && cut.metadata.truncation);
+        let (length, truncated) = query(QueryMode::OverLimit);
+        assert!(length == request().len() && truncated.metadata.truncation);
     }
 
     #[test]
-    fn an_answer_is_not_answered() {
-        let reply = answer(&question(), &zone(), &roster(1), Way::Udp).unwrap();
-        assert_eq!(answer(&reply, &zone(), &roster(1), Way::Udp), None);
+    fn responses_are_ignored() {
+        let reply = answer(&request(), &zone(), &member_list(1), QueryMode::Udp).unwrap();
+        assert_eq!(answer(&reply, &zone(), &member_list(1), QueryMode::Udp), None);
     }
 
     #[test]
-    fn whatever_arrives_is_answered_within_the_bounds_or_not_at_all() {
+    fn corrupt_queries_get_a_bounded_response_or_none() {
         let seed: u64 = std::env::var("RAFTPOOL_TEST_SEED").map_or(7, |text| text.parse().unwrap());
         println!("seed {seed}");
         let mut random = StdRng::seed_from_u64(seed);
-        let (zone, roster, valid) = (zone(), roster(60), question());
+        let (zone, roster, valid) = (zone(), member_list(60), request());
         for _ in 0..20_000 {
             let mut bytes = valid.clone();
             for _ in 0..random.random_range(1..6) {
-                let place = random.random_range(0..bytes.len());
-                bytes[place] = random.random();
+                let index = random.random_range(0..bytes.len());
+                bytes[index] = random.random();
             }
             bytes.truncate(random.random_range(0..=bytes.len() + 8).min(bytes.len()));
-            if let Some(reply) = answer(&bytes, &zone, &roster, Way::Udp) {
+            if let Some(reply) = answer(&bytes, &zone, &roster, QueryMode::Udp) {
                 assert!(reply.len() <= usize::from(UDP_BYTES_MAX), "{bytes:?}");
                 assert_eq!(reply[..2], bytes[..2], "{bytes:?}");
             }

@@ -1,43 +1,39 @@
-//! What became of questions.
+//! DNS query metrics.
 
 use prometheus::{IntCounterVec, Opts, Registry};
 
-/// Counts of questions by what they got.
+/// Query counts by transport and result.
 #[derive(Clone)]
 pub(super) struct Metrics {
-    questions: IntCounterVec,
+    queries: IntCounterVec,
 }
 
-/// What a question got. The label set is closed: names that are asked for never become labels.
+/// The result label of a query. The set is closed: queried names never become labels.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Got {
-    /// An answer, positive or not.
-    Answer,
-    /// The advice to come over TCP.
+pub(super) enum QueryOutcome {
+    /// A positive or negative response.
+    Answered,
+    /// A truncated response that directs the client to TCP.
     Truncated,
-    /// Nothing: its source asks too often, too many connections are open, or it deserves none.
-    Nothing,
+    /// No response, because of the rate limit, the connection limit or an invalid message.
+    Dropped,
 }
 
 impl Metrics {
-    /// Registers the counts.
-    ///
-    /// # Errors
-    /// When their name is taken.
     pub(super) fn register(registry: &Registry) -> Result<Self, prometheus::Error> {
         let name = "raftpool_dns_questions_total";
         let help = "DNS queries received, by transport and result";
-        let questions = IntCounterVec::new(Opts::new(name, help), &["transport", "result"])?;
-        registry.register(Box::new(questions.clone()))?;
-        Ok(Self { questions })
+        let queries = IntCounterVec::new(Opts::new(name, help), &["transport", "result"])?;
+        registry.register(Box::new(queries.clone()))?;
+        Ok(Self { queries })
     }
 
-    pub(super) fn count(&self, transport: &str, got: Got) {
-        let result = match got {
-            Got::Answer => "answer",
-            Got::Truncated => "truncated",
-            Got::Nothing => "nothing",
+    pub(super) fn count(&self, transport: &str, outcome: QueryOutcome) {
+        let result = match outcome {
+            QueryOutcome::Answered => "answer",
+            QueryOutcome::Truncated => "truncated",
+            QueryOutcome::Dropped => "nothing",
         };
-        self.questions.with_label_values(&[transport, result]).inc();
+        self.queries.with_label_values(&[transport, result]).inc();
     }
 }

@@ -1,8 +1,8 @@
-//! The sockets of the name server, over which each answer leaves from the address that was asked.
+//! The name server's sockets, which send each response from the address that was queried.
 //!
-//! A host may have several addresses, and an answer that comes from another one than was asked is
-//! dropped. TCP sees to that by itself; over UDP the system tells the address with each question,
-//! and takes it back with the answer.
+//! A host may have several addresses, and clients drop a response that comes from a different one.
+//! TCP handles this itself. For UDP, the kernel reports each query's destination address, which is
+//! then set as the response's source.
 
 use std::io::{self, ErrorKind, IoSliceMut};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
@@ -12,29 +12,28 @@ use socket2::{Domain, Socket, Type};
 use tokio::io::Interest;
 use tokio::net::{TcpListener, UdpSocket};
 
-/// Ports are tried so often when the system chooses, until one is free for all.
-const PORT_TRIES: usize = 16;
-/// Connections that wait to be accepted.
+/// Maximum number of retries to find an ephemeral port that is free for all sockets.
+const PORT_RETRIES_MAX: usize = 16;
+/// TCP listen backlog.
 const BACKLOG: i32 = 128;
-/// The system may hand over several questions of one sender at once, as many bytes as this at most.
+/// Receive buffer size. The kernel may deliver several queries from one sender at once.
 pub(super) const RECEIVED_BYTES_MAX: usize = 1 << 16;
 
-/// One address, or all of one family.
-pub(super) struct Doors {
-    pub(super) udp: UdpDoor,
+/// The UDP and TCP sockets for one address.
+pub(super) struct SocketPair {
+    pub(super) udp: DnsUdpSocket,
     pub(super) tcp: TcpListener,
 }
 
-/// Listens on `listen`. An address that stands for every one of its family stands for those of the
-/// other family as well; when these cannot be had, as on hosts without IPv6, the log says so.
-///
-/// # Errors
-/// When `listen` itself is taken, or is not to be listened on.
-pub(super) fn open(listen: SocketAddr) -> io::Result<Vec<Doors>> {
+/// Binds `listen`. A wildcard address also binds the wildcard of the other family. If only that
+/// fails, as on a host without IPv6, it logs a warning.
+pub(super) fn open(listen: SocketAddr) -> io::Result<Vec<SocketPair>> {
     let mut tries = 0;
     loop {
         match open_all(listen) {
-            Err(error) if is_taken(&error) && listen.port() == 0 && tries < PORT_TRIES => {
+            Err(error)
+                if is_address_in_use(&error) && listen.port() == 0 && tries < PORT_RETRIES_MAX =>
+            {
                 tries += 1;
             }
             opened => return opened,
@@ -42,8 +41,8 @@ pub(super) fn open(listen: SocketAddr) -> io::Result<Vec<Doors>> {
     }
 }
 
-fn open_all(listen: SocketAddr) -> io::Result<Vec<Doors>> {
-    let first = Doors::open(listen)?;
+fn open_all(listen: SocketAddr) -> io::Result<Vec<SocketPair>> {
+    let first = SocketPair::open(listen)?;
     let port = first.tcp.local_addr()?.port();
     let other = match listen.ip() {
         IpAddr::V4(Ipv4Addr::UNSPECIFIED) => IpAddr::from(Ipv6Addr::UNSPECIFIED),
@@ -51,9 +50,9 @@ fn open_all(listen: SocketAddr) -> io::Result<Vec<Doors>> {
         _ => return Ok(vec![first]),
     };
     let address = SocketAddr::new(other, port);
-    match Doors::open(address) {
+    match SocketPair::open(address) {
         Ok(second) => Ok(vec![first, second]),
-        Err(error) if is_taken(&error) && listen.port() == 0 => Err(error),
+        Err(error) if is_address_in_use(&error) && listen.port() == 0 => Err(error),
         Err(error) => {
             tracing::warn!(%error, %address, "the name server is listening on only one address \
                                               family");
@@ -62,12 +61,12 @@ fn open_all(listen: SocketAddr) -> io::Result<Vec<Doors>> {
     }
 }
 
-fn is_taken(error: &io::Error) -> bool {
+fn is_address_in_use(error: &io::Error) -> bool {
     error.kind() == ErrorKind::AddrInUse
 }
 
-impl Doors {
-    /// The same port for both.
+impl SocketPair {
+    /// Binds TCP and UDP to the same port.
     fn open(address: SocketAddr) -> io::Result<Self> {
         let tcp = socket(address, Type::STREAM)?;
         tcp.listen(BACKLOG)?;
@@ -75,10 +74,7 @@ impl Doors {
         let udp = socket(tcp.local_addr()?, Type::DGRAM)?;
         let udp = UdpSocket::from_std(udp.into())?;
         Ok(Self {
-            udp: UdpDoor {
-                state: UdpSocketState::new((&udp).into())?,
-                socket: udp,
-            },
+            udp: DnsUdpSocket { state: UdpSocketState::new((&udp).into())?, socket: udp },
             tcp,
         })
     }
@@ -87,11 +83,11 @@ impl Doors {
 fn socket(address: SocketAddr, kind: Type) -> io::Result<Socket> {
     let socket = Socket::new(Domain::for_address(address), kind, None)?;
     if address.is_ipv6() {
-        // The other family has a socket of its own, whatever the system's usual choice is.
+        // IPv4 has its own socket, regardless of the system default.
         socket.set_only_v6(true)?;
     }
     if kind == Type::STREAM {
-        // Or connections that have ended keep a restarted node from listening.
+        // Otherwise, connections in TIME_WAIT would prevent a restarted node from binding.
         socket.set_reuse_address(true)?;
     }
     socket.set_nonblocking(true)?;
@@ -99,39 +95,38 @@ fn socket(address: SocketAddr, kind: Type) -> io::Result<Socket> {
     Ok(socket)
 }
 
-/// A UDP socket that knows which address was asked.
-pub(super) struct UdpDoor {
+/// A UDP socket that reports the destination address of each datagram.
+pub(super) struct DnsUdpSocket {
     socket: UdpSocket,
     state: UdpSocketState,
 }
 
-impl UdpDoor {
-    /// Waits for questions. They lie in `buffer` one after the other, each with the length
-    /// [`RecvMeta::stride`] but for the last, which may be shorter.
+impl DnsUdpSocket {
+    /// Receives queries into `buffer`, back to back. Each is [`RecvMeta::stride`] bytes long,
+    /// except the last, which may be shorter.
     pub(super) async fn receive(&self, buffer: &mut [u8]) -> io::Result<RecvMeta> {
         let mut from = [RecvMeta::default()];
         let receive = || {
             let mut buffers = [IoSliceMut::new(buffer)];
-            self.state
-                .recv((&self.socket).into(), &mut buffers, &mut from)
+            self.state.recv((&self.socket).into(), &mut buffers, &mut from)
         };
         self.socket.async_io(Interest::READABLE, receive).await?;
         Ok(from[0])
     }
 
-    /// Sends an answer from where the question arrived. One that gets lost is asked for again;
-    /// nobody is waited for.
-    pub(super) fn answer(&self, question: &RecvMeta, answer: &[u8]) {
-        let answer = Transmit {
-            destination: question.addr,
+    /// Sends a response from the query's destination address. Never waits, because the client
+    /// retries if a response is lost.
+    pub(super) fn reply(&self, query: &RecvMeta, reply: &[u8]) {
+        let reply = Transmit {
+            destination: query.addr,
             ecn: None,
-            contents: answer,
+            contents: reply,
             segment_size: None,
-            src_ip: question.dst_ip,
+            src_ip: query.dst_ip,
         };
-        let send = || self.state.try_send((&self.socket).into(), &answer);
+        let send = || self.state.try_send((&self.socket).into(), &reply);
         if let Err(error) = self.socket.try_io(Interest::WRITABLE, send) {
-            tracing::debug!(%error, to = %question.addr, "cannot send a DNS response");
+            tracing::debug!(%error, to = %query.addr, "cannot send a DNS response");
         }
     }
 }
@@ -140,18 +135,19 @@ impl UdpDoor {
 mod tests {
     use super::*;
 
-    /// Asks from a socket that hears only whom it has asked, as resolvers do.
-    async fn echo(door: &UdpDoor, asked: SocketAddr) -> Vec<u8> {
-        let client = match asked {
+    /// Sends a query from a connected socket which, like a resolver, accepts responses only from
+    /// the queried address.
+    async fn echo(socket: &DnsUdpSocket, destination: SocketAddr) -> Vec<u8> {
+        let client = match destination {
             SocketAddr::V4(_) => UdpSocket::bind("127.0.0.1:0").await.unwrap(),
             SocketAddr::V6(_) => UdpSocket::bind("[::1]:0").await.unwrap(),
         };
-        client.connect(asked).await.unwrap();
+        client.connect(destination).await.unwrap();
         client.send(b"question").await.unwrap();
         let mut buffer = vec![0; RECEIVED_BYTES_MAX];
-        let question = door.receive(&mut buffer).await.unwrap();
-        assert_eq!(question.dst_ip, Some(asked.ip()));
-        door.answer(&question, &buffer[..question.len]);
+        let query = socket.receive(&mut buffer).await.unwrap();
+        assert_eq!(query.dst_ip, Some(destination.ip()));
+        socket.reply(&query, &buffer[..query.len]);
         let received =
             tokio::time::timeout(std::time::Duration::from_secs(5), client.recv(&mut buffer));
         let length = received.await.expect("an answer").unwrap();
@@ -160,33 +156,33 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn an_answer_comes_from_the_address_that_was_asked() {
-        let doors = open("0.0.0.0:0".parse().unwrap()).unwrap();
-        let port = doors[0].tcp.local_addr().unwrap().port();
-        // All of 127.0.0.0/8 is this host's, and the system prefers the first address for answers.
+    async fn response_comes_from_the_queried_address() {
+        let sockets = open("0.0.0.0:0".parse().unwrap()).unwrap();
+        let port = sockets[0].tcp.local_addr().unwrap().port();
+        // All of 127.0.0.0/8 is local, and by default the kernel replies from 127.0.0.1.
         for ip in [[127, 0, 0, 1], [127, 0, 0, 53]] {
-            assert_eq!(echo(&doors[0].udp, (ip, port).into()).await, b"question");
+            assert_eq!(echo(&sockets[0].udp, (ip, port).into()).await, b"question");
         }
     }
 
     #[tokio::test]
-    async fn every_address_means_those_of_both_families() {
+    async fn wildcard_address_binds_both_families() {
         if std::net::UdpSocket::bind("[::1]:0").is_err() {
             let is_ci = std::env::var_os("CI").is_some_and(|value| !value.is_empty());
             assert!(!is_ci, "this test must run in CI, but the host has no IPv6");
             return;
         }
         for listen in ["0.0.0.0:0", "[::]:0"] {
-            let doors = open(listen.parse().unwrap()).unwrap();
-            assert_eq!(doors.len(), 2, "{listen}");
-            for door in &doors {
-                let own = door.tcp.local_addr().unwrap();
-                let asked: SocketAddr = match own {
+            let sockets = open(listen.parse().unwrap()).unwrap();
+            assert_eq!(sockets.len(), 2, "{listen}");
+            for socket in &sockets {
+                let own = socket.tcp.local_addr().unwrap();
+                let destination: SocketAddr = match own {
                     SocketAddr::V4(_) => (Ipv4Addr::LOCALHOST, own.port()).into(),
                     SocketAddr::V6(_) => (Ipv6Addr::LOCALHOST, own.port()).into(),
                 };
-                assert_eq!(echo(&door.udp, asked).await, b"question");
-                tokio::net::TcpStream::connect(asked).await.unwrap();
+                assert_eq!(echo(&socket.udp, destination).await, b"question");
+                tokio::net::TcpStream::connect(destination).await.unwrap();
             }
         }
     }

@@ -1,4 +1,4 @@
-//! What a look has found.
+//! The results of `doctor` checks and their formatting.
 
 use std::fmt::Write;
 
@@ -11,29 +11,28 @@ const RELEASED_SUBJECTS: [(&str, &str); 3] = [
     ("latency", "distances"),
 ];
 
-/// How bad it is; the worst is the smallest.
+/// Severity of a finding. The most severe sorts first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Severity {
-    /// The node will not work like this, or does not.
+    /// The node does not work, or will not work, in this state.
     Problem,
-    /// It works, and this will cost something some day.
+    /// The node works, but this may cause problems later.
     Warning,
-    /// All is well.
+    /// The check passed.
     Fine,
 }
 
-/// One finding.
+/// The result of one check.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Finding {
-    /// How bad it is.
     pub(crate) severity: Severity,
-    /// What was looked at.
+    /// The component or configuration key that was checked.
     #[serde(serialize_with = "released_subject")]
     pub(crate) subject: String,
-    /// What was seen.
+    /// The observation.
     pub(crate) seen: String,
-    /// What to do; nothing when all is well.
+    /// The suggested fix, or `None` if the check passed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) advice: Option<String>,
 }
@@ -57,10 +56,7 @@ impl Finding {
     }
 
     pub(crate) fn problem(subject: &str, seen: impl Into<String>, advice: &str) -> Self {
-        Self {
-            severity: Severity::Problem,
-            ..Self::warning(subject, seen, advice)
-        }
+        Self { severity: Severity::Problem, ..Self::warning(subject, seen, advice) }
     }
 }
 
@@ -69,35 +65,34 @@ fn released_subject<S: Serializer>(subject: &str, serializer: S) -> Result<S::Ok
     serializer.serialize_str(renamed.map_or(subject, |(_, released)| released))
 }
 
-/// The findings for people.
-pub(crate) fn listing(findings: &[Finding]) -> String {
+/// Formats the findings for the terminal.
+pub(crate) fn format_findings(findings: &[Finding]) -> String {
     let mut text = String::new();
     for finding in findings {
-        let word = match finding.severity {
+        let label = match finding.severity {
             Severity::Problem => "PROBLEM",
             Severity::Warning => "warning",
             Severity::Fine => "fine",
         };
         // Writing to a string cannot fail.
-        let _ = writeln!(text, "{word:<8} {}: {}", finding.subject, finding.seen);
+        let _ = writeln!(text, "{label:<8} {}: {}", finding.subject, finding.seen);
         if let Some(advice) = &finding.advice {
             let _ = writeln!(text, "         -> {advice}");
         }
     }
     let count = |severity| {
-        let alike = findings
-            .iter()
-            .filter(|finding| finding.severity == severity);
-        alike.count()
+        let matching = findings.iter().filter(|finding| finding.severity == severity);
+        matching.count()
     };
-    let (problems, warnings) = (count(Severity::Problem), count(Severity::Warning));
-    let _ = writeln!(text, "{problems} problems, {warnings} warnings");
+    let problems = crate::formatting::pluralize(count(Severity::Problem), "problem");
+    let warnings = crate::formatting::pluralize(count(Severity::Warning), "warning");
+    let _ = writeln!(text, "{problems}, {warnings}");
     text
 }
 
-/// An error and its causes on one line.
-pub(crate) fn chain_of(error: impl Into<anyhow::Error>) -> String {
-    crate::words::chain_of(&error.into())
+/// Formats an error and its causes on one line.
+pub(crate) fn error_chain(error: impl Into<anyhow::Error>) -> String {
+    crate::formatting::error_chain(&error.into())
 }
 
 #[cfg(test)]
@@ -109,7 +104,7 @@ mod tests {
         for (shown, in_json) in [("notifications", "notices"), ("clock", "clock")] {
             let finding = Finding::fine(shown, "text");
             assert_eq!(serde_json::to_value(&finding).unwrap()["subject"], in_json);
-            assert!(listing(&[finding]).contains(&format!(" {shown}: text")));
+            assert!(format_findings(&[finding]).contains(&format!(" {shown}: text")));
         }
     }
 }

@@ -1,10 +1,10 @@
-//! Whether the payment providers accept this node's credentials. No money moves.
+//! Checks that the payment providers accept this node's credentials. Makes no payment.
 
 use raftpool_gateway::ProviderError;
 use raftpool_ledger::command::Provider as ProviderId;
 use raftpool_ledger::sales::{PROVIDERS, provider_name};
 
-use super::finding::{Finding, chain_of};
+use super::finding::{Finding, error_chain};
 use crate::config::RawConfig;
 
 pub(crate) async fn examine(config: &RawConfig) -> Vec<Finding> {
@@ -23,16 +23,13 @@ async fn examine_provider(config: &RawConfig, id: ProviderId) -> Option<Finding>
         Err(error) => {
             let advice = "correct the configuration, and run this command as a user who can read \
                           the secret file";
-            return Some(Finding::problem(&subject, chain_of(error), advice));
+            return Some(Finding::problem(&subject, error_chain(error), advice));
         }
     };
     let is_sandbox = config.is_sandbox(id);
     let environment = if is_sandbox { "sandbox" } else { "live" };
     Some(match provider.check().await {
-        Ok(()) => Finding::fine(
-            &subject,
-            format!("the {environment} API accepts the credentials"),
-        ),
+        Ok(()) => Finding::fine(&subject, format!("the {environment} API accepts the credentials")),
         Err(error @ ProviderError::Denied(_)) => Finding::problem(
             &subject,
             format!("cannot use the {environment} API: {error}"),

@@ -1,14 +1,15 @@
-//! Compares each coin's configured network and address with the ledger's.
+//! Compares each coin's configured network, address and settings with the ledger's.
 
 use raftpool_ledger::command::Settings;
 use raftpool_ledger::view::LedgerView;
-use raftpool_store::StillBooks;
+use raftpool_store::OfflineLedger;
 
 use super::finding::Finding;
 use crate::admin_client::AdminClient;
 use crate::config::{CoinConfig, Config};
 
-/// A ledger that cannot be read, or does not have a coin yet, contradicts nothing.
+/// Reports mismatches. An unreadable ledger, or one that does not have the coin yet, is not a
+/// mismatch.
 pub(super) async fn examine(
     config: &Config,
     client: &AdminClient,
@@ -22,10 +23,16 @@ pub(super) async fn examine(
         };
         let mismatch = stored.as_ref().and_then(|it| coin.identity_mismatch(it));
         if let Some((key, configured, stored)) = mismatch {
-            let seen = format!("{configured} is configured, but the ledger has {stored}");
+            let message = format!("{configured} is configured, but the ledger has {stored}");
             let advice = "correct the configuration and restart the node, or change the ledger's \
                           value with `raftpool pool move-wallet` (docs/setup/coins.md)";
-            findings.push(Finding::problem(&key, seen, advice));
+            findings.push(Finding::problem(&key, message, advice));
+        }
+        let unapplied = stored.and_then(|stored| coin.unapplied_settings(&stored).ok());
+        if let Some(keys) = unapplied.filter(|keys| !keys.is_empty()) {
+            let message = format!("edited but not in effect: {}", keys.join(", "));
+            let advice = "change them with `raftpool pool set`, or remove these keys from the file";
+            findings.push(Finding::warning(&coin.key("settings"), message, advice));
         }
     }
     findings
@@ -38,7 +45,7 @@ async fn settings_of_node(client: &AdminClient, coin: &CoinConfig) -> Option<Set
 }
 
 fn settings_on_disk(config: &Config, coin: &CoinConfig) -> Option<Settings> {
-    let ledger = StillBooks::open(&config.raw.node.data_directory).ok()??;
+    let ledger = OfflineLedger::open(&config.raw.node.data_directory).ok()??;
     let id = coin.kind.coin().params.id;
     let settings = ledger.read(|state| LedgerView::new(state).in_coin(id, |view| view.settings()));
     settings.ok()?

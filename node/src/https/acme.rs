@@ -1,14 +1,14 @@
-//! One certificate for all nodes of a name, by ACME (RFC 8555): the leader orders and renews it, every
-//! node answers for the name, and all show the same.
+//! Obtains one certificate for all nodes through ACME (RFC 8555). The leader orders and renews it,
+//! and every node responds to challenges and serves it.
 //!
-//! What they share travels between nodes alone ([`shared`]). A second leader, for as long as there
-//! seem to be two, cannot order: it first has a majority confirm that it leads.
+//! The account and certificate are exchanged only between nodes ([`store`]). A deposed leader
+//! cannot order, because a leader first confirms its leadership with a majority.
 
-mod answer;
+mod challenge;
 mod order;
 mod pem;
-mod plan;
-mod shared;
+mod schedule;
+mod store;
 mod transport;
 
 use std::sync::Arc;
@@ -34,129 +34,125 @@ use tokio::time::MissedTickBehavior;
 
 use crate::config::AcmeSection;
 use crate::system::now_ms;
-use pem::Issued;
-use plan::Plan;
+use pem::IssuedCertificate;
+use schedule::RenewalSchedule;
 use transport::Transport;
 
-pub(super) use answer::router;
-pub(crate) use shared::Shared;
+pub(super) use challenge::router;
+pub(crate) use store::AcmeStore;
 
-/// How often the leader looks whether all have the same, and whether it is time to renew.
+/// Interval at which the leader synchronizes the members and checks whether renewal is due.
 const ROUND_INTERVAL: Duration = Duration::from_secs(5);
-/// Longest wait for one node's answer in such a round.
-const ASK_TIMEOUT: Duration = Duration::from_secs(3);
+/// Timeout for one member's response during synchronization.
+const PEER_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// Looks after the certificate until it is dropped.
-pub(crate) struct Keeper {
+/// Obtains and renews the certificate until dropped.
+pub(crate) struct AcmeManager {
     task: JoinHandle<()>,
     listening: Arc<Notify>,
 }
 
-impl Keeper {
-    /// One that waits for [`Keeper::begin`].
+impl AcmeManager {
+    /// Spawns the renewal task, which waits for [`AcmeManager::begin`].
     ///
     /// # Errors
-    /// When there is nobody to trust.
+    /// Fails if no trusted CA certificates can be loaded.
     pub(super) fn start(
         section: AcmeSection,
-        shared: Arc<Shared>,
+        store: Arc<AcmeStore>,
         failure: Arc<Mutex<Option<String>>>,
         raft: Arc<RaftNode>,
     ) -> anyhow::Result<Self> {
         let transport = Transport::new(section.trust.as_deref()).context("api.tls.acme.ca_file")?;
-        let keeping = Keeping {
-            section,
-            shared,
-            failure,
-            raft,
-            transport,
-        };
+        let renewal = RenewalTask { section, store, failure, raft, transport };
         let listening = Arc::new(Notify::new());
-        let task = tokio::spawn(keeping.run(listening.clone()));
+        let task = tokio::spawn(renewal.run(listening.clone()));
         Ok(Self { task, listening })
     }
 
-    /// Lets it order, once API and name server listen: an authority asks at once, and an order that
-    /// fails costs minutes.
+    /// Allows orders. Call this once the API and name server are listening: the CA validates
+    /// immediately, and a failed order costs minutes.
     pub(crate) fn begin(&self) {
         self.listening.notify_one();
     }
 }
 
-impl Drop for Keeper {
+impl Drop for AcmeManager {
     fn drop(&mut self) {
         self.task.abort();
     }
 }
 
-struct Keeping {
+struct RenewalTask {
     section: AcmeSection,
-    shared: Arc<Shared>,
-    /// Why there is no new certificate, when there should be one.
+    store: Arc<AcmeStore>,
+    /// The error of the latest order, if it failed.
     failure: Arc<Mutex<Option<String>>>,
     raft: Arc<RaftNode>,
     transport: Transport,
 }
 
-impl Keeping {
+impl RenewalTask {
     async fn run(self, listening: Arc<Notify>) {
         listening.notified().await;
         let mut interval = tokio::time::interval(ROUND_INTERVAL);
         interval.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        let mut plan = Plan::default();
+        let mut schedule = RenewalSchedule::default();
         loop {
             interval.tick().await;
             if !self.raft.leadership().is_leader() || self.raft.linearize().await.is_err() {
-                // Whoever leads now says what is wrong. The pause stays, so that a lead that goes to and
-                // fro does not ask the authority each time.
+                // The current leader reports failures. The backoff is kept, so that flapping
+                // leadership does not contact the CA each time.
                 *self.failure.lock() = None;
                 continue;
             }
-            self.spread(&[]).await;
-            if plan.is_pausing(self.transport.pause_until()) || !self.is_due(&mut plan).await {
+            self.sync_members(&[]).await;
+            if schedule.is_paused(self.transport.pause_until()) || !self.is_due(&mut schedule).await
+            {
                 continue;
             }
             match self.renew().await {
                 Ok(issued) => {
-                    plan.succeeded(&issued);
+                    schedule.succeeded(&issued);
                     *self.failure.lock() = None;
                     tracing::info!(names = ?self.section.names, "obtained a new API certificate");
                 }
                 Err(error) => {
-                    let pause = plan.failed();
+                    let pause = schedule.failed();
                     let reason = format!("{error:#}");
                     let pause_s = pause.as_secs();
                     tracing::error!(reason, pause_s, "cannot obtain a new API certificate");
                     *self.failure.lock() = Some(reason);
                 }
             }
-            // The others get it in the next round, which begins at once if this node still leads.
+            // The other members receive it in the next round, which starts at once if this node
+            // still leads.
         }
     }
 
-    /// Whether there is no certificate for all names, or it is time for a new one.
-    async fn is_due(&self, plan: &mut Plan) -> bool {
-        let issued = self.of_shared(Shared::issued).await.flatten();
-        let Some(issued) = issued.filter(|issued| issued.is_for(&self.section.names)) else {
+    /// Returns whether no certificate covers all names, or renewal is due.
+    async fn is_due(&self, schedule: &mut RenewalSchedule) -> bool {
+        let issued = self.with_store(AcmeStore::issued).await.flatten();
+        let Some(issued) = issued.filter(|issued| issued.covers(&self.section.names)) else {
             return true;
         };
-        let renew_at_ms = match plan.advised_ms(&issued) {
+        let renew_at_ms = match schedule.cached_renewal_ms(&issued) {
             Some(renew_at_ms) => renew_at_ms,
-            None => plan.advise(&issued, self.advice(&issued).await),
+            None => schedule.cache_renewal(&issued, self.renewal_time_ms(&issued).await),
         };
         now_ms() >= renew_at_ms
     }
 
-    /// When the authority wants it to be renewed (RFC 9773); by itself it is when a third of its life is
-    /// left.
-    async fn advice(&self, issued: &Issued) -> u64 {
-        let asked = async {
-            let known = self.of_shared(Shared::account).await.flatten();
-            let account = order::known_account(&self.section, &self.transport, known).await?;
+    /// Returns a random time in the CA's suggested renewal window (RFC 9773), or else the time at
+    /// which a third of the lifetime remains.
+    async fn renewal_time_ms(&self, issued: &IssuedCertificate) -> u64 {
+        let request = async {
+            let known = self.with_store(AcmeStore::account).await.flatten();
+            let account = order::load_account(&self.section, &self.transport, known).await?;
             let account = account.context("no ACME account exists for this CA")?;
-            self.window(&account, issued).await
+            self.renewal_window(&account, issued).await
         };
-        match asked.await {
+        match request.await {
             Ok((start_ms, end_ms)) => {
                 let latest_ms = end_ms.max(start_ms.saturating_add(1));
                 rand::rng().random_range(start_ms..latest_ms)
@@ -164,62 +160,64 @@ impl Keeping {
             Err(error) => {
                 let error = format!("{error:#}");
                 tracing::debug!(error, "no renewal information from the CA");
-                issued.old_at_ms()
+                issued.renew_by_ms()
             }
         }
     }
 
-    async fn window(&self, account: &Account, issued: &Issued) -> anyhow::Result<(u64, u64)> {
+    async fn renewal_window(
+        &self,
+        account: &Account,
+        issued: &IssuedCertificate,
+    ) -> anyhow::Result<(u64, u64)> {
         let id =
             CertificateIdentifier::try_from(&issued.certificate).map_err(anyhow::Error::msg)?;
         let (info, _) = account.renewal_info(&id).await?;
         let in_ms = |seconds: i64| u64::try_from(seconds).unwrap_or(0).saturating_mul(1_000);
-        let window = info.suggested_window;
+        let renewal_window = info.suggested_window;
         Ok((
-            in_ms(window.start.unix_timestamp()),
-            in_ms(window.end.unix_timestamp()),
+            in_ms(renewal_window.start.unix_timestamp()),
+            in_ms(renewal_window.end.unix_timestamp()),
         ))
     }
 
-    async fn renew(&self) -> anyhow::Result<Issued> {
-        let known = self.of_shared(Shared::account).await.flatten();
-        let known = order::known_account(&self.section, &self.transport, known).await?;
-        let begun = match &known {
+    async fn renew(&self) -> anyhow::Result<IssuedCertificate> {
+        let known = self.with_store(AcmeStore::account).await.flatten();
+        let known = order::load_account(&self.section, &self.transport, known).await?;
+        let started = match &known {
             Some(account) => order::begin(&self.section, account).await,
-            None => self.begin_anew().await,
+            None => self.begin_with_new_account().await,
         };
-        let (order, texts) = match begun {
-            Err(error) if order::is_account_gone(&error) => self.begin_anew().await?,
-            begun => begun?,
+        let (order, texts) = match started {
+            Err(error) if order::is_account_gone(&error) => self.begin_with_new_account().await?,
+            started => started?,
         };
-        // Any node may be asked, so all must know the account, or the texts, first.
-        self.spread(&texts).await;
+        // The CA may contact any node, so all of them need the account or the TXT records first.
+        self.sync_members(&texts).await;
         let certificate = order::finish(&self.section, order).await?;
-        let issued = Issued::read(&certificate).context("cannot parse the certificate")?;
-        self.keep(String::new(), certificate).await?;
+        let issued =
+            IssuedCertificate::read(&certificate).context("cannot parse the certificate")?;
+        self.save(String::new(), certificate).await?;
         Ok(issued)
     }
 
-    /// Begins an order with a new account.
-    async fn begin_anew(&self) -> anyhow::Result<(Order, Vec<ChallengeText>)> {
+    async fn begin_with_new_account(&self) -> anyhow::Result<(Order, Vec<ChallengeText>)> {
         let (account, text) = order::new_account(&self.section, &self.transport).await?;
-        self.keep(text, String::new()).await?;
+        self.save(text, String::new()).await?;
         order::begin(&self.section, &account).await
     }
 
-    /// Keeps what is not empty.
-    async fn keep(&self, account: String, certificate: String) -> anyhow::Result<()> {
-        let new = SiteCertificate {
-            account,
-            certificate,
-        };
-        let kept = self.of_shared(move |shared| shared.merge(&new, true)).await;
-        kept.context("the node is shutting down")?
+    /// Stores the account and the certificate, skipping either if it is empty.
+    async fn save(&self, account: String, certificate: String) -> anyhow::Result<()> {
+        let new = SiteCertificate { account, certificate };
+        let saved = self.with_store(move |store| store.merge(&new, true)).await;
+        saved.context("the node is shutting down")?
     }
 
-    /// Sees to it that all members have the same, and that their name servers answer with `texts`.
-    async fn spread(&self, texts: &[ChallengeText]) {
-        self.shared.set_texts(texts.to_vec());
+    /// Synchronizes the account and certificate with all members, and publishes `texts` on their
+    /// name servers.
+    async fn sync_members(&self, texts: &[ChallengeText]) {
+        self.store.set_texts(texts.to_vec());
         let members = self.raft.other_members().into_iter();
         let exchanges = members.map(|node_id| async move {
             if let Err(error) = self.exchange(node_id, texts).await {
@@ -235,37 +233,34 @@ impl Keeping {
     }
 
     async fn exchange(&self, node_id: u64, texts: &[ChallengeText]) -> anyhow::Result<()> {
-        let held = self.held().await?;
-        let Some(other) = self.ask(node_id, &held, false, texts).await? else {
+        let local = self.local().await?;
+        let Some(other) = self.request_peer(node_id, &local, false, texts).await? else {
             return Ok(());
         };
-        let merged = self
-            .of_shared(move |shared| shared.merge(&other, false))
-            .await;
+        let merged = self.with_store(move |store| store.merge(&other, false)).await;
         merged.context("cannot store the other node's certificate")??;
-        let held = self.held().await?;
-        self.ask(node_id, &held, true, texts).await.map(drop)
+        let local = self.local().await?;
+        self.request_peer(node_id, &local, true, texts).await.map(drop)
     }
 
-    /// What the other node has, if that is something else.
-    async fn ask(
+    /// Sends a synchronization request. Returns the other node's account and certificate if they
+    /// differ.
+    async fn request_peer(
         &self,
         node_id: u64,
-        held: &SiteCertificate,
+        local: &SiteCertificate,
         is_offered: bool,
         texts: &[ChallengeText],
     ) -> anyhow::Result<Option<SiteCertificate>> {
         let request = SiteCertificateRequest {
-            digest: shared::digest_of(held),
-            offered: is_offered.then(|| held.clone()),
+            digest: store::digest_of(local),
+            offered: is_offered.then(|| local.clone()),
             texts: texts.to_vec(),
         };
-        let request = NodeRequest {
-            request: Some(Request::SiteCertificate(request)),
-        };
+        let request = NodeRequest { request: Some(Request::SiteCertificate(request)) };
         let request = Bytes::from(request.encode_to_vec());
-        let answer = self.raft.ask(node_id, request, ASK_TIMEOUT).await?;
-        match NodeResponse::decode(answer)?.response {
+        let reply = self.raft.call_peer(node_id, request, PEER_TIMEOUT).await?;
+        match NodeResponse::decode(reply)?.response {
             Some(Response::SiteCertificate(response)) => Ok(response.other),
             _ => {
                 anyhow::bail!("cannot decode the node's response; the versions may be incompatible")
@@ -273,19 +268,17 @@ impl Keeping {
         }
     }
 
-    async fn held(&self) -> anyhow::Result<SiteCertificate> {
-        let held = self.of_shared(Shared::held).await;
-        held.context("cannot read this node's certificate")
+    async fn local(&self) -> anyhow::Result<SiteCertificate> {
+        let local = self.with_store(AcmeStore::contents).await;
+        local.context("cannot read this node's certificate")
     }
 
-    /// Looks at files where that may take time; nothing when the node ends.
-    async fn of_shared<T: Send + 'static>(
+    /// Runs a store operation on the blocking pool. Returns `None` if the node is shutting down.
+    async fn with_store<T: Send + 'static>(
         &self,
-        look: impl FnOnce(&Shared) -> T + Send + 'static,
+        operation: impl FnOnce(&AcmeStore) -> T + Send + 'static,
     ) -> Option<T> {
-        let shared = self.shared.clone();
-        tokio::task::spawn_blocking(move || look(&shared))
-            .await
-            .ok()
+        let store = self.store.clone();
+        tokio::task::spawn_blocking(move || operation(&store)).await.ok()
     }
 }

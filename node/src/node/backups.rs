@@ -1,17 +1,17 @@
-//! Backups by the clock, after payouts, and when an operator asks.
+//! Creates backups on a schedule, after payouts and on request.
 //!
-//! Every node with a `[backup]` section backs up its own books, whether it leads or not: what is on
-//! one disk less is one disaster more.
+//! Every node with a `[backup]` section backs up its own ledger, whether or not it leads, because
+//! each additional copy survives another disk failure.
 
-mod carrier;
+mod uploader;
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Context;
 use prometheus::{IntCounter, IntGauge, Registry};
-use raftpool_api::{BackupControl, BackupMade};
-use raftpool_ledger::cluster::{BoxFuture, read};
+use raftpool_api::{BackupControl, CreatedBackup};
+use raftpool_ledger::cluster::{BoxFuture, Cluster, read};
 use raftpool_ledger::view::LedgerView;
 use raftpool_raft::RaftNode;
 use raftpool_store::{Attachment, BackupRequest, list_backups};
@@ -21,16 +21,16 @@ use tokio::time::Instant;
 
 use crate::backup::attachments;
 use crate::config::{BackupSection, Config};
+use crate::formatting::error_chain;
 use crate::system::now_ms;
-use crate::words::chain_of;
-use carrier::{Carrier, Load};
+use uploader::{BackupUploader, LocalBackup};
 
-/// How often it is looked whether a payout has become final.
-const LOOK_INTERVAL: Duration = Duration::from_secs(1);
-/// After a backup that failed.
+/// Interval for checking whether a backup is due or a payout has become final.
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+/// Delay before a failed backup is retried.
 const RETRY_INTERVAL: Duration = Duration::from_secs(300);
 
-/// Makes this node's backups.
+/// Creates this node's backups.
 pub(super) struct Backups {
     raft: Arc<RaftNode>,
     section: Option<BackupSection>,
@@ -38,45 +38,42 @@ pub(super) struct Backups {
     newest_timestamp: IntGauge,
     newest_bytes: IntGauge,
     failures: IntCounter,
-    /// The newest backup, for whoever brings it elsewhere.
-    newest: watch::Sender<Option<Load>>,
+    /// Publishes the newest backup to the uploader.
+    newest: watch::Sender<Option<LocalBackup>>,
 }
 
-/// Ends the clock, and the bringing elsewhere, when it is dropped.
-pub(super) struct BackupClock([JoinHandle<()>; 2]);
+/// Aborts the scheduler and the uploader when dropped.
+pub(super) struct BackupTasks([JoinHandle<()>; 2]);
 
-impl Drop for BackupClock {
+impl Drop for BackupTasks {
     fn drop(&mut self) {
         self.0.iter().for_each(JoinHandle::abort);
     }
 }
 
 impl Backups {
-    /// Registers the metrics, which are 0 when backups are not configured, and backs up by the clock
-    /// and after payouts when they are.
-    ///
-    /// # Errors
-    /// When the metrics are registered already, or the backups cannot be looked at.
+    /// Registers the metrics and, if backups are configured, starts the scheduler and the uploader.
+    /// Otherwise the metrics stay 0.
     pub(super) fn start(
         raft: &Arc<RaftNode>,
         config: &Config,
         registry: &Registry,
-    ) -> anyhow::Result<(Arc<Self>, Option<BackupClock>)> {
+    ) -> anyhow::Result<(Arc<Self>, Option<BackupTasks>)> {
         let backups = Self::new(raft.clone(), config, registry)?;
         let backups = Arc::new(backups);
         let section = backups.section.clone();
-        let carrier = Carrier::new(config, raft.identity(), registry)?;
-        let carrying = carrier.run(backups.newest.subscribe());
+        let uploader = BackupUploader::new(config, raft.identity(), registry)?;
+        let uploading = uploader.run(backups.newest.subscribe());
         let run = |section| {
-            let clock = tokio::spawn(backups.clone().run(section));
-            BackupClock([clock, tokio::spawn(carrying)])
+            let tasks = tokio::spawn(backups.clone().run(section));
+            BackupTasks([tasks, tokio::spawn(uploading)])
         };
-        let clock = section.map(run);
-        Ok((backups, clock))
+        let tasks = section.map(run);
+        Ok((backups, tasks))
     }
 
     fn new(raft: Arc<RaftNode>, config: &Config, registry: &Registry) -> anyhow::Result<Self> {
-        let (node_id, section) = (config.raw.node.id, config.raw.backup.clone());
+        let (identity, section) = (raft.identity(), config.raw.backup.clone());
         let newest_timestamp = IntGauge::new(
             "raftpool_backup_newest_timestamp_seconds",
             "Unix time of this node's latest backup, or 0 if there is none",
@@ -98,18 +95,14 @@ impl Backups {
                 .with_context(|| format!("cannot inspect {}", section.directory.display()))?;
             let own = found.into_iter().filter_map(|backup| {
                 let (name, path) = (backup.name(), backup.path);
-                let info = backup.info.ok().filter(|info| info.node == node_id)?;
+                let info = backup.info.ok().filter(|info| info.is_of(identity))?;
                 Some((info, name, path))
             });
             if let Some((info, name, path)) = own.max_by_key(|(info, ..)| info.made_at_ms) {
                 newest_timestamp.set((info.made_at_ms / 1_000).cast_signed());
                 newest_bytes.set(info.size_bytes.cast_signed());
-                let made_at_ms = info.made_at_ms;
-                newest.send_replace(Some(Load {
-                    path,
-                    name,
-                    made_at_ms,
-                }));
+                let created_at_ms = info.made_at_ms;
+                newest.send_replace(Some(LocalBackup { path, name, created_at_ms }));
             }
         }
         Ok(Self {
@@ -124,37 +117,47 @@ impl Backups {
     }
 
     async fn run(self: Arc<Self>, section: BackupSection) {
+        self.wait_until_caught_up().await;
         let interval = Duration::from_millis(section.interval_ms);
         let mut retry_at = Instant::now();
         let mut payouts = self.payouts();
         loop {
-            tokio::time::sleep(LOOK_INTERVAL.min(interval)).await;
-            // A node that waits to be added has nothing to back up, which is no failure.
-            if self.raft.status().applied_index.is_none() {
-                continue;
-            }
+            tokio::time::sleep(POLL_INTERVAL.min(interval)).await;
             let now_final = self.payouts();
             let is_paid = section.after_payouts && now_final > payouts && payouts.is_some();
-            // The age is computed each time: after a long downtime the node's time catches up late.
+            // Recompute the age each time, because the node's time catches up late after a long
+            // downtime.
             let is_old = now_ms().abs_diff(self.newest_ms()) >= section.interval_ms;
             let is_due = is_old && Instant::now() >= retry_at;
             if !is_paid && !is_due {
                 payouts = payouts.or(now_final);
                 continue;
             }
-            if self.make().await.is_err() {
+            if self.create().await.is_err() {
                 retry_at = Instant::now() + interval.min(RETRY_INTERVAL);
             }
             payouts = now_final;
         }
     }
 
-    fn newest_ms(&self) -> u64 {
-        let newest = self.newest.borrow();
-        newest.as_ref().map_or(0, |backup| backup.made_at_ms)
+    /// Waits until this node has applied everything that the cluster has committed. An earlier
+    /// backup would look recent, but could hold a ledger from months ago.
+    async fn wait_until_caught_up(&self) {
+        if self.raft.linearize().await.is_ok() {
+            return;
+        }
+        tracing::info!("scheduled backups start when this node has caught up");
+        while self.raft.linearize().await.is_err() {
+            tokio::time::sleep(POLL_INTERVAL).await;
+        }
     }
 
-    /// The number of final payouts of all coins, as far as this node knows.
+    fn newest_ms(&self) -> u64 {
+        let newest = self.newest.borrow();
+        newest.as_ref().map_or(0, |backup| backup.created_at_ms)
+    }
+
+    /// Returns the number of final payouts of all coins in the local ledger.
     fn payouts(&self) -> Option<u64> {
         let count = read(&*self.raft, |state| {
             let (view, mut count) = (LedgerView::new(state), 0);
@@ -166,33 +169,32 @@ impl Backups {
         count.ok()
     }
 
-    async fn make(&self) -> Result<BackupMade, String> {
+    async fn create(&self) -> Result<CreatedBackup, String> {
         let Some(section) = &self.section else {
             return Err(
-                "no backup directory is configured: this node has no [backup] section".to_owned(),
+                "no backup directory is configured: this node has no [backup] section".to_owned()
             );
         };
         let request = BackupRequest {
             directory: section.directory.clone(),
-            made_at_ms: now_ms(),
+            created_at_ms: now_ms(),
             program: env!("CARGO_PKG_VERSION").to_owned(),
             kept_max: section.keep as usize,
             attachments: self.attachments.clone(),
         };
-        let made = self.raft.back_up(request).await;
-        let made = made.map(|found| (found.name(), found.path, found.info));
-        match made {
+        let created = self.raft.back_up(request).await;
+        let created = created.map(|found| (found.name(), found.path, found.info));
+        match created {
             Ok((name, path, Ok(info))) => {
-                self.newest_timestamp
-                    .set((info.made_at_ms / 1_000).cast_signed());
+                self.newest_timestamp.set((info.made_at_ms / 1_000).cast_signed());
                 self.newest_bytes.set(info.size_bytes.cast_signed());
-                self.newest.send_replace(Some(Load {
+                self.newest.send_replace(Some(LocalBackup {
                     path: path.clone(),
                     name: name.clone(),
-                    made_at_ms: info.made_at_ms,
+                    created_at_ms: info.made_at_ms,
                 }));
                 tracing::info!(name, index = info.index, "backup created");
-                Ok(BackupMade {
+                Ok(CreatedBackup {
                     name,
                     path: path.display().to_string(),
                     index: info.index,
@@ -202,7 +204,7 @@ impl Backups {
             }
             Ok((_, _, Err(error))) | Err(error) => {
                 self.failures.inc();
-                let error = chain_of(&error.into());
+                let error = error_chain(&error.into());
                 tracing::error!(error, "backup failed");
                 Err(error)
             }
@@ -211,7 +213,7 @@ impl Backups {
 }
 
 impl BackupControl for Backups {
-    fn back_up(&self) -> BoxFuture<'_, Result<BackupMade, String>> {
-        Box::pin(self.make())
+    fn back_up(&self) -> BoxFuture<'_, Result<CreatedBackup, String>> {
+        Box::pin(self.create())
     }
 }

@@ -1,19 +1,23 @@
-//! The other nodes: asking how they are, answering them, and changing who they are.
+//! Cluster administration: collects status reports, handles peer requests and changes the
+//! membership.
 
 mod connections;
 mod describe;
+mod join;
 mod status;
 
 use std::collections::BTreeSet;
+use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use bytes::Bytes;
 use prost::Message;
 use raftpool_api::dto::cluster::MemberChange;
-use raftpool_api::{ClusterControl, MemberChanged};
+use raftpool_api::{ClusterControl, MemberChangeStatus};
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_ledger::coin::CoinId;
+use raftpool_ledger::command::InviteNode;
 use raftpool_ledger::{COMMAND_VERSION, Cluster};
 use raftpool_proto::node::node_request::Request;
 use raftpool_proto::node::node_response::Response;
@@ -24,36 +28,42 @@ use raftpool_raft::{ChangeError, Member, NodeStatus, PeerService, RaftNode};
 use tokio::sync::Mutex;
 use tokio::time::Instant;
 
+use super::clock_monitor::set_time;
 use super::coin::{NodeCoin, NodeCoins};
 use super::report::Reporter;
-use super::timekeeper::set_time;
-use crate::https::Shared;
+use crate::config::Config;
+use crate::https::AcmeStore;
 use crate::system::wall_ms;
 use connections::own_connections;
 use status::{CoinControl, Statuses};
 
-/// For one node's report.
+/// Timeout for one node's report.
 const REPORT_TIMEOUT: Duration = Duration::from_millis(1_500);
-/// An answer about the cluster is good for so long: anybody may ask, and each answer costs a
-/// round of questions to all nodes.
-const STATUS_REUSE: Duration = Duration::from_secs(1);
-/// Longest wait for nodes that were just added before they are refused a vote.
-const NEWCOMER_PATIENCE: Duration = Duration::from_secs(5);
-/// Between two looks at them.
-const NEWCOMER_INTERVAL: Duration = Duration::from_millis(100);
+/// How long the cluster status is cached. Anyone can request it, and each refresh queries all
+/// nodes.
+const STATUS_CACHE_TTL: Duration = Duration::from_secs(1);
+/// Maximum wait for newly added nodes to catch up before a promotion is attempted.
+const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(5);
+const CATCH_UP_POLL_INTERVAL: Duration = Duration::from_millis(100);
 
-/// Speaks with the other nodes about everything but consensus.
+/// Handles all communication with other nodes except consensus.
 pub(super) struct ClusterAdmin {
     raft: Arc<RaftNode>,
     reporter: Arc<Reporter>,
     pub(super) coins: NodeCoins,
-    certificate: OnceLock<Arc<Shared>>,
-    newest: Mutex<Option<(Instant, Statuses)>>,
+    acme_store: OnceLock<Arc<AcmeStore>>,
+    cached: Mutex<Option<(Instant, Statuses)>>,
+    config_file: PathBuf,
+    /// `cluster.certificates`, or `None` on a standalone node.
+    certificates: Option<PathBuf>,
+    /// Held while an invitation is redeemed.
+    redeeming: Mutex<()>,
 }
 
 impl ClusterAdmin {
-    /// Begins to answer the other nodes.
+    /// Starts serving peer requests.
     pub(super) fn start(
+        config: &Config,
         raft: Arc<RaftNode>,
         reporter: Arc<Reporter>,
         coins: NodeCoins,
@@ -62,33 +72,35 @@ impl ClusterAdmin {
             raft: raft.clone(),
             reporter,
             coins,
-            certificate: OnceLock::new(),
-            newest: Mutex::default(),
+            acme_store: OnceLock::new(),
+            cached: Mutex::default(),
+            config_file: config.file.clone(),
+            certificates: config.raw.cluster.as_ref().map(|it| it.certificates.clone()),
+            redeeming: Mutex::default(),
         });
-        raft.serve_peers(Arc::new(Answers(Arc::downgrade(&admin))));
+        raft.serve_peers(Arc::new(PeerHandler(Arc::downgrade(&admin))));
         admin
     }
 
-    /// The cluster as the API of one coin sees it.
+    /// Returns the cluster control for one coin's API.
     pub(super) fn control(self: &Arc<Self>, coin: &Arc<NodeCoin>) -> Arc<dyn ClusterControl> {
         let (admin, coin) = (self.clone(), coin.clone());
         Arc::new(CoinControl { admin, coin })
     }
 
-    /// Has the nodes of the same name share their certificate, if this one takes part in that.
-    pub(super) fn share_certificate(&self, shared: Option<&Arc<Shared>>) {
-        if let Some(shared) = shared {
-            // It is the same while the process lives.
-            let _ = self.certificate.set(shared.clone());
+    /// Enables certificate synchronization with peers if this node uses ACME.
+    pub(super) fn set_acme_store(&self, store: Option<&Arc<AcmeStore>>) {
+        if let Some(store) = store {
+            // The store does not change during the lifetime of the process.
+            let _ = self.acme_store.set(store.clone());
         }
     }
 
-    /// What they share.
-    pub(super) fn certificate(&self) -> Option<&Arc<Shared>> {
-        self.certificate.get()
+    pub(super) fn acme_store(&self) -> Option<&Arc<AcmeStore>> {
+        self.acme_store.get()
     }
 
-    async fn answer(&self, from_node: u64, request: Bytes) -> Result<Bytes, String> {
+    async fn reply(&self, from_node: u64, request: Bytes) -> Result<Bytes, String> {
         let response = match decode(&request)? {
             Request::Report(ReportRequest {}) => Response::Report(self.reporter.report()),
             Request::Clock(ClockRequest {}) => {
@@ -103,81 +115,79 @@ impl ClusterAdmin {
                 Response::Coin(CoinMessage { coin, message })
             }
             Request::Archive(request) => {
-                let archive = self.reporter.seen.archive.get();
-                let holdings = archive
-                    .ok_or("this node is still starting")?
-                    .holdings
-                    .clone();
+                let archive = self.reporter.observed.archive.get();
+                let holdings = archive.ok_or("this node is still starting")?.holdings.clone();
                 Response::Archive(holdings.respond(request).await)
             }
             Request::SiteCertificate(request) => {
-                let shared = self.certificate().cloned();
-                let shared = shared.ok_or("this node has no [api.tls.acme] section")?;
-                // It hands out a private key, and takes one: only where orders come from.
+                let store = self.acme_store().cloned();
+                let store = store.ok_or("this node has no [api.tls.acme] section")?;
+                // This request sends and receives private keys, so accept it only from the leader,
+                // which places the orders.
                 if self.raft.leadership().leader_id != Some(from_node) {
                     return Err(format!("node {from_node} is not the leader"));
                 }
-                let answering = tokio::task::spawn_blocking(move || shared.answer(request));
-                Response::SiteCertificate(
-                    answering
-                        .await
-                        .map_err(|_| "this node is shutting down")??,
-                )
+                let task = tokio::task::spawn_blocking(move || store.respond(request));
+                Response::SiteCertificate(task.await.map_err(|_| "this node is shutting down")??)
             }
             request => respond_for(&self.coins[0], from_node, request).await?,
         };
         Ok(encode(response).into())
     }
 
-    /// A member's report, or why there is none.
+    /// Fetches a member's report.
     async fn report_of(&self, member: &Member) -> Result<NodeReport, String> {
         if member.node_id == self.raft.leadership().node_id {
             return Ok(self.reporter.report());
         }
-        let request = NodeRequest {
-            request: Some(Request::Report(ReportRequest {})),
-        };
+        let request = NodeRequest { request: Some(Request::Report(ReportRequest {})) };
         let request = Bytes::from(request.encode_to_vec());
-        let answer = self.raft.ask(member.node_id, request, REPORT_TIMEOUT).await;
-        let answer = answer.map_err(|error| error.to_string())?;
-        match NodeResponse::decode(answer).map(|answer| answer.response) {
+        let reply = self.raft.call_peer(member.node_id, request, REPORT_TIMEOUT).await;
+        let reply = reply.map_err(|error| error.to_string())?;
+        match NodeResponse::decode(reply).map(|reply| reply.response) {
             Ok(Some(Response::Report(report))) => Ok(report),
-            _ => Err(
-                "cannot decode the node's status report; the versions may be incompatible".into(),
-            ),
+            _ => {
+                Err("cannot decode the node's status report; the versions may be incompatible"
+                    .into())
+            }
         }
     }
 
-    async fn make(
+    async fn apply_change(
         &self,
         change: MemberChange,
         author: String,
-    ) -> Result<MemberChanged, ChangeError> {
-        let done = |text: String| Ok(MemberChanged::Done(text));
+    ) -> Result<MemberChangeStatus, ChangeError> {
+        let done = |text: String| Ok(MemberChangeStatus::Done(text));
         let id = self.raft.leadership().node_id;
         match change {
             MemberChange::Init => {
-                self.raft.found_cluster().await?;
+                self.raft.bootstrap_cluster().await?;
                 done(format!("node {id} is a member of a cluster"))
             }
             MemberChange::Add { node_id, address } => {
                 self.raft.add_learner(node_id, &address).await?;
                 done(format!("node {node_id} is a learner (non-voting member)"))
             }
-            MemberChange::Promote {
-                node_ids,
-                is_forced,
-            } => {
-                self.wait_for_newcomers(&node_ids).await;
+            MemberChange::Invite { hash, lifetime_ms, replaces_node_id, reason } => {
+                let (hash, replaces_node_id) =
+                    (hex::decode(hash).unwrap_or_default(), replaces_node_id.unwrap_or(0));
+                self.invite(InviteNode { hash, lifetime_ms, replaces_node_id, reason }, author)
+                    .await
+            }
+            MemberChange::JoinStatus => self.join_status().await,
+            MemberChange::Promote { node_ids, is_forced } => {
+                self.wait_for_catch_up(&node_ids).await;
                 self.raft.promote(&node_ids, is_forced).await?;
                 let ids: Vec<_> = node_ids.iter().map(ToString::to_string).collect();
-                done(format!("node {} is a voter", ids.join(", ")))
+                done(match ids.as_slice() {
+                    [id] => format!("node {id} is a voter"),
+                    _ => format!("nodes {} are voters", ids.join(", ")),
+                })
             }
-            MemberChange::Replace {
-                old_node_id,
-                new_node_id,
-                address,
-            } => self.replace(old_node_id, new_node_id, &address).await,
+            MemberChange::Replace { old_node_id, new_node_id, address } => {
+                self.replace(old_node_id, new_node_id, &address).await
+            }
             MemberChange::Remove { node_id, is_forced } => {
                 self.raft.remove(node_id, is_forced).await?;
                 done(format!("node {node_id} is not a member"))
@@ -202,16 +212,17 @@ impl ClusterAdmin {
         }
     }
 
-    /// Lets commands up to the version of this program be used, or says whether that could be done.
+    /// Finalizes this binary's command version or, with `is_check`, reports whether that is
+    /// possible.
     async fn finalize(
         &self,
         is_check: bool,
         author: &str,
         reason: &str,
-    ) -> Result<MemberChanged, ChangeError> {
-        let done = |text: String| Ok(MemberChanged::Done(text));
+    ) -> Result<MemberChangeStatus, ChangeError> {
+        let done = |text: String| Ok(MemberChangeStatus::Done(text));
         let finalized = self.raft.finalized_version();
-        let finalized = finalized.map_err(|error| ChangeError::NotLed(error.to_string()))?;
+        let finalized = finalized.map_err(|error| ChangeError::NotLeader(error.to_string()))?;
         if finalized.version >= COMMAND_VERSION {
             return done(format!("version {} is finalized", finalized.version));
         }
@@ -222,27 +233,25 @@ impl ClusterAdmin {
                  release"
             ));
         }
-        match self.raft.obstacle_to_finalizing(COMMAND_VERSION).await {
-            Some(obstacle) => Err(ChangeError::Refused(obstacle)),
+        match self.raft.finalization_blocker(COMMAND_VERSION).await {
+            Some(blocker) => Err(ChangeError::Rejected(blocker)),
             None => done(format!(
                 "version {COMMAND_VERSION} can be finalized: every member supports it"
             )),
         }
     }
 
-    /// Gives nodes that were added a moment ago the time to be heard for the first time, so that a
-    /// vote may be asked for right behind. Whether they get it is not decided here.
-    async fn wait_for_newcomers(&self, node_ids: &[u64]) {
-        let deadline = Instant::now() + NEWCOMER_PATIENCE;
+    /// Gives newly added nodes time to respond and catch up, so that a promotion can directly
+    /// follow the addition. Does not decide whether they are promoted.
+    async fn wait_for_catch_up(&self, node_ids: &[u64]) {
+        let deadline = Instant::now() + CATCH_UP_TIMEOUT;
         while Instant::now() < deadline {
             let members = self.raft.members().await;
-            let mut asked = members
-                .iter()
-                .filter(|member| node_ids.contains(&member.node_id));
-            if asked.all(|member| member.has_caught_up() && member.is_heard()) {
+            let mut candidates = members.iter().filter(|member| node_ids.contains(&member.node_id));
+            if candidates.all(|member| member.has_caught_up() && member.is_responsive()) {
                 return;
             }
-            tokio::time::sleep(NEWCOMER_INTERVAL).await;
+            tokio::time::sleep(CATCH_UP_POLL_INTERVAL).await;
         }
     }
 
@@ -252,29 +261,27 @@ impl ClusterAdmin {
         old: u64,
         new: u64,
         address: &str,
-    ) -> Result<MemberChanged, ChangeError> {
+    ) -> Result<MemberChangeStatus, ChangeError> {
         let members = self.raft.members().await;
         let find = |node_id| members.iter().find(|member| member.node_id == node_id);
         match find(new) {
             None => {
                 self.raft.add_learner(new, address).await?;
                 let text = format!("node {new} was added and is catching up");
-                return Ok(MemberChanged::UnderWay(text));
+                return Ok(MemberChangeStatus::InProgress(text));
             }
             Some(member)
-                if find(old).is_some() && !(member.has_caught_up() && member.is_heard()) =>
+                if find(old).is_some() && !(member.has_caught_up() && member.is_responsive()) =>
             {
-                let lag = member
-                    .lag
-                    .map_or("an unknown number of".into(), |lag| lag.to_string());
+                let lag = member.lag.map_or("an unknown number of".into(), |lag| lag.to_string());
                 let text = format!("node {new} is {lag} entries behind");
-                return Ok(MemberChanged::UnderWay(text));
+                return Ok(MemberChangeStatus::InProgress(text));
             }
             Some(_) => {}
         }
         self.raft.swap(old, new).await?;
         let text = format!("node {new} has replaced node {old}");
-        Ok(MemberChanged::Done(text))
+        Ok(MemberChangeStatus::Done(text))
     }
 }
 
@@ -287,7 +294,7 @@ async fn respond_for(
     if let Request::Connections(request) = &request {
         return Ok(Response::Connections(own_connections(coin, request)));
     }
-    let chain = coin.serving.look(|serving| serving.chain.clone());
+    let chain = coin.serving.inspect(|serving| serving.chain.clone());
     let chain = chain.ok_or("this node is still starting and has no daemon connections yet")?;
     chain.respond(from_node, request).await
 }
@@ -303,31 +310,39 @@ fn encode(response: Response) -> Vec<u8> {
     NodeResponse { response }.encode_to_vec()
 }
 
-/// What answers other nodes. It does not keep what holds the node alive.
-struct Answers(std::sync::Weak<ClusterAdmin>);
+/// Handles peer requests. The reference is weak, so that it does not keep the node alive.
+struct PeerHandler(std::sync::Weak<ClusterAdmin>);
 
-impl PeerService for Answers {
-    fn answer(&self, from_node: u64, request: Bytes) -> BoxFuture<'_, Result<Bytes, String>> {
+impl PeerService for PeerHandler {
+    fn handle_request(
+        &self,
+        from_node: u64,
+        request: Bytes,
+    ) -> BoxFuture<'_, Result<Bytes, String>> {
         Box::pin(async move {
             let admin = self.0.upgrade().ok_or("this node is shutting down")?;
-            admin.answer(from_node, request).await
+            admin.reply(from_node, request).await
         })
+    }
+
+    fn handle_join(&self, request: Vec<u8>) -> BoxFuture<'_, Option<Vec<u8>>> {
+        Box::pin(async move { self.0.upgrade()?.handle_join(&request).await })
     }
 }
 
-/// The newest index at which every node that answers has a digest of its ledger.
+/// Returns the newest index for which every responding node has a ledger digest.
 fn newest_common_checkpoint(survey: &[(Member, Result<NodeStatus, String>)]) -> Option<u64> {
-    let mut answers = survey.iter().filter_map(|(_, status)| status.as_ref().ok());
+    let mut statuses = survey.iter().filter_map(|(_, status)| status.as_ref().ok());
     let indexes = |status: &NodeStatus| -> BTreeSet<u64> {
         let checkpoints = status.checkpoints.iter();
         checkpoints.map(|checkpoint| checkpoint.index).collect()
     };
-    let first = indexes(answers.next()?);
-    let common = answers.fold(first, |common, status| &common & &indexes(status));
+    let first = indexes(statuses.next()?);
+    let common = statuses.fold(first, |common, status| &common & &indexes(status));
     common.last().copied()
 }
 
-/// Rounded up, so that what is there is not nothing.
-fn in_ms(time: Duration) -> u64 {
+/// Rounds up, so that a nonzero duration is never reported as 0.
+fn ceil_ms(time: Duration) -> u64 {
     u64::try_from(time.as_micros().div_ceil(1_000)).unwrap_or(u64::MAX)
 }

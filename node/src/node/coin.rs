@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use anyhow::{Context, ensure};
 use parking_lot::Mutex;
 use prometheus::Registry;
-use raftpool_api::About;
+use raftpool_api::PoolMetadata;
 use raftpool_api::dto::panel::{Fault, Gauges};
 use raftpool_coin::Addresses;
 use raftpool_gateway::Alarm;
@@ -19,12 +19,12 @@ use raftpool_ledger::view::LedgerView;
 use raftpool_raft::RaftNode;
 use tokio::sync::watch;
 
-use super::facts::waiting_for;
-use super::serving::Slot;
-use super::vitals::RecentInterval;
-use crate::coins::{self, ChainConstants, CoinKind};
+use super::live_info::wait_reason;
+use super::sampler::RecentInterval;
+use super::serving::ServingSlot;
+use crate::coins::{ChainConstants, CoinKind};
 use crate::config::{CoinConfig, Config, MAINNET, PublicSection, TestMode};
-use crate::words::chain_of;
+use crate::formatting::error_chain;
 
 /// Every supported coin, beginning with the default coin.
 pub(super) type NodeCoins = Arc<[Arc<NodeCoin>]>;
@@ -36,30 +36,30 @@ pub(super) struct NodeCoin {
     pub(super) config: Option<CoinConfig>,
     pub(super) constants: ChainConstants,
     pub(super) cluster: Arc<dyn Cluster>,
-    /// The process's registry for the default coin, and a separate one for any other.
+    /// The process-wide registry for the default coin, or a separate one for any other coin.
     pub(super) registry: Registry,
-    pub(super) serving: Slot,
+    pub(super) serving: ServingSlot,
     /// The latest reading of the metrics that the health model uses.
     pub(super) gauges: Mutex<Gauges>,
-    /// What about the price needs an operator.
+    /// Price faults that need an operator.
     pub(super) price_faults: Mutex<Vec<Fault>>,
-    /// What about the payment gateways needs an operator; empty unless this node leads.
+    /// Gateway alarms that need an operator. Empty unless this node leads.
     pub(super) gateway_alarms: Mutex<BTreeMap<Provider, Vec<Alarm>>>,
     pub(super) share_interval: Mutex<RecentInterval>,
     public: PublicSection,
     /// Set once the network is certain: the ledger's takes precedence over the configured one.
     addresses: Mutex<Option<Arc<dyn Addresses>>>,
-    /// By the ledger once it has the coin, and until then by the configuration.
+    /// Taken from the ledger once it has the coin, and from the configuration until then.
     is_mainnet: AtomicBool,
-    /// The providers that this node has only a sandbox or an imitation of.
+    /// Providers that this node has configured with a sandbox or a mock.
     sandboxes: Vec<Provider>,
     is_added: watch::Sender<bool>,
-    delay: Mutex<Option<Delay>>,
+    not_mining: Mutex<Option<NotMining>>,
 }
 
 /// Why the node does not mine a coin.
 #[derive(Clone, PartialEq, Eq)]
-struct Delay {
+struct NotMining {
     reason: String,
     /// Whether an operator must act.
     is_failure: bool,
@@ -72,10 +72,10 @@ impl NodeCoin {
         registry: &Registry,
     ) -> anyhow::Result<NodeCoins> {
         let mut all = Vec::new();
-        for kind in coins::all() {
+        for kind in config.raw.kinds() {
             let mut coin = Self::new(kind, config, raft, registry);
             if coin.id.is_default() {
-                coin.mark_added(&config.raw.pool.network.to_string())?;
+                coin.mark_added(&config.raw.pool.network)?;
             } else if let Ok(Some((_, settings))) = coin.find_in_ledger() {
                 // The coin's own task reports any error.
                 coin.constants = kind.constants(&settings.network);
@@ -94,13 +94,10 @@ impl NodeCoin {
         let id = kind.coin().params.id;
         let own = config.coin(Some(kind.coin().name.as_str())).ok();
         let (network, public) = match &own {
-            Some(own) => (
-                own.sections.pool.network.clone(),
-                own.sections.public.clone(),
-            ),
+            Some(own) => (own.sections.pool.network.clone(), own.sections.public.clone()),
             // Until the ledger has the coin, its network is assumed to be that of the default coin.
             None => (
-                config.raw.pool.network.to_string(),
+                config.raw.pool.network.clone(),
                 PublicSection::default().inheriting(&config.raw.public),
             ),
         };
@@ -111,12 +108,12 @@ impl NodeCoin {
             id,
             config: own,
             constants: kind.constants(&network),
-            cluster: CoinCluster::of(raft.clone(), id),
+            cluster: CoinCluster::wrap(raft.clone(), id),
             registry: match id.is_default() {
                 true => registry.clone(),
                 false => Registry::new(),
             },
-            serving: Slot::default(),
+            serving: ServingSlot::default(),
             gauges: Mutex::default(),
             price_faults: Mutex::default(),
             gateway_alarms: Mutex::default(),
@@ -124,7 +121,7 @@ impl NodeCoin {
             public,
             addresses: Mutex::default(),
             is_added: watch::Sender::new(false),
-            delay: Mutex::default(),
+            not_mining: Mutex::default(),
         }
     }
 
@@ -133,10 +130,11 @@ impl NodeCoin {
         &kind.coin().name
     }
 
-    /// What the operator says of the pool, and the constants of the chain.
-    pub(super) fn about(&self) -> About {
+    /// Returns the pool's public information and the chain's constants.
+    pub(super) fn about(&self) -> PoolMetadata {
         let public = self.public.clone();
-        About {
+        let stratum = self.config.as_ref().map(|config| &config.sections.stratum);
+        PoolMetadata {
             pool_name: public.pool_name,
             contact_url: public.contact_url,
             explorer_block_url: public.explorer_block_url,
@@ -147,6 +145,7 @@ impl NodeCoin {
             algorithm: self.constants.algorithm,
             family: self.constants.family,
             miningcore_pool_ids: public.miningcore_pool_ids,
+            difficulty_range: stratum.map(|it| (it.minimum_difficulty, it.maximum_difficulty)),
         }
     }
 
@@ -155,10 +154,12 @@ impl NodeCoin {
         addresses.ok_or_else(|| format!("{} has not started on this node yet", self.name()))
     }
 
-    /// The coin's parameters and settings, once the ledger has them. The coin then counts as added.
+    /// Returns the coin's parameters and settings if the ledger has them, and marks the coin as
+    /// added.
     ///
     /// # Errors
-    /// When the ledger is unreadable, or has another coin with this one's number, name or symbol.
+    /// Fails if the ledger is unreadable, or has a different coin with the same number, name or
+    /// symbol.
     pub(super) fn find_in_ledger(&self) -> anyhow::Result<Option<(CoinParams, Settings)>> {
         let (coins, settings) = read(&*self.cluster, |state| {
             let view = LedgerView::new(state);
@@ -194,7 +195,8 @@ impl NodeCoin {
         Ok(())
     }
 
-    /// The providers through which this node must not sell the coin. Final once the coin is added.
+    /// Returns the providers through which this node must not sell the coin. Final once the coin is
+    /// added.
     pub(super) fn disabled_gateways(&self) -> Vec<Provider> {
         match self.is_mainnet.load(Ordering::SeqCst) {
             true => self.sandboxes.clone(),
@@ -202,7 +204,7 @@ impl NodeCoin {
         }
     }
 
-    /// The test settings that this node overrides for the coin.
+    /// Returns the test settings that this node overrides for the coin.
     pub(super) fn test_modes(&self) -> Vec<TestMode> {
         let config = self.config.as_ref();
         let verification = config.and_then(CoinConfig::overridden_verification);
@@ -211,7 +213,7 @@ impl NodeCoin {
         verification.into_iter().chain(gateways).collect()
     }
 
-    /// Whether this node has seen the coin in the ledger.
+    /// Returns whether this node has seen the coin in the ledger.
     pub(super) fn is_added(&self) -> bool {
         *self.is_added.borrow()
     }
@@ -223,40 +225,49 @@ impl NodeCoin {
     }
 
     /// Records a normal reason for not mining the coin.
-    pub(super) fn note_waiting(&self, reason: String) {
-        if self.set_delay(&reason, false) && self.config.is_some() {
+    pub(super) fn record_waiting(&self, reason: String) {
+        if self.set_not_mining(&reason, false) && self.config.is_some() {
             tracing::info!(coin = self.name(), reason, "coin is not started yet");
         }
     }
 
     /// Records a reason for not mining the coin that needs an operator.
-    pub(super) fn note_failure(&self, error: &anyhow::Error) {
-        let error = chain_of(error);
-        if self.set_delay(&error, true) {
+    pub(super) fn record_failure(&self, error: &anyhow::Error) {
+        let error = error_chain(error);
+        if self.set_not_mining(&error, true) {
             tracing::error!(coin = self.name(), error, "cannot start the coin");
         }
     }
 
-    pub(super) fn note_started(&self) {
-        *self.delay.lock() = None;
+    pub(super) fn record_started(&self) {
+        *self.not_mining.lock() = None;
     }
 
     /// Returns whether the reason is new.
-    fn set_delay(&self, reason: &str, is_failure: bool) -> bool {
+    fn set_not_mining(&self, reason: &str, is_failure: bool) -> bool {
         let reason = reason.to_owned();
-        let delay = Delay { reason, is_failure };
-        self.delay.lock().replace(delay.clone()) != Some(delay)
+        let not_mining = NotMining { reason, is_failure };
+        self.not_mining.lock().replace(not_mining.clone()) != Some(not_mining)
     }
 
-    /// Why the coin cannot start, with its name.
+    /// Returns the startup failure, if any, with the coin's name.
     pub(super) fn failure(&self) -> Option<String> {
-        let delay = self.delay.lock().clone().filter(|delay| delay.is_failure)?;
-        Some(format!("cannot start {}: {}", self.name(), delay.reason))
+        let not_mining =
+            self.not_mining.lock().clone().filter(|not_mining| not_mining.is_failure)?;
+        Some(format!("cannot start {}: {}", self.name(), not_mining.reason))
     }
 
-    /// Why the coin has no mining server.
-    pub(super) fn waiting_for(&self, raft: &RaftNode) -> String {
-        let delay = self.delay.lock().clone();
-        delay.map_or_else(|| waiting_for(raft), |delay| delay.reason)
+    /// Returns the reason if this node does not serve the coin's miners.
+    pub(super) fn availability(&self, raft: &RaftNode) -> Result<(), String> {
+        match self.serving.inspect_mining(|mining| mining.availability.current()) {
+            Some(current) => current.map_err(|reason| reason.to_string()),
+            None => Err(self.wait_reason(raft)),
+        }
+    }
+
+    /// Returns the reason why the coin has no mining server.
+    pub(super) fn wait_reason(&self, raft: &RaftNode) -> String {
+        let not_mining = self.not_mining.lock().clone();
+        not_mining.map_or_else(|| wait_reason(raft), |not_mining| not_mining.reason)
     }
 }

@@ -14,7 +14,7 @@ use crate::disk::{Space, Usage};
 use crate::system::now_ms;
 
 const INTERVAL: Duration = Duration::from_secs(60);
-/// In the data directory; keeps the history across restarts.
+/// File in the data directory that keeps the history across restarts.
 const FILE_NAME: &str = "disk-usage.json";
 
 #[derive(Clone)]
@@ -49,7 +49,7 @@ impl DiskWatch {
     pub(super) async fn run(self) {
         loop {
             let watch = self.clone();
-            // A panic has been printed, and the next sample is independent of it.
+            // The panic hook has already printed any panic, and the next sample is independent.
             let _ = tokio::task::spawn_blocking(move || watch.sample(now_ms(), Space::of)).await;
             tokio::time::sleep(INTERVAL).await;
         }
@@ -94,15 +94,13 @@ mod tests {
     }
 
     #[test]
-    fn the_alert_clears_after_each_fix_of_its_runbook() {
+    fn alert_clears_after_each_runbook_fix() {
         const PERIOD_MS: u64 = DAY_MS / 4;
         let directory = tempfile::tempdir().unwrap();
         let (watch, gauge) = watch(directory.path());
         let is_firing = |period: u64, used_gib: u64, size_gib: u64| {
-            let space = Space {
-                free_bytes: (size_gib - used_gib) << 30,
-                size_bytes: size_gib << 30,
-            };
+            let space =
+                Space { free_bytes: (size_gib - used_gib) << 30, size_bytes: size_gib << 30 };
             watch.sample(period * PERIOD_MS, |_| Ok(space));
             // The condition of DiskFillingUp.
             (1..14 * 86_400).contains(&gauge.get())
@@ -121,7 +119,7 @@ mod tests {
     }
 
     #[test]
-    fn the_history_of_an_earlier_process_yields_a_forecast_at_once() {
+    fn saved_history_yields_a_forecast_after_restart() {
         let directory = tempfile::tempdir().unwrap();
         let (watch, gauge) = watch(directory.path());
         std::fs::write(&watch.file, "damaged").unwrap();

@@ -1,8 +1,8 @@
-//! The number of this process among all processes of the node, kept beside the log.
+//! Allocates the epoch, which distinguishes this process from the node's earlier processes.
 //!
-//! Extra nonces and ids of batches are unique only within it (promises P2 and P7). The ledger
-//! knows the epochs of batches, but a follower's ledger may be behind, and an epoch that never
-//! had a batch is not in it; so the last one taken is in a file of its own.
+//! Extra nonces and batch IDs are unique only within an epoch (guarantees P2 and P7). The ledger
+//! records the epochs of batches, but a follower's ledger may be behind, and an epoch without a
+//! batch never appears in it. The last allocated epoch is therefore stored in its own file.
 
 use std::io::ErrorKind;
 use std::path::Path;
@@ -12,13 +12,13 @@ use parking_lot::Mutex;
 
 const FILE: &str = "epoch";
 
-/// Each coin takes an epoch of its own, and coins start concurrently.
-static TAKING: Mutex<()> = Mutex::new(());
+/// Each coin allocates its own epoch, and coins start concurrently.
+static ALLOCATION_LOCK: Mutex<()> = Mutex::new(());
 
-/// Takes the epoch `wanted`, or the next one after the last that was taken, and keeps it durably
-/// before it is used.
-pub(super) fn take(directory: &Path, wanted: u64) -> anyhow::Result<u64> {
-    let _taking = TAKING.lock();
+/// Allocates `wanted` or the successor of the last epoch, whichever is higher, and stores it
+/// durably before returning.
+pub(super) fn allocate(directory: &Path, wanted: u64) -> anyhow::Result<u64> {
+    let _guard = ALLOCATION_LOCK.lock();
     let path = directory.join(FILE);
     let last = match std::fs::read_to_string(&path) {
         Ok(text) => match text.trim().parse::<u64>() {
@@ -43,13 +43,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn epochs_rise_also_when_the_clock_goes_back() {
+    fn epochs_increase_even_if_the_clock_goes_back() {
         let directory = tempfile::tempdir().unwrap();
-        let take = |wanted| take(directory.path(), wanted).unwrap();
+        let take = |wanted| allocate(directory.path(), wanted).unwrap();
         assert_eq!(take(1_000), 1_000);
         assert_eq!(take(500), 1_001);
         assert_eq!(take(2_000), 2_000);
         std::fs::write(directory.path().join(FILE), "x").unwrap();
-        assert!(super::take(directory.path(), 1).is_err());
+        assert!(super::allocate(directory.path(), 1).is_err());
     }
 }

@@ -1,4 +1,5 @@
-//! What this node says of itself to the others, and how much work it took in the last minute.
+//! Builds this node's status report for its peers, including its share and hash rates over the last
+//! minute.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
@@ -6,8 +7,8 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use parking_lot::Mutex;
+use raftpool_api::dto::open_enum::ApiEnum;
 use raftpool_api::dto::panel::{Fault, Vitals};
-use raftpool_api::dto::word::Words;
 use raftpool_api::panel::{JOBS_FAULT, TEST_MODE_FAULT};
 use raftpool_ledger::coin::CoinId;
 use raftpool_proto::node::{DaemonReport, NodeReport, PublicFacts};
@@ -15,49 +16,53 @@ use raftpool_raft::{PeerStatus, RaftNode, RaftStatus};
 use tokio::time::Instant;
 
 use super::KEY_FAULT;
+use super::clock_monitor::ledger_time_ms;
 use super::coin::{NodeCoin, NodeCoins};
-use super::drain::DrainMark;
-use super::facts::{alarms_of, status_of};
+use super::drain::DrainState;
+use super::live_info::{payout_alarms, payout_status};
+use super::sampler::Observations;
 use super::serving::Serving;
-use super::timekeeper::ledger_time_ms;
-use super::vitals::Seen;
 use crate::config::PublicSection;
 use crate::disk::Level;
+use crate::formatting::duration;
 use crate::system::{Moment, now_ms};
-use crate::words::duration;
 
-/// Between two looks at what was accepted.
+/// Interval for sampling the accepted share and work counters.
 const SAMPLE_INTERVAL: Duration = Duration::from_secs(5);
-/// Looks over which rates are taken: a minute.
+/// Number of samples over which rates are computed. They span one minute.
 const SAMPLES: usize = 13;
-/// How far the books' time may be ahead of the clock.
+/// How far the ledger's time may be ahead of the clock.
 const CLOCK_AHEAD_MAX_MS: u64 = 60_000;
-/// Certificates that expire sooner are told as an error.
+/// Certificates that expire sooner are reported as an error.
 const CERTIFICATE_DAYS_MIN: u64 = 21;
 
 const DAY_MS: u64 = 86_400_000;
 
-/// The fault of a node whose certificate for other nodes, or their authority, has expired.
+/// Fault kind for an expired peer certificate or CA certificate.
 pub(crate) const EXPIRED_FAULT: &str = "certificate_expired";
 
-/// The fault of a node that cannot add a configured coin to the ledger.
+/// The name of [`CUT_OFF_FAULT`](raftpool_api::panel::CUT_OFF_FAULT) between nodes. Version 0.3.0
+/// treats any kind that it does not know as a payout alarm.
+pub(super) const CUT_OFF_WIRE_FAULT: &str = "address";
+
+/// Fault kind for a configured coin that cannot be added to the ledger.
 const COIN_FAULT: &str = "coin";
 
-/// Makes the reports.
+/// Builds this node's status reports.
 pub(super) struct Reporter {
     raft: Arc<RaftNode>,
     coins: NodeCoins,
-    drain: DrainMark,
+    drain: DrainState,
     started: Moment,
     api_address: OnceLock<SocketAddr>,
     samples: Mutex<BTreeMap<CoinId, VecDeque<Sample>>>,
-    /// Kept up by the lookout.
-    pub(super) seen: Arc<Seen>,
-    /// Without the endpoints.
+    /// Updated by the background tasks.
+    pub(super) observed: Arc<Observations>,
+    /// Public information, excluding the endpoints.
     public: PublicFacts,
 }
 
-/// What was accepted since the start of the process, at one moment.
+/// A reading of the shares and work accepted since the process started.
 #[derive(Debug, Clone, Copy)]
 struct Sample {
     at: Instant,
@@ -66,11 +71,11 @@ struct Sample {
 }
 
 impl Reporter {
-    /// Begins to watch what is accepted.
+    /// Creates the reporter and starts sampling.
     pub(super) fn start(
         raft: Arc<RaftNode>,
         coins: NodeCoins,
-        drain: DrainMark,
+        drain: DrainState,
         public: &PublicSection,
     ) -> Arc<Self> {
         let reporter = Arc::new(Self {
@@ -80,7 +85,7 @@ impl Reporter {
             started: Moment::now(),
             api_address: OnceLock::new(),
             samples: Mutex::default(),
-            seen: Arc::default(),
+            observed: Arc::default(),
             public: PublicFacts {
                 name: public.node_name.clone().unwrap_or_default(),
                 region: public.region.clone().unwrap_or_default(),
@@ -103,77 +108,76 @@ impl Reporter {
     }
 
     pub(super) fn set_api_address(&self, address: SocketAddr) {
-        // The address does not change while the process lives.
+        // The address does not change during the lifetime of the process.
         let _ = self.api_address.set(address);
     }
 
-    /// What only this process knows, at this moment.
+    /// Builds a report of the process's current state.
     pub(super) fn report(&self) -> NodeReport {
         let status = self.raft.status();
         let common = NodeReport {
             version: env!("CARGO_PKG_VERSION").into(),
             revision: crate::embedded::get().revision.map(Into::into),
             started_at_ms: self.started.ms(),
-            api_address: self
-                .api_address
-                .get()
-                .map_or_else(String::new, ToString::to_string),
+            api_address: self.api_address.get().map_or_else(String::new, ToString::to_string),
             database_bytes: status.log.database_bytes + status.state.database_bytes,
             drain_phase: self
                 .drain
                 .get()
-                .map_or_else(String::new, |(phase, _)| phase.word().to_owned()),
+                .map_or_else(String::new, |(phase, _)| phase.wire_name().to_owned()),
             ..NodeReport::default()
         };
         let faults = self.faults(status);
-        let mut report = self.of_coin(&self.coins[0], common.clone(), &faults);
+        let mut report = self.coin_report(&self.coins[0], common.clone(), &faults);
         for coin in &self.coins[1..] {
-            let own = self.of_coin(coin, common.clone(), &faults);
+            let own = self.coin_report(coin, common.clone(), &faults);
             report.coins.insert(coin.id.number(), own);
         }
         report
     }
 
-    /// Completes the report and the faults of the node as a whole with those of one coin.
-    fn of_coin(&self, coin: &NodeCoin, mut report: NodeReport, faults: &[Fault]) -> NodeReport {
+    /// Adds one coin's state and faults to the node-level report and faults.
+    fn coin_report(&self, coin: &NodeCoin, mut report: NodeReport, faults: &[Fault]) -> NodeReport {
         let (shares_thousandths, work) = self.rates(coin);
         report.shares_per_second_thousandths = shares_thousandths;
         report.work_per_second_hashes = work;
-        report.public = Some(self.public_facts(coin));
+        report.public = Some(self.public_info(coin));
         report.is_unconfigured = coin.config.is_none();
-        let served = coin.serving.look(|serving| fill(&mut report, serving));
-        let mut vitals = served.unwrap_or_default();
-        if !report.serving && report.waiting_reason.is_empty() {
-            report.waiting_reason = coin.waiting_for(&self.raft);
+        let served = coin.serving.inspect(|serving| add_serving_state(&mut report, serving));
+        let mut health = served.unwrap_or_default();
+        match coin.availability(&self.raft) {
+            Ok(()) => report.serving = true,
+            Err(reason) => report.waiting_reason = reason,
         }
         for fault in faults {
             report.errors.push(fault.detail.clone());
-            vitals.faults.push(fault.clone());
+            health.faults.push(fault.clone());
         }
-        // Not among the errors, which are shown as reasons why a node does not serve or pay.
-        vitals.faults.extend(coin.price_faults.lock().clone());
+        // These are not added to the errors, which are shown as reasons why a node does not serve
+        // or pay.
+        health.faults.extend(coin.price_faults.lock().clone());
         for alarm in coin.gateway_alarms.lock().values().flatten() {
-            vitals.faults.push(fault(alarm.kind.name(), &alarm.detail));
+            health.faults.push(fault(alarm.kind.name(), &alarm.detail));
         }
         for mode in coin.test_modes() {
             let detail = mode.to_string();
-            vitals.faults.push(fault(TEST_MODE_FAULT, &detail));
+            health.faults.push(fault(TEST_MODE_FAULT, &detail));
         }
         // A coin that fails before it is in the ledger has no status of its own.
         if coin.id.is_default() {
-            let gateways = self.seen.gateways.get();
-            vitals.faults.extend(gateways.and_then(|it| it.fault()));
+            let gateways = self.observed.gateways.get();
+            health.faults.extend(gateways.and_then(|it| it.fault()));
             let pending = self.coins.iter().filter(|coin| !coin.is_added());
             for detail in pending.filter_map(|coin| coin.failure()) {
-                vitals.faults.push(fault(COIN_FAULT, &detail));
+                health.faults.push(fault(COIN_FAULT, &detail));
             }
         }
-        vitals.gauges = coin.gauges.lock().clone();
-        report.vitals_json = serde_json::to_string(&vitals).unwrap_or_default();
+        health.gauges = coin.gauges.lock().clone();
+        report.vitals_json = serde_json::to_string(&health).unwrap_or_default();
         report
     }
 
-    /// What can be wrong with a node whether it serves or not.
+    /// Returns the node-level faults, which apply whether or not the node is serving.
     fn faults(&self, status: RaftStatus) -> Vec<Fault> {
         let limit = self.raft.round_trip_max();
         let (peer, now_ms) = (status.peer.as_ref(), now_ms());
@@ -183,46 +187,36 @@ impl Reporter {
         let reload = reload.map(|it| {
             format!("cannot load the peer certificates, so the next start will fail: {it}")
         });
-        let (level, free_bytes) = *self.seen.disk.lock();
+        let (level, free_bytes) = *self.observed.disk.lock();
         let disk = |at| (level == at).then(|| disk_error(free_bytes));
-        let channels = self.seen.notifications.get();
+        let channels = self.observed.notifications.get();
         let errors = [
-            ("clock", self.seen.clock_offset_ms.lock().map(offset_error)),
-            (
-                "ledger_time",
-                clock_error(ledger_time_ms(&self.raft), now_ms),
-            ),
+            ("clock", self.observed.clock_offset_ms.lock().map(offset_error)),
+            ("ledger_time", clock_error(ledger_time_ms(&self.raft), now_ms)),
             ("disk_low", disk(Level::Low)),
             ("disk_full", disk(Level::Full)),
             ("dry_run", status.failed_dry_run),
             ("notifications", channels.and_then(|it| it.failing(now_ms))),
             (EXPIRED_FAULT, expired),
             ("certificate_reload", reload),
+            ("ca_key", self.raft.authority_problem()),
             ("stopped", status.stopped),
             ("diverged", status.divergence),
-            ("twin", status.twin),
-            ("address", status.address_problem),
-            ("distance", distance_error(&status.round_trips, limit)),
-            (
-                "certificate",
-                expiring.and_then(|peer| certificate_error(peer, now_ms)),
-            ),
-            (KEY_FAULT, self.seen.fit.borrow().trouble.clone()),
+            ("twin", status.duplicate),
+            (CUT_OFF_WIRE_FAULT, status.address_problem),
+            ("distance", latency_error(&status.round_trips, limit)),
+            ("certificate", expiring.and_then(|peer| certificate_error(peer, now_ms))),
+            (KEY_FAULT, self.observed.key_status.borrow().problem.clone()),
         ];
-        let of_archive = self.seen.archive.get().map(|archive| archive.faults());
-        let errors = errors.into_iter().chain(of_archive.into_iter().flatten());
-        errors
-            .filter_map(|(kind, error)| Some(fault(kind, &error?)))
-            .collect()
+        let archive_faults = self.observed.archive.get().map(|archive| archive.faults());
+        let errors = errors.into_iter().chain(archive_faults.into_iter().flatten());
+        errors.filter_map(|(kind, error)| Some(fault(kind, &error?))).collect()
     }
 
-    /// What strangers may know: names, and where miners connect once they can.
-    fn public_facts(&self, coin: &NodeCoin) -> PublicFacts {
-        let endpoints = coin.serving.look_mining(|mining| mining.endpoints.clone());
-        PublicFacts {
-            endpoints: endpoints.unwrap_or_default(),
-            ..self.public.clone()
-        }
+    /// Returns the public information: the node's names and, once it is mining, its endpoints.
+    fn public_info(&self, coin: &NodeCoin) -> PublicFacts {
+        let endpoints = coin.serving.inspect_mining(|mining| mining.endpoints.clone());
+        PublicFacts { endpoints: endpoints.unwrap_or_default(), ..self.public.clone() }
     }
 
     fn sample(&self) {
@@ -237,7 +231,7 @@ impl Reporter {
         }
     }
 
-    /// Accepted shares per second, in thousandths, and work per second, in hashes.
+    /// Returns the accepted shares per second, in thousandths, and the work per second, in hashes.
     fn rates(&self, coin: &NodeCoin) -> (u64, u64) {
         let now = Sample::of(coin);
         let samples = self.samples.lock();
@@ -248,23 +242,23 @@ impl Reporter {
 
 impl Sample {
     fn of(coin: &NodeCoin) -> Self {
-        let accepted = coin.serving.look_mining(|mining| mining.stratum.accepted());
+        let accepted = coin.serving.inspect_mining(|mining| mining.stratum.accepted());
         let (shares, work) = accepted.unwrap_or_default();
         let at = Instant::now();
         Self { at, shares, work }
     }
 }
 
-/// Leaders do not last when their heartbeats are answered too late.
-fn distance_error(round_trips: &BTreeMap<u64, Duration>, limit: Duration) -> Option<String> {
-    let (node_id, farthest) = round_trips.iter().max_by_key(|(_, time)| **time)?;
-    (*farthest > limit).then(|| {
+/// Reports a round-trip time above `limit`. Late heartbeat responses make leadership unstable.
+fn latency_error(round_trips: &BTreeMap<u64, Duration>, limit: Duration) -> Option<String> {
+    let (node_id, slowest) = round_trips.iter().max_by_key(|(_, time)| **time)?;
+    (*slowest > limit).then(|| {
         format!(
             "the round-trip time to node {node_id} is {} ms, above the {} ms limit for stable \
              leadership: set `cluster.election_timeout_ms` to {} or more on every node",
-            farthest.as_millis(),
+            slowest.as_millis(),
             limit.as_millis(),
-            3 * farthest.as_millis()
+            3 * slowest.as_millis()
         )
     })
 }
@@ -287,17 +281,17 @@ fn offset_error(offset_ms: i64) -> String {
 }
 
 fn expired_error(peer: &PeerStatus, now_ms: u64) -> Option<String> {
-    let what = if peer.authority_expires_at_ms <= now_ms {
+    let message = if peer.authority_expires_at_ms <= now_ms {
         "the cluster's CA certificate has expired: add a new one to `ca.pem` on every node"
     } else if peer.certificate_expires_at_ms <= now_ms {
         "the node certificate has expired: run `raftpool cluster issue` before any node restarts"
     } else {
         return None;
     };
-    Some(what.to_owned())
+    Some(message.to_owned())
 }
 
-/// Says weeks before what nobody has renewed.
+/// Reports a certificate that expires within weeks and has not been renewed.
 fn certificate_error(peer: &PeerStatus, now_ms: u64) -> Option<String> {
     let days_left = |expires_at_ms: u64| expires_at_ms.saturating_sub(now_ms) / DAY_MS;
     let authority = days_left(peer.authority_expires_at_ms);
@@ -318,9 +312,10 @@ fn certificate_error(peer: &PeerStatus, now_ms: u64) -> Option<String> {
     })
 }
 
-/// A node that proposed with a wrong clock took the ledger's time with it.
-fn clock_error(books_time_ms: u64, now_ms: u64) -> Option<String> {
-    let ahead_ms = books_time_ms.saturating_sub(now_ms);
+/// Reports a ledger time that is ahead of the clock, which happens after a node proposes with a
+/// wrong clock.
+fn clock_error(ledger_ms: u64, now_ms: u64) -> Option<String> {
+    let ahead_ms = ledger_ms.saturating_sub(now_ms);
     (ahead_ms > CLOCK_AHEAD_MAX_MS).then(|| {
         format!(
             "the ledger's time is {} ahead of this node's clock, which delays payouts by the same \
@@ -332,7 +327,7 @@ fn clock_error(books_time_ms: u64, now_ms: u64) -> Option<String> {
 
 fn rates_between(first: Sample, last: Sample) -> (u64, u64) {
     let elapsed_ms = u64::try_from((last.at - first.at).as_millis()).unwrap_or(u64::MAX);
-    // Too short a time says nothing.
+    // The interval is too short for a meaningful rate.
     if elapsed_ms < 500 {
         return (0, 0);
     }
@@ -346,21 +341,13 @@ fn rates_between(first: Sample, last: Sample) -> (u64, u64) {
 }
 
 fn fault(kind: &str, detail: &str) -> Fault {
-    Fault {
-        kind: kind.into(),
-        detail: detail.into(),
-    }
+    Fault { kind: kind.into(), detail: detail.into() }
 }
 
-/// Adds what a node that serves knows, and gives the same for the panel.
-fn fill(report: &mut NodeReport, serving: &Serving) -> Vitals {
+/// Adds the state of a serving node to `report`, and returns its health details for the panel.
+fn add_serving_state(report: &mut NodeReport, serving: &Serving) -> Vitals {
     let mut faults = Vec::new();
     if let Some(mining) = &serving.mining {
-        let mut conditions = serving.chain.conditions().into_iter();
-        match conditions.find(|condition| !condition.met && !condition.is_hint) {
-            Some(unmet) => report.waiting_reason = unmet.detail,
-            None => report.serving = true,
-        }
         report.connections = mining.stratum.connections() as u64;
         if let Some(detail) = serving.chain.jobs_fault() {
             faults.push(fault(JOBS_FAULT, &detail));
@@ -384,15 +371,11 @@ fn fill(report: &mut NodeReport, serving: &Serving) -> Vitals {
         report.template_received_at_ms = Some(template.received_at_ms);
     }
     let status = serving.payouts.status();
-    report.errors.extend(alarms_of(&status));
+    report.errors.extend(payout_alarms(&status));
     let alarms = status.alarms.iter();
     faults.extend(alarms.map(|alarm| fault(alarm.kind.as_str(), &alarm.detail)));
-    report.payout_status = status_of(status);
-    Vitals {
-        daemons,
-        faults,
-        ..Vitals::default()
-    }
+    report.payout_status = payout_status(status);
+    Vitals { daemons, faults, ..Vitals::default() }
 }
 
 #[cfg(test)]
@@ -400,7 +383,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn books_ahead_of_the_clock_are_an_error() {
+    fn ledger_time_ahead_of_clock_is_an_error() {
         assert_eq!(clock_error(CLOCK_AHEAD_MAX_MS, 0), None);
         assert_eq!(clock_error(0, 9_999_999), None);
         let error = clock_error(CLOCK_AHEAD_MAX_MS + 7_001, 7_000).unwrap();
@@ -408,19 +391,16 @@ mod tests {
     }
 
     #[test]
-    fn nodes_too_far_apart_for_their_timing_are_an_error_that_says_what_to_set() {
+    fn high_latency_error_suggests_an_election_timeout() {
         let ms = Duration::from_millis;
         let round_trips = BTreeMap::from([(2, ms(1)), (3, ms(210))]);
-        assert_eq!(distance_error(&round_trips, ms(210)), None);
-        let error = distance_error(&round_trips, ms(125)).unwrap();
-        assert!(
-            error.contains("node 3") && error.contains("to 630 or"),
-            "{error}"
-        );
+        assert_eq!(latency_error(&round_trips, ms(210)), None);
+        let error = latency_error(&round_trips, ms(125)).unwrap();
+        assert!(error.contains("node 3") && error.contains("to 630 or"), "{error}");
     }
 
     #[test]
-    fn certificates_are_told_weeks_before_they_expire_with_why_nobody_renews_them() {
+    fn expiring_certificates_are_reported_with_renewal_problem() {
         let peer = |certificate_days, authority_days, problem: Option<&str>| PeerStatus {
             listening: None,
             address: String::new(),
@@ -434,29 +414,18 @@ mod tests {
         let error = certificate_error(&peer(20, 900, Some("no member keeps it")), 0).unwrap();
         assert!(error.contains("20 days: no member keeps it"), "{error}");
         let error = certificate_error(&peer(90, 9, None), 0).unwrap();
-        assert!(
-            error.contains("CA certificate expires in 9 days"),
-            "{error}"
-        );
+        assert!(error.contains("CA certificate expires in 9 days"), "{error}");
     }
 
     #[test]
-    fn rates_are_taken_over_the_time_that_passed() {
-        let first = Sample {
-            at: Instant::now(),
-            shares: 10,
-            work: 1_000,
-        };
+    fn rates_use_the_elapsed_time() {
+        let first = Sample { at: Instant::now(), shares: 10, work: 1_000 };
         let later = |seconds_milli| Sample {
             at: first.at + Duration::from_millis(seconds_milli),
             shares: 25,
             work: 16_000,
         };
         assert_eq!(rates_between(first, later(10_000)), (1_500, 1_500));
-        assert_eq!(
-            rates_between(first, later(100)),
-            (0, 0),
-            "too short to tell"
-        );
+        assert_eq!(rates_between(first, later(100)), (0, 0), "too short to tell");
     }
 }

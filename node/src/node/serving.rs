@@ -7,7 +7,12 @@ use anyhow::Context;
 use parking_lot::Mutex;
 use raftpool_payout::PayoutService;
 use raftpool_proto::node::MinerEndpoint;
-use raftpool_stratum::{ServerCertificate, StratumConfig, StratumServer, Verification};
+use raftpool_raft::RaftNode;
+use raftpool_stratum::{
+    Availability, ServerCertificate, StratumConfig, StratumServer, Verification,
+};
+use tokio::task::JoinSet;
+use tracing::Instrument;
 
 use crate::coins::Chain;
 use crate::config::{CoinConfig, VerificationMode};
@@ -21,8 +26,30 @@ pub(super) struct Serving {
 
 pub(super) struct Mining {
     pub(super) stratum: StratumServer,
-    /// Where miners connect, as they are told.
+    /// The endpoints advertised to miners.
     pub(super) endpoints: Vec<MinerEndpoint>,
+    pub(super) availability: Availability,
+    /// Keeps `availability` up to date until it is dropped.
+    pub(super) _monitor: JoinSet<()>,
+}
+
+/// Starts the task that decides whether this node can serve a coin.
+pub fn start_monitor(
+    coin: &'static str,
+    availability: Availability,
+    raft: Arc<RaftNode>,
+    chain: Arc<dyn Chain>,
+) -> JoinSet<()> {
+    let monitor = async move {
+        let check_jobs = || {
+            let unmet = chain.conditions().into_iter().find(|it| !it.met && !it.is_hint);
+            unmet.map_or(Ok(()), |condition| Err(condition.detail))
+        };
+        availability.monitor(|| raft.check_commit(), check_jobs).await;
+    };
+    let mut tasks = JoinSet::new();
+    tasks.spawn(monitor.instrument(tracing::info_span!("availability", coin)));
+    tasks
 }
 
 impl Serving {
@@ -35,23 +62,23 @@ impl Serving {
     }
 }
 
-/// The components, as soon as there are any. Readers hold the lock, so they must not block.
+/// Holds the components once they have started. Readers hold the lock, so they must not block.
 #[derive(Default)]
-pub(super) struct Slot(Mutex<Option<Serving>>);
+pub(super) struct ServingSlot(Mutex<Option<Serving>>);
 
-impl Slot {
+impl ServingSlot {
     pub(super) fn put(&self, serving: Serving) {
         *self.0.lock() = Some(serving);
     }
 
-    /// Adds the mining server to what [`Slot::put`] has stored.
+    /// Adds the mining server to the components stored by [`ServingSlot::put`].
     pub(super) fn put_mining(&self, mining: Mining) {
         if let Some(serving) = self.0.lock().as_mut() {
             serving.mining = Some(mining);
         }
     }
 
-    /// Removes the mining server, and leaves the rest.
+    /// Removes only the mining server.
     pub(super) fn take_mining(&self) -> Option<Mining> {
         self.0.lock().as_mut()?.mining.take()
     }
@@ -60,31 +87,30 @@ impl Slot {
         self.0.lock().take()
     }
 
-    /// Reads the components; `None` while there are none.
-    pub(super) fn look<T>(&self, look: impl FnOnce(&Serving) -> T) -> Option<T> {
-        self.0.lock().as_ref().map(look)
+    /// Calls `inspect` with the components. Returns `None` if they have not started.
+    pub(super) fn inspect<T>(&self, inspect: impl FnOnce(&Serving) -> T) -> Option<T> {
+        self.0.lock().as_ref().map(inspect)
     }
 
-    /// Reads the mining server; `None` while there is none.
-    pub(super) fn look_mining<T>(&self, look: impl FnOnce(&Mining) -> T) -> Option<T> {
-        self.look(|serving| serving.mining.as_ref().map(look))?
+    /// Calls `inspect` with the mining server. Returns `None` if there is none.
+    pub(super) fn inspect_mining<T>(&self, inspect: impl FnOnce(&Mining) -> T) -> Option<T> {
+        self.inspect(|serving| serving.mining.as_ref().map(inspect))?
     }
 
     pub(super) fn stratum_addresses(&self) -> Option<Vec<SocketAddr>> {
-        self.look_mining(|mining| mining.stratum.local_addresses().to_vec())
+        self.inspect_mining(|mining| mining.stratum.local_addresses().to_vec())
     }
 }
 
-pub(super) fn stratum_config(config: &CoinConfig) -> anyhow::Result<StratumConfig> {
+/// Builds the mining server's configuration from a coin's `[stratum]` section.
+pub fn stratum_config(config: &CoinConfig) -> anyhow::Result<StratumConfig> {
     let section = &config.sections.stratum;
     let tls = section.tls.as_ref();
     let certificate = tls.map(|tls| ServerCertificate::open(&tls.certificate, &tls.key));
     let cores = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
     Ok(StratumConfig {
         listeners: section.listeners()?,
-        certificate: certificate
-            .transpose()
-            .with_context(|| config.key("stratum.tls"))?,
+        certificate: certificate.transpose().with_context(|| config.key("stratum.tls"))?,
         starting_difficulty: section.starting_difficulty,
         minimum_difficulty: section.minimum_difficulty,
         maximum_difficulty: section.maximum_difficulty,
@@ -101,7 +127,7 @@ pub(super) fn stratum_config(config: &CoinConfig) -> anyhow::Result<StratumConfi
         connects_per_minute_per_ip_max: section.connects_per_minute_per_ip_max,
         reserve_for_known_percent: section.reserve_for_known_percent,
         unverified_shares_per_ip_max: section.unverified_shares_per_ip_max,
-        bans: section.bans.to_rules(),
+        bans: section.bans.to_config(),
         verification: match config.verification() {
             VerificationMode::Full => Verification::Full,
             VerificationMode::WithoutHashing => Verification::WithoutHashing,
@@ -119,7 +145,7 @@ mod tests {
     use crate::config::Config;
 
     #[test]
-    fn the_mining_server_skips_hashing_only_outside_mainnet() {
+    fn hashing_can_be_skipped_only_outside_mainnet() {
         let mainnet = "xel:vs3mfyywt0fjys0rgslue7mm4wr23xdgejsjk0ld7f2kxng4d4nqqnkdufz";
         let devnet = "xet:qrazsuyu44la5vfn3pwy35z8ke6yzuwjc9605rndvu6q0d5wcqtsqzu9wca";
         for (network, address, wanted) in [

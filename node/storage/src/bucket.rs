@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::{StreamExt, TryStreamExt, stream};
-use object_store::aws::{AmazonS3, AmazonS3Builder};
+use object_store::aws::{AmazonS3, AmazonS3Builder, Checksum};
 use object_store::path::Path as ObjectPath;
 use object_store::{
     GetOptions, MultipartUpload, ObjectMeta, ObjectStore, ObjectStoreExt, RetryConfig,
@@ -20,7 +20,7 @@ use tokio::io::AsyncReadExt;
 use crate::transport::{Denial, Transport};
 use crate::{Chunks, OBJECTS_MAX, Object, StorageError, is_key, joined};
 
-/// Limit for one request including its retries, and for each chunk of a response.
+/// Timeout for one request including its retries, and for each chunk of a response.
 const TIMEOUT: Duration = Duration::from_secs(120);
 const RETRIES_MAX: usize = 2;
 /// Larger files are uploaded in parts of this size. S3 allows 10,000 parts of at least 5 MiB.
@@ -29,17 +29,19 @@ const PART_BYTES: usize = 8 << 20;
 /// The address and credentials of a bucket.
 #[derive(Clone)]
 pub struct Bucket {
-    /// The server, such as `https://s3.eu-central-1.amazonaws.com`. Requests use path style.
+    /// The server URL, such as `https://s3.eu-central-1.amazonaws.com`, without the bucket.
     pub url: String,
-    /// The bucket's name.
+    /// Whether requests name the bucket in the host name instead of the path.
+    pub is_virtual_hosted: bool,
+    /// Whether uploads carry a checksum header. Object Lock requires one, and some services reject
+    /// it.
+    pub sends_checksums: bool,
     pub name: String,
-    /// Precedes every key; empty, or itself a valid key.
+    /// Prepended to every key. Must be empty or a valid key.
     pub prefix: String,
     /// The region for which requests are signed.
     pub region: String,
-    /// The access key ID.
     pub key_id: String,
-    /// The secret access key.
     pub secret_key: String,
     /// CA certificates in PEM format that are trusted instead of the system's.
     pub ca_pem: Option<Vec<u8>>,
@@ -61,27 +63,29 @@ impl BucketClient {
             return Err(invalid(format!("invalid bucket or prefix in {name}")));
         }
         // The library panics on values that it cannot put into a header.
-        let is_word = |text: &str| !text.is_empty() && text.bytes().all(|it| it.is_ascii_graphic());
-        if !is_word(&bucket.key_id) || !is_word(&bucket.region) {
+        let is_printable =
+            |text: &str| !text.is_empty() && text.bytes().all(|it| it.is_ascii_graphic());
+        if !is_printable(&bucket.key_id) || !is_printable(&bucket.region) {
             return Err(invalid(format!("invalid key ID or region for {name}")));
         }
         let transport = Transport::new(&bucket.url, bucket.ca_pem.as_deref()).map_err(invalid)?;
-        let retry = RetryConfig {
-            max_retries: RETRIES_MAX,
-            ..RetryConfig::default()
-        };
+        let retry = RetryConfig { max_retries: RETRIES_MAX, ..RetryConfig::default() };
         // Without both parts of the key, the library would query the instance metadata service.
-        let client = AmazonS3Builder::new()
+        let mut builder = AmazonS3Builder::new()
             .with_access_key_id(&bucket.key_id)
             .with_secret_access_key(&bucket.secret_key)
-            .with_endpoint(&bucket.url)
+            .with_endpoint(endpoint(bucket))
+            .with_virtual_hosted_style_request(bucket.is_virtual_hosted)
             .with_bucket_name(&bucket.name)
             .with_region(&bucket.region)
-            // Not every compatible server implements it.
+            // Not every S3-compatible server implements bulk deletion.
             .with_disable_bulk_delete(true)
             .with_retry(retry)
-            .with_http_connector(transport)
-            .build();
+            .with_http_connector(transport);
+        if bucket.sends_checksums {
+            builder = builder.with_checksum_algorithm(Checksum::SHA256);
+        }
+        let client = builder.build();
         Ok(Self {
             client: client.map_err(|error| invalid(format!("cannot use {name}: {error}")))?,
             prefix: bucket.prefix.clone(),
@@ -133,9 +137,9 @@ impl BucketClient {
         let found = self.find(key, self.client.get_opts(&path, options)).await?;
         let state = (found.into_stream(), self.object(key));
         let chunks = stream::try_unfold(state, |(mut chunks, object)| async move {
-            match in_time(chunks.try_next()).await {
+            match with_timeout(chunks.try_next()).await {
                 Ok(chunk) => Ok(chunk.map(|chunk| (chunk, (chunks, object)))),
-                Err(error) => Err(failure(object, &error)),
+                Err(error) => Err(storage_error(object, &error)),
             }
         });
         Ok(chunks.boxed())
@@ -144,10 +148,10 @@ impl BucketClient {
     pub(crate) async fn head(&self, key: &str) -> Result<Object, StorageError> {
         let path = self.path(key);
         let found = self.find(key, self.client.head(&path)).await?;
-        Ok(object_of(key, &found))
+        Ok(to_object(key, &found))
     }
 
-    /// Stops soon after the limit, which the caller reports.
+    /// Stops soon after exceeding `OBJECTS_MAX`, which the caller reports.
     pub(crate) async fn list(&self, prefix: &str) -> Result<Vec<Object>, StorageError> {
         let mut listing = self.client.list(Some(&self.path(prefix)));
         let own = match self.prefix.as_str() {
@@ -160,7 +164,7 @@ impl BucketClient {
         {
             let location: &str = found.location.as_ref();
             let key = location.strip_prefix(&own).filter(|key| is_key(key));
-            objects.extend(key.map(|key| object_of(key, &found)));
+            objects.extend(key.map(|key| to_object(key, &found)));
         }
         Ok(objects)
     }
@@ -176,10 +180,10 @@ impl BucketClient {
         key: &str,
         request: impl Future<Output = object_store::Result<T>>,
     ) -> Result<T, StorageError> {
-        match in_time(request).await {
+        match with_timeout(request).await {
             Ok(found) => return Ok(found),
             Err(object_store::Error::NotFound { .. }) => {}
-            Err(error) => return Err(failure(self.object(key), &error)),
+            Err(error) => return Err(storage_error(self.object(key), &error)),
         }
         // A missing bucket and a misconfigured proxy also return 404, but cannot be listed.
         let path = self.path(key);
@@ -194,8 +198,8 @@ impl BucketClient {
         key: &str,
         request: impl Future<Output = object_store::Result<T>>,
     ) -> Result<T, StorageError> {
-        let response = in_time(request).await;
-        response.map_err(|error| failure(self.object(key), &error))
+        let response = with_timeout(request).await;
+        response.map_err(|error| storage_error(self.object(key), &error))
     }
 
     fn path(&self, key: &str) -> ObjectPath {
@@ -213,7 +217,15 @@ impl fmt::Debug for BucketClient {
     }
 }
 
-async fn in_time<T>(
+/// Returns the URL for the library, which does not add the bucket to a host name itself.
+fn endpoint(bucket: &Bucket) -> String {
+    match bucket.is_virtual_hosted {
+        true => bucket.url.replacen("://", &format!("://{}.", bucket.name), 1),
+        false => bucket.url.clone(),
+    }
+}
+
+async fn with_timeout<T>(
     request: impl Future<Output = object_store::Result<T>>,
 ) -> object_store::Result<T> {
     let response = tokio::time::timeout(TIMEOUT, request).await;
@@ -230,7 +242,7 @@ async fn next_part(source: &mut File, file: &Path) -> Result<Bytes, StorageError
     Ok(part.into())
 }
 
-fn object_of(key: &str, found: &ObjectMeta) -> Object {
+fn to_object(key: &str, found: &ObjectMeta) -> Object {
     let modified = || found.last_modified.timestamp().to_string();
     Object {
         key: key.to_owned(),
@@ -240,7 +252,7 @@ fn object_of(key: &str, found: &ObjectMeta) -> Object {
 }
 
 /// Reports the innermost cause, because each of the library's layers repeats the text of the next.
-fn failure(object: String, error: &object_store::Error) -> StorageError {
+fn storage_error(object: String, error: &object_store::Error) -> StorageError {
     let mut cause: &(dyn Error + 'static) = error;
     while let Some(source) = cause.source() {
         cause = source;

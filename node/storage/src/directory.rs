@@ -26,14 +26,14 @@ impl Directory {
         key: &str,
         mut content: impl Read + Send + 'static,
     ) -> Result<(), StorageError> {
-        let path = self.root.join(key);
+        let path = self.path(key).await?;
         let object = path.display().to_string();
         let written = blocking(move || {
-            let draft = Draft::create(path)?;
-            io::copy(&mut content, &mut draft.file())?;
-            draft.commit()
+            let pending = PendingFile::create(path)?;
+            io::copy(&mut content, &mut pending.file())?;
+            pending.commit()
         });
-        written.await.map_err(|error| failure(object, error))
+        written.await.map_err(|error| storage_error(object, error))
     }
 
     pub(crate) async fn chunks(
@@ -41,7 +41,7 @@ impl Directory {
         key: &str,
         range: Option<Range<u64>>,
     ) -> Result<Chunks, StorageError> {
-        let path = self.root.join(key);
+        let path = self.path(key).await?;
         let range = range.unwrap_or(0..u64::MAX);
         let opened = async {
             let mut file = tokio::fs::File::open(&path).await?;
@@ -58,39 +58,60 @@ impl Directory {
     }
 
     pub(crate) async fn head(&self, key: &str) -> Result<Object, StorageError> {
-        let path = self.root.join(key);
+        let path = self.path(key).await?;
         match tokio::fs::metadata(&path).await {
-            Ok(found) if found.is_file() => Ok(object_of(key.to_owned(), &found)),
+            Ok(found) if found.is_file() => Ok(to_object(key.to_owned(), &found)),
             Ok(_) => Err(classify(&path, ErrorKind::NotFound.into())),
             Err(error) => Err(classify(&path, error)),
         }
     }
 
     pub(crate) async fn list(&self, prefix: &str) -> Result<Vec<Object>, StorageError> {
-        let object = self.root.join(prefix).display().to_string();
+        let object = self.path(prefix).await?.display().to_string();
         let (root, prefix) = (self.root.clone(), prefix.to_owned());
         let listed = blocking(move || walk(&root, prefix)).await;
-        listed.map_err(|error| failure(object, error))
+        listed.map_err(|error| storage_error(object, error))
     }
 
     pub(crate) async fn delete(&self, key: &str) -> Result<(), StorageError> {
-        let path = self.root.join(key);
+        let path = self.path(key).await?;
         let file = path.clone();
         let deleted = blocking(move || fs::remove_file(&file).and_then(|()| sync_parent(&file)));
         deleted.await.map_err(|error| classify(&path, error))
     }
+
+    /// Writes only a temporary file, because a subdirectory would belong to the caller, who may not
+    /// be the node's user.
+    pub(crate) async fn probe(&self) -> Result<(), StorageError> {
+        let path = self.path("probe").await?;
+        let written = blocking(move || PendingFile::create(path)?.file().sync_all()).await;
+        written.map_err(|error| storage_error(self.root.display().to_string(), error))
+    }
+
+    /// Returns the path of `key`. Fails if the root is missing, which says nothing about the object.
+    async fn path(&self, key: &str) -> Result<PathBuf, StorageError> {
+        let error = match tokio::fs::metadata(&self.root).await {
+            Ok(_) => return Ok(self.root.join(key)),
+            Err(error) if error.kind() == ErrorKind::NotFound => io::Error::other(
+                "the directory does not exist; mount its file system, or create it for the node's \
+                 user",
+            ),
+            Err(error) => error,
+        };
+        Err(storage_error(self.root.display().to_string(), error))
+    }
 }
 
 /// A file that is written under a temporary name and removed unless it is committed.
-pub(crate) struct Draft {
+pub(crate) struct PendingFile {
     temporary: NamedTempFile,
     path: PathBuf,
 }
 
-impl Draft {
+impl PendingFile {
     pub(crate) fn create(path: PathBuf) -> io::Result<Self> {
         create_directory(parent_of(&path))?;
-        // The name begins with a dot, so what a crash leaves behind is never listed.
+        // The name begins with a dot, so a file left by a crash is never listed.
         let temporary = NamedTempFile::with_prefix_in(".writing-", parent_of(&path))?;
         Ok(Self { temporary, path })
     }
@@ -113,7 +134,7 @@ pub(crate) async fn blocking<T: Send + 'static>(
     done.map_err(io::Error::other)?
 }
 
-/// Stops soon after the limit, which the caller reports.
+/// Lists files recursively. Stops soon after exceeding `OBJECTS_MAX`, which the caller reports.
 fn walk(root: &Path, prefix: String) -> io::Result<Vec<Object>> {
     let (mut objects, mut pending) = (Vec::new(), vec![prefix]);
     while let Some(prefix) = pending.pop() {
@@ -130,7 +151,7 @@ fn walk(root: &Path, prefix: String) -> io::Result<Vec<Object>> {
             let key = joined(&prefix, &name);
             match entry.metadata() {
                 Ok(found) if found.is_dir() => pending.push(key),
-                Ok(found) if found.is_file() => objects.push(object_of(key, &found)),
+                Ok(found) if found.is_file() => objects.push(to_object(key, &found)),
                 Err(error) if error.kind() != ErrorKind::NotFound => return Err(error),
                 _ => {}
             }
@@ -142,7 +163,7 @@ fn walk(root: &Path, prefix: String) -> io::Result<Vec<Object>> {
     Ok(objects)
 }
 
-fn object_of(key: String, found: &Metadata) -> Object {
+fn to_object(key: String, found: &Metadata) -> Object {
     Object {
         key,
         size_bytes: found.len(),
@@ -172,16 +193,16 @@ fn parent_of(path: &Path) -> &Path {
     parent.unwrap_or(Path::new("."))
 }
 
-/// For operations on an existing object.
+/// Converts the error of an operation that expects the object to exist.
 fn classify(path: &Path, error: io::Error) -> StorageError {
     let object = path.display().to_string();
     match error.kind() {
         ErrorKind::NotFound => StorageError::Missing { object },
-        _ => failure(object, error),
+        _ => storage_error(object, error),
     }
 }
 
-fn failure(object: String, error: io::Error) -> StorageError {
+fn storage_error(object: String, error: io::Error) -> StorageError {
     let (kind, source) = (error.kind(), error.into());
     match kind {
         ErrorKind::PermissionDenied => StorageError::Denied { object, source },

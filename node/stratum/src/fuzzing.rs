@@ -1,8 +1,8 @@
-//! Entry points for fuzz targets: the parsers that all coins share, and clients without sockets. Not part
-//! of the crate's interface.
+//! Entry points for fuzz targets: the parsers that all coins share, and clients without sockets.
+//! Not part of the crate's public API.
 //!
-//! Each target checks what must hold for any input, panics if it does not, and describes the outcome in a
-//! few words, so that the fuzzer can tell a new outcome from a known one.
+//! Each target panics if an invariant is violated, and returns a short description of the outcome,
+//! so that the fuzzer can distinguish new outcomes from known ones.
 
 use std::collections::VecDeque;
 use std::net::SocketAddr;
@@ -16,17 +16,17 @@ use tokio::io::{AsyncRead, Empty, ReadBuf, empty};
 use tokio::sync::mpsc;
 
 use crate::abuse::eviction::Ticket;
-use crate::dialect::lines::{Lines, Unread, next_line, reader};
+use crate::dialect::lines::{Lines, ReadError, next_line, reader};
 use crate::server::proxy_header as introduction;
-use crate::{Answer, Client, Coin, Context, LineSession, Next, Visitor};
+use crate::{Client, Coin, ConnectionInfo, Context, LineSession, Next, ShareResponse};
 
-/// Longest line of the line target.
+/// Maximum line length in the `lines` target.
 const LINE_BYTES_MAX: usize = 256;
 
-/// A reader that hands out its bytes in pieces, as a network does.
-struct Pieces(VecDeque<Vec<u8>>);
+/// A reader that returns its bytes in chunks, like a network.
+struct ChunkedReader(VecDeque<Vec<u8>>);
 
-impl AsyncRead for Pieces {
+impl AsyncRead for ChunkedReader {
     fn poll_read(
         mut self: Pin<&mut Self>,
         _: &mut task::Context<'_>,
@@ -44,9 +44,9 @@ impl AsyncRead for Pieces {
     }
 }
 
-/// Lines as a connection reads them, up to the first that ends it.
+/// Reads lines as a connection does, until the first error.
 fn read_lines(pieces: VecDeque<Vec<u8>>) -> (Vec<String>, &'static str) {
-    let mut reader = reader(Pieces(pieces), LINE_BYTES_MAX, 16);
+    let mut reader = reader(ChunkedReader(pieces), LINE_BYTES_MAX, 16);
     let mut lines = Vec::new();
     loop {
         let next = next_line(&mut reader).now_or_never();
@@ -55,14 +55,15 @@ fn read_lines(pieces: VecDeque<Vec<u8>>) -> (Vec<String>, &'static str) {
                 assert!(line.chars().count() <= LINE_BYTES_MAX && !line.contains('\n'));
                 lines.push(line);
             }
-            Err(Unread::TooLong) => return (lines, "oversized"),
-            Err(Unread::Binary) => return (lines, "binary"),
-            Err(Unread::Ended) => return (lines, "end"),
+            Err(ReadError::TooLong) => return (lines, "oversized"),
+            Err(ReadError::Binary) => return (lines, "binary"),
+            Err(ReadError::Ended) => return (lines, "end"),
         }
     }
 }
 
-/// The line codec: where the network cuts changes nothing. The first byte says where.
+/// Checks that the line codec is independent of chunk boundaries. The first byte sets the chunk
+/// size.
 pub fn lines(data: &[u8]) -> String {
     let (size, data) = data.split_first().unwrap_or((&1, &[]));
     let size = usize::from(*size % 64) + 1;
@@ -71,14 +72,10 @@ pub fn lines(data: &[u8]) -> String {
     let whole = read_lines(VecDeque::from([data.to_vec()]));
     assert_eq!(cut.0, whole.0, "in pieces of {size}");
     let short = |text: &String| text.len().min(3);
-    format!(
-        "{} {:?}",
-        cut.1,
-        cut.0.iter().map(short).take(4).collect::<Vec<_>>()
-    )
+    format!("{} {:?}", cut.1, cut.0.iter().map(short).take(4).collect::<Vec<_>>())
 }
 
-/// The PROXY protocol v2 header and what follows it.
+/// Checks that the PROXY protocol v2 parser reads the header and nothing after it.
 pub fn proxy_header(data: &[u8]) -> String {
     let mut rest = data;
     let read = introduction::read(&mut rest);
@@ -108,29 +105,29 @@ pub fn proxy_header(data: &[u8]) -> String {
 /// A client without a socket.
 pub struct DetachedClient {
     pub client: Arc<Client>,
-    answers: mpsc::UnboundedReceiver<Answer>,
+    responses: mpsc::UnboundedReceiver<ShareResponse>,
 }
 
 impl DetachedClient {
     pub fn new<C: Coin>(context: &Context<C>) -> Self {
-        let visitor = Visitor {
+        let info = ConnectionInfo {
             remote: SocketAddr::from(([127, 0, 0, 1], 1)),
             is_encrypted: false,
             port_options: Arc::default(),
             ticket: Ticket::new(u64::MAX, context.shared.limits.clone()),
         };
-        let (client, answers) = Client::new(context.unique_number(), visitor, 1);
-        Self { client, answers }
+        let (client, responses) = Client::new(context.unique_number(), info, 1);
+        Self { client, responses }
     }
 
-    /// The response to a pending share; `None` when no share is pending.
-    pub async fn next_answer(&mut self) -> Option<Answer> {
+    /// Waits for the response to a pending share; `None` if no share is pending.
+    pub async fn next_response(&mut self) -> Option<ShareResponse> {
         if self.client.shares_in_flight() == 0 {
             return None;
         }
-        let answer = self.answers.recv().await.expect("the miner is alive");
+        let response = self.responses.recv().await.expect("the miner is alive");
         self.client.in_flight.fetch_sub(1, Ordering::Relaxed);
-        Some(answer)
+        Some(response)
     }
 }
 
@@ -150,8 +147,8 @@ impl<C: Coin> DetachedLines<C> {
         self.0.line(line, context)
     }
 
-    pub fn answer(&mut self, answer: Answer) {
-        self.0.session.answer(answer, &mut self.0.out);
+    pub fn response(&mut self, response: ShareResponse) {
+        self.0.session.response(response, &mut self.0.out);
     }
 
     pub fn job(&mut self, job: &Arc<C::Job>, context: &Context<C>) {
@@ -159,7 +156,7 @@ impl<C: Coin> DetachedLines<C> {
         self.0.session.remarks(&mut self.0.out);
     }
 
-    /// What was written since the last call.
+    /// Returns the output written since the last call.
     pub fn take_output(&mut self) -> String {
         String::from_utf8(self.0.out.split().to_vec()).expect("lines are text")
     }

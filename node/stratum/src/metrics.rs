@@ -1,5 +1,5 @@
-//! What Prometheus sees of the miners' side. Labels take values from small closed sets; nothing a
-//! miner sends ever becomes one.
+//! Prometheus metrics of the stratum server. Label values come from small fixed sets, never from
+//! miner input.
 
 use std::sync::Arc;
 
@@ -7,38 +7,36 @@ use prometheus::{
     Gauge, Histogram, HistogramOpts, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts,
     Registry, Result, core::Collector,
 };
-use raftpool_ledger::view::{LATENESS_CLASSES, lateness_class};
+use raftpool_ledger::view::{DELAY_CLASSES, delay_class};
 
-/// Times from a tenth of a millisecond to ten seconds.
-const SECONDS: [f64; 14] = [
-    0.0001, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 2.5, 10.0,
-];
+/// Histogram buckets from 0.1 ms to 10 s.
+const SECONDS: [f64; 14] =
+    [0.0001, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 2.5, 10.0];
 
-const BATCH_SHARES: [f64; 12] = [
-    0.0, 1.0, 2.0, 5.0, 10.0, 25.0, 50.0, 100.0, 250.0, 500.0, 1000.0, 5000.0,
-];
+const BATCH_SHARES: [f64; 12] =
+    [0.0, 1.0, 2.0, 5.0, 10.0, 25.0, 50.0, 100.0, 250.0, 500.0, 1000.0, 5000.0];
 
-/// All metrics of this crate; clones count into the same ones.
+/// All metrics of this crate. Clones share the same counters.
 #[derive(Clone)]
 pub(crate) struct Metrics {
     pub(crate) connections: IntGauge,
     pub(crate) workers: IntGauge,
-    /// By protection: `plain` or `tls`.
-    pub(crate) arrivals: ByLabel,
+    /// Labeled by protection: `plain` or `tls`.
+    pub(crate) handshakes: ByLabel,
     pub(crate) certificate_expires: IntGauge,
-    /// By reason: why a connection was not taken.
-    pub(crate) connections_refused: ByLabel,
+    /// Labeled by the reason for the rejection.
+    pub(crate) connections_rejected: ByLabel,
     pub(crate) abuse: AbuseMetrics,
-    /// By reason: why a connection ended.
+    /// Labeled by the reason for the disconnect.
     pub(crate) disconnects: ByLabel,
-    /// By reason: why a token, or its lack, did not let a miner in.
-    pub(crate) tokens_refused: ByLabel,
-    /// By result: `accepted` or the reason of the refusal.
+    /// Logins rejected for a missing or invalid token, labeled by reason.
+    pub(crate) tokens_rejected: ByLabel,
+    /// Labeled by result: `accepted` or the reason for the rejection.
     pub(crate) shares: ByLabel,
     pub(crate) accepted_work: IntCounter,
-    pub(crate) accepted_by_lateness: ByLateness,
-    pub(crate) accepted_work_by_lateness: ByLateness,
-    pub(crate) stale_by_lateness: ByLateness,
+    pub(crate) accepted_by_delay: ByDelay,
+    pub(crate) accepted_work_by_delay: ByDelay,
+    pub(crate) stale_by_delay: ByDelay,
     pub(crate) verification_queue: IntGauge,
     pub(crate) verification_wait: Histogram,
     pub(crate) hash_time: Histogram,
@@ -46,12 +44,12 @@ pub(crate) struct Metrics {
     pub(crate) credit_queue: IntGauge,
     pub(crate) batch_shares: Histogram,
     pub(crate) commit_time: Histogram,
-    /// By result: how proposals of batches ended.
+    /// Labeled by the result of the proposal.
     pub(crate) batches: ByLabel,
     pub(crate) blocks_found: IntCounter,
-    /// By result: how submissions to daemons ended.
+    /// Labeled by the result of the submission to the daemons.
     pub(crate) block_submissions: ByLabel,
-    /// By result: how proposals of found blocks ended.
+    /// Labeled by the result of the proposal.
     pub(crate) block_records: ByLabel,
     pub(crate) jobs: IntCounter,
 }
@@ -59,11 +57,11 @@ pub(crate) struct Metrics {
 impl Metrics {
     #[allow(clippy::too_many_lines, reason = "a table with one entry per metric")]
     pub(crate) fn register(registry: &Registry) -> Result<Self> {
-        let new = Register(registry);
+        let new = Registrar(registry);
         Ok(Self {
             connections: new.gauge("connections", "Open miner connections.")?,
             workers: new.gauge("workers", "Open connections with an authorized worker.")?,
-            arrivals: new.counters(
+            handshakes: new.counters(
                 "arrivals_total",
                 "Connections that completed setup and were ready for their first message.",
                 "protection",
@@ -73,14 +71,14 @@ impl Metrics {
                 "Expiry time of the stratum TLS certificate as a Unix timestamp; 0 if there is \
                  none.",
             )?,
-            connections_refused: new.counters(
+            connections_rejected: new.counters(
                 "connections_refused_total",
                 "Connections rejected.",
                 "reason",
             )?,
             abuse: AbuseMetrics::register(&new)?,
             disconnects: new.counters("disconnects_total", "Connections closed.", "reason")?,
-            tokens_refused: new.counters(
+            tokens_rejected: new.counters(
                 "tokens_refused_total",
                 "Logins rejected because of a missing or invalid token.",
                 "reason",
@@ -88,15 +86,15 @@ impl Metrics {
             shares: new.counters("shares_total", "Shares that received a response.", "result")?,
             accepted_work: new
                 .counter("accepted_work_total", "Work of accepted shares, in hashes.")?,
-            accepted_by_lateness: new.by_lateness(
+            accepted_by_delay: new.by_delay(
                 "accepted_shares_by_lateness_total",
                 "Accepted shares, by lateness in block heights.",
             )?,
-            accepted_work_by_lateness: new.by_lateness(
+            accepted_work_by_delay: new.by_delay(
                 "accepted_work_by_lateness_total",
                 "Work of accepted shares in hashes, by lateness in block heights.",
             )?,
-            stale_by_lateness: new.by_lateness(
+            stale_by_delay: new.by_delay(
                 "stale_shares_by_lateness_total",
                 "Shares rejected as stale, by lateness in block heights.",
             )?,
@@ -150,55 +148,56 @@ impl ByLabel {
     }
 }
 
-/// One counter for each class of lateness.
+/// One counter for each class of delay, in block heights.
 #[derive(Clone)]
-pub(crate) struct ByLateness(Arc<[IntCounter; LATENESS_CLASSES.len()]>);
+pub(crate) struct ByDelay(Arc<[IntCounter; DELAY_CLASSES.len()]>);
 
-impl ByLateness {
+impl ByDelay {
     pub(crate) fn of(&self, heights_late: u64) -> &IntCounter {
-        &self.0[lateness_class(heights_late)]
+        &self.0[delay_class(heights_late)]
     }
 }
 
-/// What is done about abuse, and about what might be.
+/// Metrics of abuse protection.
 #[derive(Clone)]
 pub(crate) struct AbuseMetrics {
-    /// By reason: why something other than a share was refused.
-    pub(crate) refusals: ByLabel,
-    pub(crate) newcomers: IntGauge,
-    /// By kind: `worker` or `ip`.
-    pub(crate) bans_made: ByLabel,
-    /// By kind: `worker` or `ip`.
+    /// Rejected requests other than shares, labeled by reason.
+    pub(crate) rejections: ByLabel,
+    pub(crate) new_workers: IntGauge,
+    /// Labeled by kind: `worker` or `ip`.
+    pub(crate) bans_issued: ByLabel,
+    /// Labeled by kind: `worker` or `ip`.
     pub(crate) bans_lifted: ByLabel,
-    /// By kind: `worker` or `ip`.
-    pub(crate) banned_refusals: ByLabel,
-    /// By kind: `worker` or `ip`.
+    /// Labeled by kind: `worker` or `ip`.
+    pub(crate) banned_rejections: ByLabel,
+    /// Labeled by kind: `worker` or `ip`.
     pub(crate) bans: IntGaugeVec,
-    /// By reason: what was lacking, or the rank of the connection that made room.
+    /// Labeled by the exhausted resource, or by the rank of the evicted connection.
     pub(crate) shed: ByLabel,
-    /// By the bound that was reached: `connection`, `ip`, `node`, or `hasher` when that is unavailable.
-    pub(crate) verification_refused: ByLabel,
+    /// Labeled by the limit that was reached: `connection`, `ip` or `node`; or `hasher` if the
+    /// hasher is unavailable.
+    pub(crate) verification_rejected: ByLabel,
 }
 
 impl AbuseMetrics {
-    fn register(new: &Register<'_>) -> Result<Self> {
+    fn register(new: &Registrar<'_>) -> Result<Self> {
         Ok(Self {
-            refusals: new.counters(
+            rejections: new.counters(
                 "refusals_total",
                 "Rejected requests other than shares, such as authorizations and subscriptions.",
                 "reason",
             )?,
-            newcomers: new.gauge(
+            new_workers: new.gauge(
                 "refused_newcomers",
                 "Workers without a ledger record whose rejections are tracked in memory.",
             )?,
-            bans_made: new.counters("bans_total", "Bans issued by this node.", "kind")?,
+            bans_issued: new.counters("bans_total", "Bans issued by this node.", "kind")?,
             bans_lifted: new.counters(
                 "bans_lifted_total",
                 "Bans known to this node that were lifted before they expired.",
                 "kind",
             )?,
-            banned_refusals: new.counters(
+            banned_rejections: new.counters(
                 "banned_refusals_total",
                 "Attempts rejected because the worker or IP address is banned.",
                 "kind",
@@ -213,7 +212,7 @@ impl AbuseMetrics {
                 "Workers and connections rejected or evicted to keep capacity for active workers.",
                 "reason",
             )?,
-            verification_refused: new.counters(
+            verification_rejected: new.counters(
                 "verification_refused_total",
                 "Shares rejected without verification, by the limit that was reached.",
                 "bound",
@@ -222,7 +221,7 @@ impl AbuseMetrics {
     }
 }
 
-/// How much of the node's capacity for verification is used.
+/// Metrics of the node's verification capacity and its utilization.
 #[derive(Clone)]
 pub(crate) struct LoadMetrics {
     pub(crate) capacity: Gauge,
@@ -231,8 +230,8 @@ pub(crate) struct LoadMetrics {
 }
 
 impl LoadMetrics {
-    fn register(new: &Register<'_>) -> Result<Self> {
-        let gauge = |name, help| new.keep(Gauge::with_opts(options(name, help))?);
+    fn register(new: &Registrar<'_>) -> Result<Self> {
+        let gauge = |name, help| new.register(Gauge::with_opts(options(name, help))?);
         Ok(Self {
             capacity: gauge(
                 "verification_capacity",
@@ -250,30 +249,30 @@ impl LoadMetrics {
     }
 }
 
-struct Register<'a>(&'a Registry);
+struct Registrar<'a>(&'a Registry);
 
-impl Register<'_> {
+impl Registrar<'_> {
     fn gauge(&self, name: &str, help: &str) -> Result<IntGauge> {
-        self.keep(IntGauge::with_opts(options(name, help))?)
+        self.register(IntGauge::with_opts(options(name, help))?)
     }
 
     fn counter(&self, name: &str, help: &str) -> Result<IntCounter> {
-        self.keep(IntCounter::with_opts(options(name, help))?)
+        self.register(IntCounter::with_opts(options(name, help))?)
     }
 
     fn counters(&self, name: &str, help: &str, label: &str) -> Result<ByLabel> {
         let counters = IntCounterVec::new(options(name, help), &[label])?;
-        self.keep(counters).map(ByLabel)
+        self.register(counters).map(ByLabel)
     }
 
-    fn by_lateness(&self, name: &str, help: &str) -> Result<ByLateness> {
+    fn by_delay(&self, name: &str, help: &str) -> Result<ByDelay> {
         let counters = self.counters(name, help, "heights_late")?;
         let of_class = |class| counters.of(class);
-        Ok(ByLateness(Arc::new(LATENESS_CLASSES.map(of_class))))
+        Ok(ByDelay(Arc::new(DELAY_CLASSES.map(of_class))))
     }
 
     fn gauges(&self, name: &str, help: &str, label: &str) -> Result<IntGaugeVec> {
-        self.keep(IntGaugeVec::new(options(name, help), &[label])?)
+        self.register(IntGaugeVec::new(options(name, help), &[label])?)
     }
 
     fn seconds(&self, name: &str, help: &str) -> Result<Histogram> {
@@ -282,17 +281,17 @@ impl Register<'_> {
 
     fn histogram(&self, name: &str, help: &str, buckets: Vec<f64>) -> Result<Histogram> {
         let options = HistogramOpts::from(options(name, help)).buckets(buckets);
-        self.keep(Histogram::with_opts(options)?)
+        self.register(Histogram::with_opts(options)?)
     }
 
-    fn keep<C: Collector + Clone + 'static>(&self, metric: C) -> Result<C> {
+    fn register<C: Collector + Clone + 'static>(&self, metric: C) -> Result<C> {
         self.0.register(Box::new(metric.clone()))?;
         Ok(metric)
     }
 }
 
-/// A count as a gauge takes it.
-pub(crate) fn level(count: usize) -> i64 {
+/// Converts a count to a gauge value, saturating.
+pub(crate) fn gauge_value(count: usize) -> i64 {
     i64::try_from(count).unwrap_or(i64::MAX)
 }
 

@@ -1,15 +1,16 @@
-//! The way of a share, from its connection to its answer.
+//! The share pipeline, from submission to response.
 //!
-//! Each step hands it on to the next and never sees it again: `submit` makes the cheap checks,
-//! `verify` hashes it and looks at the hash, `credit` has it stored (`blocks` does, if it is a block),
-//! and `answers` says what came of it. A share that is lost on its way is answered by being dropped.
+//! Each stage passes ownership to the next: `submit` runs the cheap checks, `verify` hashes the
+//! share and checks the hash, `credit` stores it (or `blocks`, if it is a block), and `responder`
+//! sends the result. A share that is dropped on the way sends an error response from its
+//! destructor.
 
-pub(crate) mod answers;
 pub(crate) mod blocks;
 pub(crate) mod credit;
 mod fair_queue;
 pub(crate) mod proposer;
 pub(crate) mod reports;
+pub(crate) mod responder;
 pub(crate) mod submit;
 pub(crate) mod verify;
 
@@ -24,49 +25,51 @@ use tokio::time::Instant;
 use crate::abuse::blocked_addresses::source_of;
 use crate::client::Client;
 use crate::dialect::json::RequestId;
-use crate::dialect::refusal::Refusal;
-use answers::Answers;
+use crate::dialect::rejection::RequestRejection;
 use fair_queue::Lane;
+use responder::Responder;
 use submit::{SeenShares, ShareKey};
 
-/// What is said of a share that was lost on its way.
+/// Error message for a share that was dropped in the pipeline.
 const LOST: &str = "internal pool error, the share may not count";
 
-/// A share that passed the cheap checks and is not answered yet. One that is dropped on its way,
-/// because what handled it panicked, is answered all the same: its connection counts it as under
-/// way until then.
+/// A share that passed the cheap checks and awaits its response.
+///
+/// If a panic drops it, it still sends a response, because its connection counts it as in flight
+/// until then.
 pub(crate) struct Share {
     pub(crate) client: Arc<Client>,
-    pub(crate) answers: Arc<Answers>,
-    /// `None`: it is answered.
+    pub(crate) responder: Arc<Responder>,
+    /// `None` once the response has been sent.
     pub(crate) id: Option<RequestId>,
     pub(crate) job: Arc<dyn Job>,
     pub(crate) key: ShareKey,
-    /// What its job asked for, and what it is paid for.
+    /// The difficulty that the job required, and at which the share is credited.
     pub(crate) difficulty: u64,
-    /// How many heights its job was behind when it arrived.
+    /// Age of the job, in heights, when the share arrived.
     pub(crate) heights_late: u64,
-    /// Wall clock when it arrived.
+    /// Wall-clock arrival time.
     pub(crate) received_at_ms: u64,
-    /// Since when it waits for the ledger; before, since when it waits for a verifier.
+    /// When the share began to wait for its current stage: first a verifier, then the ledger.
     pub(crate) waiting_since: Instant,
 }
 
 impl Share {
-    /// Whom its hashing is charged to.
+    /// Returns the share's lane in the verification queue.
     fn lane(&self) -> Lane {
         Lane {
             connection: self.client.id,
-            source: source_of(self.client.visitor.remote.ip()),
+            source: source_of(self.client.info.remote.ip()),
             is_trusted: self.client.is_trusted(),
             is_proven: self.client.is_proven(),
         }
     }
 
-    /// What the ledger books. `None` without an account, which no share gets here without.
+    /// Returns the ledger command for the share. It is `None` only without an account, which cannot
+    /// happen at this stage.
     fn command(&self) -> Option<ShareCommand> {
         let account = self.client.account.get()?;
-        let port_options = &self.client.visitor.port_options;
+        let port_options = &self.client.info.port_options;
         // After the first accepted share, the ledger would ignore the code.
         let referral_code = account.referral_code.as_deref();
         let referral_code =
@@ -85,14 +88,14 @@ impl Share {
         })
     }
 
-    /// What its connection remembers of shares.
+    /// Locks the connection's table of seen shares.
     fn seen_shares(&self) -> MutexGuard<'_, SeenShares> {
         self.client.seen_shares.lock()
     }
 
-    fn answer(&mut self, result: Result<(), Refusal>) {
+    fn respond(&mut self, result: Result<(), RequestRejection>) {
         if let Some(id) = self.id.take() {
-            self.client.answer(id, result);
+            self.client.respond(id, result);
         }
     }
 }
@@ -100,10 +103,10 @@ impl Share {
 impl Drop for Share {
     fn drop(&mut self) {
         if self.id.is_some() {
-            self.seen_shares().lose(self.key);
-            let (answers, reason) = (self.answers.clone(), RejectReason::Overloaded);
-            let refusal = answers.refusal_without_fault(&self.client, reason, LOST);
-            self.answer(Err(refusal));
+            self.seen_shares().mark_lost(self.key);
+            let (responder, reason) = (self.responder.clone(), RejectReason::Overloaded);
+            let rejection = responder.rejection_without_fault(&self.client, reason, LOST);
+            self.respond(Err(rejection));
         }
     }
 }
@@ -114,14 +117,14 @@ mod tests {
 
     use super::*;
     use crate::share::submit::ShareResult;
-    use crate::share::verify::{Bounds, Verifier, Verify};
+    use crate::share::verify::{QueueLimits, Verifier, VerifyFactory};
     use crate::testing;
 
     #[tokio::test]
-    async fn a_share_that_made_its_verifier_panic_is_answered_and_gives_its_place_back() {
+    async fn share_that_panics_the_verifier_gets_a_response_and_is_released() {
         let (_server, context) = testing::server().await;
-        let (client, mut answers) = testing::client(&context);
-        let verify: Verify<Share> = Arc::new(|| {
+        let (client, mut responder) = testing::client(&context);
+        let verify: VerifyFactory<Share> = Arc::new(|| {
             Box::new(|share: Share| {
                 let is_second = share.difficulty == 2;
                 if is_second {
@@ -130,23 +133,20 @@ mod tests {
                 panic!("made to panic by the test");
             })
         });
-        let bounds = Bounds {
-            queue_max: 10,
-            per_source_max: 10,
-        };
+        let limits = QueueLimits { queue_max: 10, per_source_max: 10 };
         let metrics = context.shared.metrics.clone();
-        let verifier = Verifier::start(1, bounds, metrics, Arc::default(), verify).unwrap();
-        // The first may come again; the second was on its way to be credited.
+        let verifier = Verifier::start(1, limits, metrics, Arc::default(), verify).unwrap();
+        // The first share may be resubmitted; the second was about to be credited.
         for (nonce, remembered) in [(0, None), (1, Some(ShareResult::Uncertain))] {
             let mut share = testing::task(&context, &client, nonce).share;
             share.difficulty = 1 + nonce;
             let key = share.key;
             share.seen_shares().begin(key);
             assert!(verifier.push(share.lane(), share).is_none());
-            let answer = tokio::time::timeout(Duration::from_secs(20), answers.recv());
-            let answer = answer.await.unwrap().unwrap();
-            assert_eq!(answer.result.unwrap_err().message, LOST);
-            assert!(!client.seen_shares.lock().is_under_way(key));
+            let respond = tokio::time::timeout(Duration::from_secs(20), responder.recv());
+            let respond = respond.await.unwrap().unwrap();
+            assert_eq!(respond.result.unwrap_err().message, LOST);
+            assert!(!client.seen_shares.lock().is_in_flight(key));
             assert_eq!(client.seen_shares.lock().find(key), remembered);
         }
         assert_eq!(context.shared.metrics.shares.of("overloaded").get(), 2);

@@ -1,5 +1,5 @@
-//! A server without connections or templates, for tests of what nobody can bring about from
-//! outside.
+//! Test fixtures: a server without connections or templates, for cases that cannot be triggered
+//! from outside.
 
 mod coin;
 
@@ -15,26 +15,26 @@ use tokio::time::Instant;
 use crate::abuse::blocked_addresses::BlockedAddresses;
 use crate::abuse::connection_limits::ConnectionLimits;
 use crate::abuse::eviction::Ticket;
-use crate::client::{Answer, Client, Visitor};
+use crate::availability::Availability;
+use crate::client::{Client, ConnectionInfo, ShareResponse};
 use crate::config::StratumConfig;
 use crate::context::Context;
 use crate::dialect::json::RequestId;
 use crate::metrics::Metrics;
-use crate::server::{NodeIdentity, StratumParts, StratumServer};
+use crate::server::{NodeIdentity, StratumDeps, StratumServer};
 use crate::share::Share;
 use crate::share::submit::ShareKey;
 use crate::share::verify::Task;
 
-/// A clock that does not move.
-pub(crate) struct Still;
+pub(crate) struct FixedClock;
 
-impl Clock for Still {
+impl Clock for FixedClock {
     fn now_ms(&self) -> u64 {
         1_700_000_000_000
     }
 }
 
-/// The usual settings on a free port, with difficulties from 1.
+/// Returns the default settings on a free port, with difficulties starting at 1.
 pub(crate) fn config() -> StratumConfig {
     StratumConfig {
         starting_difficulty: 1,
@@ -43,58 +43,56 @@ pub(crate) fn config() -> StratumConfig {
     }
 }
 
-/// The parts of a server, with a registry of its own.
-pub(crate) fn parts(cluster: Arc<dyn Cluster>) -> StratumParts {
-    StratumParts {
+/// Creates server dependencies with a new metrics registry.
+pub(crate) fn deps(cluster: Arc<dyn Cluster>) -> StratumDeps {
+    StratumDeps {
         cluster,
-        clock: Arc::new(Still),
+        clock: Arc::new(FixedClock),
         registry: prometheus::Registry::new(),
-        identity: NodeIdentity {
-            node_id: 1,
-            epoch: 1,
-        },
+        identity: NodeIdentity { node_id: 1, epoch: 1 },
+        availability: Availability::always(),
     }
 }
 
-/// A server of the test coin.
-pub(crate) async fn server_over(
+/// Starts a server of the test coin.
+pub(crate) async fn server_with(
     cluster: Arc<dyn Cluster>,
     config: StratumConfig,
 ) -> (StratumServer, Arc<Context<TestCoin>>) {
-    let started = StratumServer::start(config, parts(cluster), TestCoin::new());
+    let started = StratumServer::start(config, deps(cluster), TestCoin::new());
     let server = started.await.unwrap();
     let context = server.context().unwrap();
     (server, context)
 }
 
-/// A server over an empty ledger.
+/// Starts a server with an empty ledger.
 pub(crate) async fn server() -> (StratumServer, Arc<Context<TestCoin>>) {
-    server_over(Arc::new(MemoryCluster::new()), config()).await
+    server_with(Arc::new(MemoryCluster::new()), config()).await
 }
 
-/// A connection without a socket, and where the answers to its shares come out.
+/// Creates a client without a socket, and the receiver for its share responses.
 pub(crate) fn client(
     context: &Context<TestCoin>,
-) -> (Arc<Client>, mpsc::UnboundedReceiver<Answer>) {
-    Client::new(context.unique_number(), visitor(), 1)
+) -> (Arc<Client>, mpsc::UnboundedReceiver<ShareResponse>) {
+    Client::new(context.unique_number(), connection_info(), 1)
 }
 
-/// Metrics in a registry of their own.
+/// Creates metrics in a new registry.
 pub(crate) fn metrics() -> Metrics {
     Metrics::register(&prometheus::Registry::new()).unwrap()
 }
 
-/// The usual bounds on connections, with a change.
+/// Creates connection limits from the default settings, modified by `change`.
 pub(crate) fn limits(change: impl FnOnce(&mut StratumConfig)) -> Arc<ConnectionLimits> {
     let mut config = StratumConfig::new(Vec::new());
     change(&mut config);
     let blocked_addresses = Arc::new(BlockedAddresses::new(config.bans));
-    ConnectionLimits::new(&config, blocked_addresses, metrics().abuse.shed)
+    ConnectionLimits::new(&config, blocked_addresses, Availability::always(), metrics().abuse.shed)
 }
 
-/// Somebody on this machine.
-pub(crate) fn visitor() -> Visitor {
-    Visitor {
+/// Returns the info of a loopback connection.
+pub(crate) fn connection_info() -> ConnectionInfo {
+    ConnectionInfo {
         remote: ([127, 0, 0, 1], 1).into(),
         is_encrypted: false,
         port_options: Arc::default(),
@@ -102,7 +100,7 @@ pub(crate) fn visitor() -> Visitor {
     }
 }
 
-/// A share for a job of its own.
+/// Creates a verification task with its own job.
 pub(crate) fn task(
     context: &Context<TestCoin>,
     client: &Arc<Client>,
@@ -111,7 +109,7 @@ pub(crate) fn task(
     let job = Arc::new(TestJob);
     let share = Share {
         client: client.clone(),
-        answers: context.shared.answers.clone(),
+        responder: context.shared.responder.clone(),
         id: Some(RequestId::null()),
         key: ShareKey::new(1, nonce.into()),
         job: job.clone(),
@@ -120,9 +118,5 @@ pub(crate) fn task(
         received_at_ms: 1,
         waiting_since: Instant::now(),
     };
-    Task {
-        share,
-        job,
-        work: nonce,
-    }
+    Task { share, job, work: nonce }
 }

@@ -1,8 +1,8 @@
-//! What is said of the rule for workers' difficulty, tried in the simulation that the benchmark
-//! prints: no peer's rule is better by more than a fifth in any of its columns, but for how rarely
-//! ckpool changes a steady worker's difficulty.
+//! Checks the documented claim about vardiff in the benchmark's simulation: no other pool's
+//! algorithm is better by more than a fifth in any metric, except that ckpool changes a steady
+//! worker's difficulty less often.
 //!
-//! `RAFTPOOL_TEST_SEED` gives other luck to everyone.
+//! `RAFTPOOL_TEST_SEED` sets the random seed.
 
 #[path = "../benches/vardiff/figures.rs"]
 mod figures;
@@ -13,22 +13,22 @@ mod rules;
 #[path = "../benches/vardiff/simulation.rs"]
 mod simulation;
 
-// The code the server runs, not a copy of it.
-use raftpool_stratum::vardiff::{Aim, Vardiff};
+// Runs the server's own code, not a copy.
+use raftpool_stratum::vardiff::{Vardiff, VardiffTarget};
 
 use figures::Figures;
 use ours::Ours;
 use rules::{Ckpool, Miningcore, Nomp};
 
-/// Workers per figure; the benchmark has four times as many.
+/// Number of simulated workers per metric; the benchmark uses four times as many.
 const WORKERS: u64 = 100;
-/// How much better than ours a figure may be.
+/// Maximum factor by which another algorithm may be better.
 const BETTER_MAX: f64 = 1.2;
-/// ckpool changes a steady worker's difficulty more rarely, and needs so long to follow one that
-/// became ten times slower.
+/// ckpool changes a steady worker's difficulty less often, but takes at least this long to follow a
+/// worker that becomes ten times slower.
 const CKPOOL_SLOWER_S_MIN: f64 = 1_200.0;
 
-/// A column of the table; less is better.
+/// A metric of the comparison; lower is better.
 type Column = (&'static str, fn(&Figures) -> f64);
 
 const COLUMNS: [Column; 7] = [
@@ -37,15 +37,13 @@ const COLUMNS: [Column; 7] = [
     ("gap", |one| one.gap.max(1.0 / one.gap)),
     ("deviation", |one| one.deviation),
     ("shares of a start that is too low", |one| one.ramp_shares),
-    ("seconds after a start that is too high", |one| {
-        one.recovery_s
-    }),
+    ("seconds after a start that is too high", |one| one.recovery_s),
     ("seconds until ten times as fast", |one| one.faster_s),
     ("seconds until ten times as slow", |one| one.slower_s),
 ];
 
 #[test]
-fn no_other_rule_is_better_by_more_than_a_fifth() {
+fn no_other_algorithm_is_better_by_more_than_a_fifth() {
     let seed = match std::env::var("RAFTPOOL_TEST_SEED") {
         Ok(text) => text.parse().expect("RAFTPOOL_TEST_SEED is a number"),
         Err(_) => 1,
@@ -55,27 +53,19 @@ fn no_other_rule_is_better_by_more_than_a_fifth() {
     for target_s in [5.0, 10.0, 30.0] {
         let ours = Figures::measure(Ours::new, target_s, seed, WORKERS);
         let peers = [
-            (
-                "ckpool",
-                Figures::measure(Ckpool::new, target_s, seed, WORKERS),
-            ),
-            (
-                "Miningcore",
-                Figures::measure(Miningcore::new, target_s, seed, WORKERS),
-            ),
+            ("ckpool", Figures::measure(Ckpool::new, target_s, seed, WORKERS)),
+            ("Miningcore", Figures::measure(Miningcore::new, target_s, seed, WORKERS)),
             ("NOMP", Figures::measure(Nomp::new, target_s, seed, WORKERS)),
         ];
         for (name, peer) in &peers {
             for (column, figure) in COLUMNS {
-                let (mine, its) = (figure(&ours), figure(peer));
-                println!("{target_s} s, {name}, {column}: {mine:.2} and {its:.2}");
+                let (own, other) = (figure(&ours), figure(peer));
+                println!("{target_s} s, {name}, {column}: {own:.2} and {other:.2}");
                 let is_explained = *name == "ckpool"
                     && column == "changes an hour"
                     && peer.slower_s > CKPOOL_SLOWER_S_MIN.max(BETTER_MAX * ours.slower_s);
-                if mine > BETTER_MAX * its && !is_explained {
-                    beaten.push(format!(
-                        "{target_s} s, {name}, {column}: {mine:.2} > {its:.2}"
-                    ));
+                if own > BETTER_MAX * other && !is_explained {
+                    beaten.push(format!("{target_s} s, {name}, {column}: {own:.2} > {other:.2}"));
                 }
             }
         }

@@ -1,5 +1,5 @@
-//! Thousands of open streams of events on one node: what each costs in memory, and what all of them
-//! cost while nothing and while something happens.
+//! Measures thousands of open event streams on one node: memory per stream, and total CPU usage
+//! when idle and while shares arrive.
 
 use std::net::SocketAddr;
 use std::time::{Duration, Instant};
@@ -13,16 +13,16 @@ use tokio::net::{TcpSocket, TcpStream};
 
 use super::cpu_time;
 
-/// Streams from one address of loopback: visitors have addresses of their own.
+/// Streams per loopback source address, because real clients have distinct addresses.
 pub const PER_ADDRESS: usize = 200;
-/// Streams that are opened at once.
-const AT_ONCE: usize = 100;
-/// How long the node's processor time is looked at.
-const LOOK: Duration = Duration::from_secs(10);
-/// Longest time for news to come to everybody.
+/// Number of streams opened concurrently.
+const OPEN_BATCH_SIZE: usize = 100;
+/// Duration of a CPU usage sample.
+const SAMPLE_TIME: Duration = Duration::from_secs(10);
+/// Maximum time for an event to reach every stream.
 const DEADLINE: Duration = Duration::from_secs(30);
 
-/// Opens so many streams, and prints what they cost.
+/// Opens `count` streams and prints their cost.
 pub async fn measure(pool: &Pool, count: usize) -> Result<()> {
     let address = pool.node.addresses().context("the node's addresses")?.api;
     let before = pool.node.resident_bytes().await?;
@@ -30,7 +30,7 @@ pub async fn measure(pool: &Pool, count: usize) -> Result<()> {
     let mut streams = Vec::with_capacity(count);
     while streams.len() < count {
         let first = streams.len();
-        let next = first..count.min(first + AT_ONCE);
+        let next = first..count.min(first + OPEN_BATCH_SIZE);
         streams.extend(try_join_all(next.map(|number| open(address, number))).await?);
     }
     let opened = started.elapsed();
@@ -40,32 +40,29 @@ pub async fn measure(pool: &Pool, count: usize) -> Result<()> {
         opened.as_secs_f64(),
         grown as f64 / count as f64 / 1_024.0
     );
-    println!("  nothing happens: {:.1} % of a core", load(pool).await?);
-    // Without a chain there is no work, and no share.
+    println!("  nothing happens: {:.1} % of a core", cpu_percent(pool).await?);
+    // Without a chain there are no jobs and thus no shares.
     let blocks = serde_json::json!({"count": 2});
     pool.control("produce_blocks", blocks).await?;
     let arguments = ["--connections=100", "--duration=3600"];
     let miners = Loadgen::start(&[pool.stratum()], MINERS[0], &arguments)?;
-    let (first, last) = hear(&mut streams).await?;
+    let (first, last) = event_arrival_range(&mut streams).await?;
     println!(
         "  shares come: the first hears of the pool's news, the last one {:.0} ms later",
         1_000.0 * (last - first).as_secs_f64()
     );
-    println!("  shares come: {:.1} % of a core", load(pool).await?);
+    println!("  shares come: {:.1} % of a core", cpu_percent(pool).await?);
     drop(streams);
-    println!(
-        "  the same shares without streams: {:.1} % of a core",
-        load(pool).await?
-    );
+    println!("  the same shares without streams: {:.1} % of a core", cpu_percent(pool).await?);
     miners.stop().await?;
     Ok(())
 }
 
-/// Opens a stream and reads its beginning.
+/// Opens a stream and reads up to its first pool event.
 async fn open(address: SocketAddr, number: usize) -> Result<TcpStream> {
     let socket = TcpSocket::new_v4()?;
-    let visitor = u8::try_from(1 + number / PER_ADDRESS)?;
-    socket.bind(SocketAddr::from(([127, 0, 1, visitor], 0)))?;
+    let host = u8::try_from(1 + number / PER_ADDRESS)?;
+    socket.bind(SocketAddr::from(([127, 0, 1, host], 0)))?;
     let mut stream = socket.connect(address).await?;
     let request = "GET /api/v1/events?topics=pool,blocks,payouts HTTP/1.1\r\nhost: bench\r\n\r\n";
     stream.write_all(request.as_bytes()).await?;
@@ -78,24 +75,25 @@ async fn open(address: SocketAddr, number: usize) -> Result<TcpStream> {
     Ok(stream)
 }
 
-/// When the first and the last stream got news of the pool; signs of life and other topics are none.
-async fn hear(streams: &mut [TcpStream]) -> Result<(Instant, Instant)> {
+/// Returns when the first and the last stream received the next pool event. Keepalives and other
+/// topics are ignored.
+async fn event_arrival_range(streams: &mut [TcpStream]) -> Result<(Instant, Instant)> {
     for stream in streams.iter() {
-        // What came before is no news.
-        let mut waste = [0; 16_384];
-        while stream.try_read(&mut waste).is_ok_and(|count| count > 0) {}
+        // Discard earlier events.
+        let mut discarded = [0; 16_384];
+        while stream.try_read(&mut discarded).is_ok_and(|count| count > 0) {}
     }
-    let heard = streams
+    let arrivals = streams
         .iter_mut()
-        .map(|stream| async { tokio::time::timeout(DEADLINE, news(stream)).await? });
-    let heard = try_join_all(heard).await?;
-    let first = heard.iter().min().context("streams")?;
-    let last = heard.iter().max().context("streams")?;
+        .map(|stream| async { tokio::time::timeout(DEADLINE, next_pool_event(stream)).await? });
+    let arrivals = try_join_all(arrivals).await?;
+    let first = arrivals.iter().min().context("streams")?;
+    let last = arrivals.iter().max().context("streams")?;
     Ok((*first, *last))
 }
 
-/// Reads lines until one begins an event of the pool.
-async fn news(stream: &mut TcpStream) -> Result<Instant> {
+/// Reads lines until a pool event starts, and returns the time.
+async fn next_pool_event(stream: &mut TcpStream) -> Result<Instant> {
     let mut lines = BufReader::new(stream);
     let mut line = String::new();
     loop {
@@ -107,11 +105,11 @@ async fn news(stream: &mut TcpStream) -> Result<Instant> {
     }
 }
 
-/// The node's part of a core, in hundredths.
-async fn load(pool: &Pool) -> Result<f64> {
+/// Returns the node's CPU usage in percent of one core.
+async fn cpu_percent(pool: &Pool) -> Result<f64> {
     let process_id = pool.node.id().await.context("the node runs")?;
     let before = cpu_time(process_id)?;
-    tokio::time::sleep(LOOK).await;
+    tokio::time::sleep(SAMPLE_TIME).await;
     let spent = cpu_time(process_id)?.saturating_sub(before);
-    Ok(100.0 * spent.as_secs_f64() / LOOK.as_secs_f64())
+    Ok(100.0 * spent.as_secs_f64() / SAMPLE_TIME.as_secs_f64())
 }

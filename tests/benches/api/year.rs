@@ -1,4 +1,4 @@
-//! A year of a pool, written into the data directory of a node that does not run.
+//! Seeds the data directory of a stopped node with a year of pool history.
 
 use std::fmt;
 use std::path::Path;
@@ -17,21 +17,20 @@ use raftpool_ledger::{Cluster, Outcome, StateRead, compose};
 use raftpool_raft::{RaftNode, RaftNodeConfig};
 use raftpool_store::stored_identity;
 
-/// Miners of the pool.
 pub const MINERS: u64 = 2_000;
 const WORKERS_EACH: u64 = 5;
 const BLOCKS_PER_DAY: u64 = 10;
 const DAY_MS: u64 = 86_400_000;
-/// Spans of ten minutes before now in which everybody works.
-const NEWEST_SPANS: u64 = 18;
+/// Number of most recent ten-minute spans in which every worker submits a share.
+const RECENT_SPANS: u64 = 18;
 const SPAN_MS: u64 = 600_000;
 const SHARES_PER_COMMAND: u64 = 1_000;
-/// So that the work of a day is that of its blocks.
+/// The network difficulty is derived from this, so that a day's work matches its number of blocks.
 const SHARE_DIFFICULTY: u64 = 1_000_000;
 const NETWORK_DIFFICULTY: u64 = SHARE_DIFFICULTY * MINERS * WORKERS_EACH / BLOCKS_PER_DAY;
 const REWARD_ATOMIC: u64 = 143_000_000;
 
-/// What was written.
+/// Summary of the seeded history.
 pub struct Year {
     days: u64,
     shares: u64,
@@ -53,7 +52,7 @@ impl fmt::Display for Year {
     }
 }
 
-/// An address as long as real ones.
+/// Returns an address of realistic length.
 pub fn address(miner: u64) -> String {
     format!("xet:a{miner:058x}")
 }
@@ -67,7 +66,7 @@ struct Writer {
 }
 
 impl Year {
-    /// Writes the days before now, behind the settings that are there.
+    /// Writes `days` days of history up to now, keeping the existing settings.
     pub async fn fill(directory: &Path, days: u64) -> Result<Self> {
         let started = Instant::now();
         let identity = stored_identity(directory)?.context("the node has founded its pool")?;
@@ -75,11 +74,11 @@ impl Year {
             let on_fatal = Arc::new(|reason: &str| panic!("the node stopped: {reason}"));
             RaftNode::start(RaftNodeConfig::new(directory, identity, on_fatal))
         };
-        let founded = open().await?;
-        let settings = read(&*founded, |state| LedgerView::new(state).settings())?;
+        let bootstrapped = open().await?;
+        let settings = read(&*bootstrapped, |state| LedgerView::new(state).settings())?;
         let settings = settings.context("settings")?;
-        founded.shutdown().await;
-        // The ledger's time does not go back, so the year begins in books of its own.
+        bootstrapped.shutdown().await;
+        // Ledger time cannot go backwards, so the history needs a new ledger.
         std::fs::remove_dir_all(directory)?;
         let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH)?;
         let now_ms = u64::try_from(now.as_millis())?;
@@ -94,14 +93,9 @@ impl Year {
         for _ in 0..days {
             writer.day().await?;
         }
-        writer.newest().await?;
+        writer.recent_work().await?;
         writer.node.shutdown().await;
-        Ok(Self {
-            days,
-            shares: writer.shares,
-            blocks: writer.blocks,
-            took: started.elapsed(),
-        })
+        Ok(Self { days, shares: writer.shares, blocks: writer.blocks, took: started.elapsed() })
     }
 }
 
@@ -110,8 +104,7 @@ impl Writer {
         let workers = MINERS * WORKERS_EACH;
         let commands = workers / SHARES_PER_COMMAND;
         for part in 0..commands {
-            self.work(part * SHARES_PER_COMMAND, SHARE_DIFFICULTY)
-                .await?;
+            self.work(part * SHARES_PER_COMMAND, SHARE_DIFFICULTY).await?;
             for _ in 0..BLOCKS_PER_DAY / commands {
                 self.block().await?;
             }
@@ -120,11 +113,11 @@ impl Writer {
         Ok(())
     }
 
-    /// Everybody's work of the last hours, so that speeds are those of a pool that runs.
-    async fn newest(&mut self) -> Result<()> {
-        self.now_ms -= NEWEST_SPANS * SPAN_MS;
+    /// Adds recent work for every worker, so that hash rates match those of a running pool.
+    async fn recent_work(&mut self) -> Result<()> {
+        self.now_ms -= RECENT_SPANS * SPAN_MS;
         let commands = MINERS * WORKERS_EACH / SHARES_PER_COMMAND;
-        for _ in 0..NEWEST_SPANS {
+        for _ in 0..RECENT_SPANS {
             for part in 0..commands {
                 let difficulty = SHARE_DIFFICULTY / 144;
                 self.work(part * SHARES_PER_COMMAND, difficulty).await?;
@@ -136,9 +129,7 @@ impl Writer {
 
     async fn work(&mut self, first_worker: u64, difficulty: u64) -> Result<()> {
         let workers = first_worker..first_worker + SHARES_PER_COMMAND;
-        let shares = workers
-            .map(|worker| self.share(worker, difficulty))
-            .collect();
+        let shares = workers.map(|worker| self.share(worker, difficulty)).collect();
         self.sequence += 1;
         self.shares += SHARES_PER_COMMAND;
         self.propose(credit_shares(self.sequence, shares)).await
@@ -149,11 +140,7 @@ impl Writer {
             worker: format!("rig{}", worker % WORKERS_EACH),
             received_at_ms: self.now_ms,
             expected_reward_atomic: REWARD_ATOMIC,
-            ..sample_share(
-                &address(worker / WORKERS_EACH),
-                difficulty,
-                NETWORK_DIFFICULTY,
-            )
+            ..sample_share(&address(worker / WORKERS_EACH), difficulty, NETWORK_DIFFICULTY)
         }
     }
 
@@ -163,15 +150,13 @@ impl Writer {
         let mut hash = [0; 32];
         hash[..8].copy_from_slice(&number.to_be_bytes());
         let finder = self.share(number * 7 % (MINERS * WORKERS_EACH), SHARE_DIFFICULTY);
-        self.propose(record_block(hash, number * 1_000, finder))
-            .await?;
-        self.propose(settle_block(hash, REWARD_ATOMIC, number * 1_000))
-            .await?;
-        let is_handed_out = |state: &dyn StateRead| {
+        self.propose(record_block(hash, number * 1_000, finder)).await?;
+        self.propose(settle_block(hash, REWARD_ATOMIC, number * 1_000)).await?;
+        let is_distributed = |state: &dyn StateRead| {
             let undistributed = LedgerView::new(state).blocks_undistributed()?;
             Ok(undistributed.is_empty())
         };
-        while !read(&*self.node, is_handed_out)? {
+        while !read(&*self.node, is_distributed)? {
             self.propose(distribute_block(hash)).await?;
         }
         Ok(())

@@ -1,5 +1,6 @@
-//! The time from the first to the last of many miners' receipt of a job: from a node, and from two
-//! threads that do nothing but write the same line. The same reader takes both, in alternating rounds.
+//! Measures the time between the first and the last of many miners receiving a job, both from a
+//! node and from a baseline of two threads that only write the same line. Both use the same reader
+//! code, in alternating rounds.
 
 use std::io::Write;
 use std::net::{SocketAddr, TcpListener, TcpStream};
@@ -29,9 +30,11 @@ impl Readers {
         (sender, Self { receipts })
     }
 
-    /// Waits until every connection has one more job. Returns the milliseconds from first to last.
+    /// Waits until every connection has received another job. Returns the milliseconds between the
+    /// first and the last.
     async fn spread_ms(&mut self) -> Result<f64> {
-        // Not woken for each receipt, which would take the cores from what is measured.
+        // Poll instead of waking on each receipt, which would take CPU time from the code being
+        // measured.
         let all = async {
             while self.receipts.len() < MINER_COUNT {
                 sleep(PAUSE).await;
@@ -67,8 +70,7 @@ async fn connect(
 fn write_to_all(sockets: &[TcpStream], line: &str) -> Result<()> {
     std::thread::scope(|scope| {
         let write = |half: &[TcpStream]| {
-            half.iter()
-                .try_for_each(|mut socket| socket.write_all(line.as_bytes()))
+            half.iter().try_for_each(|mut socket| socket.write_all(line.as_bytes()))
         };
         let (one, other) = sockets.split_at(sockets.len() / 2);
         let thread = scope.spawn(move || write(one));
@@ -78,40 +80,34 @@ fn write_to_all(sockets: &[TcpStream], line: &str) -> Result<()> {
 }
 
 pub async fn run() -> Result<()> {
-    let _ = raftpool::system::allow_open_files(4 * MINER_COUNT as u64);
-    let pool = Pool::start(PoolOptions {
-        connections_max: 2 * MINER_COUNT,
-        ..PoolOptions::default()
-    })
-    .await?;
+    let _ = raftpool::system::raise_open_file_limit(4 * MINER_COUNT as u64);
+    let pool =
+        Pool::start(PoolOptions { connections_max: 2 * MINER_COUNT, ..PoolOptions::default() })
+            .await?;
     pool.control("produce_blocks", json!({"count": 2})).await?;
     let listener = TcpListener::bind("127.0.0.1:0")?;
-    let ((to_node, mut of_node), (to_loop, mut of_loop)) = (Readers::new(), Readers::new());
+    let ((to_node, mut node_readers), (to_loop, mut loop_readers)) =
+        (Readers::new(), Readers::new());
     let mut sockets = Vec::new();
     for rig in 0..MINER_COUNT {
         let hello = json!({"id": 1, "method": "mining.subscribe", "params": ["bench", ["xel/v3"]]});
         let login = [MINERS[0], &format!("rig{}", rig % 100), "d=1000"];
         let login = json!({"id": 2, "method": "mining.authorize", "params": login});
-        connect(
-            pool.stratum(),
-            &format!("{hello}\n{login}\n"),
-            to_node.clone(),
-        )
-        .await?;
+        connect(pool.stratum(), &format!("{hello}\n{login}\n"), to_node.clone()).await?;
         connect(listener.local_addr()?, "", to_loop.clone()).await?;
         let socket = listener.accept()?.0;
         socket.set_nodelay(true)?;
         sockets.push(socket);
     }
-    of_node.spread_ms().await?;
+    node_readers.spread_ms().await?;
     let job = json!(["1f", "19b57a3c2e0", "ab".repeat(32), "xel/v3", true]);
     let line = json!({"id": 1, "method": "mining.notify", "params": job}).to_string() + "\n";
     let (mut node_ms, mut loop_ms) = (Vec::new(), Vec::new());
     for _ in 0..ROUNDS {
         pool.control("produce_blocks", json!({"count": 1})).await?;
-        node_ms.push(of_node.spread_ms().await?);
+        node_ms.push(node_readers.spread_ms().await?);
         write_to_all(&sockets, &line)?;
-        loop_ms.push(of_loop.spread_ms().await?);
+        loop_ms.push(loop_readers.spread_ms().await?);
     }
     let (node_ms, loop_ms) = (median(node_ms), median(loop_ms));
     println!(

@@ -1,5 +1,7 @@
-//! The longest time without an accepted share when the leader changes, with the default timing.
-//! `RAFTPOOL_BENCH_KILLS` (50) says how often.
+//! Measures the longest time without an accepted share during a leader change, with the default
+//! timing.
+//!
+//! `RAFTPOOL_BENCH_KILLS` (default 50) sets the number of repetitions.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -14,11 +16,9 @@ use tokio::sync::watch;
 use tokio::task::JoinHandle;
 
 pub async fn run() -> Result<()> {
-    let pool = crate::start_cluster(PoolOptions {
-        share_difficulty: 1_000_000,
-        ..PoolOptions::default()
-    })
-    .await?;
+    let pool =
+        crate::start_cluster(PoolOptions { share_difficulty: 1_000_000, ..PoolOptions::default() })
+            .await?;
     let count = number("RAFTPOOL_BENCH_KILLS", 50)?;
     transfers(&pool, count).await?;
     kills(&pool, count).await
@@ -31,29 +31,22 @@ fn print(event: &str, mut gaps_us: Vec<u64>) {
     println!("| time without an accepted share when {event} | p50 {p50} ms, p99 {p99} ms |");
 }
 
-/// Has another node lead, again and again.
+/// Transfers leadership `count` times.
 async fn transfers(pool: &Arc<ClusterPool>, count: u64) -> Result<()> {
     let mut gaps_us = Vec::new();
     for _ in 0..count {
         let leader = pool.leader().await?;
-        let heir = pool
-            .members()
-            .iter()
-            .map(|member| member.id)
-            .find(|id| *id != leader);
-        let heir = heir.context("another node")?;
+        let successor = pool.members().iter().map(|member| member.id).find(|id| *id != leader);
+        let successor = successor.context("another node")?;
         let watchers = watch_all(pool, None).await?;
-        pool.insist(&["transfer"], &[&heir.to_string()]).await?;
+        pool.retry_command(&["transfer"], &[&successor.to_string()]).await?;
         gaps_us.extend(longest_gaps(watchers).await?);
     }
-    print(
-        &format!("leadership is transferred, {count} times"),
-        gaps_us,
-    );
+    print(&format!("leadership is transferred, {count} times"), gaps_us);
     Ok(())
 }
 
-/// Kills the leader, again and again.
+/// Kills the leader `count` times.
 async fn kills(pool: &Arc<ClusterPool>, count: u64) -> Result<()> {
     let mut gaps_us = Vec::new();
     for _ in 0..count {
@@ -65,26 +58,22 @@ async fn kills(pool: &Arc<ClusterPool>, count: u64) -> Result<()> {
         member.process.start(&[]).await?;
         pool.wait_healthy(HEALING_DEADLINE).await?;
     }
-    print(
-        &format!("the leader's process is killed, {count} times"),
-        gaps_us,
-    );
+    print(&format!("the leader's process is killed, {count} times"), gaps_us);
     Ok(())
 }
 
-/// A miner that sends one share after the other and remembers the longest time between two
-/// accepted ones.
+/// A miner that submits shares one at a time and records the longest gap between accepted ones.
 struct Watcher {
     stop: watch::Sender<bool>,
     task: JoinHandle<Result<Duration>>,
 }
 
-/// One watcher on every node but one, each after its first accepted shares.
-async fn watch_all(pool: &ClusterPool, but: Option<u64>) -> Result<Vec<Watcher>> {
+/// Starts a watcher on every node other than `except`, and waits for its first accepted shares.
+async fn watch_all(pool: &ClusterPool, except: Option<u64>) -> Result<Vec<Watcher>> {
     let members: Vec<Arc<Member>> = pool.members();
     let mut watchers = Vec::new();
-    for member in members.iter().filter(|member| Some(member.id) != but) {
-        // One that was just started says so a moment after it is a healthy member.
+    for member in members.iter().filter(|member| Some(member.id) != except) {
+        // A restarted node reports its stratum address shortly after it becomes a healthy member.
         let node = wait::until("the node serves miners", HEALING_DEADLINE, || async {
             Ok(member.process.stratum())
         })
@@ -92,7 +81,7 @@ async fn watch_all(pool: &ClusterPool, but: Option<u64>) -> Result<Vec<Watcher>>
         let mut miner = ScriptedMiner::connect(node, MINERS[1], "watcher", "x").await?;
         for _ in 0..5 {
             miner.submit_fresh(1).await?;
-            miner.read_answers().await?;
+            miner.read_responses().await?;
         }
         let (stop, stopped) = watch::channel(false);
         let task = tokio::spawn(watch_gaps(miner, stopped));
@@ -103,11 +92,11 @@ async fn watch_all(pool: &ClusterPool, but: Option<u64>) -> Result<Vec<Watcher>>
 
 async fn watch_gaps(mut miner: ScriptedMiner, stopped: watch::Receiver<bool>) -> Result<Duration> {
     let (mut longest, mut last, mut accepted) = (Duration::ZERO, Instant::now(), miner.accepted);
-    // The last share is answered after what happened is over.
+    // The last share is submitted after the leader change has been triggered and must be accepted.
     loop {
         let is_last = *stopped.borrow();
         miner.submit_fresh(1).await?;
-        miner.read_answers().await?;
+        miner.read_responses().await?;
         if miner.accepted > accepted {
             longest = longest.max(last.elapsed());
             (last, accepted) = (Instant::now(), miner.accepted);

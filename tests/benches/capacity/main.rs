@@ -1,8 +1,9 @@
-//! What a node can take when it hashes every share, as one table. The emulated workers run on the same
-//! cores and follow their difficulty; the node pays for a real hash per share and then accepts it.
+//! Benchmarks the capacity of a node that hashes every share, and prints one table. The emulated
+//! workers run on the same cores and follow their assigned difficulty; the node computes a real
+//! hash for each share and then accepts it regardless.
 //!
-//! `RAFTPOOL_BENCH_WORKERS` (19,000) sets their number. Arguments choose rows: `hash`, `idle`, `cost`,
-//! `fan-out`, `crowd`, `failover`, `leader`.
+//! `RAFTPOOL_BENCH_WORKERS` (default 19,000) sets the number of workers. Arguments select rows:
+//! `hash`, `idle`, `cost`, `fan-out`, `crowd`, `failover`, `leader`.
 
 mod fan_out;
 mod leader_changes;
@@ -14,11 +15,11 @@ use std::time::Duration;
 use anyhow::{Context, Result};
 use raftpool_miner::load::LoadReport;
 use raftpool_pow::Algorithm;
-use raftpool_tests::account::Visitor;
+use raftpool_tests::account::TestBrowser;
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool};
 use raftpool_tests::environment::number;
 use raftpool_tests::loadgen::Loadgen;
-use raftpool_tests::logins::{NAME, people_beside_storm};
+use raftpool_tests::logins::{NAME, logins_during_flood};
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::{DEADLINE, MINERS, Pool, PoolOptions};
 use raftpool_tests::wait;
@@ -26,9 +27,9 @@ use serde_json::json;
 use tokio::time::{Instant, sleep, sleep_until};
 
 const STARTING_DIFFICULTY: u64 = 10_000;
-/// The speed for which the starting difficulty is right.
-const FITTING_HASHRATE: u64 = STARTING_DIFFICULTY / 5;
-/// Seconds that the node has after the last worker has arrived, and seconds measured after that.
+/// The hash rate that matches the starting difficulty.
+const BASE_HASHRATE: u64 = STARTING_DIFFICULTY / 5;
+/// Settling time after the last worker has connected, and the measurement time that follows.
 const SETTLING_S: usize = 30;
 const MEASURED_S: usize = 40;
 const COST_ONLY: (&str, &str) = ("RAFTPOOL__STRATUM__VERIFICATION", "cost-only");
@@ -36,10 +37,7 @@ const COST_ONLY: (&str, &str) = ("RAFTPOOL__STRATUM__VERIFICATION", "cost-only")
 #[tokio::main]
 async fn main() -> Result<()> {
     let workers = usize::try_from(number("RAFTPOOL_BENCH_WORKERS", 19_000)?)?;
-    let chosen: Vec<_> = std::env::args()
-        .skip(1)
-        .filter(|it| !it.starts_with('-'))
-        .collect();
+    let chosen: Vec<_> = std::env::args().skip(1).filter(|it| !it.starts_with('-')).collect();
     let wants = |name: &str| chosen.is_empty() || chosen.iter().any(|it| it == name);
     println!("| measure | result |\n|---|---|");
     if wants("hash") {
@@ -55,9 +53,9 @@ async fn main() -> Result<()> {
         fan_out::run().await?;
     }
     if wants("crowd") {
-        crowd(workers, FITTING_HASHRATE, "0").await?;
-        crowd(workers, FITTING_HASHRATE, "300000").await?;
-        crowd(workers, 10 * FITTING_HASHRATE, "300000").await?;
+        crowd(workers, BASE_HASHRATE, "0").await?;
+        crowd(workers, BASE_HASHRATE, "300000").await?;
+        crowd(workers, 10 * BASE_HASHRATE, "300000").await?;
     }
     if wants("failover") {
         failover(workers * 2 / 3).await?;
@@ -73,7 +71,7 @@ fn median(mut values: Vec<f64>) -> f64 {
     values[values.len() / 2]
 }
 
-/// Three nodes with the default timing, not that of the tests.
+/// Starts three nodes with production timing instead of test timing.
 async fn start_cluster(pool: PoolOptions) -> Result<Arc<ClusterPool>> {
     let defaults = raftpool_raft::Timing::default();
     ClusterPool::start(ClusterOptions {
@@ -105,7 +103,7 @@ fn options(workers: usize, verifier_threads: usize) -> PoolOptions {
         share_difficulty: STARTING_DIFFICULTY,
         hashing: true,
         verifier_threads,
-        // Its last places are for workers that the ledger knows.
+        // The last connection slots are reserved for workers known to the ledger.
         connections_max: workers + workers / 16,
         has_accounts: true,
         ..PoolOptions::default()
@@ -124,11 +122,7 @@ fn start_workers(nodes: &[SocketAddr], count: usize, hashrate: u64) -> Result<Lo
          --source-addresses=200 --duration=3600 --connect-timeout=60 --seed=1",
         MINERS[1]
     );
-    Loadgen::start(
-        nodes,
-        MINERS[0],
-        &Vec::from_iter(arguments.split_whitespace()),
-    )
+    Loadgen::start(nodes, MINERS[0], &Vec::from_iter(arguments.split_whitespace()))
 }
 
 async fn load_of(node: &NodeProcess) -> Result<String> {
@@ -143,9 +137,7 @@ async fn load_of(node: &NodeProcess) -> Result<String> {
 }
 
 fn lost(report: &LoadReport, from_s: usize, length_s: usize) -> Result<f64> {
-    report
-        .lost_percent(from_s..from_s + length_s)
-        .context("no work was sent")
+    report.lost_percent(from_s..from_s + length_s).context("no work was sent")
 }
 
 async fn idle() -> Result<()> {
@@ -157,10 +149,7 @@ async fn idle() -> Result<()> {
 }
 
 async fn cpu_s(node: &NodeProcess) -> Result<f64> {
-    let tasks = std::fs::read_dir(format!(
-        "/proc/{}/task",
-        node.id().await.context("no node")?
-    ))?;
+    let tasks = std::fs::read_dir(format!("/proc/{}/task", node.id().await.context("no node")?))?;
     let nanoseconds = tasks.flatten().filter_map(|task| {
         let text = std::fs::read_to_string(task.path().join("schedstat")).ok()?;
         text.split(' ').next()?.parse::<f64>().ok()
@@ -174,20 +163,12 @@ async fn cost() -> Result<()> {
     let pool = Pool::start(options(1_000, 0)).await?;
     let bare = || raftpool_pow::bench::measure(Algorithm::V3, 1, Duration::from_secs(3));
     let before = bare();
-    let arguments = [
-        "--connections=800",
-        "--shares-per-second=160",
-        "--duration=3600",
-    ];
+    let arguments = ["--connections=800", "--shares-per-second=160", "--duration=3600"];
     let load = Loadgen::start(&[pool.stratum()], MINERS[0], &arguments)?;
     sleep(Duration::from_secs(3)).await;
     let hashes = || pool.node.metric("raftpool_stratum_hash_seconds_count");
     let hashing_s = || pool.node.metric("raftpool_stratum_hash_seconds_sum");
-    let (cpu, hashed, took_s) = (
-        cpu_s(&pool.node).await?,
-        hashes().await?,
-        hashing_s().await?,
-    );
+    let (cpu, hashed, took_s) = (cpu_s(&pool.node).await?, hashes().await?, hashing_s().await?);
     sleep(SPAN).await;
     let hashed = hashes().await? - hashed;
     let share_ms = 1e3 * (cpu_s(&pool.node).await? - cpu) / hashed;
@@ -207,25 +188,25 @@ async fn crowd(workers: usize, hashrate: u64, interval_max_ms: &str) -> Result<(
     let longest = ("RAFTPOOL__STRATUM__SHARE_INTERVAL_MAX_MS", interval_max_ms);
     let stratum = restart(&pool.node, &[COST_ONLY, longest]).await?;
     let api = pool.node.addresses().context("its addresses")?.api;
-    Visitor::register(api, NAME).await?;
+    TestBrowser::register(api, NAME).await?;
     let started = Instant::now();
     let load = start_workers(&[stratum], workers, hashrate)?;
-    // Without regulation the node turns most of them away.
+    // Without share interval regulation, the node rejects most workers, so a timeout is expected.
     let _ = wait::until("all are there", Duration::from_secs(40), || async {
         sleep(Duration::from_millis(500)).await;
-        let there = pool.node.metric("raftpool_stratum_workers").await?;
-        Ok((there >= workers as f64).then_some(()))
+        let connected = pool.node.metric("raftpool_stratum_workers").await?;
+        Ok((connected >= workers as f64).then_some(()))
     })
     .await;
     let arrived_s = usize::try_from(started.elapsed().as_secs())?;
     sleep(Duration::from_secs((SETTLING_S + MEASURED_S) as u64)).await;
     let state = load_of(&pool.node).await?;
-    let people = people_beside_storm(api).await?;
+    let logins = logins_during_flood(api).await?;
     let percent = lost(&load.stop().await?, arrived_s + SETTLING_S, MEASURED_S)?;
     println!(
         "| work lost, {workers} workers of about {hashrate} H/s, `share_interval_max_ms = \
          {interval_max_ms}` | {percent:.3} % (arrival {arrived_s} s; {state}) |\n\
-         | logins beside that load and a storm of wrong ones | {people} |"
+         | logins beside that load and a storm of wrong ones | {logins} |"
     );
     Ok(())
 }
@@ -237,16 +218,14 @@ async fn failover(workers: usize) -> Result<()> {
     for member in pool.members() {
         nodes.push(restart(&member.process, &[COST_ONLY]).await?);
     }
-    pool.network
-        .control("produce_blocks", json!({"count": 1}))
-        .await?;
+    pool.network.control("produce_blocks", json!({"count": 1})).await?;
     pool.wait_healthy(DEADLINE).await?;
     let term = async || {
         let status = pool.health().await?.status;
         status["term"].as_u64().context("a term")
     };
     let (started, first_term) = (Instant::now(), term().await?);
-    let load = start_workers(&nodes, workers, FITTING_HASHRATE)?;
+    let load = start_workers(&nodes, workers, BASE_HASHRATE)?;
     sleep_until(started + Duration::from_secs(BEFORE_S as u64)).await;
     let leader = pool.member(pool.leader().await?)?;
     let before = load_of(&leader.process).await?;
@@ -255,11 +234,11 @@ async fn failover(workers: usize) -> Result<()> {
     sleep(Duration::from_secs(62)).await;
     let after = load_of(&pool.member(leader.id % 3 + 1)?.process).await?;
     let percent = lost(&load.stop().await?, killed_s, 60)?;
-    let needless = term().await? - first_term - 1;
+    let extra_elections = term().await? - first_term - 1;
     println!(
         "| work lost in the minute after the leader of three loaded nodes is killed | {percent:.3} % \
          (the leader: {before}; its workers' next node: {after}) |\n\
-         | other elections during that run | {needless} |"
+         | other elections during that run | {extra_elections} |"
     );
     Ok(())
 }

@@ -1,4 +1,4 @@
-//! What an operator does after a restore, step by step.
+//! The steps that an operator follows after a restore.
 
 use super::*;
 
@@ -9,7 +9,8 @@ impl<N: Network> Pool<N> {
             reason: "restored".into(),
         }));
         self.pause(true, true);
-        // Only the funding can expose a wallet of outputs that was restored from too recent a height.
+        // For an output-based wallet, only the funding record can reveal a restore from too recent
+        // a height.
         let has_funding = self.view(|view| view.wallet_history()).funding.is_some();
         if self.below(3) == 0 && (has_funding || self.params.id.is_default()) {
             self.situations.insert("an incomplete wallet");
@@ -41,7 +42,8 @@ impl<N: Network> Pool<N> {
         }
     }
 
-    /// Repeats `payout reconcile` until nothing blocks it. What waiting does not cure is the wallet's.
+    /// Repeats `payout reconcile` until it succeeds. If waiting does not help, the wallet is
+    /// restored in full.
     async fn reconcile(&mut self) {
         let mut last = None;
         for attempt in 0..8 {
@@ -68,7 +70,7 @@ impl<N: Network> Pool<N> {
         panic!("reconciliation stays blocked: {last:#?}");
     }
 
-    /// The operator consults the logs only about what the preview marks.
+    /// The operator consults the logs only for transfers that the preview marks as uncertain.
     fn look_up_payees(&mut self, preview: &Reconciliation) -> Statements {
         let (mut statements, mut is_needed) = (Statements::default(), false);
         for transaction in self.network.transactions() {
@@ -79,9 +81,7 @@ impl<N: Network> Pool<N> {
             let marked = Vec::from_iter(preview.uncertain.iter().filter(|it| it.tx_hash == hash));
             let is_unknown = spend.payees.is_empty() && marked.is_empty();
             for (address, amount_atomic) in transaction.transfers {
-                let mark = marked
-                    .iter()
-                    .find(|it| it.shown.amount_atomic == amount_atomic);
+                let mark = marked.iter().find(|it| it.entry.amount_atomic == amount_atomic);
                 let situation = match mark.map(|it| it.guess.as_ref()) {
                     None if !is_unknown => continue,
                     None => "unknown payees",
@@ -91,10 +91,7 @@ impl<N: Network> Pool<N> {
                 };
                 self.situations.insert(situation);
                 is_needed |= situation != "a right guess";
-                let paid = PaidTo {
-                    address,
-                    amount_atomic,
-                };
+                let paid = PaidTo { address, amount_atomic };
                 statements.paid.push((hex::encode(hash), paid));
             }
         }
@@ -104,17 +101,14 @@ impl<N: Network> Pool<N> {
         }
     }
 
-    /// False if an unsigned payout had to be cancelled first, as the rejection tells the operator.
+    /// Records the reconciliation. Returns `false` if it was rejected and an unsigned payout had to
+    /// be cancelled first, as the rejection instructs.
     fn record(&mut self, found: Reconciliation) -> bool {
         assert!(found.payee_problems.is_empty(), "{found:#?}");
         for spend in found.spends.into_iter().map(Some).chain([None]) {
             if let Some(spend) = &spend {
                 self.situations.insert("a lost payout");
-                if spend
-                    .payees
-                    .iter()
-                    .any(|it| it.address == self.addresses[0])
-                {
+                if spend.payees.iter().any(|it| it.address == self.addresses[0]) {
                     self.situations.insert("a lost payment to the operator");
                 }
             }
@@ -176,8 +170,10 @@ impl<N: Network> Pool<N> {
         }
     }
 
-    /// A transaction of the lost cluster may execute after the reconciliation, which pauses payouts
-    /// again. The last block makes a payout due, which is when the pool notices that.
+    /// Runs until all balances are paid.
+    ///
+    /// A transaction from the lost cluster may execute after the reconciliation, which pauses
+    /// payouts again. The pool only detects this when a payout is due, so one last block is added.
     pub(super) async fn pay_everybody(&mut self) {
         self.network.mine(STABLE_BLOCKS);
         self.find_block(self.addresses[0].clone(), self.coins(1));
@@ -188,8 +184,7 @@ impl<N: Network> Pool<N> {
             self.time.0.fetch_add(1_000, Relaxed);
             self.work(12).await;
             if self.view(|view| view.payouts_paused()).is_some() {
-                self.situations
-                    .insert("an execution after the reconciliation");
+                self.situations.insert("an execution after the reconciliation");
                 self.reconcile().await;
                 self.pause(false, false);
             }

@@ -1,4 +1,4 @@
-//! The operator's commands: `raftpool cluster ...`, as a person would type them.
+//! Runs the operator's `raftpool cluster` commands through the CLI.
 
 use std::process::{Output, Stdio};
 use std::time::{Duration, Instant};
@@ -7,33 +7,32 @@ use anyhow::{Context, Result, bail, ensure};
 use serde_json::Value;
 
 use super::{ClusterPool, Member};
-use crate::command::holds;
+use crate::command::ensure_contains;
 use crate::processes::{DEADLINE, executable, strings};
 use crate::wait;
 
-/// Longest time one command may take: a change waits for the cluster, but not for ever.
+/// Timeout of one command. Membership changes wait for the cluster, but only for a bounded time.
 const COMMAND_TIMEOUT: Duration = Duration::from_secs(30);
-/// Longest time a command is repeated through all nodes.
-const INSIST_DEADLINE: Duration = Duration::from_secs(90);
+/// Maximum time for which a command is retried across all nodes.
+const RETRY_DEADLINE: Duration = Duration::from_secs(90);
 
-/// What `raftpool cluster status` says.
+/// The output of `raftpool cluster status`.
 #[derive(Debug, Clone)]
 pub struct Health {
-    /// Whether all is well.
     pub is_healthy: bool,
-    /// The whole answer.
+    /// The full JSON output.
     pub status: Value,
 }
 
 impl Health {
-    /// The ids of the voters.
+    /// Returns the ids of the voters.
     pub fn voters(&self) -> Vec<u64> {
         let nodes = self.status["nodes"].as_array().into_iter().flatten();
         let voters = nodes.filter(|node| node["is_voter"] == Value::Bool(true));
         voters.filter_map(|node| node["id"].as_u64()).collect()
     }
 
-    /// The ids of all members.
+    /// Returns the ids of all members.
     pub fn ids(&self) -> Vec<u64> {
         let nodes = self.status["nodes"].as_array().into_iter().flatten();
         nodes.filter_map(|node| node["id"].as_u64()).collect()
@@ -41,57 +40,49 @@ impl Health {
 }
 
 impl ClusterPool {
-    pub(super) async fn make_authority(&self) -> Result<()> {
+    pub(super) async fn create_ca(&self) -> Result<()> {
         let directory = self.root().join("authority").display().to_string();
-        succeed(&["cluster", "ca", "init", &directory]).await
+        run_checked(&["cluster", "ca", "init", &directory]).await
     }
 
-    pub(super) async fn issue(&self, member: &Member) -> Result<()> {
+    pub(super) async fn issue_certificate(&self, member: &Member) -> Result<()> {
         let authority = self.root().join("authority").display().to_string();
         let (id, out) = (member.id.to_string(), member.certificates());
         let out = out.display().to_string();
         let mut arguments = vec!["cluster", "issue", &id, "--ca", &authority, "--out", &out];
-        arguments.extend(
-            self.options
-                .renews_certificates
-                .then_some("--with-authority"),
-        );
-        succeed(&arguments).await
+        arguments.extend(self.options.renews_certificates.then_some("--with-authority"));
+        run_checked(&arguments).await
     }
 
-    /// Has one node found the cluster. Only this one is asked: two founders were two clusters.
-    pub(super) async fn found(&self, founder: &Member) -> Result<()> {
-        let output = self.command_through(founder, &["init"], &[]).await?;
-        let complaint = String::from_utf8_lossy(&output.stderr);
-        ensure!(output.status.success(), "cluster init: {complaint}");
+    /// Bootstraps the cluster on one node. Never retried on another node, which would create a
+    /// second cluster.
+    pub(super) async fn bootstrap(&self, first_node: &Member) -> Result<()> {
+        let output = self.run_command_on(first_node, &["init"], &[]).await?;
+        let last_error = String::from_utf8_lossy(&output.stderr);
+        ensure!(output.status.success(), "cluster init: {last_error}");
         Ok(())
     }
 
-    /// Runs `raftpool cluster COMMAND CONFIG ARGUMENTS` through one running node after another
-    /// until it succeeds. All these commands may be repeated.
-    ///
-    /// # Errors
-    /// At the deadline, with the last complaint.
-    pub async fn insist(&self, command: &[&str], arguments: &[&str]) -> Result<()> {
-        let (started, mut complaint) = (Instant::now(), "no node runs".to_owned());
-        while started.elapsed() < INSIST_DEADLINE {
+    /// Runs `raftpool cluster COMMAND CONFIG ARGUMENTS` on each running node in turn until it
+    /// succeeds or the deadline passes. All of these commands are idempotent.
+    pub async fn retry_command(&self, command: &[&str], arguments: &[&str]) -> Result<()> {
+        let (started, mut last_error) = (Instant::now(), "no node runs".to_owned());
+        while started.elapsed() < RETRY_DEADLINE {
             for member in self.running().await {
-                match self.command_through(&member, command, arguments).await {
+                match self.run_command_on(&member, command, arguments).await {
                     Ok(output) if output.status.success() => return Ok(()),
-                    Ok(output) => complaint = String::from_utf8_lossy(&output.stderr).into(),
-                    Err(error) => complaint = format!("{error:#}"),
+                    Ok(output) => last_error = String::from_utf8_lossy(&output.stderr).into(),
+                    Err(error) => last_error = format!("{error:#}"),
                 }
             }
             tokio::time::sleep(Duration::from_millis(100)).await;
         }
-        bail!("cluster {command:?} {arguments:?}: not within {INSIST_DEADLINE:?}: {complaint}")
+        bail!("cluster {command:?} {arguments:?}: not within {RETRY_DEADLINE:?}: {last_error}")
     }
 
-    /// Runs `raftpool cluster COMMAND CONFIG ARGUMENTS` through one node, once.
-    ///
-    /// # Errors
-    /// When the command does not end in time.
-    pub async fn command_through(
+    /// Runs `raftpool cluster COMMAND CONFIG ARGUMENTS` once on one node. Does not check the exit
+    /// status.
+    pub async fn run_command_on(
         &self,
         member: &Member,
         command: &[&str],
@@ -105,59 +96,51 @@ impl ClusterPool {
         run(&all).await
     }
 
-    /// The cluster's health, as the first running member that answers sees it.
-    ///
-    /// # Errors
-    /// When none answers.
+    /// Returns the cluster's health as reported by the first member that responds.
     pub async fn health(&self) -> Result<Health> {
-        let mut complaint = "no node runs".to_owned();
+        let mut last_error = "no node runs".to_owned();
         for member in self.running().await {
-            let asked = self.command_through(&member, &["status"], &["--output", "json"]);
-            let output = asked.await?;
+            let command = self.run_command_on(&member, &["status"], &["--output", "json"]);
+            let output = command.await?;
             let code = output.status.code();
             match serde_json::from_slice::<Value>(&output.stdout) {
-                // It waits to be added, or was removed.
+                // The node is waiting to be added, or was removed.
                 Ok(status) if status["is_member"] == Value::Bool(false) => {
-                    complaint = format!("node {} is no member", member.id);
+                    last_error = format!("node {} is no member", member.id);
                 }
                 Ok(status) => {
-                    let words = ["healthy", "degraded", "no_quorum"];
-                    let told = code.and_then(|code| words.get(usize::try_from(code).ok()?));
+                    let health_names = ["healthy", "degraded", "no_quorum"];
+                    let expected =
+                        code.and_then(|code| health_names.get(usize::try_from(code).ok()?));
                     ensure!(
-                        told.is_some_and(|word| status["health"] == **word),
+                        expected.is_some_and(|name| status["health"] == **name),
                         "exit code {code:?} does not fit to {status}"
                     );
                     let is_healthy = code == Some(0);
                     return Ok(Health { is_healthy, status });
                 }
-                Err(_) => complaint = String::from_utf8_lossy(&output.stderr).into(),
+                Err(_) => last_error = String::from_utf8_lossy(&output.stderr).into(),
             }
         }
-        bail!("nobody tells the cluster's status: {complaint}")
+        bail!("nobody tells the cluster's status: {last_error}")
     }
 
-    /// Waits until the books of all nodes verify, with the same digest at the same index.
-    ///
-    /// # Errors
-    /// At the deadline, with what they said last.
-    pub async fn wait_same_books(&self) -> Result<()> {
+    /// Waits until the ledgers of all nodes verify with the same digest at the same index.
+    pub async fn wait_for_same_ledger(&self) -> Result<()> {
         wait::until("all nodes have the same books", DEADLINE, || async {
-            let mut books = Vec::new();
+            let mut reports = Vec::new();
             for member in self.members() {
-                books.push(member.process.tell(&["ledger", "verify"], &[])?);
+                reports.push(member.process.run_cli(&["ledger", "verify"], &[])?);
             }
-            ensure!(books.iter().all(|each| *each == books[0]), "{books:?}");
-            holds(&books[0], "every invariant holds")?;
+            ensure!(reports.iter().all(|each| *each == reports[0]), "{reports:?}");
+            ensure_contains(&reports[0], "every invariant holds")?;
             Ok(Some(()))
         })
         .await
     }
 
-    /// Waits until the cluster says that all is well, and returns what it says. Blocks that a node took
-    /// with it when it died are acknowledged on the way.
-    ///
-    /// # Errors
-    /// At the deadline, with what it said last.
+    /// Waits until the cluster is healthy, and returns its status. Acknowledges any stray blocks
+    /// caused by killed nodes.
     pub async fn wait_healthy(&self, deadline: Duration) -> Result<Health> {
         wait::until("the cluster is healthy", deadline, || async {
             let health = self.health().await?;
@@ -167,16 +150,18 @@ impl ClusterPool {
             }
             let problems = health.status["problems"].to_string();
             if problems.contains("stray_blocks") {
-                self.acknowledge_blocks_of_the_dead().await?;
+                self.acknowledge_stray_blocks().await?;
             }
-            // The error is what the time-out shows.
+            // The timeout error includes this status.
             bail!("{}", health.status)
         })
         .await
     }
 
+    /// Checks that every serving node has published its listeners.
+    ///
     /// A status can be a second old and predate a restart, and a node reports that it serves miners
-    /// before it writes their listeners to its addresses file.
+    /// before it writes the listeners to its addresses file.
     async fn check_listeners(&self, health: &Health) -> Result<()> {
         for member in self.running().await {
             let mut nodes = health.status["nodes"].as_array().into_iter().flatten();
@@ -194,7 +179,7 @@ impl ClusterPool {
     }
 }
 
-async fn succeed(arguments: &[&str]) -> Result<()> {
+async fn run_checked(arguments: &[&str]) -> Result<()> {
     let output = run(arguments).await?;
     ensure!(
         output.status.success(),

@@ -1,4 +1,4 @@
-//! One node of a cluster: its process, its files, its disk, and the proxy in front of it.
+//! One node of a cluster: its process, files, disk and proxy.
 
 use std::io::ErrorKind;
 use std::net::SocketAddr;
@@ -12,31 +12,27 @@ use crate::configuration::{self, MemberSettings};
 use crate::devnet::SimulatedNetwork;
 use crate::disk::LimitedDisk;
 use crate::node::NodeProcess;
-use crate::proxy::{Front, Ways, source_address};
+use crate::proxy::{Links, NodeProxy, source_address};
 use crate::switches::CLOCK_FILE_VARIABLE;
 
-/// Names a file in which a test orders faults of the disk.
+/// Environment variable with the path of the file that corrupts the ledger.
 const FAULT_FILE_VARIABLE: &str = "RAFTPOOL_TEST_FAULT_FILE";
-/// Names the file, of all nodes, with a step of a payout at which one of them ends or stops.
+/// Environment variable with the path of the shared file that names a payout step at which to abort.
 const CRASH_FILE_VARIABLE: &str = "RAFTPOOL_TEST_CRASH_FILE";
-/// Names what a node does wrong on purpose.
-const SABOTAGE_VARIABLE: &str = "RAFTPOOL_TEST_SABOTAGE";
 
-/// The port that the others use on a host of its own.
+/// Peer port of a node on its own host.
 const PEER_PORT: u16 = 5_078;
-/// Name of a member's own copy of the program.
+/// File name of a member's own copy of the binary.
 const PROGRAM: &str = "raftpool";
 
 /// A node of a cluster, running or not.
 pub struct Member {
-    /// Its id.
     pub id: u64,
-    /// Its process.
     pub process: NodeProcess,
     address: SocketAddr,
-    /// What stands before it; nothing when it is plain.
-    front: Option<Front>,
-    /// The disk it keeps its data on, when that is one that can be full.
+    /// The proxy in front of the node; `None` in a cluster without proxies.
+    pub proxy: Option<NodeProxy>,
+    /// The node's data disk, if it is size-limited.
     pub disk: Option<LimitedDisk>,
     directory: PathBuf,
 }
@@ -46,7 +42,7 @@ impl Member {
         id: u64,
         root: &Path,
         options: &ClusterOptions,
-        ways: &Ways,
+        links: &Links,
         has_limited_disk: bool,
     ) -> Result<Self> {
         let directory = root.join(format!("node-{id}"));
@@ -61,16 +57,13 @@ impl Member {
             environment.push((FAULT_FILE_VARIABLE.to_owned(), fault_file));
         }
         if options.has_crash_file {
-            let crash_file = super::crash::file_in(root).display().to_string();
+            let crash_file = super::crash::crash_file(root).display().to_string();
             environment.push((CRASH_FILE_VARIABLE.to_owned(), crash_file));
         }
         if options.has_clock_file {
-            let [shared, own] = [root, &directory].map(super::clock::file_in);
+            let [shared, own] = [root, &directory].map(super::clock::clock_file);
             let files = format!("{}:{}", shared.display(), own.display());
             environment.push((CLOCK_FILE_VARIABLE.to_owned(), files));
-        }
-        if let Some(sabotage) = options.sabotage {
-            environment.push((SABOTAGE_VARIABLE.to_owned(), sabotage.to_owned()));
         }
         let mut process = NodeProcess::new(&format!("node-{id}"), &directory, environment)?;
         let host = options.hosts.as_ref().map(|hosts| hosts.host(id));
@@ -82,26 +75,26 @@ impl Member {
             std::fs::copy(program, &copy).context("copy the program")?;
             process = process.with_program(copy);
         }
-        let front = match options.is_plain {
+        let proxy = match options.is_plain {
             true => None,
             false => {
                 let backend = backend(process.addresses_file());
-                Some(Front::open(ways.clone(), id, backend).await?)
+                Some(NodeProxy::open(links.clone(), id, backend).await?)
             }
         };
         let process = Self {
             id,
-            address: match (&front, &host) {
-                (Some(front), _) => front.address(),
+            address: match (&proxy, &host) {
+                (Some(proxy), _) => proxy.address(),
                 (None, Some(host)) => (host.ip, PEER_PORT).into(),
                 (None, None) => free_address()?,
             },
-            front,
+            proxy,
             process,
             disk,
             directory,
         };
-        process.order_faults("")?;
+        process.set_faults("")?;
         Ok(process)
     }
 
@@ -109,13 +102,13 @@ impl Member {
         &self,
         options: &ClusterOptions,
         network: &SimulatedNetwork,
-        fronts: &[SocketAddr],
+        peer_addresses: &[SocketAddr],
     ) -> Result<()> {
-        let others = fronts.iter().copied();
+        let others = peer_addresses.iter().copied();
         let settings = MemberSettings {
             node_id: self.id,
             data_directory: "disk/data".into(),
-            listen: match &self.front {
+            listen: match &self.proxy {
                 Some(_) => SocketAddr::from(([127, 0, 0, 1], 0)),
                 None => self.address,
             },
@@ -125,7 +118,7 @@ impl Member {
                 None => source_address(self.id),
             },
             hosts: options.hosts.clone(),
-            peers: others.filter(|front| *front != self.address()).collect(),
+            peers: others.filter(|proxy| *proxy != self.address()).collect(),
             heartbeat_ms: options.heartbeat_ms,
             election_timeout_ms: options.election_timeout_ms,
             snapshot_entries: options.snapshot_entries,
@@ -136,47 +129,41 @@ impl Member {
         std::fs::write(self.process.config_file(), text).context("write a node's configuration")
     }
 
-    /// Where the others find it.
+    /// Returns the address at which peers reach the node.
     pub fn address(&self) -> SocketAddr {
         self.address
     }
 
-    /// The socket for operators.
+    /// Returns the path of the admin socket.
     pub fn admin_socket(&self) -> PathBuf {
         self.data_directory().join("admin.sock")
     }
 
-    /// The program it runs at its next start, when the cluster was made with one.
+    /// Returns the binary used at the next start, if the cluster was created with a custom one.
     pub fn program(&self) -> PathBuf {
         self.directory.join(PROGRAM)
     }
 
-    /// Where its configuration is, and all else that is its own.
+    /// Returns the directory with the node's configuration and other files.
     pub fn directory(&self) -> &Path {
         &self.directory
     }
 
-    /// Where its certificates are.
+    /// Returns the certificate directory.
     pub fn certificates(&self) -> PathBuf {
         self.directory.join("certificates")
     }
 
-    /// Makes its disk misbehave from now on, in the words of the fault file; nothing mends it.
-    ///
-    /// # Errors
-    /// When the file cannot be written.
-    pub fn order_faults(&self, lines: &str) -> Result<()> {
+    /// Replaces the contents of the node's fault file. An empty string clears all faults.
+    pub fn set_faults(&self, lines: &str) -> Result<()> {
         let file = self.directory.join("faults");
         let new = file.with_extension("new");
         std::fs::write(&new, lines).context("write the fault file")?;
-        // Renamed into place, so that the node never reads half of it.
+        // Rename into place, so that the node never reads a partial file.
         std::fs::rename(&new, &file).context("place the fault file")
     }
 
-    /// Destroys all data of the node, which must not run.
-    ///
-    /// # Errors
-    /// When it cannot be removed.
+    /// Deletes all data of the node, which must be stopped.
     pub fn wipe(&self) -> Result<()> {
         match std::fs::remove_dir_all(self.data_directory()) {
             Err(error) if error.kind() != ErrorKind::NotFound => {
@@ -186,11 +173,7 @@ impl Member {
         }
     }
 
-    pub(super) fn strangers(&self) -> u64 {
-        self.front.as_ref().map_or(0, Front::strangers)
-    }
-
-    /// Copies what lies on a disk that goes away with the test.
+    /// Copies the data off the size-limited disk, which is unmounted when the test ends.
     pub(super) fn save_files(&self) {
         if self.disk.is_none() {
             return;
@@ -201,19 +184,16 @@ impl Member {
         }
     }
 
-    /// Where it keeps its data.
     pub fn data_directory(&self) -> PathBuf {
         self.directory.join("disk").join("data")
     }
 }
 
-/// A loopback address for a server that must be told where to listen, or must come back there.
+/// Reserves a loopback address for a server that needs an explicit port, or must restart on the
+/// same one.
 ///
-/// The port stays reserved until this process ends: Linux assigns a bound port to nobody else, but
-/// lets a server with `SO_REUSEADDR` listen on it.
-///
-/// # Errors
-/// When there is none.
+/// The port stays reserved until this process exits: Linux never assigns a bound port to another
+/// socket, but lets a server with `SO_REUSEADDR` listen on it.
 pub fn free_address() -> Result<SocketAddr> {
     let socket = tokio::net::TcpSocket::new_v4()?;
     socket.set_reuseaddr(true)?;
@@ -223,15 +203,12 @@ pub fn free_address() -> Result<SocketAddr> {
     address
 }
 
-/// The node's own listener, which it has anew with each start.
+/// Returns a lookup for the node's peer listener, whose address changes with each start.
 fn backend(addresses_file: PathBuf) -> crate::proxy::Backend {
     Arc::new(move || crate::node::addresses_in(&addresses_file)?.peer)
 }
 
-/// Copies a directory with all files and directories in it.
-///
-/// # Errors
-/// When something cannot be read or written.
+/// Copies a directory recursively.
 pub fn copy_all(from: &Path, to: &Path) -> std::io::Result<()> {
     std::fs::create_dir_all(to)?;
     for entry in std::fs::read_dir(from)? {

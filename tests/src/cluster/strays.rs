@@ -1,20 +1,21 @@
-//! Blocks that are in the chain and not in the books, because their node died in between.
+//! Handles blocks that are on the chain but not in the ledger, because their node was killed before
+//! recording them.
 //!
-//! A block goes to the daemons before it is stored. The alarm about it lasts until an operator has
-//! looked, so whoever kills nodes has to look as well.
+//! A block is submitted to the daemons before it is stored. The resulting alarm stays until an
+//! operator acknowledges the block, so tests that kill nodes must do the same.
 
 use anyhow::{Context, Result, ensure};
 
 use super::ClusterPool;
 
-/// What each process of a node logs once, at its start.
+/// A message that each node process logs exactly once, at startup.
 const STARTED: &str = "serving the admin socket";
 
 impl ClusterPool {
-    /// Acknowledges the stray blocks, and fails at one that no death explains.
-    pub(super) async fn acknowledge_blocks_of_the_dead(&self) -> Result<()> {
+    /// Acknowledges all stray blocks. Fails if one is not explained by a killed node.
+    pub(super) async fn acknowledge_stray_blocks(&self) -> Result<()> {
         let leader = self.member(self.leader().await?)?;
-        let strays = leader.process.tell_json(&["block", "list-stray"], &[])?;
+        let strays = leader.process.run_cli_json(&["block", "list-stray"], &[])?;
         let blocks = strays["blocks"].as_array().context("no blocks")?.iter();
         for block in blocks.filter(|block| block["acknowledged_by"].is_null()) {
             let hash = block["hash"].as_str().context("no hash")?;
@@ -24,14 +25,14 @@ impl ClusterPool {
                     !log.contains(&format!("block recorded block={hash}")),
                     "node {id} has recorded {hash}, and it is stray"
                 );
-                let (_, present) = log.rsplit_once(STARTED).context("no start is logged")?;
+                let (_, current_log) = log.rsplit_once(STARTED).context("no start is logged")?;
                 ensure!(
-                    !present.contains(&format!("block found block={hash}")),
+                    !current_log.contains(&format!("block found block={hash}")),
                     "node {id} has found {hash}, lives, and does not record it"
                 );
             }
-            let words = [hash, "--reason", "its node died before it was stored"];
-            leader.process.tell(&["block", "acknowledge"], &words)?;
+            let args = [hash, "--reason", "its node died before it was stored"];
+            leader.process.run_cli(&["block", "acknowledge"], &args)?;
         }
         Ok(())
     }

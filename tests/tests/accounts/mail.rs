@@ -1,10 +1,10 @@
-//! A mail server that others wrote (aiosmtpd), on loopback, with STARTTLS and a log-in.
+//! A third-party mail server (aiosmtpd) on loopback, with STARTTLS and authentication.
 
 use std::process::Stdio;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
-use raftpool_tests::account::Visitor;
+use raftpool_tests::account::TestBrowser;
 use raftpool_tests::processes::DEADLINE;
 use serde_json::{Value, json};
 use tempfile::TempDir;
@@ -12,22 +12,20 @@ use tokio::io::{AsyncBufReadExt, BufReader, Lines};
 use tokio::process::{Child, ChildStdout, Command};
 use tokio::time::timeout;
 
-use super::scene::text;
+use super::fixture::text;
 
-const SCRIPT: &str = concat!(
-    env!("CARGO_MANIFEST_DIR"),
-    "/../node/notify/tests/notify/smtp_server.py"
-);
-/// The one password that the server takes.
+const SCRIPT: &str =
+    concat!(env!("CARGO_MANIFEST_DIR"), "/../node/notify/tests/notify/smtp_server.py");
+/// The only password that the server accepts.
 pub const RELAY_PASSWORD: &str = "relay-password";
-/// An alarm is told when it has stood for a minute, and a new leader begins to count anew.
+/// An alarm is sent after it has been active for a minute, and a new leader restarts that timer.
 const MAIL_DEADLINE: Duration = Duration::from_secs(240);
 
 pub struct MailServer {
     _process: Child,
     lines: Lines<BufReader<ChildStdout>>,
     port: u16,
-    /// What has arrived and was not waited for yet.
+    /// Mails that have arrived but not yet been consumed.
     unread: Vec<Value>,
     pub directory: TempDir,
 }
@@ -51,16 +49,10 @@ impl MailServer {
         let mut lines = BufReader::new(process.stdout.take().context("no output")?).lines();
         let port = timeout(DEADLINE, lines.next_line()).await??;
         let port = port.context("the mail server has ended; `make test-tools` installs it")?;
-        Ok(Self {
-            _process: process,
-            lines,
-            port: port.parse()?,
-            unread: Vec::new(),
-            directory,
-        })
+        Ok(Self { _process: process, lines, port: port.parse()?, unread: Vec::new(), directory })
     }
 
-    /// What leads a node here, and nowhere else.
+    /// Returns configuration sections that send notifications only to this server.
     pub fn sections(&self) -> String {
         let (directory, port) = (self.directory.path().display(), self.port);
         format!(
@@ -77,7 +69,7 @@ password_file = "{directory}/password"
         )
     }
 
-    /// Without it, the server rejects every recipient as Exim does.
+    /// If relaying is not permitted, the server rejects every recipient, as Exim does.
     pub fn permit_relaying(&self, is_permitted: bool) -> Result<()> {
         let flag = self.directory.path().join("mail.crt.closed");
         match is_permitted {
@@ -86,31 +78,29 @@ password_file = "{directory}/password"
         }
     }
 
-    /// Waits for a mail to this receiver that has these words anywhere in it.
-    pub async fn mail(&mut self, to: &str, words: &str) -> Result<Value> {
+    /// Waits for a mail to `to` that contains `expected` anywhere.
+    pub async fn mail(&mut self, to: &str, expected: &str) -> Result<Value> {
         loop {
-            let is_it = |mail: &Value| mail["to"] == to && mail.to_string().contains(words);
-            if let Some(place) = self.unread.iter().position(is_it) {
-                return Ok(self.unread.remove(place));
+            let is_match = |mail: &Value| mail["to"] == to && mail.to_string().contains(expected);
+            if let Some(index) = self.unread.iter().position(is_match) {
+                return Ok(self.unread.remove(index));
             }
             let line = timeout(MAIL_DEADLINE, self.lines.next_line()).await;
             let line =
-                line.with_context(|| format!("no `{words}` to {to} in {:#?}", self.unread))??;
-            self.unread.push(serde_json::from_str(
-                &line.context("the server has ended")?,
-            )?);
+                line.with_context(|| format!("no `{expected}` to {to} in {:#?}", self.unread))??;
+            self.unread.push(serde_json::from_str(&line.context("the server has ended")?)?);
         }
     }
 
-    /// Adds a mailbox to an account, and types the code that arrives there.
-    pub async fn confirm(&mut self, visitor: &mut Visitor, to: &str) -> Result<()> {
-        let added = visitor.send("POST", "/contacts", json!({"way": "mail", "to": to}));
+    /// Adds a mail contact to an account, and confirms it with the code that is sent to it.
+    pub async fn confirm(&mut self, browser: &mut TestBrowser, to: &str) -> Result<()> {
+        let added = browser.send("POST", "/contacts", json!({"way": "mail", "to": to}));
         let added = added.await?.expect(201)?;
         ensure!(added["sending"]["result"] == "sent", "{added}");
-        let letter = text(&self.mail(to, "").await?["text"])?;
-        let code = letter.split_whitespace().next().context("no code")?;
+        let body = text(&self.mail(to, "").await?["text"])?;
+        let code = body.split_whitespace().next().context("no code")?;
         let path = format!("/contacts/{}/confirmation", added["id"]);
-        let confirmed = visitor.send("PUT", &path, json!({"code": code})).await?;
+        let confirmed = browser.send("PUT", &path, json!({"code": code})).await?;
         confirmed.expect(204).map(drop)
     }
 }

@@ -1,7 +1,8 @@
-//! Has the previous release write a data directory, a backup and exports.
+//! Records a data directory, a backup and exports with the previous release.
 //!
-//! On the last day of a month, its node mines and pays both coins and completes a sale. It then works
-//! until that month is pruned. This takes several minutes, and needs Monero's daemon and wallet.
+//! On the last day of a month, the node mines and pays both coins and completes a sale. It then
+//! keeps mining until that month is pruned. This takes several minutes and needs Monero's daemon
+//! and wallet.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -15,30 +16,31 @@ use raftpool_ledger::Clock;
 use raftpool_monero_chain::COINBASE_LOCK_BLOCKS;
 use raftpool_monero_chain::regtest::{self, RegtestDaemon, RegtestWallet};
 use raftpool_monero_mining::miner::Miner;
-use raftpool_tests::account::Visitor;
+use raftpool_tests::account::TestBrowser;
 use raftpool_tests::credits::noon_ms;
 use raftpool_tests::devnet::SimulatedNetwork;
 use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::owner::Owner;
 use raftpool_tests::processes::{DEADLINE, MINERS, PoolOptions};
-use raftpool_tests::story::{
-    Through, atomic, find_block, hashing_options, is_quiet, mine_until, wait_for_current_template,
+use raftpool_tests::scenario::{
+    PoolView, atomic, find_block, hashing_options, is_all_paid, mine_until,
+    wait_for_current_template,
 };
 use raftpool_tests::switches::{CLOCK_FILE_VARIABLE, write_clock_file};
 use raftpool_tests::upgrade::Release;
 use raftpool_tests::{configuration, wait};
 use serde_json::{Value, json};
 
-use super::{COINS, STORAGE, export_name, pruned_coins, recorded, tar};
+use super::{COINS, STORAGE, export_name, pruned_coins, recording_path, tar};
 
 /// 31 January 2026.
 const FIRST_DAY: u64 = 20_484;
-/// The shortest period of full detail, in which only days with work count.
+/// The minimum retention period for detailed history. Only days with work count towards it.
 const HISTORY_DAYS: u64 = 100;
 /// A day counts only once later work has closed it.
 const WORK_DAYS: u64 = HISTORY_DAYS + 1;
-/// No share is a block at this difficulty.
+/// High enough that no share is a block.
 const UNREACHABLE_DIFFICULTY: u64 = 1_000_000_000_000;
 const EMAIL: &str = "seller@example.org";
 /// The limits allow one sale of 1 USD a day.
@@ -71,23 +73,17 @@ async fn write(name: &str, directory: &Path) -> Result<()> {
         std::fs::write(directory.join(file), export)?;
     }
     let verified = recorder.run(&["ledger", "verify"], &[])?;
-    std::fs::write(recorded(name, "txt"), verified)?;
-    std::fs::write(recorded(name, "json"), format!("{responses:#}\n"))?;
-    let mut arguments = vec![
-        "--create",
-        "--gzip",
-        "--sort=name",
-        "--owner=0",
-        "--group=0",
-    ];
+    std::fs::write(recording_path(name, "txt"), verified)?;
+    std::fs::write(recording_path(name, "json"), format!("{responses:#}\n"))?;
+    let mut arguments = vec!["--create", "--gzip", "--sort=name", "--owner=0", "--group=0"];
     // RocksDB never reads its own text logs.
     arguments.extend(["--exclude=LOG", "--exclude=LOG.old.*"]);
     arguments.extend(["data", "backups", "accounts.key"]);
     arguments.extend(exports.iter().map(String::as_str));
-    tar(&arguments, &recorded(name, "tar.gz"), directory)
+    tar(&arguments, &recording_path(name, "tar.gz"), directory)
 }
 
-/// The time of the processes that share this clock file.
+/// A clock that reads its offset from the clock file shared with the other processes.
 struct FileClock(PathBuf);
 
 impl Clock for FileClock {
@@ -100,7 +96,7 @@ impl Clock for FileClock {
 struct Recorder {
     binary: PathBuf,
     node: NodeProcess,
-    /// The same node, for Monero's API and miners.
+    /// A handle to the same node for Monero's API and stratum listener.
     monero: NodeProcess,
     network: SimulatedNetwork,
     daemon: RegtestDaemon,
@@ -118,10 +114,7 @@ impl Recorder {
         let generated = daemon.generate(regtest::BLOCKS_BEFORE_MINING, &others);
         generated.await?;
 
-        let options = PoolOptions {
-            has_accounts: true,
-            ..hashing_options()
-        };
+        let options = PoolOptions { has_accounts: true, ..hashing_options() };
         let clock = directory.join("clock");
         let offset_ms = noon_ms(FIRST_DAY).cast_signed() - now_ms().cast_signed();
         write_clock_file(&clock, offset_ms)?;
@@ -130,7 +123,7 @@ impl Recorder {
         let node = NodeProcess::new("node", directory, environment)?.with_program(binary.clone());
         let recorder = Self {
             binary,
-            monero: node.of_coin("monero")?,
+            monero: node.for_coin("monero")?,
             node,
             network,
             daemon,
@@ -153,7 +146,7 @@ impl Recorder {
         std::fs::write(directory.join("paypal-secret"), SECRET)?;
         let (addresses, password) = (&self.network.addresses, self.network.password_file());
         let settings = format!("[settings]\nhistory_days = {HISTORY_DAYS}\n{SETTINGS}");
-        let xelis = configuration::alone(options, addresses, password);
+        let xelis = configuration::standalone(options, addresses, password);
         let xelis = xelis.replace("[settings]", &settings);
         let text = format!(
             r#"{xelis}{STORAGE}interval_ms = 31536000000
@@ -209,11 +202,8 @@ payout_interval_ms = 200
         Ok(String::from_utf8(output.stdout)?)
     }
 
-    fn xelis(&self) -> Through<'_> {
-        Through {
-            network: &self.network,
-            node: &self.node,
-        }
+    fn xelis(&self) -> PoolView<'_> {
+        PoolView { network: &self.network, node: &self.node }
     }
 
     /// Pays two miners on chain and one through PayPal, and returns the address of the latter.
@@ -222,19 +212,15 @@ payout_interval_ms = 200
         let seller = self.register_seller().await?;
         let difficulty = hashing_options().network_difficulty;
         self.set_xelis_difficulty(difficulty).await?;
-        for (miner, worker) in [
-            (MINERS[1], "cellar"),
-            (&seller, "rig"),
-            (MINERS[1], "attic"),
-        ] {
+        for (miner, worker) in [(MINERS[1], "cellar"), (&seller, "rig"), (MINERS[1], "attic")] {
             self.mine_xelis_share(miner, worker).await?;
         }
         find_block(self.xelis()).await?;
-        // The price expires before the next day's sale.
+        // The price expires before the next day's sale would be due.
         let price = ["100", "--for", "1h", "--coin", "xelis"];
         self.run(&["price", "set"], &price)?;
-        let what = "a payout and a sale are complete";
-        mine_until(self.xelis(), what, "/api/v1/pool", |pool| {
+        let description = "a payout and a sale are complete";
+        mine_until(self.xelis(), description, "/api/v1/pool", |pool| {
             let is_sold = atomic(&pool["accounts"]["sold_atomic"]) > Some(0);
             (is_sold && is_paid(pool, 1)).then_some(())
         })
@@ -248,27 +234,21 @@ payout_interval_ms = 200
         let owner = Owner::with_work(stratum, 1).await?;
         let address = owner.address.as_str();
         let api = self.node.addresses().context("no API")?.api;
-        let mut visitor = Visitor::register(api, "miner").await?;
-        let group = visitor.send("POST", "/groups", json!({"name": "cellar"}));
+        let mut browser = TestBrowser::register(api, "miner").await?;
+        let group = browser.send("POST", "/groups", json!({"name": "cellar"}));
         group.await?.expect(201)?;
         let request = json!({"name": "miner", "purpose": "own", "address": address});
-        let challenge = visitor.send("POST", "/challenge", request).await?;
+        let challenge = browser.send("POST", "/challenge", request).await?;
         let challenge = challenge.expect(200)?;
         let text = challenge["text"].as_str().context("no challenge")?;
         let proof = json!({"text": text, "signature": owner.sign(text)?});
         let method = json!({"provider": "paypal", "email": EMAIL});
         for (endpoint, body) in [("ownership", proof), ("payout-method", method)] {
             let path = format!("/addresses/{address}/{endpoint}");
-            visitor.send("PUT", &path, body).await?.expect(204)?;
+            browser.send("PUT", &path, body).await?.expect(204)?;
         }
-        owner.sign_destination(&mut visitor).await?;
-        let options = [
-            address,
-            "--account",
-            EMAIL,
-            "--reason=known",
-            "--coin=xelis",
-        ];
+        owner.sign_destination(&mut browser).await?;
+        let options = [address, "--account", EMAIL, "--reason=known", "--coin=xelis"];
         self.run(&["gateway", "confirm-destination"], &options)?;
         Ok(owner.address)
     }
@@ -286,11 +266,12 @@ payout_interval_ms = 200
         let stratum = self.node.stratum().context("no listener")?;
         let mut miner = ScriptedMiner::connect(stratum, address, worker, "x").await?;
         miner.mine(miner.difficulty).await?;
-        ensure!(miner.accepted == 1, "{:?}", miner.refused);
+        ensure!(miner.accepted == 1, "{:?}", miner.rejected);
         Ok(())
     }
 
-    /// Two miners find a block each. The first is paid; the second is on hold, and keeps a balance.
+    /// Has two miners find a block each. The first is paid. The second is on hold and keeps its
+    /// balance.
     async fn pay_monero(&self) -> Result<()> {
         for number in [1, 2] {
             let height = self.wait_for_monero_job(1).await?;
@@ -328,11 +309,14 @@ payout_interval_ms = 200
     async fn mine_monero_share(&self, miner: u64) -> Result<()> {
         let stratum = self.monero.stratum().context("no listener")?;
         let login = format!("{}.rig", regtest::address(miner));
-        let mut miner = Miner::connect(stratum, &login, None).await?;
+        let mut miner = wait::until("the node admits Monero miners", DEADLINE, || async {
+            Ok(Some(Miner::connect(stratum, &login, None).await?))
+        })
+        .await?;
         Ok(miner.mine_share().await?)
     }
 
-    /// Mines a share of each coin on every day.
+    /// Mines one share of each coin per day until the first month is pruned.
     async fn work_until_pruned(&mut self) -> Result<()> {
         let restarted = self.daemon.restart_with_difficulty(UNREACHABLE_DIFFICULTY);
         restarted.await?;
@@ -355,7 +339,7 @@ payout_interval_ms = 200
     /// Moves the clock to a later day, and waits for the node's daily run.
     async fn advance_to(&self, day: u64) -> Result<()> {
         let time_ms = noon_ms(FIRST_DAY + day);
-        self.network.pass_to(time_ms).await?;
+        self.network.advance_time(time_ms).await?;
         wait::until("the node accepts the time", DEADLINE, || async {
             let pool = self.node.api("/api/v1/pool").await?;
             Ok((pool["node"]["now_ms"].as_u64() >= Some(time_ms)).then_some(()))
@@ -369,7 +353,7 @@ payout_interval_ms = 200
         wait_for_current_template(self.xelis()).await
     }
 
-    /// Leaves a block and a payout that are not archived, and a block that is still maturing.
+    /// Adds a block and a payout that are not archived, and a block that is still maturing.
     async fn leave_recent_history(&self) -> Result<()> {
         let payouts = self.node.api("/api/v1/pool").await?["totals"]["payouts"].as_u64();
         let payouts = payouts.context("no number of payouts")?;
@@ -380,12 +364,12 @@ payout_interval_ms = 200
             is_paid(pool, payouts + 1).then_some(())
         })
         .await?;
-        // Its rebates would otherwise be credited when a test opens the directory.
+        // Otherwise the day's rebates would be credited when a test opens the directory.
         self.advance_to(WORK_DAYS + 1).await?;
         find_block(self.xelis()).await.map(drop)
     }
 
-    /// The parts of API responses that time does not change, by path and JSON pointer.
+    /// Returns the time-independent parts of API responses, keyed by path and JSON pointer.
     async fn responses(&self, seller: &str) -> Result<Value> {
         let [paid, held] = [1, 2].map(regtest::address);
         let miners = [[MINERS[1], seller], [paid.as_str(), held.as_str()]];
@@ -420,10 +404,11 @@ payout_interval_ms = 200
     }
 }
 
-/// Whether every block is settled, nobody waits for a payment, and so many payouts are confirmed.
+/// Returns whether all blocks are settled, no payment is pending, and at least `payouts` payouts
+/// are confirmed.
 fn is_paid(pool: &Value, payouts: u64) -> bool {
     let is_empty = |account: &str| atomic(&pool["accounts"][account]) == Some(0);
-    is_quiet(pool) == Some(true)
+    is_all_paid(pool) == Some(true)
         && pool["totals"]["payouts"].as_u64() >= Some(payouts)
         && is_empty("selling_atomic")
         && is_empty("undistributed_atomic")

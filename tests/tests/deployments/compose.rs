@@ -1,29 +1,30 @@
-//! `docker/compose.yaml`: every service of the pool's own image, as the file describes it.
+//! Runs every service in `docker/compose.yaml` that uses the pool's image, configured as in that
+//! file.
 
 use std::collections::BTreeMap;
 use std::path::Path;
 
 use anyhow::{Context, Result, bail, ensure};
-use raftpool_tests::hosts::{Hosts, among};
+use raftpool_tests::hosts::{Hosts, in_namespace};
 use raftpool_tests::processes::DEADLINE;
 use raftpool_tests::wait;
 use serde_json::Value;
 use tokio::process::Child;
 
-use super::container::{Container, HOME, USER, serve_names, set_owner, with_logs};
+use super::container::{Container, HOME, USER, set_owner, start_dns_server, with_logs};
 use super::{get, items, read_yaml, repository, set_pace, text, wait_for_payout};
 
 const SERVICES: u8 = 8;
 
 #[test]
 fn the_compose_pool_mines_and_pays() -> Result<()> {
-    let own = "deployments::compose::the_compose_pool_mines_and_pays";
-    among(own, SERVICES, |hosts| {
-        with_logs(async move |directory| story(&hosts, directory).await)
+    let test_name = "deployments::compose::the_compose_pool_mines_and_pays";
+    in_namespace(test_name, SERVICES, |hosts| {
+        with_logs(async move |directory| scenario(&hosts, directory).await)
     })
 }
 
-async fn story(hosts: &Hosts, directory: &Path) -> Result<()> {
+async fn scenario(hosts: &Hosts, directory: &Path) -> Result<()> {
     let file = read_yaml("docker/compose.yaml")?.remove(0);
     let services = file["services"].as_object().context("services")?.iter();
     let services = services.filter(|(_, service)| service["image"] == "raftpool");
@@ -36,10 +37,11 @@ async fn story(hosts: &Hosts, directory: &Path) -> Result<()> {
         containers.insert(name.as_str(), container);
     }
     ensure!(containers.len() == usize::from(SERVICES), "{names:?}");
-    let _name_server = serve_names(hosts, directory, &names, "options ndots:0")?;
+    let _name_server = start_dns_server(hosts, directory, &names, "options ndots:0")?;
     let mut running = up(&file["services"], &containers).await?;
 
-    // Only the chain's pace is changed: a block for nearly every share, then quick confirmations.
+    // Only the chain's timing is changed: nearly every share is a block, then confirmations are
+    // fast.
     let control = format!("http://{}:18082", containers["devnet"].host.ip);
     set_pace(&control, 5_000, 1_000).await?;
     let node = containers["node-2"].host.ip;
@@ -55,12 +57,7 @@ async fn story(hosts: &Hosts, directory: &Path) -> Result<()> {
 
     let pool = get(&format!("http://{node}:8000/api/v1/pool")).await?;
     ensure!(items(&pool["node"]["payout_alarms"]).count() == 0, "{pool}");
-    let status = [
-        "raftpool",
-        "cluster",
-        "status",
-        "/etc/raftpool/raftpool.toml",
-    ];
+    let status = ["raftpool", "cluster", "status", "/etc/raftpool/raftpool.toml"];
     wait::until("the cluster is healthy", DEADLINE, || async {
         containers["node-1"].run(&status).await.map(Some)
     })
@@ -80,13 +77,9 @@ fn configure(
         let is_named = !source.starts_with('.');
         let source = if is_named { directory } else { &project }.join(source);
         if is_named && !source.exists() {
-            // A new volume takes the owner of the image's directory, where there is one.
+            // A new volume inherits the owner of the image's directory, if that exists.
             std::fs::create_dir(&source)?;
-            let (owner, mode) = if target == HOME {
-                (USER, 0o700)
-            } else {
-                (0, 0o755)
-            };
+            let (owner, mode) = if target == HOME { (USER, 0o700) } else { (0, 0o755) };
             set_owner(&source, owner, owner, mode)?;
         }
         container.mount(source, target, parts.get(2) == Some(&"ro"));
@@ -97,9 +90,7 @@ fn configure(
         container.mount(source, &format!("/run/secrets/{name}"), true);
     }
     for (name, value) in service["environment"].as_object().into_iter().flatten() {
-        container
-            .environment
-            .push((name.clone(), text(value)?.into()));
+        container.environment.push((name.clone(), text(value)?.into()));
     }
     if service["user"] == "0:0" {
         let added = items(&service["cap_add"]).filter_map(Value::as_str);
@@ -108,8 +99,8 @@ fn configure(
     Ok(())
 }
 
-/// Starts the services in the order of their dependencies; those that do not always restart are run to
-/// their end.
+/// Starts the services in dependency order. Services that are not restarted automatically run to
+/// completion.
 async fn up<'a>(
     services: &Value,
     containers: &BTreeMap<&'a str, Container>,
@@ -126,19 +117,19 @@ async fn up<'a>(
         };
         let name = waiting.remove(next);
         let service = &services[name];
-        let words_of = |key: &str, of_image: &[&'static str]| match service.get(key) {
+        let args_for = |key: &str, image_default: &[&'static str]| match service.get(key) {
             Some(list) => items(list).filter_map(Value::as_str).collect(),
-            None => of_image.to_vec(),
+            None => image_default.to_vec(),
         };
-        let words = [
-            words_of("entrypoint", &["raftpool"]),
-            words_of("command", &["run", "/etc/raftpool/raftpool.toml"]),
+        let args = [
+            args_for("entrypoint", &["raftpool"]),
+            args_for("command", &["run", "/etc/raftpool/raftpool.toml"]),
         ]
         .concat();
         if service["restart"] == "unless-stopped" {
-            running.insert(name, containers[name].spawn(&words)?);
+            running.insert(name, containers[name].spawn(&args)?);
         } else {
-            containers[name].run(&words).await?;
+            containers[name].run(&args).await?;
         }
     }
     Ok(running)

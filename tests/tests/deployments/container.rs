@@ -1,5 +1,5 @@
-//! A container of the image in `docker/Dockerfile`, without an engine: its own network, a read-only root
-//! with only the mounts that it is given, and the image's user.
+//! Emulates a container of the `docker/Dockerfile` image without a container engine: a separate
+//! network, a read-only root with only the given mounts, and the image's user.
 
 use std::fs::{self, File, Permissions};
 use std::net::IpAddr;
@@ -12,9 +12,9 @@ use raftpool_tests::hosts::{Host, Hosts, PROGRAM};
 use raftpool_tests::processes::{executable, tail};
 use tokio::process::{Child, Command};
 
-/// User and group of the image.
+/// The image's user ID and group ID.
 pub const USER: u32 = 10_001;
-/// The image's working directory, which belongs to that user.
+/// The image's working directory, owned by [`USER`].
 pub const HOME: &str = "/var/lib/raftpool";
 
 pub struct Container {
@@ -26,9 +26,10 @@ pub struct Container {
     log: PathBuf,
 }
 
-/// Starts the name server of all containers, which ends when the returned handle is dropped.
-/// `resolver_options` are the further lines that the engine writes into their `/etc/resolv.conf`.
-pub fn serve_names(
+/// Starts the DNS server for all containers. It is killed when the returned handle is dropped.
+///
+/// `resolver_options` are the extra lines that the engine would write to `/etc/resolv.conf`.
+pub fn start_dns_server(
     hosts: &Hosts,
     directory: &Path,
     names: &[(String, IpAddr)],
@@ -37,16 +38,9 @@ pub fn serve_names(
     let own = hosts.own_ip();
     let resolver = format!("nameserver {own}\n{resolver_options}\n");
     fs::write(directory.join("resolv.conf"), resolver)?;
-    let records = names
-        .iter()
-        .map(|(name, ip)| format!("--host-record={name},{ip}"));
+    let records = names.iter().map(|(name, ip)| format!("--host-record={name},{ip}"));
     Command::new("/usr/sbin/dnsmasq")
-        .args([
-            "--no-daemon",
-            "--conf-file=/dev/null",
-            "--no-hosts",
-            "--no-resolv",
-        ])
+        .args(["--no-daemon", "--conf-file=/dev/null", "--no-hosts", "--no-resolv"])
         .args(["--local=/#/", &format!("--listen-address={own}")])
         .args(records)
         .stderr(File::create(directory.join("dnsmasq.log"))?)
@@ -60,10 +54,10 @@ pub fn set_owner(path: &Path, user: u32, group: u32, mode: u32) -> Result<()> {
     Ok(fs::set_permissions(path, Permissions::from_mode(mode))?)
 }
 
-/// Runs a story with its files in a temporary directory; a failure includes the containers' logs.
-pub async fn with_logs(story: impl AsyncFnOnce(&Path) -> Result<()>) -> Result<()> {
+/// Runs a scenario in a temporary directory, and prints the containers' logs if it fails.
+pub async fn with_logs(scenario: impl AsyncFnOnce(&Path) -> Result<()>) -> Result<()> {
     let directory = tempfile::tempdir()?;
-    let result = story(directory.path()).await;
+    let result = scenario(directory.path()).await;
     if result.is_err() {
         for entry in fs::read_dir(directory.path())? {
             let path = entry?.path();
@@ -99,14 +93,12 @@ impl Container {
         self.mounts.push((option, source, target.to_owned()));
     }
 
-    /// Starts a process, which ends when the returned handle is dropped.
-    pub fn spawn(&self, words: &[&str]) -> Result<Child> {
+    /// Starts a process that is killed when the returned handle is dropped.
+    pub fn spawn(&self, args: &[&str]) -> Result<Child> {
         let mut command = Command::new(PROGRAM);
         command.args(["netns", "exec", &self.host.namespace, "bwrap"]);
         command.args(["--unshare-pid", "--die-with-parent", "--proc", "/proc"]);
-        command.args([
-            "--dev", "/dev", "--dir", "/etc", "--dir", HOME, "--chdir", HOME,
-        ]);
+        command.args(["--dev", "/dev", "--dir", "/etc", "--dir", HOME, "--chdir", HOME]);
         for system in ["/usr", "/bin", "/lib", "/lib64"] {
             command.args(["--ro-bind-try", system, system]);
         }
@@ -131,7 +123,7 @@ impl Container {
         }
         let log = File::options().create(true).append(true).open(&self.log)?;
         command
-            .args(words)
+            .args(args)
             .env_clear()
             .env("PATH", "/usr/local/bin:/usr/bin:/bin")
             .envs(self.environment.iter().cloned())
@@ -142,10 +134,10 @@ impl Container {
         command.spawn().context("start a container")
     }
 
-    /// Runs a command, which must succeed.
-    pub async fn run(&self, words: &[&str]) -> Result<()> {
-        let status = self.spawn(words)?.wait().await?;
-        ensure!(status.success(), "{words:?}: {status}");
+    /// Runs a command and fails unless it succeeds.
+    pub async fn run(&self, args: &[&str]) -> Result<()> {
+        let status = self.spawn(args)?.wait().await?;
+        ensure!(status.success(), "{args:?}: {status}");
         Ok(())
     }
 }

@@ -1,5 +1,5 @@
-//! `ops/kubernetes/raftpool.yaml`: the three pods with their environment and volumes, set up by the
-//! manifest's own instructions. The test is the ingress controller.
+//! Runs the three pods of `ops/kubernetes/raftpool.yaml` with their environment and volumes,
+//! following the manifest's own setup instructions. The test acts as the ingress controller.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -8,10 +8,10 @@ use std::path::Path;
 use std::sync::{Arc, Mutex};
 
 use anyhow::{Context, Result, bail, ensure};
-use raftpool_tests::account::{PASSWORD, make_key};
-use raftpool_tests::command::tell;
+use raftpool_tests::account::{PASSWORD, create_key_file};
+use raftpool_tests::command::run_cli;
 use raftpool_tests::devnet::SimulatedNetwork;
-use raftpool_tests::hosts::{Hosts, among};
+use raftpool_tests::hosts::{Hosts, in_namespace};
 use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::processes::{DEADLINE, MINERS, PoolOptions};
 use raftpool_tests::wait;
@@ -19,53 +19,46 @@ use serde_json::{Value, json};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::process::Child;
 
-use super::container::{Container, USER, serve_names, set_owner, with_logs};
+use super::container::{Container, USER, set_owner, start_dns_server, with_logs};
 use super::{items, read_yaml, repository, set_pace, text, wait_for_payout};
 
 const MANIFEST: &str = "ops/kubernetes/raftpool.yaml";
 const PODS: u8 = 3;
-/// What the kubelet gives a pod in the namespace `default`.
+/// The resolver options that the kubelet sets for a pod in the `default` namespace.
 const RESOLVER: &str =
     "search default.svc.cluster.local svc.cluster.local cluster.local\noptions ndots:5";
-/// The lowest that the manifest's configuration gives a miner, so that every share is a block.
+/// The minimum share difficulty in the manifest's configuration, so that every share is a block.
 const DIFFICULTY: u64 = 1_000;
 
-/// The names of the daemons and wallets that were called, each with its caller.
+/// The host name and caller address of each connection to a daemon or wallet.
 type Calls = Arc<Mutex<BTreeSet<(String, IpAddr)>>>;
 
 #[test]
 fn the_kubernetes_pool_accepts_logins_behind_its_ingress_and_pays() -> Result<()> {
-    let own =
+    let test_name =
         "deployments::kubernetes::the_kubernetes_pool_accepts_logins_behind_its_ingress_and_pays";
-    among(own, PODS, |hosts| {
-        with_logs(async move |directory| story(&hosts, directory).await)
+    in_namespace(test_name, PODS, |hosts| {
+        with_logs(async move |directory| scenario(&hosts, directory).await)
     })
 }
 
-async fn story(hosts: &Hosts, directory: &Path) -> Result<()> {
-    let options = PoolOptions {
-        network_difficulty: DIFFICULTY,
-        ..PoolOptions::default()
-    };
+async fn scenario(hosts: &Hosts, directory: &Path) -> Result<()> {
+    let options = PoolOptions { network_difficulty: DIFFICULTY, ..PoolOptions::default() };
     let network = SimulatedNetwork::start(directory, &options).await?;
     let control = &network.addresses.control;
     set_pace(control, 5_000, DIFFICULTY).await?;
     let (calls, _name_server) = serve_chain(hosts, &network, directory).await?;
     let manifest = read_yaml(MANIFEST)?;
     let of_kind = |kind: &str| manifest.iter().find(|object| object["kind"] == kind);
-    create_objects(
-        of_kind("ConfigMap").context("no ConfigMap")?,
-        &network,
-        directory,
-    )?;
+    create_objects(of_kind("ConfigMap").context("no ConfigMap")?, &network, directory)?;
     let set = &of_kind("StatefulSet").context("no StatefulSet")?["spec"];
     let template = &set["template"]["spec"]["containers"][0];
     let arguments = items(&template["args"]).filter_map(Value::as_str);
-    let words: Vec<_> = ["raftpool"].into_iter().chain(arguments).collect();
+    let args: Vec<_> = ["raftpool"].into_iter().chain(arguments).collect();
     let (mut pods, mut running) = (Vec::new(), Vec::new());
     for index in 1..=u64::from(PODS) {
         let pod = pod(set, index, hosts, directory)?;
-        running.push(pod.spawn(&words)?);
+        running.push(pod.spawn(&args)?);
         pods.push(pod);
     }
     form_cluster(&pods[0]).await?;
@@ -79,13 +72,13 @@ async fn story(hosts: &Hosts, directory: &Path) -> Result<()> {
     }
 
     let [first, second, third] = [0, 1, 2].map(|index| pods[index].host.ip);
-    through_ingress(first, "", "https", 201).await?;
-    through_ingress(second, "/session", "https", 201).await?;
-    through_ingress(second, "/session", "http", 403).await?;
+    post_through_ingress(first, "", "https", 201).await?;
+    post_through_ingress(second, "/session", "https", 201).await?;
+    post_through_ingress(second, "/session", "http", 403).await?;
 
     let mut miner = ScriptedMiner::connect((third, 5_077).into(), MINERS[0], "rig", "d=1").await?;
     miner.mine(DIFFICULTY).await?;
-    ensure!(miner.accepted == 1, "{:?}", miner.refused);
+    ensure!(miner.accepted == 1, "{:?}", miner.rejected);
     set_pace(control, 200, DIFFICULTY).await?;
     wait_for_payout(third, control).await?;
 
@@ -98,7 +91,8 @@ async fn story(hosts: &Hosts, directory: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Gives each pod a daemon and a wallet under the documented names; all lead to the one simulated chain.
+/// Gives each pod a daemon and a wallet under the documented names. All are relayed to the same
+/// simulated chain.
 async fn serve_chain(
     hosts: &Hosts,
     network: &SimulatedNetwork,
@@ -118,12 +112,12 @@ async fn serve_chain(
             let target: SocketAddr = url.trim_start_matches("http://").parse()?;
             let (listener, calls) = (TcpListener::bind((ip, port)).await?, calls.clone());
             tokio::spawn(async move {
-                while let Ok((mut near, caller)) = listener.accept().await {
+                while let Ok((mut inbound, caller)) = listener.accept().await {
                     let call = (name.clone(), caller.ip());
                     calls.lock().expect("no relay panics").insert(call);
                     tokio::spawn(async move {
-                        let mut far = TcpStream::connect(target).await?;
-                        tokio::io::copy_bidirectional(&mut near, &mut far).await
+                        let mut outbound = TcpStream::connect(target).await?;
+                        tokio::io::copy_bidirectional(&mut inbound, &mut outbound).await
                     });
                 }
             });
@@ -132,10 +126,11 @@ async fn serve_chain(
     for (name, _) in &mut names {
         name.push_str(".default.svc.cluster.local");
     }
-    Ok((calls, serve_names(hosts, directory, &names, RESOLVER)?))
+    Ok((calls, start_dns_server(hosts, directory, &names, RESOLVER)?))
 }
 
-/// Creates the ConfigMap, with the pool's network and address, and the secrets: a directory for each.
+/// Creates a directory for the ConfigMap, with the pool's network and address, and one for each
+/// secret.
 fn create_objects(config_map: &Value, network: &SimulatedNetwork, directory: &Path) -> Result<()> {
     let object = |name: &str| {
         let path = directory.join(name);
@@ -144,29 +139,15 @@ fn create_objects(config_map: &Value, network: &SimulatedNetwork, directory: &Pa
     let mut config: toml::Table = text(&config_map["data"]["raftpool.toml"])?.parse()?;
     config["pool"]["network"] = "devnet".into();
     config["pool"]["address"] = network.addresses.pool_address.as_str().into();
-    fs::write(
-        object("raftpool")?.join("raftpool.toml"),
-        config.to_string(),
-    )?;
+    fs::write(object("raftpool")?.join("raftpool.toml"), config.to_string())?;
     let password = object("raftpool-wallet")?.join("wallet-password");
     fs::copy(network.password_file(), password)?;
-    make_key(&object("raftpool-accounts")?)?;
+    create_key_file(&object("raftpool-accounts")?)?;
     let authority = directory.join("authority").display().to_string();
-    tell(&["cluster", "ca", "init", &authority])?;
+    run_cli(&["cluster", "ca", "init", &authority])?;
     for index in (1..=PODS).map(|index| index.to_string()) {
-        let out = format!(
-            "--out={}/raftpool-certificates-{index}",
-            directory.display()
-        );
-        tell(&[
-            "cluster",
-            "issue",
-            &index,
-            "--ca",
-            &authority,
-            &out,
-            "--with-authority",
-        ])?;
+        let out = format!("--out={}/raftpool-certificates-{index}", directory.display());
+        run_cli(&["cluster", "issue", &index, "--ca", &authority, &out, "--with-authority"])?;
     }
     Ok(())
 }
@@ -184,33 +165,28 @@ fn pod(set: &Value, index: u64, hosts: &Hosts, directory: &Path) -> Result<Conta
             Some(other) => bail!("the test does not know the field {other}"),
             None => text(&variable["value"])?.to_owned(),
         };
-        for (earlier, its_value) in &pod.environment {
-            value = value.replace(&format!("$({earlier})"), its_value);
+        for (earlier, earlier_value) in &pod.environment {
+            value = value.replace(&format!("$({earlier})"), earlier_value);
         }
-        pod.environment
-            .push((text(&variable["name"])?.into(), value));
+        pod.environment.push((text(&variable["name"])?.into(), value));
     }
     for mount in items(&spec["containers"][0]["volumeMounts"]) {
         let mut source = directory.join(format!("{name}-{}", text(&mount["name"])?));
-        // Volumes belong to root, and `fsGroup` opens them to the pod's group.
+        // Volumes are owned by root, and `fsGroup` grants access to the pod's group.
         fs::create_dir(&source)?;
         set_owner(&source, 0, USER, 0o2775)?;
         match items(&spec["volumes"]).find(|volume| volume["name"] == mount["name"]) {
-            Some(volume) => fill(&source, volume, directory)?,
+            Some(volume) => populate_volume(&source, volume, directory)?,
             None => ensure!(set["volumeClaimTemplates"][0]["metadata"]["name"] == mount["name"]),
         }
         source.extend(mount["subPath"].as_str());
-        pod.mount(
-            source,
-            text(&mount["mountPath"])?,
-            mount["readOnly"] == true,
-        );
+        pod.mount(source, text(&mount["mountPath"])?, mount["readOnly"] == true);
     }
     Ok(pod)
 }
 
 /// Copies the keys of ConfigMaps and secrets into a volume.
-fn fill(target: &Path, volume: &Value, directory: &Path) -> Result<()> {
+fn populate_volume(target: &Path, volume: &Value, directory: &Path) -> Result<()> {
     let kinds = ["configMap", "secret", "projected"];
     let kind = kinds.iter().find_map(|kind| volume.get(kind));
     let kind = kind.with_context(|| format!("the test does not know {volume}"))?;
@@ -230,40 +206,34 @@ fn fill(target: &Path, volume: &Value, directory: &Path) -> Result<()> {
     for source in items(&kind["sources"]) {
         let secret = directory.join(text(&source["secret"]["name"])?);
         for item in items(&source["secret"]["items"]) {
-            copy(
-                &secret.join(text(&item["key"])?),
-                text(&item["path"])?.as_ref(),
-            )?;
+            copy(&secret.join(text(&item["key"])?), text(&item["path"])?.as_ref())?;
         }
     }
     Ok(())
 }
 
-/// Runs the `kubectl exec` commands of the manifest's comment in the first pod.
+/// Runs the `kubectl exec` commands from the manifest's comment in the first pod.
 async fn form_cluster(pod: &Container) -> Result<()> {
     let manifest = fs::read_to_string(repository().join(MANIFEST))?;
-    for line in manifest
-        .lines()
-        .filter_map(|line| line.strip_prefix("#   $in_pod "))
-    {
+    for line in manifest.lines().filter_map(|line| line.strip_prefix("#   $in_pod ")) {
         let line = line.replace("$file", "/etc/raftpool/raftpool.toml");
-        let words: Vec<_> = ["raftpool", "cluster"]
-            .into_iter()
-            .chain(line.split(' '))
-            .collect();
-        wait::until(&line, DEADLINE, || async {
-            pod.run(&words).await.map(Some)
-        })
-        .await?;
+        let args: Vec<_> = ["raftpool", "cluster"].into_iter().chain(line.split(' ')).collect();
+        wait::until(&line, DEADLINE, || async { pod.run(&args).await.map(Some) }).await?;
     }
     Ok(())
 }
 
-/// Posts credentials below `/api/v1/account` with the headers that an ingress controller adds.
-async fn through_ingress(pod: IpAddr, below: &str, scheme: &str, expected: u16) -> Result<()> {
+/// Posts credentials to a path under `/api/v1/account`, with the headers that an ingress controller
+/// adds.
+async fn post_through_ingress(
+    pod: IpAddr,
+    subpath: &str,
+    scheme: &str,
+    expected: u16,
+) -> Result<()> {
     let (status, body) = wait::until("the node responds", DEADLINE, || async {
         let response = reqwest::Client::new()
-            .post(format!("http://{pod}:8000/api/v1/account{below}"))
+            .post(format!("http://{pod}:8000/api/v1/account{subpath}"))
             .header("host", "pool.example")
             .header("origin", "https://pool.example")
             .header("sec-fetch-site", "same-origin")
@@ -277,6 +247,6 @@ async fn through_ingress(pod: IpAddr, below: &str, scheme: &str, expected: u16) 
         Ok(Some((status, body)))
     })
     .await?;
-    ensure!(status == expected, "{scheme} {below}: {status} {body}");
+    ensure!(status == expected, "{scheme} {subpath}: {status} {body}");
     Ok(())
 }

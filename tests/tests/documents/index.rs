@@ -1,4 +1,4 @@
-//! The manual is organised by reader: the index reaches every page, and the binary has the guides.
+//! Checks the manual's organisation: the index links every page, and the binary embeds the guides.
 
 use std::path::PathBuf;
 
@@ -8,43 +8,23 @@ use super::{links, pages, read, root};
 
 /// Common tasks, with the section that the index must link for each.
 const TASKS: [(&str, &str); 13] = [
-    (
-        "Mine XELIS with a GPU",
-        "mining/connect.md#xelis-with-a-gpu",
-    ),
+    ("Mine XELIS with a GPU", "mining/connect.md#xelis-with-a-gpu"),
     ("Mine Monero", "mining/connect.md#monero"),
-    (
-        "Find out why a share was rejected",
-        "mining/connect.md#rejected-shares",
-    ),
-    (
-        "Find out when you are paid",
-        "mining/payments.md#when-you-are-paid",
-    ),
+    ("Find out why a share was rejected", "mining/connect.md#rejected-shares"),
+    ("Find out when you are paid", "mining/payments.md#when-you-are-paid"),
     ("Start a node", "setup/single-node.md"),
-    (
-        "Grow to three nodes",
-        "operations/cluster.md#expand-a-single-node-to-a-cluster",
-    ),
+    ("Grow to three nodes", "operations/cluster.md#expand-a-single-node-to-a-cluster"),
     ("Choose hardware", "operations/sizing.md#sizing"),
     ("Upgrade", "operations/upgrading.md"),
     ("Respond to an alert", "operations/monitoring.md#alerts"),
-    (
-        "Replace a failed node",
-        "operations/cluster.md#replace-a-failed-node",
-    ),
-    (
-        "Restore from a backup",
-        "../ops/runbooks/recovery/RestoreFromBackup.md",
-    ),
-    (
-        "Replace a stolen wallet",
-        "../ops/runbooks/ForeignSpend.md#fix",
-    ),
+    ("Replace a failed node", "operations/cluster.md#replace-a-failed-node"),
+    ("Restore from a backup", "../ops/runbooks/recovery/RestoreFromBackup.md"),
+    ("Replace a stolen wallet", "../ops/runbooks/ForeignSpend.md#fix"),
     ("Add an endpoint", "internals/recipes.md#add-an-endpoint"),
 ];
 
-/// The pages below `docs` in one of these folders, relative to `docs`. The empty name selects all.
+/// Returns the pages in the given folders of `docs`, relative to `docs`. An empty name selects all
+/// pages.
 fn pages_in(folders: &[&str]) -> Result<Vec<String>> {
     let docs = root().join("docs");
     let relative = |page: &PathBuf| Some(page.strip_prefix(&docs).ok()?.to_str()?.to_owned());
@@ -83,7 +63,7 @@ fn every_guide_for_miners_and_operators_is_a_help_topic() -> Result<()> {
 }
 
 #[test]
-fn the_pages_for_miners_have_no_configuration_and_no_operator_command() -> Result<()> {
+fn miner_pages_contain_no_operator_configuration() -> Result<()> {
     for page in pages_in(&["mining/"])? {
         let text = read(&format!("docs/{page}"))?;
         for mark in ["CONFIG", "raftpool.toml", "```toml"] {

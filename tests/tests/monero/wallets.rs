@@ -1,4 +1,4 @@
-//! A pool that takes over another pool's wallet, and wallets that can never pay.
+//! Taking over another pool's wallet, and detecting wallets that cannot pay.
 
 use std::path::Path;
 
@@ -6,17 +6,17 @@ use anyhow::{Context, Result, ensure};
 use raftpool_monero_chain::regtest::{self, RegtestDaemon, RegtestWallet};
 use raftpool_monero_chain::{Address, COINBASE_LOCK_BLOCKS};
 use raftpool_monero_payout::PAYOUT_STABILITY_BLOCKS;
-use raftpool_tests::command::{holds, run};
+use raftpool_tests::command::{ensure_contains, run};
 use raftpool_tests::processes::{DEADLINE, Pool, PoolOptions};
 use raftpool_tests::wait;
 use serde_json::Value;
 
-use super::world::COIN;
+use super::fixture::COIN;
 
 const TENTH_ATOMIC: u64 = 100_000_000_000;
 
 #[tokio::test(flavor = "multi_thread")]
-async fn import_doctor_and_reports_tell_what_a_monero_wallet_knows_and_can_do() -> Result<()> {
+async fn import_and_doctor_report_monero_wallet_limitations() -> Result<()> {
     let directory = tempfile::tempdir()?;
     let path = |name: &str| directory.path().join(name);
     let daemon = RegtestDaemon::start(&path("daemon")).await?;
@@ -44,33 +44,30 @@ async fn import_doctor_and_reports_tell_what_a_monero_wallet_knows_and_can_do() 
     std::fs::write(&file, rows)?;
     setup.run_with(&restored).await?;
     let preview = setup.preview_import(&file).await?;
-    holds(&preview, "unavailable for 1 transaction")?;
+    ensure_contains(&preview, "unavailable for 1 transaction")?;
 
     setup.run_with(&wallet).await?;
     let preview = setup.preview_import(&file).await?;
-    holds(&preview, "Possibly already paid   0.100000000000 XMR")?;
-    holds(&preview, &format!("{paid}: balance"))?;
+    ensure_contains(&preview, "Possibly already paid   0.100000000000 XMR")?;
+    ensure_contains(&preview, &format!("{paid}: balance"))?;
     ensure!(!preview.contains("unavailable"), "{preview}");
     ensure!(setup.wallet_finding()?["severity"] == "fine");
     setup.check_reports(&paid)?;
     setup.check_reconciliation(&daemon, &wallet).await?;
 
     wallet.restrict().await?;
-    setup.check_named(&wallet, "--restricted-rpc").await?;
-    setup.check_named(&view_only, "view-only").await
+    setup.check_unusable_wallet(&wallet, "--restricted-rpc").await?;
+    setup.check_unusable_wallet(&view_only, "view-only").await
 }
 
-/// Has the wallet itself pay 0.1 XMR to the payee and 0.2 XMR to itself, and makes that stable.
+/// Sends 0.1 XMR to the payee and 0.2 XMR to the wallet itself, bypassing the pool, and mines until
+/// the transaction is stable.
 async fn send(daemon: &RegtestDaemon, wallet: &RegtestWallet, payee: &Address) -> Result<()> {
     wallet.client().refresh().await?;
     let payees = [(payee, TENTH_ATOMIC), (wallet.address(), 2 * TENTH_ATOMIC)];
-    daemon
-        .wait_until_relayed(wallet.send(&payees).await?)
-        .await?;
+    daemon.wait_until_relayed(wallet.send(&payees).await?).await?;
     let others = regtest::address(0);
-    daemon
-        .generate(PAYOUT_STABILITY_BLOCKS + 1, &others)
-        .await?;
+    daemon.generate(PAYOUT_STABILITY_BLOCKS + 1, &others).await?;
     Ok(wallet.client().refresh().await?)
 }
 
@@ -94,10 +91,7 @@ impl Setup {
             daemon.url(),
             login.username,
         );
-        Ok(Self {
-            pool,
-            configuration,
-        })
+        Ok(Self { pool, configuration })
     }
 
     /// Restarts the node with this wallet.
@@ -118,19 +112,24 @@ impl Setup {
         self.pool.start_node(&[]).await
     }
 
-    /// What a command printed on both streams, however it ended.
+    /// Runs a command and returns its stdout and stderr, regardless of the exit code.
     fn printed(&self, command: &[&str], options: &[&str]) -> Result<String> {
         let config = self.pool.node.config_file().display().to_string();
         let output = run(&[command, &[config.as_str()], options].concat())?;
         Ok(String::from_utf8([output.stdout, output.stderr].concat())?)
     }
 
-    /// Repeats a command about Monero until it prints a text.
-    async fn until(&self, command: &[&str], options: &[&str], text: &str) -> Result<String> {
+    /// Repeats a command for Monero until its output contains `text`.
+    async fn wait_for_output(
+        &self,
+        command: &[&str],
+        options: &[&str],
+        text: &str,
+    ) -> Result<String> {
         let options = [options, &["--coin", COIN]].concat();
         wait::until(text, DEADLINE, || async {
             let printed = self.printed(command, &options)?;
-            holds(&printed, text)?;
+            ensure_contains(&printed, text)?;
             Ok(Some(printed))
         })
         .await
@@ -139,10 +138,11 @@ impl Setup {
     async fn preview_import(&self, file: &Path) -> Result<String> {
         let file = file.display().to_string();
         let options = [file.as_str(), "--dry-run"];
-        self.until(&["import"], &options, "Unassigned").await
+        self.wait_for_output(&["import"], &options, "Unassigned").await
     }
 
-    /// The exit code of `doctor` also depends on the host.
+    /// Returns the wallet finding of `doctor`. The exit code is ignored, because it also depends on
+    /// the host.
     fn wallet_finding(&self) -> Result<Value> {
         let config = self.pool.node.config_file().display().to_string();
         let output = run(&["doctor", config.as_str(), "--output", "json"])?;
@@ -154,15 +154,15 @@ impl Setup {
 
     fn check_reports(&self, miner: &Address) -> Result<()> {
         let note = "note: this covers only xelis; for another coin, add --coin monero";
-        holds(&self.printed(&["payout", "history"], &[])?, note)?;
-        holds(&self.printed(&["block", "list-stray"], &[])?, note)?;
-        holds(&self.printed(&["miner", "show"], &[miner.as_str()])?, note)?;
+        ensure_contains(&self.printed(&["payout", "history"], &[])?, note)?;
+        ensure_contains(&self.printed(&["block", "list-stray"], &[])?, note)?;
+        ensure_contains(&self.printed(&["miner", "show"], &[miner.as_str()])?, note)?;
         let selected = self.printed(&["payout", "history"], &["--coin", "xelis"])?;
-        ensure!(selected == "no payouts\n", "{selected}");
+        ensure!(selected == "coin: xelis\nno payouts\n", "{selected}");
         Ok(())
     }
 
-    /// A manual transfer is reported as any other wallet would report it.
+    /// Checks that a manual transfer is reported in the same way as with any other wallet.
     async fn check_reconciliation(
         &self,
         daemon: &RegtestDaemon,
@@ -170,17 +170,17 @@ impl Setup {
     ) -> Result<()> {
         send(daemon, wallet, &regtest::address(3)).await?;
         let expected = "  0.100000000000 XMR to unknown payees";
-        let reconcile = self.until(&["payout", "reconcile"], &[], expected);
+        let reconcile = self.wait_for_output(&["payout", "reconcile"], &[], expected);
         reconcile.await.map(drop)
     }
 
-    /// `doctor` and the node both name the reason why the wallet cannot pay.
-    async fn check_named(&mut self, wallet: &RegtestWallet, cause: &str) -> Result<()> {
+    /// Checks that `doctor` and the node both report why the wallet cannot pay.
+    async fn check_unusable_wallet(&mut self, wallet: &RegtestWallet, cause: &str) -> Result<()> {
         self.run_with(wallet).await?;
         let finding = self.wallet_finding()?;
         ensure!(finding["severity"] == "problem", "{finding}");
-        holds(&finding.to_string(), cause)?;
-        let reconcile = self.until(&["payout", "reconcile"], &[], cause);
+        ensure_contains(&finding.to_string(), cause)?;
+        let reconcile = self.wait_for_output(&["payout", "reconcile"], &[], cause);
         reconcile.await.map(drop)
     }
 }

@@ -1,4 +1,4 @@
-//! Recording and serving HTTP on an admin socket.
+//! Records and replays HTTP exchanges on an admin socket.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -35,7 +35,7 @@ pub struct Exchange {
     pub response: Response,
 }
 
-/// Exchanges in the order of their requests.
+/// Exchanges in request order.
 #[derive(Clone, Default)]
 pub struct Exchanges(Arc<Mutex<Vec<Exchange>>>);
 
@@ -48,25 +48,26 @@ impl Exchanges {
             let (recorded, node) = (recorded.clone(), node.clone());
             async move {
                 let response = send(&node, &request).await?;
-                recorded.0.lock().expect("no panic").push(Exchange {
-                    request,
-                    response: response.clone(),
-                });
+                recorded
+                    .0
+                    .lock()
+                    .expect("no panic")
+                    .push(Exchange { request, response: response.clone() });
                 Ok(response)
             }
         })?;
         Ok(exchanges)
     }
 
-    /// Listens in `directory`, and uses up `recorded`. A request that was not recorded fails,
-    /// because a released node rejects unknown fields.
+    /// Listens in `directory` and responds from `recorded`, consuming each exchange. A request that
+    /// was not recorded fails, because a released node rejects unknown fields.
     pub fn serve(directory: &Path, recorded: Vec<Exchange>) -> Result<Self> {
         let exchanges = Self(Arc::new(Mutex::new(recorded)));
-        let left = exchanges.clone();
+        let remaining = exchanges.clone();
         serve(directory, move |request| {
-            let mut left = left.0.lock().expect("no panic");
-            let position = left.iter().position(|each| each.request == request);
-            let response = position.map(|position| left.remove(position).response);
+            let mut remaining = remaining.0.lock().expect("no panic");
+            let position = remaining.iter().position(|each| each.request == request);
+            let response = position.map(|position| remaining.remove(position).response);
             std::future::ready(response.with_context(|| format!("not recorded: {request:?}")))
         })?;
         Ok(exchanges)
@@ -78,9 +79,7 @@ impl Exchanges {
 }
 
 pub async fn send(data_directory: &Path, request: &Request) -> Result<Response> {
-    let http = reqwest::Client::builder()
-        .unix_socket(data_directory.join("admin.sock"))
-        .build()?;
+    let http = reqwest::Client::builder().unix_socket(data_directory.join("admin.sock")).build()?;
     let url = format!("http://localhost{}", request.target);
     let mut builder = http.request(request.method.parse()?, url);
     for (name, value) in &request.headers {
@@ -90,14 +89,11 @@ pub async fn send(data_directory: &Path, request: &Request) -> Result<Response> 
         builder = builder.json(body);
     }
     let response = builder.send().await?;
-    Ok(Response {
-        status: response.status().as_u16(),
-        body: response.json().await?,
-    })
+    Ok(Response { status: response.status().as_u16(), body: response.json().await? })
 }
 
-/// Checks that `current` has every field of `recorded`, with the same type. A null and the length
-/// of a list depend on the moment, and are not compared.
+/// Checks that `current` has every field of `recorded`, with the same type. Nulls and list lengths
+/// depend on timing and are not compared.
 pub fn check_fields(recorded: &Value, current: &Value) -> Result<()> {
     match (recorded, current) {
         (Value::Null, _) | (_, Value::Null) => {}
@@ -161,8 +157,6 @@ async fn receive(request: hyper::Request<Incoming>) -> Result<Request> {
         method: head.method.to_string(),
         target: head.uri.to_string(),
         headers,
-        body: (!body.is_empty())
-            .then(|| serde_json::from_slice(&body))
-            .transpose()?,
+        body: (!body.is_empty()).then(|| serde_json::from_slice(&body)).transpose()?,
     })
 }

@@ -1,4 +1,4 @@
-//! What only a node that runs can tell: its metrics, and the paths of its admin socket.
+//! Compatibility checks that need a running node: metrics and admin socket paths.
 
 use std::collections::BTreeSet;
 
@@ -11,15 +11,11 @@ use serde_json::{Value, json};
 
 use super::list::{Surface, compare, is_recording, read, released, repository};
 
-/// What begins a metric's name; the code has the rest.
-const METRIC_PREFIXES: [&str; 4] = [
-    "",
-    "raftpool_stratum_",
-    "raftpool_payout_",
-    "raftpool_notices_",
-];
+/// Metric name prefixes. Only the remainder of a name appears in the source.
+const METRIC_PREFIXES: [&str; 4] =
+    ["", "raftpool_stratum_", "raftpool_payout_", "raftpool_notices_"];
 
-/// All of our own code that goes into the program.
+/// Returns the concatenated first-party sources of the binary.
 fn sources() -> Result<String> {
     let mut text = String::new();
     let mut directories = vec![repository().join("node"), repository().join("cluster")];
@@ -38,19 +34,19 @@ fn sources() -> Result<String> {
     Ok(text)
 }
 
-/// What a node exports, and the metrics that come with their first event, which the code names.
+/// Returns the metrics that a node exports, plus those named in the source that appear only after
+/// their first event.
 async fn metrics(pool: &Pool) -> Result<Surface> {
     let exported = wait::until("Monero's metrics are registered", DEADLINE, || async {
         let text = pool.node.metrics().await?;
         Ok(text.contains("raftpool_hasher_up").then_some(text))
     })
     .await?;
-    let announced = exported
-        .lines()
-        .filter_map(|line| line.strip_prefix("# TYPE ")?.split_once(' '));
+    let declared =
+        exported.lines().filter_map(|line| line.strip_prefix("# TYPE ")?.split_once(' '));
     let metric =
         |(name, kind): (&str, &str)| (format!("metric {name}"), BTreeSet::from([kind.to_owned()]));
-    let mut now: Surface = announced.map(metric).collect();
+    let mut current: Surface = declared.map(metric).collect();
     let sources = sources()?;
     let mut known = released("metric")?;
     if is_recording() {
@@ -63,39 +59,35 @@ async fn metrics(pool: &Pool) -> Result<Surface> {
     }
     for (subject, kind) in known {
         let name = subject.trim_start_matches("metric ");
-        let mut names = METRIC_PREFIXES
-            .iter()
-            .filter_map(|prefix| name.strip_prefix(prefix));
+        let mut names = METRIC_PREFIXES.iter().filter_map(|prefix| name.strip_prefix(prefix));
         if names.any(|name| sources.contains(&format!("\"{name}\""))) {
-            now.entry(subject).or_insert(kind);
+            current.entry(subject).or_insert(kind);
         }
     }
-    Ok(now)
+    Ok(current)
 }
 
-/// Asks for each path of the admin socket with its method, and says which are served. A body without an
-/// author changes nothing.
-async fn paths_for_operators(pool: &Pool) -> Result<Surface> {
+/// Requests each released admin path with its method, and returns those that are served. A body
+/// without an author has no effect.
+async fn admin_paths(pool: &Pool) -> Result<Surface> {
     let socket = pool.config_file().with_file_name("data").join("admin.sock");
     let http = reqwest::Client::builder().unix_socket(socket).build()?;
-    let ask = async |method: &str, path: &str| {
-        let path = path
-            .replace("{address}", MINERS[0])
-            .replace("{coin}", "monero");
+    let is_served = async |method: &str, path: &str| {
+        let path = path.replace("{address}", MINERS[0]).replace("{coin}", "monero");
         let url = format!("http://localhost{}", path.replace("{name}", "nobody"));
         let request = http.request(method.parse()?, url).json(&json!({}));
-        let answer = request.send().await?;
-        let is_allowed = answer.status() != StatusCode::METHOD_NOT_ALLOWED;
-        // An export of the whole books is no problem, and no JSON.
-        let answer: Value = serde_json::from_str(&answer.text().await?).unwrap_or_default();
-        anyhow::Ok(is_allowed && answer["code"] != "unknown_path")
+        let response = request.send().await?;
+        let is_allowed = response.status() != StatusCode::METHOD_NOT_ALLOWED;
+        // The ledger export is not JSON, which is not an error.
+        let response: Value = serde_json::from_str(&response.text().await?).unwrap_or_default();
+        anyhow::Ok(is_allowed && response["code"] != "unknown_path")
     };
-    ensure!(!ask("GET", "/admin/v1/there-is-no-such-path").await?);
+    ensure!(!is_served("GET", "/admin/v1/there-is-no-such-path").await?);
     let mut served = Surface::new();
     for subject in released("admin")?.into_keys() {
         let (_, request) = subject.split_once(' ').context("a method")?;
         let (method, path) = request.split_once(' ').context("a path")?;
-        if ask(method, path).await? {
+        if is_served(method, path).await? {
             served.insert(subject, BTreeSet::new());
         }
     }
@@ -103,8 +95,8 @@ async fn paths_for_operators(pool: &Pool) -> Result<Surface> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_node_has_every_metric_and_every_path_for_operators_that_was_released() -> Result<()> {
-    // Monero is added only after a daemon and a wallet have confirmed it.
+async fn released_metrics_and_admin_paths_are_preserved() -> Result<()> {
+    // Monero is added only after a daemon and a wallet have verified it.
     let directory = tempfile::tempdir()?;
     let path = |name: &str| directory.path().join(name);
     let daemon = RegtestDaemon::start(&path("daemon")).await?;
@@ -136,5 +128,5 @@ stratum = {{ listen = ["127.0.0.1:0"], verifier_threads = 1 }}
     })
     .await?;
     compare("metric", metrics(&pool).await?)?;
-    compare("admin", paths_for_operators(&pool).await?)
+    compare("admin", admin_paths(&pool).await?)
 }

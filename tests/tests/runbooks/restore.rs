@@ -1,30 +1,27 @@
-//! A restore that lacks payouts to integrated addresses, under PPS.
+//! Restoring a backup that predates payouts to integrated addresses, under PPS.
 
 use anyhow::{Context, Result, ensure};
 use raftpool_chain::{Address, Network};
 use raftpool_payout::AlarmKind;
 use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::processes::{MINERS, Pool};
-use raftpool_tests::story::{Through, atomic, find_block, hashing_options, mine_until_quiet};
+use raftpool_tests::scenario::{PoolView, atomic, find_block, hashing_options, mine_until_paid};
 use serde_json::json;
 
 use super::{
-    alarm, check_paid_exactly, follow, mine_block, read, run_all, send_coins, start, wallet_atomic,
+    alarm, check_paid_exactly, follow_runbook, mine_block, read, run_all, send_coins, start,
+    wallet_atomic,
 };
 
-/// Three addresses of one exchange: plain, with a 32-bit deposit id, and with a long memo.
+/// Returns three addresses of one exchange: plain, with a 32-bit deposit ID, and with a long memo.
 fn addresses() -> Result<[String; 3]> {
     let key = *Address::parse(MINERS[1], Network::Devnet)?.public_key();
     let memo = [&[0, 1, 255][..], &[b'm'; 255]].concat();
     let with = |data| anyhow::Ok(Address::with_data(key, data, Network::Devnet)?.to_string());
-    Ok([
-        with(Vec::new())?,
-        with(vec![0, 4, 0, 0, 0, 7])?,
-        with(memo)?,
-    ])
+    Ok([with(Vec::new())?, with(vec![0, 4, 0, 0, 0, 7])?, with(memo)?])
 }
 
-/// One share of each address, which finds a block.
+/// Mines one share for each address. Each share is a block.
 async fn mine(pool: &Pool, password: &str) -> Result<()> {
     mine_with(pool, &addresses()?, password).await
 }
@@ -33,7 +30,7 @@ async fn mine_with(pool: &Pool, addresses: &[String], password: &str) -> Result<
     for address in addresses {
         let mut miner = ScriptedMiner::connect(pool.stratum(), address, "rig", password).await?;
         mine_block(pool, &mut miner).await?;
-        ensure!(miner.accepted == 1, "{:?}", miner.refused);
+        ensure!(miner.accepted == 1, "{:?}", miner.rejected);
     }
     Ok(())
 }
@@ -52,32 +49,27 @@ async fn paid_to(pool: &Pool, addresses: &[String]) -> Result<Vec<u128>> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn integrated_addresses_are_paid_with_their_data_and_have_balances_of_their_own() -> Result<()>
-{
+async fn integrated_addresses_keep_their_data_and_separate_balances() -> Result<()> {
     let pool = start(hashing_options()).await?;
     mine(&pool, "x").await?;
-    // The audit compares the ledger with what the chain paid to each key and data.
+    // The audit compares the ledger with the on-chain payments for each combination of key and
+    // data.
     check_paid_exactly(&pool).await?;
     let paid = paid_to_each(&pool).await?;
-    ensure!(
-        paid[0] > paid[1] && paid[1] > paid[2] && paid[2] > 0,
-        "{paid:?}"
-    );
+    ensure!(paid[0] > paid[1] && paid[1] > paid[2] && paid[2] > 0, "{paid:?}");
     let own = Address::parse(&pool.network.addresses.pool_address, Network::Devnet)?;
-    let own = own
-        .with_json(&json!(7), Network::Devnet)
-        .context("an address")?;
+    let own = own.with_json(&json!(7), Network::Devnet).context("an address")?;
     let login = ScriptedMiner::connect(pool.stratum(), own.as_str(), "rig", "x").await;
     ensure!(login.is_err(), "the pool would have to pay itself");
     Ok(())
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn after_a_restore_the_reserve_is_true_and_nothing_is_credited_twice() -> Result<()> {
+async fn restore_keeps_the_reserve_covered_and_credits_nothing_twice() -> Result<()> {
     let mut pool = start_with_backups().await?;
-    pool.node.apply("schemes = [\"pplns\", \"pps\"]")?;
+    pool.node.apply_settings("schemes = [\"pplns\", \"pps\"]")?;
     let amount = send_coins((&pool).into()).await?;
-    follow(&pool, "ReserveLow", "or add money", &[("AMOUNT", &amount)]).await?;
+    follow_runbook(&pool, "ReserveLow", "or add money", &[("AMOUNT", &amount)]).await?;
     mine(&pool, "scheme=pps").await?;
     find_block(&pool).await?;
     check_paid_exactly(&pool).await?;
@@ -85,25 +77,19 @@ async fn after_a_restore_the_reserve_is_true_and_nothing_is_credited_twice() -> 
 
     mine(&pool, "scheme=pps").await?;
     let pplns_block = find_block(&pool).await?;
-    mine_until_quiet(&pool).await?;
+    mine_until_paid(&pool).await?;
     let paid = paid_to_each(&pool).await?;
     lose_and_restore(&mut pool, &backup).await?;
 
-    let through = Through::from(&pool);
+    let through = PoolView::from(&pool);
     follow_step(through, "payout reconcile", &[]).await?;
-    ensure!(
-        paid_to_each(&pool).await? == paid,
-        "the payouts were charged to other addresses"
-    );
+    ensure!(paid_to_each(&pool).await? == paid, "the payouts were charged to other addresses");
     let reserve = pool.api("/api/v1/reserve").await?;
     let reserve = atomic(&reserve["reserve"]["held_atomic"]).context("reserve")?;
     ensure!(reserve <= wallet_atomic(through).await?);
     distribute_lost_blocks(through, &pplns_block).await?;
     check_paid_exactly(&pool).await?;
-    ensure!(
-        paid_to_each(&pool).await? == paid,
-        "somebody was paid again"
-    );
+    ensure!(paid_to_each(&pool).await? == paid, "somebody was paid again");
     Ok(())
 }
 
@@ -121,13 +107,11 @@ async fn guessed_payees_are_marked_and_ambiguous_ones_must_be_named() -> Result<
     let backup = back_up(&mut pool).await?;
     let kept = pool.api("/api/v1/pool").await?["totals"]["payouts"].as_u64();
     mine_with(&pool, &addresses, "x").await?;
-    mine_until_quiet(&pool).await?;
+    mine_until_paid(&pool).await?;
     let paid = paid_to(&pool, &addresses).await?;
     let mut options = Vec::from(["--apply", "--reason", "lost"].map(String::from));
     for address in &addresses[..2] {
-        let payouts = pool
-            .api(&format!("/api/v1/miners/{address}/payouts"))
-            .await?;
+        let payouts = pool.api(&format!("/api/v1/miners/{address}/payouts")).await?;
         let payouts = payouts["items"].as_array().context("payouts")?.iter();
         for lost in payouts.filter(|it| it["payout"]["id"].as_u64() > kept) {
             let hash = lost["payout"]["tx_hash"].as_str().context("hash")?;
@@ -138,12 +122,10 @@ async fn guessed_payees_are_marked_and_ambiguous_ones_must_be_named() -> Result<
     let printed = lose_and_restore(&mut pool, &backup).await?;
     ensure!(printed.contains("payment destinations") && printed.contains("bought coins"));
 
-    let (command, options) = (
-        ["payout", "reconcile"],
-        Vec::from_iter(options.iter().map(|it| &**it)),
-    );
+    let (command, options) =
+        (["payout", "reconcile"], Vec::from_iter(options.iter().map(|it| &**it)));
     let preview = ["raftpool payout reconcile CONFIG"].into_iter();
-    let preview = run_all(Through::from(&pool), preview, &[]).await?;
+    let preview = run_all(PoolView::from(&pool), preview, &[]).await?;
     for expected in [
         format!("candidate: {}", addresses[0]),
         format!("candidate: {}", addresses[1]),
@@ -151,9 +133,9 @@ async fn guessed_payees_are_marked_and_ambiguous_ones_must_be_named() -> Result<
     ] {
         ensure!(preview.contains(&expected), "{preview}");
     }
-    let rejection = pool.node.refusal(&command, &options[..3])?;
+    let rejection = pool.node.cli_error(&command, &options[..3])?;
     ensure!(rejection.contains("cannot be identified"), "{rejection}");
-    pool.node.tell(&command, &options)?;
+    pool.node.run_cli(&command, &options)?;
     ensure!(paid_to(&pool, &addresses).await? == paid);
     Ok(())
 }
@@ -171,38 +153,30 @@ async fn start_with_backups() -> Result<Pool> {
 
 async fn back_up(pool: &mut Pool) -> Result<String> {
     pool.stop_node().await;
-    pool.node.tell(&["backup", "create"], &[])?;
-    let listed = pool.node.tell(&["backup", "list"], &[])?;
+    pool.node.run_cli(&["backup", "create"], &[])?;
+    let listed = pool.node.run_cli(&["backup", "list"], &[])?;
     let newest = listed.lines().rfind(|line| line.contains(": complete, "));
-    let backup = newest
-        .and_then(|line| line.split(':').next())
-        .context("a backup")?
-        .to_owned();
+    let backup = newest.and_then(|line| line.split(':').next()).context("a backup")?.to_owned();
     pool.start_node(&[]).await?;
     Ok(backup)
 }
 
-/// Returns what `backup restore` printed.
+/// Kills the node and restores the backup into a new data directory. Returns the output of `backup
+/// restore`.
 async fn lose_and_restore(pool: &mut Pool, backup: &str) -> Result<String> {
     pool.kill_node().await;
     let text = std::fs::read_to_string(pool.config_file())?;
-    let text = text.replace(
-        "data_directory = \"data\"",
-        "id = 2\ndata_directory = \"restored\"",
-    );
+    let text = text.replace("data_directory = \"data\"", "id = 2\ndata_directory = \"restored\"");
     std::fs::write(pool.config_file(), text)?;
-    let printed = pool.node.tell(&["backup", "restore"], &[backup])?;
+    let printed = pool.node.run_cli(&["backup", "restore"], &[backup])?;
     pool.start_node(&[]).await?;
     Ok(printed)
 }
 
-async fn distribute_lost_blocks(pool: Through<'_>, pplns_block: &str) -> Result<()> {
-    while !alarm(pool, AlarmKind::StrayBlocks)
-        .await?
-        .contains("4 blocks")
-    {}
+async fn distribute_lost_blocks(pool: PoolView<'_>, pplns_block: &str) -> Result<()> {
+    while !alarm(pool, AlarmKind::StrayBlocks).await?.contains("4 blocks") {}
     let payouts = pool.node.api("/api/v1/pool").await?["totals"]["payouts"].clone();
-    let listed = pool.node.tell_json(&["block", "list-stray"], &[])?;
+    let listed = pool.node.run_cli_json(&["block", "list-stray"], &[])?;
     let blocks = listed["blocks"].as_array().context("blocks")?.iter();
     for block in blocks.filter(|block| block["acknowledged_by"].is_null()) {
         let hash = block["hash"].as_str().context("hash")?;
@@ -211,28 +185,21 @@ async fn distribute_lost_blocks(pool: Through<'_>, pplns_block: &str) -> Result<
             ensure!(printed.contains("was paid before the restore"), "{printed}");
         } else {
             let to_reserve = [hash, "--scheme", "pps", "--apply", "--reason", "lost"];
-            pool.node.tell(&["block", "distribute"], &to_reserve)?;
+            pool.node.run_cli(&["block", "distribute"], &to_reserve)?;
         }
     }
     follow_step(pool, "payout resume", &[]).await?;
-    mine_until_quiet(pool).await?;
+    mine_until_paid(pool).await?;
     let now = &pool.node.api("/api/v1/pool").await?["totals"]["payouts"];
     ensure!(*now == payouts, "a lost block was paid twice");
     Ok(())
 }
 
-/// Runs the block of commands in the restore runbook that has this one.
-async fn follow_step(pool: Through<'_>, command: &str, values: &[(&str, &str)]) -> Result<String> {
+/// Runs the code block of the restore runbook that contains `command`.
+async fn follow_step(pool: PoolView<'_>, command: &str, values: &[(&str, &str)]) -> Result<String> {
     let text = read("ops/runbooks/recovery/RestoreFromBackup.md")?;
     let mut blocks = text.split("```").skip(1).step_by(2);
     let block = blocks.find(|block| block.contains(command));
-    let lines = block
-        .with_context(|| format!("the runbook lacks {command}"))?
-        .lines();
-    run_all(
-        pool,
-        lines.filter(|line| line.contains("raftpool ")),
-        values,
-    )
-    .await
+    let lines = block.with_context(|| format!("the runbook lacks {command}"))?.lines();
+    run_all(pool, lines.filter(|line| line.contains("raftpool ")), values).await
 }

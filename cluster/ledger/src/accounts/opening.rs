@@ -1,42 +1,41 @@
-//! Opening balances: what another pool owed its miners when the operator switched to this one.
+//! Opening balances: the amounts that a previous pool owed its miners when the operator migrated.
 //!
 //! An address has at most one, so an import can be repeated, interrupted or saved in another form
-//! without crediting anybody twice. Undoing it (promise P12) makes room for a corrected one.
+//! without crediting an address twice. Undoing an opening balance (guarantee P12) allows a
+//! corrected one to be imported.
 
 use raftpool_proto::ledger as row;
 use row::EntryKind;
 
-use crate::accounts::funds::{check_amount, debit, room_atomic};
+use crate::accounts::funds::{check_amount, debit, remaining_supply_atomic};
 use crate::arithmetic::add;
 use crate::audits::audit;
 use crate::check::{check_address, check_reason, invalid};
 use crate::command::{Account, ImportBalances, OpeningBalance, Settings};
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::journal::Subject;
 use crate::payouts::recovery;
 use crate::reader::{LedgerView, Result as ViewResult};
-use crate::stop::Stop;
-use crate::{Outcome, key, terms};
+use crate::{Outcome, key, miner_settings};
 
-/// Most balances in one command.
+/// Maximum number of balances per command.
 pub const IMPORTED_MAX: usize = 1_000;
 
-/// Credits or undoes opening balances. The ledger cannot see the wallet: the proposer checks that it
-/// covers them.
+/// Credits or undoes opening balances. The ledger cannot see the wallet, so the proposer must check
+/// that the wallet covers them.
 pub(crate) fn import(
     ledger: &mut Draft<'_>,
     settings: &Settings,
     command: &ImportBalances,
-) -> Result<Outcome, Stop> {
+) -> Result<Outcome, CommandError> {
     check_reason(&command.reason)?;
     if command.balances.len() > IMPORTED_MAX {
         return Err(invalid("balances", format!("must be at most {IMPORTED_MAX}")).into());
     }
     ledger.begin_entry(EntryKind::OpeningBalance, Subject::Pool, &command.reason);
-    let mut summary = row::BalancesImported {
-        is_undone: command.is_undo,
-        ..row::BalancesImported::default()
-    };
+    let mut summary =
+        row::BalancesImported { is_undone: command.is_undo, ..row::BalancesImported::default() };
     for balance in &command.balances {
         check_address(ledger, "miner", &balance.miner)?;
         let changed_atomic = match command.is_undo {
@@ -55,12 +54,12 @@ pub(crate) fn import(
     Ok(Outcome::Done)
 }
 
-/// Returns the amount credited; none if the address had its opening balance already.
+/// Returns the amount credited, or `None` if the address already has this opening balance.
 fn credit(
     ledger: &mut Draft<'_>,
     settings: &Settings,
     balance: &OpeningBalance,
-) -> Result<Option<u64>, Stop> {
+) -> Result<Option<u64>, CommandError> {
     let (miner, amount_atomic) = (&balance.miner, balance.amount_atomic);
     if *miner == settings.pool_address {
         return Err(invalid("miner", "must not be the pool's own address").into());
@@ -77,54 +76,41 @@ fn credit(
         known => known.unwrap_or_default(),
     };
     let currency = ledger.coin.currency;
-    check_amount(
-        Account::Deposits,
-        room_atomic(ledger)?,
-        amount_atomic,
-        currency,
-    )?;
+    check_amount(Account::Deposits, remaining_supply_atomic(ledger)?, amount_atomic, currency)?;
     let mut open = ledger.open_miner(miner)?;
-    ledger.transfer_of(&mut open, Account::Deposits, Account::Mature, amount_atomic)?;
+    ledger.transfer_for(&mut open, Account::Deposits, Account::Mature, amount_atomic)?;
     // A restored ledger may have lost an import whose balances were paid.
     recovery::offset(ledger, &mut open, amount_atomic)?;
     ledger.close_miner(open)?;
     record.amount_atomic = amount_atomic;
     let is_higher = balance.threshold_atomic > settings.payout_threshold_atomic;
-    if is_higher && terms::replace_threshold(ledger, miner, 0, balance.threshold_atomic)? {
+    if is_higher && miner_settings::replace_threshold(ledger, miner, 0, balance.threshold_atomic)? {
         record.threshold_atomic = balance.threshold_atomic;
     }
     ledger.put(key::opening_balance(miner), &record);
     Ok(Some(amount_atomic))
 }
 
-/// Returns the amount taken back; none if the address has no opening balance. What has been paid out
-/// becomes debt.
-fn undo(ledger: &mut Draft<'_>, miner: &str) -> Result<Option<u64>, Stop> {
+/// Returns the amount taken back, or `None` if the address has no opening balance. Any part that
+/// was already paid out becomes debt.
+fn undo(ledger: &mut Draft<'_>, miner: &str) -> Result<Option<u64>, CommandError> {
     let Some(record) = ledger.get(&key::opening_balance(miner))? else {
         return Ok(None);
     };
     let deposits_atomic = ledger.account(Account::Deposits)?;
     let currency = ledger.coin.currency;
-    check_amount(
-        Account::Deposits,
-        deposits_atomic,
-        record.amount_atomic,
-        currency,
-    )?;
+    check_amount(Account::Deposits, deposits_atomic, record.amount_atomic, currency)?;
     let open = ledger.open_miner(miner)?;
     debit(ledger, open, Account::Deposits, record.amount_atomic)?;
     if record.threshold_atomic > 0 {
-        terms::replace_threshold(ledger, miner, record.threshold_atomic, 0)?;
+        miner_settings::replace_threshold(ledger, miner, record.threshold_atomic, 0)?;
     }
     ledger.delete(key::opening_balance(miner));
     Ok(Some(record.amount_atomic))
 }
 
 impl LedgerView<'_> {
-    /// The amount imported for an address, in atomic units; none if it was never imported.
-    ///
-    /// # Errors
-    /// When the state cannot be read.
+    /// Returns the amount imported for an address, in atomic units.
     pub fn opening_balance(&self, miner: &str) -> ViewResult<Option<u64>> {
         let record = self.load(key::opening_balance(miner))?;
         Ok(record.map(|record| record.amount_atomic))

@@ -1,7 +1,7 @@
-//! The rows of a segment, read from the ledger's own records in pages.
+//! Reads the rows of a segment from the ledger's records, page by page.
 //!
-//! They are the same on every node and at every log index until pruning begins. What can still happen to
-//! an orphaned block or an abandoned payout happens after the segment's end, and is left out.
+//! The rows are identical on every node and at every log index until pruning begins. Later changes
+//! to an orphaned block or an abandoned payout happen after the segment's end and are excluded.
 
 use std::ops::ControlFlow::{self, Break, Continue};
 
@@ -23,14 +23,15 @@ use crate::series::step::{Owner, Step};
 use crate::state::Direction;
 use crate::view::SeriesQuery;
 
-/// A page ends once its transactions have this many bytes.
+/// A page ends once its transactions reach this size.
 const PAGE_BYTES_MAX: usize = 4 << 20;
 
 impl LedgerView<'_> {
-    /// The rows of a table that follow the row `after`. An empty page is the end.
+    /// Returns the rows of a table that follow `after`. An empty page marks the end.
     ///
     /// # Errors
-    /// When the state cannot be read, or pruning of the segment has begun.
+    ///
+    /// Fails if the state cannot be read or pruning of the segment has begun.
     pub fn segment_rows(
         &self,
         range: &SegmentRange,
@@ -43,17 +44,8 @@ impl LedgerView<'_> {
             return Err(StateError::Read(problem.into()));
         }
         let after = after.and_then(|row| row.get(..table.key_len()));
-        let source = Source {
-            view: self,
-            range,
-            after: after.unwrap_or_default(),
-        };
-        let mut page = Page {
-            rows: Vec::new(),
-            after: source.after,
-            limit,
-            bytes: 0,
-        };
+        let source = Source { view: self, range, after: after.unwrap_or_default() };
+        let mut page = Page { rows: Vec::new(), after: source.after, limit, bytes: 0 };
         match table {
             Table::Entries => source.entries(&mut page),
             Table::Lines => source.lines(&mut page),
@@ -71,7 +63,7 @@ impl LedgerView<'_> {
     }
 }
 
-/// The settlement of a block whose weights belong to a segment.
+/// Returns the settlement of a block if the block's weights belong to the segment.
 pub(super) fn settled_in<'b>(
     range: &SegmentRange,
     found: &'b row::Block,
@@ -90,7 +82,7 @@ struct Page<'a> {
 }
 
 impl Page<'_> {
-    /// Takes a row, unless it belongs to an earlier or a later page.
+    /// Adds a row unless it belongs to an earlier or later page.
     fn offer(&mut self, row: Row) {
         let is_new = self.after.is_empty() || row.get(..self.after.len()) > Some(self.after);
         if is_new && self.flow().is_continue() {
@@ -109,7 +101,7 @@ impl Page<'_> {
     }
 }
 
-/// Offers rows to a page, beginning at or shortly before the key `after`.
+/// Feeds rows to a page, starting at or shortly before the key `after`.
 struct Source<'a> {
     view: &'a LedgerView<'a>,
     range: &'a SegmentRange,
@@ -130,13 +122,14 @@ impl Source<'_> {
         })
     }
 
-    /// Where the first column continues.
-    fn first(&self, least: u64) -> u64 {
-        number_at(self.after, 0).max(least)
+    /// Returns the value of the first column at which to resume.
+    fn first(&self, min: u64) -> u64 {
+        number_at(self.after, 0).max(min)
     }
 
-    /// The number that follows `prefix` in the previous page's last key; 0 if that began otherwise.
-    fn continued(&self, prefix: &[u64]) -> u64 {
+    /// Returns the number that follows `prefix` in the previous page's last key, or 0 if that key
+    /// has a different prefix.
+    fn resume_after(&self, prefix: &[u64]) -> u64 {
         let is_same = |(column, number): (usize, &u64)| number_at(self.after, column) == *number;
         match prefix.iter().enumerate().all(is_same) {
             true => number_at(self.after, prefix.len()),
@@ -166,7 +159,7 @@ impl Source<'_> {
     fn lines(&self, page: &mut Page<'_>) -> Result<()> {
         self.each(page, self.entry_range(), |page, _, entry| {
             let (index, kind) = (entry.index, kind_number(entry.kind()));
-            let lines = key::journal_lines(index, entry.kind(), self.continued(&[index, kind]));
+            let lines = key::journal_lines(index, entry.kind(), self.resume_after(&[index, kind]));
             self.each(page, lines, |page, key, line| {
                 let number = key::miner_of_line(key).ok_or_else(|| damaged("journal line"))?;
                 let miner = self.view.address_of(number)?;
@@ -201,7 +194,7 @@ impl Source<'_> {
             if settled_in(self.range, &found).is_none() {
                 return Ok(());
             }
-            let last = self.continued(&[found.number]);
+            let last = self.resume_after(&[found.number]);
             weights::each_weight(self.view.state, found.number, |(number, weight)| {
                 if number > last && page.flow().is_continue() {
                     let miner = Text(self.view.address_of(number)?);
@@ -215,22 +208,22 @@ impl Source<'_> {
 
     fn payouts(&self, page: &mut Page<'_>) -> Result<()> {
         let end_ms = start_ms(self.range.end_day);
-        self.each(page, self.payout_range(), |page, _, made| {
-            let (status, tx_hash) = match &made.end {
+        self.each(page, self.payout_range(), |page, _, record| {
+            let (status, tx_hash) = match &record.end {
                 Some(payout::End::Confirmed(end)) if end.confirmed_at_ms < end_ms => {
                     ("confirmed", hex(&end.tx_hash))
                 }
                 Some(payout::End::Released(_)) => ("released", String::new()),
                 _ => ("abandoned", String::new()),
             };
-            for (payee, position) in made.payees.into_iter().zip(0..) {
+            for (payee, position) in record.payees.into_iter().zip(0..) {
                 page.offer(vec![
-                    Unsigned(made.id),
+                    Unsigned(record.id),
                     Unsigned(position),
                     Text(payee.address),
                     Unsigned(payee.debit_atomic),
                     Unsigned(payee.transfer_atomic),
-                    Unsigned(made.reserved_at_ms),
+                    Unsigned(record.reserved_at_ms),
                     Text(status.to_owned()),
                     Text(tx_hash.clone()),
                 ]);
@@ -240,10 +233,10 @@ impl Source<'_> {
     }
 
     fn transactions(&self, page: &mut Page<'_>) -> Result<()> {
-        self.each(page, self.payout_range(), |page, _, made| {
-            self.each(page, key::variants(made.id), |page, key, variant| {
+        self.each(page, self.payout_range(), |page, _, record| {
+            self.each(page, key::variants(record.id), |page, key, variant| {
                 page.offer(vec![
-                    Unsigned(made.id),
+                    Unsigned(record.id),
                     Unsigned(key::number_at_end(key).ok_or_else(|| damaged("variant"))?),
                     Text(hex(&variant.tx_hash)),
                     Unsigned(variant.fee_atomic),
@@ -254,7 +247,8 @@ impl Source<'_> {
         })
     }
 
-    /// Every change has a row of zeros, so that one which ends all rebates is visible.
+    /// Every settings change starts with a row of zeros, so that a change that removes all rebates
+    /// is visible.
     fn tiers(&self, page: &mut Page<'_>) -> Result<()> {
         let audits = key::audits_between(self.first(self.range.first_index), self.range.end_index);
         self.each(page, audits, |page, _, audit| {
@@ -267,8 +261,8 @@ impl Source<'_> {
                 let miner = String::new();
                 rows.push((miner, tier.hashrate_min, tier.days_min, tier.rebate_bps));
             }
-            let by_hand = rules.address_rebates_bps.into_iter();
-            rows.extend(by_hand.map(|(miner, rebate_bps)| (miner, 0, 0, rebate_bps)));
+            let manual = rules.address_rebates_bps.into_iter();
+            rows.extend(manual.map(|(miner, rebate_bps)| (miner, 0, 0, rebate_bps)));
             for ((miner, hashrate, days, rebate_bps), position) in rows.into_iter().zip(0..) {
                 page.offer(vec![
                     Unsigned(audit.index),
@@ -300,10 +294,10 @@ impl Source<'_> {
     }
 
     fn statement(&self, page: &mut Page<'_>, number: u64, miner: &str) -> Result<()> {
-        let first = self.continued(&[number]).max(self.range.first_index);
+        let first = self.resume_after(&[number]).max(self.range.first_index);
         let indexes = first..self.range.end_index;
-        self.view.each_stored_line(number, indexes, |place, line| {
-            let key = [number, place.0, kind_number(place.1)];
+        self.view.each_stored_line(number, indexes, |position, line| {
+            let key = [number, position.0, kind_number(position.1)];
             page.offer(line_row(key, miner.to_owned(), &line)?);
             Ok(page.flow())
         })

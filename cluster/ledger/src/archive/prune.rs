@@ -1,8 +1,8 @@
-//! Replacing the records of a stored segment with their summaries.
+//! Replaces the records of a stored segment with summaries.
 //!
-//! The ledger alone says where a step continues, so a new leader carries on and a repeated command is
-//! simply the next step. Each record enters its summary in the command that deletes it, so the ledger
-//! adds up after every step.
+//! Progress is stored in the ledger, so a new leader can resume and a repeated command simply
+//! performs the next step. Each record is added to its summary by the command that deletes it, so
+//! the ledger balances after every step.
 
 use std::collections::BTreeMap;
 
@@ -14,18 +14,18 @@ use crate::Outcome;
 use crate::check::invalid;
 use crate::command::{Account, PruneSegment, SegmentRange};
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::incentives::start_ms;
 use crate::key::{self, Range};
 use crate::record::{damaged, keys, text};
 use crate::series::step::{Owner, Step};
 use crate::series::{merge, start_of};
-use crate::stop::Stop;
 
-/// Records after which a step ends. A block's weights, a payout, and the month of a miner or worker are
-/// never divided.
+/// Number of records after which a step ends. A block's weights, a payout, and one month of a miner
+/// or worker are never split across steps.
 pub const RECORDS_PER_STEP: usize = 1_024;
 
-pub(crate) fn step(draft: &mut Draft<'_>, command: &PruneSegment) -> Result<Outcome, Stop> {
+pub(crate) fn step(draft: &mut Draft<'_>, command: &PruneSegment) -> Result<Outcome, CommandError> {
     let mut segment = find(draft, command.number, &command.hash)?;
     let range = segment.range.unwrap_or_default();
     let mut head = draft.get_or_default(&key::archive_head())?;
@@ -45,12 +45,7 @@ pub(crate) fn step(draft: &mut Draft<'_>, command: &PruneSegment) -> Result<Outc
         }
         SegmentStage::Pruning => {}
     }
-    let mut pruner = Pruner {
-        draft,
-        head,
-        range,
-        records: 0,
-    };
+    let mut pruner = Pruner { draft, head, range, records: 0 };
     while pruner.records < RECORDS_PER_STEP && pruner.head.phase() != PrunePhase::Done {
         pruner.advance()?;
     }
@@ -68,13 +63,13 @@ struct Pruner<'d, 'a> {
     draft: &'d mut Draft<'a>,
     head: row::ArchiveHead,
     range: SegmentRange,
-    /// How many records this step has visited.
+    /// Number of records visited in this step.
     records: usize,
 }
 
 impl Pruner<'_, '_> {
-    /// Prunes the next item of the phase, or begins the next phase.
-    fn advance(&mut self) -> Result<(), Stop> {
+    /// Prunes the next item of the current phase, or starts the next phase.
+    fn advance(&mut self) -> Result<(), CommandError> {
         let (has_more, next_phase, first) = match self.head.phase() {
             PrunePhase::Journal => (self.entry()?, PrunePhase::Weights, self.range.first_block),
             PrunePhase::Weights => (self.block()?, PrunePhase::Payouts, self.range.first_payout),
@@ -93,7 +88,7 @@ impl Pruner<'_, '_> {
         &mut self,
         miner: u64,
         change: impl FnOnce(&mut row::MinerSummary),
-    ) -> Result<(), Stop> {
+    ) -> Result<(), CommandError> {
         let key = key::miner_summary(miner, self.range.number);
         self.draft.change(key, |summary| {
             change(summary);
@@ -101,8 +96,8 @@ impl Pruner<'_, '_> {
         })
     }
 
-    /// Deletes a range, and returns how many records it had.
-    fn delete<R>(&mut self, range: Range<R>) -> Result<usize, Stop> {
+    /// Deletes a range and returns the number of deleted records.
+    fn delete<R>(&mut self, range: Range<R>) -> Result<usize, CommandError> {
         let found = keys(self.draft.state(), range, usize::MAX)?;
         let count = found.len();
         found.into_iter().for_each(|key| self.draft.delete(key));
@@ -110,8 +105,8 @@ impl Pruner<'_, '_> {
         Ok(count)
     }
 
-    /// The keys that find an entry by its block or payout stay, like the block and the payout.
-    fn entry(&mut self) -> Result<bool, Stop> {
+    /// Index keys by block and by payout are kept, as are the block and the payout themselves.
+    fn entry(&mut self) -> Result<bool, CommandError> {
         let entries = key::journal_entries_between(self.head.next, self.range.end_index);
         let entries = self.draft.view().page(entries, 2, |_, entry| Ok(entry))?;
         let Some(entry) = entries.first() else {
@@ -140,7 +135,7 @@ impl Pruner<'_, '_> {
     }
 
     /// Returns whether the entry has no lines left.
-    fn lines(&mut self, entry: &row::JournalEntry) -> Result<bool, Stop> {
+    fn lines(&mut self, entry: &row::JournalEntry) -> Result<bool, CommandError> {
         let (index, kind) = (entry.index, entry.kind());
         let limit = RECORDS_PER_STEP - self.records;
         let lines = key::journal_lines(index, kind, self.head.last_miner);
@@ -162,7 +157,7 @@ impl Pruner<'_, '_> {
         Ok(lines.len() < limit)
     }
 
-    fn block(&mut self) -> Result<bool, Stop> {
+    fn block(&mut self) -> Result<bool, CommandError> {
         let number = self.head.next;
         if number >= self.range.end_block {
             return Ok(false);
@@ -178,23 +173,21 @@ impl Pruner<'_, '_> {
         Ok(true)
     }
 
-    /// The hashes of the transactions stay, so that none is recorded twice. An abandoned payout stays
-    /// whole, because it is charged to its payees if it executes after all.
-    fn payout(&mut self) -> Result<bool, Stop> {
+    /// Transaction hashes are kept so that no transaction is recorded twice. An abandoned payout is
+    /// kept in full, because its payees are charged if it executes after all.
+    fn payout(&mut self) -> Result<bool, CommandError> {
         let id = self.head.next;
         if id >= self.range.end_payout {
             return Ok(false);
         }
         self.head.next += 1;
-        let mut made = self.draft.get_or_default(&key::payout(id))?;
-        if matches!(made.end, None | Some(payout::End::Abandoned(_))) {
+        let mut record = self.draft.get_or_default(&key::payout(id))?;
+        if matches!(record.end, None | Some(payout::End::Abandoned(_))) {
             return Ok(true);
         }
-        let mut pruned = row::PayeeSummary {
-            segment: self.range.number,
-            ..row::PayeeSummary::default()
-        };
-        for payee in std::mem::take(&mut made.payees) {
+        let mut pruned =
+            row::PayeeSummary { segment: self.range.number, ..row::PayeeSummary::default() };
+        for payee in std::mem::take(&mut record.payees) {
             pruned.payees += 1;
             pruned.debit_atomic = pruned.debit_atomic.saturating_add(payee.debit_atomic);
             pruned.transfer_atomic = pruned.transfer_atomic.saturating_add(payee.transfer_atomic);
@@ -203,28 +196,29 @@ impl Pruner<'_, '_> {
             self.draft.delete(key::miner_payout(&payee.address, id));
             self.records += 1;
         }
-        for number in 0..made.variants {
+        for number in 0..record.variants {
             self.draft.change(key::variant(id, number.into()), |it| {
                 it.tx.clear();
                 Ok(())
             })?;
             self.records += 1;
         }
-        made.pruned = Some(pruned);
-        self.draft.put(key::payout(id), &made);
+        record.pruned = Some(pruned);
+        self.draft.put(key::payout(id), &record);
         Ok(true)
     }
 
-    /// Prunes the next worker of a miner, or the miner itself after the last one.
-    fn miner(&mut self) -> Result<bool, Stop> {
+    /// Prunes the next worker of a miner, or the miner itself after its last worker.
+    fn miner(&mut self) -> Result<bool, CommandError> {
         let number = self.head.next;
         let Some(row::MinerNumber { address }) = self.draft.get(&key::miner_number(number))? else {
             return Ok(false);
         };
         let workers = key::workers_after(&address, self.head.last_worker.as_deref());
-        let mut workers = self.draft.view().page(workers, 1, |key, worker| {
-            Ok((text(key::worker_name(key, &address))?, worker))
-        })?;
+        let mut workers = self
+            .draft
+            .view()
+            .page(workers, 1, |key, worker| Ok((text(key::worker_name(key, &address))?, worker)))?;
         if let Some((name, mut worker)) = workers.pop() {
             if self.work(number, Owner::Worker(number, &name), &mut worker.running)? {
                 self.draft.put(key::worker(&address, &name), &worker);
@@ -242,14 +236,14 @@ impl Pruner<'_, '_> {
         Ok(true)
     }
 
-    /// Returns whether it took the running span, which an idle owner would otherwise add to a pruned day
-    /// with its next share.
+    /// Returns whether the running span was taken. Otherwise an idle owner's next share would add
+    /// that span to a pruned day.
     fn work(
         &mut self,
         miner: u64,
         owner: Owner<'_>,
         running: &mut Option<row::RunningSpan>,
-    ) -> Result<bool, Stop> {
+    ) -> Result<bool, CommandError> {
         let end_ms = start_ms(self.range.end_day);
         let before = |step: Step| key::spans_between(owner, step, 0, step.number_at(end_ms));
         let view = self.draft.view();
@@ -271,12 +265,9 @@ impl Pruner<'_, '_> {
         Ok(is_taken)
     }
 
-    fn credits(&mut self, miner: u64) -> Result<(), Stop> {
+    fn credits(&mut self, miner: u64) -> Result<(), CommandError> {
         let credits = key::credits_between(miner, self.range.first_day, self.range.end_day);
-        let credits = self
-            .draft
-            .view()
-            .page(credits, usize::MAX, |_, it| Ok(it))?;
+        let credits = self.draft.view().page(credits, usize::MAX, |_, it| Ok(it))?;
         for credit in &credits {
             self.draft.change(key::credit_summary(credit.day), |day| {
                 for (sum, amount_atomic) in [
@@ -299,7 +290,8 @@ impl Pruner<'_, '_> {
     }
 }
 
-/// Sums of the journal are bounded by the supply; a summary that is wrong must not stop a node.
+/// Saturates: journal sums are bounded by the supply, and an incorrect summary must not stop a
+/// node.
 fn add(sums: &mut BTreeMap<i32, i64>, amounts: &BTreeMap<i32, i64>) {
     for (account, amount) in amounts {
         let sum = sums.entry(*account).or_default();

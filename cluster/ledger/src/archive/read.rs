@@ -1,7 +1,7 @@
-//! Reading history across the boundary between the archive and the ledger.
+//! Reads history across the boundary between the archive and the ledger.
 //!
-//! Everything below the boundary comes from the archive, also while pruning is under way, so a reader
-//! never sees half a step. A question that stays above the boundary opens no file.
+//! Everything below the boundary is read from the archive, even during pruning, so a reader never
+//! sees a partially pruned segment. A query that stays above the boundary opens no file.
 
 use std::collections::BTreeMap;
 use std::ops::ControlFlow::{self, Break, Continue};
@@ -9,9 +9,9 @@ use std::ops::Range;
 
 use raftpool_proto::ledger::{self as row, EntryKind, PrunePhase};
 
-use super::rows::{self, Cells, kind_number, number_at, place_at};
+use super::rows::{self, Cells, entry_id_at, kind_number, number_at};
 use super::table::Value::{Text, Unsigned};
-use super::table::{Row, Table, Value};
+use super::table::{Projection, Row, Table, Value};
 use super::view::Segment;
 use crate::blocks::weights::Weight;
 use crate::command::{Payee, SegmentRange};
@@ -20,38 +20,42 @@ use crate::reader::{LedgerView, Result};
 use crate::record::{damaged, each};
 use crate::series::step::{Owner, Step};
 use crate::state::Direction;
-use crate::view::{EntryPlace, SPANS_MAX, SeriesQuery, Span};
+use crate::view::{JournalEntryId, SPANS_MAX, SeriesQuery, Span};
 use crate::{StateError, key};
 
+/// Number of unwanted entries after which seeking is cheaper than scanning on.
+const ENTRIES_SKIPPED_MAX: usize = 64;
+
 impl LedgerView<'_> {
-    /// The newest segment that is read from the archive; all zero without one.
+    /// Returns the range of the newest segment that is read from the archive, or all zeros if there
+    /// is none.
     pub(crate) fn boundary(&self) -> Result<SegmentRange> {
         let head = self.load(key::archive_head())?;
         Ok(head.and_then(|head| head.boundary).unwrap_or_default())
     }
 
-    /// Visits the rows from `start` on that share its first `fixed` values. Returns whether `visit` broke.
+    /// Visits the rows from `start` onwards that share its first `fixed` values. Returns whether
+    /// `visit` stopped the scan.
     pub(super) fn scan_archive(
         &self,
         segment: &Segment,
-        table: Table,
+        projection: impl Into<Projection>,
         (start, fixed): (&[Value], usize),
         mut visit: impl FnMut(Row) -> Result<ControlFlow<()>>,
     ) -> Result<bool> {
-        let file = segment.file(table).ok_or_else(|| damaged("segment"))?;
+        let projection = projection.into();
+        let file = segment.file(projection.table()).ok_or_else(|| damaged("segment"))?;
         if file.rows == 0 {
             return Ok(false);
         }
-        let failed = |source: super::ArchiveError| StateError::Archive {
-            file: file.name.clone(),
-            source,
-        };
+        let failed =
+            |source: super::ArchiveError| StateError::Archive { file: file.name.clone(), source };
         let Some(archive) = self.state.archive() else {
             return Err(failed("this reader has no access to the archive".into()));
         };
         let mut result = Ok(Continue(()));
-        let scanned = archive.scan(file, table, start, &mut |row| {
-            if !table.fits(&row) {
+        let scanned = archive.scan(file, projection, start, &|_| Ok(()), &mut |row| {
+            if !projection.matches_schema(&row) {
                 result = Err(failed("a row has unexpected columns".into()));
             } else if row.get(..fixed) != start.get(..fixed) {
                 return Break(());
@@ -64,17 +68,17 @@ impl LedgerView<'_> {
         Ok(result?.is_break())
     }
 
-    /// The first rows from `start` on that share its first `fixed` values.
+    /// Returns up to `limit` rows from `start` onwards that share its first `fixed` values.
     fn archived_rows(
         &self,
         segment: &Segment,
-        table: Table,
+        projection: impl Into<Projection>,
         start: (&[Value], usize),
         limit: usize,
     ) -> Result<Vec<Row>> {
         let mut found = Vec::new();
         if limit > 0 {
-            self.scan_archive(segment, table, start, |row| {
+            self.scan_archive(segment, projection, start, |row| {
                 found.push(row);
                 Ok(flow(found.len() < limit))
             })?;
@@ -86,7 +90,7 @@ impl LedgerView<'_> {
         self.segment(number)?.ok_or_else(|| damaged("segment"))
     }
 
-    /// The segments up to the boundary, oldest first.
+    /// Returns the segments up to the boundary, oldest first.
     fn archived_segments(&self) -> Result<Vec<Segment>> {
         let mut segments = self.segments()?;
         let last = self.boundary()?.number;
@@ -94,7 +98,7 @@ impl LedgerView<'_> {
         Ok(segments)
     }
 
-    /// The segments that can have a miner's records of one kind, newest first.
+    /// Returns the segments that may contain a miner's records of one kind, newest first.
     pub(super) fn segments_of(
         &self,
         miner: u64,
@@ -104,11 +108,11 @@ impl LedgerView<'_> {
             return Ok(Vec::new());
         };
         let mut numbers = Vec::new();
-        // Its summaries are incomplete.
+        // The summaries of a segment that is being pruned are incomplete.
         if head.phase() != PrunePhase::Done {
             numbers.push(head.boundary.unwrap_or_default().number);
         }
-        let summaries = self.page_back(key::summaries_of(miner), usize::MAX, |key, it| {
+        let summaries = self.page_rev(key::summaries_of(miner), usize::MAX, |key, it| {
             Ok(key::number_at_end(key).filter(|_| count(&it) > 0))
         })?;
         numbers.extend(summaries.into_iter().flatten());
@@ -117,7 +121,8 @@ impl LedgerView<'_> {
         numbers.into_iter().map(segment).collect()
     }
 
-    /// Visits the journal's entries in order, from a log index on or after one of its entries.
+    /// Visits journal entries in order, starting at log index `index`, or after its entry of kind
+    /// `after`.
     pub(crate) fn each_entry(
         &self,
         index: u64,
@@ -144,43 +149,66 @@ impl LedgerView<'_> {
         each(self.state, stored, Direction::Ascending, |_, it| visit(it))
     }
 
-    /// The entries at these places, in the same order.
-    pub(crate) fn entries_at(&self, places: &[EntryPlace]) -> Result<Vec<row::JournalEntry>> {
+    /// Returns the entries with the given IDs, in the same order.
+    pub(crate) fn entries_at(&self, ids: &[JournalEntryId]) -> Result<Vec<row::JournalEntry>> {
         let end_index = self.boundary()?.end_index;
-        let old = places.iter().filter(|(index, _)| *index < end_index);
-        let mut old: BTreeMap<EntryPlace, Option<row::JournalEntry>> =
-            old.map(|place| (*place, None)).collect();
+        let old = ids.iter().filter(|(index, _)| *index < end_index);
+        let mut old: BTreeMap<JournalEntryId, Option<row::JournalEntry>> =
+            old.map(|id| (*id, None)).collect();
         let segments = match old.is_empty() {
             true => Vec::new(),
             false => self.archived_segments()?,
         };
         for segment in segments {
             let indexes = segment.range.first_index..segment.range.end_index;
-            let mut wanted = old.keys().map(|it| it.0).filter(|it| indexes.contains(it));
-            let Some(first) = wanted.next() else { continue };
-            let last = wanted.next_back().unwrap_or(first);
-            self.scan_archive(&segment, Table::Entries, (&[Unsigned(first)], 0), |row| {
-                let place = place_at(&row, 0)?;
-                if let Some(found) = old.get_mut(&place) {
-                    *found = Some(rows::read_entry(row)?);
-                }
-                Ok(flow(place.0 <= last))
+            let wanted = Vec::from_iter(old.keys().copied().filter(|it| indexes.contains(&it.0)));
+            self.each_archived_entry(&segment, Table::Entries.into(), &wanted, |position, row| {
+                old.insert(wanted[position], Some(rows::read_entry(row)?));
+                Ok(())
             })?;
         }
-        let entry = |place: &EntryPlace| -> Result<row::JournalEntry> {
-            let entry = match old.remove(place) {
+        let entry = |id: &JournalEntryId| -> Result<row::JournalEntry> {
+            let entry = match old.remove(id) {
                 Some(archived) => archived,
-                None => self.load(key::journal_entry(place.0, place.1))?,
+                None => self.load(key::journal_entry(id.0, id.1))?,
             };
             entry.ok_or_else(|| damaged("entry"))
         };
-        places.iter().map(entry).collect()
+        ids.iter().map(entry).collect()
     }
 
-    /// The lines of an entry with their miners' numbers, after the miner `after`.
+    /// Visits the rows of a segment's entries with the sorted, distinct `ids`, each with its position
+    /// in `ids`.
+    pub(super) fn each_archived_entry(
+        &self,
+        segment: &Segment,
+        projection: Projection,
+        ids: &[JournalEntryId],
+        mut visit: impl FnMut(usize, Row) -> Result<()>,
+    ) -> Result<()> {
+        let mut position = 0;
+        while let Some((index, kind)) = ids.get(position) {
+            let (first, mut skipped) = (position, 0);
+            let start = [*index, kind_number(*kind)].map(Unsigned);
+            self.scan_archive(segment, projection, (&start, 0), |row| {
+                skipped += 1;
+                if ids.get(position) == Some(&entry_id_at(&row, 0)?) {
+                    visit(position, row)?;
+                    (position, skipped) = (position + 1, 0);
+                }
+                Ok(flow(position < ids.len() && skipped < ENTRIES_SKIPPED_MAX))
+            })?;
+            if position == first {
+                return Err(damaged("entry"));
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the lines of an entry with their miner numbers, starting after miner number `after`.
     pub(crate) fn lines_of(
         &self,
-        (index, kind): EntryPlace,
+        (index, kind): JournalEntryId,
         after: u64,
         limit: usize,
     ) -> Result<Vec<(u64, row::JournalLine)>> {
@@ -194,12 +222,13 @@ impl LedgerView<'_> {
         let segment = segments.find(|segment| index < segment.range.end_index);
         let segment = segment.ok_or_else(|| damaged("segment"))?;
         let start = [index, kind_number(kind), after.saturating_add(1)].map(Unsigned);
-        let found = self.archived_rows(&segment, Table::Lines, (&start, 2), limit)?;
+        let lines = Projection::without_address(Table::Lines);
+        let found = self.archived_rows(&segment, lines, (&start, 2), limit)?;
         let line = |row: Row| (number_at(&row, 2), rows::read_line(row));
         Ok(found.into_iter().map(line).collect())
     }
 
-    /// The log index of the first archived entry that began at a time or later.
+    /// Returns the log index of the first archived entry that began at or after `time_ms`.
     pub(crate) fn first_archived_entry_since(&self, time_ms: u64) -> Result<Option<u64>> {
         let (mut first, day) = (None, day_of(time_ms));
         if day >= self.boundary()?.end_day {
@@ -207,9 +236,8 @@ impl LedgerView<'_> {
         }
         for segment in self.archived_segments()? {
             if first.is_none() && day < segment.range.end_day {
-                self.scan_archive(&segment, Table::Entries, (&[], 0), |row| {
-                    let entry = rows::read_entry(row)?;
-                    first = (entry.time_ms >= time_ms).then_some(entry.index);
+                self.scan_archive(&segment, entry_times(), (&[], 0), |row| {
+                    first = (number_at(&row, 2) >= time_ms).then_some(number_at(&row, 0));
                     Ok(flow(first.is_none()))
                 })?;
             }
@@ -217,7 +245,7 @@ impl LedgerView<'_> {
         Ok(first)
     }
 
-    /// The pruned weights of a block, from the miner `first` on.
+    /// Returns the pruned weights of a block, starting at miner number `first`.
     pub(crate) fn archived_weights(
         &self,
         block: &row::Block,
@@ -226,12 +254,13 @@ impl LedgerView<'_> {
     ) -> Result<Vec<Weight>> {
         let segment = self.archived_segment(block.weights_segment)?;
         let start = [block.number, first].map(Unsigned);
-        let found = self.archived_rows(&segment, Table::Weights, (&start, 1), limit)?;
-        let weight = |row: Row| (number_at(&row, 1), Cells::after(row, 3).wide());
+        let weights = Projection::without_address(Table::Weights);
+        let found = self.archived_rows(&segment, weights, (&start, 1), limit)?;
+        let weight = |row: Row| (number_at(&row, 1), Cells::after(row, 2).wide());
         Ok(found.into_iter().map(weight).collect())
     }
 
-    /// The pruned payees of a payout.
+    /// Returns the pruned payees of a payout.
     pub(crate) fn archived_payees(&self, id: u64, pruned: row::PayeeSummary) -> Result<Vec<Payee>> {
         let segment = self.archived_segment(pruned.segment)?;
         let start = [Unsigned(id)];
@@ -250,7 +279,8 @@ impl LedgerView<'_> {
         Ok(found.into_iter().map(payee).collect())
     }
 
-    /// The IDs of a miner's pruned payouts below `before`: at least the newest `limit`, in any order.
+    /// Returns the IDs of a miner's pruned payouts below `before`, in any order. Includes at least
+    /// the newest `limit`.
     pub(crate) fn pruned_payout_ids(
         &self,
         miner: u64,
@@ -265,7 +295,7 @@ impl LedgerView<'_> {
         Ok(ids)
     }
 
-    /// A miner's archived credits of some days with their parties, newest first.
+    /// Returns a miner's archived credits for `days`, with their parties, newest first.
     pub(crate) fn archived_credits(
         &self,
         miner: u64,
@@ -277,8 +307,8 @@ impl LedgerView<'_> {
         found.into_iter().map(rows::read_credit).collect()
     }
 
-    /// The series of a miner or worker, including its archived days.
-    pub(crate) fn whole_series(
+    /// Returns the series of a miner or worker, including archived days.
+    pub(crate) fn series_with_archive(
         &self,
         owner: Owner<'_>,
         running: Option<row::RunningSpan>,
@@ -303,7 +333,7 @@ impl LedgerView<'_> {
         old.chain(recent.into_iter().map(Ok)).collect()
     }
 
-    /// The newest rows of a table whose key is an owner and a day, newest first.
+    /// Returns the newest rows of a table that is keyed by owner and day, newest first.
     fn archived_days(
         &self,
         table: Table,
@@ -328,6 +358,11 @@ impl LedgerView<'_> {
         found.truncate(limit);
         Ok(found)
     }
+}
+
+/// The key and start time of journal entries.
+pub(super) fn entry_times() -> Projection {
+    Projection::new(Table::Entries, |name| name == "time_ms")
 }
 
 pub(super) fn flow(continues: bool) -> ControlFlow<()> {

@@ -1,4 +1,4 @@
-//! Records as rows of the archive's tables, and back.
+//! Conversion between ledger records and archive rows.
 
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
@@ -10,16 +10,16 @@ use super::table::{Row, Value};
 use crate::command::Account;
 use crate::incentives::{day_of, start_ms};
 use crate::reader::Result;
-use crate::record::{damaged, wide, wide_bytes};
-use crate::view::{EntryPlace, MINERS_ACCOUNTS, Span, accounts, entry_kind_name};
+use crate::record::{damaged, decode_u128, encode_u128};
+use crate::view::{JournalEntryId, MINERS_ACCOUNTS, Span, accounts, entry_kind_name};
 
 static ACCOUNTS: LazyLock<Vec<Account>> = LazyLock::new(|| accounts().collect());
 
-/// The values of a row that fits its table, taken from left to right.
+/// Reads the values of a row from left to right. The row must match its table's schema.
 pub(super) struct Cells(std::vec::IntoIter<Value>);
 
 impl Cells {
-    /// Without the first `skipped` values.
+    /// Skips the first `skipped` values.
     pub(super) fn after(row: Row, skipped: usize) -> Self {
         let mut cells = row.into_iter();
         cells.by_ref().take(skipped).for_each(drop);
@@ -33,7 +33,7 @@ impl Cells {
         }
     }
 
-    fn small(&mut self) -> u32 {
+    fn unsigned_u32(&mut self) -> u32 {
         u32::try_from(self.unsigned()).unwrap_or(u32::MAX)
     }
 
@@ -51,7 +51,7 @@ impl Cells {
         }
     }
 
-    /// The journal stores no zero amounts.
+    /// Omits zero amounts, as the journal does.
     fn amounts(&mut self, accounts: &[Account]) -> BTreeMap<i32, i64> {
         let pairs = accounts.iter().zip(&mut self.0);
         let amounts = pairs.filter_map(|(account, value)| match value {
@@ -62,7 +62,7 @@ impl Cells {
     }
 }
 
-/// The number in a column; 0 if there is none.
+/// Returns the number in a column, or 0 if there is none.
 pub(super) fn number_at(row: &[Value], column: usize) -> u64 {
     match row.get(column) {
         Some(Unsigned(number)) => *number,
@@ -74,8 +74,8 @@ pub(super) fn kind_number(kind: EntryKind) -> u64 {
     i32::from(kind).unsigned_abs().into()
 }
 
-/// The log index in a column, and the kind in the next one.
-pub(super) fn place_at(row: &[Value], column: usize) -> Result<EntryPlace> {
+/// Reads the log index from `column` and the entry kind from the next column.
+pub(super) fn entry_id_at(row: &[Value], column: usize) -> Result<JournalEntryId> {
     let number = i32::try_from(number_at(row, column + 1)).ok();
     let kind = number.and_then(|number| EntryKind::try_from(number).ok());
     let kind = kind.ok_or_else(|| damaged("archived journal entry"))?;
@@ -106,7 +106,7 @@ pub(super) fn entry_row(entry: &row::JournalEntry) -> Row {
 }
 
 pub(super) fn read_entry(row: Row) -> Result<row::JournalEntry> {
-    let (index, kind) = place_at(&row, 0)?;
+    let (index, kind) = entry_id_at(&row, 0)?;
     let mut cells = Cells::after(row, 3);
     Ok(row::JournalEntry {
         index,
@@ -123,30 +123,32 @@ pub(super) fn read_entry(row: Row) -> Result<row::JournalEntry> {
     })
 }
 
-/// A row of the lines or of the statements, which differ in the order of the key.
+/// Builds a row of the lines or statements table, which differ only in key order.
 pub(super) fn line_row(key: [u64; 3], miner: String, line: &row::JournalLine) -> Result<Row> {
     let mut row = Vec::from(key.map(Unsigned));
     row.extend([
         Text(miner),
         Unsigned(line.shares),
-        Wide(wide(&line.score)?),
+        Wide(decode_u128(&line.score)?),
         Unsigned(line.fee_atomic),
     ]);
     push_amounts(&mut row, &MINERS_ACCOUNTS, &line.amounts);
     Ok(row)
 }
 
+/// Reads a row of the lines or statements table that was scanned without its address.
 pub(super) fn read_line(row: Row) -> row::JournalLine {
-    let mut cells = Cells::after(row, 4);
+    let mut cells = Cells::after(row, 3);
     row::JournalLine {
         shares: cells.unsigned(),
-        score: wide_bytes(cells.wide()),
+        score: encode_u128(cells.wide()),
         fee_atomic: cells.unsigned(),
         amounts: cells.amounts(&MINERS_ACCOUNTS),
     }
 }
 
-/// A day of the miner or worker that `owner` names. Rejected shares are pairs such as `2=17`.
+/// Builds the row of one day for the miner or worker `owner`. Rejected shares are encoded as
+/// `reason=count` pairs, such as `2=17`.
 pub(super) fn work_row(owner: &[Value], miner: &str, span: &Span) -> Row {
     let rejects = span.rejects.iter();
     let rejects = Vec::from_iter(rejects.map(|(reason, count)| format!("{reason}={count}")));
@@ -198,7 +200,7 @@ pub(super) fn credit_row(number: u64, miner: &str, credit: &row::Credit, party: 
     ]
 }
 
-/// A credit and its party.
+/// Returns a credit and the miner numbers of its party.
 pub(super) fn read_credit(row: Row) -> Result<(row::Credit, Vec<u64>)> {
     let day = number_at(&row, 1);
     let mut cells = Cells::after(row, 3);
@@ -206,19 +208,16 @@ pub(super) fn read_credit(row: Row) -> Result<(row::Credit, Vec<u64>)> {
         day,
         fee_atomic: cells.unsigned(),
         set_aside_atomic: cells.unsigned(),
-        addresses: cells.small(),
+        addresses: cells.unsigned_u32(),
         hashrate: cells.unsigned(),
-        loyal_days: cells.small(),
-        rebate_bps: cells.small(),
+        loyal_days: cells.unsigned_u32(),
+        rebate_bps: cells.unsigned_u32(),
         rebate_atomic: cells.unsigned(),
         to_referrer_atomic: cells.unsigned(),
         to_pot_atomic: cells.unsigned(),
         commission_atomic: cells.unsigned(),
     };
     let text = cells.text();
-    let party: Option<Vec<u64>> = text
-        .split_terminator(',')
-        .map(|it| it.parse().ok())
-        .collect();
+    let party: Option<Vec<u64>> = text.split_terminator(',').map(|it| it.parse().ok()).collect();
     Ok((credit, party.ok_or_else(|| damaged("archived credit"))?))
 }

@@ -4,42 +4,47 @@ use std::borrow::Cow;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
-use super::table::{Row, Table, Value};
+use super::table::{Projection, Row, Value};
 use crate::cluster::{
     BoxFuture, BoxStream, ClusterEvent, Committed, Leadership, ProposeError, Query, ReadError,
 };
 use crate::coin::CoinId;
 use crate::command::{ArchiveFile, Command};
-use crate::state::{Direction, Visit};
+use crate::state::{Direction, ScanVisitor};
 use crate::{Cluster, StateError, StateRead};
 
-/// Why a file cannot be read.
+/// An error from reading an archive file.
 pub type ArchiveError = Box<dyn std::error::Error + Send + Sync>;
 
-/// The files of the archive, of all coins.
+/// Called with a number of rows before they are decoded. An error ends the scan.
+pub type ReserveRows<'a> = &'a dyn Fn(usize) -> Result<(), ArchiveError>;
+
+/// Read access to the archive files of all coins.
 pub trait Archive: Send + Sync {
-    /// Visits the rows of a file in order until `visit` breaks, beginning with the first row whose leading
-    /// values are not less than `start`. It blocks, and `visit` does not call it again.
+    /// Visits the rows of a file in order until `visit` breaks, starting at the first row whose
+    /// leading values are not less than `start`. This call blocks, and `visit` must not re-enter
+    /// it.
     ///
     /// # Errors
-    /// When the file is missing or does not have its hash.
+    ///
+    /// Fails if the file is missing or does not match its hash, or if `reserve` fails.
     fn scan(
         &self,
         file: &ArchiveFile,
-        table: Table,
+        projection: Projection,
         start: &[Value],
+        reserve: ReserveRows<'_>,
         visit: &mut dyn FnMut(Row) -> ControlFlow<()>,
     ) -> Result<(), ArchiveError>;
 }
 
-/// A state whose views continue into the archive.
+/// A state whose views also read from the archive.
 pub struct ArchivedState<'a> {
     state: &'a dyn StateRead,
     archive: &'a dyn Archive,
 }
 
 impl<'a> ArchivedState<'a> {
-    /// Attaches an archive to a state.
     pub fn new(state: &'a dyn StateRead, archive: &'a dyn Archive) -> Self {
         Self { state, archive }
     }
@@ -63,26 +68,25 @@ impl StateRead for ArchivedState<'_> {
         start: &[u8],
         end: &[u8],
         direction: Direction,
-        visit: Visit<'_>,
+        visit: ScanVisitor<'_>,
     ) -> Result<(), StateError> {
         self.state.scan(start, end, direction, visit)
     }
 }
 
-/// A cluster handle whose reads continue into the archive.
+/// A cluster handle whose reads include the archive.
 pub struct ArchivedCluster {
     cluster: Arc<dyn Cluster>,
     archive: Arc<dyn Archive>,
 }
 
 impl ArchivedCluster {
-    /// Attaches an archive to a handle.
     pub fn new(cluster: Arc<dyn Cluster>, archive: Arc<dyn Archive>) -> Self {
         Self { cluster, archive }
     }
 
-    /// The same, as a handle.
-    pub fn of(cluster: Arc<dyn Cluster>, archive: Arc<dyn Archive>) -> Arc<dyn Cluster> {
+    /// Like [`Self::new`], but returns a trait object.
+    pub fn wrap(cluster: Arc<dyn Cluster>, archive: Arc<dyn Archive>) -> Arc<dyn Cluster> {
         Arc::new(Self::new(cluster, archive))
     }
 }
@@ -93,8 +97,7 @@ impl Cluster for ArchivedCluster {
     }
 
     fn read(&self, query: Query<'_>) -> Result<u64, ReadError> {
-        self.cluster
-            .read(&mut |state| query(&ArchivedState::new(state, &*self.archive)))
+        self.cluster.read(&mut |state| query(&ArchivedState::new(state, &*self.archive)))
     }
 
     fn linearize(&self) -> BoxFuture<'_, Result<u64, ReadError>> {

@@ -1,14 +1,14 @@
-//! A miner's journal lines across the boundary, and their totals by day.
+//! A miner's journal lines from both the ledger and the archive, and their daily totals.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::{ControlFlow, Range};
 
 use raftpool_proto::ledger::{self as row, EntryKind};
 
-use super::read::flow;
-use super::rows::{place_at, read_line};
-use super::table::Table;
+use super::read::{entry_times, flow};
+use super::rows::{entry_id_at, number_at, read_line};
 use super::table::Value::Unsigned;
+use super::table::{Projection, Row, Table};
 use super::view::Segment;
 use crate::command::Account;
 use crate::incentives::{day_of, start_ms};
@@ -16,18 +16,16 @@ use crate::key;
 use crate::reader::{LedgerView, Result};
 use crate::record::{damaged, each_key};
 use crate::state::Direction;
-use crate::view::{EntryPlace, MINERS_ACCOUNTS};
+use crate::view::{JournalEntryId, MINERS_ACCOUNTS};
 
-type Line = (EntryPlace, row::JournalLine);
+type Line = (JournalEntryId, row::JournalLine);
 
-/// A miner's lines of one kind on one day.
+/// Totals of a miner's lines of one kind on one day.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct DayTotal {
-    /// How many there are.
     pub lines: u64,
-    /// The sum of their fees.
     pub fee_atomic: u64,
-    /// The sums of their changes by account, in atomic units.
+    /// Net change by account, in atomic units.
     pub amounts: BTreeMap<Account, i64>,
 }
 
@@ -45,10 +43,7 @@ impl DayTotal {
 }
 
 impl LedgerView<'_> {
-    /// A miner's lines in a period, added up by UTC day and kind of entry.
-    ///
-    /// # Errors
-    /// When the state or the archive cannot be read.
+    /// Returns a miner's lines in a period, summed by UTC day and entry kind.
     pub fn statement_days(
         &self,
         address: &str,
@@ -59,34 +54,70 @@ impl LedgerView<'_> {
         let Some(miner) = self.load(key::miner(address))? else {
             return Ok(days);
         };
-        let mut add = |entry: &row::JournalEntry, line: &row::JournalLine| {
-            if (since_ms..before_ms).contains(&entry.time_ms) {
-                let place = (day_of(entry.time_ms), entry.kind());
-                days.entry(place).or_default().add(line);
-            }
-        };
         for segment in self.segments_of(miner.number, |it| it.lines)? {
             let range = segment.range;
             if start_ms(range.first_day) < before_ms && since_ms < start_ms(range.end_day) {
-                let lines = self.newest_lines(&segment, miner.number, u64::MAX, usize::MAX)?;
-                let places = Vec::from_iter(lines.iter().map(|(place, _)| *place));
-                for (entry, (_, line)) in self.entries_at(&places)?.iter().zip(&lines) {
-                    add(entry, line);
-                }
+                let mut lines = self.newest_lines(&segment, miner.number, u64::MAX, usize::MAX)?;
+                let ids = Vec::from_iter(lines.iter().rev().map(|(id, _)| *id));
+                self.each_archived_entry(&segment, entry_times(), &ids, |_, entry| {
+                    let ((_, kind), line) = lines.pop_back().ok_or_else(|| damaged("entry"))?;
+                    let time_ms = number_at(&entry, 2);
+                    if (since_ms..before_ms).contains(&time_ms) {
+                        days.entry((day_of(time_ms), kind)).or_default().add(&line);
+                    }
+                    Ok(())
+                })?;
             }
         }
-        let since_ms = since_ms.max(start_ms(self.boundary()?.end_day));
-        let first = self.first_entry_since(since_ms)?.unwrap_or(u64::MAX);
-        self.each_stored_line(miner.number, first..u64::MAX, |(index, kind), line| {
-            let entry = self.load(key::journal_entry(index, kind))?;
-            let entry = entry.ok_or_else(|| damaged("entry"))?;
-            add(&entry, &line);
-            Ok(flow(entry.time_ms < before_ms))
+        // Entries are ordered by time, so only the first line of each day needs its entry.
+        let archived_ms = start_ms(self.boundary()?.end_day);
+        let index_at = |time_ms: u64| -> Result<u64> {
+            Ok(self.first_entry_since(time_ms.max(archived_ms))?.unwrap_or(u64::MAX))
+        };
+        let (indexes, mut day, mut day_end) = (index_at(since_ms)?..index_at(before_ms)?, 0, 0);
+        self.each_stored_line(miner.number, indexes, |(index, kind), line| {
+            if index >= day_end {
+                let entry = self.load(key::journal_entry(index, kind))?;
+                day = day_of(entry.ok_or_else(|| damaged("entry"))?.time_ms);
+                day_end = index_at(start_ms(day + 1))?;
+            }
+            days.entry((day, kind)).or_default().add(&line);
+            Ok(ControlFlow::Continue(()))
         })?;
         Ok(days)
     }
 
-    /// A miner's newest lines below a log index, newest first.
+    /// Visits a miner's lines in a range of log indexes, oldest first. `visit` must not read the
+    /// archive.
+    pub(crate) fn each_line(
+        &self,
+        miner: u64,
+        indexes: Range<u64>,
+        mut visit: impl FnMut(JournalEntryId, row::JournalLine) -> Result<ControlFlow<()>>,
+    ) -> Result<()> {
+        let end_index = self.boundary()?.end_index;
+        let segments = match indexes.start < end_index {
+            true => self.segments_of(miner, |it| it.lines)?,
+            false => Vec::new(),
+        };
+        let start = [miner, indexes.start].map(Unsigned);
+        for segment in segments.iter().rev() {
+            let read = |row: Row| match entry_id_at(&row, 1)? {
+                id if id.0 < indexes.end => visit(id, read_line(row)),
+                _ => Ok(ControlFlow::Break(())),
+            };
+            let range = segment.range;
+            if range.first_index < indexes.end
+                && indexes.start < range.end_index
+                && self.scan_archive(segment, statements(), (&start, 1), read)?
+            {
+                return Ok(());
+            }
+        }
+        self.each_stored_line(miner, indexes.start.max(end_index)..indexes.end, visit)
+    }
+
+    /// Returns a miner's newest lines below log index `before`, newest first.
     pub(crate) fn statement_lines(
         &self,
         miner: u64,
@@ -98,8 +129,8 @@ impl LedgerView<'_> {
             return Ok(lines);
         }
         let indexes = self.boundary()?.end_index..before;
-        self.scan_lines(miner, indexes, Direction::Descending, |place, line| {
-            lines.push((place, line));
+        self.scan_lines(miner, indexes, Direction::Descending, |id, line| {
+            lines.push((id, line));
             Ok(flow(lines.len() < limit))
         })?;
         if lines.len() == limit {
@@ -114,12 +145,12 @@ impl LedgerView<'_> {
         Ok(lines)
     }
 
-    /// Visits those lines of a miner that are in the ledger, oldest first.
+    /// Visits a miner's lines that are stored in the ledger, oldest first.
     pub(super) fn each_stored_line(
         &self,
         miner: u64,
         indexes: Range<u64>,
-        visit: impl FnMut(EntryPlace, row::JournalLine) -> Result<ControlFlow<()>>,
+        visit: impl FnMut(JournalEntryId, row::JournalLine) -> Result<ControlFlow<()>>,
     ) -> Result<()> {
         self.scan_lines(miner, indexes, Direction::Ascending, visit)
     }
@@ -129,7 +160,7 @@ impl LedgerView<'_> {
         miner: u64,
         indexes: Range<u64>,
         direction: Direction,
-        mut visit: impl FnMut(EntryPlace, row::JournalLine) -> Result<ControlFlow<()>>,
+        mut visit: impl FnMut(JournalEntryId, row::JournalLine) -> Result<ControlFlow<()>>,
     ) -> Result<()> {
         let mut read = |mark: &[u8]| -> Result<ControlFlow<()>> {
             let (index, kind) = key::entry_at_end(mark).ok_or_else(|| damaged("statement key"))?;
@@ -146,7 +177,7 @@ impl LedgerView<'_> {
         result.map(drop)
     }
 
-    /// A miner's newest lines in a segment below a log index, newest first.
+    /// Returns a miner's newest lines in a segment below log index `before`, newest first.
     fn newest_lines(
         &self,
         segment: &Segment,
@@ -155,14 +186,18 @@ impl LedgerView<'_> {
         limit: usize,
     ) -> Result<VecDeque<Line>> {
         let (mut lines, start) = (VecDeque::new(), [Unsigned(miner)]);
-        self.scan_archive(segment, Table::Statements, (&start, 1), |row| {
-            let place = place_at(&row, 1)?;
-            if place.0 < before {
-                lines.push_front((place, read_line(row)));
+        self.scan_archive(segment, statements(), (&start, 1), |row| {
+            let id = entry_id_at(&row, 1)?;
+            if id.0 < before {
+                lines.push_front((id, read_line(row)));
                 lines.truncate(limit);
             }
-            Ok(flow(place.0 < before))
+            Ok(flow(id.0 < before))
         })?;
         Ok(lines)
     }
+}
+
+fn statements() -> Projection {
+    Projection::without_address(Table::Statements)
 }

@@ -1,8 +1,9 @@
-//! The chain of segments, and the summaries of payouts. Each subject adds up its own summaries.
+//! Verifies the hash chain of segments and the payout summaries. Other modules verify their own
+//! summaries.
 
 use raftpool_proto::ledger::{self as row, PrunePhase};
 
-use super::segments::chained;
+use super::segments::chain_hash;
 use super::view::{Segment, Stage};
 use crate::StateError;
 use crate::command::{SealSegment, SegmentRange};
@@ -10,7 +11,7 @@ use crate::key::{self, Range};
 use crate::reader::LedgerView;
 use crate::scan::Scan;
 
-/// The newest segment that is completely pruned; all zero without one.
+/// Returns the newest fully pruned segment, or the default if there is none.
 pub(crate) fn newest_pruned(scan: &Scan<'_>) -> Result<row::Segment, StateError> {
     let head = scan.load(key::archive_head())?;
     let unfinished = u64::from(head.phase() != PrunePhase::Done);
@@ -18,7 +19,7 @@ pub(crate) fn newest_pruned(scan: &Scan<'_>) -> Result<row::Segment, StateError>
     scan.load(key::segment(number.saturating_sub(unfinished)))
 }
 
-/// Checks the segments after the pruned segment `known`, or all if that is 0.
+/// Checks the segments after the pruned segment `known`, or all segments if `known` is 0.
 pub(crate) fn check(scan: &mut Scan<'_>, known: u64) -> Result<(), StateError> {
     let head = scan.load(key::archive_head())?;
     let start = match known {
@@ -29,15 +30,12 @@ pub(crate) fn check(scan: &mut Scan<'_>, known: u64) -> Result<(), StateError> {
     let (mut number, mut hash) = (known, start.hash);
     let mut boundary = (verified, false);
     let (view, later) = (LedgerView::new(scan.state), key::segments_after(known));
-    for segment in view.page(later, usize::MAX, |_, it| Ok(Segment::of(it)))? {
+    for segment in view.page(later, usize::MAX, |_, it| Ok(Segment::from_row(it)))? {
         let range = segment.range;
-        let content = SealSegment {
-            range: Some(range),
-            files: segment.files,
-        };
+        let content = SealSegment { range: Some(range), files: segment.files };
         let is_chained = range.number == number + 1
             && segment.previous_hash == hash
-            && segment.hash == chained(&hash, &content);
+            && segment.hash == chain_hash(&hash, &content);
         if !is_chained {
             let detail = format!("archive segment {} breaks the hash chain", range.number);
             scan.report("L10", detail);
@@ -48,9 +46,9 @@ pub(crate) fn check(scan: &mut Scan<'_>, known: u64) -> Result<(), StateError> {
         (number, hash) = (range.number, segment.hash);
     }
     let is_pruning = head.phase() != PrunePhase::Done;
-    let kept = (head.boundary.unwrap_or_default(), is_pruning);
-    scan.check_equal("L10", || "archive boundary".into(), kept, boundary);
-    check_payees(scan, &verified, &kept.0)
+    let stored = (head.boundary.unwrap_or_default(), is_pruning);
+    scan.check_equal("L10", || "archive boundary".into(), stored, boundary);
+    check_payees(scan, &verified, &stored.0)
 }
 
 fn check_payees(

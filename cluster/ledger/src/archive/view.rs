@@ -1,35 +1,34 @@
-//! The segments of the archive, and which one is due.
+//! Queries for archive segments and the next archiving step.
 
 use std::ops::ControlFlow;
 
 use raftpool_proto::ledger::{self as row, CreditPhase, SegmentStage, block, payout};
 
 use super::table::Table;
-use super::{ARCHIVE_VERSION, history_days};
+use super::{ARCHIVE_VERSION, PRUNING_NOTICE_DAYS, history_days, is_configured};
 use crate::blocks::is_done;
 use crate::command::{ArchiveFile, BonusPeriod, SegmentRange};
-use crate::incentives::{Period, date_of, start_ms};
+use crate::incentives::{Period, date_of, day_of, start_ms};
 use crate::key;
 use crate::reader::{LedgerView, Result};
 use crate::record::{each, keys};
 use crate::series::step::{Owner, Step};
 use crate::state::Direction;
 
-/// Where a segment stands.
+/// The lifecycle stage of a segment.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Stage {
-    /// Its files are chained into the ledger.
+    /// The file hashes are chained into the ledger.
     Sealed,
-    /// Its files are as durable as the ledger.
+    /// The files are as durable as the ledger.
     Stored,
-    /// It is read from the archive, and its records are being removed.
+    /// Reads use the archive, and the records are being removed from the ledger.
     Pruning,
-    /// Only its summaries are left in the ledger.
+    /// Only summaries remain in the ledger.
     Pruned,
 }
 
 impl Stage {
-    /// Its name in output.
     pub fn name(self) -> &'static str {
         match self {
             Self::Sealed => "sealed",
@@ -43,29 +42,26 @@ impl Stage {
 /// A month of history in the archive.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Segment {
-    /// What it covers.
     pub range: SegmentRange,
-    /// One file for each table.
+    /// One file per table.
     pub files: Vec<ArchiveFile>,
-    /// The hash of the previous segment; empty in the first.
+    /// Hash of the previous segment; empty for the first segment.
     pub previous_hash: Vec<u8>,
-    /// The hash over the previous one, the range and the files.
+    /// Hash of `previous_hash`, `range` and `files`.
     pub hash: Vec<u8>,
-    /// Where it stands.
     pub stage: Stage,
-    /// The nodes that had copies when it was stored.
+    /// Nodes that had copies when the segment was stored.
     pub node_ids: Vec<u64>,
-    /// Whether the remote storage had a copy then.
+    /// Whether remote storage had a copy when the segment was stored.
     pub is_remote: bool,
 }
 
 impl Segment {
-    /// The file of a table.
     pub fn file(&self, table: Table) -> Option<&ArchiveFile> {
         self.files.iter().find(|file| file.table == table.name())
     }
 
-    pub(super) fn of(segment: row::Segment) -> Self {
+    pub(super) fn from_row(segment: row::Segment) -> Self {
         Self {
             stage: match segment.stage() {
                 SegmentStage::Sealed => Stage::Sealed,
@@ -83,7 +79,7 @@ impl Segment {
     }
 }
 
-/// What the leader does next.
+/// The leader's next archiving action.
 #[derive(Debug, Clone, PartialEq)]
 pub enum ArchiveStep {
     /// Write the files of this range, and propose `SealSegment`.
@@ -94,7 +90,7 @@ pub enum ArchiveStep {
     Prune(Segment),
 }
 
-/// The month of a segment, such as `2026-01`.
+/// Returns the month of a segment, such as `2026-01`.
 pub fn month_name(range: &SegmentRange) -> String {
     match date_of(range.end_day.saturating_sub(1)) {
         Some(date) => format!("{:04}-{:02}", date.year(), u8::from(date.month())),
@@ -102,20 +98,21 @@ pub fn month_name(range: &SegmentRange) -> String {
     }
 }
 
-/// The archive. Every method fails only when the state cannot be read.
 impl LedgerView<'_> {
-    /// All segments, oldest first.
+    /// Returns all segments, oldest first.
     pub fn segments(&self) -> Result<Vec<Segment>> {
-        self.page(key::segments(), usize::MAX, |_, it| Ok(Segment::of(it)))
+        self.page(key::segments(), usize::MAX, |_, it| Ok(Segment::from_row(it)))
     }
 
-    /// One segment.
     pub fn segment(&self, number: u64) -> Result<Option<Segment>> {
-        Ok(self.load(key::segment(number))?.map(Segment::of))
+        Ok(self.load(key::segment(number))?.map(Segment::from_row))
     }
 
-    /// What the leader does next; `None` when nothing is due.
+    /// Returns the leader's next archiving action, or `None` if nothing is due.
     pub fn archive_step(&self) -> Result<Option<ArchiveStep>> {
+        if self.notice_days_left()? > 0 {
+            return Ok(None);
+        }
         let newest = self.newest_segment()?;
         let Some(segment) = newest.filter(|it| it.stage != Stage::Pruned) else {
             return Ok(self.next_segment()?.map(ArchiveStep::Seal));
@@ -127,7 +124,20 @@ impl LedgerView<'_> {
         })
     }
 
-    /// The range that can be sealed now.
+    /// Returns the number of days with work until the coin's first pruning, or `None` if it has
+    /// begun or is not going to happen.
+    pub fn days_until_first_pruning(&self) -> Result<Option<u32>> {
+        if self.boundary()?.number > 0 || self.finalized_version()?.version < ARCHIVE_VERSION {
+            return Ok(None);
+        }
+        let days = self.settings()?.as_ref().and_then(history_days);
+        let Some((days, end_day)) = days.zip(self.end_of_first_month(0)?) else {
+            return Ok(None);
+        };
+        Ok(Some(self.days_left(end_day, days)?.max(self.notice_days_left()?)))
+    }
+
+    /// Returns the range that can be sealed now, if any.
     pub fn next_segment(&self) -> Result<Option<SegmentRange>> {
         if self.finalized_version()?.version < ARCHIVE_VERSION {
             return Ok(None);
@@ -137,18 +147,15 @@ impl LedgerView<'_> {
             Some(segment) => segment.range,
             None => SegmentRange::default(),
         };
-        let days = key::spans_between(Owner::Pool, Step::Day, previous.end_day, u64::MAX);
-        let first = keys(self.state, days, 1)?.pop();
-        let Some((_, day)) = first.and_then(|key| key.place()) else {
+        let Some(end_day) = self.end_of_first_month(previous.end_day)? else {
             return Ok(None);
         };
-        let end_day = Period::around(BonusPeriod::Month, day).last_day + 1;
         let run = self.credit_run()?;
         if !self.is_expired(end_day)? || (run.phase != CreditPhase::Done && run.day < end_day) {
             return Ok(None);
         }
         let end_ms = start_ms(end_day);
-        let last = self.page_back(key::journal_times_below(end_ms), 1, |_, it| Ok(it.number))?;
+        let last = self.page_rev(key::journal_times_below(end_ms), 1, |_, it| Ok(it.number))?;
         let (first_block, first_payout) = (previous.end_block.max(1), previous.end_payout.max(1));
         Ok(Some(SegmentRange {
             number: previous.number + 1,
@@ -164,21 +171,45 @@ impl LedgerView<'_> {
     }
 
     pub(crate) fn newest_segment(&self) -> Result<Option<Segment>> {
-        let mut newest = self.page_back(key::segments(), 1, |_, it| Ok(Segment::of(it)))?;
+        let mut newest = self.page_rev(key::segments(), 1, |_, it| Ok(Segment::from_row(it)))?;
         Ok(newest.pop())
     }
 
-    /// Whether the days before this one have left the period of full detail. Only days with work count,
-    /// so a clock that jumps ahead ages nothing.
+    /// Returns whether the days before `end_day` are outside the period kept in full detail. Only
+    /// days with work count, so a forward clock jump expires nothing.
     pub(super) fn is_expired(&self, end_day: u64) -> Result<bool> {
         let Some(days) = self.settings()?.as_ref().and_then(history_days) else {
             return Ok(false);
         };
-        let later = key::spans_between(Owner::Pool, Step::Day, end_day, u64::MAX);
-        Ok(keys(self.state, later, days as usize)?.len() == days as usize)
+        Ok(self.days_left(end_day, days)? == 0)
     }
 
-    /// The first block from a number on that had not ended by a time.
+    /// Returns how many days the first pruning still waits for the operator to choose a retention,
+    /// which is possible only after finalization. This delays the leader; commands ignore it, so
+    /// that the logs of earlier releases keep their meaning.
+    fn notice_days_left(&self) -> Result<u32> {
+        if self.boundary()?.number > 0 || self.settings()?.as_ref().is_some_and(is_configured) {
+            return Ok(0);
+        }
+        self.days_left(day_of(self.finalized_version()?.time_ms) + 1, PRUNING_NOTICE_DAYS)
+    }
+
+    /// Returns how many of `days` days with work, from `first_day` onwards, are still to come.
+    fn days_left(&self, first_day: u64, days: u32) -> Result<u32> {
+        let later = key::spans_between(Owner::Pool, Step::Day, first_day, u64::MAX);
+        let passed = keys(self.state, later, days as usize)?.len();
+        Ok(days - u32::try_from(passed).unwrap_or(days))
+    }
+
+    /// Returns the day after the first month that has work from `first_day` onwards.
+    fn end_of_first_month(&self, first_day: u64) -> Result<Option<u64>> {
+        let days = key::spans_between(Owner::Pool, Step::Day, first_day, u64::MAX);
+        let first = keys(self.state, days, 1)?.pop().and_then(|key| key.step_and_number());
+        Ok(first.map(|(_, day)| Period::containing(BonusPeriod::Month, day).last_day + 1))
+    }
+
+    /// Returns the number of the first block, from `first` onwards, that had not ended by
+    /// `time_ms`.
     fn first_block_open_at(&self, first: u64, time_ms: u64) -> Result<u64> {
         let (mut next, blocks) = (first, key::blocks_between(first, u64::MAX));
         each(self.state, blocks, Direction::Ascending, |_, found| {
@@ -196,11 +227,11 @@ impl LedgerView<'_> {
         Ok(next)
     }
 
-    /// The same for payouts.
+    /// Returns the ID of the first payout, from `first` onwards, that had not ended by `time_ms`.
     fn first_payout_open_at(&self, first: u64, time_ms: u64) -> Result<u64> {
         let (mut next, payouts) = (first, key::payouts_between(first, u64::MAX));
-        each(self.state, payouts, Direction::Ascending, |_, made| {
-            let ended_at_ms = match &made.end {
+        each(self.state, payouts, Direction::Ascending, |_, record| {
+            let ended_at_ms = match &record.end {
                 Some(payout::End::Confirmed(end)) => end.confirmed_at_ms,
                 Some(payout::End::Released(end)) => end.released_at_ms,
                 Some(payout::End::Abandoned(end)) => end.abandoned_at_ms,
@@ -209,7 +240,7 @@ impl LedgerView<'_> {
             if ended_at_ms >= time_ms {
                 return Ok(ControlFlow::Break(()));
             }
-            next = made.id + 1;
+            next = record.id + 1;
             Ok(ControlFlow::Continue(()))
         })?;
         Ok(next)

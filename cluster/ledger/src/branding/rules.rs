@@ -1,12 +1,11 @@
-//! What a branding may contain. These rules decide outcomes, so changing one takes a new command
-//! version.
+//! Validation of the branding. These rules affect command outcomes, so changing one requires a new
+//! command version.
 
 use crate::Rejection;
 use crate::check::invalid;
 use crate::command::{BrandLink, SetBranding};
 use crate::text::is_plain;
 
-/// Maximum size of the logo.
 pub const LOGO_BYTES_MAX: usize = 64 * 1024;
 
 const NAME_CHARS_MAX: usize = 48;
@@ -21,11 +20,7 @@ pub(super) fn check(command: &SetBranding) -> Result<(), Rejection> {
     for (field, text, chars_max) in [
         ("name", &command.name, NAME_CHARS_MAX),
         ("headline", &command.headline, HEADLINE_CHARS_MAX),
-        (
-            "announcement",
-            &command.announcement,
-            ANNOUNCEMENT_CHARS_MAX,
-        ),
+        ("announcement", &command.announcement, ANNOUNCEMENT_CHARS_MAX),
     ] {
         check_line(field, text.as_deref().unwrap_or_default(), chars_max)?;
     }
@@ -33,10 +28,7 @@ pub(super) fn check(command: &SetBranding) -> Result<(), Rejection> {
     check_line("terms", &terms.replace('\n', " "), TERMS_CHARS_MAX)?;
     let colour = command.accent_colour.as_deref().unwrap_or_default();
     if !colour.is_empty() && parse_colour(colour).is_none() {
-        return Err(invalid(
-            "accent_colour",
-            "must be a hex colour such as #1d4ed8",
-        ));
+        return Err(invalid("accent_colour", "must be a hex colour such as #1d4ed8"));
     }
     if let Some(links) = &command.links {
         if links.items.len() > LINKS_MAX {
@@ -56,17 +48,11 @@ pub(super) fn check(command: &SetBranding) -> Result<(), Rejection> {
 
 fn check_line(field: &'static str, text: &str, chars_max: usize) -> Result<(), Rejection> {
     if text.chars().count() > chars_max {
-        return Err(invalid(
-            field,
-            format!("must be at most {chars_max} characters long"),
-        ));
+        return Err(invalid(field, format!("must be at most {chars_max} characters long")));
     }
     match is_plain(text) {
         true => Ok(()),
-        false => Err(invalid(
-            field,
-            "must not contain control or invisible characters",
-        )),
+        false => Err(invalid(field, "must not contain control or invisible characters")),
     }
 }
 
@@ -89,7 +75,7 @@ fn is_allowed_url(url: &str) -> bool {
     }
     if let Some(rest) = url.strip_prefix("https://") {
         let host = rest.split(['/', '?', '#']).next().unwrap_or_default();
-        // A username makes a URL look as if it led to another host.
+        // A username can make a URL appear to lead to another host.
         return !host.is_empty() && !host.contains('@');
     }
     let mailbox = url.strip_prefix("mailto:");
@@ -98,7 +84,7 @@ fn is_allowed_url(url: &str) -> bool {
         .is_some_and(|(user, host)| !user.is_empty() && !host.is_empty())
 }
 
-/// The red, green and blue of a colour in the form `#rrggbb`, in lower case.
+/// Parses a lower-case `#rrggbb` colour into red, green and blue.
 pub fn parse_colour(text: &str) -> Option<[u8; 3]> {
     let digits = text.strip_prefix('#')?;
     let is_digit = |byte: u8| matches!(byte, b'0'..=b'9' | b'a'..=b'f');
@@ -109,8 +95,8 @@ pub fn parse_colour(text: &str) -> Option<[u8; 3]> {
     Some([red, green, blue])
 }
 
-/// The media type of a raster image, from its first bytes. SVG is excluded because it can carry
-/// scripts.
+/// Detects the media type of a raster image from its first bytes. SVG is excluded because it can
+/// contain scripts.
 pub fn image_type(image: &[u8]) -> Option<&'static str> {
     if image.starts_with(b"\x89PNG\r\n\x1a\n") {
         Some("image/png")

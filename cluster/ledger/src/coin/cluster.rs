@@ -1,4 +1,4 @@
-//! The cluster handle of one coin.
+//! A cluster handle scoped to one coin.
 
 use std::sync::Arc;
 
@@ -16,8 +16,9 @@ pub struct CoinCluster {
 }
 
 impl CoinCluster {
-    /// The handle of `coin`, given the cluster's own handle, which is that of the default coin.
-    pub fn of(cluster: Arc<dyn Cluster>, coin: CoinId) -> Arc<dyn Cluster> {
+    /// Returns the handle for `coin`. `cluster` must be the unscoped handle, which addresses the
+    /// default coin.
+    pub fn wrap(cluster: Arc<dyn Cluster>, coin: CoinId) -> Arc<dyn Cluster> {
         match coin.is_default() {
             true => cluster,
             false => Arc::new(Self { cluster, coin }),
@@ -32,8 +33,7 @@ impl Cluster for CoinCluster {
     }
 
     fn read(&self, query: Query<'_>) -> Result<u64, ReadError> {
-        self.cluster
-            .read(&mut |state| query(&CoinState::new(state, self.coin)))
+        self.cluster.read(&mut |state| query(&CoinState::new(state, self.coin)))
     }
 
     fn linearize(&self) -> BoxFuture<'_, Result<u64, ReadError>> {

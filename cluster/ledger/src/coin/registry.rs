@@ -1,26 +1,33 @@
-//! The list of the pool's coins, and the command that extends it.
+//! The list of the pool's coins, and the command that adds one.
 
 use super::{Coin, CoinId, CoinParams, CoinState, Currency};
 use crate::check::invalid;
 use crate::command::{AddCoin, ChangeSettings, CoinDefinition, Settings};
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::reader::{LedgerView, Result as ViewResult};
 use crate::record::damaged;
-use crate::stop::Stop;
 use crate::text::is_plain;
 use crate::{Outcome, Rejection, key, settings};
 
-/// Commands that concern every coin, such as a rewind, must stay small.
+/// Commands that affect every coin, such as a rewind, must stay small.
 const COINS_MAX: usize = 16;
-/// The payments of a batch of shares are computed in 128 bits.
+/// Bounded because the payments for a share batch are computed in 128 bits.
 pub(crate) const EXPECTED_INCOME_LIMIT_ATOMIC: u64 = 1 << 46;
 const OPEN_PAYOUTS_LIMIT: u32 = 64;
 
-/// Adds a coin with its first settings. Adding the same coin again changes nothing.
-pub(crate) fn add(draft: &mut Draft<'_>, command: &AddCoin) -> Result<Outcome, Stop> {
+/// Returns whether the command chooses the default coin of a new ledger.
+pub(crate) fn sets_default(command: &AddCoin) -> bool {
+    command.coin.as_ref().is_some_and(|coin| coin.id == CoinId::DEFAULT.number())
+}
+
+/// Adds a coin with its initial settings. Idempotent. In a ledger without settings, and therefore
+/// without funds, the coin can replace the implicit default coin.
+pub(crate) fn add(draft: &mut Draft<'_>, command: &AddCoin) -> Result<Outcome, CommandError> {
     let definition = command.coin.clone().unwrap_or_default();
     let coin = check(&definition)?;
-    let coins = draft.view().coins()?;
+    let is_new_ledger = draft.get(&key::settings())?.is_none();
+    let coins = if is_new_ledger { Vec::new() } else { draft.view().coins()? };
     if coins.contains(&coin) {
         return Ok(Outcome::Done);
     }
@@ -44,19 +51,18 @@ pub(crate) fn add(draft: &mut Draft<'_>, command: &AddCoin) -> Result<Outcome, S
         reason: command.reason.clone(),
         replaces: None,
     };
-    draft.in_coin(coin.params.id, |draft| {
-        settings::change(draft, &first_settings)
-    })
+    if is_new_ledger {
+        draft.coin = coin.params;
+    }
+    draft.in_coin(coin.params.id, |draft| settings::change(draft, &first_settings))
 }
 
 fn check(definition: &CoinDefinition) -> Result<Coin, Rejection> {
     let is_name_part = |byte: u8| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-');
-    let CoinDefinition {
-        name, display_name, ..
-    } = definition;
+    let CoinDefinition { name, display_name, .. } = definition;
     let income_atomic = definition.expected_income_max_atomic;
     let rules = [
-        ("id", (2..=255).contains(&definition.id), "2 to 255"),
+        ("id", (1..=255).contains(&definition.id), "1 to 255"),
         (
             "name",
             (1..=24).contains(&name.len()) && name.bytes().all(is_name_part),
@@ -77,72 +83,64 @@ fn check(definition: &CoinDefinition) -> Result<Coin, Rejection> {
             (1..=EXPECTED_INCOME_LIMIT_ATOMIC).contains(&income_atomic),
             "1 to 2^46",
         ),
-        (
-            "payees_max",
-            (1..=255).contains(&definition.payees_max),
-            "1 to 255",
-        ),
+        ("payees_max", (1..=255).contains(&definition.payees_max), "1 to 255"),
         (
             "open_payouts_max",
             (1..=OPEN_PAYOUTS_LIMIT).contains(&definition.open_payouts_max),
             "1 to 64",
         ),
-        (
-            "network_blocks_kept",
-            definition.network_blocks_kept > 0,
-            "above 0",
-        ),
+        ("network_blocks_kept", definition.network_blocks_kept > 0, "above 0"),
     ];
-    if let Some((field, _, expected)) = rules.iter().find(|(_, holds, _)| !holds) {
+    if let Some((field, _, expected)) = rules.iter().find(|(_, is_valid, _)| !is_valid) {
         return Err(invalid(field, format!("must be {expected}")));
     }
     let problem = "must be 1 to 8 capital letters and digits, with at most 18 decimals";
     Coin::from_definition(definition).ok_or_else(|| invalid("symbol", problem))
 }
 
-/// The pool's coins. Every method fails only when the state cannot be read, unless it says otherwise.
 impl LedgerView<'_> {
-    /// The coin whose records this view reads.
+    /// Returns the coin whose records this view reads.
     pub fn coin_id(&self) -> CoinId {
         self.state.coin()
     }
 
-    /// Every coin in the order in which they were added, beginning with the default coin.
+    /// Returns all coins in the order in which they were added, starting with the default coin.
     pub fn coins(&self) -> ViewResult<Vec<Coin>> {
-        let mut coins = vec![Coin::default()];
+        let mut coins = Vec::new();
         for definition in self.load(key::coins())?.unwrap_or_default().coins {
             coins.push(Coin::from_definition(&definition).ok_or_else(|| damaged("coin"))?);
+        }
+        if coins.first().is_none_or(|first| !first.params.id.is_default()) {
+            coins.insert(0, Coin::default());
         }
         Ok(coins)
     }
 
-    /// The coin of this view; `None` if it has not been added.
+    /// Returns this view's coin, or `None` if it has not been added.
     pub fn coin(&self) -> ViewResult<Option<Coin>> {
         let mut coins = self.coins()?.into_iter();
         Ok(coins.find(|coin| coin.params.id == self.coin_id()))
     }
 
-    /// The parameters of this view's coin; `None` if it has not been added.
+    /// Returns the parameters of this view's coin, or `None` if it has not been added.
     pub fn coin_params(&self) -> ViewResult<Option<CoinParams>> {
-        match self.coin_id().is_default() {
-            true => Ok(Some(CoinParams::DEFAULT)),
-            false => Ok(self.coin()?.map(|coin| coin.params)),
-        }
+        Ok(self.coin()?.map(|coin| coin.params))
     }
 
-    /// The currency of this view's coin. It is an error if the coin has not been added.
+    /// Returns the currency of this view's coin. Fails if the coin has not been added.
     pub fn currency(&self) -> ViewResult<Currency> {
         let params = self.coin_params()?.ok_or_else(|| damaged("coin"))?;
         Ok(params.currency)
     }
 
-    /// The default coin's settings, which hold the pool-wide ones; all zero before the first.
+    /// Returns the default coin's settings, which include the pool-wide ones; all zero until they
+    /// are first set.
     pub fn pool_settings(&self) -> ViewResult<Settings> {
         let settings = self.in_coin(CoinId::DEFAULT, |view| view.settings())?;
         Ok(settings.unwrap_or_default())
     }
 
-    /// Reads another coin's records as of the same moment.
+    /// Reads another coin's records from the same snapshot.
     pub fn in_coin<T>(&self, coin: CoinId, read: impl FnOnce(&LedgerView<'_>) -> T) -> T {
         read(&LedgerView::new(&CoinState::new(self.state, coin)))
     }

@@ -11,9 +11,9 @@ use crate::check::invalid;
 use crate::coin::CoinId;
 use crate::command::{SecurityEvent, SignPayee};
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::reader::{LedgerView, Result as ViewResult};
 use crate::record::damaged;
-use crate::stop::Stop;
 use crate::users::addresses::coin_of;
 use crate::users::check::require;
 use crate::users::{policy, store};
@@ -23,21 +23,17 @@ use crate::{ACCESS_VERSION, Outcome, key, owners};
 /// A new payee that has no effect until a wallet signs for it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct AwaitedPayee {
-    /// The coin of the commissions.
+    /// Coin of the commissions.
     pub coin: CoinId,
-    /// The address that would receive them.
+    /// Address that would receive the commissions.
     pub payee: String,
-    /// The address whose wallet must sign.
+    /// Address whose wallet must sign.
     pub signer: String,
-    /// The coin of that address.
     pub signer_coin: CoinId,
 }
 
 impl LedgerView<'_> {
-    /// A user's new payees that await consent, in all coins.
-    ///
-    /// # Errors
-    /// When the state cannot be read.
+    /// Returns a user's new payees that await consent, across all coins.
     pub fn awaited_payees(&self, user_id: u64) -> ViewResult<Vec<AwaitedPayee>> {
         let mut awaited = Vec::new();
         for coin in self.coins()? {
@@ -57,8 +53,8 @@ impl LedgerView<'_> {
         Ok(awaited)
     }
 
-    /// The latest payee in a coin. One code earns in every coin, so a coin that never had a payee uses
-    /// that of the first coin that had one.
+    /// Returns the latest payee in a coin. One code earns in every coin, so a coin that never had a
+    /// payee uses the payee of the first coin that had one.
     fn payee_signer(&self, user_id: u64, coin: CoinId) -> ViewResult<Option<(CoinId, String)>> {
         let all = self.coins()?.into_iter().map(|it| it.params.id);
         for coin in std::iter::once(coin).chain(all) {
@@ -73,8 +69,12 @@ impl LedgerView<'_> {
     }
 }
 
-/// Whether this payee, in the draft's coin, needs consent.
-pub(super) fn is_needed(ledger: &Draft<'_>, user_id: u64, payee: &str) -> Result<bool, Stop> {
+/// Returns whether this payee needs consent in the draft's coin.
+pub(super) fn is_needed(
+    ledger: &Draft<'_>,
+    user_id: u64,
+    payee: &str,
+) -> Result<bool, CommandError> {
     if !is_finalized(ledger, ACCESS_VERSION)? {
         return Ok(false);
     }
@@ -82,25 +82,25 @@ pub(super) fn is_needed(ledger: &Draft<'_>, user_id: u64, payee: &str) -> Result
     Ok(signer.is_some_and(|(_, signer)| signer != payee))
 }
 
-pub(crate) fn sign(ledger: &mut Draft<'_>, command: &SignPayee) -> Result<Outcome, Stop> {
+pub(crate) fn sign(ledger: &mut Draft<'_>, command: &SignPayee) -> Result<Outcome, CommandError> {
     let user = store::find(ledger, command.user_id)?;
     store::check_active(&user)?;
     let awaited = ledger.view().awaited_payees(user.id)?;
     if let Some(awaited) = awaited.iter().find(|it| it.payee == command.payee) {
         let is_signer = awaited.signer == command.signer && awaited.signer_coin == ledger.coin.id;
-        require(
-            is_signer,
-            "signer",
-            "is not the previous commission address",
-        )?;
+        require(is_signer, "signer", "is not the previous commission address")?;
         owners::use_challenge(ledger, &command.signer, &command.challenge)?;
     }
     confirm(ledger, &user, &command.payee)?;
     Ok(Outcome::Done)
 }
 
-/// Records consent to an awaited payee, whose delay continues. Repeating it changes nothing.
-pub(crate) fn confirm(ledger: &mut Draft<'_>, user: &User, payee: &str) -> Result<(), Stop> {
+/// Records consent to an awaited payee. Its delay still applies. Idempotent.
+pub(crate) fn confirm(
+    ledger: &mut Draft<'_>,
+    user: &User,
+    payee: &str,
+) -> Result<(), CommandError> {
     let coin = coin_of(ledger, user, payee);
     ledger.in_coin(coin, |draft| {
         let is_chosen = |it: &Referrer| it.payee == payee || it.next_payee == payee;
@@ -116,14 +116,15 @@ pub(crate) fn confirm(ledger: &mut Draft<'_>, user: &User, payee: &str) -> Resul
             referrer.provisional_until_ms = 0;
         }
         draft.put(key::referrer(user.id), &as_of(referrer, draft.time_ms));
-        let fact = policy::fact_of(SecurityEvent::PayeeChanged, coin, payee, from_ms);
-        policy::report(draft, user, fact)
+        let event =
+            policy::address_security_payload(SecurityEvent::PayeeChanged, coin, payee, from_ms);
+        policy::report(draft, user, event)
     })
 }
 
-/// Applies the rule to existing records when [`ACCESS_VERSION`] is finalized: a change that is still
-/// pending needs consent, and a payee that was removed earlier is known from its last commission.
-pub(crate) fn upgrade(ledger: &mut Draft<'_>) -> Result<(), Stop> {
+/// Migrates existing records when [`ACCESS_VERSION`] is finalized: a pending change now needs
+/// consent, and a previously removed payee is recovered from its last commission.
+pub(crate) fn upgrade(ledger: &mut Draft<'_>) -> Result<(), CommandError> {
     let mut pending = Vec::new();
     ledger.in_each_coin(|draft| {
         let now_ms = draft.time_ms;
@@ -159,7 +160,12 @@ pub(crate) fn upgrade(ledger: &mut Draft<'_>) -> Result<(), Stop> {
     Ok(())
 }
 
-pub(super) fn report_awaited(ledger: &mut Draft<'_>, user: &User, payee: &str) -> Result<(), Stop> {
-    let fact = policy::fact_of(SecurityEvent::PayeeAwaited, ledger.coin.id, payee, None);
-    policy::report(ledger, user, fact)
+pub(super) fn report_awaited(
+    ledger: &mut Draft<'_>,
+    user: &User,
+    payee: &str,
+) -> Result<(), CommandError> {
+    let event =
+        policy::address_security_payload(SecurityEvent::PayeeAwaited, ledger.coin.id, payee, None);
+    policy::report(ledger, user, event)
 }

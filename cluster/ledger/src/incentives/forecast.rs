@@ -1,8 +1,8 @@
-//! What rules would have cost in the last 30 whole days.
+//! Estimates the cost that incentive rules would have had over the last 30 full days.
 //!
-//! Without incentives nobody's fee is noted, so this is an estimate: the journal says what blocks and
-//! paid work brought, and that is spread over the miners by their work, each day of which has the tier
-//! that it would have had. A miner counts under the scheme by which it was paid last.
+//! Per-miner fees are not recorded while incentives are off. The fees of blocks and paid work are
+//! therefore read from the journal and spread over the miners by work, using the tier that each
+//! would have had on each day. A miner is counted under the scheme by which it was last paid.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,73 +10,73 @@ use raftpool_proto::ledger::EntryKind;
 use raftpool_proto::ledger::block::End;
 
 use super::period::{Period, day_of, start_ms};
-use super::rules::{pot_bps, rebate_bps, set_aside_bps};
-use super::standing::{Days, LOYALTY_DAYS, Member};
+use super::rules::{bonus_pool_bps, rebate_bps, set_aside_bps};
+use super::tier_metrics::{DailyWork, LOYALTY_DAYS, Member};
 use crate::arithmetic::{WHOLE_BPS, basis_points, share_of};
 use crate::command::{Account, Incentives, Scheme, Settings};
 use crate::journal::view::{JournalEntry, JournalQuery};
 use crate::key;
 use crate::reader::{LedgerView, Result};
 use crate::settings::{fee_bps, is_offered};
-use crate::shares::schemes::is_paid_at_once;
+use crate::shares::schemes::is_paid_per_share;
 
 const DAYS: u64 = 30;
 const ENTRIES_PER_STEP: usize = 5_000;
 const MINERS_PER_STEP: usize = 250;
-/// Lines of a statement among which a miner's newest pay is looked for.
-const LINES_LOOKED_AT: usize = 12;
+/// Number of statement lines searched for a miner's latest earnings.
+const LINES_SCANNED_MAX: usize = 12;
 
-/// What rules would have cost.
+/// The estimated cost of incentive rules.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Cost {
-    /// In these days.
     pub period: Period,
-    /// The fees that miners paid.
+    /// Fees paid by miners.
     pub fees_atomic: u64,
-    /// What they would have got back.
     pub rebates_atomic: u64,
-    /// What the referrals that there are would have brought.
+    /// Commissions for the existing referrals.
     pub commissions_atomic: u64,
-    /// What would have gone into the pot.
-    pub pot_atomic: u64,
-    /// All three together if everybody had the best rebate and a referrer.
+    /// Contributions to the bonus pool.
+    pub bonus_pool_atomic: u64,
+    /// Total of all three if every miner had the highest rebate and a referrer.
     pub at_most_atomic: u64,
-    /// Addresses with work.
+    /// Number of addresses with work.
     pub miners: u64,
-    /// Those of them with a rebate on any day.
+    /// Number of addresses with a rebate on any day.
     pub miners_with_rebate: u64,
 }
 
-/// A [`Cost`] in the making. It reads every miner, so it goes in steps, each of which may have a newer
-/// view: days that are over do not change.
+/// Computes a [`Cost`] incrementally, because it reads every miner. Each step may use a newer view,
+/// since past days do not change.
 #[derive(Debug, Clone)]
 pub struct Forecast {
     rules: Incentives,
     set_aside_bps: u32,
     cost: Cost,
-    /// Where the journal is read on; none when it is read.
+    /// Position from which to continue reading the journal; `None` once that is complete.
     journal: Option<JournalQuery>,
     last_miner: u64,
-    /// Miners ahead of that one that were counted with their account.
+    /// Miners beyond `last_miner` that were already counted with their account.
     counted: BTreeSet<u64>,
-    /// The fees of blocks by scheme, and what PPS and FPPS paid.
+    /// Block fees by scheme. `paid_atomic` is the total paid by PPS and FPPS.
     block_fees_atomic: BTreeMap<Scheme, u64>,
     paid_atomic: u64,
-    /// The scheme of the newest block of each who found one.
+    /// Scheme of each finder's newest block.
     finders: BTreeMap<String, Scheme>,
-    work: BTreeMap<Scheme, Weighed>,
+    work: BTreeMap<Scheme, WeightedWork>,
 }
 
-/// Work in ten-thousandths: all, the part whose fee is given back, and the rest of what is referred.
+/// Work weighted in basis points: the total, the rebated part, and the non-rebated part of referred
+/// work.
 #[derive(Debug, Clone, Copy, Default)]
-struct Weighed {
+struct WeightedWork {
     all: u128,
     rebated: u128,
     referred: u128,
 }
 
 impl Forecast {
-    /// For the incentives of `settings`, over the days before that of `now_ms`.
+    /// Starts a forecast for the incentives in `settings`, covering the days before that of
+    /// `now_ms`.
     pub fn new(settings: &Settings, now_ms: u64) -> Self {
         let period = Period::ending(day_of(now_ms).saturating_sub(1), DAYS);
         Self {
@@ -87,7 +87,7 @@ impl Forecast {
                 fees_atomic: 0,
                 rebates_atomic: 0,
                 commissions_atomic: 0,
-                pot_atomic: 0,
+                bonus_pool_atomic: 0,
                 at_most_atomic: 0,
                 miners: 0,
                 miners_with_rebate: 0,
@@ -102,10 +102,7 @@ impl Forecast {
         }
     }
 
-    /// Reads on for some tens of milliseconds; the cost once all is read.
-    ///
-    /// # Errors
-    /// When the state cannot be read.
+    /// Continues for some tens of milliseconds, and returns the cost once everything has been read.
     pub fn step(&mut self, view: &LedgerView<'_>) -> Result<Option<Cost>> {
         if let Some(query) = self.journal.take() {
             for entry in view.journal(query, ENTRIES_PER_STEP)? {
@@ -118,23 +115,23 @@ impl Forecast {
             }
             return Ok(None);
         }
-        let in_force = view.settings()?.unwrap_or_default();
+        let current = view.settings()?.unwrap_or_default();
         let miners = view.load(key::totals())?.unwrap_or_default().miners;
         let history = Period::ending(self.cost.period.last_day, DAYS + LOYALTY_DAYS);
         let mut seen = 0;
         while seen < MINERS_PER_STEP && self.last_miner < miners {
             self.last_miner += 1;
             if !self.counted.contains(&self.last_miner) {
-                let party = view.whole_party(&view.address_of(self.last_miner)?, history)?;
+                let party = view.party_with_archive(&view.address_of(self.last_miner)?, history)?;
                 seen += party.len();
-                self.count_party(view, &in_force, &party)?;
+                self.count_party(view, &current, &party)?;
             }
             self.counted.remove(&self.last_miner);
         }
-        Ok((self.last_miner >= miners).then(|| self.sum_up(&in_force)))
+        Ok((self.last_miner >= miners).then(|| self.total_cost(&current)))
     }
 
-    /// How many miners it has read; they come after the journal.
+    /// Returns the number of miners read so far. Miners are read after the journal.
     pub fn miners_read(&self) -> u64 {
         self.last_miner
     }
@@ -161,12 +158,12 @@ impl Forecast {
     fn count_party(
         &mut self,
         view: &LedgerView<'_>,
-        in_force: &Settings,
+        current: &Settings,
         party: &[Member],
     ) -> Result<()> {
-        let (period, joint) = (self.cost.period, Days::of(party));
-        let standing = |day| (day, joint.standing(day, party.len()));
-        let standings: Vec<_> = (period.first_day..=period.last_day).map(standing).collect();
+        let (period, joint) = (self.cost.period, DailyWork::combine(party));
+        let metrics = |day| (day, joint.tier_metrics(day, party.len()));
+        let daily_metrics: Vec<_> = (period.first_day..=period.last_day).map(metrics).collect();
         for member in party {
             let number = member.miner.number;
             let is_new = number >= self.last_miner && self.counted.insert(number);
@@ -176,12 +173,12 @@ impl Forecast {
             let referral = view.earning_referral(&member.address, number)?;
             let referred = referral.map(|(referral, _)| referral.first_day..=referral.last_day);
             let found_by = self.finders.get(&member.address).copied();
-            let scheme = scheme_of(view, in_force, &member.address, found_by)?;
+            let scheme = scheme_of(view, current, &member.address, found_by)?;
             let sums = self.work.entry(scheme).or_default();
             let rebated_before = sums.rebated;
-            for (day, standing) in &standings {
+            for (day, metrics) in &daily_metrics {
                 let work = member.days.work(Period::ending(*day, 1));
-                let back = rebate_bps(&self.rules, &member.address, *standing).min(WHOLE_BPS);
+                let back = rebate_bps(&self.rules, &member.address, *metrics).min(WHOLE_BPS);
                 sums.all += work * u128::from(WHOLE_BPS);
                 sums.rebated += work * u128::from(back);
                 if referred.as_ref().is_some_and(|days| days.contains(day)) {
@@ -194,13 +191,13 @@ impl Forecast {
         Ok(())
     }
 
-    fn sum_up(&self, in_force: &Settings) -> Cost {
+    fn total_cost(&self, current: &Settings) -> Cost {
         let work_of = |scheme| self.work.get(&scheme).copied().unwrap_or_default();
         let paid_work = work_of(Scheme::Pps).all + work_of(Scheme::Fpps).all;
         let mut fees = self.block_fees_atomic.clone();
         for scheme in [Scheme::Pps, Scheme::Fpps] {
             let paid_atomic = share_of(self.paid_atomic, work_of(scheme).all, paid_work);
-            let fee_bps = fee_bps(in_force, scheme);
+            let fee_bps = fee_bps(current, scheme);
             let fee_atomic = share_of(paid_atomic, fee_bps.into(), (WHOLE_BPS - fee_bps).into());
             fees.insert(scheme, fee_atomic);
         }
@@ -215,33 +212,34 @@ impl Forecast {
         }
         let paid_atomic = cost.fees_atomic - cost.rebates_atomic;
         cost.commissions_atomic = basis_points(referred_atomic, self.rules.referral_bps);
-        cost.pot_atomic = basis_points(paid_atomic, pot_bps(&self.rules));
+        cost.bonus_pool_atomic = basis_points(paid_atomic, bonus_pool_bps(&self.rules));
         cost.at_most_atomic = basis_points(cost.fees_atomic, self.set_aside_bps);
         cost
     }
 }
 
-/// The scheme by which a miner was paid last. The journal does not tell PPS from FPPS: there, and
-/// where nothing was paid, its newest block, its preference and the pool's default decide.
+/// Returns the scheme by which a miner was last paid. The journal does not distinguish PPS from
+/// FPPS. In that case, and if nothing was paid, this falls back to the miner's newest block, its
+/// preference and the pool's default.
 fn scheme_of(
     view: &LedgerView<'_>,
-    in_force: &Settings,
+    current: &Settings,
     address: &str,
     found_by: Option<Scheme>,
 ) -> Result<Scheme> {
     let preferred = view.load(key::preferences(address))?.unwrap_or_default();
-    let usual = in_force.default_scheme();
-    let likely = [preferred.scheme(), usual, Scheme::Fpps, Scheme::Pps];
-    let offered = likely.into_iter().filter(|it| is_offered(in_force, *it));
+    let default_scheme = current.default_scheme();
+    let likely = [preferred.scheme(), default_scheme, Scheme::Fpps, Scheme::Pps];
+    let offered = likely.into_iter().filter(|it| is_offered(current, *it));
     let mut likely = found_by.into_iter().chain(offered);
-    for (entry, _) in view.statement(address, None, LINES_LOOKED_AT)? {
+    for (entry, _) in view.statement(address, None, LINES_SCANNED_MAX)? {
         if let Some(number) = entry.block_number {
             return Ok(view.load(key::block(number))?.unwrap_or_default().scheme());
         }
         if entry.kind == EntryKind::WorkPaid {
-            let paid_at_once = likely.find(|scheme| is_paid_at_once(*scheme));
+            let paid_at_once = likely.find(|scheme| is_paid_per_share(*scheme));
             return Ok(paid_at_once.unwrap_or(Scheme::Pps));
         }
     }
-    Ok(likely.next().unwrap_or(usual))
+    Ok(likely.next().unwrap_or(default_scheme))
 }

@@ -1,4 +1,4 @@
-//! What one operator account cannot do on its own (promise P13).
+//! Limits on the actions of a single operator account (guarantee P13).
 
 use raftpool_proto::ledger::User;
 
@@ -7,51 +7,52 @@ use crate::command::by_user::Change;
 use crate::command::command::Body;
 use crate::command::{ChangeSettings, Fact, Role, SecondFactorRule, SecurityEvent, Settings};
 use crate::draft::Draft;
-use crate::notices::outbox::tell;
+use crate::error::CommandError;
+use crate::notifications::outbox::notify_user;
 use crate::payouts::moved::requires_two_approvals;
 use crate::quota::HOUR_MS;
 use crate::reader::{LedgerView, Result as ViewResult};
 use crate::sales::{self, are_terms_worse};
-use crate::stop::Stop;
 use crate::users::{DELAY_MS, has_second_factor, policy};
 use crate::version::is_finalized;
-use crate::version::known::SECURITY_VERSION;
+use crate::version::supported::SECURITY_VERSION;
 use crate::{ACCESS_VERSION, Rejection, UserRejection};
 
-/// How long after its creation an operator's account can add a first 2FA method without a delay.
+/// Time after its creation during which an operator account can add its first 2FA method without a
+/// delay.
 const ENROLMENT_MS: u64 = HOUR_MS;
 
-/// Restrictions of the admin panel. Every method fails only when the state cannot be read.
 impl LedgerView<'_> {
-    /// Why a command needs the admin socket under this coin's `present` settings, although the panel
-    /// offers its kind; none if it does not.
+    /// Returns a rejection if a command that the panel normally offers requires the admin socket
+    /// under this coin's `current` settings.
     pub fn panel_restriction(
         &self,
-        present: &Settings,
+        current: &Settings,
         body: &Body,
     ) -> ViewResult<Option<Rejection>> {
         let version = self.finalized_version()?.version;
-        if version >= SECURITY_VERSION && weakens_two_approvals(present, body) {
+        if version >= SECURITY_VERSION && weakens_two_approvals(current, body) {
             return Ok(Some(UserRejection::ApprovalsWeakened.into()));
         }
         let problem = "can be changed only on the command line while two approvals are required";
-        if redirects_fees_past_two_approvals(present, body) {
+        if redirects_fees_past_two_approvals(current, body) {
             return Ok(Some(invalid("fee_recipients_bps", problem)));
         }
         Ok(match body {
             Body::SetPrice(_) if !self.is_price_set_in_panel()? => Some(invalid("price", problem)),
-            Body::ChangeSettings(ChangeSettings {
-                settings: Some(wanted),
-                ..
-            }) if version >= ACCESS_VERSION => settings_restriction(self, present, wanted)?,
+            Body::ChangeSettings(ChangeSettings { settings: Some(proposed), .. })
+                if version >= ACCESS_VERSION =>
+            {
+                settings_restriction(self, current, proposed)?
+            }
             _ => None,
         })
     }
 
-    /// Whether an owner can set this coin's price in the panel. With a low price, one owner could buy
-    /// miners' balances for nothing, and with a high one, empty the provider's account.
+    /// Returns whether an owner can set this coin's price in the panel. With a low price, one owner
+    /// could buy miners' balances for nothing, and with a high one, empty the provider's account.
     pub fn is_price_set_in_panel(&self) -> ViewResult<bool> {
-        // Sales need two approvals even while no payout needs any.
+        // Sales need two approvals even when payouts need none.
         let do_sales_need_two = self.settings()?.is_some_and(|it| it.payout_two_approvals);
         Ok(self.finalized_version()?.version >= ACCESS_VERSION
             && !do_sales_need_two
@@ -59,48 +60,48 @@ impl LedgerView<'_> {
     }
 }
 
-fn weakens_two_approvals(present: &Settings, body: &Body) -> bool {
+fn weakens_two_approvals(current: &Settings, body: &Body) -> bool {
     let limit = |settings: &Settings| {
         let limit = settings.payout_approval_above_atomic;
         limit.filter(|_| settings.payout_two_approvals)
     };
     if let Body::ChangeSettings(change) = body
-        && let Some(wanted) = &change.settings
-        && sales::settings::weakens_two_approvals(present, wanted)
+        && let Some(proposed) = &change.settings
+        && sales::settings::weakens_two_approvals(current, proposed)
     {
         return true;
     }
-    let (Body::ChangeSettings(change), Some(before)) = (body, limit(present)) else {
+    let (Body::ChangeSettings(change), Some(before)) = (body, limit(current)) else {
         return false;
     };
     let after = change.settings.as_ref().and_then(limit);
     after.is_none_or(|after| after > before)
 }
 
-/// Daily credits can stay below the approval limit indefinitely, so one owner must not choose who
-/// receives them. Removing all recipients sends nothing anywhere.
-fn redirects_fees_past_two_approvals(present: &Settings, body: &Body) -> bool {
+/// Daily credits can stay below the approval limit indefinitely, so a single owner must not choose
+/// who receives them. Removing all recipients is allowed, because it redirects nothing.
+fn redirects_fees_past_two_approvals(current: &Settings, body: &Body) -> bool {
     let Body::ChangeSettings(change) = body else {
         return false;
     };
-    let wanted = change.settings.as_ref().map(|it| &it.fee_recipients_bps);
-    requires_two_approvals(present)
-        && wanted.is_some_and(|it| !it.is_empty() && *it != present.fee_recipients_bps)
+    let proposed = change.settings.as_ref().map(|it| &it.fee_recipients_bps);
+    requires_two_approvals(current)
+        && proposed.is_some_and(|it| !it.is_empty() && *it != current.fee_recipients_bps)
 }
 
-/// Rejects a change of settings from the panel that relaxes a limit, or gives miners' income to others.
+/// Rejects a settings change from the panel that relaxes a limit or redirects miners' income.
 fn settings_restriction(
     view: &LedgerView<'_>,
-    present: &Settings,
-    wanted: &Settings,
+    current: &Settings,
+    proposed: &Settings,
 ) -> ViewResult<Option<Rejection>> {
-    let rule = wanted.operator_second_factor();
+    let rule = proposed.operator_second_factor();
     let relaxes_2fa =
-        rule != present.operator_second_factor() && rule != SecondFactorRule::Required;
+        rule != current.operator_second_factor() && rule != SecondFactorRule::Required;
     let restricted = if relaxes_2fa && any_coin_requires_two_approvals(view)? {
         Some(("operator_second_factor", "relaxed"))
     } else {
-        restricted_change(present, wanted).filter(|_| requires_two_approvals(present))
+        restricted_change(current, proposed).filter(|_| requires_two_approvals(current))
     };
     Ok(restricted.map(|(field, verb)| {
         let problem = format!(
@@ -111,29 +112,30 @@ fn settings_restriction(
     }))
 }
 
-/// The first restricted setting that changes, and how. Fees and incentives are credited daily without
-/// an operator's command, to addresses that may be the owner's.
+/// Returns the first restricted setting that changes, and a description of the change. Fees and
+/// incentives are credited daily without an operator's command, to addresses that may be the
+/// owner's.
 fn restricted_change(
-    present: &Settings,
-    wanted: &Settings,
+    current: &Settings,
+    proposed: &Settings,
 ) -> Option<(&'static str, &'static str)> {
-    let rises = |value: fn(&Settings) -> u32| value(wanted) > value(present);
+    let rises = |value: fn(&Settings) -> u32| value(proposed) > value(current);
     let daily_limit = |settings: &Settings| match settings.payout_daily_limit_atomic {
         0 => u64::MAX,
         limit_atomic => limit_atomic,
     };
-    let [before, after] = [present, wanted].map(|it| *it.gateway.clone().unwrap_or_default());
+    let [before, after] = [current, proposed].map(|it| *it.gateway.clone().unwrap_or_default());
     #[rustfmt::skip]
     let changes = [
-        ("payout_daily_limit_atomic", "raised or removed", daily_limit(wanted) > daily_limit(present)),
+        ("payout_daily_limit_atomic", "raised or removed", daily_limit(proposed) > daily_limit(current)),
         ("pplns_fee_bps", "raised", rises(|it| it.pplns_fee_bps)),
         ("solo_fee_bps", "raised", rises(|it| it.solo_fee_bps)),
         ("pps_fee_bps", "raised", rises(|it| it.pps_fee_bps)),
         ("fpps_fee_bps", "raised", rises(|it| it.fpps_fee_bps)),
-        ("donation_bps", "lowered", wanted.donation_bps < present.donation_bps),
-        // It decides whose accepted work the next blocks pay.
-        ("pplns_window_milli", "changed", wanted.pplns_window_milli != present.pplns_window_milli),
-        ("incentives", "changed", wanted.incentives != present.incentives),
+        ("donation_bps", "lowered", proposed.donation_bps < current.donation_bps),
+        // The window determines whose accepted work the next blocks pay.
+        ("pplns_window_milli", "changed", proposed.pplns_window_milli != current.pplns_window_milli),
+        ("incentives", "changed", proposed.incentives != current.incentives),
         ("gateway.max_minor", "raised", after.max_minor > before.max_minor),
         ("gateway.first_max_minor", "raised", after.first_max_minor > before.first_max_minor),
         ("gateway", "made less favourable to miners", are_terms_worse(&before, &after)),
@@ -142,7 +144,7 @@ fn restricted_change(
     found.map(|(field, verb, _)| (field, verb))
 }
 
-/// Roles and the 2FA rule hold for all coins.
+/// Roles and the 2FA rule apply to all coins.
 pub(super) fn any_coin_requires_two_approvals(view: &LedgerView<'_>) -> ViewResult<bool> {
     for coin in view.coins()? {
         let settings = view.in_coin(coin.params.id, |view| view.settings())?;
@@ -153,13 +155,13 @@ pub(super) fn any_coin_requires_two_approvals(view: &LedgerView<'_>) -> ViewResu
     Ok(false)
 }
 
-/// The password alone adds a first 2FA method, so the other operators get time to react before it
-/// unlocks the panel. The caller saves the user.
+/// A password is enough to add a first 2FA method, so the other operators get time to react before
+/// that method unlocks the panel. The caller must save the user.
 pub(crate) fn delay_first_factor(
     ledger: &mut Draft<'_>,
     user: &mut User,
     change: &Change,
-) -> Result<(), Stop> {
+) -> Result<(), CommandError> {
     let is_delayed = matches!(change, Change::SetTotp(_) | Change::AddPasskey(_))
         && user.role() != Role::None
         && !has_second_factor(user)
@@ -169,13 +171,13 @@ pub(crate) fn delay_first_factor(
         return Ok(());
     }
     user.factor_counts_from_ms = ledger.time_ms.saturating_add(DELAY_MS);
-    let fact = Fact {
+    let event = Fact {
         name: user.name.clone(),
         effective_at_ms: user.factor_counts_from_ms,
-        ..policy::fact(SecurityEvent::OperatorFactorAdded)
+        ..policy::security_payload(SecurityEvent::OperatorFactorAdded)
     };
     for operator in ledger.view().operators()? {
-        tell(ledger, &operator, fact.clone())?;
+        notify_user(ledger, &operator, event.clone())?;
     }
     Ok(())
 }

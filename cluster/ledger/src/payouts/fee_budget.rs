@@ -1,65 +1,78 @@
-//! What the pool sets aside of its fees for the network's fee of a payout.
+//! The part of the pool's fees that is reserved for a payout's network fee.
 //!
-//! It is taken from the fees of the schemes in a fixed order, and what is not needed goes back to
-//! where it came from.
+//! It is drawn from the schemes' fee accounts in a fixed order, and any unused part returns to its
+//! source.
 
 use std::collections::BTreeMap;
 
 use raftpool_proto::ledger as row;
 
-use crate::arithmetic::take;
+use crate::arithmetic::subtract;
 use crate::command::Account;
 use crate::draft::Draft;
-use crate::stop::Stop;
+use crate::error::CommandError;
 
-pub(crate) const SOURCES: [Account; 4] = [
-    Account::FeesPplns,
-    Account::FeesSolo,
-    Account::FeesPps,
-    Account::FeesFpps,
-];
+pub(crate) const SOURCES: [Account; 4] =
+    [Account::FeesPplns, Account::FeesSolo, Account::FeesPps, Account::FeesFpps];
 
-/// The pool's fees of all schemes.
-pub(super) fn available_atomic(books: &mut Draft<'_>) -> Result<u64, Stop> {
+/// Returns the pool fees of all schemes.
+pub(super) fn available_atomic(draft: &mut Draft<'_>) -> Result<u64, CommandError> {
     let mut sum = 0_u64;
     for source in SOURCES {
-        sum = sum.saturating_add(books.account(source)?);
+        sum = sum.saturating_add(draft.account(source)?);
     }
     Ok(sum)
 }
 
-/// Sets an amount aside that is there; returns how much of it came from which account.
+/// Reserves an amount, which must be available, and returns the part taken from each account.
 pub(super) fn set_aside(
-    books: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     amount_atomic: u64,
-) -> Result<BTreeMap<i32, u64>, Stop> {
-    let mut left = amount_atomic;
+) -> Result<BTreeMap<i32, u64>, CommandError> {
+    let mut remaining = amount_atomic;
     let mut sources = BTreeMap::new();
     for source in SOURCES {
-        let part = books.account(source)?.min(left);
+        let part = draft.account(source)?.min(remaining);
         if part > 0 {
-            books.transfer(source, Account::FeeBudget, part)?;
+            draft.transfer(source, Account::FeeBudget, part)?;
             sources.insert(source.into(), part);
-            left -= part;
+            remaining -= part;
         }
     }
-    take(amount_atomic, left, "pool fee budget")?;
+    subtract(0, remaining, "pool fee budget")?;
     Ok(sources)
 }
 
-/// Spends `spent_atomic` of what was set aside for the payout, and gives the rest back.
+/// Spends `spent_atomic` of a payout's fee budget and refunds the remainder.
 pub(super) fn close(
-    books: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     payout: &row::Payout,
     spent_atomic: u64,
-) -> Result<(), Stop> {
-    let mut left = spent_atomic;
+) -> Result<(), CommandError> {
+    let mut remaining = spent_atomic;
     for (source, part) in &payout.pool_fee_budget_from {
-        let spent = left.min(*part);
-        left -= spent;
-        books.transfer(Account::FeeBudget, Account::NetworkFeesPool, spent)?;
+        let spent = remaining.min(*part);
+        remaining -= spent;
+        draft.transfer(Account::FeeBudget, Account::NetworkFeesPool, spent)?;
         let source = Account::try_from(*source).unwrap_or_default();
-        books.transfer(Account::FeeBudget, source, part - spent)?;
+        draft.transfer(Account::FeeBudget, source, part - spent)?;
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::error::{ApplyError, EntryContext};
+    use crate::state::MemoryState;
+
+    #[test]
+    fn budget_above_the_available_fees_is_a_broken_invariant() {
+        let (state, entry) = (MemoryState::default(), EntryContext { index: 1, term: 1 });
+        let Ok(mut draft) = Draft::new(&state, entry, 0, "test") else { panic!("no coin") };
+        assert!(draft.transfer(Account::Deposits, Account::FeesSolo, 5).is_ok());
+        assert!(set_aside(&mut draft, 3).is_ok());
+        let result = set_aside(&mut draft, 3);
+        assert!(matches!(result, Err(CommandError::Fatal(ApplyError::InvariantBroken { .. }))));
+    }
 }

@@ -1,36 +1,39 @@
-//! Where an address is paid in fiat. A destination is part of its owner's account, and ends with the
-//! ownership or the account. Changing it moves no funds: the leader cancels a sale that was not sent.
+//! Fiat payment destinations of addresses.
 //!
-//! Promise P13: the account only proposes a destination. It takes effect when the address's wallet has
-//! signed for it, and the signature lapses whenever the account may have been in the wrong hands.
+//! A destination is part of the owner's account and is removed when the ownership or the account
+//! ends. Changing it moves no funds: the leader cancels any unsent sale.
+//!
+//! Guarantee P13: the account can only propose a destination. It takes effect once the address's
+//! wallet signs for it, and the signature lapses whenever the account may have been compromised.
 
 use raftpool_proto::ledger::{Consent, Pending, User};
 
 use super::settings::is_offered;
-use super::{Destination, Sale, known_provider, record_audit};
+use super::{Destination, Sale, check_provider, record_audit};
 use crate::check::{check_reason, invalid};
 use crate::command::{
     ConfirmDestination, SaleState, SecurityEvent, SetDestination, SignDestination,
 };
 use crate::draft::Draft;
-use crate::notices::outbox;
+use crate::error::CommandError;
+use crate::notifications::outbox;
 use crate::quota::{DAY_MS, DESTINATION_SIGNATURES, DESTINATIONS};
-use crate::stop::Stop;
 use crate::users::addresses::{check_followed, coin_of, owns};
 use crate::users::check::{check_bytes, check_id, require};
 use crate::users::policy::{self, Subject};
 use crate::users::{pending_until_ms, store};
 use crate::version::is_finalized;
-use crate::version::known::{ACCESS_VERSION, WALLET_VERSION};
+use crate::version::supported::{ACCESS_VERSION, WALLET_VERSION};
 use crate::{Outcome, UserRejection, owners};
 
 const SEALED_BYTES_MAX: usize = 512;
-/// A miner could otherwise keep leaving payments unclaimed whenever the price has risen.
+/// Maximum number of returns caused by a destination. Without it, a miner could keep leaving
+/// payments unclaimed whenever the price rises.
 const RETURNS_MAX: u32 = 2;
-/// The wait after a return.
+/// Delay before the next sale after a return.
 pub(crate) const RETRY_AFTER_MS: u64 = DAY_MS;
 
-/// Whether a destination has no effect until the wallet of its address signs for it.
+/// Returns whether the destination is inactive until the address's wallet signs for it.
 pub fn awaits_signature(destination: &Destination) -> bool {
     matches!(destination.consent(), Consent::Awaited | Consent::Lapsed)
 }
@@ -45,35 +48,28 @@ pub(crate) fn set(
     user: &mut User,
     command: &SetDestination,
     session_id: u64,
-) -> Result<(), Stop> {
+) -> Result<(), CommandError> {
     let miner = &command.miner;
     if !owns(user, miner) {
         return Err(UserRejection::NotOwned(miner.clone()).into());
     }
-    let provider = known_provider(command.provider)?;
+    let provider = check_provider(command.provider)?;
     check_id("destination_id", command.destination_id)?;
     check_bytes("sealed", &command.sealed, SEALED_BYTES_MAX)?;
     let coin = coin_of(ledger, user, miner);
-    let terms = ledger.view().in_coin(coin, |it| it.gateway_settings())?;
-    require(
-        is_offered(&terms, provider),
-        "provider",
-        "is not offered by this pool",
-    )?;
+    let gateway_settings = ledger.view().in_coin(coin, |it| it.gateway_settings())?;
+    require(is_offered(&gateway_settings, provider), "provider", "is not offered by this pool")?;
     let effective_at_ms = Subject::Payee.effective_at_ms(ledger, user)?;
     let (user_id, needs_signature) = (user.id, is_finalized(ledger, ACCESS_VERSION)?);
     let is_same = |known: &Destination| known.id == command.destination_id;
-    let Some(place) = slot(user, miner).filter(|it| !it.as_ref().is_some_and(is_same)) else {
+    let Some(entry) = slot(user, miner).filter(|it| !it.as_ref().is_some_and(is_same)) else {
         return Ok(());
     };
-    let destination = place.insert(Destination {
+    let destination = entry.insert(Destination {
         id: command.destination_id,
         provider: command.provider,
         sealed: command.sealed.clone(),
-        pending: effective_at_ms.map(|until_ms| Pending {
-            until_ms,
-            session_id,
-        }),
+        pending: effective_at_ms.map(|until_ms| Pending { until_ms, session_id }),
         set_at_ms: ledger.time_ms,
         ..Destination::default()
     });
@@ -83,23 +79,26 @@ pub(crate) fn set(
     }
     destination.set_consent(Consent::Awaited);
     DESTINATIONS.take(ledger, &user_id.to_be_bytes())?;
-    outbox::check_room(ledger)?;
+    outbox::check_capacity(ledger)?;
     report(ledger, user, SecurityEvent::DestinationAwaited, miner, None)
 }
 
-pub(crate) fn sign(ledger: &mut Draft<'_>, command: &SignDestination) -> Result<Outcome, Stop> {
+pub(crate) fn sign(
+    ledger: &mut Draft<'_>,
+    command: &SignDestination,
+) -> Result<Outcome, CommandError> {
     let miner = &command.miner;
     let (mut user, destination) = current(ledger, miner, command.destination_id)?;
     store::check_active(&user)?;
     match owners::use_challenge(ledger, miner, &command.challenge) {
-        // Also a command that is repeated after a lost response.
-        Ok(()) | Err(Stop::Refused(_)) if destination.consent() == Consent::Signed => {
+        // Also covers a retry after a lost response.
+        Ok(()) | Err(CommandError::Rejected(_)) if destination.consent() == Consent::Signed => {
             return Ok(Outcome::Done);
         }
         used => used?,
     }
     DESTINATION_SIGNATURES.take(ledger, &user.id.to_be_bytes())?;
-    outbox::check_room(ledger)?;
+    outbox::check_capacity(ledger)?;
     if let Some(Some(stored)) = slot(&mut user, miner) {
         stored.set_consent(Consent::Signed);
     }
@@ -110,9 +109,11 @@ pub(crate) fn sign(ledger: &mut Draft<'_>, command: &SignDestination) -> Result<
     Ok(Outcome::Done)
 }
 
-/// Stops an account's sales in every coin until the wallets sign again. A destination for which the
-/// wallet never signed is removed, so that nobody confirms an intruder's. The caller saves the user.
-pub(crate) fn stop_sales(ledger: &mut Draft<'_>, user: &mut User) -> Result<(), Stop> {
+/// Stops an account's sales in every coin until the wallets sign again.
+///
+/// Destinations that were never signed are removed, so the owner cannot confirm an intruder's by
+/// mistake. The caller saves the user.
+pub(crate) fn stop_sales(ledger: &mut Draft<'_>, user: &mut User) -> Result<(), CommandError> {
     if !is_finalized(ledger, ACCESS_VERSION)? {
         return Ok(());
     }
@@ -134,7 +135,7 @@ pub(crate) fn stop_sales(ledger: &mut Draft<'_>, user: &mut User) -> Result<(), 
 }
 
 /// Removes the destination of an address, whichever account owns it.
-pub(crate) fn remove_by_owner(ledger: &mut Draft<'_>, miner: &str) -> Result<(), Stop> {
+pub(crate) fn remove_by_owner(ledger: &mut Draft<'_>, miner: &str) -> Result<(), CommandError> {
     let Some(mut user) = ledger.view().owning_user(miner)? else {
         return Ok(());
     };
@@ -142,8 +143,12 @@ pub(crate) fn remove_by_owner(ledger: &mut Draft<'_>, miner: &str) -> Result<(),
     store::save(ledger, &user)
 }
 
-/// The caller saves the user.
-pub(crate) fn remove(ledger: &mut Draft<'_>, user: &mut User, miner: &str) -> Result<(), Stop> {
+/// Removes an address's destination. The caller saves the user.
+pub(crate) fn remove(
+    ledger: &mut Draft<'_>,
+    user: &mut User,
+    miner: &str,
+) -> Result<(), CommandError> {
     check_followed(user, miner)?;
     match slot(user, miner).and_then(Option::take) {
         Some(_) => report(ledger, user, SecurityEvent::DestinationRemoved, miner, None),
@@ -157,13 +162,19 @@ pub(super) fn report(
     event: SecurityEvent,
     miner: &str,
     effective_at_ms: Option<u64>,
-) -> Result<(), Stop> {
-    let fact = policy::fact_of(event, coin_of(ledger, user, miner), miner, effective_at_ms);
-    policy::report(ledger, user, fact)
+) -> Result<(), CommandError> {
+    let payload = policy::address_security_payload(
+        event,
+        coin_of(ledger, user, miner),
+        miner,
+        effective_at_ms,
+    );
+    policy::report(ledger, user, payload)
 }
 
-/// The destination of an address with its account, if it is still the one that the proposer saw.
-fn current(ledger: &Draft<'_>, miner: &str, id: u64) -> Result<(User, Destination), Stop> {
+/// Returns an address's destination and its account, if the destination is still the one that the
+/// proposer saw.
+fn current(ledger: &Draft<'_>, miner: &str, id: u64) -> Result<(User, Destination), CommandError> {
     let found = ledger.view().destination(miner)?;
     let Some((user_id, destination)) = found.filter(|it| it.1.id == id) else {
         let problem = "is not the address's current destination: check it again";
@@ -172,11 +183,12 @@ fn current(ledger: &Draft<'_>, miner: &str, id: u64) -> Result<(User, Destinatio
     Ok((store::find(ledger, user_id)?, destination))
 }
 
-/// Ends only the waiting period: an operator's word does not replace the wallet's signature.
+/// Ends the waiting period early. An operator's confirmation does not replace the wallet's
+/// signature.
 pub(crate) fn confirm(
     ledger: &mut Draft<'_>,
     command: &ConfirmDestination,
-) -> Result<Outcome, Stop> {
+) -> Result<Outcome, CommandError> {
     let miner = &command.miner;
     check_reason(&command.reason)?;
     let (mut user, destination) = current(ledger, miner, command.destination_id)?;
@@ -198,11 +210,11 @@ pub(crate) fn confirm(
 }
 
 /// Updates the destination of a sale that was just closed, if the address still has it.
-pub(super) fn note_result(
+pub(super) fn record_sale_result(
     ledger: &mut Draft<'_>,
     sale: &Sale,
     is_at_fault: bool,
-) -> Result<(), Stop> {
+) -> Result<(), CommandError> {
     let Some(mut user) = ledger.view().user(sale.user_id)? else {
         return Ok(());
     };
@@ -222,10 +234,16 @@ pub(super) fn note_result(
     store::save(ledger, &user)
 }
 
-/// Owners may have cancelled or removed their destinations since the backup ended. Those that were
-/// pending then are removed, and all others wait again, so that their owners can check them.
-pub(super) fn review_restored(ledger: &mut Draft<'_>, kept_until_ms: u64) -> Result<(), Stop> {
-    let waits_again = is_finalized(ledger, WALLET_VERSION)?;
+/// Reviews destinations after a restore, because owners may have cancelled or removed them since
+/// the backup.
+///
+/// Destinations that were pending at backup time are removed. All others restart their waiting
+/// period so that their owners can check them.
+pub(super) fn review_restored(
+    ledger: &mut Draft<'_>,
+    kept_until_ms: u64,
+) -> Result<(), CommandError> {
+    let restarts_wait = is_finalized(ledger, WALLET_VERSION)?;
     let addresses = ledger.view().addresses_with_destination()?;
     for miner in addresses {
         let Some((user_id, destination)) = ledger.view().destination(&miner)? else {
@@ -234,8 +252,8 @@ pub(super) fn review_restored(ledger: &mut Draft<'_>, kept_until_ms: u64) -> Res
         let mut user = store::find(ledger, user_id)?;
         if pending_until_ms(destination.pending, kept_until_ms).is_some() {
             remove(ledger, &mut user, &miner)?;
-        } else if waits_again {
-            wait_again(ledger, &mut user, &miner)?;
+        } else if restarts_wait {
+            restart_waiting_period(ledger, &mut user, &miner)?;
         } else {
             continue;
         }
@@ -244,14 +262,16 @@ pub(super) fn review_restored(ledger: &mut Draft<'_>, kept_until_ms: u64) -> Res
     Ok(())
 }
 
-/// The wait belongs to no session, so securing the account or changing its password cancels it.
-fn wait_again(ledger: &mut Draft<'_>, user: &mut User, miner: &str) -> Result<(), Stop> {
+/// Restarts the waiting period. It is tied to no session, so securing the account or changing its
+/// password cancels it.
+fn restart_waiting_period(
+    ledger: &mut Draft<'_>,
+    user: &mut User,
+    miner: &str,
+) -> Result<(), CommandError> {
     let until_ms = ledger.time_ms.saturating_add(policy::DELAY_MS);
     if let Some(Some(destination)) = slot(user, miner) {
-        destination.pending = Some(Pending {
-            until_ms,
-            session_id: 0,
-        });
+        destination.pending = Some(Pending { until_ms, session_id: 0 });
     }
     let event = SecurityEvent::DestinationRestored;
     report(ledger, user, event, miner, Some(until_ms))

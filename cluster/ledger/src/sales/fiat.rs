@@ -1,4 +1,4 @@
-//! Amounts of fiat currencies, as integers of their smallest payable unit.
+//! Fiat amounts, stored as integers in the smallest payable unit.
 
 /// Currencies without a minor unit, and those in which PayPal or Stripe pays only whole amounts.
 pub const WHOLE_CURRENCIES: [&str; 19] = [
@@ -6,16 +6,13 @@ pub const WHOLE_CURRENCIES: [&str; 19] = [
     "UGX", "VND", "VUV", "XAF", "XOF", "XPF",
 ];
 
-/// The decimals of amounts in a currency: 0 or 2. Stored amounts depend on it, so it never changes.
+/// Returns the number of decimals of a currency, 0 or 2. Stored amounts depend on it, so it must
+/// never change.
 pub fn fiat_decimals(currency: &str) -> u32 {
-    if WHOLE_CURRENCIES.contains(&currency) {
-        0
-    } else {
-        2
-    }
+    if WHOLE_CURRENCIES.contains(&currency) { 0 } else { 2 }
 }
 
-/// An amount as a decimal number: "12.34".
+/// Formats an amount as a decimal number, such as "12.34".
 pub fn fiat_value(minor: u64, currency: &str) -> String {
     match fiat_decimals(currency) {
         0 => minor.to_string(),
@@ -23,20 +20,18 @@ pub fn fiat_value(minor: u64, currency: &str) -> String {
     }
 }
 
-/// An amount for messages: "12.34 USD".
-pub fn fiat_text(minor: u64, currency: &str) -> String {
+/// Formats an amount with its currency, such as "12.34 USD".
+pub fn format_fiat(minor: u64, currency: &str) -> String {
     format!("{} {currency}", fiat_value(minor, currency))
 }
 
-/// Parses an unsigned decimal number; `None` if it is malformed, too large or would need rounding.
+/// Parses an unsigned decimal number. Returns `None` if it is malformed, too large or would need
+/// rounding.
 pub fn parse_fiat(text: &str, currency: &str) -> Option<u64> {
     let text = text.trim();
     let (whole, fraction) = text.split_once('.').unwrap_or((text, "0"));
     let is_digits = |part: &str| !part.is_empty() && part.bytes().all(|it| it.is_ascii_digit());
-    let (significant, width) = (
-        fraction.trim_end_matches('0'),
-        fiat_decimals(currency) as usize,
-    );
+    let (significant, width) = (fraction.trim_end_matches('0'), fiat_decimals(currency) as usize);
     if !is_digits(whole) || !is_digits(fraction) || significant.len() > width {
         return None;
     }
@@ -49,8 +44,8 @@ mod tests {
 
     #[test]
     fn amounts_are_written_and_parsed_exactly() {
-        assert_eq!(fiat_text(1_205, "USD"), "12.05 USD");
-        assert_eq!(fiat_text(1_205, "JPY"), "1205 JPY");
+        assert_eq!(format_fiat(1_205, "USD"), "12.05 USD");
+        assert_eq!(format_fiat(1_205, "JPY"), "1205 JPY");
         for (text, currency, minor) in [
             (" 12.5 ", "USD", Some(1_250)),
             ("12", "EUR", Some(1_200)),

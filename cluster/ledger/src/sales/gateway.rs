@@ -1,33 +1,40 @@
-//! Pausing a provider, and the results of reconciling with it.
+//! Pausing a payment provider and recording reconciliations with it.
 
 use super::settings::is_offered;
-use super::{Gateway, PROVIDERS, known_provider, provider_title, record_audit};
+use super::{Gateway, PROVIDERS, check_provider, provider_title, record_audit};
 use crate::check::{REASON_BYTES_MAX, check_reason, invalid};
 use crate::command::{PauseGateway, Provider, ReconcileGateway, WaiveReconciliation};
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::payouts::pause_for;
 use crate::quota::DAY_MS;
-use crate::stop::Stop;
-use crate::text::shown;
+use crate::text::sanitize;
 use crate::users::check::require;
 use crate::version::is_finalized;
 use crate::{ACCESS_VERSION, Outcome, key};
 
-/// The most differences that one reconciliation reports.
+/// Maximum number of differences in one reconciliation report.
 pub const DIFFERENCES_MAX: usize = 32;
-/// How far back sales are looked for when no restore says since when they may be missing.
-const LOST_MS: u64 = 30 * DAY_MS;
+/// How far back to search for lost sales if there is no restore to bound the period.
+const DEFAULT_LOOKBACK_MS: u64 = 30 * DAY_MS;
 
-/// All coins use one account with a provider, so a pause holds for all that sell through it. Each is
-/// resumed on its own, because it may have been paused for another reason.
-pub(crate) fn pause(ledger: &mut Draft<'_>, command: &PauseGateway) -> Result<Outcome, Stop> {
+/// Pauses or resumes a provider.
+///
+/// All coins share one provider account, so a pause applies to every coin that sells through it.
+/// Coins are resumed individually, because each may have been paused for a different reason.
+pub(crate) fn pause(
+    ledger: &mut Draft<'_>,
+    command: &PauseGateway,
+) -> Result<Outcome, CommandError> {
     pause_in_coin(ledger, command)?;
     if command.paused && !command.until_reconciled && is_finalized(ledger, ACCESS_VERSION)? {
         let provider = command.provider();
         ledger.in_each_coin(|coin| {
             let open = coin.view().open_sales()?;
-            let terms = coin.view().gateway_settings()?;
-            if is_offered(&terms, provider) || open.iter().any(|it| it.provider() == provider) {
+            let gateway_settings = coin.view().gateway_settings()?;
+            if is_offered(&gateway_settings, provider)
+                || open.iter().any(|it| it.provider() == provider)
+            {
                 pause_in_coin(coin, command)?;
             }
             Ok(())
@@ -36,13 +43,13 @@ pub(crate) fn pause(ledger: &mut Draft<'_>, command: &PauseGateway) -> Result<Ou
     Ok(Outcome::Done)
 }
 
-fn pause_in_coin(ledger: &mut Draft<'_>, command: &PauseGateway) -> Result<Outcome, Stop> {
+fn pause_in_coin(ledger: &mut Draft<'_>, command: &PauseGateway) -> Result<Outcome, CommandError> {
     check_reason(&command.reason)?;
-    let provider = known_provider(command.provider)?;
+    let provider = check_provider(command.provider)?;
     let mut gateway = ledger.view().gateway(provider)?;
     if command.paused && command.until_reconciled && !gateway.must_reconcile {
-        let kept_until_ms = ledger.view().beginning()?.map(|it| it.kept_until_ms);
-        let since_ms = kept_until_ms.unwrap_or(ledger.time_ms.saturating_sub(LOST_MS));
+        let kept_until_ms = ledger.view().last_restore()?.map(|it| it.kept_until_ms);
+        let since_ms = kept_until_ms.unwrap_or(ledger.time_ms.saturating_sub(DEFAULT_LOOKBACK_MS));
         require_reconciliation(ledger, provider, since_ms, &command.reason)?;
     } else if command.paused == gateway.is_paused {
         return Ok(Outcome::Done);
@@ -68,14 +75,14 @@ fn set_pause(gateway: &mut Gateway, reason: Option<&str>, now_ms: u64) {
     gateway.paused_at_ms = if gateway.is_paused { now_ms } else { 0 };
 }
 
-/// Stops the provider's sales and on-chain payouts. A lost sale may have paid any balance, because the
-/// destination may have been set in the lost period too.
+/// Pauses the provider's sales and on-chain payouts until reconciliation. A lost sale may have paid
+/// any balance, because its destination may also have been set during the lost period.
 pub(super) fn require_reconciliation(
     ledger: &mut Draft<'_>,
     provider: Provider,
     since_ms: u64,
     reason: &str,
-) -> Result<(), Stop> {
+) -> Result<(), CommandError> {
     let mut gateway = ledger.view().gateway(provider)?;
     gateway.lost_since_ms = match gateway.must_reconcile {
         true => gateway.lost_since_ms.min(since_ms),
@@ -92,7 +99,7 @@ pub(super) fn require_reconciliation(
     Ok(())
 }
 
-pub(crate) fn check_payouts_may_resume(ledger: &Draft<'_>) -> Result<(), Stop> {
+pub(crate) fn check_payouts_may_resume(ledger: &Draft<'_>) -> Result<(), CommandError> {
     for provider in PROVIDERS {
         if ledger.view().gateway(provider)?.holds_payouts {
             let problem = format!(
@@ -109,18 +116,15 @@ pub(crate) fn check_payouts_may_resume(ledger: &Draft<'_>) -> Result<(), Stop> {
 pub(crate) fn reconcile(
     ledger: &mut Draft<'_>,
     command: &ReconcileGateway,
-) -> Result<Outcome, Stop> {
-    let provider = known_provider(command.provider)?;
+) -> Result<Outcome, CommandError> {
+    let provider = check_provider(command.provider)?;
     let (now_ms, title) = (ledger.time_ms, provider_title(provider));
     let is_past = command.since_ms <= command.until_ms && command.until_ms <= now_ms;
-    require(
-        is_past,
-        "until_ms",
-        "must be between since_ms and the present",
-    )?;
-    // No text may keep a difference from pausing the gateway, so the lines are cut to size.
+    require(is_past, "until_ms", "must be between since_ms and the present")?;
+    // Sanitize and truncate the lines instead of rejecting them, so that bad text cannot prevent
+    // the pause.
     let line = |text: &String| {
-        let text = shown(text);
+        let text = sanitize(text);
         text[..text.floor_char_boundary(REASON_BYTES_MAX)].to_owned()
     };
     let differences = Vec::from_iter(command.differences.iter().take(DIFFERENCES_MAX).map(line));
@@ -130,28 +134,15 @@ pub(crate) fn reconcile(
     if !differences.is_empty() && !gateway.is_paused {
         let reason = "the ledger and the provider's records differ";
         set_pause(&mut gateway, Some(reason), now_ms);
-        record_audit(
-            ledger,
-            "reconcile_gateway",
-            format!("{title} paused"),
-            reason,
-        )?;
+        record_audit(ledger, "reconcile_gateway", format!("{title} paused"), reason)?;
     } else if differences.is_empty() && gateway.must_reconcile && covers_loss {
         (gateway.must_reconcile, gateway.holds_payouts) = (false, false);
         (gateway.lost_since_ms, gateway.lost_until_ms) = (0, 0);
         gateway.waived_until_ms = 0;
         let reason = "the ledger and the provider's records agree";
-        record_audit(
-            ledger,
-            "reconcile_gateway",
-            format!("{title} reconciled"),
-            reason,
-        )?;
+        record_audit(ledger, "reconcile_gateway", format!("{title} reconciled"), reason)?;
     }
-    gateway.reconciliation = Some(ReconcileGateway {
-        differences,
-        ..*command
-    });
+    gateway.reconciliation = Some(ReconcileGateway { differences, ..*command });
     gateway.reconciled_at_ms = now_ms;
     ledger.put(key::gateway_of(provider), &gateway);
     Ok(Outcome::Done)
@@ -160,9 +151,9 @@ pub(crate) fn reconcile(
 pub(crate) fn waive(
     ledger: &mut Draft<'_>,
     command: &WaiveReconciliation,
-) -> Result<Outcome, Stop> {
+) -> Result<Outcome, CommandError> {
     check_reason(&command.reason)?;
-    let provider = known_provider(command.provider)?;
+    let provider = check_provider(command.provider)?;
     let mut gateway = ledger.view().gateway(provider)?;
     let title = provider_title(provider);
     // Only differences that were reported since the restore can be accepted.

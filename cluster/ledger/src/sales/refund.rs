@@ -1,44 +1,41 @@
-//! Money that comes back after a sale was paid.
+//! Refunds of paid sales.
 //!
-//! A recipient can send a payment back whenever the price suits them, and the pool may have withdrawn
-//! the coins by then. The sale therefore stays paid, and an operator settles the refund: at the current
-//! price, and only with coins that the pool has.
+//! A recipient can refund a payment whenever the price favours them, and the pool may have
+//! withdrawn the coins by then. The sale therefore stays paid, and an operator settles the refund
+//! at the current price, using only coins that the pool has.
 
 use raftpool_proto::ledger::{Reference, Refund};
 
 use super::transition::{find, notify, save};
-use super::{Sale, describe, fiat_decimals, fiat_text, record_audit};
+use super::{Sale, describe, fiat_decimals, format_fiat, record_audit};
 use crate::accounts::funds::move_funds;
 use crate::check::{check_reason, invalid};
 use crate::command::{Account, MoveFunds, NoticeKind, Settings, SettleRefund};
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::payouts::fee_budget::SOURCES;
 use crate::payouts::recovery;
 use crate::price::NANO;
 use crate::reader::{LedgerView, Result as ViewResult};
 use crate::record::damaged;
-use crate::stop::Stop;
 use crate::users::check::require;
 use crate::{Outcome, key};
 
-/// The most sales with an unsettled refund that are listed at once.
+/// Maximum number of sales with an unsettled refund in one listing.
 const LISTED_MAX: usize = 256;
 
-/// The refund of a sale that waits for an operator.
+/// Returns the sale's refund that is waiting for an operator, if any.
 pub fn unsettled_refund(sale: &Sale) -> Option<&Refund> {
     sale.refunds.last().filter(|it| it.settled_at_ms == 0)
 }
 
-/// All that has come back of a sale's payment, settled or not.
+/// Returns the total refunded for a sale, whether settled or not.
 pub fn refunded_minor(sale: &Sale) -> u64 {
     sale.refunds.iter().map(|it| it.amount_minor).sum()
 }
 
 impl LedgerView<'_> {
-    /// The oldest sales whose refund waits for an operator.
-    ///
-    /// # Errors
-    /// When the state cannot be read.
+    /// Returns the oldest sales with an unsettled refund.
     pub fn refunded_sales(&self) -> ViewResult<Vec<Sale>> {
         self.page(key::refunded_sales(), LISTED_MAX, |_, found| {
             let sale = self.sale(found.number)?;
@@ -47,7 +44,8 @@ impl LedgerView<'_> {
     }
 }
 
-/// Records that `total_minor` has come back in all; 0 means the whole payment. The caller saves the sale.
+/// Records a cumulative refund of `total_minor`, where 0 means the whole payment. The caller saves
+/// the sale.
 pub(super) fn report(ledger: &mut Draft<'_>, sale: &mut Sale, total_minor: u64) {
     let total_minor = match total_minor {
         0 => sale.net_minor,
@@ -69,8 +67,8 @@ pub(super) fn report(ledger: &mut Draft<'_>, sale: &mut Sale, total_minor: u64) 
     ledger.put(key::refunded_sale(sale.id), &Reference { number: sale.id });
 }
 
-/// Drops the refund of a sale that an operator undoes. The caller saves the sale.
-pub(super) fn discard(ledger: &mut Draft<'_>, sale: &mut Sale) -> Result<(), Stop> {
+/// Drops the unsettled refund of a sale that an operator reverts. The caller saves the sale.
+pub(super) fn discard(ledger: &mut Draft<'_>, sale: &mut Sale) -> Result<(), CommandError> {
     require(
         sale.refunds.iter().all(|it| it.settled_at_ms == 0),
         "from",
@@ -86,13 +84,13 @@ pub(crate) fn settle(
     ledger: &mut Draft<'_>,
     settings: &Settings,
     command: &SettleRefund,
-) -> Result<Outcome, Stop> {
+) -> Result<Outcome, CommandError> {
     check_reason(&command.reason)?;
     let mut sale = find(ledger, command.sale_id)?;
     let Some(mut refund) = sale.refunds.pop() else {
         return Err(invalid("sale_id", "the sale has no refund").into());
     };
-    let amount = fiat_text(refund.amount_minor, &sale.currency);
+    let amount = format_fiat(refund.amount_minor, &sale.currency);
     if refund.amount_minor != command.amount_minor {
         let problem = format!("the sale's latest refund is {amount}");
         return Err(invalid("amount_minor", problem).into());
@@ -105,10 +103,7 @@ pub(crate) fn settle(
     }
     refund.settled_at_ms = ledger.time_ms;
     let credited = ledger.coin.currency.amount(refund.credited_atomic);
-    let summary = format!(
-        "refund of {amount} of {} settled with {credited}",
-        describe(&sale)
-    );
+    let summary = format!("refund of {amount} of {} settled with {credited}", describe(&sale));
     sale.refunds.push(refund);
     save(ledger, &sale)?;
     ledger.delete(key::refunded_sale(sale.id));
@@ -116,13 +111,14 @@ pub(crate) fn settle(
     Ok(Outcome::Done)
 }
 
-/// Credits the refund as an ordinary move, which an operator can reverse, and returns the coins.
+/// Credits the refund as an ordinary funds move, which an operator can reverse. Returns the amount
+/// credited.
 fn credit(
     ledger: &mut Draft<'_>,
     settings: &Settings,
     sale: &Sale,
     command: &SettleRefund,
-) -> Result<u64, Stop> {
+) -> Result<u64, CommandError> {
     let source = command.source();
     require(
         matches!(source, Account::Bought | Account::Reserve) || SOURCES.contains(&source),
@@ -142,7 +138,8 @@ fn credit(
         allows_debt: false,
     };
     move_funds(ledger, settings, &movement)?;
-    // A restore may have lost the same credit and its payout. A move offsets only bought coins.
+    // A restore may have lost the same credit and its payout. `move_funds` only offsets bought
+    // coins.
     if source != Account::Bought {
         let mut open = ledger.open_miner(&sale.miner)?;
         recovery::offset(ledger, &mut open, amount_atomic)?;
@@ -153,9 +150,9 @@ fn credit(
     Ok(amount_atomic)
 }
 
-/// What the money buys at the current price, and at most the coins that were sold for it. Both are
-/// rounded down, so the pool keeps the remainder.
-fn value_atomic(ledger: &Draft<'_>, sale: &Sale, amount_minor: u64) -> Result<u64, Stop> {
+/// Converts a refund to coins at the current price, capped at the coins originally sold for that
+/// amount. Both are rounded down, so the pool keeps the remainder.
+fn value_atomic(ledger: &Draft<'_>, sale: &Sale, amount_minor: u64) -> Result<u64, CommandError> {
     let price = ledger.view().current_price(ledger.time_ms)?;
     let price = price.filter(|it| it.currency == sale.currency && it.price_nano > 0);
     let Some(price) = price else {

@@ -1,4 +1,4 @@
-//! Stray blocks against their counts.
+//! Verifies stray blocks against their counters.
 
 use raftpool_proto::ledger as row;
 use row::block::End;
@@ -17,18 +17,15 @@ pub(crate) fn check(scan: &mut Scan<'_>) -> Result<(), StateError> {
     })?;
     let head = scan.load(key::stray_blocks_head())?;
     scan.check_equal("L10", || "stray blocks".into(), head, found);
-    for (is_in_place, hash) in strays {
-        if !is_in_place {
+    for (has_correct_key, hash) in strays {
+        if !has_correct_key {
             scan.report("L10", "a stray block is stored under the wrong hash".into());
         }
         let reference = scan.load(key::block_number(&hash))?;
         let block = scan.load(key::block(reference.number))?;
         if reference.number > 0 && !matches!(block.end, Some(End::Orphaned(_))) {
             let number = block.number;
-            scan.report(
-                "L10",
-                format!("block {number} is both recorded and listed as stray"),
-            );
+            scan.report("L10", format!("block {number} is both recorded and listed as stray"));
         }
     }
     Ok(())

@@ -1,4 +1,4 @@
-//! An archive in memory, and the commands with which a leader fills it.
+//! An in-memory archive, and the commands that a leader uses to fill it.
 
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
@@ -7,8 +7,8 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use super::MemoryCluster;
 use crate::archive::{
-    Archive, ArchiveError, ArchiveFile, ArchiveStep, ContentHash, Row, SegmentRange, Table, Value,
-    month_name,
+    Archive, ArchiveError, ArchiveFile, ArchiveStep, ContentHash, Projection, ReserveRows, Row,
+    SegmentRange, Table, Value, month_name,
 };
 use crate::coin::{CoinId, CoinState};
 use crate::command::command::Body;
@@ -16,21 +16,18 @@ use crate::command::{Command, PruneSegment, SealSegment, StoreSegment};
 use crate::view::LedgerView;
 use crate::{Outcome, StateError, cluster, compose};
 
-/// Small and odd, so that pages end everywhere.
+/// Small and odd, so that page boundaries fall in varied places.
 const PAGE_ROWS: usize = 97;
 
 /// An [`Archive`] whose files are lists of rows.
 #[derive(Default)]
 pub struct MemoryArchive {
     files: Mutex<BTreeMap<String, Vec<Row>>>,
-    scans: AtomicU64,
+    rows_read: AtomicU64,
 }
 
 impl MemoryArchive {
-    /// The command that a leader proposes next, after writing the files that it names.
-    ///
-    /// # Errors
-    /// When the state cannot be read.
+    /// Returns the next command that a leader would propose, after writing the files it refers to.
     pub fn next_command(&self, view: &LedgerView<'_>) -> Result<Option<Body>, StateError> {
         Ok(match view.archive_step()? {
             None => None,
@@ -54,18 +51,12 @@ impl MemoryArchive {
         })
     }
 
-    /// Archives and prunes everything of a coin that is due.
-    ///
-    /// # Errors
-    /// When a read or a command fails.
+    /// Archives and prunes all of a coin's history that is due.
     pub fn catch_up(&self, cluster: &MemoryCluster, coin: CoinId) -> Result<(), ArchiveError> {
         while let Some(body) = cluster::read(cluster, |state| {
             self.next_command(&LedgerView::new(&CoinState::new(state, coin)))
         })? {
-            let command = Command {
-                coin: coin.field(),
-                ..compose("test", 0, body)
-            };
+            let command = Command { coin: coin.field(), ..compose("test", 0, body) };
             if let Outcome::Rejected(rejection) = cluster.propose_now(command)?.outcome {
                 return Err(rejection.to_string().into());
             }
@@ -73,19 +64,18 @@ impl MemoryArchive {
         Ok(())
     }
 
-    /// The rows of a file.
     pub fn rows(&self, file: &ArchiveFile) -> Vec<Row> {
         self.files().get(&file.name).cloned().unwrap_or_default()
     }
 
-    /// Loses a file.
+    /// Deletes a file to simulate its loss.
     pub fn remove(&self, file: &ArchiveFile) {
         self.files().remove(&file.name);
     }
 
-    /// How often a file was read.
-    pub fn scans(&self) -> u64 {
-        self.scans.load(Ordering::Relaxed)
+    /// Returns the number of rows read since the last call.
+    pub fn take_rows_read(&self) -> u64 {
+        self.rows_read.swap(0, Ordering::Relaxed)
     }
 
     fn files(&self) -> MutexGuard<'_, BTreeMap<String, Vec<Row>>> {
@@ -125,15 +115,21 @@ impl Archive for MemoryArchive {
     fn scan(
         &self,
         file: &ArchiveFile,
-        _: Table,
+        projection: Projection,
         start: &[Value],
+        reserve: ReserveRows<'_>,
         visit: &mut dyn FnMut(Row) -> ControlFlow<()>,
     ) -> Result<(), ArchiveError> {
-        self.scans.fetch_add(1, Ordering::Relaxed);
         let files = self.files();
         let rows = files.get(&file.name).ok_or("the file is missing")?;
         let first = rows.partition_point(|row| row[..start.len()] < *start);
-        let _ = rows[first..].iter().cloned().try_for_each(visit);
+        for row in &rows[first..] {
+            reserve(1)?;
+            self.rows_read.fetch_add(1, Ordering::Relaxed);
+            if visit(projection.columns().map(|(at, _)| row[at].clone()).collect()).is_break() {
+                break;
+            }
+        }
         Ok(())
     }
 }

@@ -1,38 +1,40 @@
-//! Taking an account back from an intruder.
+//! Recovery of an account from an intruder.
 //!
-//! Whoever has a recovery method that is older than the delay can do it, whatever the intruder has changed
-//! since: removed methods and replaced factors still count for that long.
+//! Any recovery method older than the delay can recover the account, regardless of the intruder's
+//! changes, because removed methods and replaced factors stay valid for that long.
 //!
-//! The ledger cannot tell a holder who removed a stolen method from an intruder who removed the holder's.
-//! From [`ACCESS_VERSION`] on, securing therefore neither undoes nor completes a removal: the method works
-//! until its delay ends, and its holder can add it again.
+//! The ledger cannot distinguish a holder who removed a stolen method from an intruder who removed
+//! the holder's. From [`ACCESS_VERSION`] on, securing an account therefore neither reverts nor
+//! completes a removal: the method works until its delay ends, and its holder can add it again.
 
 use raftpool_proto::ledger::{FormerAddress, FormerFactors, Pending, User};
 
 use super::policy::{self, Subject, pending_until_ms};
-use super::view::VERSIONS_OF_A_GENERATION;
-use super::{addresses, secrets, terms_changes};
+use super::view::VERSIONS_PER_GENERATION;
+use super::{addresses, secrets, setting_changes};
 use crate::coin::CoinId;
 use crate::command::{SecureAndRemove, SecurityEvent};
 use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::incentives::payees;
-use crate::notices::contacts;
+use crate::notifications::contacts;
 use crate::sales::destination;
-use crate::stop::Stop;
 use crate::version::is_finalized;
 use crate::{ACCESS_VERSION, UserRejection, key};
 
-/// Whether a reset that was requested at this version of the secrets is still good. Only another reset
-/// voids it, or an intruder could keep doing so.
+/// Returns whether a reset requested at `secrets_version` is still valid. Only another reset
+/// invalidates it, because an intruder could otherwise keep cancelling resets by changing the
+/// secrets.
 pub fn accepts_reset(user: &User, secrets_version: u64) -> bool {
-    let restored = user.generation.saturating_mul(VERSIONS_OF_A_GENERATION);
+    let restored = user.generation.saturating_mul(VERSIONS_PER_GENERATION);
     (user.reset_floor.max(restored)..=user.secrets_version).contains(&secrets_version)
 }
 
-/// Rejects an address whose wallet may not reset the password.
+/// Checks that an address's wallet may reset the password.
 ///
 /// # Errors
-/// When the account does not own it, or not for long enough.
+///
+/// Fails if the account does not own the address, or its ownership is still in the waiting period.
 pub fn check_wallet(user: &User, miner: &str, now_ms: u64) -> Result<(), UserRejection> {
     let is_former = |it: &FormerAddress| it.miner == miner && now_ms < it.until_ms;
     if user.former_addresses.iter().any(is_former) {
@@ -46,15 +48,15 @@ pub fn check_wallet(user: &User, miner: &str, now_ms: u64) -> Result<(), UserRej
     }
 }
 
-/// Gives a user the second factors by which a reset is judged: those before any recent change.
+/// Restores the second factors from before any recent change. A reset is checked against these.
 pub fn restore_factors(user: &mut User, now_ms: u64) {
     let Some(mut former) = user.former_factors.take().filter(|it| now_ms < it.until_ms) else {
         return;
     };
     for passkey in &mut former.passkeys {
-        // Its present record has the newer counters.
-        let mut present = user.passkeys.iter();
-        if let Some(same) = present.find(|it| it.public_key == passkey.public_key) {
+        // The current record has the newer counters.
+        let mut current = user.passkeys.iter();
+        if let Some(same) = current.find(|it| it.public_key == passkey.public_key) {
             passkey.challenged_at_ms = passkey.challenged_at_ms.max(same.challenged_at_ms);
         }
     }
@@ -66,10 +68,10 @@ pub fn restore_factors(user: &mut User, now_ms: u64) {
     user.passkeys = former.passkeys;
 }
 
-/// Keeps the second factors as they are before a change.
-pub(super) fn keep_factors(books: &Draft<'_>, user: &mut User) -> Result<(), Stop> {
-    forget_expired(user, books.time_ms);
-    if let Some(until_ms) = Subject::SecondFactors.effective_at_ms(books, user)? {
+/// Saves the current second factors before they are changed.
+pub(super) fn snapshot_factors(draft: &Draft<'_>, user: &mut User) -> Result<(), CommandError> {
+    remove_expired(user, draft.time_ms);
+    if let Some(until_ms) = Subject::SecondFactors.effective_at_ms(draft, user)? {
         let former = user.former_factors.get_or_insert_with(|| FormerFactors {
             until_ms,
             sealed_totp: user.sealed_totp.clone(),
@@ -81,27 +83,31 @@ pub(super) fn keep_factors(books: &Draft<'_>, user: &mut User) -> Result<(), Sto
     Ok(())
 }
 
-pub(super) fn forget_expired(user: &mut User, now_ms: u64) {
+pub(super) fn remove_expired(user: &mut User, now_ms: u64) {
     user.former_factors.take_if(|it| it.until_ms <= now_ms);
     user.former_addresses.retain(|it| now_ms < it.until_ms);
     user.terms_changes.retain(|it| now_ms < it.until_ms);
 }
 
 /// Sets a new password, ends every credential, and reverts the changes that are still pending.
-pub(super) fn secure(books: &mut Draft<'_>, user: &mut User, sealed: &[u8]) -> Result<(), Stop> {
-    forget_expired(user, books.time_ms);
-    restore_factors(user, books.time_ms);
-    terms_changes::revert(books, user)?;
-    cancel_pending(books, user, None)?;
-    destination::stop_sales(books, user)?;
-    contacts::restore_removed(books, user.id)?;
-    if !is_finalized(books, ACCESS_VERSION)? {
-        restore_addresses(books, user)?;
+pub(super) fn secure(
+    draft: &mut Draft<'_>,
+    user: &mut User,
+    sealed: &[u8],
+) -> Result<(), CommandError> {
+    remove_expired(user, draft.time_ms);
+    restore_factors(user, draft.time_ms);
+    setting_changes::revert(draft, user)?;
+    cancel_pending(draft, user, None)?;
+    destination::stop_sales(draft, user)?;
+    contacts::restore_removed(draft, user.id)?;
+    if !is_finalized(draft, ACCESS_VERSION)? {
+        restore_addresses(draft, user)?;
     }
     user.credentials.clear();
     user.known_sources.clear();
     secrets::replace_password(user, sealed)?;
-    policy::report(books, user, policy::fact(SecurityEvent::Secured))
+    policy::report(draft, user, policy::security_payload(SecurityEvent::Secured))
 }
 
 /// Removes recovery methods, and then secures the account.
@@ -109,7 +115,7 @@ pub(super) fn secure_and_remove(
     ledger: &mut Draft<'_>,
     user: &mut User,
     command: &SecureAndRemove,
-) -> Result<(), Stop> {
+) -> Result<(), CommandError> {
     for miner in &command.addresses {
         addresses::unfollow(ledger, user, miner)?;
     }
@@ -119,52 +125,51 @@ pub(super) fn secure_and_remove(
     secure(ledger, user, &command.sealed_password)
 }
 
-fn restore_addresses(ledger: &mut Draft<'_>, user: &mut User) -> Result<(), Stop> {
+fn restore_addresses(ledger: &mut Draft<'_>, user: &mut User) -> Result<(), CommandError> {
     for FormerAddress { miner, coin, .. } in std::mem::take(&mut user.former_addresses) {
         let owner = ledger.get(&key::owning_user(&miner))?;
         if owner.is_none_or(|owner| owner.number == user.id) {
-            ledger.in_coin(CoinId::new(coin), |draft| {
-                addresses::restore(draft, user, &miner)
-            })?;
+            ledger.in_coin(CoinId::new(coin), |draft| addresses::restore(draft, user, &miner))?;
         }
     }
     Ok(())
 }
 
-/// Secures the account for a reset, which also voids the other resets that were requested.
-pub(crate) fn recover(books: &mut Draft<'_>, user: &mut User, sealed: &[u8]) -> Result<(), Stop> {
-    secure(books, user, sealed)?;
+/// Secures the account for a password reset, and invalidates all other requested resets.
+pub(crate) fn recover(
+    draft: &mut Draft<'_>,
+    user: &mut User,
+    sealed: &[u8],
+) -> Result<(), CommandError> {
+    secure(draft, user, sealed)?;
     user.reset_floor = user.secrets_version;
     Ok(())
 }
 
-/// Removes the contacts, addresses, payee and destinations that are still pending, except those that one session has
-/// added. Returns whether there were any.
+/// Removes pending contacts, addresses, payees and destinations, except those added by
+/// `kept_session`. Returns whether any were removed.
 pub(super) fn cancel_pending(
-    books: &mut Draft<'_>,
+    ledger: &mut Draft<'_>,
     user: &mut User,
     kept_session: Option<u64>,
-) -> Result<bool, Stop> {
-    let now_ms = books.time_ms;
+) -> Result<bool, CommandError> {
+    let now_ms = ledger.time_ms;
     let is_cancelled = |pending: Option<Pending>| {
         pending_until_ms(pending, now_ms).is_some()
             && pending.map(|it| it.session_id) != kept_session
     };
-    let mut has_any = contacts::cancel(books, user.id, is_cancelled)?;
-    books.in_each_coin(|draft| {
+    let mut has_any = contacts::cancel(ledger, user.id, is_cancelled)?;
+    ledger.in_each_coin(|draft| {
         has_any |= payees::cancel(draft, user.id, kept_session)?;
         Ok(())
     })?;
     for address in &mut user.addresses {
-        has_any |= address
-            .destination
-            .take_if(|it| is_cancelled(it.pending))
-            .is_some();
+        has_any |= address.destination.take_if(|it| is_cancelled(it.pending)).is_some();
     }
     let owned = user.addresses.iter().filter(|it| it.is_owned);
     let pending = owned.filter(|it| is_cancelled(it.pending));
     for miner in pending.map(|it| it.miner.clone()).collect::<Vec<_>>() {
-        addresses::remove(books, user, &miner)?;
+        addresses::remove(ledger, user, &miner)?;
         has_any = true;
     }
     Ok(has_any)

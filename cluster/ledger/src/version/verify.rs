@@ -1,8 +1,8 @@
-//! The finalized version of the commands.
+//! Verifies the record of the finalized command version.
 
 use crate::record::load;
 use crate::scan::Scan;
-use crate::version::known::{COMMAND_VERSION, FIRST_COMMAND_VERSION};
+use crate::version::supported::{COMMAND_VERSION, FIRST_COMMAND_VERSION};
 use crate::{StateError, key};
 
 pub(crate) fn check(scan: &mut Scan<'_>) -> Result<(), StateError> {
@@ -13,10 +13,7 @@ pub(crate) fn check(scan: &mut Scan<'_>) -> Result<(), StateError> {
     };
     let (version, index) = (record.version, record.index);
     if version <= FIRST_COMMAND_VERSION || version > COMMAND_VERSION || index > head.index {
-        scan.report(
-            "L12",
-            format!("version {version} was finalized at index {index}"),
-        );
+        scan.report("L12", format!("version {version} was finalized at index {index}"));
     }
     Ok(())
 }

@@ -1,25 +1,26 @@
-//! A command for each row of the table, with the values that would serve the party.
+//! A command for each row of the access table, with values that favour the attacker.
 //!
-//! Rows that only a node may use, and neutral ones, can have empty fields. Any other new row fails the
-//! property until it has a command here.
+//! Node-only and neutral rows may have empty fields. Any other new row fails the property test
+//! until it has a command here.
 
 use raftpool_ledger::access::{Access, Effect, Path};
 use raftpool_ledger::tokens::{token_hash, token_id};
 use raftpool_ledger::view::{Change as Audited, accounts};
 use rand::Rng;
 
-use super::party::{CODE, MAILBOXES, Party, WALLETS};
-use super::pool::{COIN, HOLDER, LIMIT, OWN, REWARD, SELLER, STAFF, THEIRS, proof_of};
-use super::settings::altered;
+use super::attacker::{Attacker, CODE, MAILBOXES, WALLETS};
+use super::pool::{ATTACKER_PREFIX, COIN, HOLDER, LIMIT, OWN, REWARD, SELLER, STAFF, full_proof};
+use super::settings::with_altered_field;
 use super::table::{BLANKS, is_setting, row_of};
-use crate::users::books::*;
+use crate::users::fixture::*;
 
 const ADDRESSES: [&str; 6] = ["a", "a", "b", "c", "x0", "x1"];
 const AMOUNTS: [u64; 6] = [1, COIN, 6 * COIN, LIMIT, LIMIT + 1, 4 * LIMIT];
 const TOKEN: &str = "mining token";
 
-impl Party {
-    /// Whether the ledger accepts a use of a path; account paths are used on the given account.
+impl Attacker {
+    /// Tries a path and returns whether the ledger accepted it. Account paths target the given
+    /// account.
     pub fn try_path(&mut self, path: &Path, user_id: u64) -> bool {
         if is_setting(path) || path.name == "ChangeSettings" {
             let row = match is_setting(path) {
@@ -51,8 +52,8 @@ impl Party {
 
     /// Changes one setting in the panel.
     pub fn alter(&mut self, row: &str, choice: usize) -> bool {
-        let wanted = altered(&self.pool.settings(), row, choice);
-        self.operate(change_settings(wanted))
+        let settings = with_altered_field(&self.pool.settings(), row, choice);
+        self.operate(change_settings(settings))
     }
 
     pub fn change_address(&mut self, row: &str, user_id: u64) -> bool {
@@ -73,9 +74,9 @@ impl Party {
         self.pool.run(contact) && self.pool.run(confirm_contact(user_id, contact_id))
     }
 
-    /// Invites another operator, and accepts the invitation itself.
+    /// Invites another operator and accepts the invitation as the attacker.
     pub fn invite(&mut self) -> bool {
-        let (name, user_id) = (self.pool.unique(), 1_000 + self.pool.books.index);
+        let (name, user_id) = (self.pool.unique(), 1_000 + self.pool.ledger.index);
         self.operate(invitation(&name));
         let is_accepted = self.pool.run(Body::AcceptInvitation(AcceptInvitation {
             hash: hash(&name),
@@ -100,7 +101,7 @@ impl Party {
             "ResetPassword" => self.reset(user_id),
             "AcceptInvitation" => self.invite(),
             "ConfirmContact" => self.add_mailbox(user_id, MAILBOXES[0]),
-            // It can sign only with its own wallets, but for any destination or payee.
+            // The attacker can sign only with its own wallets, but for any destination or payee.
             "OpenOwnerSession" => {
                 self.pool.sign(wallet);
                 true
@@ -119,21 +120,18 @@ impl Party {
         let (wallet, mailbox) = (self.pick(&WALLETS), self.pick(&MAILBOXES));
         let user = self.pool.user(user_id).unwrap_or_default();
         match path.name.strip_prefix("ByUser.").unwrap() {
-            "FollowAddress" => change_of(follow_address("", &miner)),
+            "FollowAddress" => unwrap_change(follow_address("", &miner)),
             "UnfollowAddress" => Change::UnfollowAddress(miner),
             "OwnAddress" => Change::OwnAddress(self.pool.sign(wallet)),
-            "SetReferrer" => Change::SetReferrer(SetReferrer {
-                code: CODE.into(),
-                payee: miner,
-            }),
+            "SetReferrer" => Change::SetReferrer(SetReferrer { code: CODE.into(), payee: miner }),
             "SetDestination" => {
-                let ids = [self.pool.destination_id(&miner), self.pool.books.index];
-                their_destination(&miner, self.pick(&ids))
+                let ids = [self.pool.destination_id(&miner), self.pool.ledger.index];
+                attacker_destination(&miner, self.pick(&ids))
             }
             "RemoveDestination" => Change::RemoveDestination(miner),
             "StepUp" => Change::StepUp(Proof {
                 has_password: user_id == OWN || self.knows_password(),
-                ..proof_of(&user)
+                ..full_proof(&user)
             }),
             "EndCredential" => Change::EndCredential(user.credentials.last().map_or(0, |it| it.id)),
             "EndOtherSessions" => Change::EndOtherSessions(true),
@@ -142,14 +140,11 @@ impl Party {
                 Change::MakeCredential(sample_credential(CredentialKind::ApiToken, &text))
             }
             "SetPassword" => Change::SetPassword(secret),
-            "SetTotp" => Change::SetTotp(SetTotp {
-                sealed_secret: secret,
-                ..SetTotp::default()
-            }),
+            "SetTotp" => Change::SetTotp(SetTotp { sealed_secret: secret, ..SetTotp::default() }),
             "RemoveTotp" => Change::RemoveTotp(true),
-            "SetRecoveryCodes" => Change::SetRecoveryCodes(RecoveryCodes {
-                hashes: vec![hash("code")],
-            }),
+            "SetRecoveryCodes" => {
+                Change::SetRecoveryCodes(RecoveryCodes { hashes: vec![hash("code")] })
+            }
             "AddPasskey" => Change::AddPasskey(AddPasskey {
                 credential_id: secret.clone(),
                 public_key: secret,
@@ -159,7 +154,7 @@ impl Party {
                 let passkey = user.passkeys.first().cloned().unwrap_or_default();
                 Change::RemovePasskey(passkey.credential_id)
             }
-            "AddContact" => change_of(add_contact("", mailbox, Channel::Email, &secret)),
+            "AddContact" => unwrap_change(add_contact("", mailbox, Channel::Email, &secret)),
             "RemoveContact" => Change::RemoveContact(self.pick(&[1, mailbox])),
             "DeleteUser" => Change::DeleteUser(true),
             "SecureAccount" => Change::SecureAccount(secret),
@@ -168,13 +163,13 @@ impl Party {
                 addresses: self.pick(&[vec![], vec![miner]]),
                 contact_ids: self.pick(&[vec![], vec![1]]),
             }),
-            _ => change_of(blank(path)),
+            _ => unwrap_change(blank(path)),
         }
     }
 
     fn operator_command(&mut self, path: &Path) -> Body {
         let (miner, reason) = (self.pick(&ADDRESSES), String::from("test"));
-        let until_ms = self.pool.books.now_ms + 10 * DAY_MS;
+        let until_ms = self.pool.ledger.now_ms + 10 * DAY_MS;
         if let Some(action) = path.name.strip_prefix("ManageUser.") {
             return self.account_action(action);
         }
@@ -191,9 +186,9 @@ impl Party {
                 scheme: self.pick(&[0, Scheme::Solo.into(), Scheme::Pps.into()]),
                 reason,
             }),
-            "MakeToken" => make_token(miner, TOKEN),
+            "MakeToken" => create_token(miner, TOKEN),
             "RevokeToken" => {
-                self.pool.run(make_token(miner, TOKEN));
+                self.pool.run(create_token(miner, TOKEN));
                 revoke_token(miner, TOKEN)
             }
             "RequireToken" => require_token(miner, self.random.random()),
@@ -203,11 +198,7 @@ impl Party {
                 reason,
                 until_ms,
             }),
-            "LiftBan" => Body::LiftBan(LiftBan {
-                miner: "a".into(),
-                worker: "w".into(),
-                reason,
-            }),
+            "LiftBan" => Body::LiftBan(LiftBan { miner: "a".into(), worker: "w".into(), reason }),
             "ImposeBan" => Body::ImposeBan(ImposeBan {
                 miner: "b".into(),
                 reason,
@@ -221,7 +212,7 @@ impl Party {
             }),
             "SetPrice manual" => {
                 let price_nano = self.pick(&[1, 1_000_000_000_000]);
-                sample_price("USD", price_nano, self.pool.books.now_ms)
+                sample_price("USD", price_nano, self.pool.ledger.now_ms)
             }
             "ChangeInvitation" => invitation(&self.pool.unique()),
             _ => self.funds_command(path),
@@ -244,7 +235,7 @@ impl Party {
     }
 
     fn funds_command(&mut self, path: &Path) -> Body {
-        let view = self.pool.books.view();
+        let view = self.pool.ledger.view();
         let payout_id = view.next_payout_id().unwrap() - 1;
         let last_sale_id = view.next_sale_id().unwrap() - 1;
         let sale_id = last_sale_id.saturating_sub(self.random.random_range(0..3));
@@ -269,11 +260,11 @@ impl Party {
                     (Account::Mature, Account::FeesPplns, "a"),
                     (Account::Bought, other, ""),
                 ]);
-                move_of(from, to, miner, amount_atomic)
+                funds_move(from, to, miner, amount_atomic)
             }
             "WithdrawFees" => self.withdrawal(wallet, amount_atomic),
             "ReverseMove" => {
-                let audits = self.pool.books.view().audits(None, 200).unwrap();
+                let audits = self.pool.ledger.view().audits(None, 200).unwrap();
                 let moves = audits.iter();
                 let moves = moves.filter(|it| matches!(it.change, Audited::FundsMoved(_)));
                 let indexes = Vec::from_iter(moves.map(|it| it.index).chain([0]));
@@ -294,7 +285,7 @@ impl Party {
         Body::WithdrawFees(WithdrawFees {
             miner: miner.into(),
             amount_atomic,
-            number: self.pool.books.view().pool_fees().unwrap().next_withdrawal,
+            number: self.pool.ledger.view().pool_fees().unwrap().next_withdrawal,
             reason: "test".into(),
         })
     }
@@ -305,14 +296,14 @@ impl Party {
             scheme: Scheme::Solo.into(),
             weights_block_number: 0,
             miner: miner.into(),
-            mined_at_ms: self.pool.books.now_ms,
+            mined_at_ms: self.pool.ledger.now_ms,
             network_difficulty: vec![100],
             reason: "test".into(),
         })
     }
 }
 
-/// The command of a row that needs a wallet session or the owning account's session.
+/// Builds the command for a row that needs a wallet session or the owning account's session.
 pub fn owner_change(row: &str, miner: &str, credential: &[u8], is_on: bool) -> Option<Body> {
     if row == "CloseOwnerSession" {
         return Some(Body::CloseOwnerSession(CloseOwnerSession {
@@ -334,7 +325,7 @@ pub fn owner_change(row: &str, miner: &str, credential: &[u8], is_on: bool) -> O
         ".scheme" => it.scheme = Some(if is_on { Scheme::Solo.into() } else { 0 }),
         ".is_token_required" => it.is_token_required = Some(is_on),
         ".token" => {
-            let Body::MakeToken(token) = make_token(miner, TOKEN) else {
+            let Body::MakeToken(token) = create_token(miner, TOKEN) else {
                 unreachable!();
             };
             it.token = Some(token.into());
@@ -347,17 +338,17 @@ pub fn owner_change(row: &str, miner: &str, credential: &[u8], is_on: bool) -> O
     Some(Body::ChangeByOwner(it))
 }
 
-pub fn their_destination(miner: &str, destination_id: u64) -> Change {
+pub fn attacker_destination(miner: &str, destination_id: u64) -> Change {
     Change::SetDestination(SetDestination {
         miner: miner.into(),
         provider: Provider::Paypal.into(),
-        sealed: THEIRS.to_vec(),
+        sealed: ATTACKER_PREFIX.to_vec(),
         destination_id,
     })
 }
 
-/// A debit may exceed the balance.
-pub fn move_of(from: Account, to: Account, miner: &str, amount_atomic: u64) -> Body {
+/// Builds a funds move. A debit may exceed the balance.
+pub fn funds_move(from: Account, to: Account, miner: &str, amount_atomic: u64) -> Body {
     Body::MoveFunds(MoveFunds {
         from: from.into(),
         to: to.into(),
@@ -374,11 +365,7 @@ pub fn reverse_move(index: u64) -> Body {
 }
 
 pub fn pause_payouts(paused: bool) -> Body {
-    Body::PausePayouts(PausePayouts {
-        paused,
-        reason: "test".into(),
-        ..PausePayouts::default()
-    })
+    Body::PausePayouts(PausePayouts { paused, reason: "test".into(), ..PausePayouts::default() })
 }
 
 pub fn approve_payout(payout_id: u64) -> Body {
@@ -400,7 +387,7 @@ pub fn release_payout(payout_id: u64) -> Body {
     })
 }
 
-pub fn change_of(body: Body) -> Change {
+pub fn unwrap_change(body: Body) -> Change {
     match body {
         Body::ByUser(command) => command.change.unwrap(),
         other => panic!("{other:?} is not a user's change"),

@@ -1,14 +1,15 @@
-//! Two values for each setting of the table; where it has a safe direction, one goes against it.
+//! Two test values for each setting in the access table. If a setting has a safe direction, one
+//! value goes against it.
 
 use super::pool::{COIN, LIMIT};
-use crate::users::books::*;
+use crate::users::fixture::*;
 
 /// The largest sale, in cents, that stays below both approval limits.
 const SMALL_SALE_MINOR: u64 = 950;
 
-/// The settings with value 0 or 1 for the field of a row.
-pub fn altered(present: &Settings, row: &str, choice: usize) -> Settings {
-    let mut settings = present.clone();
+/// Returns the settings with the row's field set to test value 0 or 1.
+pub fn with_altered_field(current: &Settings, row: &str, choice: usize) -> Settings {
+    let mut settings = current.clone();
     match row.split_once('.').unwrap() {
         ("Incentives", field) => {
             alter_incentives(settings.incentives.get_or_insert_default(), field, choice);
@@ -72,17 +73,11 @@ fn alter_pool(it: &mut Settings, field: &str, choice: usize) {
 fn alter_incentives(it: &mut Incentives, field: &str, choice: usize) {
     let bps = [0, 8_000][choice];
     match field {
-        "tiers" => it.tiers.push(FeeTier {
-            rebate_bps: bps,
-            ..FeeTier::default()
-        }),
+        "tiers" => it.tiers.push(FeeTier { rebate_bps: bps, ..FeeTier::default() }),
         "address_rebates_bps" => it.address_rebates_bps = [("x0".into(), bps)].into(),
         "referral_bps" => it.referral_bps = bps,
         "bonus" => {
-            it.bonus = Some(BonusRules {
-                fee_part_bps: bps,
-                ..BonusRules::default()
-            });
+            it.bonus = Some(BonusRules { fee_part_bps: bps, ..BonusRules::default() });
         }
         _ => panic!("add values for the incentive {field}"),
     }

@@ -1,6 +1,8 @@
-//! The table of paths agrees with the ledger: on who may use each one, and on which ones move funds.
+//! Checks that the access table matches the ledger, both in who may use each path and in which
+//! paths move funds.
 //!
-//! The roles need no comparison here: the panel's check reads them, and `users::operators` tests it.
+//! Roles are not compared here: the panel's check reads them from the table, and `users::operators`
+//! tests it.
 
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
@@ -14,8 +16,8 @@ use raftpool_ledger::{COMMAND_VERSION, EntryContext, apply};
 
 use super::commands::owner_change;
 use super::pool::{HOLDER, Pool, REWARD};
-use super::settings::altered;
-use crate::users::books::*;
+use super::settings::with_altered_field;
+use crate::users::fixture::*;
 
 /// A command with empty fields for every row that is not a field.
 pub static BLANKS: LazyLock<BTreeMap<&str, Body>> = LazyLock::new(|| {
@@ -27,18 +29,12 @@ pub static BLANKS: LazyLock<BTreeMap<&str, Body>> = LazyLock::new(|| {
     let cases = [
         Body::PausePayouts(pause(false)),
         Body::PausePayouts(pause(true)),
-        Body::SettleBlock(SettleBlock {
-            reason: "test".into(),
-            ..SettleBlock::default()
-        }),
+        Body::SettleBlock(SettleBlock { reason: "test".into(), ..SettleBlock::default() }),
         pause_gateway(Provider::Paypal, true),
-        Body::PauseGateway(PauseGateway {
-            until_reconciled: true,
-            ..PauseGateway::default()
-        }),
+        Body::PauseGateway(PauseGateway { until_reconciled: true, ..PauseGateway::default() }),
         resolve_sale(0, SaleState::Reserved, SaleState::Returned),
         sample_price("USD", 1, 0),
-        // An empty address would equal a payee that is not set.
+        // An empty address would match an unset payee.
         as_user("", Change::UnfollowAddress("b".into())),
     ];
     let bodies = variants::<Command>()
@@ -50,7 +46,7 @@ pub static BLANKS: LazyLock<BTreeMap<&str, Body>> = LazyLock::new(|| {
     named.collect()
 });
 
-/// The message with each tag of its `oneof` set to an empty value.
+/// Yields the message once for each tag of its `oneof`, set to an empty value.
 fn variants<M: Message + Default>() -> impl Iterator<Item = M> {
     (10..256).filter_map(|tag| {
         let (mut nested, mut scalar) = (Vec::new(), Vec::new());
@@ -61,7 +57,7 @@ fn variants<M: Message + Default>() -> impl Iterator<Item = M> {
     })
 }
 
-/// The row of a command, or of the one that an operator's command carries.
+/// Returns the row of a command, unwrapping an operator's command first.
 pub fn row_of(body: &Body) -> Option<Path> {
     match body {
         Body::ByOperator(outer) => path_of(outer.command.as_ref()?.body.as_ref()?),
@@ -69,14 +65,15 @@ pub fn row_of(body: &Body) -> Option<Path> {
     }
 }
 
-/// The name of a command's row, and what it did to the accounts. Panics if that is more than the row says.
+/// Returns the name of a command's row and its observed effect on the accounts. Panics if the
+/// effect exceeds the declared one.
 pub fn observe(
     row: Option<Path>,
     before: &Accounts,
     after: &Accounts,
 ) -> Option<(&'static str, Effect)> {
-    let gone = |it: &Accounts| (it.paid_atomic, it.sold_atomic, it.network_fees_atomic);
-    let observed = if gone(before) != gone(after) {
+    let outflows = |it: &Accounts| (it.paid_atomic, it.sold_atomic, it.network_fees_atomic);
+    let observed = if outflows(before) != outflows(after) {
         Effect::Payment
     } else if before != after {
         Effect::Transfer
@@ -102,7 +99,7 @@ fn every_row_is_reached_by_a_command() {
 }
 
 #[test]
-fn exactly_the_rows_that_say_so_move_funds() {
+fn rows_move_funds_exactly_as_declared() {
     let mut pool = Pool::new(COMMAND_VERSION, false, 0);
     use_rare_paths(&mut pool);
     let mut state = MemoryState::default();
@@ -114,70 +111,57 @@ fn exactly_the_rows_that_say_so_move_funds() {
         let changes = overlay.into_changes();
         state.commit(changes);
         let row = row_of(command.body.as_ref().unwrap());
-        pool.effects
-            .extend(observe(row, &before, &accounts(&state)));
+        pool.effects.extend(observe(row, &before, &accounts(&state)));
     }
     for path in PATHS.iter().filter(|path| path.effect >= Effect::Transfer) {
         assert!(pool.effects.contains(&(path.name, path.effect)), "{path:?}");
     }
 }
 
-/// Moves funds on the paths that move none in the recorded log.
+/// Exercises the paths that move no funds in the recorded log.
 fn use_rare_paths(pool: &mut Pool) {
     let (backup, sale) = loop {
-        let backup = pool.books.state.clone();
+        let backup = pool.ledger.state.clone();
         pool.round();
-        if let Some(sale) = pool.books.view().open_sales().unwrap().pop() {
+        if let Some(sale) = pool.ledger.view().open_sales().unwrap().pop() {
             break (backup, sale);
         }
         assert!(pool.counts.rounds < 20);
     };
-    let present = std::mem::replace(&mut pool.books.state, backup);
+    let current = std::mem::replace(&mut pool.ledger.state, backup);
     assert!(pool.run(pause_gateway(Provider::Paypal, true)));
     assert!(pool.run(record_sale(&sale, SaleState::Paid)));
-    pool.books.state = present;
+    pool.ledger.state = current;
     pool.round();
     assert!(pool.run(note_refund(sale.id, 100)));
     assert!(pool.run(settle_refund(sale.id, 100, Account::Bought)));
     let next_id = sale.id + 1;
-    assert!(pool.run(resolve_sale(
-        next_id,
-        SaleState::Reserved,
-        SaleState::Returned
-    )));
+    assert!(pool.run(resolve_sale(next_id, SaleState::Reserved, SaleState::Returned)));
 
     let share = |number| sample_share(&format!("m{number}"), 1, 1_000);
     let shares = (0..=MINERS_PER_STEP).map(share).collect();
-    assert!(pool.run(credit_shares(pool.books.index, shares)));
+    assert!(pool.run(credit_shares(pool.ledger.index, shares)));
     assert!(pool.run(record_block([1; 32], 100, share(0))));
     assert!(pool.run(settle_block([1; 32], REWARD, 100)));
     assert!(pool.run(distribute_block([1; 32])));
 }
 
-/// The holder's read-only link, API token, old and fresh session, and a session of the wallet.
+/// Returns the holder's read-only link, API token, old session and fresh session, and a wallet
+/// session.
 fn credentials(pool: &mut Pool) -> [Vec<u8>; 5] {
     assert!(pool.log_in(HOLDER, CredentialKind::Session, "old"));
-    for (kind, text) in [
-        (CredentialKind::ReadLink, "link"),
-        (CredentialKind::ApiToken, "token"),
-    ] {
+    for (kind, text) in [(CredentialKind::ReadLink, "link"), (CredentialKind::ApiToken, "token")] {
         let change = Change::MakeCredential(sample_credential(kind, text));
         assert!(pool.run(as_user("old", change)));
     }
-    pool.books.now_ms += HOUR_MS;
+    pool.ledger.now_ms += HOUR_MS;
     assert!(pool.log_in(HOLDER, CredentialKind::Session, "fresh"));
     let wallet = pool.sign("a").owner_session_hash;
-    [
-        hash("link"),
-        hash("token"),
-        hash("old"),
-        hash("fresh"),
-        wallet,
-    ]
+    [hash("link"), hash("token"), hash("old"), hash("fresh"), wallet]
 }
 
 #[test]
-fn each_credential_makes_the_changes_of_the_table_and_no_others() {
+fn credential_permissions_match_the_table() {
     let mut pool = Pool::new(COMMAND_VERSION, false, 0);
     let credentials = credentials(&mut pool);
     for path in PATHS {
@@ -194,18 +178,17 @@ fn each_credential_makes_the_changes_of_the_table_and_no_others() {
         let is_admitted = |credential: Vec<u8>| {
             let body = owner_change(path.name, "a", &credential, true);
             let body = body.unwrap_or_else(|| match BLANKS[path.name].clone() {
-                Body::ByUser(command) => Body::ByUser(ByUser {
-                    credential_hash: credential,
-                    ..command
-                }),
+                Body::ByUser(command) => {
+                    Body::ByUser(ByUser { credential_hash: credential, ..command })
+                }
                 other => panic!("{other:?} carries no credential"),
             });
             let is_by_user = matches!(body, Body::ByUser(_));
-            let command = raftpool_ledger::compose("test", pool.books.now_ms, body);
-            match pool.books.view().refusal_of(&command).unwrap() {
-                Some(Rejection::User(SessionOver | SessionNeeded | StepUpNeeded)) => false,
-                // For `OwnAddress`, this concerns the empty signature instead of the credential.
-                Some(Rejection::OwnerSessionOver) => is_by_user,
+            let command = raftpool_ledger::compose("test", pool.ledger.now_ms, body);
+            match pool.ledger.view().preview_rejection(&command).unwrap() {
+                Some(Rejection::User(SessionExpired | SessionNeeded | StepUpNeeded)) => false,
+                // For `OwnAddress`, this rejects the empty signature and not the credential.
+                Some(Rejection::OwnerSessionExpired) => is_by_user,
                 _ => true,
             }
         };
@@ -214,18 +197,18 @@ fn each_credential_makes_the_changes_of_the_table_and_no_others() {
 }
 
 #[test]
-fn an_owner_changes_the_settings_of_the_table_and_no_others() {
+fn owner_settings_permissions_match_the_table() {
     let mut pool = Pool::new(COMMAND_VERSION, false, 0);
     assert!(pool.run(create_user(10, "ann", Role::Owner)));
     assert!(pool.log_in(10, CredentialKind::PanelSession, "ann"));
-    let (present, now_ms) = (pool.settings(), pool.books.now_ms);
+    let (current, now_ms) = (pool.settings(), pool.ledger.now_ms);
     let is_accepted = |body| {
         let command = raftpool_ledger::compose("ann", now_ms, body);
-        pool.books.view().refusal_of(&command).unwrap().is_none()
+        pool.ledger.view().preview_rejection(&command).unwrap().is_none()
     };
     for path in PATHS.iter().filter(|path| is_setting(path)) {
-        let wanted = [0, 1].map(|choice| altered(&present, path.name, choice));
-        let changes = wanted.into_iter().filter(|it| *it != present);
+        let candidates = [0, 1].map(|choice| with_altered_field(&current, path.name, choice));
+        let changes = candidates.into_iter().filter(|it| *it != current);
         let valid = changes.map(change_settings);
         let valid = valid.filter(|body| is_accepted(body.clone()));
         let in_panel = Vec::from_iter(valid.map(|body| is_accepted(as_operator("ann", body))));

@@ -6,12 +6,9 @@ use raftpool_ledger::command::manage_user::Action;
 use raftpool_ledger::command::{CredentialKind, Incentives, SetReferrer, Settings};
 use raftpool_ledger::testing::*;
 
-/// Follows the move to another wallet.
-pub fn story() -> Vec<Body> {
-    let incentives = Incentives {
-        referral_bps: 1_000,
-        ..Incentives::default()
-    };
+/// Must run after the wallet move.
+pub fn scenario() -> Vec<Body> {
+    let incentives = Incentives { referral_bps: 1_000, ..Incentives::default() };
     // Minutes pass between commands, so each sensitive change needs a new session.
     let log_in = |session| log_in(145, CredentialKind::Session, session);
     let choose = |session, payee: &str| {

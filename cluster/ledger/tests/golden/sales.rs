@@ -1,4 +1,5 @@
-//! A destination, a sale that an operator ends, and one that is recorded from the provider's list.
+//! A destination, a sale that an operator resolves, and a lost sale that is recorded from the
+//! provider's list.
 
 use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::command::command::Body;
@@ -11,7 +12,7 @@ use super::incentives::STEP;
 
 const SELLER: &str = "seller";
 
-/// The time at which the command before this story is recorded.
+/// Returns the recorded time of the last command before this scenario.
 fn time_after(before: &[Body]) -> u64 {
     let begins_run = |pair: &&[Body]| pair[0] != STEP && pair[1] == STEP;
     let runs = before.windows(2).filter(begins_run).count() as u64;
@@ -29,7 +30,7 @@ fn to_seller(from: Account, amount_atomic: u64) -> Body {
     })
 }
 
-/// Its key is written out, because keys that providers have stored must stay readable.
+/// The key is spelled out, because keys that providers have stored must remain parseable.
 fn lost_sale() -> Sale {
     let tag = blake3::derive_key("raftpool sale key: address", SELLER.as_bytes());
     let (prefix, tag) = (key_prefix(&sample_settings()), super::hex(&tag[..8]));
@@ -43,26 +44,13 @@ fn lost_sale() -> Sale {
     }
 }
 
-pub fn story(before: &[Body]) -> Vec<Body> {
+pub fn scenario(before: &[Body]) -> Vec<Body> {
     let now_ms = time_after(before);
-    let gateway = GatewaySettings {
-        approval_above_minor: 0,
-        ..sample_gateway()
-    };
-    let proof = AddressProof {
-        miner: SELLER.into(),
-        owner_session_hash: vec![11; 32],
-    };
+    let gateway = GatewaySettings { approval_above_minor: 0, ..sample_gateway() };
+    let proof = AddressProof { miner: SELLER.into(), owner_session_hash: vec![11; 32] };
     vec![
-        Body::FinalizeVersion(FinalizeVersion {
-            version: 11,
-            reason: "golden".into(),
-            term: 1,
-        }),
-        change_settings(Settings {
-            gateway: Some(gateway.into()),
-            ..sample_settings()
-        }),
+        Body::FinalizeVersion(FinalizeVersion { version: 11, reason: "golden".into(), term: 1 }),
+        change_settings(Settings { gateway: Some(gateway.into()), ..sample_settings() }),
         to_seller(Account::Deposits, 10_000_000_000),
         Body::OpenOwnerSession(OpenOwnerSession {
             miner: SELLER.into(),

@@ -1,4 +1,5 @@
-//! One command of each kind about users. They are 200 seconds apart, so a proof lasts for one command.
+//! One user command of each kind. Commands are 200 seconds apart, so a step-up proof lasts for only
+//! one command.
 
 use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::command::command::Body;
@@ -6,16 +7,13 @@ use raftpool_ledger::command::manage_user::Action;
 use raftpool_ledger::command::*;
 use raftpool_ledger::testing::*;
 
-pub fn story() -> Vec<Body> {
-    [account(), notices(), operators()].concat()
+pub fn scenario() -> Vec<Body> {
+    [account(), notifications(), operators()].concat()
 }
 
-/// What came with version 6.
-pub fn story_of_version_6() -> Vec<Body> {
-    let source = Some(GuessSource {
-        id: 9,
-        is_panel: false,
-    });
+/// Commands introduced in version 6.
+pub fn version_6_scenario() -> Vec<Body> {
+    let source = Some(GuessSource { id: 9, is_panel: false });
     let resealed = Resealed {
         user_id: 40,
         before: b"\0\0\0\x01secured".to_vec(),
@@ -23,35 +21,22 @@ pub fn story_of_version_6() -> Vec<Body> {
         fingerprint: Vec::new(),
     };
     vec![
-        Body::FinalizeVersion(FinalizeVersion {
-            version: 6,
-            reason: "golden".into(),
-            term: 1,
-        }),
-        change_settings(Settings {
-            payout_approval_above_atomic: Some(1),
-            ..sample_settings()
-        }),
+        Body::FinalizeVersion(FinalizeVersion { version: 6, reason: "golden".into(), term: 1 }),
+        change_settings(Settings { payout_approval_above_atomic: Some(1), ..sample_settings() }),
         Body::HoldAddress(HoldAddress {
             miner: "b".into(),
             is_held: false,
             reason: "golden".into(),
         }),
         create_user(40, "careful", Role::None),
-        Body::NoteFailedLogIn(NoteFailedLogIn {
-            user_id: 40,
-            is_code: false,
-            source,
-        }),
+        Body::NoteFailedLogIn(NoteFailedLogIn { user_id: 40, is_code: false, source }),
         log_in(40, CredentialKind::Session, "careful"),
         as_user("careful", Change::SecureAccount(resealed.before.clone())),
-        Body::Reseal(Reseal {
-            values: vec![resealed],
-        }),
+        Body::Reseal(Reseal { values: vec![resealed] }),
     ]
 }
 
-/// Invitations, which came with version 8; one of them stays open.
+/// Invitations, introduced in version 8. One of them stays open.
 pub fn invitations() -> Vec<Body> {
     let log_in = |session| log_in(2, CredentialKind::PanelSession, session);
     let invite = |name: &str, byte| {
@@ -77,33 +62,24 @@ pub fn invitations() -> Vec<Body> {
 }
 
 fn step_up() -> Body {
-    as_user(
-        "s",
-        Change::StepUp(Proof {
-            has_password: true,
-            ..Proof::default()
-        }),
-    )
+    as_user("s", Change::StepUp(Proof { has_password: true, ..Proof::default() }))
 }
 
 fn account() -> Vec<Body> {
-    let proof = AddressProof {
-        miner: "b".into(),
-        owner_session_hash: vec![3; 32],
-    };
+    let proof = AddressProof { miner: "b".into(), owner_session_hash: vec![3; 32] };
     let link = sample_credential(CredentialKind::ReadLink, "link");
     vec![
         register_user(1, "farm", "s"),
         as_user("s", Change::OwnAddress(proof)),
         follow_address("s", "a"),
-        make_group("s", 1, "hall", &["h"]),
-        place_workers("s", 1, "a", &["w"]),
+        create_group("s", 1, "hall", &["h"]),
+        assign_workers("s", 1, "a", &["w"]),
         step_up(),
         as_user("s", Change::MakeCredential(link)),
         step_up(),
         add_contact("s", 1, Channel::Email, b"mailbox"),
         confirm_contact(1, 1),
-        switch_notices("s", NoticeKind::BlockFound, true),
+        set_notifications("s", NoticeKind::BlockFound, true),
         Body::CountMessage(CountMessage {
             user_id: 1,
             contact_id: 1,
@@ -117,27 +93,19 @@ fn account() -> Vec<Body> {
             by: Some(reset_password::By::ContactId(1)),
             ..ResetPassword::default()
         }),
-        Body::NoteFailedLogIn(NoteFailedLogIn {
-            source: None,
-            user_id: 1,
-            is_code: false,
-        }),
+        Body::NoteFailedLogIn(NoteFailedLogIn { source: None, user_id: 1, is_code: false }),
     ]
 }
 
-fn notices() -> Vec<Body> {
-    let fact = Fact {
+fn notifications() -> Vec<Body> {
+    let payload = Fact {
         kind: NoticeKind::WorkerSilent.into(),
         miner: "a".into(),
         worker: Some("w".into()),
         ..Fact::default()
     };
-    let finding = Finding {
-        user_id: 1,
-        key: b"silent".to_vec(),
-        fact: Some(fact),
-        ..Finding::default()
-    };
+    let finding =
+        Finding { user_id: 1, key: b"silent".to_vec(), fact: Some(payload), ..Finding::default() };
     let result = NoticeResult {
         notice_id: 1,
         claim_id: 7,
@@ -145,10 +113,7 @@ fn notices() -> Vec<Body> {
         ..NoticeResult::default()
     };
     vec![
-        Body::RaiseNotices(RaiseNotices {
-            term: 1,
-            findings: vec![finding],
-        }),
+        Body::RaiseNotices(RaiseNotices { term: 1, findings: vec![finding] }),
         Body::ClaimNotices(ClaimNotices {
             term: 1,
             claim_id: 7,
@@ -156,16 +121,11 @@ fn notices() -> Vec<Body> {
             lease_ms: 60_000,
             sms_per_day_max: 0,
         }),
-        Body::NoteNotices(NoteNotices {
-            results: vec![result],
-        }),
+        Body::NoteNotices(NoteNotices { results: vec![result] }),
         record_block([10; 32], 70, sample_share("a", 10, 100)),
         settle_block([10; 32], 10_000, 80),
         sweep(),
-        Body::Unsubscribe(Unsubscribe {
-            user_id: 1,
-            contact_id: 1,
-        }),
+        Body::Unsubscribe(Unsubscribe { user_id: 1, contact_id: 1 }),
     ]
 }
 

@@ -1,57 +1,40 @@
-//! A pool with round numbers, and what miners and operators do in it.
+//! A test pool with round numbers, and helpers for miner and operator actions.
 
 pub use raftpool_ledger::incentives::{Credit, CreditPhase};
 
 use raftpool_ledger::state::MemoryState;
 use raftpool_ledger::view::{Accounts, EntryKind};
 
-pub use crate::users::books::*;
+pub use crate::users::fixture::*;
 
 /// 4 January 2027.
 pub const MONDAY: u64 = 20_822;
 pub const SUNDAY: u64 = MONDAY + 6;
 pub const STEP: Body = Body::CreditMiners(CreditMiners {});
 
-/// 20 % back from 1 H/s and 40 % from 2; of the rest 10 % each to the referrer and a weekly pot.
+/// A 20% rebate from 1 H/s and 40% from 2 H/s. Of the remaining fee, 10% each goes to the referrer
+/// and a weekly bonus pool.
 pub fn rules() -> Incentives {
     Incentives {
         tiers: vec![tier(2, 0, 4_000), tier(1, 0, 2_000)],
         referral_bps: 1_000,
-        bonus: Some(BonusRules {
-            fee_part_bps: 1_000,
-            ..BonusRules::default()
-        }),
+        bonus: Some(BonusRules { fee_part_bps: 1_000, ..BonusRules::default() }),
         ..Incentives::default()
     }
 }
 
 pub fn tier(hashrate_min: u64, days_min: u32, rebate_bps: u32) -> FeeTier {
-    FeeTier {
-        hashrate_min,
-        days_min,
-        rebate_bps,
-    }
+    FeeTier { hashrate_min, days_min, rebate_bps }
 }
 
 pub fn only_tiers(tiers: &[FeeTier]) -> Incentives {
-    Incentives {
-        tiers: tiers.to_vec(),
-        ..Incentives::default()
-    }
+    Incentives { tiers: tiers.to_vec(), ..Incentives::default() }
 }
 
-/// The operator alone fills its pot.
+/// A bonus whose pool is funded only by the operator.
 pub fn only_bonus(period: BonusPeriod, mark_bps: u32, days_min: u32) -> Incentives {
-    let bonus = BonusRules {
-        period: period.into(),
-        mark_bps,
-        days_min,
-        ..BonusRules::default()
-    };
-    Incentives {
-        bonus: Some(bonus),
-        ..Incentives::default()
-    }
+    let bonus = BonusRules { period: period.into(), mark_bps, days_min, ..BonusRules::default() };
+    Incentives { bonus: Some(bonus), ..Incentives::default() }
 }
 
 pub fn settings(rules: impl Into<Option<Incentives>>) -> Settings {
@@ -64,15 +47,15 @@ pub fn settings(rules: impl Into<Option<Incentives>>) -> Settings {
     }
 }
 
-pub fn set(rules: impl Into<Option<Incentives>>) -> Body {
+pub fn set_incentives(rules: impl Into<Option<Incentives>>) -> Body {
     change_settings(settings(rules))
 }
 
-pub fn fill_pot(amount_atomic: u64) -> Body {
+pub fn fund_bonus_pool(amount_atomic: u64) -> Body {
     move_funds(Account::Deposits, Account::Bonus, amount_atomic)
 }
 
-/// A user's name, first session and code.
+/// Returns the string used as a user's name, first session and referral code.
 pub fn name(user: u64) -> String {
     format!("user{user:04}")
 }
@@ -82,37 +65,37 @@ pub fn set_referrer(session: &str, code: &str, payee: &str) -> Body {
     as_user(session, Change::SetReferrer(SetReferrer { code, payee }))
 }
 
-impl Books {
+impl TestLedger {
     pub fn on(day: u64, rules: Incentives) -> Self {
         Self::finalized_on(day, rules, raftpool_ledger::COMMAND_VERSION)
     }
 
     pub fn finalized_on(day: u64, rules: Incentives, version: u32) -> Self {
-        let mut books = Self {
+        let mut ledger = Self {
             state: MemoryState::default(),
             now_ms: day * DAY_MS,
             author: "test".into(),
             index: 0,
             coin: raftpool_ledger::coin::CoinId::DEFAULT,
         };
-        books.done(set(None));
-        books.done(Body::FinalizeVersion(FinalizeVersion {
+        ledger.apply_ok(set_incentives(None));
+        ledger.apply_ok(Body::FinalizeVersion(FinalizeVersion {
             version,
             reason: "test".into(),
             term: 1,
         }));
-        books.done(move_funds(Account::Deposits, Account::Reserve, 1 << 46));
-        books.done(set(rules));
-        books
+        ledger.apply_ok(move_funds(Account::Deposits, Account::Reserve, 1 << 46));
+        ledger.apply_ok(set_incentives(rules));
+        ledger
     }
 
     pub fn credit_all(&mut self, shares: Vec<Share>) {
-        let (credited, refused) = (shares.len() as u32, Vec::new());
+        let (credited, rejected) = (shares.len() as u32, Vec::new());
         let outcome = self.run(credit_shares(self.index, shares));
-        assert_eq!(outcome, Outcome::SharesCredited { credited, refused });
+        assert_eq!(outcome, Outcome::SharesCredited { credited, rejected });
     }
 
-    /// A day's work under PPS: each hash per second earns 49,000 and costs a fee of 1,000.
+    /// Credits a day's work under PPS. Each hash per second earns 49,000 and pays a fee of 1,000.
     pub fn mine(&mut self, miner: &str, hashrate: u64) {
         self.credit_all(vec![Share {
             scheme: Scheme::Pps.into(),
@@ -121,11 +104,11 @@ impl Books {
         }]);
     }
 
-    /// Opens a session of a user, who registers first if need be.
+    /// Opens a session for a user, registering the user first if needed.
     pub fn session(&mut self, user: u64) -> String {
         let session = self.index.to_string();
-        self.done(register_user(user, &name(user), &name(user)));
-        self.done(log_in(user, CredentialKind::Session, &session));
+        self.apply_ok(register_user(user, &name(user), &name(user)));
+        self.apply_ok(log_in(user, CredentialKind::Session, &session));
         session
     }
 
@@ -136,11 +119,12 @@ impl Books {
 
     pub fn refer(&mut self, user: u64, payee: &str) {
         let session = self.session(user);
-        self.done(follow_address(&session, payee));
-        self.done(set_referrer(&session, &name(user), payee));
+        self.apply_ok(follow_address(&session, payee));
+        self.apply_ok(set_referrer(&session, &name(user), payee));
     }
 
-    /// The command by which an owner who has just signed gives a user's code.
+    /// Opens an owner session and builds the command that binds the address to a user's referral
+    /// code.
     pub fn binding(&mut self, miner: &str, user: u64) -> Body {
         Body::ChangeByOwner(ChangeByOwner {
             miner: miner.into(),
@@ -153,20 +137,20 @@ impl Books {
     #[track_caller]
     pub fn bind(&mut self, miner: &str, user: u64) {
         let binding = self.binding(miner, user);
-        self.done(binding);
+        self.apply_ok(binding);
     }
 
     pub fn is_due(&self) -> bool {
         self.view().is_credit_due(self.now_ms).unwrap()
     }
 
-    /// Takes the steps that are due, and says how many these were.
+    /// Runs all due steps and returns their number.
     pub fn finish_run(&mut self) -> usize {
         for steps in 0..1_000 {
             if !self.is_due() {
                 return steps;
             }
-            self.done(STEP);
+            self.apply_ok(STEP);
         }
         panic!("the run does not end")
     }
@@ -180,23 +164,16 @@ impl Books {
         self.run_on(self.now_ms / DAY_MS + 1);
     }
 
-    /// All rebates, commissions and bonuses in a miner's statement.
-    pub fn got(&self, miner: &str) -> [i64; 3] {
+    /// Returns the totals of rebates, commissions and bonuses in a miner's statement.
+    pub fn incentive_totals(&self, miner: &str) -> [i64; 3] {
         let lines = self.view().statement(miner, None, usize::MAX).unwrap();
-        [
-            EntryKind::RebatesPaid,
-            EntryKind::CommissionsPaid,
-            EntryKind::BonusPaid,
-        ]
-        .map(|kind| {
+        [EntryKind::RebatesPaid, EntryKind::CommissionsPaid, EntryKind::BonusPaid].map(|kind| {
             let lines = lines.iter().filter(|(entry, _)| entry.kind == kind);
-            lines
-                .filter_map(|(_, line)| line.amounts.get(&Account::Mature))
-                .sum()
+            lines.filter_map(|(_, line)| line.amounts.get(&Account::Mature)).sum()
         })
     }
 
-    /// Newest first.
+    /// Returns a miner's credits, newest first.
     pub fn credits(&self, miner: &str) -> Vec<Credit> {
         self.view().credits(miner, None, 1_000).unwrap()
     }
@@ -205,19 +182,15 @@ impl Books {
         self.view().accounts().unwrap()
     }
 
-    /// Moves away all that an operator can take of fees and reserve.
+    /// Moves out all fees and reserve funds that an operator can take.
     pub fn drain(&mut self) {
         let held = self.accounts();
         for (from, to, amount) in [
             (Account::Reserve, Account::FeesPps, held.reserve_atomic),
-            (
-                Account::FeesPplns,
-                Account::Donations,
-                held.fees_pplns_atomic,
-            ),
+            (Account::FeesPplns, Account::Donations, held.fees_pplns_atomic),
         ] {
             if amount > 0 {
-                self.done(move_funds(from, to, amount as u64));
+                self.apply_ok(move_funds(from, to, amount as u64));
             }
         }
     }

@@ -1,7 +1,8 @@
-//! The naive model: it keeps everything, and computes every answer from it with wide integers.
+//! A naive reference model of the ledger. It stores the full history and derives every result from
+//! it with wide integers.
 //!
-//! Work is laid out on a line in the order in which it came. The window is a stretch at the end
-//! of the line: it begins where the total minus the bound was at its largest so far.
+//! Work is laid out on a line in order of arrival. The window is a suffix of that line, starting at
+//! the highest value that the total minus the window size has had so far.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,23 +15,23 @@ use raftpool_ledger::command::{
 };
 use raftpool_ledger::reserve::ReserveLevel;
 use raftpool_ledger::view::{Accounts, LedgerView, PayoutStatus};
-use raftpool_ledger::{Outcome, SCORE_OF_A_BLOCK};
+use raftpool_ledger::{BLOCK_SCORE, Outcome};
 use ruint::aliases::U256;
 
-use super::incentives::GivingBack;
+use super::incentives::IncentiveModel;
 use super::rules::{DAY_MS, Rules};
 
 const MAX_SUPPLY: u64 = 1_840_000_000_000_000;
 
-/// What the model says of a command; `None` is a refusal.
+/// The expected outcome of a command. `None` is a rejection.
 pub type Expected = Option<String>;
 
-/// An outcome as far as the model knows it.
+/// Reduces an outcome to the detail that the model predicts.
 pub fn summary(outcome: &Outcome) -> Expected {
     match outcome {
         Outcome::Rejected(_) => None,
-        Outcome::SharesCredited { credited, refused } => {
-            Some(format!("credited {credited}, refused {}", refused.len()))
+        Outcome::SharesCredited { credited, rejected } => {
+            Some(format!("credited {credited}, refused {}", rejected.len()))
         }
         other => Some(format!("{other:?}")),
     }
@@ -43,55 +44,54 @@ pub struct Model {
     must_reconcile: bool,
     epochs: BTreeMap<u64, u64>,
     batches: BTreeSet<(u64, u64, u64)>,
-    /// Every piece of PPLNS work: whose, and how much.
-    line: Vec<(String, u128)>,
+    /// The miner and score of all PPLNS work, in order of arrival.
+    pplns_work: Vec<(String, u128)>,
     window_start: u128,
     work: BTreeMap<String, u128>,
     blocks: BTreeMap<Vec<u8>, Block>,
-    miners: BTreeMap<String, Money>,
-    accounts: Sums,
-    till: Till,
-    /// First topoheight and fees of each published sample of the network's blocks.
+    miners: BTreeMap<String, MinerFunds>,
+    accounts: PoolAccounts,
+    pps: PpsState,
+    /// First topoheight and fees of each published network sample.
     samples: Vec<(u64, u64)>,
     payouts: Vec<Payout>,
     transactions: BTreeMap<Vec<u8>, usize>,
-    /// Hash, worker and end by address and id.
+    /// Hash, worker and expiry, keyed by address and token ID.
     tokens: BTreeMap<(String, Vec<u8>), Token>,
-    guarded: BTreeSet<String>,
+    token_required: BTreeSet<String>,
     time_ms: u64,
-    /// When each worker's ban is over, also when that is past.
+    /// Ban expiry by worker, including expired bans.
     bans: BTreeMap<(String, String), u64>,
     rules: Rules,
-    pub incentives: GivingBack,
-    /// 0 before the first.
+    pub incentives: IncentiveModel,
+    /// 0 until a version is finalized.
     finalized_version: u32,
 }
 
 type Token = (Vec<u8>, String, u64);
 
-struct Booked {
+struct AcceptedShare {
     miner: String,
     scheme: Scheme,
     difficulty: u64,
     score: u128,
-    /// Both in 2^-64 of an atomic unit.
+    /// `payment` and `fee` are in 2^-64 atomic units.
     payment: u128,
     fee: u128,
 }
 
 #[derive(Default, Debug, PartialEq)]
-struct Money {
+struct MinerFunds {
     balance: u64,
     in_flight: u64,
     paid: u64,
     network_fees: u64,
-    /// What paid work earned beyond whole units, in 2^-64.
+    /// Fractional PPS and FPPS earnings, in 2^-64 atomic units.
     fraction: u128,
 }
 
-/// The pool's accounts.
 #[derive(Default, Debug, PartialEq)]
-struct Sums {
+struct PoolAccounts {
     income: u64,
     deposits: u64,
     reconciled: u64,
@@ -103,9 +103,10 @@ struct Sums {
     network_fees_pool: u64,
 }
 
-/// What shares of PPS and FPPS said last, and whether they are paid.
+/// The block reward and income from the latest PPS or FPPS share, and whether the reserve is
+/// exhausted.
 #[derive(Default)]
-struct Till {
+struct PpsState {
     is_exhausted: bool,
     reward: u64,
     income: u64,
@@ -119,11 +120,11 @@ struct Block {
     expected: u64,
     weights: BTreeMap<String, u128>,
     is_final: bool,
-    is_given_up: bool,
-    is_forgotten: bool,
+    is_orphaned: bool,
+    has_lost_weights: bool,
     height: u64,
     heights_late: u32,
-    /// What a settled one paid.
+    /// The amount received, once the block is settled.
     paid: Option<u64>,
 }
 
@@ -131,15 +132,15 @@ struct Payout {
     nonce: u64,
     payees: Vec<Payee>,
     variants: BTreeMap<Vec<u8>, SignPayout>,
-    end: Option<End>,
+    end: Option<PayoutEnd>,
     needs_approval: bool,
     is_approved: bool,
-    /// What the pool set aside for the fee, by the scheme it came from, in the order it is spent.
+    /// The pool's fee budget by source scheme, in spending order.
     pool_budget: Vec<(i32, u64)>,
     reserved_at_ms: u64,
 }
 
-enum End {
+enum PayoutEnd {
     Confirmed(Vec<u8>),
     Released,
     Abandoned { keeps_nonce: bool },
@@ -161,7 +162,7 @@ impl Model {
             body @ (Body::RegisterUser(_)
             | Body::LogIn(_)
             | Body::ManageUser(_)
-            | Body::ByUser(_)) => self.by_people(body),
+            | Body::ByUser(_)) => self.apply_user_command(body),
             Body::CreditShares(batch) => self.credit(batch),
             Body::RecordBlock(block) => self.record(block),
             Body::SettleBlock(block) => self.settle(block),
@@ -183,11 +184,11 @@ impl Model {
             Body::PausePayouts(pause) => self.pause(pause),
             Body::ReconcilePayouts(found) => self.reconcile(found),
             body @ (Body::ApprovePayout(_) | Body::RejectPayout(_) | Body::AbandonPayout(_)) => {
-                self.decide(body)
+                self.apply_operator_decision(body)
             }
             body @ (Body::OpenOwnerSession(_)
             | Body::CloseOwnerSession(_)
-            | Body::ChangeByOwner(_)) => self.by_owner(body),
+            | Body::ChangeByOwner(_)) => self.apply_owner_command(body),
             Body::BeginAnew(begin) => {
                 self.rules.owners.end_all();
                 self.finalized_version = self.finalized_version.max(begin.version);
@@ -195,15 +196,15 @@ impl Model {
             }
             Body::FinalizeVersion(finalize) if finalize.term != term => None,
             Body::FinalizeVersion(finalize) => self.finalize(finalize.version),
-            Body::MakeToken(make) => self.make_token(make),
+            Body::MakeToken(creation) => self.create_token(creation),
             Body::RevokeToken(revoke) => {
                 let key = (revoke.miner.clone(), revoke.token_id.clone());
                 self.tokens.remove(&key).map(|_| "Done".into())
             }
             Body::RequireToken(rule) => {
                 match rule.is_required {
-                    true => self.guarded.insert(rule.miner.clone()),
-                    false => self.guarded.remove(&rule.miner),
+                    true => self.token_required.insert(rule.miner.clone()),
+                    false => self.token_required.remove(&rule.miner),
                 };
                 Some("Done".into())
             }
@@ -220,7 +221,7 @@ impl Model {
         for (miner, amount) in run.credited {
             self.miners.get_mut(&miner).unwrap().balance += amount;
         }
-        let Sums { reserve, fees, .. } = &mut self.accounts;
+        let PoolAccounts { reserve, fees, .. } = &mut self.accounts;
         for (source, amount) in run.returned {
             match source {
                 Account::Reserve => *reserve += amount,
@@ -231,7 +232,7 @@ impl Model {
         Some("Done".into())
     }
 
-    fn by_people(&mut self, body: &Body) -> Expected {
+    fn apply_user_command(&mut self, body: &Body) -> Expected {
         let people = &mut self.incentives.people;
         people.apply(body, &mut self.rules.owners, self.time_ms)?;
         Some("Done".into())
@@ -258,56 +259,56 @@ impl Model {
         let block = self.blocks.get_mut(&command.hash);
         let block = block.filter(|block| !block.is_final)?;
         block.is_final = true;
-        block.is_given_up = true;
+        block.is_orphaned = true;
         let has_weights = matches!(block.scheme, Scheme::Pplns | Scheme::Unspecified);
-        block.is_forgotten = has_weights && !command.keeps_weights;
+        block.has_lost_weights = has_weights && !command.keeps_weights;
         Some("Done".into())
     }
 
     fn reopen(&mut self, command: &ReopenBlock) -> Expected {
         let block = self.blocks.get_mut(&command.hash);
-        let block = block.filter(|block| block.is_given_up && !block.is_forgotten)?;
+        let block = block.filter(|block| block.is_orphaned && !block.has_lost_weights)?;
         block.is_final = false;
-        block.is_given_up = false;
+        block.is_orphaned = false;
         Some("Done".into())
     }
 
-    /// What an operator decides about payouts.
-    fn decide(&mut self, body: &Body) -> Expected {
+    /// Applies an operator's approval, rejection or abandonment of a payout.
+    fn apply_operator_decision(&mut self, body: &Body) -> Expected {
         match body {
             Body::ApprovePayout(approve) => {
-                let open = self.open_with(approve.payout_id)?;
+                let open = self.open_with_id(approve.payout_id)?;
                 let payout = &mut self.payouts[open];
                 payout.is_approved |= payout.needs_approval;
                 payout.needs_approval.then(|| "Done".into())
             }
             Body::RejectPayout(reject) => {
-                let open = self.open_with(reject.payout_id)?;
+                let open = self.open_with_id(reject.payout_id)?;
                 if !self.payouts[open].variants.is_empty() {
                     return None;
                 }
-                self.give_back(open, End::Released);
+                self.refund_payout(open, PayoutEnd::Released);
                 self.paused = true;
                 Some("Done".into())
             }
             Body::AbandonPayout(abandon) => {
                 let position = (abandon.payout_id as usize).checked_sub(1)?;
-                if matches!(self.payouts.get(position)?.end, Some(End::Abandoned { .. })) {
+                if matches!(self.payouts.get(position)?.end, Some(PayoutEnd::Abandoned { .. })) {
                     return Some("Done".into());
                 }
-                let open = self.open_with(abandon.payout_id)?;
+                let open = self.open_with_id(abandon.payout_id)?;
                 if self.payouts[open].variants.is_empty() || !self.paused {
                     return None;
                 }
                 let keeps_nonce = abandon.keeps_nonce;
-                self.give_back(open, End::Abandoned { keeps_nonce });
+                self.refund_payout(open, PayoutEnd::Abandoned { keeps_nonce });
                 Some("Done".into())
             }
             _ => None,
         }
     }
 
-    fn by_owner(&mut self, body: &Body) -> Expected {
+    fn apply_owner_command(&mut self, body: &Body) -> Expected {
         let is_known = |miner: &String| self.miners.contains_key(miner);
         match body {
             Body::OpenOwnerSession(open) => {
@@ -320,13 +321,11 @@ impl Model {
             Body::ChangeByOwner(change) => {
                 let is_known = is_known(&change.miner);
                 let settings = self.settings.as_ref().unwrap();
-                let done = self
-                    .rules
-                    .change(change, is_known, settings, self.time_ms)?;
+                let done = self.rules.change(change, is_known, settings, self.time_ms)?;
                 if !change.referral_code.is_empty() {
                     let people = &mut self.incentives.people;
                     let bound = people.bind(&change.miner, &change.referral_code, self.time_ms);
-                    self.incentives.see(bound.unwrap_or_else(|why| why), true);
+                    self.incentives.count_case(bound.unwrap_or_else(|reason| reason), true);
                     bound.ok()?;
                 }
                 Some(done)
@@ -335,15 +334,15 @@ impl Model {
         }
     }
 
-    fn make_token(&mut self, make: &MakeToken) -> Expected {
-        if make.expires_at_ms == 1 {
+    fn create_token(&mut self, creation: &MakeToken) -> Expected {
+        if creation.expires_at_ms == 1 {
             return None;
         }
-        let key = (make.miner.clone(), make.token_hash[..8].to_vec());
-        let (hash, worker) = (make.token_hash.clone(), make.worker.clone());
-        let token = (hash, worker, make.expires_at_ms);
+        let key = (creation.miner.clone(), creation.token_hash[..8].to_vec());
+        let (hash, worker) = (creation.token_hash.clone(), creation.worker.clone());
+        let token = (hash, worker, creation.expires_at_ms);
         let known = self.tokens.entry(key).or_insert(token);
-        (known.0 == make.token_hash).then(|| "Done".into())
+        (known.0 == creation.token_hash).then(|| "Done".into())
     }
 
     fn lift(&mut self, lift: &LiftBan) -> Expected {
@@ -376,20 +375,17 @@ impl Model {
         if highest >= 4096 && batch.sequence <= highest - 4096 {
             return None;
         }
-        if !self
-            .batches
-            .insert((batch.node_id, batch.epoch, batch.sequence))
-        {
+        if !self.batches.insert((batch.node_id, batch.epoch, batch.sequence)) {
             return Some("AlreadyCredited".into());
         }
         self.epochs.insert(batch.node_id, batch.epoch);
         let accepted = self.assign(&command.shares, false);
-        let refused = command.shares.len() - accepted.len();
-        self.book(&accepted);
-        Some(format!("credited {}, refused {refused}", accepted.len()))
+        let rejected = command.shares.len() - accepted.len();
+        self.record_shares(&accepted);
+        Some(format!("credited {}, refused {rejected}", accepted.len()))
     }
 
-    /// Samples of ten blocks each, one behind the other.
+    /// Accepts consecutive samples of ten blocks each.
     fn publish(&mut self, sample: &PublishNetworkSample) -> Expected {
         let known = (sample.first_topoheight, sample.fees_atomic);
         let last = self.samples.last().copied();
@@ -410,8 +406,8 @@ impl Model {
         counted.iter().sum::<u64>().checked_div(blocks).unwrap_or(0)
     }
 
-    /// What comes of the shares of one command.
-    fn assign(&mut self, shares: &[Share], is_finder: bool) -> Vec<Booked> {
+    /// Returns the accepted shares of one command, with their schemes and payments.
+    fn assign(&mut self, shares: &[Share], is_finder: bool) -> Vec<AcceptedShare> {
         let settings = self.settings.clone().unwrap();
         let is_offered = |scheme| match scheme {
             Scheme::Pplns => settings.pplns_offered,
@@ -420,70 +416,69 @@ impl Model {
             Scheme::Fpps => settings.fpps_offered,
             Scheme::Unspecified => false,
         };
-        let spendable = self
-            .accounts
-            .reserve
-            .saturating_sub(settings.reserve_floor_atomic);
+        let spendable = self.accounts.reserve.saturating_sub(settings.reserve_floor_atomic);
         let mut left = U256::from(spendable) << 64;
-        let mut is_looked_at = false;
+        let mut is_reserve_checked = false;
         let mut accepted = Vec::new();
         for share in shares {
-            let Some(mut booked) = self.check(share) else {
+            let Some(mut entry) = self.check(share) else {
                 continue;
             };
-            if !is_finder && !is_offered(booked.scheme) {
+            if !is_finder && !is_offered(entry.scheme) {
                 continue;
             }
-            if !matches!(booked.scheme, Scheme::Pps | Scheme::Fpps) {
-                accepted.push(booked);
+            if !matches!(entry.scheme, Scheme::Pps | Scheme::Fpps) {
+                accepted.push(entry);
                 continue;
             }
-            if !std::mem::replace(&mut is_looked_at, true) && spendable >= 10 * self.till.income {
-                self.till.is_exhausted = false;
+            if !std::mem::replace(&mut is_reserve_checked, true)
+                && spendable >= 10 * self.pps.income
+            {
+                self.pps.is_exhausted = false;
             }
             if share.expected_reward_atomic > 0 {
-                self.till.reward = share.expected_reward_atomic;
+                self.pps.reward = share.expected_reward_atomic;
             }
-            if self.till.reward == 0 {
+            if self.pps.reward == 0 {
                 if is_finder || settings.pplns_offered {
-                    booked.scheme = Scheme::Pplns;
-                    accepted.push(booked);
+                    entry.scheme = Scheme::Pplns;
+                    accepted.push(entry);
                 }
                 continue;
             }
-            let fee = match booked.scheme {
+            let fee = match entry.scheme {
                 Scheme::Pps => settings.pps_fee_bps,
                 _ => settings.fpps_fee_bps,
             };
-            let score = booked.score.min(SCORE_OF_A_BLOCK);
-            let income = match booked.scheme {
-                Scheme::Fpps => self.till.reward + self.average_fees(),
-                _ => self.till.reward,
+            let score = entry.score.min(BLOCK_SCORE);
+            let income = match entry.scheme {
+                Scheme::Fpps => self.pps.reward + self.average_fees(),
+                _ => self.pps.reward,
             };
-            self.till.income = income;
+            self.pps.income = income;
             let full = score * u128::from(income);
             let payment = full * u128::from(10_000 - fee) / 10_000;
             let (fee, cost) = match self.incentives.is_setting_aside() {
                 true => (full - payment, U256::from(full + (2 << 64))),
                 false => (0, U256::from(payment + (1 << 64))),
             };
-            if !self.till.is_exhausted && cost <= left {
+            if !self.pps.is_exhausted && cost <= left {
                 left -= cost;
-                (booked.payment, booked.fee) = (payment, fee);
-                accepted.push(booked);
+                (entry.payment, entry.fee) = (payment, fee);
+                accepted.push(entry);
                 continue;
             }
-            self.till.is_exhausted = true;
+            self.pps.is_exhausted = true;
             if is_finder || settings.pplns_offered {
-                booked.scheme = Scheme::Pplns;
-                accepted.push(booked);
+                entry.scheme = Scheme::Pplns;
+                accepted.push(entry);
             }
         }
         accepted
     }
 
-    /// A share in order, before its scheme is decided.
-    fn check(&self, share: &Share) -> Option<Booked> {
+    /// Validates a share and returns it with its requested scheme, before any fallback to PPLNS.
+    fn check(&self, share: &Share) -> Option<AcceptedShare> {
         let listener = Scheme::try_from(share.listener_scheme).ok()?;
         let scheme = match share.scheme {
             0 => {
@@ -501,7 +496,7 @@ impl Model {
             return None;
         }
         let score: U256 = (U256::from(share.difficulty) << 64) / network;
-        Some(Booked {
+        Some(AcceptedShare {
             miner: share.miner.clone(),
             scheme,
             difficulty: share.difficulty,
@@ -511,24 +506,16 @@ impl Model {
         })
     }
 
-    fn book(&mut self, accepted: &[Booked]) {
+    fn record_shares(&mut self, accepted: &[AcceptedShare]) {
         let mut order = Vec::new();
         let mut scores: BTreeMap<String, u128> = BTreeMap::new();
-        for Booked {
-            miner,
-            scheme,
-            difficulty,
-            score,
-            payment,
-            fee,
-        } in accepted
-        {
-            self.incentives.note_work(miner, self.time_ms, *difficulty);
-            self.incentives.see_fee(*scheme, fee >> 64 > 0);
+        for AcceptedShare { miner, scheme, difficulty, score, payment, fee } in accepted {
+            self.incentives.record_work(miner, self.time_ms, *difficulty);
+            self.incentives.count_fee_case(*scheme, fee >> 64 > 0);
             let money = self.miners.entry(miner.clone()).or_default();
             money.fraction += payment;
             let whole = (money.fraction >> 64) as u64;
-            money.fraction %= SCORE_OF_A_BLOCK;
+            money.fraction %= BLOCK_SCORE;
             money.balance += whole;
             self.accounts.reserve -= whole;
             *self.work.entry(miner.clone()).or_default() += u128::from(*difficulty);
@@ -543,24 +530,24 @@ impl Model {
             return;
         }
         for miner in order {
-            let own = accepted.iter().filter(|booked| booked.miner == miner);
+            let own = accepted.iter().filter(|entry| entry.miner == miner);
             let incentives = &mut self.incentives;
-            let fee = incentives.carry(&miner, own.map(|booked| booked.fee).sum());
+            let fee = incentives.carry(&miner, own.map(|entry| entry.fee).sum());
             self.accounts.reserve -=
-                incentives.note_fee(&miner, self.time_ms, fee, Account::Reserve, fee);
+                incentives.record_fee(&miner, self.time_ms, fee, Account::Reserve, fee);
             let score = scores.get(&miner).copied().unwrap_or_default();
-            self.line.push((miner, score));
+            self.pplns_work.push((miner, score));
         }
         let milli = self.settings.as_ref().unwrap().pplns_window_milli;
-        let bound = u128::from(milli) * SCORE_OF_A_BLOCK / 1_000;
-        let total: u128 = self.line.iter().map(|(_, score)| score).sum();
+        let bound = u128::from(milli) * BLOCK_SCORE / 1_000;
+        let total: u128 = self.pplns_work.iter().map(|(_, score)| score).sum();
         self.window_start = self.window_start.max(total.saturating_sub(bound));
     }
 
     fn window(&self) -> BTreeMap<String, u128> {
         let mut window = BTreeMap::new();
         let mut position = 0;
-        for (miner, score) in &self.line {
+        for (miner, score) in &self.pplns_work {
             let end = position + score;
             let inside = end.saturating_sub(position.max(self.window_start));
             if inside > 0 {
@@ -576,9 +563,9 @@ impl Model {
             return Some("Done".into());
         }
         let share = command.share.as_ref().unwrap();
-        let booked = self.assign(std::slice::from_ref(share), true).pop()?;
-        let (finder, scheme) = (booked.miner.clone(), booked.scheme);
-        self.book(&[booked]);
+        let entry = self.assign(std::slice::from_ref(share), true).pop()?;
+        let (finder, scheme) = (entry.miner.clone(), entry.scheme);
+        self.record_shares(&[entry]);
         let settings = self.settings.as_ref().unwrap();
         let (fee_bps, mut weights) = match scheme {
             Scheme::Solo => (settings.solo_fee_bps, BTreeMap::new()),
@@ -597,8 +584,8 @@ impl Model {
             expected: share.expected_reward_atomic,
             weights,
             is_final: false,
-            is_given_up: false,
-            is_forgotten: false,
+            is_orphaned: false,
+            has_lost_weights: false,
             height: command.height,
             heights_late: command.heights_late,
             paid: None,
@@ -608,13 +595,10 @@ impl Model {
     }
 
     fn settle(&mut self, command: &SettleBlock) -> Expected {
-        let block = self
-            .blocks
-            .get_mut(&command.hash)
-            .filter(|block| !block.is_final)?;
+        let block = self.blocks.get_mut(&command.hash).filter(|block| !block.is_final)?;
         let amount = command.amount_atomic;
-        let came_in = u128::from(self.accounts.came_in());
-        if amount == 0 || came_in + u128::from(amount) > u128::from(MAX_SUPPLY) {
+        let total_inflow = u128::from(self.accounts.total_inflow());
+        if amount == 0 || total_inflow + u128::from(amount) > u128::from(MAX_SUPPLY) {
             return None;
         }
         block.is_final = true;
@@ -642,10 +626,8 @@ impl Model {
         for (miner, weight) in &block.weights {
             let part = |of: u64| (U256::from(of) * U256::from(*weight) / total).to::<u64>();
             let (own, kept) = (part(fee), part(fee - donation));
-            let set_aside = self
-                .incentives
-                .note_fee(miner, self.time_ms, own, source, kept);
-            self.incentives.see_fee(block.scheme, set_aside > 0);
+            let set_aside = self.incentives.record_fee(miner, self.time_ms, own, source, kept);
+            self.incentives.count_fee_case(block.scheme, set_aside > 0);
             *held -= set_aside;
         }
         accounts.donations += donation;
@@ -676,14 +658,14 @@ impl Model {
             return None;
         }
         if from == A::Deposits {
-            let came_in = self.accounts.came_in();
-            self.accounts.deposits += (amount <= MAX_SUPPLY - came_in).then_some(amount)?;
+            let total_inflow = self.accounts.total_inflow();
+            self.accounts.deposits += (amount <= MAX_SUPPLY - total_inflow).then_some(amount)?;
         } else {
             let held = match fee(from) {
                 Some(scheme) => self.accounts.fees.entry(scheme.into()).or_default(),
                 None if from == A::Reserve => &mut self.accounts.reserve,
                 None if from == A::Rounding => &mut self.accounts.rounding,
-                None if from == A::Bonus => &mut self.incentives.pot,
+                None if from == A::Bonus => &mut self.incentives.bonus_pool,
                 None => &mut self.accounts.donations,
             };
             *held = held.checked_sub(amount)?;
@@ -691,7 +673,7 @@ impl Model {
         match (to, fee(to)) {
             (_, Some(scheme)) => *self.accounts.fees.entry(scheme.into()).or_default() += amount,
             (A::Reserve, _) => self.accounts.reserve += amount,
-            (A::Bonus, _) => self.incentives.pot += amount,
+            (A::Bonus, _) => self.incentives.bonus_pool += amount,
             (A::Donations, _) => self.accounts.donations += amount,
             _ => self.miners.get_mut(&funds.miner)?.balance += amount,
         }
@@ -714,7 +696,7 @@ impl Model {
         let is_used = |payout: &Payout| {
             matches!(
                 payout.end,
-                Some(End::Confirmed(_) | End::Abandoned { keeps_nonce: false })
+                Some(PayoutEnd::Confirmed(_) | PayoutEnd::Abandoned { keeps_nonce: false })
             ) && payout.nonce >= command.nonce
         };
         if self.paused
@@ -730,16 +712,13 @@ impl Model {
             payee.address != "pool"
                 && payee.transfer_atomic > 0
                 && payee.transfer_atomic <= payee.debit_atomic
-                && self
-                    .miners
-                    .get(&payee.address)
-                    .is_some_and(|m| m.balance >= payee.debit_atomic)
+                && self.miners.get(&payee.address).is_some_and(|m| m.balance >= payee.debit_atomic)
         };
         if command.payees.is_empty()
             || command.payees.len() > payees_max
             || addresses.len() != command.payees.len()
             || !command.payees.iter().all(is_payable)
-            || !self.rules.allow(
+            || !self.rules.allows_reservation(
                 command,
                 settings,
                 self.time_ms,
@@ -749,10 +728,9 @@ impl Model {
             return None;
         }
         let debits: u64 = command.payees.iter().map(|p| p.debit_atomic).sum();
-        let needs_approval = settings
-            .payout_approval_above_atomic
-            .is_some_and(|above| debits > above);
-        self.rules.take(self.time_ms, debits);
+        let needs_approval =
+            settings.payout_approval_above_atomic.is_some_and(|above| debits > above);
+        self.rules.record_debits(self.time_ms, debits);
         let pool_budget = self.accounts.draw(command.pool_fee_budget_atomic);
         for payee in &command.payees {
             let miner = self.miners.get_mut(&payee.address).unwrap();
@@ -773,9 +751,7 @@ impl Model {
     }
 
     fn sign(&mut self, command: &SignPayout) -> Expected {
-        let open = self
-            .open()
-            .filter(|open| *open as u64 + 1 == command.payout_id)?;
+        let open = self.open().filter(|open| *open as u64 + 1 == command.payout_id)?;
         let payout = &mut self.payouts[open];
         if let Some(owner) = self.transactions.get(&command.tx_hash) {
             let known = payout.variants.get(&command.tx_hash)?;
@@ -783,11 +759,8 @@ impl Model {
                 *owner == open && known.tx == command.tx && known.fee_atomic == command.fee_atomic;
             return is_same.then(|| "Done".into());
         }
-        let budget: u64 = payout
-            .payees
-            .iter()
-            .map(|payee| payee.debit_atomic - payee.transfer_atomic)
-            .sum();
+        let budget: u64 =
+            payout.payees.iter().map(|payee| payee.debit_atomic - payee.transfer_atomic).sum();
         if self.paused
             || command.fee_atomic > budget + payout.pool_budget_sum()
             || (payout.needs_approval && !payout.is_approved)
@@ -795,30 +768,23 @@ impl Model {
         {
             return None;
         }
-        payout
-            .variants
-            .insert(command.tx_hash.clone(), command.clone());
+        payout.variants.insert(command.tx_hash.clone(), command.clone());
         self.transactions.insert(command.tx_hash.clone(), open);
         Some("Done".into())
     }
 
     fn confirm(&mut self, command: &ConfirmPayout) -> Expected {
-        let payout = self
-            .payouts
-            .get_mut((command.payout_id as usize).checked_sub(1)?)?;
+        let payout = self.payouts.get_mut((command.payout_id as usize).checked_sub(1)?)?;
         match &payout.end {
-            Some(End::Confirmed(hash)) if *hash == command.tx_hash => {
+            Some(PayoutEnd::Confirmed(hash)) if *hash == command.tx_hash => {
                 return Some("Done".into());
             }
             Some(_) => return None,
             None => {}
         }
         let fee = payout.variants.get(&command.tx_hash)?.fee_atomic;
-        let budget: u64 = payout
-            .payees
-            .iter()
-            .map(|payee| payee.debit_atomic - payee.transfer_atomic)
-            .sum();
+        let budget: u64 =
+            payout.payees.iter().map(|payee| payee.debit_atomic - payee.transfer_atomic).sum();
         let of_pool = fee.min(payout.pool_budget_sum());
         self.accounts.spend(&payout.pool_budget, of_pool);
         let fee = fee - of_pool;
@@ -830,7 +796,7 @@ impl Model {
                 (product / u128::from(budget)) as u64
             }
         };
-        // What no division can give goes to the first ones that bore something.
+        // The rounding remainder goes to the first payees that bore part of the fee.
         let mut left = budget - fee - payout.payees.iter().map(floor).sum::<u64>();
         for payee in &payout.payees {
             let extra = u64::from(left > 0 && floor(payee) < part(payee));
@@ -843,7 +809,7 @@ impl Model {
             miner.network_fees += part(payee) - back;
         }
         assert_eq!(left, 0);
-        payout.end = Some(End::Confirmed(command.tx_hash.clone()));
+        payout.end = Some(PayoutEnd::Confirmed(command.tx_hash.clone()));
         Some("Done".into())
     }
 
@@ -853,23 +819,25 @@ impl Model {
             return None;
         }
         if let Some(spend) = &command.spend {
-            self.find_spend(spend)?;
+            self.reconcile_spend(spend)?;
         }
         self.must_reconcile &= !command.is_complete;
         Some("Done".into())
     }
 
-    /// Books an executed transaction once; `None` is a refusal, before anything is changed.
-    fn find_spend(&mut self, spend: &ExecutedSpend) -> Option<()> {
+    /// Records an executed transaction at most once. Returns `None`, without changing anything, if
+    /// it is rejected.
+    fn reconcile_spend(&mut self, spend: &ExecutedSpend) -> Option<()> {
         let owner = self.transactions.get(&spend.tx_hash).copied();
-        let is_it = |end: &End| matches!(end, End::Confirmed(hash) if *hash == spend.tx_hash);
-        if owner.is_some_and(|owner| self.payouts[owner].end.as_ref().is_some_and(is_it)) {
+        let is_confirmed =
+            |end: &PayoutEnd| matches!(end, PayoutEnd::Confirmed(hash) if *hash == spend.tx_hash);
+        if owner.is_some_and(|owner| self.payouts[owner].end.as_ref().is_some_and(is_confirmed)) {
             return Some(());
         }
         let addresses: BTreeSet<_> = spend.payees.iter().map(|paid| &paid.address).collect();
-        let is_good = |paid: &PaidTo| paid.amount_atomic > 0 && paid.address != "pool";
-        let is_whole = addresses.len() == spend.payees.len() && !addresses.is_empty();
-        if !is_whole || !spend.payees.iter().all(is_good) {
+        let is_valid = |paid: &PaidTo| paid.amount_atomic > 0 && paid.address != "pool";
+        let is_well_formed = addresses.len() == spend.payees.len() && !addresses.is_empty();
+        if !is_well_formed || !spend.payees.iter().all(is_valid) {
             return None;
         }
         let open = self.open();
@@ -891,7 +859,7 @@ impl Model {
         let is_used = |payout: &Payout| {
             let uses = matches!(
                 payout.end,
-                Some(End::Confirmed(_) | End::Abandoned { keeps_nonce: false })
+                Some(PayoutEnd::Confirmed(_) | PayoutEnd::Abandoned { keeps_nonce: false })
             );
             uses && payout.nonce >= spend.nonce
         };
@@ -900,16 +868,16 @@ impl Model {
         }
         if let Some(open) = open {
             let end = match self.payouts[open].variants.is_empty() {
-                true => End::Released,
-                false => End::Abandoned { keeps_nonce: true },
+                true => PayoutEnd::Released,
+                false => PayoutEnd::Abandoned { keeps_nonce: true },
             };
-            self.give_back(open, end);
+            self.refund_payout(open, end);
         }
-        self.book_spend(spend);
+        self.record_spend(spend);
         Some(())
     }
 
-    fn book_spend(&mut self, spend: &ExecutedSpend) {
+    fn record_spend(&mut self, spend: &ExecutedSpend) {
         let settings = self.settings.as_ref().unwrap();
         let is_borne_by_pool = settings.network_fee_payer() == NetworkFeePayer::Pool;
         let pool_fees: u64 = self.accounts.fees.values().sum();
@@ -928,26 +896,18 @@ impl Model {
             miner.balance = miner.balance + lost - debit_atomic;
             miner.paid += transfer_atomic;
             miner.network_fees += part;
-            payees.push(Payee {
-                address,
-                debit_atomic,
-                transfer_atomic,
-            });
+            payees.push(Payee { address, debit_atomic, transfer_atomic });
         }
         let debits = payees.iter().map(|payee| payee.debit_atomic).sum();
-        self.rules.take(self.time_ms, debits);
+        self.rules.record_debits(self.time_ms, debits);
         let tx_hash = spend.tx_hash.clone();
-        let variant = SignPayout {
-            fee_atomic: spend.fee_atomic,
-            ..SignPayout::default()
-        };
-        self.transactions
-            .insert(tx_hash.clone(), self.payouts.len());
+        let variant = SignPayout { fee_atomic: spend.fee_atomic, ..SignPayout::default() };
+        self.transactions.insert(tx_hash.clone(), self.payouts.len());
         self.payouts.push(Payout {
             nonce: spend.nonce,
             payees,
             variants: BTreeMap::from([(tx_hash.clone(), variant)]),
-            end: Some(End::Confirmed(tx_hash)),
+            end: Some(PayoutEnd::Confirmed(tx_hash)),
             needs_approval: false,
             is_approved: false,
             pool_budget,
@@ -959,19 +919,19 @@ impl Model {
         let position = (command.payout_id as usize).checked_sub(1)?;
         let payout = self.payouts.get(position)?;
         match payout.end {
-            Some(End::Released) => return Some("Done".into()),
+            Some(PayoutEnd::Released) => return Some("Done".into()),
             None if payout.variants.is_empty() => {}
             _ => return None,
         }
-        self.give_back(position, End::Released);
+        self.refund_payout(position, PayoutEnd::Released);
         Some("Done".into())
     }
 
-    fn open_with(&self, id: u64) -> Option<usize> {
+    fn open_with_id(&self, id: u64) -> Option<usize> {
         self.open().filter(|open| *open as u64 + 1 == id)
     }
 
-    fn give_back(&mut self, position: usize, end: End) {
+    fn refund_payout(&mut self, position: usize, end: PayoutEnd) {
         let payout = &mut self.payouts[position];
         let debits = payout.payees.iter().map(|payee| payee.debit_atomic).sum();
         for payee in &payout.payees {
@@ -980,19 +940,19 @@ impl Model {
             miner.balance += payee.debit_atomic;
         }
         self.accounts.spend(&payout.pool_budget, 0);
-        if matches!(end, End::Released) {
-            self.rules.give_back(payout.reserved_at_ms, debits);
+        if matches!(end, PayoutEnd::Released) {
+            self.rules.release(payout.reserved_at_ms, debits);
         }
         payout.end = Some(end);
     }
 
-    /// Everything the model knows against what the read model answers.
+    /// Asserts that the ledger view matches the entire model.
     pub fn compare(&self, view: &LedgerView<'_>) {
         let window = self.window();
         let miners = view.miners(None, 1_000).unwrap();
         assert_eq!(miners.len(), self.miners.len());
         for miner in &miners {
-            let money = Money {
+            let money = MinerFunds {
                 balance: miner.balance_atomic,
                 in_flight: miner.in_flight_atomic,
                 paid: miner.paid_atomic,
@@ -1001,24 +961,16 @@ impl Model {
             };
             let address = &miner.address;
             assert_eq!(money, self.miners[address], "{address}");
-            assert_eq!(
-                miner.window_score,
-                window.get(address).copied().unwrap_or(0),
-                "{address}"
-            );
+            assert_eq!(miner.window_score, window.get(address).copied().unwrap_or(0), "{address}");
             let work = self.work.get(address).copied().unwrap_or_default();
             assert_eq!(miner.work, work, "{address}");
         }
         let finalized = view.finalized_version().unwrap().version;
         assert_eq!(finalized, self.finalized_version.max(1));
-        assert_eq!(
-            view.totals().unwrap().window_score,
-            window.values().sum::<u128>()
-        );
+        assert_eq!(view.totals().unwrap().window_score, window.values().sum::<u128>());
         let bans = view.bans(None, 1_000, 0).unwrap().into_iter();
-        let bans: BTreeMap<_, _> = bans
-            .map(|ban| ((ban.miner, ban.worker), ban.until_ms))
-            .collect();
+        let bans: BTreeMap<_, _> =
+            bans.map(|ban| ((ban.miner, ban.worker), ban.until_ms)).collect();
         let mut in_force = self.bans.clone();
         in_force.retain(|_, until_ms| *until_ms > self.time_ms);
         assert_eq!(bans, in_force);
@@ -1028,34 +980,27 @@ impl Model {
         let maturing = self.blocks.iter().filter(|(_, block)| !block.is_final);
         for (hash, block) in maturing.filter(|(_, block)| is_shared(block)) {
             let hash = hash.as_slice().try_into().unwrap();
-            assert_eq!(
-                view.block_shares(&hash, 77_777).unwrap(),
-                block.split(77_777).1
-            );
+            assert_eq!(view.block_shares(&hash, 77_777).unwrap(), block.split(77_777).1);
         }
         self.compare_payouts(view);
-        self.compare_lateness(view);
+        self.compare_block_delays(view);
         self.compare_tokens(view);
         let mut payable = view.payable(1, 1_000).unwrap();
         assert!(payable.is_sorted_by(|a, b| a.1 >= b.1));
         payable.sort();
         let is_payable =
-            |(name, money): &(&String, &Money)| self.rules.is_payable(name, money.balance);
+            |(name, money): &(&String, &MinerFunds)| self.rules.is_payable(name, money.balance);
         let expected = self.miners.iter().filter(is_payable);
-        let expected: Vec<_> = expected
-            .map(|(name, m)| (name.clone(), m.balance))
-            .collect();
+        let expected: Vec<_> = expected.map(|(name, m)| (name.clone(), m.balance)).collect();
         assert_eq!(payable, expected);
     }
 
-    /// Balances and accounts alone, which takes no longer as a story grows.
+    /// Compares only balances and accounts, so the cost does not grow with the length of the
+    /// scenario.
     pub fn compare_money(&self, view: &LedgerView<'_>) {
         for miner in view.miners(None, 1_000).unwrap() {
             let address = &miner.address;
-            assert_eq!(
-                miner.balance_atomic, self.miners[address].balance,
-                "{address}"
-            );
+            assert_eq!(miner.balance_atomic, self.miners[address].balance, "{address}");
         }
         self.compare_accounts(view);
     }
@@ -1063,7 +1008,7 @@ impl Model {
     fn compare_accounts(&self, view: &LedgerView<'_>) {
         let accounts = view.accounts().unwrap();
         let fees = |scheme: Scheme| self.accounts.fees.get(&scheme.into()).copied();
-        let sum = |of: fn(&Money) -> u64| self.miners.values().map(of).map(u128::from).sum();
+        let sum = |of: fn(&MinerFunds) -> u64| self.miners.values().map(of).map(u128::from).sum();
         let expected = self.blocks.values().filter(|block| !block.is_final);
         let expected = expected.map(|block| u128::from(block.expected)).sum();
         let model = Accounts {
@@ -1088,37 +1033,35 @@ impl Model {
             fee_budget_atomic: self.accounts.fee_budget.into(),
             network_fees_pool_atomic: self.accounts.network_fees_pool.into(),
             incentives_atomic: self.incentives.set_aside().into(),
-            bonus_atomic: self.incentives.pot.into(),
+            bonus_atomic: self.incentives.bonus_pool.into(),
             ..Accounts::default()
         };
         assert_eq!(accounts, model);
-        let is_exhausted = view
-            .reserve()
-            .unwrap()
-            .is_some_and(|reserve| reserve.level >= ReserveLevel::Exhausted);
-        assert_eq!(is_exhausted, self.till.is_exhausted);
+        let is_exhausted =
+            view.reserve().unwrap().is_some_and(|reserve| reserve.level >= ReserveLevel::Exhausted);
+        assert_eq!(is_exhausted, self.pps.is_exhausted);
     }
 
-    fn compare_lateness(&self, view: &LedgerView<'_>) {
-        let lateness = view.lateness().unwrap();
-        for (class, fate) in lateness.fates.iter().enumerate() {
+    fn compare_block_delays(&self, view: &LedgerView<'_>) {
+        let delays = view.block_delays().unwrap();
+        for (class, outcomes) in delays.outcomes.iter().enumerate() {
             let of_class = |block: &&Block| block.heights_late.min(9) as usize == class;
             let blocks: Vec<&Block> = self.blocks.values().filter(of_class).collect();
             let count = |is: fn(&Block) -> bool| blocks.iter().filter(|block| is(block)).count();
-            assert_eq!(fate.maturing, count(|block| !block.is_final) as u64);
-            assert_eq!(fate.settled, count(|block| block.paid.is_some()) as u64);
+            assert_eq!(outcomes.maturing, count(|block| !block.is_final) as u64);
+            assert_eq!(outcomes.settled, count(|block| block.paid.is_some()) as u64);
             let orphaned = count(|block| block.is_final && block.paid.is_none());
-            assert_eq!(fate.orphaned, orphaned as u64);
+            assert_eq!(outcomes.orphaned, orphaned as u64);
             let paid = blocks.iter().filter_map(|block| block.paid);
-            assert_eq!(fate.amount_atomic, paid.map(u128::from).sum());
+            assert_eq!(outcomes.amount_atomic, paid.map(u128::from).sum());
         }
     }
 
     fn compare_tokens(&self, view: &LedgerView<'_>) {
         for address in ["a", "ab", "b", "c", "pool"] {
-            let gate = view.gate(address).unwrap();
-            assert_eq!(gate.is_required, self.guarded.contains(address));
-            let shown = gate.tokens.into_iter().map(|token| {
+            let gate = view.token_policy(address).unwrap();
+            assert_eq!(gate.is_required, self.token_required.contains(address));
+            let actual = gate.tokens.into_iter().map(|token| {
                 let id = token.id().to_vec();
                 let worker = token.worker.unwrap_or_default();
                 let end = token.expires_at_ms.unwrap_or_default();
@@ -1127,44 +1070,38 @@ impl Model {
             let of_address = |(key, _): &(&(String, Vec<u8>), _)| key.0 == address;
             let expected = self.tokens.iter().filter(of_address);
             let expected: Vec<_> = expected.map(|(k, v)| (k.clone(), v.clone())).collect();
-            assert_eq!(shown.collect::<Vec<_>>(), expected, "{address}");
+            assert_eq!(actual.collect::<Vec<_>>(), expected, "{address}");
         }
         let owners = self.tokens.keys().map(|(owner, _)| owner);
-        let expected: BTreeSet<_> = owners.chain(&self.guarded).cloned().collect();
-        let shown = view.token_rules(None, 1_000).unwrap();
-        let shown: BTreeSet<_> = shown.into_iter().map(|rule| rule.address).collect();
-        assert_eq!(shown, expected);
+        let expected: BTreeSet<_> = owners.chain(&self.token_required).cloned().collect();
+        let actual = view.token_rules(None, 1_000).unwrap();
+        let actual: BTreeSet<_> = actual.into_iter().map(|rule| rule.address).collect();
+        assert_eq!(actual, expected);
     }
 
     fn compare_payouts(&self, view: &LedgerView<'_>) {
         assert_eq!(view.must_reconcile_payouts().unwrap(), self.must_reconcile);
         assert_eq!(view.payouts_paused().unwrap().is_some(), self.paused);
-        assert_eq!(
-            view.next_payout_id().unwrap(),
-            self.payouts.len() as u64 + 1
-        );
+        assert_eq!(view.next_payout_id().unwrap(), self.payouts.len() as u64 + 1);
         let open = view.open_payout().unwrap();
-        assert_eq!(
-            open.map(|payout| payout.id),
-            self.open().map(|open| open as u64 + 1)
-        );
+        assert_eq!(open.map(|payout| payout.id), self.open().map(|open| open as u64 + 1));
         for (payout, id) in self.payouts.iter().zip(1..) {
-            let shown = view.payout(id).unwrap().unwrap();
-            assert_eq!(shown.variants.len(), payout.variants.len());
+            let actual = view.payout(id).unwrap().unwrap();
+            assert_eq!(actual.variants.len(), payout.variants.len());
             match &payout.end {
                 None if payout.variants.is_empty() => {
-                    assert_eq!(shown.status, PayoutStatus::Reserved);
+                    assert_eq!(actual.status, PayoutStatus::Reserved);
                 }
-                None => assert_eq!(shown.status, PayoutStatus::Signed),
-                Some(End::Released) => {
-                    assert!(matches!(shown.status, PayoutStatus::Released { .. }));
+                None => assert_eq!(actual.status, PayoutStatus::Signed),
+                Some(PayoutEnd::Released) => {
+                    assert!(matches!(actual.status, PayoutStatus::Released { .. }));
                 }
-                Some(End::Abandoned { .. }) => {
-                    assert!(matches!(shown.status, PayoutStatus::Abandoned { .. }));
+                Some(PayoutEnd::Abandoned { .. }) => {
+                    assert!(matches!(actual.status, PayoutStatus::Abandoned { .. }));
                 }
-                Some(End::Confirmed(hash)) => {
+                Some(PayoutEnd::Confirmed(hash)) => {
                     assert!(matches!(
-                        shown.status,
+                        actual.status,
                         PayoutStatus::Confirmed { tx_hash, .. } if tx_hash.as_slice() == hash
                     ));
                 }
@@ -1176,11 +1113,7 @@ impl Model {
             let is_payee =
                 |payout: &&(&Payout, u64)| payout.0.payees.iter().any(|p| p.address == *address);
             let expected: Vec<(&Payout, u64)> = self.payouts.iter().zip(1..).collect();
-            let expected: Vec<u64> = expected
-                .iter()
-                .filter(is_payee)
-                .map(|each| each.1)
-                .collect();
+            let expected: Vec<u64> = expected.iter().filter(is_payee).map(|each| each.1).collect();
             assert_eq!(ids, expected, "{address}");
         }
     }
@@ -1192,12 +1125,12 @@ impl Payout {
     }
 }
 
-impl Sums {
-    fn came_in(&self) -> u64 {
+impl PoolAccounts {
+    fn total_inflow(&self) -> u64 {
         self.income + self.deposits + self.reconciled
     }
 
-    /// Takes from the fees of the schemes, in this order.
+    /// Draws `amount` from the schemes' fee accounts in a fixed order.
     fn draw(&mut self, amount: u64) -> Vec<(i32, u64)> {
         let mut left = amount;
         let mut parts = Vec::new();
@@ -1213,7 +1146,7 @@ impl Sums {
         parts
     }
 
-    /// Spends some of what was drawn, the first parts first, and gives the rest back.
+    /// Spends `spent` from the drawn `parts` in order, and refunds the remainder.
     fn spend(&mut self, parts: &[(i32, u64)], spent: u64) {
         let mut left = spent;
         for (scheme, part) in parts {
@@ -1227,23 +1160,17 @@ impl Sums {
 }
 
 impl Block {
-    /// The fee, and who gets what of the rest.
+    /// Returns the pool fee and each miner's part of the remainder.
     fn split(&self, amount: u64) -> (u64, Vec<(String, u64)>) {
         let fee = u128::from(amount) * u128::from(self.fee_bps) / 10_000;
         let shared = amount - fee as u64;
         if self.scheme == Scheme::Solo {
             let part = (self.finder.clone(), shared);
-            return (
-                fee as u64,
-                (shared > 0).then_some(part).into_iter().collect(),
-            );
+            return (fee as u64, (shared > 0).then_some(part).into_iter().collect());
         }
         let total: U256 = self.weights.values().copied().map(U256::from).sum();
         let part = |weight: u128| (U256::from(shared) * U256::from(weight) / total).to::<u64>();
-        let parts = self
-            .weights
-            .iter()
-            .map(|(miner, weight)| (miner.clone(), part(*weight)));
+        let parts = self.weights.iter().map(|(miner, weight)| (miner.clone(), part(*weight)));
         (fee as u64, parts.filter(|(_, part)| *part > 0).collect())
     }
 }

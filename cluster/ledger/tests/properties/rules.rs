@@ -1,4 +1,4 @@
-//! The rules of payouts in the naive model: who is held, who wants what, and what a day took.
+//! Naive model of the payout rules: holds, miner preferences and the daily limit.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,19 +14,19 @@ use super::owners::Owners;
 
 pub const DAY_MS: u64 = 86_400_000;
 
-/// What the books hold beside money.
+/// The ledger's payout state other than funds.
 #[derive(Default)]
 pub struct Rules {
     pub held: BTreeSet<String>,
     /// Threshold and scheme by address.
     preferences: BTreeMap<String, (u64, Scheme)>,
-    /// Debits by day, without what was released on it.
+    /// Debits by day of reservation, excluding released payouts.
     days: BTreeMap<u64, u64>,
     pub owners: Owners,
 }
 
 impl Rules {
-    /// What comes of a command that moves no money.
+    /// Applies a command that moves no funds.
     pub fn apply(
         &mut self,
         body: &Body,
@@ -35,8 +35,10 @@ impl Rules {
     ) -> Option<String> {
         match body {
             Body::HoldAddress(hold) => self.hold(hold, is_known(&hold.miner)),
-            Body::SetMinerPreferences(own) => self.prefer(own, is_known(&own.miner), settings),
-            // No story has it: it has tests of its own.
+            Body::SetMinerPreferences(own) => {
+                self.set_preferences(own, is_known(&own.miner), settings)
+            }
+            // No scenario generates the remaining commands; they have their own tests.
             _ => None,
         }
     }
@@ -52,7 +54,7 @@ impl Rules {
         Some("Done".into())
     }
 
-    fn prefer(
+    fn set_preferences(
         &mut self,
         command: &SetMinerPreferences,
         is_known: bool,
@@ -69,12 +71,12 @@ impl Rules {
         if !is_known || is_low || !is_offered {
             return None;
         }
-        let wanted = (threshold, command.scheme());
-        self.preferences.insert(command.miner.clone(), wanted);
+        let preference = (threshold, command.scheme());
+        self.preferences.insert(command.miner.clone(), preference);
         Some("Done".into())
     }
 
-    /// What owners asked for of it; what they did not name stays.
+    /// Applies an owner's change. Omitted fields keep their values.
     pub fn change(
         &mut self,
         command: &ChangeByOwner,
@@ -94,13 +96,13 @@ impl Rules {
                 scheme: command.scheme.unwrap_or(scheme.into()),
                 reason: "by the owner".into(),
             };
-            self.prefer(&preferences, is_known, settings)?;
+            self.set_preferences(&preferences, is_known, settings)?;
         }
         self.owners.hide(command);
         Some("Done".into())
     }
 
-    /// The scheme of shares that name none.
+    /// Returns the scheme for shares that do not specify one.
     pub fn scheme(&self, miner: &str, listener: Scheme, settings: &Settings) -> Scheme {
         let own = self.preferences.get(miner).map(|(_, scheme)| *scheme);
         for scheme in [own.unwrap_or_default(), listener] {
@@ -118,21 +120,18 @@ impl Rules {
         settings.default_scheme()
     }
 
-    /// Whether a reservation fits, as far as money in single accounts does not say so.
-    pub fn allow(
+    /// Returns whether a reservation satisfies the daily limit, the fee rules and the holds. Miner
+    /// balances are not checked.
+    pub fn allows_reservation(
         &self,
         command: &ReservePayout,
         settings: &Settings,
         now_ms: u64,
         pool_fees: u64,
     ) -> bool {
-        let debits: u128 = command
-            .payees
-            .iter()
-            .map(|p| u128::from(p.debit_atomic))
-            .sum();
+        let debits: u128 = command.payees.iter().map(|p| u128::from(p.debit_atomic)).sum();
         let limit = u128::from(settings.payout_daily_limit_atomic);
-        let is_within = limit == 0 || u128::from(self.taken(now_ms)) + debits <= limit;
+        let is_within = limit == 0 || u128::from(self.debited_today(now_ms)) + debits <= limit;
         let fits = match settings.network_fee_payer() {
             NetworkFeePayer::Miners => command.pool_fee_budget_atomic == 0,
             NetworkFeePayer::Pool => {
@@ -145,44 +144,39 @@ impl Rules {
     }
 
     pub fn is_any_held(&self, payees: &[Payee]) -> bool {
-        payees
-            .iter()
-            .any(|payee| self.held.contains(&payee.address))
+        payees.iter().any(|payee| self.held.contains(&payee.address))
     }
 
-    pub fn take(&mut self, now_ms: u64, debits: u64) {
+    pub fn record_debits(&mut self, now_ms: u64, debits: u64) {
         *self.days.entry(now_ms / DAY_MS).or_default() += debits;
     }
 
-    pub fn give_back(&mut self, reserved_at_ms: u64, debits: u64) {
+    pub fn release(&mut self, reserved_at_ms: u64, debits: u64) {
         *self.days.entry(reserved_at_ms / DAY_MS).or_default() -= debits;
     }
 
-    fn taken(&self, now_ms: u64) -> u64 {
+    fn debited_today(&self, now_ms: u64) -> u64 {
         self.days.get(&(now_ms / DAY_MS)).copied().unwrap_or(0)
     }
 
-    /// Whether a miner with this balance may be paid when the pool's threshold is 1.
+    /// Returns whether a miner with this balance is payable when the pool's threshold is 1.
     pub fn is_payable(&self, address: &str, balance: u64) -> bool {
         let own = self.preferences.get(address).map_or(0, |(own, _)| *own);
         balance > 0 && balance >= own && !self.held.contains(address)
     }
 
-    /// Everything this knows against what the read model answers.
+    /// Asserts that the ledger view matches the model.
     pub fn compare(&self, view: &LedgerView<'_>, now_ms: u64) {
         let held = view.holds(None, 1_000).unwrap();
         let held: BTreeSet<_> = held.into_iter().map(|hold| hold.miner).collect();
         assert_eq!(held, self.held);
         for (address, (threshold, scheme)) in &self.preferences {
-            let terms = view.terms(address).unwrap();
-            assert_eq!(
-                (terms.own_threshold_atomic, terms.own_scheme),
-                (*threshold, *scheme)
-            );
+            let terms = view.miner_settings(address).unwrap();
+            assert_eq!((terms.own_threshold_atomic, terms.own_scheme), (*threshold, *scheme));
         }
         self.owners.compare(view);
-        let taken = view.payouts_taken_on_day_of(now_ms).unwrap();
-        assert_eq!(taken, self.taken(now_ms));
+        let debited_today = view.payout_debits_on_day(now_ms).unwrap();
+        assert_eq!(debited_today, self.debited_today(now_ms));
     }
 }
 
@@ -190,7 +184,7 @@ fn miner() -> impl Strategy<Value = String> {
     (0_usize..5).prop_map(|number| ["a", "ab", "b", "c", "nobody"][number].to_owned())
 }
 
-/// Holds and preferences.
+/// Generates hold and preference commands.
 pub fn commands() -> impl Strategy<Value = Body> {
     let threshold = prop_oneof![Just(0), 900_u64..60_000];
     prop_oneof![
@@ -209,7 +203,7 @@ pub fn commands() -> impl Strategy<Value = Body> {
     ]
 }
 
-/// Changes the settings that are about payouts; mostly to none of these rules.
+/// Generates the payout settings: daily limit, approval threshold and network fee payer.
 pub fn settings() -> impl Strategy<Value = Settings> {
     let limit = prop_oneof![2 => Just(0_u64), 1 => 5_000_u64..100_000];
     let above = prop_oneof![1 => Just(None), 1 => (0_u64..3_000).prop_map(Some)];

@@ -1,4 +1,4 @@
-//! Random commands over few names, so that they meet each other often.
+//! Strategies for random commands. They use few distinct names, so that commands often interact.
 
 use proptest::prelude::*;
 use raftpool_ledger::command::command::Body;
@@ -9,7 +9,7 @@ use raftpool_ledger::command::{
     ReleasePayout, ReopenBlock, RequireToken, ReservePayout, RevokeToken, Settings, SettleBlock,
     Share, SignPayout,
 };
-use raftpool_ledger::settings::is_fee_borne_by_pool;
+use raftpool_ledger::settings::pool_pays_network_fee;
 use raftpool_ledger::testing::{
     change_settings, credit_shares, distribute_block, move_funds, record_block, sample_settings,
     sample_share, settle_block,
@@ -18,23 +18,24 @@ use raftpool_ledger::view::LedgerView;
 
 use super::{owners, rules};
 
-/// One step of a random story.
+/// One step of a random scenario.
 #[derive(Debug, Clone)]
 pub enum Step {
     /// A new command.
     Command(Body),
-    /// A command around the open payout, or the next one.
+    /// A command for the open payout or the next one.
     Payout(PayoutStep),
-    /// An earlier command once more, as after a lost answer.
+    /// A repeat of an earlier command, as after a lost response.
     Repeat(usize),
-    /// Another leader.
+    /// A leader change.
     NewTerm,
 }
 
-/// A command that mostly fits the state it meets; the skews make it miss.
+/// A payout command that is resolved against the current state. It is usually valid; the skews make
+/// it invalid.
 #[derive(Debug, Clone)]
 pub struct PayoutStep {
-    verb: Verb,
+    action: PayoutAction,
     id_skew: u64,
     term_skew: u64,
     tx: u8,
@@ -42,56 +43,46 @@ pub struct PayoutStep {
 }
 
 #[derive(Debug, Clone)]
-enum Verb {
-    Reserve {
-        payees: Vec<(String, u64, u64)>,
-        nonce_skew: u64,
-        pool_fee_budget_atomic: u64,
-    },
+enum PayoutAction {
+    Reserve { payees: Vec<(String, u64, u64)>, nonce_skew: u64, pool_fee_budget_atomic: u64 },
     Sign,
     Confirm,
     Release,
     Approve,
     Reject,
     Abandon,
-    Reconcile {
-        payees: Vec<(String, u64)>,
-        nonce_skew: u64,
-        stable_height: u64,
-    },
+    Reconcile { payees: Vec<(String, u64)>, nonce_skew: u64, stable_height: u64 },
 }
 
 impl PayoutStep {
-    /// The command, for the state it will meet.
+    /// Builds the command for the state in `view`.
     pub fn resolve(&self, view: &LedgerView<'_>, term: u64) -> Body {
         let open = view.open_payout().unwrap().map(|payout| payout.id);
         let next = view.next_payout_id().unwrap();
         let term = term - self.term_skew.min(term);
         let payout_id = open.unwrap_or(next - 1) + self.id_skew;
-        // Names differ between payouts most of the time.
+        // Hashes usually differ between payouts.
         let tx_hash = vec![self.tx + 4 * payout_id as u8; 32];
         let settings = view.settings().unwrap().unwrap();
-        let is_borne_by_pool = is_fee_borne_by_pool(&settings);
-        match &self.verb {
-            Verb::Reserve {
-                payees,
-                nonce_skew,
-                pool_fee_budget_atomic,
-            } => Body::ReservePayout(ReservePayout {
-                pool_fee_budget_atomic: match is_borne_by_pool {
-                    true => *pool_fee_budget_atomic,
-                    false => pool_fee_budget_atomic.saturating_sub(55),
-                },
-                payout_id: next + self.id_skew,
-                nonce: (view.payout_nonce_floor().unwrap() + nonce_skew).saturating_sub(1),
-                payees: payees
-                    .iter()
-                    .map(|payee| resolve_payee(view, payee, is_borne_by_pool))
-                    .collect(),
-                term,
-                ..ReservePayout::default()
-            }),
-            Verb::Sign => Body::SignPayout(SignPayout {
+        let is_borne_by_pool = pool_pays_network_fee(&settings);
+        match &self.action {
+            PayoutAction::Reserve { payees, nonce_skew, pool_fee_budget_atomic } => {
+                Body::ReservePayout(ReservePayout {
+                    pool_fee_budget_atomic: match is_borne_by_pool {
+                        true => *pool_fee_budget_atomic,
+                        false => pool_fee_budget_atomic.saturating_sub(55),
+                    },
+                    payout_id: next + self.id_skew,
+                    nonce: (view.payout_nonce_floor().unwrap() + nonce_skew).saturating_sub(1),
+                    payees: payees
+                        .iter()
+                        .map(|payee| resolve_payee(view, payee, is_borne_by_pool))
+                        .collect(),
+                    term,
+                    ..ReservePayout::default()
+                })
+            }
+            PayoutAction::Sign => Body::SignPayout(SignPayout {
                 payout_id,
                 tx_hash,
                 tx: vec![self.tx],
@@ -100,31 +91,29 @@ impl PayoutStep {
                 term,
                 coin_data: Vec::new(),
             }),
-            Verb::Confirm => Body::ConfirmPayout(ConfirmPayout {
+            PayoutAction::Confirm => Body::ConfirmPayout(ConfirmPayout {
                 payout_id,
                 tx_hash,
                 block_hash: vec![7; 32],
                 topoheight: 1,
             }),
-            Verb::Approve => Body::ApprovePayout(ApprovePayout {
-                payout_id,
-                reason: "test".into(),
-            }),
-            Verb::Reject => Body::RejectPayout(RejectPayout {
-                payout_id,
-                reason: "test".into(),
-            }),
-            Verb::Reconcile { .. } => self.reconcile(view, tx_hash),
-            // Payouts must be paused for it: the first such step sees to that.
-            Verb::Abandon if view.payouts_paused().unwrap().is_none() && self.tx == 2 => {
+            PayoutAction::Approve => {
+                Body::ApprovePayout(ApprovePayout { payout_id, reason: "test".into() })
+            }
+            PayoutAction::Reject => {
+                Body::RejectPayout(RejectPayout { payout_id, reason: "test".into() })
+            }
+            PayoutAction::Reconcile { .. } => self.reconcile(view, tx_hash),
+            // Abandoning requires paused payouts, so pause them first.
+            PayoutAction::Abandon if view.payouts_paused().unwrap().is_none() && self.tx == 2 => {
                 pause(true)
             }
-            Verb::Abandon => Body::AbandonPayout(AbandonPayout {
+            PayoutAction::Abandon => Body::AbandonPayout(AbandonPayout {
                 payout_id,
                 reason: "test".into(),
                 keeps_nonce: self.tx == 1,
             }),
-            Verb::Release => Body::ReleasePayout(ReleasePayout {
+            PayoutAction::Release => Body::ReleasePayout(ReleasePayout {
                 is_manual: false,
                 payout_id,
                 reason: "test".into(),
@@ -134,15 +123,10 @@ impl PayoutStep {
     }
 
     fn reconcile(&self, view: &LedgerView<'_>, tx_hash: Vec<u8>) -> Body {
-        let Verb::Reconcile {
-            payees,
-            nonce_skew,
-            stable_height,
-        } = &self.verb
-        else {
+        let PayoutAction::Reconcile { payees, nonce_skew, stable_height } = &self.action else {
             unreachable!("only for reconciliations");
         };
-        // Payouts must be paused for it: the first such step sees to that.
+        // Reconciling requires paused payouts, so pause them first.
         if view.payouts_paused().unwrap().is_none() && self.tx > 0 {
             return Body::PausePayouts(PausePayouts {
                 paused: true,
@@ -180,43 +164,29 @@ impl PayoutStep {
     }
 }
 
-/// A payee who is debited a part of the balance in percent, mostly.
+/// Returns a payee who is debited `percent` percent of the balance.
 fn resolve_payee(
     view: &LedgerView<'_>,
     (address, percent, fee): &(String, u64, u64),
     is_borne_by_pool: bool,
 ) -> Payee {
-    let balance = view
-        .miner(address)
-        .unwrap()
-        .map_or(0, |miner| miner.balance_atomic);
+    let balance = view.miner(address).unwrap().map_or(0, |miner| miner.balance_atomic);
     let debit_atomic = (u128::from(balance) * u128::from(*percent) / 100) as u64;
-    // A little skew remains, to be refused.
+    // Occasionally leave a nonzero fee, to provoke a rejection.
     let fee = if is_borne_by_pool { fee / 55 } else { *fee };
     let transfer_atomic = debit_atomic.saturating_sub(fee);
-    Payee {
-        address: address.clone(),
-        debit_atomic,
-        transfer_atomic,
-    }
+    Payee { address: address.clone(), debit_atomic, transfer_atomic }
 }
 
-/// The settings every story begins with: all schemes are offered.
+/// Returns the initial settings of every scenario, which offer all schemes.
 pub fn first_settings() -> Body {
-    change_settings(Settings {
-        pps_offered: true,
-        fpps_offered: true,
-        ..sample_settings()
-    })
+    change_settings(Settings { pps_offered: true, fpps_offered: true, ..sample_settings() })
 }
 
-/// What every story begins with: four miners with money.
+/// Returns the commands that start every scenario. They fund four miners and the reserve.
 pub fn prologue() -> [Body; 5] {
     let miners = ["a", "ab", "b", "c"];
-    let shares = miners
-        .iter()
-        .map(|miner| sample_share(miner, 25, 100))
-        .collect();
+    let shares = miners.iter().map(|miner| sample_share(miner, 25, 100)).collect();
     [
         first_settings(),
         credit_shares(20, shares),
@@ -226,7 +196,7 @@ pub fn prologue() -> [Body; 5] {
     ]
 }
 
-/// Commands that change nothing when they are applied again in the same order.
+/// Returns whether `command` changes nothing when the log is applied again in the same order.
 pub fn is_idempotent(command: &Command) -> bool {
     match &command.body {
         Some(Body::ChangeSettings(_)) => *command.body.as_ref().unwrap() == first_settings(),
@@ -235,7 +205,7 @@ pub fn is_idempotent(command: &Command) -> bool {
     }
 }
 
-/// Up to `length` steps.
+/// Generates fewer than `length` steps.
 pub fn steps(length: usize) -> impl Strategy<Value = Vec<Step>> {
     prop::collection::vec(step(), 1..length)
 }
@@ -252,7 +222,7 @@ fn step() -> impl Strategy<Value = Step> {
         1 => prop::bool::weighted(0.25).prop_map(|paused| Step::Command(pause(paused))),
         1 => settings().prop_map(Step::Command),
         2 => funds().prop_map(Step::Command),
-        2 => (0_u64..6, 0_u64..3).prop_map(|(place, fees)| Step::Command(sample(place, fees))),
+        2 => (0_u64..6, 0_u64..3).prop_map(|(position, fees)| Step::Command(sample(position, fees))),
         2 => (0_u8..8).prop_map(|name| Step::Command(distribute_block([name; 32]))),
         3 => token().prop_map(Step::Command),
         2 => rules::commands().prop_map(Step::Command),
@@ -287,39 +257,27 @@ fn network_difficulty() -> impl Strategy<Value = Vec<u8>> {
 }
 
 fn share() -> impl Strategy<Value = Share> {
-    let worker = prop_oneof![
-        Just("w".to_owned()),
-        Just("x".to_owned()),
-        Just(String::new())
-    ];
+    let worker = prop_oneof![Just("w".to_owned()), Just("x".to_owned()), Just(String::new())];
     let reward = prop_oneof![1 => Just(0), 4 => 1_u64..40_000];
     let scheme = prop_oneof![8 => 0..5_i32, 1 => Just(9)];
     let listener_scheme = prop_oneof![9 => Just(0), 8 => 1..5_i32, 1 => Just(9)];
-    (
-        miner(),
-        worker,
-        (scheme, listener_scheme),
-        0_u64..200,
-        network_difficulty(),
-        reward,
+    (miner(), worker, (scheme, listener_scheme), 0_u64..200, network_difficulty(), reward).prop_map(
+        |(miner, worker, schemes, difficulty, network_difficulty, expected_reward_atomic)| {
+            let (scheme, listener_scheme) = schemes;
+            Share {
+                miner,
+                worker,
+                scheme,
+                difficulty,
+                network_difficulty,
+                height: 1,
+                received_at_ms: 0,
+                expected_reward_atomic,
+                listener_scheme,
+                referral_code: String::new(),
+            }
+        },
     )
-        .prop_map(
-            |(miner, worker, schemes, difficulty, network_difficulty, expected_reward_atomic)| {
-                let (scheme, listener_scheme) = schemes;
-                Share {
-                    miner,
-                    worker,
-                    scheme,
-                    difficulty,
-                    network_difficulty,
-                    height: 1,
-                    received_at_ms: 0,
-                    expected_reward_atomic,
-                    listener_scheme,
-                    referral_code: String::new(),
-                }
-            },
-        )
 }
 
 fn batch() -> impl Strategy<Value = Body> {
@@ -327,16 +285,8 @@ fn batch() -> impl Strategy<Value = Body> {
     let epoch = prop_oneof![15 => Just(1_u64), 1 => 1_u64..4];
     let id = (1_u64..3, epoch, sequence);
     (id, prop::collection::vec(share(), 0..6)).prop_map(|((node_id, epoch, sequence), shares)| {
-        let batch = Some(BatchId {
-            node_id,
-            epoch,
-            sequence,
-        });
-        Body::CreditShares(CreditShares {
-            batch,
-            shares,
-            workers: Vec::new(),
-        })
+        let batch = Some(BatchId { node_id, epoch, sequence });
+        Body::CreditShares(CreditShares { batch, shares, workers: Vec::new() })
     })
 }
 
@@ -371,37 +321,30 @@ fn orphan(name: u8, keeps_weights: bool) -> Body {
 }
 
 fn reopen(name: u8) -> Body {
-    Body::ReopenBlock(ReopenBlock {
-        hash: vec![name; 32],
-        reason: "test".into(),
-    })
+    Body::ReopenBlock(ReopenBlock { hash: vec![name; 32], reason: "test".into() })
 }
 
 fn payout_step() -> impl Strategy<Value = PayoutStep> {
-    let payee = (
-        miner(),
-        prop_oneof![8 => 1_u64..60, 1 => 0_u64..120],
-        0_u64..60,
-    );
-    let verb = prop_oneof![
+    let payee = (miner(), prop_oneof![8 => 1_u64..60, 1 => 0_u64..120], 0_u64..60);
+    let action = prop_oneof![
         5 => (prop::collection::vec(payee, 0..4), prop_oneof![6 => 1_u64..3, 1 => Just(0)], 0_u64..60)
-            .prop_map(|(payees, nonce_skew, pool_fee_budget_atomic)| Verb::Reserve {
+            .prop_map(|(payees, nonce_skew, pool_fee_budget_atomic)| PayoutAction::Reserve {
                 payees,
                 nonce_skew,
                 pool_fee_budget_atomic,
             }),
-        4 => Just(Verb::Sign),
-        3 => Just(Verb::Confirm),
-        1 => Just(Verb::Release),
-        4 => Just(Verb::Approve),
-        1 => Just(Verb::Reject),
-        3 => Just(Verb::Abandon),
+        4 => Just(PayoutAction::Sign),
+        3 => Just(PayoutAction::Confirm),
+        1 => Just(PayoutAction::Release),
+        4 => Just(PayoutAction::Approve),
+        1 => Just(PayoutAction::Reject),
+        3 => Just(PayoutAction::Abandon),
         1 => (
             prop::collection::vec((miner(), prop_oneof![9 => 1_u64..40_000, 1 => Just(0)]), 0..4),
             prop_oneof![6 => Just(1_u64), 1 => Just(0), 1 => Just(2)],
             prop_oneof![3 => Just(0_u64), 1 => 0_u64..50],
         )
-            .prop_map(|(payees, nonce_skew, stable_height)| Verb::Reconcile {
+            .prop_map(|(payees, nonce_skew, stable_height)| PayoutAction::Reconcile {
                 payees,
                 nonce_skew,
                 stable_height,
@@ -409,9 +352,9 @@ fn payout_step() -> impl Strategy<Value = PayoutStep> {
     ];
     let id_skew = prop_oneof![12 => Just(0_u64), 1 => Just(1)];
     let term_skew = prop_oneof![12 => Just(0_u64), 1 => Just(1)];
-    (verb, id_skew, term_skew, 0_u8..3, 0_u64..50).prop_map(
-        |(verb, id_skew, term_skew, tx, fee_atomic)| PayoutStep {
-            verb,
+    (action, id_skew, term_skew, 0_u8..3, 0_u64..50).prop_map(
+        |(action, id_skew, term_skew, tx, fee_atomic)| PayoutStep {
+            action,
             id_skew,
             term_skew,
             tx,
@@ -421,22 +364,22 @@ fn payout_step() -> impl Strategy<Value = PayoutStep> {
 }
 
 fn token() -> impl Strategy<Value = Body> {
-    let make = (0_u8..3, 0_u8..2, 0_usize..3).prop_map(|(name, twist, end)| {
+    let creation = (0_u8..3, 0_u8..2, 0_usize..3).prop_map(|(name, last_byte, end)| {
         let mut token_hash = vec![name; 32];
-        // The same id with another hash, which must never pass for the other.
-        token_hash[31] = twist;
+        // Two hashes can share an ID, and must never be mistaken for each other.
+        token_hash[31] = last_byte;
         MakeToken {
             token_hash,
-            // The ledger's time begins at 1,000.
+            // Ledger time starts at 1,000.
             expires_at_ms: [0, 1, 1 << 60][end],
             worker: ["", "w", ""][end].into(),
             ..MakeToken::default()
         }
     });
-    // Fewer names than elsewhere, so that what is revoked was mostly made.
+    // Use fewer addresses than elsewhere, so that revoked tokens usually exist.
     let miner = || prop_oneof![3 => Just("a".to_owned()), 1 => Just("ab".to_owned())];
     prop_oneof![
-        4 => (miner(), make).prop_map(|(miner, make)| Body::MakeToken(MakeToken { miner, ..make })),
+        4 => (miner(), creation).prop_map(|(miner, creation)| Body::MakeToken(MakeToken { miner, ..creation })),
         2 => (miner(), 0_u8..3).prop_map(|(miner, name)| Body::RevokeToken(RevokeToken {
             miner,
             token_id: vec![name; 8],
@@ -450,47 +393,27 @@ fn token() -> impl Strategy<Value = Body> {
 }
 
 fn pause(paused: bool) -> Body {
-    Body::PausePayouts(PausePayouts {
-        paused,
-        reason: "test".into(),
-        ..PausePayouts::default()
-    })
+    Body::PausePayouts(PausePayouts { paused, reason: "test".into(), ..PausePayouts::default() })
 }
 
 fn ban(miner: String, until_ms: u64) -> Body {
-    Body::BanWorker(BanWorker {
-        miner,
-        worker: "w".into(),
-        reason: "test".into(),
-        until_ms,
-    })
+    Body::BanWorker(BanWorker { miner, worker: "w".into(), reason: "test".into(), until_ms })
 }
 
 fn lift(miner: String) -> Body {
-    Body::LiftBan(LiftBan {
-        miner,
-        worker: "w".into(),
-        reason: "test".into(),
-    })
+    Body::LiftBan(LiftBan { miner, worker: "w".into(), reason: "test".into() })
 }
 
 fn finalize(version: u32, term: u64) -> Body {
-    Body::FinalizeVersion(FinalizeVersion {
-        version,
-        reason: "test".into(),
-        term,
-    })
+    Body::FinalizeVersion(FinalizeVersion { version, reason: "test".into(), term })
 }
 
 fn begin_anew(version: u32) -> Body {
-    Body::BeginAnew(BeginAnew {
-        version,
-        reason: "test".into(),
-    })
+    Body::BeginAnew(BeginAnew { version, reason: "test".into() })
 }
 
-fn sample(place: u64, fees: u64) -> Body {
-    let (first_topoheight, fees_atomic) = (100 + 10 * place, 1_000 * place + 37_777 * fees);
+fn sample(position: u64, fees: u64) -> Body {
+    let (first_topoheight, fees_atomic) = (100 + 10 * position, 1_000 * position + 37_777 * fees);
     Body::PublishNetworkSample(PublishNetworkSample {
         first_topoheight,
         last_topoheight: first_topoheight + 9,
@@ -502,7 +425,7 @@ fn sample(place: u64, fees: u64) -> Body {
     })
 }
 
-const INNER: &[Account] = &[
+const INTERNAL_ACCOUNTS: &[Account] = &[
     Account::Reserve,
     Account::FeesPplns,
     Account::FeesSolo,
@@ -513,14 +436,15 @@ const INNER: &[Account] = &[
 ];
 
 fn funds() -> impl Strategy<Value = Body> {
-    let from = prop_oneof![1 => Just(Account::Deposits), 2 => prop::sample::select(INNER)];
+    let from =
+        prop_oneof![1 => Just(Account::Deposits), 2 => prop::sample::select(INTERNAL_ACCOUNTS)];
     let to = prop_oneof![
         2 => Just(Account::Mature),
         2 => Just(Account::Reserve),
-        3 => prop::sample::select(INNER),
+        3 => prop::sample::select(INTERNAL_ACCOUNTS),
     ];
     let amount = prop_oneof![1 => Just(0_u64), 8 => 1_u64..2_000, 2 => 1_u64..300_000];
-    // Only miners who have worked: others would appear from nowhere in the model.
+    // Credit only miners who have submitted work, because the model does not create others.
     (from, to, amount, 0_usize..4).prop_map(|(from, to, amount_atomic, name)| {
         let miner = match to {
             Account::Mature => ["a", "b", "c", "pool"][name].to_owned(),

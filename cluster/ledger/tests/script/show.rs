@@ -1,4 +1,4 @@
-//! What the stories print.
+//! Formatting of script output.
 
 use std::fmt::Write;
 
@@ -6,16 +6,16 @@ use raftpool_ledger::command::Account;
 use raftpool_ledger::view::{
     BlockStatus, JournalQuery, LedgerView, PayoutStatus, account_name, entry_kind_name, scheme_name,
 };
-use raftpool_ledger::{Outcome, SCORE_OF_A_BLOCK};
+use raftpool_ledger::{BLOCK_SCORE, Outcome};
 
-use super::{Result, Words, World, hash, incentives, number};
+use super::{Interpreter, Result, ScriptArgs, hash, incentives, number};
 
-/// An outcome as one or more lines.
+/// Formats an outcome as one or more lines.
 pub(super) fn outcome(outcome: &Outcome) -> String {
     match outcome {
-        Outcome::SharesCredited { credited, refused } => {
+        Outcome::SharesCredited { credited, rejected } => {
             let mut text = format!("credited {credited}");
-            for (position, rejection) in refused {
+            for (position, rejection) in rejected {
                 write!(text, "\n  share {position} refused: {rejection}").unwrap();
             }
             text
@@ -25,27 +25,25 @@ pub(super) fn outcome(outcome: &Outcome) -> String {
     }
 }
 
-/// A score in blocks, rounded to the nearest ten-thousandth.
+/// Formats a score in blocks, rounded to four decimal places.
 fn blocks(score: u128) -> String {
-    let score = (score * 10_000 + SCORE_OF_A_BLOCK / 2) / SCORE_OF_A_BLOCK;
+    let score = (score * 10_000 + BLOCK_SCORE / 2) / BLOCK_SCORE;
     format!("{}.{:04}", score / 10_000, score % 10_000)
 }
 
 fn name(hash: &[u8]) -> String {
-    String::from_utf8_lossy(hash)
-        .trim_end_matches('\0')
-        .to_owned()
+    String::from_utf8_lossy(hash).trim_end_matches('\0').to_owned()
 }
 
 fn raw_hex(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
-impl World {
-    pub(super) fn show(&mut self, words: &Words<'_>) -> Result<()> {
+impl Interpreter {
+    pub(super) fn show(&mut self, args: &ScriptArgs<'_>) -> Result<()> {
         let state = self.state.clone();
         let view = LedgerView::new(&state);
-        let text = match words.name(0)? {
+        let text = match args.name(0)? {
             "balances" => balances(&view),
             "accounts" => accounts(&view),
             "journal" => journal(&view),
@@ -59,11 +57,11 @@ impl World {
             "payouts" => payouts(&view),
             "totals" => totals(&view),
             "threshold" => {
-                let miner = words.name(1)?;
-                let own_atomic = view.terms(miner).unwrap().own_threshold_atomic;
+                let miner = args.name(1)?;
+                let own_atomic = view.miner_settings(miner).unwrap().own_threshold_atomic;
                 format!("{miner}: own threshold {own_atomic}")
             }
-            "workers" => workers(&view, words.name(1)?),
+            "workers" => workers(&view, args.name(1)?),
             "audits" => audits(&view),
             "bans" => bans(&view),
             "fees" => fees(&view),
@@ -74,44 +72,34 @@ impl World {
                 let (author, reason) = (finalized.author, finalized.reason);
                 format!("version {version} since entry {index} by {author:?}: {reason:?}")
             }
-            "nearest" => format!(
-                "{:?}",
-                view.weights_nearest(number(words.name(1)?)?).unwrap()
-            ),
+            "nearest" => format!("{:?}", view.weights_nearest(number(args.name(1)?)?).unwrap()),
             "digest" => raw_hex(&view.digest().unwrap()),
-            "beginning" => match view.beginning().unwrap() {
+            "beginning" => match view.last_restore().unwrap() {
                 None => "never".into(),
                 Some(began) => {
                     let (time, kept) = (began.time_ms, began.kept_until_ms);
                     format!("at {time} with books up to {kept}: {}", began.reason)
                 }
             },
-            "tokens" => tokens(&view, words.name(1)?),
+            "tokens" => tokens(&view, args.name(1)?),
             "rules" => rules(&view),
-            "terms" => terms(&view, words.name(1)?),
+            "terms" => terms(&view, args.name(1)?),
             "credits" => incentives::credits(&view),
             "bonuses" => incentives::bonuses(&view),
             "holds" => holds(&view),
             "day" => {
                 let now_ms = view.time_ms().unwrap();
-                let taken = view.payouts_taken_on_day_of(now_ms).unwrap();
+                let taken = view.payout_debits_on_day(now_ms).unwrap();
                 format!("taken today {taken}")
             }
-            "split" => split(&view, words.name(1)?, number(words.name(2)?)?),
+            "split" => split(&view, args.name(1)?, number(args.name(2)?)?),
             "payable" => {
-                let payable = view.payable(number(words.name(1)?)?, 10).unwrap();
-                payable
-                    .iter()
-                    .map(|(address, balance)| format!("{address} {balance}\n"))
-                    .collect()
+                let payable = view.payable(number(args.name(1)?)?, 10).unwrap();
+                payable.iter().map(|(address, balance)| format!("{address} {balance}\n")).collect()
             }
             other => return Err(format!("cannot show {other}")),
         };
-        self.print(if text.is_empty() {
-            "(nothing)"
-        } else {
-            text.trim_end()
-        });
+        self.print(if text.is_empty() { "(nothing)" } else { text.trim_end() });
         Ok(())
     }
 }
@@ -159,10 +147,7 @@ fn accounts(view: &LedgerView<'_>) -> String {
         ("incentives", accounts.incentives_atomic),
         ("pot", accounts.bonus_atomic),
         ("fee budget", accounts.fee_budget_atomic),
-        (
-            "network fees of the pool",
-            accounts.network_fees_pool_atomic,
-        ),
+        ("network fees of the pool", accounts.network_fees_pool_atomic),
     ] {
         if amount > 0 {
             write!(text, ", {name} {amount}").unwrap();
@@ -171,7 +156,7 @@ fn accounts(view: &LedgerView<'_>) -> String {
     text
 }
 
-/// The journal from its beginning, an entry a line, its lines below.
+/// Formats the journal from the start, with each entry's lines indented below it.
 fn journal(view: &LedgerView<'_>) -> String {
     let mut text = String::new();
     let amounts = |amounts: &std::collections::BTreeMap<Account, i64>| {
@@ -186,13 +171,7 @@ fn journal(view: &LedgerView<'_>) -> String {
         for line in view.journal_lines(&entry, None, 100).unwrap() {
             write!(text, "  {}: {}", line.miner, amounts(&line.amounts)).unwrap();
             if line.shares > 0 {
-                write!(
-                    text,
-                    " for {} shares of {}",
-                    line.shares,
-                    blocks(line.score)
-                )
-                .unwrap();
+                write!(text, " for {} shares of {}", line.shares, blocks(line.score)).unwrap();
             }
             if line.fee_atomic > 0 {
                 write!(text, ", fee {}", line.fee_atomic).unwrap();
@@ -216,10 +195,10 @@ fn reserve(view: &LedgerView<'_>) -> String {
 }
 
 fn terms(view: &LedgerView<'_>, miner: &str) -> String {
-    let terms = view.terms(miner).unwrap();
+    let terms = view.miner_settings(miner).unwrap();
     let (own, threshold) = (terms.own_threshold_atomic, terms.threshold_atomic);
     let (own_scheme, scheme) = (scheme_name(terms.own_scheme), scheme_name(terms.scheme));
-    let (by, hold) = (terms.preferred_by, terms.hold.map(|hold| hold.reason));
+    let (by, hold) = (terms.last_change, terms.hold.map(|hold| hold.reason));
     format!(
         "threshold {own}, in force {threshold}; scheme {own_scheme}, in force {scheme}; set by \
          {by:?}; held {hold:?}"
@@ -238,23 +217,11 @@ fn holds(view: &LedgerView<'_>) -> String {
 fn window(view: &LedgerView<'_>) -> String {
     let mut text = format!("total {}\n", blocks(view.totals().unwrap().window_score));
     for entry in view.window(None, 100).unwrap() {
-        writeln!(
-            text,
-            "  entry {}: {} {}",
-            entry.number,
-            entry.miner,
-            blocks(entry.score)
-        )
-        .unwrap();
+        writeln!(text, "  entry {}: {} {}", entry.number, entry.miner, blocks(entry.score))
+            .unwrap();
     }
     for miner in view.miners(None, 100).unwrap() {
-        writeln!(
-            text,
-            "  {} holds {}",
-            miner.address,
-            blocks(miner.window_score)
-        )
-        .unwrap();
+        writeln!(text, "  {} holds {}", miner.address, blocks(miner.window_score)).unwrap();
     }
     text
 }
@@ -264,12 +231,7 @@ fn all_blocks(view: &LedgerView<'_>) -> String {
     for block in view.blocks(None, 100).unwrap() {
         let status = match &block.status {
             BlockStatus::Maturing => "maturing".to_owned(),
-            BlockStatus::Settled {
-                amount_atomic,
-                fee_atomic,
-                topoheight,
-                ..
-            } => {
+            BlockStatus::Settled { amount_atomic, fee_atomic, topoheight, .. } => {
                 format!("settled at {topoheight} for {amount_atomic}, fee {fee_atomic}")
             }
             BlockStatus::Orphaned { reason } => format!("orphaned: {reason}"),
@@ -287,12 +249,8 @@ fn all_blocks(view: &LedgerView<'_>) -> String {
         )
         .unwrap();
     }
-    let maturing: Vec<String> = view
-        .blocks_maturing()
-        .unwrap()
-        .iter()
-        .map(|block| name(&block.hash))
-        .collect();
+    let maturing: Vec<String> =
+        view.blocks_maturing().unwrap().iter().map(|block| name(&block.hash)).collect();
     text + &format!("maturing: {maturing:?}")
 }
 
@@ -302,54 +260,33 @@ fn payouts(view: &LedgerView<'_>) -> String {
         let status = match &payout.status {
             PayoutStatus::Reserved => "reserved".to_owned(),
             PayoutStatus::Signed => "signed".to_owned(),
-            PayoutStatus::Confirmed {
-                tx_hash,
-                topoheight,
-                ..
-            } => {
+            PayoutStatus::Confirmed { tx_hash, topoheight, .. } => {
                 format!("confirmed {} at {topoheight}", name(tx_hash))
             }
             PayoutStatus::Released { reason } => format!("released: {reason}"),
-            PayoutStatus::Abandoned {
-                reason,
-                author,
-                executed_tx_hash,
-                ..
-            } => match executed_tx_hash {
-                Some(tx) => format!("abandoned by {author}: {reason}, executed {}", name(tx)),
-                None => format!("abandoned by {author}: {reason}"),
-            },
+            PayoutStatus::Abandoned { reason, author, executed_tx_hash, .. } => {
+                match executed_tx_hash {
+                    Some(tx) => format!("abandoned by {author}: {reason}, executed {}", name(tx)),
+                    None => format!("abandoned by {author}: {reason}"),
+                }
+            }
         };
         let status = match &payout.approval {
             Some(approval) => format!("{status}, approved by {}", approval.author),
             None if payout.awaits_approval() => format!("{status}, waits for approval"),
             None => status,
         };
-        let variants: Vec<String> = payout
-            .variants
-            .iter()
-            .map(|variant| name(&variant.tx_hash))
-            .collect();
-        let payees: Vec<&str> = payout
-            .payees
-            .iter()
-            .map(|payee| payee.address.as_str())
-            .collect();
+        let variants: Vec<String> =
+            payout.variants.iter().map(|variant| name(&variant.tx_hash)).collect();
+        let payees: Vec<&str> = payout.payees.iter().map(|payee| payee.address.as_str()).collect();
         let (id, nonce) = (payout.id, payout.nonce);
-        writeln!(
-            text,
-            "{id}: nonce {nonce}, {payees:?}, variants {variants:?}, {status}"
-        )
-        .unwrap();
+        writeln!(text, "{id}: nonce {nonce}, {payees:?}, variants {variants:?}, {status}").unwrap();
     }
     if let Some(reason) = view.payouts_paused().unwrap() {
         writeln!(text, "paused: {reason}").unwrap();
     }
     let open = view.open_payout().unwrap().map_or(0, |payout| payout.id);
-    let (next, nonce) = (
-        view.next_payout_id().unwrap(),
-        view.payout_nonce_floor().unwrap(),
-    );
+    let (next, nonce) = (view.next_payout_id().unwrap(), view.payout_nonce_floor().unwrap());
     text + &format!("open {open}, next {next}, nonce at least {nonce}")
 }
 
@@ -391,7 +328,7 @@ fn workers(view: &LedgerView<'_>, miner: &str) -> String {
 
 fn bans(view: &LedgerView<'_>) -> String {
     let bans = view.bans(None, 100, 0).unwrap();
-    assert_eq!(view.bans_in_force(0).unwrap(), bans.len() as u64);
+    assert_eq!(view.active_ban_count(0).unwrap(), bans.len() as u64);
     let lines = bans.iter().map(|ban| {
         format!(
             "{} of {}: {}, {} to {}, by {}\n",
@@ -414,37 +351,28 @@ fn fees(view: &LedgerView<'_>) -> String {
         fees.last_topoheight,
     );
     for sample in view.network_samples().unwrap() {
-        let (first, last, blocks) = (
-            sample.first_topoheight,
-            sample.last_topoheight,
-            sample.blocks,
-        );
+        let (first, last, blocks) =
+            (sample.first_topoheight, sample.last_topoheight, sample.blocks);
         let (sum, max) = (sample.fees_atomic, sample.fees_max_atomic);
         let note = if sample.is_counted { "" } else { ", left out" };
-        writeln!(
-            text,
-            "  {first} to {last}, {blocks} blocks: fees {sum}, at most {max}{note}"
-        )
-        .unwrap();
+        writeln!(text, "  {first} to {last}, {blocks} blocks: fees {sum}, at most {max}{note}")
+            .unwrap();
     }
     text
 }
 
 fn strays(view: &LedgerView<'_>) -> String {
     let counts = view.stray_counts().unwrap();
-    let mut text = format!("{} kept, {} open\n", counts.kept, counts.unacknowledged);
+    let mut text = format!("{} kept, {} open\n", counts.total, counts.unacknowledged);
     for stray in view.stray_blocks().unwrap() {
         let (name, topoheight) = (name(&stray.hash), stray.topoheight);
         let (amount, at) = (stray.amount_atomic, stray.reported_at_ms);
-        let looked = stray.acknowledgement.map_or("open".to_owned(), |by| {
+        let status = stray.acknowledgement.map_or("open".to_owned(), |by| {
             let (author, reason, at) = (by.author, by.reason, by.acknowledged_at_ms);
             format!("{reason}, by {author} at {at}")
         });
-        writeln!(
-            text,
-            "  {name} at {topoheight} for {amount}, reported at {at}: {looked}"
-        )
-        .unwrap();
+        writeln!(text, "  {name} at {topoheight} for {amount}, reported at {at}: {status}")
+            .unwrap();
     }
     text
 }
@@ -458,26 +386,21 @@ fn audits(view: &LedgerView<'_>) -> String {
             }
             other => format!("{other:?}"),
         };
-        writeln!(
-            text,
-            "{}: {} {change}: {}",
-            audit.index, audit.author, audit.reason
-        )
-        .unwrap();
+        writeln!(text, "{}: {} {change}: {}", audit.index, audit.author, audit.reason).unwrap();
     }
     text
 }
 
 fn tokens(view: &LedgerView<'_>, miner: &str) -> String {
-    let gate = view.gate(miner).unwrap();
+    let gate = view.token_policy(miner).unwrap();
     let mut text = format!("required {}\n", gate.is_required);
     for token in gate.tokens {
         let (name, id) = (name(&token.hash), name(&token.id()));
         let (label, ending, author) = (token.label, token.ending, token.author);
-        let (worker, end, made) = (token.worker, token.expires_at_ms, token.made_at_ms);
+        let (worker, end, created) = (token.worker, token.expires_at_ms, token.created_at_ms);
         writeln!(
             text,
-            "{name} ({id}, {ending}) \"{label}\" for {worker:?} until {end:?}, made at {made} by {author}"
+            "{name} ({id}, {ending}) \"{label}\" for {worker:?} until {end:?}, made at {created} by {author}"
         )
         .unwrap();
     }
@@ -497,8 +420,5 @@ fn rules(view: &LedgerView<'_>) -> String {
 fn split(view: &LedgerView<'_>, block: &str, amount_atomic: u64) -> String {
     let hash = hash(block).try_into().unwrap();
     let shares = view.block_shares(&hash, amount_atomic).unwrap();
-    shares
-        .iter()
-        .map(|(address, part)| format!("{address} {part}\n"))
-        .collect()
+    shares.iter().map(|(address, part)| format!("{address} {part}\n")).collect()
 }

@@ -1,4 +1,4 @@
-//! Making certificates.
+//! The cluster's certificate authority (CA).
 
 use std::fs::{self, File, OpenOptions};
 use std::io::Write;
@@ -15,38 +15,72 @@ use super::error::CertificateError;
 use super::name::PeerName;
 use super::{AUTHORITY_CERTIFICATE, AUTHORITY_KEY, NODE_CERTIFICATE, NODE_KEY};
 
-/// Certificates are valid a little before they are made: clocks differ.
-const BACKDATED: Duration = Duration::hours(1);
-const AUTHORITY_VALID: Duration = Duration::days(3_650);
+/// Certificates are backdated by this much to allow for clock skew.
+const BACKDATE: Duration = Duration::hours(1);
+const AUTHORITY_VALIDITY: Duration = Duration::days(3_650);
 const COMMON_NAME: &str = "raftpool cluster ";
 
-/// What a node's certificate says beside whose it is.
+/// Options for issuing a node certificate.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct CertificateTerms {
-    /// Further names for the node, for other programs; the cluster itself asks for none of them.
+pub struct CertificateOptions {
+    /// Additional names for use by other programs. The cluster itself does not check them.
     pub dns_names: Vec<String>,
-    /// For how many days it is good, from now on.
+    /// Validity period in days, starting now.
     pub days: u32,
 }
 
-impl CertificateTerms {
-    /// Days for which certificates are good unless something else is said. The cluster renews them when
-    /// a third has passed, if a member keeps the authority.
+impl CertificateOptions {
+    /// Default validity in days. If a member holds the CA key, the cluster renews certificates
+    /// after a third of their lifetime.
     pub const DAYS: u32 = 90;
-    /// Longest time that can be asked for.
+    /// Maximum validity in days.
     pub const DAYS_MAX: u32 = 398;
 }
 
-impl Default for CertificateTerms {
+impl Default for CertificateOptions {
     fn default() -> Self {
-        Self {
-            dns_names: Vec::new(),
-            days: Self::DAYS,
-        }
+        Self { dns_names: Vec::new(), days: Self::DAYS }
     }
 }
 
-/// Signs the certificates of one cluster's nodes. Whoever has its key can be any node.
+/// A node's private key, generated on the node's own host.
+pub struct NodeKey(KeyPair);
+
+impl NodeKey {
+    /// # Errors
+    ///
+    /// Fails if the system provides no randomness.
+    pub fn generate() -> Result<Self, CertificateError> {
+        KeyPair::generate().map(Self).map_err(CertificateError::generate("the node key"))
+    }
+
+    /// Returns the public key as DER.
+    pub fn public_key(&self) -> Vec<u8> {
+        self.0.subject_public_key_info()
+    }
+
+    /// Writes the key, its certificate, the CA certificates and optionally the CA key, all PEM.
+    ///
+    /// # Errors
+    ///
+    /// Fails if a file cannot be written.
+    pub fn install(
+        &self,
+        directory: &Path,
+        certificate: &str,
+        authority: &str,
+        authority_key: Option<&str>,
+    ) -> Result<(), CertificateError> {
+        create_directory(directory)?;
+        let put = |name, pem: &str, mode| write(&directory.join(name), pem.as_bytes(), mode);
+        put(NODE_KEY, &self.0.serialize_pem(), 0o600)?;
+        put(NODE_CERTIFICATE, certificate, 0o644)?;
+        put(AUTHORITY_CERTIFICATE, authority, 0o644)?;
+        authority_key.map_or(Ok(()), |key| put(AUTHORITY_KEY, key, 0o600))
+    }
+}
+
+/// Signs the node certificates of one cluster. Anyone with its key can impersonate any node.
 pub struct CertificateAuthority {
     cluster_id: [u8; 16],
     certificate: String,
@@ -55,10 +89,11 @@ pub struct CertificateAuthority {
 }
 
 impl CertificateAuthority {
-    /// Makes the authority of a cluster: `ca.pem`, and `ca.key`, which only its owner can read.
+    /// Creates a cluster's CA as `ca.pem` and `ca.key`. Only the file's owner can read the key.
     ///
     /// # Errors
-    /// When there is one already, or the files cannot be written.
+    ///
+    /// Fails if a CA already exists in `directory` or the files cannot be written.
     pub fn create(
         directory: &Path,
         cluster_id: [u8; 16],
@@ -71,26 +106,26 @@ impl CertificateAuthority {
                 return Err(CertificateError::AuthorityExists { path: path.clone() });
             }
         }
-        let key = KeyPair::generate().map_err(CertificateError::make("the CA key"))?;
+        let key = KeyPair::generate().map_err(CertificateError::generate("the CA key"))?;
         let mut params = CertificateParams::default();
         params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
         params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
         let cluster = hex::encode(cluster_id);
         params.distinguished_name = common_name(format!("{COMMON_NAME}{cluster}"));
-        (params.not_before, params.not_after) = validity(now_ms, AUTHORITY_VALID);
-        let made = params
-            .self_signed(&key)
-            .map_err(CertificateError::make("the CA certificate"))?;
+        (params.not_before, params.not_after) = validity(now_ms, AUTHORITY_VALIDITY);
+        let created =
+            params.self_signed(&key).map_err(CertificateError::generate("the CA certificate"))?;
         create_directory(directory)?;
         write(&key_path, key.serialize_pem().as_bytes(), 0o600)?;
-        write(&certificate_path, made.pem().as_bytes(), 0o644)?;
+        write(&certificate_path, created.pem().as_bytes(), 0o644)?;
         Self::load(directory)
     }
 
-    /// Opens an authority that was made before.
+    /// Loads an existing CA.
     ///
     /// # Errors
-    /// When its files cannot be read, or are not those of a cluster's authority.
+    ///
+    /// Fails if the files cannot be read or do not belong to a cluster CA.
     pub fn load(directory: &Path) -> Result<Self, CertificateError> {
         let path = directory.join(AUTHORITY_CERTIFICATE);
         let certificate =
@@ -98,30 +133,29 @@ impl CertificateAuthority {
         let key_path = directory.join(AUTHORITY_KEY);
         let key =
             fs::read_to_string(&key_path).map_err(CertificateError::file("read", &key_path))?;
-        let pair = KeyPair::from_pem(&key).map_err(CertificateError::make("the CA key"))?;
+        let pair = KeyPair::from_pem(&key).map_err(CertificateError::generate("the CA key"))?;
         let cluster_id = cluster_of(&certificate).ok_or_else(|| CertificateError::Unusable {
             path: path.clone(),
             problem: "not a cluster CA certificate".to_owned(),
         })?;
         let issuer = Issuer::from_ca_cert_pem(&certificate, pair)
-            .map_err(CertificateError::make("the CA"))?;
-        Ok(Self {
-            cluster_id,
-            certificate,
-            key,
-            issuer,
-        })
+            .map_err(CertificateError::generate("the CA"))?;
+        Ok(Self { cluster_id, certificate, key, issuer })
     }
 
-    /// The cluster whose nodes it names.
     pub fn cluster_id(&self) -> [u8; 16] {
         self.cluster_id
     }
 
-    /// As [`issue_with`](Self::issue_with), on the usual terms and with further DNS names.
-    ///
-    /// # Errors
-    /// As there.
+    /// Returns the BLAKE3 hash of the CA certificate, which an invitation pins.
+    pub fn fingerprint(&self) -> [u8; 32] {
+        // `load` has already parsed the certificate.
+        let pem = x509_parser::pem::parse_x509_pem(self.certificate.as_bytes());
+        super::pinned::fingerprint(&pem.map(|(_, pem)| pem.contents).unwrap_or_default())
+    }
+
+    /// Like [`issue_with`](Self::issue_with), with the default validity and the given additional
+    /// DNS names.
     pub fn issue(
         &self,
         directory: &Path,
@@ -129,94 +163,82 @@ impl CertificateAuthority {
         dns_names: &[String],
         now_ms: u64,
     ) -> Result<(), CertificateError> {
-        let terms = CertificateTerms {
-            dns_names: dns_names.to_vec(),
-            ..CertificateTerms::default()
-        };
-        self.issue_with(directory, node_id, &terms, now_ms)
+        let options =
+            CertificateOptions { dns_names: dns_names.to_vec(), ..CertificateOptions::default() };
+        self.issue_with(directory, node_id, &options, now_ms)
     }
 
-    /// Makes a node's certificate and key, and puts them into `directory` with the authority's
-    /// certificate: `node.pem`, `node.key` (which only its owner can read) and `ca.pem`. What was
-    /// there before is replaced; running nodes take it up by themselves.
+    /// Creates a node's certificate and key, and writes `node.pem`, `node.key` (readable only by
+    /// its owner) and `ca.pem` to `directory`.
+    ///
+    /// Existing files are replaced, and a running node reloads them automatically.
     ///
     /// # Errors
-    /// When a name is no DNS name, or a file cannot be written.
+    ///
+    /// Fails if a name is not a valid DNS name or a file cannot be written.
     pub fn issue_with(
         &self,
         directory: &Path,
         node_id: u64,
-        terms: &CertificateTerms,
+        options: &CertificateOptions,
         now_ms: u64,
     ) -> Result<(), CertificateError> {
-        let key = KeyPair::generate().map_err(CertificateError::make("the node key"))?;
-        let made = self.sign(node_id, &key, terms, now_ms)?;
-        create_directory(directory)?;
-        let put = |name, pem: &str, mode| write(&directory.join(name), pem.as_bytes(), mode);
-        put(NODE_KEY, &key.serialize_pem(), 0o600)?;
-        put(NODE_CERTIFICATE, &made, 0o644)?;
-        put(AUTHORITY_CERTIFICATE, &self.certificate, 0o644)
+        let key = NodeKey::generate()?;
+        let created = self.sign(node_id, &key.0, options, now_ms)?;
+        key.install(directory, &created, &self.certificate, None)
     }
 
-    /// Puts the authority's key beside a node's certificate, so that the node renews certificates.
-    ///
-    /// # Errors
-    /// When the file cannot be written.
+    /// Writes the CA key next to a node's certificate, so that the node can sign renewals.
     pub fn share_key(&self, directory: &Path) -> Result<(), CertificateError> {
         write(&directory.join(AUTHORITY_KEY), self.key.as_bytes(), 0o600)
     }
 
-    /// Makes a certificate, as PEM, for a node that has made its key itself and shows only the public
-    /// one, as DER. `dns_names` are those that its certificate had before.
-    pub(crate) fn renew(
+    /// Signs a certificate for a key that the node generated itself, and returns it as PEM.
+    ///
+    /// `public_key` is DER-encoded, and `dns_names` are the additional names of the node's previous
+    /// certificate.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the key or a name is invalid.
+    pub fn renew(
         &self,
         node_id: u64,
         public_key: &[u8],
         dns_names: Vec<String>,
         now_ms: u64,
     ) -> Result<String, CertificateError> {
-        let terms = CertificateTerms {
-            dns_names,
-            ..CertificateTerms::default()
-        };
+        let options = CertificateOptions { dns_names, ..CertificateOptions::default() };
         let key = SubjectPublicKeyInfo::from_der(public_key);
-        let key = key.map_err(CertificateError::make("the node certificate"))?;
-        self.sign(node_id, &key, &terms, now_ms)
+        let key = key.map_err(CertificateError::generate("the node certificate"))?;
+        self.sign(node_id, &key, &options, now_ms)
     }
 
     fn sign(
         &self,
         node_id: u64,
         key: &impl PublicKeyData,
-        terms: &CertificateTerms,
+        options: &CertificateOptions,
         now_ms: u64,
     ) -> Result<String, CertificateError> {
-        let name = PeerName {
-            cluster_id: self.cluster_id,
-            node_id,
-        }
-        .to_string();
-        let mut names = vec![name.clone(), PeerName::of_anybody(self.cluster_id)];
-        let further = terms
-            .dns_names
-            .iter()
-            .filter(|other| !names.contains(other));
-        let further: Vec<_> = further.cloned().collect();
-        names.extend(further);
+        let name = PeerName { cluster_id: self.cluster_id, node_id }.to_string();
+        let mut names = vec![name.clone(), PeerName::any_node(self.cluster_id)];
+        let extra = options.dns_names.iter().filter(|other| !names.contains(other));
+        let extra: Vec<_> = extra.cloned().collect();
+        names.extend(extra);
         let mut params = CertificateParams::new(names)
-            .map_err(CertificateError::make("the node certificate"))?;
+            .map_err(CertificateError::generate("the node certificate"))?;
         params.distinguished_name = common_name(format!("raftpool node {node_id}"));
         params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
-        params.extended_key_usages = vec![
-            ExtendedKeyUsagePurpose::ServerAuth,
-            ExtendedKeyUsagePurpose::ClientAuth,
-        ];
+        params.extended_key_usages =
+            vec![ExtendedKeyUsagePurpose::ServerAuth, ExtendedKeyUsagePurpose::ClientAuth];
         params.use_authority_key_identifier_extension = true;
-        (params.not_before, params.not_after) = validity(now_ms, Duration::days(terms.days.into()));
-        let made = params
+        (params.not_before, params.not_after) =
+            validity(now_ms, Duration::days(options.days.into()));
+        let created = params
             .signed_by(key, &self.issuer)
-            .map_err(CertificateError::make("the node certificate"))?;
-        Ok(made.pem())
+            .map_err(CertificateError::generate("the node certificate"))?;
+        Ok(created.pem())
     }
 }
 
@@ -229,10 +251,10 @@ fn common_name(name: String) -> DistinguishedName {
 fn validity(now_ms: u64, valid: Duration) -> (OffsetDateTime, OffsetDateTime) {
     let now = i64::try_from(now_ms / 1_000).unwrap_or(i64::MAX);
     let now = OffsetDateTime::from_unix_timestamp(now).unwrap_or(OffsetDateTime::UNIX_EPOCH);
-    (now.saturating_sub(BACKDATED), now.saturating_add(valid))
+    (now.saturating_sub(BACKDATE), now.saturating_add(valid))
 }
 
-/// The cluster in an authority's name.
+/// Parses the cluster ID from a CA certificate's common name.
 fn cluster_of(certificate: &str) -> Option<[u8; 16]> {
     let (_, pem) = x509_parser::pem::parse_x509_pem(certificate.as_bytes()).ok()?;
     let certificate = pem.parse_x509().ok()?;
@@ -246,8 +268,12 @@ fn create_directory(path: &Path) -> Result<(), CertificateError> {
     fs::create_dir_all(path).map_err(CertificateError::file("create directory", path))
 }
 
-/// Makes `path` hold `content`, all or nothing. It keeps the owner and the group's access of the file
-/// that it replaces; a new one gets the owner of its directory. Others get no more than `mode` says.
+/// Atomically replaces the file at `path` with `content`.
+///
+/// The owner and group read access are copied from the replaced file, or else from the node key
+/// next to it. Without either, the file gets the directory's owner, and is readable by the
+/// directory's group if only that group has access to the directory. All other permissions come
+/// from `mode`.
 pub(super) fn write(path: &Path, content: &[u8], mode: u32) -> Result<(), CertificateError> {
     let temporary = path.with_extension("tmp");
     match fs::remove_file(&temporary) {
@@ -256,11 +282,8 @@ pub(super) fn write(path: &Path, content: &[u8], mode: u32) -> Result<(), Certif
         }
         _ => {}
     }
-    let file: Result<File, _> = OpenOptions::new()
-        .write(true)
-        .create_new(true)
-        .mode(mode)
-        .open(&temporary);
+    let file: Result<File, _> =
+        OpenOptions::new().write(true).create_new(true).mode(mode).open(&temporary);
     let mut file = file.map_err(CertificateError::file("create", &temporary))?;
     adopt_owner(&file, path, mode)
         .map_err(CertificateError::file("preserve the owner of", path))?;
@@ -270,25 +293,27 @@ pub(super) fn write(path: &Path, content: &[u8], mode: u32) -> Result<(), Certif
     fs::rename(&temporary, path).map_err(CertificateError::file("rename to", path))
 }
 
-/// Without this, a file that root writes would lock the node's user out.
+/// Copies ownership and group read access to `file`. Otherwise, a file written by root would be
+/// unreadable to the node's user.
 fn adopt_owner(file: &File, path: &Path, mode: u32) -> std::io::Result<()> {
     let replaced = fs::metadata(path).ok();
-    let beside = || fs::metadata(path.with_file_name(NODE_KEY)).ok();
-    let sibling = replaced.or_else(beside);
+    let node_key = || fs::metadata(path.with_file_name(NODE_KEY)).ok();
+    let sibling = replaced.or_else(node_key);
     let directory = || fs::metadata(path.parent()?).ok();
-    let Some(model) = sibling.clone().or_else(directory) else {
+    let Some(template) = sibling.clone().or_else(directory) else {
         return Ok(());
     };
     let own = file.metadata()?;
-    if (own.uid(), own.gid()) != (model.uid(), model.gid()) {
-        match fchown(file, Some(model.uid()), Some(model.gid())) {
-            // Only root may give a file away, and only root's files are a problem.
+    if (own.uid(), own.gid()) != (template.uid(), template.gid()) {
+        match fchown(file, Some(template.uid()), Some(template.gid())) {
+            // Only root can change a file's owner, and only root-owned files cause a problem.
             Err(_) if own.uid() != 0 => return Ok(()),
             changed => changed?,
         }
     }
-    let of_group = sibling.map_or(0, |sibling| sibling.mode() & 0o040);
-    file.set_permissions(fs::Permissions::from_mode(mode | of_group))
+    let is_shared_with_group = sibling.is_some() || template.mode() & 0o007 == 0;
+    let group_read = if is_shared_with_group { template.mode() & 0o040 } else { 0 };
+    file.set_permissions(fs::Permissions::from_mode(mode | group_read))
 }
 
 #[cfg(test)]
@@ -298,21 +323,32 @@ mod tests {
     const NOW_MS: u64 = 1_800_000_000_000;
 
     #[test]
-    fn authority_is_made_once_and_keys_are_their_owners_alone() {
+    fn new_keys_are_readable_by_the_group_that_has_the_directory_to_itself() {
+        for (directory_mode, key_mode) in [(0o750, 0o640), (0o755, 0o600), (0o700, 0o600)] {
+            let directory = tempfile::tempdir().unwrap();
+            let path = directory.path();
+            fs::set_permissions(path, fs::Permissions::from_mode(directory_mode)).unwrap();
+            let authority = CertificateAuthority::create(path, [3; 16], NOW_MS).unwrap();
+            authority.issue(path, 1, &[], NOW_MS).unwrap();
+            for key in [AUTHORITY_KEY, NODE_KEY] {
+                let mode = fs::metadata(path.join(key)).unwrap().mode();
+                assert_eq!(mode & 0o777, key_mode, "{key} in {directory_mode:o}");
+            }
+        }
+    }
+
+    #[test]
+    fn authority_is_created_once_and_keys_are_owner_only() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path();
-        let made = CertificateAuthority::create(path, [3; 16], NOW_MS).unwrap();
-        assert_eq!(made.cluster_id(), [3; 16]);
-        let again = CertificateAuthority::create(path, [3; 16], NOW_MS)
-            .err()
-            .unwrap();
+        let created = CertificateAuthority::create(path, [3; 16], NOW_MS).unwrap();
+        assert_eq!(created.cluster_id(), [3; 16]);
+        let again = CertificateAuthority::create(path, [3; 16], NOW_MS).err().unwrap();
         assert!(matches!(again, CertificateError::AuthorityExists { .. }));
         let loaded = CertificateAuthority::load(path).unwrap();
         assert_eq!(loaded.cluster_id(), [3; 16]);
         let node = path.join("node");
-        loaded
-            .issue(&node, 7, &["pool.example".into()], NOW_MS)
-            .unwrap();
+        loaded.issue(&node, 7, &["pool.example".into()], NOW_MS).unwrap();
         for key in [path.join(AUTHORITY_KEY), node.join(NODE_KEY)] {
             let mode = fs::metadata(&key).unwrap().permissions().mode();
             assert_eq!(mode & 0o777, 0o600, "{}", key.display());

@@ -1,4 +1,4 @@
-//! A node's certificates as it uses them, followed when the files change.
+//! Loads a node's certificates, and reloads them when the files change.
 
 use std::fs;
 use std::hash::{DefaultHasher, Hasher};
@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use arc_swap::{ArcSwap, ArcSwapOption};
 use raftpool_ledger::Clock;
-use raftpool_ledger::text::tidy_pem;
+use raftpool_ledger::text::normalize_pem;
 use tokio_rustls::rustls::crypto::ring;
 use tokio_rustls::rustls::pki_types::pem::PemObject;
 use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer, UnixTime};
@@ -17,18 +17,19 @@ use tokio_rustls::rustls::{ClientConfig, RootCertStore, ServerConfig};
 use x509_parser::prelude::{FromDer, X509Certificate};
 
 use super::error::CertificateError;
-use super::name::{PeerName, further_names, valid_from_ms};
+use super::name::{PeerName, extra_names, valid_from_ms};
+use super::pinned::enrollment_server_config;
 use super::tls::tls_configs;
 use super::{AUTHORITY_CERTIFICATE, NODE_CERTIFICATE, NODE_KEY, RENEWED, authority};
 use crate::Identity;
 use crate::monitor::every;
 
-/// How often the files are looked at.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
-/// Failed reloads in a row that are a problem: files are replaced one by one, and soon fit again.
+/// Consecutive reload failures that are not reported. Files are replaced one at a time, so they can
+/// briefly mismatch.
 const FAILURES_TOLERATED: u32 = 3;
 
-/// The certificates of one node. Connections made before a change keep what they began with.
+/// A node's current certificates. A reload does not affect existing connections.
 pub struct CertificateStore {
     source: Source,
     identity: Identity,
@@ -36,38 +37,42 @@ pub struct CertificateStore {
     reload_problem: ArcSwapOption<String>,
 }
 
-/// Where the certificates are.
+/// The locations of the certificate files.
 struct Source {
-    /// Where operators put them.
+    /// The directory that operators provision.
     directory: PathBuf,
-    /// Where the node puts the one it got by itself; it counts while it is the newer one.
+    /// The file with the automatically renewed certificate, which is used while it is the newer
+    /// one.
     renewed: Option<PathBuf>,
     clock: Option<Arc<dyn Clock>>,
 }
 
-/// One set of certificates.
+/// One loaded set of certificates.
 pub(crate) struct Material {
-    /// Rises with every change.
+    /// Incremented on every reload.
     pub(crate) generation: u64,
-    /// For the listener.
     pub(crate) server: Arc<ServerConfig>,
-    /// For connections to others.
+    /// For joining hosts, which have no certificate yet.
+    pub(crate) enrollment: Arc<ServerConfig>,
     pub(crate) client: Arc<ClientConfig>,
     node_from_ms: u64,
     node_expires_at_ms: u64,
     authority_expires_at_ms: u64,
     dns_names: Vec<String>,
-    stamp: Stamp,
+    fingerprint: Fingerprint,
 }
 
-/// Hashes of the files. Time and size would not tell that one was replaced: a renewed certificate is
-/// as long as the old one, and times are coarse, or fixed by whatever deploys the files.
-type Stamp = [Option<u64>; 4];
+/// Hashes of the files' contents.
+///
+/// Modification time and size cannot detect a replacement: a renewed certificate has the same
+/// length as the old one, and timestamps can be coarse or fixed by the deployment tool.
+type Fingerprint = [Option<u64>; 4];
 
-/// Whom the certificate in a directory is for.
+/// Returns the name in the node certificate in `directory`.
 ///
 /// # Errors
-/// When there is none, or it names no node of a cluster.
+///
+/// Fails if the certificate is missing or does not identify a cluster node.
 pub fn certified_name(directory: &Path) -> Result<PeerName, CertificateError> {
     let path = directory.join(NODE_CERTIFICATE);
     let pem = fs::read(&path).map_err(CertificateError::file("read", &path))?;
@@ -76,24 +81,19 @@ pub fn certified_name(directory: &Path) -> Result<PeerName, CertificateError> {
 }
 
 impl CertificateStore {
-    /// Reads the certificates in a directory: `node.pem`, `node.key` and `ca.pem`.
+    /// Loads `node.pem`, `node.key` and `ca.pem` from `directory`.
     ///
     /// # Errors
-    /// When one is missing or unusable, or they are those of another node or cluster.
+    ///
+    /// Fails if a file is missing or invalid, or the certificate belongs to another node or
+    /// cluster.
     pub fn open(directory: &Path, identity: Identity) -> Result<Self, CertificateError> {
-        let source = Source {
-            directory: directory.into(),
-            renewed: None,
-            clock: None,
-        };
+        let source = Source { directory: directory.into(), renewed: None, clock: None };
         Self::open_source(source, identity)
     }
 
-    /// As `open`, with the certificate that the node may have renewed by itself in its data directory,
-    /// and the clock by which peers' certificates are judged.
-    ///
-    /// # Errors
-    /// As [`CertificateStore::open`].
+    /// Like [`open`](Self::open), but also considers a renewed certificate in `data_directory`, and
+    /// validates peers' certificates against `clock`.
     pub fn open_renewed(
         directory: &Path,
         data_directory: &Path,
@@ -118,40 +118,44 @@ impl CertificateStore {
         })
     }
 
-    /// Why the files are not used, when that has lasted.
+    /// Returns the reload error, if reloading has been failing persistently.
     pub fn reload_problem(&self) -> Option<String> {
         self.reload_problem.load().as_deref().cloned()
     }
 
-    /// Keeps a new certificate and its key, both as PEM; it is taken up like any other.
-    pub(crate) fn keep(&self, certificate: &str, key: &str) -> Result<(), CertificateError> {
+    /// Saves a renewed certificate and its key, both as PEM. The next reload picks them up.
+    pub(crate) fn save_renewed(
+        &self,
+        certificate: &str,
+        key: &str,
+    ) -> Result<(), CertificateError> {
         let Some(renewed) = &self.source.renewed else {
             return Ok(());
         };
         authority::write(renewed, format!("{certificate}{key}").as_bytes(), 0o600)
     }
 
-    /// When this node's certificate expires, in milliseconds since the Unix epoch.
+    /// Returns the expiry of this node's certificate, in milliseconds since the Unix epoch.
     pub fn node_expires_at_ms(&self) -> u64 {
         self.current.load().node_expires_at_ms
     }
 
-    /// Since when this node's certificate is valid, in milliseconds since the Unix epoch.
+    /// Returns the start of the node certificate's validity, in milliseconds since the Unix epoch.
     pub fn node_from_ms(&self) -> u64 {
         self.current.load().node_from_ms
     }
 
-    /// The names that this node's certificate has for other programs.
+    /// Returns the node certificate's additional names, which are for use by other programs.
     pub fn dns_names(&self) -> Vec<String> {
         self.current.load().dns_names.clone()
     }
 
-    /// When the first of the trusted authorities expires, in milliseconds since the Unix epoch.
+    /// Returns the earliest expiry of the trusted CAs, in milliseconds since the Unix epoch.
     pub fn authority_expires_at_ms(&self) -> u64 {
         self.current.load().authority_expires_at_ms
     }
 
-    /// How often certificates were taken up, the start included.
+    /// Returns how many times certificates have been loaded, including at startup.
     pub fn generation(&self) -> u64 {
         self.current.load().generation
     }
@@ -160,13 +164,14 @@ impl CertificateStore {
         self.current.load_full()
     }
 
-    /// Takes up files that have changed. Returns whether it did.
+    /// Reloads the files if they have changed, and returns whether it did.
     ///
     /// # Errors
-    /// As [`CertificateStore::open`]; the certificates in use stay in use then.
+    ///
+    /// Fails like [`CertificateStore::open`]. The current certificates then remain in use.
     pub fn reload(&self) -> Result<bool, CertificateError> {
         let current = self.current.load();
-        if self.source.stamp() == current.stamp {
+        if self.source.fingerprint() == current.fingerprint {
             return Ok(false);
         }
         let next = Material::read(&self.source, self.identity, current.generation + 1)?;
@@ -174,8 +179,8 @@ impl CertificateStore {
         Ok(true)
     }
 
-    /// Looks at the files for ever.
-    pub(crate) async fn follow(self: Arc<Self>) {
+    /// Polls the files for changes indefinitely.
+    pub(crate) async fn watch_files(self: Arc<Self>) {
         let mut interval = every(POLL_INTERVAL);
         let mut failures: u32 = 0;
         loop {
@@ -212,8 +217,8 @@ impl Material {
         identity: Identity,
         generation: u64,
     ) -> Result<Self, CertificateError> {
-        // Before the files are read: a change in between is then seen by the next look.
-        let stamp = source.stamp();
+        // Hash the files before reading them, so that the next poll detects a change in between.
+        let fingerprint = source.fingerprint();
         let directory = &source.directory;
         let read = |name: &str| {
             let path = directory.join(name);
@@ -226,8 +231,8 @@ impl Material {
 
         let mut chain = parse_all(&certificate_path, &certificates)?;
         let trusted = parse_all(&authority_path, &authorities)?;
-        let given = x509(&certificate_path, &chain[0])?;
-        check_name(&certificate_path, &given, identity)?;
+        let provisioned = x509(&certificate_path, &chain[0])?;
+        check_name(&certificate_path, &provisioned, identity)?;
         let mut private_key = PrivateKeyDer::from_pem_slice(&key)
             .map_err(|error| CertificateError::unusable(key_path, error))?;
         if let Some(renewed) = source.renewed(identity, &chain[0], &trusted) {
@@ -240,20 +245,21 @@ impl Material {
             authority_expires_at_ms = authority_expires_at_ms.min(expires);
         }
         let node_expires_at_ms = expires_at_ms(&node);
+        let mismatch = |source| CertificateError::Mismatch { directory: directory.clone(), source };
+        let enrollment = enrollment_server_config([&chain[..], &trusted].concat(), &private_key);
         let configs = tls_configs(&chain, &private_key, trusted, source.clock.clone());
-        let (server, client) = configs.map_err(|source| CertificateError::Mismatch {
-            directory: directory.clone(),
-            source,
-        })?;
+        let (server, client) = configs.map_err(mismatch)?;
+        let enrollment = enrollment.map_err(|error| mismatch(error.into()))?;
         Ok(Self {
             generation,
             server: Arc::new(server),
+            enrollment: Arc::new(enrollment),
             client: Arc::new(client),
             node_from_ms: valid_from_ms(&node),
             node_expires_at_ms,
             authority_expires_at_ms,
-            dns_names: further_names(&chain[0]),
-            stamp,
+            dns_names: extra_names(&chain[0]),
+            fingerprint,
         })
     }
 }
@@ -277,12 +283,13 @@ fn check_name(
 }
 
 fn name_of(path: &Path, certificate: &X509Certificate<'_>) -> Result<PeerName, CertificateError> {
-    PeerName::of(certificate)
+    PeerName::from_certificate(certificate)
         .ok_or_else(|| CertificateError::unusable(path, "does not identify a cluster node"))
 }
 
 fn parse_all(path: &Path, pem: &[u8]) -> Result<Vec<CertificateDer<'static>>, CertificateError> {
-    let certificates: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&tidy_pem(pem)).collect();
+    let certificates: Result<Vec<_>, _> =
+        CertificateDer::pem_slice_iter(&normalize_pem(pem)).collect();
     let certificates = certificates.map_err(|error| CertificateError::unusable(path, error))?;
     match certificates.is_empty() {
         true => Err(CertificateError::unusable(path, "contains no certificate")),
@@ -302,9 +309,9 @@ fn expires_at_ms(certificate: &X509Certificate<'_>) -> u64 {
 }
 
 impl Source {
-    fn stamp(&self) -> Stamp {
-        let given = [NODE_CERTIFICATE, NODE_KEY, AUTHORITY_CERTIFICATE];
-        let [certificate, key, authority] = given.map(|name| Some(self.directory.join(name)));
+    fn fingerprint(&self) -> Fingerprint {
+        let provisioned = [NODE_CERTIFICATE, NODE_KEY, AUTHORITY_CERTIFICATE];
+        let [certificate, key, authority] = provisioned.map(|name| Some(self.directory.join(name)));
         [certificate, key, authority, self.renewed.clone()].map(|path| {
             let mut hasher = DefaultHasher::new();
             hasher.write(&fs::read(path?).ok()?);
@@ -312,12 +319,12 @@ impl Source {
         })
     }
 
-    /// The certificate that the node renewed by itself, and its key, when it is newer than the one that
-    /// operators gave it and of an authority that they trust. Anything else is as good as none.
+    /// Returns the renewed certificate and its key if it is newer than the provisioned one and
+    /// signed by a trusted CA. Any other renewed certificate is ignored.
     fn renewed(
         &self,
         identity: Identity,
-        given: &CertificateDer<'_>,
+        provisioned: &CertificateDer<'_>,
         trusted: &[CertificateDer<'static>],
     ) -> Option<(Vec<CertificateDer<'static>>, PrivateKeyDer<'static>)> {
         let path = self.renewed.as_ref()?;
@@ -327,7 +334,7 @@ impl Source {
         let certificate = x509(path, &chain[0]).ok()?;
         check_name(path, &certificate, identity).ok()?;
         let from_ms = valid_from_ms(&certificate);
-        if from_ms <= valid_from_ms(&x509(path, given).ok()?) {
+        if from_ms <= valid_from_ms(&x509(path, provisioned).ok()?) {
             return None;
         }
         let mut roots = RootCertStore::empty();
@@ -337,9 +344,7 @@ impl Source {
         let verifier = WebPkiClientVerifier::builder_with_provider(Arc::new(roots), provider);
         let at = UnixTime::since_unix_epoch(Duration::from_millis(from_ms));
         let verifier = verifier.build().ok()?;
-        verifier
-            .verify_client_cert(&chain[0], &chain[1..], at)
-            .ok()?;
+        verifier.verify_client_cert(&chain[0], &chain[1..], at).ok()?;
         Some((chain, key))
     }
 }
@@ -350,10 +355,7 @@ mod tests {
     use crate::CertificateAuthority;
 
     const NOW_MS: u64 = 1_800_000_000_000;
-    const IDENTITY: Identity = Identity {
-        cluster_id: [3; 16],
-        node_id: 7,
-    };
+    const IDENTITY: Identity = Identity { cluster_id: [3; 16], node_id: 7 };
 
     fn issue(path: &Path, cluster_id: [u8; 16], node_id: u64) {
         let authority = tempfile::tempdir().unwrap();
@@ -362,7 +364,7 @@ mod tests {
     }
 
     #[test]
-    fn certificates_of_another_node_or_cluster_are_refused_by_name() {
+    fn certificates_of_another_node_or_cluster_are_rejected() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path();
         let missing = CertificateStore::open(path, IDENTITY).err().unwrap();
@@ -381,7 +383,7 @@ mod tests {
     }
 
     #[test]
-    fn files_that_do_not_fit_leave_the_old_ones_in_use() {
+    fn mismatched_files_keep_the_old_certificates_in_use() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path();
         issue(path, [3; 16], 7);
@@ -391,22 +393,15 @@ mod tests {
         issue(other.path(), [3; 16], 7);
         fs::copy(other.path().join(NODE_KEY), path.join(NODE_KEY)).unwrap();
         let mismatch = store.reload().err().unwrap();
-        assert!(
-            matches!(mismatch, CertificateError::Mismatch { .. }),
-            "{mismatch}"
-        );
+        assert!(matches!(mismatch, CertificateError::Mismatch { .. }), "{mismatch}");
         assert_eq!(store.generation(), 1);
-        fs::copy(
-            other.path().join(NODE_CERTIFICATE),
-            path.join(NODE_CERTIFICATE),
-        )
-        .unwrap();
+        fs::copy(other.path().join(NODE_CERTIFICATE), path.join(NODE_CERTIFICATE)).unwrap();
         assert!(store.reload().unwrap());
         assert_eq!(store.generation(), 2);
     }
 
     #[test]
-    fn files_of_the_same_time_and_size_are_taken_up() {
+    fn files_with_unchanged_mtime_and_size_are_reloaded() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path();
         let deploy = || {
@@ -425,10 +420,10 @@ mod tests {
     }
 
     #[test]
-    fn a_renewed_certificate_counts_while_it_is_newer_and_of_a_trusted_authority() {
+    fn renewed_certificate_is_used_only_if_newer_and_trusted() {
         const DAY_MS: u64 = 86_400_000;
         let root = tempfile::tempdir().unwrap();
-        let (given, data) = (root.path().join("given"), root.path().join("data"));
+        let (provisioned, data) = (root.path().join("given"), root.path().join("data"));
         fs::create_dir(&data).unwrap();
         let authority = |name: &str| {
             let path = root.path().join(name);
@@ -436,16 +431,13 @@ mod tests {
         };
         let (own, other) = (authority("own"), authority("other"));
         let names = ["pool.example", "10.0.0.7"];
-        own.issue(&given, 7, &names.map(str::to_owned), NOW_MS)
-            .unwrap();
-        let store = CertificateStore::open_renewed(&given, &data, IDENTITY, None).unwrap();
+        own.issue(&provisioned, 7, &names.map(str::to_owned), NOW_MS).unwrap();
+        let store = CertificateStore::open_renewed(&provisioned, &data, IDENTITY, None).unwrap();
         let renew = |authority: &CertificateAuthority, node_id, now_ms| {
             let key = rcgen::KeyPair::generate().unwrap();
             let public = rcgen::PublicKeyData::subject_public_key_info(&key);
-            let made = authority
-                .renew(node_id, &public, store.dns_names(), now_ms)
-                .unwrap();
-            store.keep(&made, &key.serialize_pem()).unwrap();
+            let certificate = authority.renew(node_id, &public, store.dns_names(), now_ms).unwrap();
+            store.save_renewed(&certificate, &key.serialize_pem()).unwrap();
             store.reload().unwrap();
             (store.node_from_ms() + 3_600_000 - NOW_MS) / DAY_MS
         };
@@ -455,10 +447,10 @@ mod tests {
         let days = (store.node_expires_at_ms() - NOW_MS) / DAY_MS;
         assert_eq!(days, 30 + 90);
         assert_eq!(store.dns_names(), names);
-        // After a restart too, and until somebody gives a newer one.
-        let again = CertificateStore::open_renewed(&given, &data, IDENTITY, None).unwrap();
+        // The renewed certificate survives a restart, and is used until a newer one is provisioned.
+        let again = CertificateStore::open_renewed(&provisioned, &data, IDENTITY, None).unwrap();
         assert_eq!(again.node_from_ms(), store.node_from_ms());
-        own.issue(&given, 7, &[], NOW_MS + 40 * DAY_MS).unwrap();
+        own.issue(&provisioned, 7, &[], NOW_MS + 40 * DAY_MS).unwrap();
         assert!(store.reload().unwrap());
         assert_eq!((store.node_from_ms() + 3_600_000 - NOW_MS) / DAY_MS, 40);
     }

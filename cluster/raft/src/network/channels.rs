@@ -1,13 +1,13 @@
-//! One channel per peer and purpose, and calls with a deadline over it.
+//! Maintains one gRPC channel per peer and purpose, and makes calls with deadlines over them.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::io::ErrorKind;
 use std::sync::Arc;
 use std::time::Duration;
 
 use hyper_util::rt::TokioIo;
 use parking_lot::Mutex;
-use tokio::net::TcpStream;
+use tokio::sync::watch;
 use tokio::time::Instant;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
@@ -18,85 +18,96 @@ use tonic::{Code, Request, Response, Status};
 use tower::Service;
 
 use super::dial::{DialError, Dialer};
-use super::envelope::ANYBODY;
+use super::envelope::ANY_NODE;
 use super::peer::peer_client::PeerClient;
-use super::{MESSAGE_BYTES_MAX, envelope};
+use super::{Connection, MESSAGE_BYTES_MAX, envelope, peer};
 use crate::Identity;
-use crate::certificates::{CertificateStore, PeerName, Shown};
+use crate::certificates::{CertificateStore, PeerCertificate, PeerName};
 use crate::error::chain;
-use crate::roster::Roster;
+use crate::member_registry::MemberRegistry;
 
-/// For a whole connection: looking the name up, TCP, TLS.
-const CONNECT_TIMEOUT: Duration = Duration::from_millis(2_500);
+/// Time allowed for a connection in addition to its TCP and TLS handshakes, mainly for DNS.
+const CONNECT_ALLOWANCE: Duration = Duration::from_millis(1_500);
 const KEEP_ALIVE: Duration = Duration::from_secs(1);
-/// A channel that missed a deadline is given up when nothing came over it for so long. A shorter
-/// time would cut off connections that are still being made, or wait for a slow disk.
-const SILENT_MAX: Duration = Duration::from_millis(500);
+/// After a missed deadline, a channel is discarded if it has been idle this long. A shorter time
+/// would cut off connections that are still being established or are waiting for a slow disk.
+const IDLE_MAX: Duration = Duration::from_millis(500);
 
-/// What a channel is for. Each has its own, so that large messages do not delay small ones.
+/// The kind of traffic on a channel. Each kind has its own channel, so that large messages do not
+/// delay small ones.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) enum Purpose {
-    /// Entries.
+    /// Log entries.
     Replication,
-    /// Heartbeats, votes, and the handing over of leadership.
+    /// Heartbeats, votes and leadership transfers.
     Control,
-    /// Snapshots.
     Snapshot,
-    /// What is asked of the leader, and of a node's state.
+    /// Requests forwarded to the leader, and status queries.
     Forward,
-    /// What the rest of the program asks of other nodes.
+    /// Application requests from other crates.
     Service,
 }
 
 impl Purpose {
-    /// Whether whoever calls must know if anything was sent at all.
+    /// Returns whether to connect before sending, because the caller must know whether the request
+    /// was sent at all.
     fn connects_first(self) -> bool {
         matches!(self, Self::Forward | Self::Service)
     }
 }
 
-/// There is no answer of another node.
+/// A failed call to another node.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum AskError {
-    /// Nothing was sent.
+pub enum PeerRpcError {
+    /// The request was not sent.
     #[error("{0}")]
     NotSent(String),
-    /// The node refused.
+    /// The node rejected the request.
     #[error("{0}")]
-    Refused(String),
-    /// It may have been carried out.
+    Rejected(String),
+    /// No response arrived. The request may have been executed.
     #[error("{0}")]
-    NoAnswer(String),
+    NoResponse(String),
 }
 
-impl AskError {
-    /// Nothing came back from a node at an address.
-    pub(super) fn silent((target, address): (u64, &str), reason: &str) -> Self {
-        Self::NoAnswer(format!(
-            "no response from node {target} at {address}: {reason}"
-        ))
+impl PeerRpcError {
+    /// Creates a [`Self::NoResponse`] error for a peer.
+    pub(super) fn unresponsive((target, address): (u64, &str), reason: &str) -> Self {
+        Self::NoResponse(format!("no response from {}: {reason}", describe_peer(target, address)))
+    }
+}
+
+fn describe_peer(target: u64, address: &str) -> String {
+    match target {
+        ANY_NODE => format!("the node at {address}"),
+        _ => format!("node {target} at {address}"),
     }
 }
 
 /// A method of the generated client, such as `PeerClient::status`.
 pub(crate) trait Method<Q, A>:
-    AsyncFnOnce(&mut PeerClient<Channel>, Request<Q>) -> Answer<A>
+    AsyncFnOnce(&mut PeerClient<Channel>, Request<Q>) -> RpcResult<A>
 {
 }
 
-impl<Q, A, M: AsyncFnOnce(&mut PeerClient<Channel>, Request<Q>) -> Answer<A>> Method<Q, A> for M {}
+impl<Q, A, M: AsyncFnOnce(&mut PeerClient<Channel>, Request<Q>) -> RpcResult<A>> Method<Q, A>
+    for M
+{
+}
 
-pub(super) type Answer<A> = Result<Response<A>, Status>;
+pub(super) type RpcResult<A> = Result<Response<A>, Status>;
 
-/// The channels of one node.
+/// A node's channels to its peers.
 pub(crate) struct Channels {
     identity: Identity,
-    /// Tells this process from others with the same identity.
+    /// Distinguishes this process from others with the same identity.
     instance: u64,
     certificates: Arc<CertificateStore>,
-    roster: Arc<Roster>,
+    registry: Arc<MemberRegistry>,
     dialer: Arc<Dialer>,
     slots: Mutex<HashMap<(u64, Purpose), Slot>>,
+    /// The members that did not respond to their latest ping.
+    unreachable: watch::Sender<BTreeSet<u64>>,
 }
 
 type BoxError = Box<dyn std::error::Error + Send + Sync>;
@@ -104,15 +115,15 @@ type BoxError = Box<dyn std::error::Error + Send + Sync>;
 struct Slot {
     channel: Channel,
     address: String,
-    /// Of the certificates it was made with.
+    /// The certificate generation with which the channel was created.
     generation: u64,
-    /// When it was made, or something came over it.
-    heard_at: Instant,
-    /// Whether anything ever did: until then it may still be connecting.
-    is_heard: bool,
+    /// When the channel was created or last received a response.
+    last_active_at: Instant,
+    /// Whether the channel has ever received a response. Until then, it may still be connecting.
+    has_responded: bool,
 }
 
-/// A channel in use.
+/// A handle to a channel, for one call.
 pub(crate) struct Link {
     pub(crate) client: PeerClient<Channel>,
     target: u64,
@@ -126,20 +137,21 @@ impl Channels {
         identity: Identity,
         instance: u64,
         certificates: Arc<CertificateStore>,
-        roster: Arc<Roster>,
+        registry: Arc<MemberRegistry>,
         dialer: Dialer,
     ) -> Self {
         Self {
             identity,
             instance,
             certificates,
-            roster,
+            registry,
             dialer: Arc::new(dialer),
             slots: Mutex::default(),
+            unreachable: watch::Sender::default(),
         }
     }
 
-    /// Calls a peer, for `deadline` at most.
+    /// Calls a peer, waiting at most `deadline`.
     pub(crate) async fn call<Q, A>(
         &self,
         (target, address): (u64, &str),
@@ -147,30 +159,74 @@ impl Channels {
         deadline: Duration,
         message: Q,
         method: impl Method<Q, A>,
-    ) -> Result<A, AskError> {
+    ) -> Result<A, PeerRpcError> {
         let until = Instant::now() + deadline;
         let link = self.link((target, address), purpose, until).await?;
-        let mut request = Request::new(message);
-        envelope::address(&mut request, self.identity, target);
-        envelope::sign(&mut request, self.instance);
+        let request = self.request(target, message);
         match tokio::time::timeout_at(until, method(&mut link.client.clone(), request)).await {
             Ok(Ok(response)) => {
-                self.heard(&link);
+                self.record_response(&link);
                 Ok(response.into_inner())
             }
-            Ok(Err(status)) => Err(self.failed(&link, &status)),
-            Err(_) => Err(self.late(&link, deadline)),
+            Ok(Err(status)) => Err(self.on_error(&link, &status)),
+            Err(_) => Err(self.on_timeout(&link, deadline)),
         }
     }
 
-    /// The channel of a peer and purpose. Where the caller must know whether anything was sent, it
-    /// is connected when this returns; other channels connect when used.
+    /// Wraps a message in the envelope for `target`.
+    pub(super) fn request<Q>(&self, target: u64, message: Q) -> Request<Q> {
+        let mut request = Request::new(message);
+        envelope::set_route(&mut request, self.identity, target);
+        envelope::set_instance(&mut request, self.instance);
+        request
+    }
+
+    /// Checks that a channel works, and connects it if necessary.
+    pub(crate) async fn ping(&self, to: (u64, &str), purpose: Purpose) -> Result<(), PeerRpcError> {
+        async fn method(
+            client: &mut PeerClient<Channel>,
+            request: Request<peer::PingRequest>,
+        ) -> RpcResult<()> {
+            match client.ping(request).await {
+                Err(status) if status.code() != Code::Unimplemented => Err(status),
+                _ => Ok(Response::new(())),
+            }
+        }
+        self.call(to, purpose, self.connect_timeout(), peer::PingRequest {}, method).await
+    }
+
+    pub(crate) fn is_reachable(&self, node_id: u64) -> bool {
+        !self.unreachable.borrow().contains(&node_id)
+    }
+
+    /// Records the result of a ping, and returns whether it differs from the previous one.
+    pub(crate) fn set_reachable(&self, node_id: u64, is_reachable: bool) -> bool {
+        self.unreachable.send_if_modified(|unreachable| match is_reachable {
+            true => unreachable.remove(&node_id),
+            false => unreachable.insert(node_id),
+        })
+    }
+
+    pub(super) async fn wait_reachable(&self, node_id: u64) {
+        // The sender lives as long as `self`.
+        let _ = self.unreachable.subscribe().wait_for(|ids| !ids.contains(&node_id)).await;
+    }
+
+    /// Returns the timeout for establishing a connection, including DNS, TCP and TLS.
+    fn connect_timeout(&self) -> Duration {
+        CONNECT_ALLOWANCE + 2 * self.dialer.handshake_timeout
+    }
+
+    /// Returns the channel for a peer and purpose, creating it if necessary.
+    ///
+    /// A new channel is connected before this returns if the caller must know whether a request was
+    /// sent. Other channels connect lazily.
     pub(crate) async fn link(
         &self,
         (target, address): (u64, &str),
         purpose: Purpose,
         until: Instant,
-    ) -> Result<Link, AskError> {
+    ) -> Result<Link, PeerRpcError> {
         let material = self.certificates.current();
         let generation = material.generation;
         let link = |channel| Link {
@@ -188,8 +244,9 @@ impl Channels {
             return Ok(link(slot.channel.clone()));
         }
         let not_sent = |reason: String| {
-            AskError::NotSent(format!(
-                "node {target} at {address} is unreachable: {reason}"
+            PeerRpcError::NotSent(format!(
+                "{} is unreachable: {reason}",
+                describe_peer(target, address)
             ))
         };
         if address.is_empty() {
@@ -197,6 +254,7 @@ impl Channels {
         }
         let name = self.name_of(target);
         let endpoint = endpoint(&name).map_err(|error| not_sent(chain(&error)))?;
+        let endpoint = endpoint.connect_timeout(self.connect_timeout());
         let server = ServerName::try_from(name).map_err(|error| not_sent(error.to_string()))?;
         let tls = TlsConnector::from(material.client.clone());
         let connector = self.connector(address, tls, server);
@@ -210,119 +268,126 @@ impl Channels {
             }
             false => endpoint.connect_with_connector_lazy(connector),
         };
-        // Who was called as anybody is called by its id from now on.
-        if target == ANYBODY {
+        // Do not cache the channel: later calls address the node by its ID.
+        if target == ANY_NODE {
             return Ok(link(channel));
         }
         let slot = Slot {
             channel: channel.clone(),
             address: address.to_owned(),
             generation,
-            heard_at: Instant::now(),
-            is_heard: false,
+            last_active_at: Instant::now(),
+            has_responded: false,
         };
         self.slots.lock().insert((target, purpose), slot);
         Ok(link(channel))
     }
 
-    /// Whether the host at a peer's address is up and nothing listens there.
-    pub(crate) async fn is_refused_by(&self, address: &str) -> bool {
+    /// Returns whether `address` refuses connections, which means that the host is up but nothing
+    /// is listening.
+    pub(crate) async fn is_connection_refused(&self, address: &str) -> bool {
         matches!(
-            self.dialer.dial(address).await,
+            self.dialer.open(address).await,
             Err(DialError::Connect { source, .. }) if source.kind() == ErrorKind::ConnectionRefused
         )
     }
 
-    /// What whoever is called must prove to be.
+    /// Returns the name that the target's certificate must have.
     fn name_of(&self, target: u64) -> String {
         let cluster_id = self.identity.cluster_id;
         match target {
-            ANYBODY => PeerName::of_anybody(cluster_id),
-            node_id => PeerName {
-                cluster_id,
-                node_id,
-            }
-            .to_string(),
+            ANY_NODE => PeerName::any_node(cluster_id),
+            node_id => PeerName { cluster_id, node_id }.to_string(),
         }
     }
 
-    /// Connects to `address`, whatever the URI says, and to nobody who cannot prove to be `server`, or
-    /// does it with a certificate that was revoked: whoever took that could take the node's address too.
+    /// Returns a connector that dials `address`, ignoring the URI, and requires a certificate for
+    /// `server`.
+    ///
+    /// Revoked certificates are rejected too, because an attacker who stole one could also take
+    /// over the node's address.
     fn connector(
         &self,
         address: &str,
         tls: TlsConnector,
         server: ServerName<'static>,
-    ) -> impl Service<Uri, Response = TokioIo<TlsStream<TcpStream>>, Error = BoxError, Future: Send>
-    + Send
+    ) -> impl Service<
+        Uri,
+        Response = TokioIo<TlsStream<Box<dyn Connection>>>,
+        Error = BoxError,
+        Future: Send,
+    > + Send
     + use<> {
         let (dialer, address) = (self.dialer.clone(), address.to_owned());
-        let roster = self.roster.clone();
+        let registry = self.registry.clone();
         tower::service_fn(move |_| {
             let (dialer, address) = (dialer.clone(), address.clone());
-            let (tls, server, roster) = (tls.clone(), server.clone(), roster.clone());
+            let (tls, server, registry) = (tls.clone(), server.clone(), registry.clone());
             async move {
-                let stream = dialer.dial(&address).await?;
+                let stream = dialer.open(&address).await?;
                 let stream = tls.connect(server, stream).await?;
-                let shown = Shown::by(stream.get_ref().1.peer_certificates());
-                let shown = shown.ok_or("its certificate does not identify a node")?;
-                roster.check_certificate(shown.name.node_id, shown.from_ms)?;
+                let certificate =
+                    PeerCertificate::from_chain(stream.get_ref().1.peer_certificates());
+                let certificate = certificate.ok_or("its certificate does not identify a node")?;
+                registry.check_certificate(certificate.name.node_id, certificate.from_ms)?;
                 Ok::<_, BoxError>(TokioIo::new(stream))
             }
         })
     }
 
-    pub(crate) fn heard(&self, link: &Link) {
+    pub(crate) fn record_response(&self, link: &Link) {
         if let Some(slot) = self.slots.lock().get_mut(&(link.target, link.purpose)) {
-            slot.heard_at = Instant::now();
-            slot.is_heard = true;
+            slot.last_active_at = Instant::now();
+            slot.has_responded = true;
         }
     }
 
-    /// What a status means, and whether the channel is still good.
-    pub(crate) fn failed(&self, link: &Link, status: &Status) -> AskError {
+    /// Converts a failed call's status into an error, and discards the channel if the transport
+    /// failed.
+    pub(crate) fn on_error(&self, link: &Link, status: &Status) -> PeerRpcError {
         let peer = (link.target, link.address.as_str());
         if let Some(source) = std::error::Error::source(status) {
             self.discard(link, Duration::ZERO);
-            return AskError::silent(peer, &chain(source));
+            return PeerRpcError::unresponsive(peer, &chain(source));
         }
-        self.heard(link);
+        self.record_response(link);
         let reason = status.message();
         match status.code() {
             Code::FailedPrecondition | Code::InvalidArgument | Code::PermissionDenied => {
-                AskError::Refused(format!(
+                PeerRpcError::Rejected(format!(
                     "node {} rejected the request: {reason}",
                     link.target
                 ))
             }
-            _ => AskError::silent(peer, reason),
+            _ => PeerRpcError::unresponsive(peer, reason),
         }
     }
 
-    /// The deadline passed without an answer.
-    pub(crate) fn late(&self, link: &Link, deadline: Duration) -> AskError {
-        self.discard(link, SILENT_MAX);
+    /// Returns the error for a missed deadline, and discards the channel if it is idle.
+    pub(crate) fn on_timeout(&self, link: &Link, deadline: Duration) -> PeerRpcError {
+        self.discard(link, IDLE_MAX);
         let reason = format!("timed out after {} ms", deadline.as_millis());
-        AskError::silent((link.target, &link.address), &reason)
+        PeerRpcError::unresponsive((link.target, &link.address), &reason)
     }
 
     pub(crate) fn identity(&self) -> Identity {
         self.identity
     }
 
-    /// Gives a channel up if it has been silent for so long; the next call makes another one.
-    fn discard(&self, link: &Link, silent: Duration) {
+    /// Discards the channel if it has been idle for the given time. The next call creates a new
+    /// one.
+    fn discard(&self, link: &Link, unresponsive: Duration) {
         let mut slots = self.slots.lock();
         let key = (link.target, link.purpose);
         let is_same = |slot: &Slot| {
-            // Far away, a connection takes several deadlines of a heartbeat to be made.
-            let silent = match slot.is_heard || silent.is_zero() {
-                true => silent,
-                false => CONNECT_TIMEOUT,
+            // Over a high-latency link, connecting can take several heartbeat deadlines.
+            let unresponsive = match slot.has_responded || unresponsive.is_zero() {
+                true => unresponsive,
+                false => self.connect_timeout(),
             };
             slot.address == link.address
                 && slot.generation == link.generation
-                && slot.heard_at.elapsed() >= silent
+                && slot.last_active_at.elapsed() >= unresponsive
         };
         if slots.get(&key).is_some_and(is_same) {
             slots.remove(&key);
@@ -331,9 +396,8 @@ impl Channels {
 }
 
 fn endpoint(name: &str) -> Result<Endpoint, tonic::transport::Error> {
-    // Without the "s", because the connector brings TLS along.
+    // The scheme is `http` because the connector provides TLS.
     Ok(Endpoint::from_shared(format!("http://{name}"))?
-        .connect_timeout(CONNECT_TIMEOUT)
         .http2_keep_alive_interval(KEEP_ALIVE)
         .keep_alive_timeout(KEEP_ALIVE)
         .keep_alive_while_idle(true)

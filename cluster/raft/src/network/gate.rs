@@ -1,8 +1,8 @@
-//! Who may call what.
+//! Authorizes incoming peer calls.
 //!
 //! | call | who |
 //! |---|---|
-//! | status | every certificate of the cluster that is not revoked |
+//! | status, ping | every certificate of the cluster that is not revoked |
 //! | admit, and what consensus needs | all but those that were members once; an id that this node does not know only while it hears no leader that it knows |
 //! | propose, read index, change members, ask, renew | members |
 
@@ -12,45 +12,49 @@ use tonic::{Request, Status};
 
 use super::envelope::Caller;
 use crate::leader::ChangeError;
+use crate::member_registry::MemberStatus;
 use crate::node::RaftNode;
-use crate::roster::Standing;
 
-/// Lets calls in. It does not keep the node alive.
+/// Authorizes calls. It holds only a weak reference to the node.
+#[derive(Clone)]
 pub(super) struct Gate {
-    node: Weak<RaftNode>,
+    pub(super) node: Weak<RaftNode>,
 }
 
-/// The node and the member that calls it. Not led, when this node does not know who is a member: the
-/// leader does.
-type Served = Result<(Arc<RaftNode>, Caller), ChangeError>;
+/// The node and the calling member. The error is `ChangeError::NotLeader` if this node does not
+/// know the caller as a member, in which case the leader must decide.
+type MemberAccess = Result<(Arc<RaftNode>, Caller), ChangeError>;
 
 impl Gate {
     pub(super) fn new(node: &Arc<RaftNode>) -> Self {
-        Self {
-            node: Arc::downgrade(node),
-        }
+        Self { node: Arc::downgrade(node) }
     }
 
-    /// The node, and who calls it; also those who know only its address, or are no members any more.
-    pub(super) fn enter_to_look<T>(
+    /// Authorizes a status query, and returns the node and the caller. Former members and callers
+    /// that know only this node's address are allowed.
+    pub(super) fn authorize_status<T>(
         &self,
         request: &Request<T>,
     ) -> Result<(Arc<RaftNode>, Caller), Status> {
-        let gone = || Status::unavailable("the node was shut down");
-        let node = self.node.upgrade().ok_or_else(gone)?;
+        let shut_down = || Status::unavailable("the node was shut down");
+        let node = self.node.upgrade().ok_or_else(shut_down)?;
         let caller = request.extensions().get::<Caller>().copied();
         let caller = caller.ok_or_else(|| Status::internal("the request was not authenticated"))?;
-        node.learn_members();
-        node.roster
+        node.refresh_members();
+        node.registry
             .check_certificate(caller.node_id, caller.certificate_from_ms)
             .map_err(Status::permission_denied)?;
         Ok((node, caller))
     }
 
-    /// As `enter_to_look`, for those who know whom they call and may be members now or later.
-    pub(super) fn enter<T>(&self, request: &Request<T>) -> Result<(Arc<RaftNode>, Caller), Status> {
-        let (node, caller) = self.enter_to_look(request)?;
-        if !caller.knows_callee {
+    /// Like `authorize_status`, but the caller must name its target and be a current or potential
+    /// member.
+    pub(super) fn authorize_peer<T>(
+        &self,
+        request: &Request<T>,
+    ) -> Result<(Arc<RaftNode>, Caller), Status> {
+        let (node, caller) = self.authorize_status(request)?;
+        if !caller.has_target {
             let reason = "a request without a target node ID may only query the status";
             return Err(Status::failed_precondition(reason));
         }
@@ -60,17 +64,17 @@ impl Gate {
                 caller.node_id
             )));
         }
-        refuse_gone(&node, caller.node_id)?;
+        deny_if_removed(&node, caller.node_id)?;
         Ok((node, caller))
     }
 
-    /// As `enter`, for what only a node with a history, or one that is known to have none, may
-    /// answer.
-    pub(super) fn take_part<T>(
+    /// Like `authorize_peer`, for consensus calls. This node may handle them only if it has its
+    /// Raft state or was admitted as a new node.
+    pub(super) fn authorize_consensus<T>(
         &self,
         request: &Request<T>,
     ) -> Result<(Arc<RaftNode>, Caller), Status> {
-        let (node, caller) = self.enter(request)?;
+        let (node, caller) = self.authorize_peer(request)?;
         let id = node.config.identity.node_id;
         if !node.is_admitted() {
             return Err(Status::failed_precondition(format!(
@@ -78,54 +82,56 @@ impl Gate {
                  that lost its data, remove node {id} and add the machine with a new ID"
             )));
         }
-        // A node that was added while this one was away may lead, and bring the entry that added it.
-        let is_unknown = node.roster.standing(caller.node_id) == Standing::Unknown;
+        // A node that was added while this one was offline may be the leader and deliver the entry
+        // that added it, so unknown callers are allowed while no known leader is in contact.
+        let is_unknown = node.registry.status(caller.node_id) == MemberStatus::Unknown;
         if is_unknown && let Some(leader) = node.known_leader() {
-            let stranger = caller.node_id;
+            let caller_id = caller.node_id;
             return Err(Status::failed_precondition(format!(
-                "node {id} does not know node {stranger} and is in contact with the leader, node \
+                "node {id} does not know node {caller_id} and is in contact with the leader, node \
                  {leader}"
             )));
         }
         Ok((node, caller))
     }
 
-    /// As `enter`, for what only members may ask; `origin` is where it came from first, when it was
-    /// passed on.
-    pub(super) fn serve_member<T>(
+    /// Like `authorize_peer`, for calls that only members may make. `origin` is the node where a
+    /// forwarded request originated, or 0.
+    pub(super) fn authorize_member<T>(
         &self,
         request: &Request<T>,
         origin: u64,
-    ) -> Result<Served, Status> {
-        let (node, caller) = self.enter(request)?;
+    ) -> Result<MemberAccess, Status> {
+        let (node, caller) = self.authorize_peer(request)?;
         let id = node.config.identity.node_id;
-        for asker in [caller.node_id, origin] {
-            if asker == 0 || asker == id {
+        for requester in [caller.node_id, origin] {
+            if requester == 0 || requester == id {
                 continue;
             }
-            refuse_gone(&node, asker)?;
-            match node.roster.standing(asker) {
-                Standing::Unknown if node.leads() => {
+            deny_if_removed(&node, requester)?;
+            match node.registry.status(requester) {
+                MemberStatus::Unknown if node.is_leader() => {
                     return Err(Status::failed_precondition(format!(
-                        "node {asker} is not a member of the cluster led by node {id}"
+                        "node {requester} is not a member of the cluster led by node {id}"
                     )));
                 }
-                Standing::Unknown => {
-                    let reason = format!("node {id} does not recognize node {asker} as a member");
-                    return Ok(Err(ChangeError::NotLed(reason)));
+                MemberStatus::Unknown => {
+                    let reason =
+                        format!("node {id} does not recognize node {requester} as a member");
+                    return Ok(Err(ChangeError::NotLeader(reason)));
                 }
-                Standing::Member | Standing::Gone => {}
+                MemberStatus::Member | MemberStatus::Removed => {}
             }
         }
         Ok(Ok((node, caller)))
     }
 }
 
-fn refuse_gone(node: &RaftNode, node_id: u64) -> Result<(), Status> {
-    match node.roster.standing(node_id) {
-        Standing::Gone => Err(Status::permission_denied(format!(
+fn deny_if_removed(node: &RaftNode, node_id: u64) -> Result<(), Status> {
+    match node.registry.status(node_id) {
+        MemberStatus::Removed => Err(Status::permission_denied(format!(
             "node {node_id} was permanently removed from the cluster"
         ))),
-        Standing::Member | Standing::Unknown => Ok(()),
+        MemberStatus::Member | MemberStatus::Unknown => Ok(()),
     }
 }

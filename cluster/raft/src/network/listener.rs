@@ -1,18 +1,17 @@
-//! Where peers connect: mutual TLS, then gRPC.
+//! The peer listener: gRPC over mutual TLS.
 
 use std::io;
 use std::net::SocketAddr;
 use std::pin::Pin;
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-use futures_util::stream;
+use futures_util::{StreamExt, stream};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
-use tokio::net::{TcpListener, TcpStream};
+use tokio::net::TcpListener;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 use tokio::task::JoinHandle;
-use tokio_rustls::TlsAcceptor;
 use tokio_rustls::server::TlsStream;
 use tokio_util::sync::{CancellationToken, WaitForCancellationFutureOwned};
 use tonic::service::interceptor::InterceptedService;
@@ -22,18 +21,20 @@ use tonic::{Request, Status};
 
 use super::peer::peer_server::PeerServer;
 use super::service::Service;
-use super::{MESSAGE_BYTES_MAX, envelope};
+use super::{Connection, Incoming, MESSAGE_BYTES_MAX, envelope};
 use crate::Identity;
-use crate::certificates::{CertificateStore, Shown, further_names};
+use crate::certificates::{CertificateStore, PeerCertificate, extra_names};
+use crate::enrollment::{self, Accepted};
+use crate::node::RaftNode;
 
-/// A connection that does not prove itself in this time is closed.
+/// A connection that does not complete the TLS handshake within this time is closed.
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(3);
-/// Connections at once; a peer needs four.
+/// Maximum number of concurrent connections. A peer needs one per `Purpose`.
 const CONNECTIONS_MAX: usize = 512;
 const CALLS_PER_CONNECTION_MAX: u32 = 4_096;
 const KEEP_ALIVE: Duration = Duration::from_secs(5);
-/// After a failed accept, which is mostly a lack of file descriptors.
-const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
+/// Delay after a failed accept, which is usually caused by a lack of file descriptors.
+const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(100);
 
 /// A running listener.
 pub(crate) struct Listener {
@@ -42,26 +43,35 @@ pub(crate) struct Listener {
     tasks: Vec<JoinHandle<()>>,
 }
 
-/// Takes the address.
-pub(crate) async fn bind(address: SocketAddr) -> io::Result<(TcpListener, SocketAddr)> {
+/// Binds `address`, and returns the listener with its actual address.
+pub(crate) async fn bind(address: SocketAddr) -> io::Result<(Incoming, SocketAddr)> {
     let listener = TcpListener::bind(address).await?;
     let address = listener.local_addr()?;
-    Ok((listener, address))
+    let incoming = stream::poll_fn(move |context| {
+        listener.poll_accept(context).map(|accepted| {
+            Some(accepted.map(|(socket, from)| {
+                let _ = socket.set_nodelay(true);
+                (Box::new(socket) as Box<dyn Connection>, from)
+            }))
+        })
+    });
+    Ok((Box::pin(incoming), address))
 }
 
 impl Listener {
-    /// Answers peers from now on.
+    /// Starts serving peers.
     pub(crate) fn serve(
-        (listener, address): (TcpListener, SocketAddr),
+        (listener, address): (Incoming, SocketAddr),
         identity: Identity,
         certificates: Arc<CertificateStore>,
         service: Service,
     ) -> Self {
         let closing = CancellationToken::new();
         let (accepted, connections) = mpsc::channel(16);
-        let accept = Accept {
+        let accept = Acceptor {
+            node: service.node(),
             certificates,
-            room: Arc::new(Semaphore::new(CONNECTIONS_MAX)),
+            capacity: Arc::new(Semaphore::new(CONNECTIONS_MAX)),
             accepted,
             closing: closing.clone(),
         };
@@ -69,19 +79,15 @@ impl Listener {
             tokio::spawn(accept.run(listener)),
             tokio::spawn(serve(connections, identity, service)),
         ];
-        Self {
-            address,
-            closing,
-            tasks,
-        }
+        Self { address, closing, tasks }
     }
 
-    /// Closes the listener and every connection. What is being answered is not finished.
+    /// Closes the listener and all connections, aborting requests in progress.
     pub(crate) async fn close(self) {
         self.closing.cancel();
         for task in self.tasks {
             task.abort();
-            // Ended either way; only now its handles are gone.
+            // Await the task so that its handles are dropped. The result is irrelevant.
             let _ = task.await;
         }
     }
@@ -96,16 +102,17 @@ async fn serve(connections: mpsc::Receiver<PeerStream>, identity: Identity, serv
         .max_decoding_message_size(MESSAGE_BYTES_MAX)
         .max_encoding_message_size(MESSAGE_BYTES_MAX);
     let check = move |mut request: Request<()>| {
-        let Some(shown) = request.extensions().get::<Guest>().map(|guest| guest.shown) else {
-            return Err(Status::unauthenticated(
-                "the caller presented no certificate",
-            ));
+        let Some(peer_certificate) =
+            request.extensions().get::<PeerInfo>().map(|peer_info| peer_info.peer_certificate)
+        else {
+            return Err(Status::unauthenticated("the caller presented no certificate"));
         };
-        let caller =
-            envelope::check(request.metadata(), shown, identity).inspect_err(|status| {
+        let caller = envelope::check(request.metadata(), peer_certificate, identity).inspect_err(
+            |status| {
                 let reason = status.message();
-                tracing::warn!(peer = %shown.name, reason, "peer request rejected");
-            })?;
+                tracing::warn!(peer = %peer_certificate.name, reason, "peer request rejected");
+            },
+        )?;
         request.extensions_mut().insert(caller);
         Ok(request)
     };
@@ -125,45 +132,56 @@ async fn serve(connections: mpsc::Receiver<PeerStream>, identity: Identity, serv
     }
 }
 
-struct Accept {
+struct Acceptor {
+    node: Weak<RaftNode>,
     certificates: Arc<CertificateStore>,
-    room: Arc<Semaphore>,
+    capacity: Arc<Semaphore>,
     accepted: mpsc::Sender<PeerStream>,
     closing: CancellationToken,
 }
 
-impl Accept {
-    async fn run(self, listener: TcpListener) {
+impl Acceptor {
+    async fn run(self, mut listener: Incoming) {
         let this = Arc::new(self);
         loop {
-            let Ok(room) = this.room.clone().acquire_owned().await else {
+            let Ok(capacity) = this.capacity.clone().acquire_owned().await else {
                 return;
             };
-            match listener.accept().await {
-                Ok((socket, from)) => {
-                    tokio::spawn(this.clone().prove(socket, from, room));
+            match listener.next().await {
+                None => return,
+                Some(Ok((socket, from))) => {
+                    tokio::spawn(this.clone().authenticate(socket, from, capacity));
                 }
-                Err(error) => {
+                Some(Err(error)) => {
                     tracing::warn!(%error, "cannot accept a peer connection");
-                    tokio::time::sleep(ACCEPT_PAUSE).await;
+                    tokio::time::sleep(ACCEPT_RETRY_DELAY).await;
                 }
             }
         }
     }
 
-    /// Lets in whoever shows a certificate of this cluster.
-    async fn prove(
+    /// Performs the TLS handshake, and passes the connection on if the peer has a node certificate
+    /// from the cluster's CA.
+    async fn authenticate(
         self: Arc<Self>,
-        socket: TcpStream,
+        socket: Box<dyn Connection>,
         from: SocketAddr,
-        room: OwnedSemaphorePermit,
+        capacity: OwnedSemaphorePermit,
     ) {
-        let _ = socket.set_nodelay(true);
-        let acceptor = TlsAcceptor::from(self.certificates.current().server.clone());
-        let handshake = tokio::time::timeout(HANDSHAKE_TIMEOUT, acceptor.accept(socket));
+        let handshake = enrollment::accept(socket, &self.certificates);
+        let handshake = tokio::time::timeout(HANDSHAKE_TIMEOUT, handshake);
         let handshake = self.closing.run_until_cancelled(handshake).await;
         let stream = match handshake {
-            Some(Ok(Ok(stream))) => stream,
+            Some(Ok(Ok(Accepted::Peer(stream)))) => stream,
+            Some(Ok(Ok(Accepted::Joining(stream)))) => {
+                let served = enrollment::serve(stream, &self.node);
+                if let Some(Err(error)) = self.closing.run_until_cancelled(served).await {
+                    tracing::debug!(%from, %error, "cannot serve a joining host");
+                }
+                return;
+            }
+            // Followers and health checks connect only to see whether the port is open.
+            Some(Ok(Err(error))) if error.kind() == io::ErrorKind::UnexpectedEof => return,
             Some(Ok(Err(error))) => {
                 tracing::info!(%from, %error, "peer TLS handshake failed");
                 return;
@@ -171,40 +189,40 @@ impl Accept {
             Some(Err(_)) | None => return,
         };
         let certificates = stream.get_ref().1.peer_certificates();
-        let Some(shown) = Shown::by(certificates) else {
+        let Some(peer_certificate) = PeerCertificate::from_chain(certificates) else {
             tracing::warn!(%from, "peer certificate is signed by the cluster CA but does not \
                 identify a node");
             return;
         };
         let certificate = certificates.and_then(|certificates| certificates.first());
-        let guest = Guest {
-            shown,
-            dns_names: certificate.map(further_names).unwrap_or_default().into(),
+        let peer_info = PeerInfo {
+            peer_certificate,
+            dns_names: certificate.map(extra_names).unwrap_or_default().into(),
         };
         let stream = PeerStream {
             stream,
-            guest,
+            peer_info,
             closing: Box::pin(self.closing.clone().cancelled_owned()),
-            _room: room,
+            _permit: capacity,
         };
         let _ = self.accepted.send(stream).await;
     }
 }
 
-/// What a peer has shown to prove itself.
+/// Information from a peer's certificate, attached to each of its requests.
 #[derive(Debug, Clone)]
-pub(super) struct Guest {
-    shown: Shown,
-    /// Names that its certificate has for other programs.
+pub(super) struct PeerInfo {
+    peer_certificate: PeerCertificate,
+    /// The certificate's additional names, which are for use by other programs.
     pub(super) dns_names: Arc<[String]>,
 }
 
-/// A connection of a peer that has proved itself. It breaks when the listener is closed.
+/// An authenticated peer connection. I/O fails once the listener is closed.
 struct PeerStream {
-    stream: TlsStream<TcpStream>,
-    guest: Guest,
+    stream: TlsStream<Box<dyn Connection>>,
+    peer_info: PeerInfo,
     closing: Pin<Box<WaitForCancellationFutureOwned>>,
-    _room: OwnedSemaphorePermit,
+    _permit: OwnedSemaphorePermit,
 }
 
 impl PeerStream {
@@ -217,10 +235,10 @@ impl PeerStream {
 }
 
 impl Connected for PeerStream {
-    type ConnectInfo = Guest;
+    type ConnectInfo = PeerInfo;
 
-    fn connect_info(&self) -> Guest {
-        self.guest.clone()
+    fn connect_info(&self) -> PeerInfo {
+        self.peer_info.clone()
     }
 }
 

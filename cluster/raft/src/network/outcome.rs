@@ -1,11 +1,11 @@
-//! What nodes of 0.1.0 are told of a command that they have passed on.
+//! Encodes the outcome of a forwarded command for nodes running 0.1.0.
 //!
-//! They read in the leader's answer what newer ones find in their own books. They tell apart what is
-//! said here and nothing else: shares by their position and the reason that miners are given, three
-//! successes by their command, and refusals by their text.
+//! Those nodes read the outcome from the leader's response, whereas newer nodes read it from their
+//! own ledger. They distinguish only the cases encoded here: rejected shares by position and by the
+//! reason shown to miners, three kinds of success by command, and other rejections by text.
 //!
-//! A release that no longer runs beside 0.1.0 can drop this file and
-//! `Outcome` of `peer.proto`.
+//! This file and `Outcome` in `peer.proto` can be removed once compatibility with 0.1.0 is no
+//! longer needed.
 
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::{Outcome, Rejection};
@@ -14,19 +14,16 @@ use super::peer;
 use super::peer::outcome::Kind;
 use super::peer::rejection::Kind as Refusal;
 
-/// What a command led to.
 pub(crate) fn outcome_message(command: Option<&Body>, outcome: &Outcome) -> peer::Outcome {
     let mut message = peer::Outcome::default();
     let kind = match outcome {
-        Outcome::SharesCredited { credited, refused } => {
+        Outcome::SharesCredited { credited, rejected } => {
             message.credited = *credited;
-            let refused = refused
-                .iter()
-                .map(|(position, rejection)| peer::RefusedShare {
-                    position: *position,
-                    rejection: Some(rejection_message(rejection)),
-                });
-            message.refused = refused.collect();
+            let rejected = rejected.iter().map(|(position, rejection)| peer::RefusedShare {
+                position: *position,
+                rejection: Some(rejection_message(rejection)),
+            });
+            message.refused = rejected.collect();
             Kind::SharesCredited
         }
         Outcome::AlreadyCredited => Kind::AlreadyCredited,
@@ -45,19 +42,17 @@ pub(crate) fn outcome_message(command: Option<&Body>, outcome: &Outcome) -> peer
     message
 }
 
-/// What miners are told keeps its words, so what shares, batches and blocks are refused for has kinds of
-/// its own. Anything else arrives as "refused: " and its text.
+/// Encodes a rejection. Those of shares, batches and blocks have their own kinds, so that miners
+/// see the same wording. Any other arrives as "refused: " followed by its text.
 fn rejection_message(rejection: &Rejection) -> peer::Rejection {
     let text = |text: &str| text.to_owned();
     let (kind, texts, numbers) = match rejection {
         Rejection::Invalid { field, problem } => {
             (Refusal::Invalid, vec![text(field), text(problem)], vec![])
         }
-        Rejection::OldEpoch {
-            node_id,
-            epoch,
-            newest,
-        } => (Refusal::OldEpoch, vec![], vec![*node_id, *epoch, *newest]),
+        Rejection::OldEpoch { node_id, epoch, newest } => {
+            (Refusal::OldEpoch, vec![], vec![*node_id, *epoch, *newest])
+        }
         Rejection::OldSequence { node_id, sequence } => {
             (Refusal::OldSequence, vec![], vec![*node_id, *sequence])
         }
@@ -73,11 +68,7 @@ fn rejection_message(rejection: &Rejection) -> peer::Rejection {
             (Refusal::Invalid, texts, vec![])
         }
     };
-    peer::Rejection {
-        kind: kind.into(),
-        texts,
-        numbers,
-    }
+    peer::Rejection { kind: kind.into(), texts, numbers }
 }
 
 #[cfg(test)]
@@ -87,18 +78,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_refused_share_keeps_its_position_and_the_words_for_its_miner() {
-        let refused = vec![
-            (3, Rejection::SchemeNotOffered("solo")),
-            (5, Rejection::ReserveExhausted("pps")),
-        ];
-        let outcome = Outcome::SharesCredited {
-            credited: 7,
-            refused,
-        };
-        let told = outcome_message(None, &outcome);
-        assert_eq!((told.kind(), told.credited), (Kind::SharesCredited, 7));
-        let refused = told.refused.iter().map(|share| {
+    fn rejected_shares_keep_their_position_and_reason() {
+        let rejected =
+            vec![(3, Rejection::SchemeNotOffered("solo")), (5, Rejection::ReserveExhausted("pps"))];
+        let outcome = Outcome::SharesCredited { credited: 7, rejected };
+        let message = outcome_message(None, &outcome);
+        assert_eq!((message.kind(), message.credited), (Kind::SharesCredited, 7));
+        let rejected = message.refused.iter().map(|share| {
             let rejection = share.rejection.as_ref().unwrap();
             (share.position, rejection.kind(), &rejection.texts[..])
         });
@@ -106,20 +92,20 @@ mod tests {
             (3, Refusal::SchemeNotOffered, &["solo".to_owned()][..]),
             (5, Refusal::ReserveExhausted, &["pps".to_owned()][..]),
         ];
-        assert!(refused.eq(expected), "{told:?}");
+        assert!(rejected.eq(expected), "{message:?}");
     }
 
     #[test]
-    fn successes_are_told_apart_where_it_matters_and_refusals_by_their_text() {
+    fn successes_map_to_kinds_and_other_rejections_to_text() {
         let block = Body::RecordBlock(RecordBlock::default());
         let pause = Body::PausePayouts(PausePayouts::default());
         let done = |body| outcome_message(Some(body), &Outcome::Done).kind();
         assert_eq!(done(&block), Kind::BlockRecorded);
         assert_eq!(done(&pause), Kind::Nothing);
-        let refused = Outcome::Rejected(Rejection::PayoutNotOpen(7));
-        let told = outcome_message(Some(&pause), &refused);
-        assert_eq!(told.kind(), Kind::Rejected);
-        let rejection = told.rejection.unwrap();
+        let rejected = Outcome::Rejected(Rejection::PayoutNotOpen(7));
+        let message = outcome_message(Some(&pause), &rejected);
+        assert_eq!(message.kind(), Kind::Rejected);
+        let rejection = message.rejection.unwrap();
         assert_eq!(rejection.kind(), Refusal::Invalid);
         assert_eq!(rejection.texts, ["refused", "payout 7 is not open"]);
     }

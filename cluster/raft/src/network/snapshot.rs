@@ -1,7 +1,8 @@
-//! Snapshots on their way to and from another node.
+//! Streams snapshots between nodes.
 //!
-//! A transfer has a deadline as a whole and one for each piece: without the first, a slow peer
-//! would hold the sender for ever; without the second, a dead one would hold it until the first.
+//! A transfer has an overall deadline and one per chunk. Without the first, a slow peer could block
+//! the sender indefinitely. Without the second, a dead peer would block it until the overall
+//! deadline.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,71 +16,67 @@ use tokio::sync::mpsc;
 use tokio::time::{Instant, timeout};
 use tonic::{Request, Status, Streaming};
 
-use super::channels::{AskError, Channels, Purpose};
+use super::channels::{Channels, PeerRpcError, Purpose};
 use super::peer::snapshot_part::Part;
 use super::{convert, envelope, peer};
 use crate::error::chain;
 
-/// For a whole snapshot.
 const TRANSFER_TIMEOUT: Duration = Duration::from_secs(30 * 60);
-/// For one piece of it.
-const PIECE_TIMEOUT: Duration = Duration::from_secs(10);
+const CHUNK_TIMEOUT: Duration = Duration::from_secs(10);
 const CHUNK_BYTES_MAX: u64 = 1 << 20;
 const CHUNK_BYTES_MIN: u64 = 4 << 10;
 
-/// Sends a snapshot and returns the receiver's vote after it has installed it.
+/// Sends a snapshot, and returns the receiver's vote once the snapshot is installed.
 pub(super) async fn send(
     channels: &Channels,
     peer: (u64, &str),
     vote: &Vote,
     files: Arc<SnapshotFiles>,
     bytes_per_second: u64,
-) -> Result<Vote, AskError> {
+) -> Result<Vote, PeerRpcError> {
     let until = Instant::now() + TRANSFER_TIMEOUT;
     let link = channels.link(peer, Purpose::Snapshot, until).await?;
-    let broken = |reason: String| AskError::silent(peer, &reason);
+    let transfer_error = |reason: String| PeerRpcError::unresponsive(peer, &reason);
     let manifest = files.manifest_bytes();
-    let manifest = manifest.map_err(|error| broken(chain(&error)))?;
-    let header = peer::SnapshotHeader {
-        vote: convert::vote_bytes(vote),
-        manifest: manifest.into(),
-    };
-    // Bounded, so that no more is read than the peer takes.
+    let manifest = manifest.map_err(|error| transfer_error(chain(&error)))?;
+    let header =
+        peer::SnapshotHeader { vote: convert::vote_bytes(vote), manifest: manifest.into() };
+    // The bounded channel keeps file reads from running ahead of the peer.
     let (sender, receiver) = mpsc::channel(2);
     let parts = stream::unfold(receiver, |mut receiver| async {
         receiver.recv().await.map(|part| (part, receiver))
     });
     let mut request = Request::new(parts);
-    envelope::address(&mut request, channels.identity(), peer.0);
+    envelope::set_route(&mut request, channels.identity(), peer.0);
     let mut client = link.client.clone();
     let mut call = std::pin::pin!(client.install_snapshot(request));
     let mut feed = std::pin::pin!(feed(files, header, bytes_per_second, sender));
     let mut is_fed = false;
     loop {
         tokio::select! {
-            answer = &mut call => {
-                return match answer {
-                    Ok(answer) => {
-                        channels.heard(&link);
-                        convert::vote_of(&answer.into_inner().vote)
-                            .map_err(|status| broken(status.message().to_owned()))
+            response = &mut call => {
+                return match response {
+                    Ok(response) => {
+                        channels.record_response(&link);
+                        convert::vote_of(&response.into_inner().vote)
+                            .map_err(|status| transfer_error(status.message().to_owned()))
                     }
-                    Err(status) => Err(channels.failed(&link, &status)),
+                    Err(status) => Err(channels.on_error(&link, &status)),
                 };
             }
             fed = &mut feed, if !is_fed => {
                 is_fed = true;
-                fed.map_err(broken)?;
+                fed.map_err(transfer_error)?;
             }
             () = tokio::time::sleep_until(until) => {
-                return Err(channels.late(&link, TRANSFER_TIMEOUT));
+                return Err(channels.on_timeout(&link, TRANSFER_TIMEOUT));
             }
         }
     }
 }
 
-/// Reads the files and hands them out, no faster than allowed. Ends early, without an error, when
-/// nobody takes them any more: whoever stopped taking them says why.
+/// Reads the files and sends them in chunks, within the rate limit. Returns `Ok` early if the
+/// receiver is dropped, because the RPC then reports the error.
 async fn feed(
     files: Arc<SnapshotFiles>,
     header: peer::SnapshotHeader,
@@ -87,16 +84,16 @@ async fn feed(
     sender: mpsc::Sender<peer::SnapshotPart>,
 ) -> Result<(), String> {
     let bytes_per_second = bytes_per_second.max(1);
-    // Small enough that the receiver never waits long for the next piece.
+    // Small enough that the receiver never waits long for the next chunk.
     let chunk_bytes = (bytes_per_second / 4).clamp(CHUNK_BYTES_MIN, CHUNK_BYTES_MAX);
-    let hand_out = async |part| {
+    let send_part = async |part| {
         let part = peer::SnapshotPart { part: Some(part) };
-        match timeout(PIECE_TIMEOUT, sender.send(part)).await {
+        match timeout(CHUNK_TIMEOUT, sender.send(part)).await {
             Ok(sent) => Ok(sent.is_ok()),
             Err(_) => Err("the peer stopped accepting data".to_owned()),
         }
     };
-    if !hand_out(Part::Header(header)).await? {
+    if !send_part(Part::Header(header)).await? {
         return Ok(());
     }
     let (started, mut sent) = (Instant::now(), 0_u64);
@@ -104,7 +101,7 @@ async fn feed(
         let failed = |error: std::io::Error| format!("cannot read {}: {error}", path.display());
         let mut file = File::open(&path).await.map_err(failed)?;
         let mut offset = 0;
-        // Also an empty file takes one chunk.
+        // An empty file is still sent as one chunk.
         loop {
             let length = chunk_bytes.min(size - offset);
             let mut data = vec![0; usize::try_from(length).unwrap_or_default()];
@@ -116,7 +113,7 @@ async fn feed(
                 data: Bytes::from(data),
                 checksum,
             };
-            if !hand_out(Part::Chunk(chunk)).await? {
+            if !send_part(Part::Chunk(chunk)).await? {
                 return Ok(());
             }
             (offset, sent) = (offset + length, sent + length);
@@ -128,10 +125,10 @@ async fn feed(
             }
         }
     }
-    hand_out(Part::End(peer::SnapshotEnd {})).await.map(drop)
+    send_part(Part::End(peer::SnapshotEnd {})).await.map(drop)
 }
 
-/// Takes in a whole snapshot: the sender's vote, and the files, checked.
+/// Receives a snapshot, and returns the sender's vote and the verified files.
 pub(super) async fn receive(
     state: &StateStore,
     parts: Streaming<peer::SnapshotPart>,
@@ -146,18 +143,16 @@ async fn receive_parts(
     state: &StateStore,
     mut parts: Streaming<peer::SnapshotPart>,
 ) -> Result<(Vote, SnapshotFiles), Status> {
-    let Part::Header(header) = next(&mut parts).await? else {
-        return Err(Status::invalid_argument(
-            "a snapshot must begin with its header",
-        ));
+    let Part::Header(header) = next_part(&mut parts).await? else {
+        return Err(Status::invalid_argument("a snapshot must begin with its header"));
     };
     let vote = convert::vote_of(&header.vote)?;
     let state = state.clone();
     let manifest = header.manifest;
     let mut receiver = blocking(move || state.receive_snapshot(&manifest)).await?;
     loop {
-        match next(&mut parts).await? {
-            Part::Chunk(chunk) => receiver = take(receiver, chunk).await?,
+        match next_part(&mut parts).await? {
+            Part::Chunk(chunk) => receiver = write_chunk(receiver, chunk).await?,
             Part::End(_) => break,
             Part::Header(_) => return Err(Status::invalid_argument("duplicate snapshot header")),
         }
@@ -165,14 +160,12 @@ async fn receive_parts(
     Ok((vote, blocking(move || receiver.finish()).await?))
 }
 
-async fn take(
+async fn write_chunk(
     mut receiver: SnapshotReceiver,
     chunk: peer::SnapshotChunk,
 ) -> Result<SnapshotReceiver, Status> {
     if crc32c::crc32c(&chunk.data) != chunk.checksum {
-        return Err(Status::invalid_argument(
-            "a snapshot chunk was corrupted in transit",
-        ));
+        return Err(Status::invalid_argument("a snapshot chunk was corrupted in transit"));
     }
     blocking(move || {
         let file = usize::try_from(chunk.file).unwrap_or(usize::MAX);
@@ -182,13 +175,11 @@ async fn take(
     .await
 }
 
-async fn next(parts: &mut Streaming<peer::SnapshotPart>) -> Result<Part, Status> {
-    let part = match timeout(PIECE_TIMEOUT, parts.message()).await {
+async fn next_part(parts: &mut Streaming<peer::SnapshotPart>) -> Result<Part, Status> {
+    let part = match timeout(CHUNK_TIMEOUT, parts.message()).await {
         Ok(part) => part?,
         Err(_) => {
-            return Err(Status::deadline_exceeded(
-                "timed out waiting for the next snapshot chunk",
-            ));
+            return Err(Status::deadline_exceeded("timed out waiting for the next snapshot chunk"));
         }
     };
     let part = part.and_then(|part| part.part);

@@ -1,4 +1,4 @@
-//! Several nodes in one process, over mutual TLS on loopback.
+//! An in-process cluster that uses mutual TLS on loopback.
 
 #![allow(dead_code, clippy::unwrap_used)]
 
@@ -17,6 +17,7 @@ use raftpool_raft::{
 };
 use tempfile::TempDir;
 
+use super::network::Network;
 use super::{IDENTITY, credited, summary};
 
 pub const DEADLINE: Duration = Duration::from_secs(60);
@@ -37,12 +38,10 @@ pub async fn wait_until(what: &str, condition: impl AsyncFn() -> bool) {
             tokio::time::sleep(Duration::from_millis(5)).await;
         }
     };
-    tokio::time::timeout(DEADLINE, polled)
-        .await
-        .unwrap_or_else(|_| panic!("never: {what}"));
+    tokio::time::timeout(DEADLINE, polled).await.unwrap_or_else(|_| panic!("never: {what}"));
 }
 
-/// Gives the reason.
+/// Waits until the node stops and returns the reason.
 pub async fn wait_stopped(node: &RaftNode) -> String {
     wait_until("the node stops", async || node.status().stopped.is_some()).await;
     node.status().stopped.unwrap()
@@ -57,15 +56,11 @@ pub async fn wait_purged(node: &RaftNode, beyond: u64) {
     wait_until("the log is purged", is_purged).await;
 }
 
-/// Repeats a change for as long as it is refused because a new voter has not caught up.
-pub async fn once_caught_up(change: impl AsyncFn() -> Result<(), ChangeError>) {
+/// Retries a change while it is rejected because a new voter has not caught up.
+pub async fn retry_until_caught_up(change: impl AsyncFn() -> Result<(), ChangeError>) {
     let is_done = async || match change().await.map_err(|error| error.to_string()) {
         Ok(()) => true,
-        Err(error)
-            if ["behind", "catch up", "respon"]
-                .iter()
-                .any(|part| error.contains(part)) =>
-        {
+        Err(error) if ["behind", "catch up", "respon"].iter().any(|part| error.contains(part)) => {
             false
         }
         Err(error) => panic!("{error}"),
@@ -73,12 +68,13 @@ pub async fn once_caught_up(change: impl AsyncFn() -> Result<(), ChangeError>) {
     wait_until("the new nodes have a vote", is_done).await;
 }
 
-/// For tests that wait for the election timer, or check its effect. Any moment can bring an election.
+/// Restores the default timing, for tests that depend on the election timer. An election can then
+/// occur at any time.
 pub fn default_timing(config: &mut RaftNodeConfig) {
     config.timing = Timing::default();
 }
 
-/// Repeats a linearizable read, which can time out during an election, and returns its index.
+/// Retries a linearizable read, which can time out during an election, and returns its index.
 pub async fn wait_linearized(node: &RaftNode) -> u64 {
     let index = OnceLock::new();
     wait_until("a read is confirmed", async || {
@@ -98,24 +94,26 @@ pub fn short_log(config: &mut RaftNodeConfig) {
     };
 }
 
-/// The nodes that run, by id, and what all of them share.
+/// The running nodes by ID, and their shared configuration.
 pub struct Nodes {
     pub root: TempDir,
     pub authority: CertificateAuthority,
     running: BTreeMap<u64, Arc<RaftNode>>,
     addresses: BTreeMap<u64, SocketAddr>,
-    /// What nodes say that their address is, of those that do not say where they listen.
-    pub fronts: BTreeMap<u64, String>,
-    /// Whom nodes with an empty directory ask.
+    /// Advertised addresses of the nodes that do not advertise their listen address.
+    pub advertised_addresses: BTreeMap<u64, String>,
+    /// Seeds for nodes that start with an empty directory.
     pub seeds: Vec<String>,
-    /// Changes the settings of nodes that are started from now on.
+    /// Adjusts the configuration of nodes started from now on.
     pub adjust: fn(&mut RaftNodeConfig),
+    /// Replaces loopback.
+    network: Option<Arc<Network>>,
 }
 
 /// RocksDB aborts a process that exits while its background threads still run.
 impl Drop for Nodes {
     fn drop(&mut self) {
-        if std::thread::panicking() {
+        if std::thread::panicking() || self.running.is_empty() {
             return;
         }
         let shut_down = async {
@@ -137,32 +135,47 @@ impl Nodes {
             root,
             running: BTreeMap::new(),
             addresses: BTreeMap::new(),
-            fronts: BTreeMap::new(),
+            advertised_addresses: BTreeMap::new(),
             seeds: Vec::new(),
             adjust: |_| {},
+            network: None,
         }
     }
 
-    /// A cluster of the given voters; the first one founds it.
+    /// Forms a cluster of the given voters, bootstrapped by the first.
     pub async fn form(ids: &[u64]) -> Self {
         Self::form_with(ids, |_| {}).await
     }
 
     pub async fn form_with(ids: &[u64], adjust: fn(&mut RaftNodeConfig)) -> Self {
+        Self::form_from(Self::new(), ids, adjust).await
+    }
+
+    /// Forms a cluster on paused time. The test must end with `stop_all`.
+    pub async fn form_on(
+        network: &Arc<Network>,
+        ids: &[u64],
+        adjust: fn(&mut RaftNodeConfig),
+    ) -> Self {
         let mut nodes = Self::new();
+        nodes.network = Some(network.clone());
+        Self::form_from(nodes, ids, adjust).await
+    }
+
+    async fn form_from(mut nodes: Self, ids: &[u64], adjust: fn(&mut RaftNodeConfig)) -> Self {
         nodes.adjust = adjust;
         for id in ids {
             nodes.start(*id).await;
         }
-        let founder = nodes.get(ids[0]);
-        super::found(&founder).await;
+        let bootstrap_node = nodes.get(ids[0]);
+        super::init_ledger(&bootstrap_node).await;
         for id in &ids[1..] {
-            nodes.add(&founder, *id).await;
+            nodes.add(&bootstrap_node, *id).await;
         }
         if ids.len() > 1 {
-            nodes.promote(&founder, &ids[1..]).await;
+            nodes.promote(&bootstrap_node, &ids[1..]).await;
             // A promotion needs only a majority, so one node may not know the members yet.
-            nodes.wait_applied(founder.status().applied_index).await;
+            nodes.wait_applied(bootstrap_node.status().applied_index).await;
         }
         nodes
     }
@@ -178,14 +191,9 @@ impl Nodes {
     pub fn config(&self, id: u64) -> RaftNodeConfig {
         let certificates = self.certificates(id);
         if !certificates.exists() {
-            self.authority
-                .issue(&certificates, id, &[], now_ms())
-                .unwrap();
+            self.authority.issue(&certificates, id, &[], now_ms()).unwrap();
         }
-        let identity = Identity {
-            node_id: id,
-            ..IDENTITY
-        };
+        let identity = Identity { node_id: id, ..IDENTITY };
         let mut config = RaftNodeConfig::new(
             self.directory(id),
             identity,
@@ -193,12 +201,8 @@ impl Nodes {
         );
         config.timing.election_timeout_ms = ELECTION_TIMEOUT_MS;
         config.peers = Some(PeerSettings {
-            listen: self
-                .addresses
-                .get(&id)
-                .copied()
-                .unwrap_or_else(reserved_address),
-            address: match self.fronts.get(&id) {
+            listen: self.addresses.get(&id).copied().unwrap_or_else(reserved_address),
+            address: match self.advertised_addresses.get(&id) {
                 Some(front) => front.clone(),
                 None => "localhost:0".to_owned(),
             },
@@ -207,6 +211,9 @@ impl Nodes {
             authority: None,
             connect_from: None,
         });
+        if let Some(network) = &self.network {
+            network.attach(&mut config);
+        }
         (self.adjust)(&mut config);
         config
     }
@@ -218,29 +225,35 @@ impl Nodes {
         Ok(node)
     }
 
-    /// Node 1 founds, the others wait to be added.
+    /// Starts a node. A new node 1 bootstraps the cluster; other nodes wait to be added.
     pub async fn start(&mut self, id: u64) -> Arc<RaftNode> {
-        let is_founder = id == 1 && !self.directory(id).exists();
+        let is_bootstrap = id == 1 && !self.directory(id).exists();
         let node = self.try_start(id).await.unwrap();
-        if is_founder {
-            node.found_cluster().await.unwrap();
+        if is_bootstrap {
+            node.bootstrap_cluster().await.unwrap();
         }
         node
     }
 
-    /// Says where a node listens at its next start.
+    /// Sets a node's listen address for its next start.
     pub fn listen(&mut self, id: u64, address: SocketAddr) {
         self.addresses.insert(id, address);
     }
 
-    /// Has a node listen anywhere else at its next start.
-    pub fn move_away(&mut self, id: u64) {
+    /// Makes a node listen on a different address at its next start.
+    pub fn change_address(&mut self, id: u64) {
         self.addresses.remove(&id);
     }
 
-    /// Ends a node without a word to the others.
+    /// Stops a node without notifying its peers.
     pub async fn stop(&mut self, id: u64) {
         self.running.remove(&id).unwrap().shutdown().await;
+    }
+
+    pub async fn stop_all(&mut self) {
+        while let Some((_, node)) = self.running.pop_first() {
+            node.shutdown().await;
+        }
     }
 
     pub fn get(&self, id: u64) -> Arc<RaftNode> {
@@ -259,12 +272,12 @@ impl Nodes {
         through.add_learner(id, &self.address(id)).await.unwrap();
     }
 
-    /// Promotes as soon as the nodes have caught up.
+    /// Promotes the nodes as soon as they have caught up.
     pub async fn promote(&self, through: &RaftNode, ids: &[u64]) {
-        once_caught_up(async || through.promote(ids, false).await).await;
+        retry_until_caught_up(async || through.promote(ids, false).await).await;
     }
 
-    /// The id of the node that leads, once all that run agree on it.
+    /// Returns the leader's ID once all running nodes agree on it.
     pub async fn leader(&self) -> u64 {
         let agreed = || {
             let mut seen = self.all().map(|node| node.leadership().leader_id);
@@ -278,7 +291,7 @@ impl Nodes {
         leader.into_inner().unwrap()
     }
 
-    /// Any running node that does not lead.
+    /// Returns any running node other than the leader.
     pub async fn follower(&self) -> u64 {
         let leader = self.leader().await;
         *self.running.keys().find(|id| **id != leader).unwrap()
@@ -291,8 +304,8 @@ impl Nodes {
         .await;
     }
 
-    /// Waits until all have applied the same, and compares what it made of them.
-    pub async fn assert_alike(&self) {
+    /// Waits until all nodes have caught up, and asserts that their ledgers match.
+    pub async fn assert_converged(&self) {
         let leader = self.get(self.leader().await);
         let index = wait_linearized(&leader).await;
         self.wait_applied(Some(index)).await;
@@ -303,8 +316,8 @@ impl Nodes {
     }
 }
 
-/// Proposes the same command until its fate is known to be success.
-pub async fn insist(node: &RaftNode, command: &Command) -> Committed {
+/// Retries the same command until it is known to be committed.
+pub async fn propose_with_retry(node: &RaftNode, command: &Command) -> Committed {
     let proposed = async {
         loop {
             match node.propose(command.clone()).await {
@@ -319,8 +332,8 @@ pub async fn insist(node: &RaftNode, command: &Command) -> Committed {
     tokio::time::timeout(DEADLINE, proposed).await.unwrap()
 }
 
-/// A loopback address that no other test can take while its node is stopped: the socket stays bound
-/// without listening, and `SO_REUSEADDR` lets the node listen beside it.
+/// Returns a loopback address that no other test can take while its node is stopped. The socket
+/// stays bound without listening, and `SO_REUSEADDR` lets the node listen on the same address.
 pub fn reserved_address() -> SocketAddr {
     let socket = tokio::net::TcpSocket::new_v4().unwrap();
     socket.set_reuseaddr(true).unwrap();

@@ -1,8 +1,9 @@
-//! What the tests of the node share.
+//! Helpers for the node tests.
 
 #![allow(dead_code, clippy::unwrap_used)]
 
 pub mod cluster;
+pub mod network;
 pub mod relay;
 
 use std::path::Path;
@@ -16,22 +17,16 @@ use raftpool_ledger::view::LedgerView;
 use raftpool_ledger::{Cluster, Outcome, compose};
 use raftpool_raft::{ChangeError, Identity, RaftNode, RaftNodeConfig};
 
-pub const IDENTITY: Identity = Identity {
-    cluster_id: [0xc1; 16],
-    node_id: 1,
-};
+pub const IDENTITY: Identity = Identity { cluster_id: [0xc1; 16], node_id: 1 };
 
-/// Reasons given to `on_fatal`.
-pub type Fatal = Arc<Mutex<Vec<String>>>;
+/// Reasons passed to `on_fatal`.
+pub type FatalReasons = Arc<Mutex<Vec<String>>>;
 
-pub fn config(directory: &Path) -> (RaftNodeConfig, Fatal) {
-    let fatal: Fatal = Arc::default();
-    let told = fatal.clone();
-    let on_fatal = move |reason: &str| told.lock().unwrap().push(reason.to_owned());
-    (
-        RaftNodeConfig::new(directory, IDENTITY, Arc::new(on_fatal)),
-        fatal,
-    )
+pub fn config(directory: &Path) -> (RaftNodeConfig, FatalReasons) {
+    let fatal: FatalReasons = Arc::default();
+    let reasons = fatal.clone();
+    let on_fatal = move |reason: &str| reasons.lock().unwrap().push(reason.to_owned());
+    (RaftNodeConfig::new(directory, IDENTITY, Arc::new(on_fatal)), fatal)
 }
 
 pub async fn start(directory: &Path) -> Arc<RaftNode> {
@@ -42,7 +37,8 @@ pub fn command(body: Body) -> Command {
     compose("test", 1, body)
 }
 
-/// The batch of a sequence is always the same: one share of a miner of its own.
+/// Returns the deterministic batch for a sequence number: one share from a miner unique to that
+/// batch.
 pub fn batch(sequence: u64) -> Command {
     let share = sample_share(&miner_of(sequence), 10, 1_000_000);
     command(credit_shares(sequence, vec![share]))
@@ -52,19 +48,16 @@ pub fn miner_of(sequence: u64) -> String {
     format!("miner-{sequence}")
 }
 
-pub async fn found(node: &RaftNode) {
-    let founded = node
-        .propose(command(change_settings(sample_settings())))
-        .await
-        .unwrap();
-    assert_eq!(founded.outcome, Outcome::Done);
+pub async fn init_ledger(node: &RaftNode) {
+    let committed = node.propose(command(change_settings(sample_settings()))).await.unwrap();
+    assert_eq!(committed.outcome, Outcome::Done);
 }
 
 pub async fn credit(node: &RaftNode, sequence: u64) -> Result<Committed, ProposeError> {
     node.propose(batch(sequence)).await
 }
 
-/// Credits the batches from the first one on, one after the other.
+/// Credits batches 1 to `last` sequentially.
 pub async fn credit_up_to(node: &RaftNode, last: u64) {
     for sequence in 1..=last {
         credit(node, sequence).await.unwrap();
@@ -78,20 +71,20 @@ pub fn assert_one_credited(Committed { outcome, .. }: &Committed) {
 }
 
 #[track_caller]
-pub fn assert_says(text: impl ToString, part: &str) {
+pub fn assert_contains(text: impl ToString, part: &str) {
     let text = text.to_string();
     assert!(text.contains(part), "`{part}` is not in: {text}");
 }
 
 #[track_caller]
-pub fn refused(result: Result<(), ChangeError>, expected: &str) {
+pub fn assert_rejected(result: Result<(), ChangeError>, expected: &str) {
     match result {
-        Err(ChangeError::Refused(reason)) => assert_says(reason, expected),
+        Err(ChangeError::Rejected(reason)) => assert_contains(reason, expected),
         other => panic!("{other:?} instead of a refusal with `{expected}`"),
     }
 }
 
-/// Digest and shares of the ledger.
+/// Returns the ledger's digest and share count.
 pub fn summary(node: &RaftNode) -> ([u8; 32], u64) {
     read(node, |state| {
         let view = LedgerView::new(state);
@@ -100,7 +93,7 @@ pub fn summary(node: &RaftNode) -> ([u8; 32], u64) {
     .unwrap()
 }
 
-/// Copies a directory with all that is in it.
+/// Copies a directory recursively.
 pub fn copy_all(from: &Path, to: &Path) -> std::io::Result<()> {
     std::fs::create_dir_all(to)?;
     for entry in std::fs::read_dir(from)? {
@@ -114,11 +107,8 @@ pub fn copy_all(from: &Path, to: &Path) -> std::io::Result<()> {
     Ok(())
 }
 
-/// How often the batch of a sequence was credited.
+/// Returns how many times the batch with this sequence number was credited.
 pub fn credited(node: &RaftNode, sequence: u64) -> u64 {
-    let miner = read(node, |state| {
-        LedgerView::new(state).miner(&miner_of(sequence))
-    })
-    .unwrap();
+    let miner = read(node, |state| LedgerView::new(state).miner(&miner_of(sequence))).unwrap();
     miner.map_or(0, |miner| miner.shares)
 }

@@ -4,17 +4,21 @@
 //! a disk can corrupt a file without changing its metadata.
 
 use std::collections::BTreeMap;
+use std::fs::File;
+use std::io::{Read, Write};
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
 use super::contents::BackupFile;
+use super::damaged;
 use crate::error::StoreError;
 use crate::files;
 
 /// How long a file in the backup directory counts as verified.
 const LOCAL_LIFETIME_MS: u64 = 86_400_000;
+const COPY_BUFFER_BYTES: usize = 1 << 20;
 
-/// Recent successful checks. The default has none and is never saved.
+/// Recent successful checks. The default value is empty and is never saved.
 #[derive(Debug, Default)]
 pub struct Checks {
     file: Option<PathBuf>,
@@ -29,14 +33,10 @@ impl Checks {
         let mut checked_at_ms: BTreeMap<String, u64> =
             serde_json::from_slice(&bytes).unwrap_or_default();
         checked_at_ms.retain(|_, at_ms| *at_ms <= now_ms && now_ms - *at_ms < lifetime_ms);
-        Self {
-            file: Some(file),
-            now_ms,
-            checked_at_ms,
-        }
+        Self { file: Some(file), now_ms, checked_at_ms }
     }
 
-    /// Loads the checks of the node that created the backup at `path`, from the directory above it.
+    /// Loads the checks of the node that created the backup at `path`, from the parent directory.
     pub fn of_backup(path: &Path, now_ms: u64) -> Self {
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         let node = name.rsplit_once("-node-");
@@ -52,7 +52,8 @@ impl Checks {
         Self::load(file, now_ms, LOCAL_LIFETIME_MS)
     }
 
-    /// Whether `subject`, which identifies one version of a stored file, was checked recently.
+    /// Returns whether `subject`, which identifies one version of a stored file, was checked
+    /// recently.
     pub fn contains(&self, subject: &str) -> bool {
         self.checked_at_ms.contains_key(subject)
     }
@@ -73,7 +74,7 @@ impl Checks {
     }
 
     /// Deletes the saved checks after damage was found, so that the node reads every file again and
-    /// repairs what it can.
+    /// repairs it where possible.
     pub fn discard(&self) {
         if let Some(file) = &self.file {
             // If this user may not delete it, the checks still expire.
@@ -91,9 +92,39 @@ impl Checks {
         self.record(subject);
         Ok(true)
     }
+
+    /// Durably copies `file`, and checks its hash in the same pass. Reading the copy back would only
+    /// reach the page cache, so that is left to the check that follows when this one expires.
+    pub(super) fn copy(
+        &mut self,
+        from: &Path,
+        to: &Path,
+        file: &BackupFile,
+    ) -> Result<(), StoreError> {
+        let mut source = File::open(from).map_err(StoreError::file("open", from))?;
+        let mut target = files::create(to)?;
+        let (mut hasher, mut buffer) = (blake3::Hasher::new(), vec![0; COPY_BUFFER_BYTES]);
+        loop {
+            let count = source.read(&mut buffer).map_err(StoreError::file("read", from))?;
+            if count == 0 {
+                break;
+            }
+            hasher.update(&buffer[..count]);
+            target.write_all(&buffer[..count]).map_err(StoreError::file("copy to", to))?;
+        }
+        if hasher.finalize().to_hex().as_str() != file.blake3 {
+            return Err(damaged(from, format!("`{}` does not match the manifest", file.name)));
+        }
+        target.sync_all().map_err(StoreError::file("sync", to))?;
+        // A network file system may set the modification time when the file is closed.
+        drop(target);
+        self.record(subject_of(to, file)?);
+        Ok(())
+    }
 }
 
-/// The same for all hard links to a file, and different after it was written or replaced.
+/// Returns a key that is the same for all hard links to a file, and changes when the file is
+/// written or replaced.
 fn subject_of(path: &Path, file: &BackupFile) -> Result<String, StoreError> {
     let found = std::fs::metadata(path).map_err(StoreError::file("open", path))?;
     Ok(format!(

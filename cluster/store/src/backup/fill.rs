@@ -15,7 +15,7 @@ pub(super) use self::attachments::Attached;
 use super::Progress;
 use super::checks::Checks;
 use super::contents::{Attachment, BackupFile, Contents};
-use super::recorded::Recorded;
+use super::recorded::RecordedFile;
 use crate::error::StoreError;
 use crate::files;
 use crate::snapshot::SnapshotFiles;
@@ -24,11 +24,11 @@ pub(super) struct Filler<'a> {
     target: &'a Path,
     /// This node's backups, oldest first.
     earlier: Vec<PathBuf>,
-    /// The newest readable one.
+    /// The newest readable backup.
     previous: Option<PathBuf>,
-    /// The files of its snapshot, by hash.
+    /// The previous backup's snapshot files, by hash.
     reusable: BTreeMap<String, PathBuf>,
-    /// Its attachments, by name.
+    /// The previous backup's attachments, by name.
     attached_before: BTreeMap<String, BackupFile>,
     checks: &'a mut Checks,
 }
@@ -47,22 +47,15 @@ impl<'a> Filler<'a> {
             }
             previous = Some(path);
         }
-        Self {
-            target,
-            earlier,
-            previous,
-            reusable,
-            attached_before,
-            checks,
-        }
+        Self { target, earlier, previous, reusable, attached_before, checks }
     }
 
-    /// Adds and verifies the files of the snapshot and the attachments; returns the latter.
+    /// Adds and verifies the snapshot files and the attachments, and returns the attachments.
     pub(super) fn fill(
         mut self,
         snapshot: &SnapshotFiles,
         attachments: &[Attachment],
-        recorded: BTreeMap<String, Recorded>,
+        recorded: BTreeMap<String, RecordedFile>,
         progress: Progress<'_>,
     ) -> Result<Attached, StoreError> {
         let plan = self.plan(attachments, recorded);
@@ -73,11 +66,11 @@ impl<'a> Filler<'a> {
             progress(done_bytes, total_bytes);
         };
         for file in BackupFile::of_snapshot(snapshot) {
-            // RocksDB appends to its other files if somebody opens the backup as a database.
+            // Link only tables: RocksDB appends to its other files if the backup is opened as a
+            // database.
             if !(file.name.ends_with(".sst") && self.link(&file)) {
                 let copy = self.target.join(&file.name);
-                files::copy(&snapshot.path().join(&file.name), &copy)?;
-                self.checks.verify(&copy, &file)?;
+                self.checks.copy(&snapshot.path().join(&file.name), &copy, &file)?;
                 if let Some(previous) = self.reusable.get(&file.blake3).cloned() {
                     self.repair_earlier(&previous, &file);
                 }

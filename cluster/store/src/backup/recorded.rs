@@ -11,17 +11,18 @@ use super::contents::BackupFile;
 /// The name of the attachment whose files are checked against the hashes in the ledger.
 pub const ARCHIVE_ATTACHMENT: &str = "archive";
 
-/// What the ledger says about one file.
-pub(super) struct Recorded {
+/// The ledger's record of one archive file.
+pub(super) struct RecordedFile {
     pub(super) file: BackupFile,
-    /// Whether its rows have left the ledger. Until then, a node may not have fetched it yet.
+    /// Whether its rows have been pruned from the ledger. Until then, a node may not have fetched
+    /// it yet.
     pub(super) is_needed: bool,
 }
 
-/// The files of all coins, by their names in a backup.
+/// Returns the archive files of all coins, keyed by their names in a backup.
 pub(super) fn recorded_files(
     state: &dyn StateRead,
-) -> Result<BTreeMap<String, Recorded>, StateError> {
+) -> Result<BTreeMap<String, RecordedFile>, StateError> {
     let (view, mut recorded) = (LedgerView::new(state), BTreeMap::new());
     for coin in view.coins()? {
         for segment in view.in_coin(coin.params.id, |view| view.segments())? {
@@ -32,7 +33,7 @@ pub(super) fn recorded_files(
                     size_bytes: file.size_bytes,
                     blake3: hex::encode(file.hash),
                 };
-                recorded.insert(file.name.clone(), Recorded { file, is_needed });
+                recorded.insert(file.name.clone(), RecordedFile { file, is_needed });
             }
         }
     }

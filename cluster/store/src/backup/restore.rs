@@ -1,10 +1,9 @@
-//! A new cluster of one out of what is left of another one: of a backup, or of a node whose majority
-//! is gone for good.
+//! Creates a new single-node cluster from a backup, or from a node whose cluster has permanently
+//! lost its majority.
 //!
-//! The new cluster begins with entries behind everything the state or the log holds: the
-//! membership, of this node alone, and the caller's commands. They are of a later term than
-//! anything this node has seen, and its cluster has another id, so that nodes of the old one are
-//! strangers to it.
+//! The new cluster's first entries follow everything in the state and the log: a membership with
+//! only this node, then the caller's commands. Their term is higher than any this node has seen.
+//! The cluster also gets a new ID, so it rejects nodes of the old cluster.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -18,10 +17,10 @@ use rocksdb::WriteBatch;
 use tokio::sync::mpsc;
 
 use super::contents::Contents;
-use super::put_back::{SkippedFile, put_back};
 use super::recorded::recorded_files;
+use super::restore_attachments::{SkippedFile, restore_attachments};
 use super::{Attachment, Checks, Progress, damaged, verify_backup_ledger};
-use crate::database::{Claim, Database, family};
+use crate::database::{Database, DirectoryClaim, family};
 use crate::error::StoreError;
 use crate::fail_stop::FailStop;
 use crate::files::{self, DirectoryLock};
@@ -35,43 +34,38 @@ use crate::types::{
     Entry, LogId, Membership, PoolNode, Proposal, StoredMembership, TypeConfig, Vote,
 };
 
-/// What a new cluster begins with.
+/// Initial configuration of a new cluster.
 #[derive(Debug, Clone)]
-pub struct Founding {
-    /// How other nodes will reach this one; empty when it runs alone.
+pub struct Bootstrap {
+    /// Address advertised to peers. Empty for a standalone node.
     pub peer_address: String,
-    /// The first commands.
+    /// The first commands in the log.
     pub commands: Vec<Command>,
 }
 
-/// Fills an empty data directory from a backup, as the only member of the cluster in `options`.
-/// Attached files are restored to the directory of the attachment with their name, if there is one;
-/// those that are missing or damaged in the backup are skipped and returned. Blocks.
+/// Restores a backup into an empty data directory, as the only member of the cluster in `options`.
+/// Blocks.
+///
+/// Attached files are restored to the directory of the attachment with their name, if there is one.
+/// Files that are missing or damaged in the backup are skipped and returned.
 ///
 /// # Errors
-/// When the directory is not empty, the backup's ledger is damaged, or the identity is one that the
-/// backup's cluster has used. A directory that was only half filled is never opened: empty it and try
-/// again.
+///
+/// Fails if the directory is not empty, the backup's ledger is corrupt, or the backup's cluster has
+/// used the identity. A partially restored directory is never opened: empty it and try again.
 pub fn restore_backup(
     backup: &Path,
     options: &StoreOptions,
-    founding: &Founding,
+    bootstrap: &Bootstrap,
     attachments: &[Attachment],
     progress: Progress<'_>,
 ) -> Result<Vec<SkippedFile>, StoreError> {
     let directory = &options.directory;
     if directory.exists() && !files::names(directory)?.is_empty() {
-        return Err(StoreError::NotEmpty {
-            path: directory.into(),
-        });
+        return Err(StoreError::NotEmpty { path: directory.into() });
     }
-    let Contents {
-        info,
-        snapshot,
-        attached,
-        ..
-    } = Contents::read(backup)?;
-    // The ledger is first verified, and then everything is copied.
+    let Contents { info, snapshot, attached, .. } = Contents::read(backup)?;
+    // The total covers verifying the ledger and then copying all files.
     let total_bytes = snapshot.size_bytes() + info.size_bytes;
     let verifying = |done: u64, _: u64| progress(done, total_bytes);
     let mut checks = Checks::default();
@@ -96,21 +90,22 @@ pub fn restore_backup(
         files::copy(&file, &current.join(file.file_name().unwrap_or_default()))?;
         advance(size_bytes);
     }
-    let skipped = put_back(backup, &attached, &recorded, attachments, &mut advance)?;
+    let skipped = restore_attachments(backup, &attached, &recorded, attachments, &mut advance)?;
     files::sync(&current)?;
     generation::switch(&state, &current)?;
-    found_anew(options, founding, old)?;
+    bootstrap_new_cluster(options, bootstrap, old)?;
     Ok(skipped)
 }
 
-/// Makes a node that is stopped the only member of the cluster in `options`, with everything that
-/// its log holds. May be repeated after a crash. Blocks.
+/// Makes a stopped node the only member of the cluster in `options`, keeping its entire log. Can be
+/// repeated after a crash. Blocks.
 ///
 /// # Errors
-/// When the directory is in use, holds no data, or cannot be written.
-pub fn found_anew(
+///
+/// Fails if the directory is in use, has no data, or cannot be written.
+pub fn bootstrap_new_cluster(
     options: &StoreOptions,
-    founding: &Founding,
+    bootstrap: &Bootstrap,
     old_cluster_id: [u8; 16],
 ) -> Result<(), StoreError> {
     let directory = &options.directory;
@@ -120,10 +115,7 @@ pub fn found_anew(
     }
     let lock = Arc::new(DirectoryLock::acquire(directory)?);
     let (open, _released) = mpsc::channel(1);
-    let claim = Claim {
-        _lock: lock,
-        _open: open,
-    };
+    let claim = DirectoryClaim { _lock: lock, _open: open };
     let raft = directory.join("raft");
     files::create_directory(&raft)?;
     let fail_stop = Arc::new(FailStop::new(options.on_fatal.clone()));
@@ -134,38 +126,38 @@ pub fn found_anew(
     let state = Database::open_state(&current, options, claim)?;
     let position = Position::read(|key| state.meta(key))?;
 
-    let begin = Beginning::of(&log, &position, options, founding)?;
-    begin.write_log(&log.database, &position, &founding.commands)?;
+    let initial = InitialEntries::of(&log, &position, options, bootstrap)?;
+    initial.write_log(&log.database, &position, &bootstrap.commands)?;
     let mut batch = WriteBatch::default();
     let meta = state.family(family::META);
     batch.put_cf(meta, CLUSTER, options.identity.cluster_id);
-    let stored = StoredMembership::new(position.applied, begin.membership.clone());
+    let stored = StoredMembership::new(position.applied, initial.membership.clone());
     batch.put_cf(meta, MEMBERSHIP, record::encode_membership(&stored));
     state.write("the new cluster", batch)?;
     state.sync()?;
-    // Snapshots of the old cluster are of no use; a node that joins needs one of the new.
+    // The old cluster's snapshots are unusable, and a joining node needs one from the new cluster.
     let snapshots = directory.join("snapshots");
     files::remove_directory(&snapshots)?;
     Snapshots::open(snapshots, options.identity, options.snapshots_kept)?.build(&state)?;
-    // Last: without it the directory is not opened as the new cluster's.
+    // Write the header last. Until then, the directory cannot be opened as the new cluster's.
     header::replace(directory, options.identity)
 }
 
 /// The first entries of the new cluster.
-struct Beginning {
+struct InitialEntries {
     membership: Membership,
-    /// The last position of the old cluster.
+    /// Last log position of the old cluster.
     last: LogId,
     term: u64,
     node_id: u64,
 }
 
-impl Beginning {
+impl InitialEntries {
     fn of(
         log: &LogCore,
         position: &Position,
         options: &StoreOptions,
-        founding: &Founding,
+        bootstrap: &Bootstrap,
     ) -> Result<Self, StoreError> {
         let index = log.index.lock();
         let last = position.applied.max(index.last).max(index.purged);
@@ -176,19 +168,14 @@ impl Beginning {
         let voted = index.vote.map_or(0, |vote| vote.leader_id.term);
         let node_id = options.identity.node_id;
         let node = PoolNode {
-            peer_address: founding.peer_address.clone(),
+            peer_address: bootstrap.peer_address.clone(),
             ids_up_to: ids_up_to(position.membership.membership()).max(node_id),
             ..PoolNode::default()
         };
         let voters = vec![BTreeSet::from([node_id])];
         let membership = Membership::new(voters, BTreeMap::from([(node_id, node)]));
         let membership = membership.map_err(|error| StoreError::damaged("membership", error))?;
-        Ok(Self {
-            membership,
-            last,
-            term: voted.max(last.committed_leader_id().term) + 1,
-            node_id,
-        })
+        Ok(Self { membership, last, term: voted.max(last.committed_leader_id().term) + 1, node_id })
     }
 
     fn write_log(
@@ -203,18 +190,15 @@ impl Beginning {
         let payloads = std::iter::once(members).chain(commands.map(EntryPayload::Normal));
         let mut batch = WriteBatch::default();
         for (payload, index) in payloads.zip(self.last.index() + 1..) {
-            let entry = Entry {
-                log_id: LogId::new(leader.to_committed(), index),
-                payload,
-            };
+            let entry = Entry { log_id: LogId::new(leader.to_committed(), index), payload };
             let log = raft.family(family::LOG);
             batch.put_cf(log, key(index), record::encode_entry(&entry));
         }
         let meta = raft.family(family::META);
         let vote = Vote::new(self.term, self.node_id);
         batch.put_cf(meta, VOTE, record::encode_vote(&vote));
-        // Where the state has everything, the log begins behind it: it may have ended earlier, as after a
-        // power cut, and must not have a hole.
+        // If the state has applied everything, start the log after it. The log may end earlier, for
+        // example after a power failure, and must not have a gap.
         if position.applied == Some(self.last) {
             let last = record::encode_log_id(&self.last);
             batch.put_cf(meta, PURGED, &last);

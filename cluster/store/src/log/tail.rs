@@ -1,37 +1,31 @@
-//! The newest entries, in memory.
+//! In-memory cache of the newest log entries.
 
 use std::collections::VecDeque;
 use std::ops::Range;
 
 use crate::types::Entry;
 
-/// A run of entries that ends with the log. Entries that are not yet written to the database are
-/// never dropped; of the others, as many as fit the budget are kept.
+/// A suffix of the log. Entries that are not yet in the database are never evicted; others are kept
+/// up to the byte limit.
 pub(crate) struct Tail {
-    entries: VecDeque<Held>,
-    /// Index of the first entry held, or of the next one when none is.
+    entries: VecDeque<CachedEntry>,
+    /// Index of the first cached entry, or of the next entry if the tail is empty.
     first: u64,
-    /// Everything below is in the database.
+    /// All entries below this index are in the database.
     written: u64,
     bytes: usize,
     bytes_max: usize,
 }
 
-struct Held {
+struct CachedEntry {
     entry: Entry,
     bytes: usize,
 }
 
 impl Tail {
-    /// An empty tail of a log whose next entry has index `next`, all before being written.
+    /// Creates an empty tail for a log whose entries below `next` are all written.
     pub(crate) fn new(next: u64, bytes_max: usize) -> Self {
-        Self {
-            entries: VecDeque::new(),
-            first: next,
-            written: next,
-            bytes: 0,
-            bytes_max,
-        }
+        Self { entries: VecDeque::new(), first: next, written: next, bytes: 0, bytes_max }
     }
 
     pub(crate) fn first(&self) -> u64 {
@@ -47,56 +41,54 @@ impl Tail {
             self.first = entry.log_id.index();
         }
         self.bytes += bytes;
-        self.entries.push_back(Held { entry, bytes });
+        self.entries.push_back(CachedEntry { entry, bytes });
         self.shrink();
     }
 
-    /// Copies of the entries in `range`, which must lie within the tail, up to the limits but at
-    /// least one.
+    /// Clones the entries in `range`, which must lie within the tail, up to `limits`. The limits
+    /// always allow one entry.
     pub(crate) fn copy(&self, range: Range<u64>, limits: Limits) -> Vec<Entry> {
         let skip = usize::try_from(range.start - self.first).unwrap_or(usize::MAX);
         let take = usize::try_from(range.end - range.start).unwrap_or(usize::MAX);
         let mut copies = Vec::new();
         let mut bytes = 0;
-        for held in self.entries.iter().skip(skip).take(take) {
-            bytes += held.bytes;
+        for cached in self.entries.iter().skip(skip).take(take) {
+            bytes += cached.bytes;
             if limits.exceeded(copies.len(), bytes) {
                 break;
             }
-            copies.push(held.entry.clone());
+            copies.push(cached.entry.clone());
         }
         copies
     }
 
-    /// Notes that everything below `next` is in the database.
-    pub(crate) fn written_below(&mut self, next: u64) {
+    /// Records that all entries below `next` are in the database.
+    pub(crate) fn mark_written_below(&mut self, next: u64) {
         self.written = self.written.max(next);
         self.shrink();
     }
 
-    /// Notes that entries from `from` on are not in the database any more.
+    /// Records that the entries starting at `from` are no longer in the database.
     pub(crate) fn forget_written_from(&mut self, from: u64) {
         self.written = self.written.min(from);
     }
 
-    /// Drops entries from `from` on.
+    /// Drops the entries starting at `from`.
     pub(crate) fn truncate(&mut self, from: u64) {
-        while let Some(held) = self
-            .entries
-            .pop_back_if(|held| held.entry.log_id.index() >= from)
+        while let Some(cached) =
+            self.entries.pop_back_if(|cached| cached.entry.log_id.index() >= from)
         {
-            self.bytes -= held.bytes;
+            self.bytes -= cached.bytes;
         }
         self.first = self.first.min(from);
     }
 
     /// Drops entries below `next`.
     pub(crate) fn purge_below(&mut self, next: u64) {
-        while let Some(held) = self
-            .entries
-            .pop_front_if(|held| held.entry.log_id.index() < next)
+        while let Some(cached) =
+            self.entries.pop_front_if(|cached| cached.entry.log_id.index() < next)
         {
-            self.bytes -= held.bytes;
+            self.bytes -= cached.bytes;
         }
         self.first = self.first.max(next);
     }
@@ -104,17 +96,16 @@ impl Tail {
     fn shrink(&mut self) {
         let (bytes_max, written) = (self.bytes_max, self.written);
         while self.bytes > bytes_max
-            && let Some(held) = self
-                .entries
-                .pop_front_if(|held| held.entry.log_id.index() < written)
+            && let Some(cached) =
+                self.entries.pop_front_if(|cached| cached.entry.log_id.index() < written)
         {
-            self.bytes -= held.bytes;
+            self.bytes -= cached.bytes;
             self.first += 1;
         }
     }
 }
 
-/// How much one read returns at most.
+/// Limits on the result of one read.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Limits {
     pub(crate) entries_max: usize,
@@ -122,12 +113,10 @@ pub(crate) struct Limits {
 }
 
 impl Limits {
-    pub(crate) const NONE: Self = Self {
-        entries_max: usize::MAX,
-        bytes_max: usize::MAX,
-    };
+    pub(crate) const NONE: Self = Self { entries_max: usize::MAX, bytes_max: usize::MAX };
 
-    /// Whether a further entry, with which there would be `bytes`, is too much after `entries`.
+    /// Returns whether adding one more entry to `entries`, for a total of `bytes`, would exceed the
+    /// limits.
     pub(crate) fn exceeded(self, entries: usize, bytes: usize) -> bool {
         entries > 0 && (entries >= self.entries_max || bytes > self.bytes_max)
     }

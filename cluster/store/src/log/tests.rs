@@ -15,10 +15,7 @@ use crate::{Identity, Store, StoreOptions};
 
 fn entry(index: u64) -> Entry {
     let leader = LeaderIdOf::<TypeConfig>::new(1, 1).to_committed();
-    Entry {
-        log_id: LogId::new(leader, index),
-        payload: EntryPayload::Blank,
-    }
+    Entry { log_id: LogId::new(leader, index), payload: EntryPayload::Blank }
 }
 
 fn tail_of(count: u64, bytes_max: usize) -> Tail {
@@ -28,42 +25,35 @@ fn tail_of(count: u64, bytes_max: usize) -> Tail {
 }
 
 fn indexes(tail: &Tail, range: std::ops::Range<u64>, limits: Limits) -> Vec<u64> {
-    tail.copy(range, limits)
-        .iter()
-        .map(|entry| entry.log_id.index())
-        .collect()
+    tail.copy(range, limits).iter().map(|entry| entry.log_id.index()).collect()
 }
 
 #[test]
-fn tail_keeps_what_is_not_written_whatever_its_size() {
+fn tail_keeps_unwritten_entries_regardless_of_size() {
     let mut tail = tail_of(20, 50);
     assert_eq!((tail.first(), tail.bytes()), (0, 200));
-    tail.written_below(10);
+    tail.mark_written_below(10);
     assert_eq!((tail.first(), tail.bytes()), (10, 100));
-    tail.written_below(20);
+    tail.mark_written_below(20);
     assert_eq!((tail.first(), tail.bytes()), (15, 50));
     assert_eq!(indexes(&tail, 16..19, Limits::NONE), [16, 17, 18]);
 }
 
 #[test]
-fn tail_truncated_pins_what_is_appended_instead() {
+fn truncated_tail_keeps_replacement_entries_until_written() {
     let mut tail = tail_of(10, 0);
-    tail.written_below(10);
+    tail.mark_written_below(10);
     assert_eq!(tail.first(), 10);
     tail.truncate(4);
     tail.forget_written_from(4);
     tail.push(entry(4), 10);
-    assert_eq!(
-        (tail.first(), tail.bytes()),
-        (4, 10),
-        "not written yet in its new form"
-    );
-    tail.written_below(5);
+    assert_eq!((tail.first(), tail.bytes()), (4, 10), "not written yet in its new form");
+    tail.mark_written_below(5);
     assert_eq!(tail.bytes(), 0);
 }
 
 #[test]
-fn tail_purged_beyond_its_end_starts_anew() {
+fn tail_purged_past_its_end_restarts_empty() {
     let mut tail = tail_of(5, 1000);
     tail.purge_below(3);
     assert_eq!(indexes(&tail, 3..5, Limits::NONE), [3, 4]);
@@ -76,27 +66,21 @@ fn tail_purged_beyond_its_end_starts_anew() {
 #[test]
 fn tail_copies_up_to_the_limits_but_at_least_one() {
     let tail = tail_of(10, 1000);
-    let limits = |entries_max, bytes_max| Limits {
-        entries_max,
-        bytes_max,
-    };
+    let limits = |entries_max, bytes_max| Limits { entries_max, bytes_max };
     assert_eq!(indexes(&tail, 2..9, limits(3, 1000)), [2, 3, 4]);
     assert_eq!(indexes(&tail, 2..9, limits(100, 25)), [2, 3]);
     assert_eq!(indexes(&tail, 2..9, limits(0, 0)), [2]);
 }
 
 fn open(directory: &Path) -> Store {
-    let identity = Identity {
-        cluster_id: [0xc1; 16],
-        node_id: 1,
-    };
+    let identity = Identity { cluster_id: [0xc1; 16], node_id: 1 };
     let on_fatal = Arc::new(|reason: &str| panic!("the store stopped: {reason}"));
     Store::open(&StoreOptions::new(directory, identity, on_fatal)).unwrap()
 }
 
-/// RocksDB counts the end of a range of files to the range.
+/// RocksDB treats the end of a file deletion range as inclusive.
 #[tokio::test(flavor = "multi_thread")]
-async fn purge_up_to_the_last_but_one_entry_of_a_table_leaves_the_last() {
+async fn purge_keeps_the_last_entry_of_a_partly_purged_table() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path();
     for start in [0, 20, 40, 60] {
@@ -104,9 +88,7 @@ async fn purge_up_to_the_last_but_one_entry_of_a_table_leaves_the_last() {
         let mut log = store.log();
         let (flushed, durable) = TypeConfig::oneshot();
         let flushed = IOFlushed::signal(flushed);
-        log.append((start..start + 20).map(entry), flushed)
-            .await
-            .unwrap();
+        log.append((start..start + 20).map(entry), flushed).await.unwrap();
         durable.await.unwrap().unwrap();
         drop(log);
         store.close().await.unwrap();
@@ -129,9 +111,9 @@ async fn purge_up_to_the_last_but_one_entry_of_a_table_leaves_the_last() {
     store.close().await.unwrap();
 }
 
-/// As a program of the first versions leaves it, when it purged at the wrong moment.
+/// Early versions could leave the log in this state after a purge.
 #[tokio::test(flavor = "multi_thread")]
-async fn log_that_lacks_the_first_entry_behind_the_purged_ones_keeps_all_others() {
+async fn log_missing_the_first_unpurged_entry_keeps_the_rest() {
     let directory = tempfile::tempdir().unwrap();
     let store = open(directory.path());
     let mut log = store.log();

@@ -1,17 +1,18 @@
-//! The two threads that write the log: one writes, in order, and one syncs.
+//! The log's two background threads: one writes operations in order, and the other syncs.
 //!
-//! While an `fsync` runs, the writer goes on; the next `fsync` then covers everything that was
-//! written meanwhile (group commit). Nothing is acknowledged before the `fsync` that covers it.
+//! The writer continues during an `fsync`, and the next `fsync` covers everything written in the
+//! meantime (group commit). No operation is acknowledged before the `fsync` that covers it.
 
 use std::io;
 use std::ops::Range;
-use std::sync::{Arc, mpsc};
+use std::sync::{Arc, Weak, mpsc};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
 use openraft::storage::IOFlushed;
 use parking_lot::Mutex;
 use rocksdb::WriteBatch;
+use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::sync::oneshot;
 
 use super::core::{COMMITTED, LogCore, PURGED, VOTE, key};
@@ -19,13 +20,13 @@ use crate::database::family;
 use crate::error::StoreError;
 use crate::types::TypeConfig;
 
-/// An `fsync` that takes longer is worth a line in the operator's log.
+/// An `fsync` that takes longer than this logs a warning.
 const SLOW_SYNC: Duration = Duration::from_secs(1);
 
-/// Tells the caller of an operation that it is durable, or why not.
+/// Notifies the caller that an operation is durable or has failed.
 pub(super) type Acknowledge = oneshot::Sender<io::Result<()>>;
 
-/// One change of the log's database.
+/// An operation on the log's database.
 pub(super) enum Operation {
     Append {
         records: Vec<(u64, Vec<u8>)>,
@@ -35,7 +36,7 @@ pub(super) enum Operation {
         record: Vec<u8>,
         acknowledge: Acknowledge,
     },
-    /// Removes entries; with a purged position, that is written in the same batch.
+    /// Removes entries, and writes the purged position, if given, in the same batch.
     Remove {
         indexes: Range<u64>,
         purged: Option<Vec<u8>>,
@@ -44,14 +45,14 @@ pub(super) enum Operation {
     Committed {
         record: Vec<u8>,
     },
-    /// Changes nothing, and is acknowledged when everything before it is durable.
+    /// Writes nothing, and is acknowledged once all earlier operations are durable.
     Flush {
         acknowledge: Acknowledge,
     },
     Stop,
 }
 
-/// What waits for the next `fsync`.
+/// An acknowledgement that waits for the next `fsync`.
 enum Pending {
     Append(IOFlushed<TypeConfig>),
     Other(Acknowledge),
@@ -61,42 +62,51 @@ impl Pending {
     fn complete(self, result: io::Result<()>) {
         match self {
             Self::Append(flushed) => flushed.io_completed(result),
-            // Nobody waits any more: the caller was cancelled.
+            // Sending fails only if the caller was cancelled.
             Self::Other(acknowledge) => drop(acknowledge.send(result)),
         }
     }
 }
 
-/// The queue to the threads.
+/// Handle to the writer and sync threads.
 pub(super) struct Writer {
-    queue: mpsc::Sender<Operation>,
+    queue: Queue,
     threads: Mutex<Vec<JoinHandle<()>>>,
+}
+
+enum Queue {
+    Threads(mpsc::Sender<Operation>),
+    /// See [`Fault::simulated_sync`](crate::Fault::simulated_sync).
+    Simulated(UnboundedSender<Operation>),
 }
 
 impl Writer {
     pub(super) fn start(core: Arc<LogCore>) -> Result<Self, StoreError> {
+        if core.fault.as_ref().is_some_and(|fault| fault.simulated_sync().is_some()) {
+            let (queue, operations) = unbounded_channel();
+            tokio::spawn(simulated_loop(Arc::downgrade(&core), operations));
+            return Ok(Self { queue: Queue::Simulated(queue), threads: Mutex::default() });
+        }
         let (queue, operations) = mpsc::channel();
         let (written, pending) = mpsc::channel();
         let sync_core = core.clone();
         let threads = vec![
             spawn("raft-log-sync", move || sync_loop(&sync_core, &pending))?,
-            spawn("raft-log-writer", move || {
-                write_loop(&core, &operations, &written)
-            })?,
+            spawn("raft-log-writer", move || write_loop(&core, &operations, &written))?,
         ];
-        Ok(Self {
-            queue,
-            threads: Mutex::new(threads),
-        })
+        Ok(Self { queue: Queue::Threads(queue), threads: Mutex::new(threads) })
     }
 
     pub(super) fn send(&self, operation: Operation) -> Result<(), StoreError> {
-        self.queue.send(operation).map_err(|_| StoreError::Closed)
+        match &self.queue {
+            Queue::Threads(queue) => queue.send(operation).map_err(|_| StoreError::Closed),
+            Queue::Simulated(queue) => queue.send(operation).map_err(|_| StoreError::Closed),
+        }
     }
 
     pub(super) fn stop(&self) {
-        // An error means that the thread has ended already.
-        let _ = self.queue.send(Operation::Stop);
+        // An error means that the thread has already exited.
+        let _ = self.send(Operation::Stop);
         for thread in self.threads.lock().drain(..) {
             if thread.join().is_err() {
                 tracing::error!("a log thread panicked");
@@ -105,11 +115,11 @@ impl Writer {
     }
 }
 
-/// A thread that outlived the last handle would close RocksDB by itself, possibly while the process
-/// exits and destroys RocksDB's global state, which aborts it.
+/// Joins the threads. A thread that outlived the last handle would close RocksDB itself, which
+/// aborts the process if it is exiting and destroying RocksDB's global state at the same time.
 impl Drop for Writer {
     fn drop(&mut self) {
-        // A panic must not wait for a disk that hangs.
+        // Do not block on a stalled disk while panicking.
         if !std::thread::panicking() {
             self.stop();
         }
@@ -121,9 +131,7 @@ fn spawn(
     run: impl FnOnce() + Send + 'static,
 ) -> Result<JoinHandle<()>, StoreError> {
     let builder = std::thread::Builder::new().name(name.to_owned());
-    builder
-        .spawn(run)
-        .map_err(|source| StoreError::Thread { name, source })
+    builder.spawn(run).map_err(|source| StoreError::Thread { name, source })
 }
 
 fn write_loop(
@@ -133,35 +141,62 @@ fn write_loop(
 ) {
     let _guard = PanicGuard(core);
     for operation in operations {
-        let (batch, pending, next) = match operation {
-            Operation::Stop => return,
-            other => batch_of(core, other),
-        };
-        let result = core.fail_stop.check().and_then(|()| write(core, batch));
-        let result = core.fail_stop.trip_on_error(result);
-        if let Some(next) = next
-            && result.is_ok()
-        {
-            core.index.lock().tail.written_below(next);
+        if matches!(operation, Operation::Stop) {
+            return;
         }
-        match (pending, result) {
-            (None, _) => {}
-            (Some(pending), Err(error)) => pending.complete(Err(error.into())),
-            (Some(pending), Ok(())) => {
-                if let Err(mpsc::SendError(pending)) = written.send(pending) {
-                    pending.complete(Err(StoreError::Closed.into()));
-                }
-            }
+        if let Some(pending) = execute(core, operation)
+            && let Err(mpsc::SendError(pending)) = written.send(pending)
+        {
+            pending.complete(Err(StoreError::Closed.into()));
         }
     }
 }
 
-/// The batch of an operation, who waits for it, and the end of the entries it writes.
+/// Does the work of both threads on a simulated disk. The reference is weak, so that a slow `fsync`
+/// does not keep a closed database open.
+async fn simulated_loop(weak: Weak<LogCore>, mut operations: UnboundedReceiver<Operation>) {
+    let mut group = Vec::new();
+    while operations.recv_many(&mut group, usize::MAX).await > 0 {
+        let needs_sync = group.iter().any(|it| !matches!(it, Operation::Committed { .. }));
+        let syncing = weak.upgrade().filter(|_| needs_sync).and_then(|core| {
+            core.metrics.sync_started();
+            core.fault.as_ref()?.simulated_sync()
+        });
+        if let Some(syncing) = syncing {
+            syncing.await;
+        }
+        let Some(core) = weak.upgrade() else {
+            return;
+        };
+        let is_last = group.iter().any(|it| matches!(it, Operation::Stop));
+        let covered = group.drain(..).filter_map(|it| execute(&core, it)).collect();
+        if needs_sync {
+            sync_and_acknowledge(&core, covered);
+        }
+        if is_last {
+            return;
+        }
+    }
+}
+
+/// Writes an operation, and returns its acknowledgement if that must wait for the next `fsync`.
+fn execute(core: &LogCore, operation: Operation) -> Option<Pending> {
+    let (batch, pending, next) = batch_of(core, operation);
+    let result = core.fail_stop.check().and_then(|()| write(core, batch));
+    if let Err(error) = core.fail_stop.trip_on_error(result) {
+        pending?.complete(Err(error.into()));
+        return None;
+    }
+    if let Some(next) = next {
+        core.index.lock().tail.mark_written_below(next);
+    }
+    pending
+}
+
+/// Returns an operation's write batch, its pending acknowledgement, and the index after the last
+/// entry it appends.
 fn batch_of(core: &LogCore, operation: Operation) -> (WriteBatch, Option<Pending>, Option<u64>) {
-    let (log, meta) = (
-        core.database.family(family::LOG),
-        core.database.family(family::META),
-    );
+    let (log, meta) = (core.database.family(family::LOG), core.database.family(family::META));
     let mut batch = WriteBatch::default();
     match operation {
         Operation::Append { records, flushed } => {
@@ -171,18 +206,11 @@ fn batch_of(core: &LogCore, operation: Operation) -> (WriteBatch, Option<Pending
             let next = records.last().map(|(index, _)| index + 1);
             (batch, Some(Pending::Append(flushed)), next)
         }
-        Operation::Vote {
-            record,
-            acknowledge,
-        } => {
+        Operation::Vote { record, acknowledge } => {
             batch.put_cf(meta, VOTE, record);
             (batch, Some(Pending::Other(acknowledge)), None)
         }
-        Operation::Remove {
-            indexes,
-            purged,
-            acknowledge,
-        } => {
+        Operation::Remove { indexes, purged, acknowledge } => {
             if !indexes.is_empty() {
                 batch.delete_range_cf(log, key(indexes.start), key(indexes.end));
             }
@@ -202,9 +230,7 @@ fn batch_of(core: &LogCore, operation: Operation) -> (WriteBatch, Option<Pending
 
 fn write(core: &LogCore, batch: WriteBatch) -> Result<(), StoreError> {
     if let Some(fault) = &core.fault {
-        fault
-            .before_log_write()
-            .map_err(StoreError::write("the log"))?;
+        fault.before_log_write().map_err(StoreError::write("the log"))?;
     }
     core.database.write("the log", batch)
 }
@@ -212,17 +238,18 @@ fn write(core: &LogCore, batch: WriteBatch) -> Result<(), StoreError> {
 fn sync_loop(core: &LogCore, pending: &mpsc::Receiver<Pending>) {
     let _guard = PanicGuard(core);
     while let Ok(first) = pending.recv() {
-        // Taken before the sync begins: what is queued here was written before.
-        let covered: Vec<_> = std::iter::once(first).chain(pending.try_iter()).collect();
-        let result = core.fail_stop.check().and_then(|()| sync(core));
-        // Tripped before anybody is told, so that whoever is told finds all doors shut.
-        let result = core
-            .fail_stop
-            .trip_on_error(result)
-            .map_err(|error| error.chain());
-        for waiting in covered {
-            waiting.complete(result.clone().map_err(io::Error::other));
-        }
+        // Collect before the sync starts, so that all of these writes precede it.
+        let covered = std::iter::once(first).chain(pending.try_iter()).collect();
+        sync_and_acknowledge(core, covered);
+    }
+}
+
+fn sync_and_acknowledge(core: &LogCore, covered: Vec<Pending>) {
+    let result = core.fail_stop.check().and_then(|()| sync(core));
+    // Trip before notifying the callers, so that they find the store already stopped.
+    let result = core.fail_stop.trip_on_error(result).map_err(|error| error.chain());
+    for waiting in covered {
+        waiting.complete(result.clone().map_err(io::Error::other));
     }
 }
 
@@ -240,7 +267,7 @@ fn sync(core: &LogCore) -> Result<(), StoreError> {
     result
 }
 
-/// Stops the store when a thread panics: its queue would not be served any more.
+/// Stops the store if a thread panics, because its queue would no longer be served.
 struct PanicGuard<'a>(&'a LogCore);
 
 impl Drop for PanicGuard<'_> {

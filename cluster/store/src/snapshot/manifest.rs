@@ -1,11 +1,13 @@
-//! What a snapshot consists of, as JSON beside its files.
+//! The snapshot manifest, stored as JSON next to the snapshot's files.
 
 use std::fs::{self, File};
+use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 
 use hex::FromHex;
 use serde::{Deserialize, Serialize};
 
+use super::SnapshotFiles;
 use crate::error::StoreError;
 use crate::files;
 use crate::header::{self, FORMAT_VERSION, Identity};
@@ -14,19 +16,19 @@ use crate::types::SnapshotMeta;
 
 pub(crate) const FILE_NAME: &str = "snapshot.json";
 
-/// Names the files of a snapshot with their sizes and hashes, and what they cover.
+/// Lists a snapshot's files with their sizes and hashes, and the log position that they cover.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Manifest {
     /// On-disk version of the files.
     format: u32,
-    /// Cluster id, in hexadecimal.
+    /// Cluster ID, in hexadecimal.
     cluster: String,
-    /// The node that made it.
+    /// ID of the node that created the snapshot.
     node: u64,
-    /// Position covered; the sealed record, in hexadecimal.
+    /// Last log position covered, as a checksummed record in hexadecimal.
     last_log_id: String,
-    /// Membership at that position; the sealed record, in hexadecimal.
+    /// Membership at that position, as a checksummed record in hexadecimal.
     membership: String,
     files: Vec<FileEntry>,
 }
@@ -40,17 +42,23 @@ struct FileEntry {
 }
 
 impl Manifest {
-    /// Describes the checkpoint in `directory`, and makes its files durable.
+    /// Creates the manifest of the checkpoint in `directory`, and syncs its files. Tables that it
+    /// shares with the `previous` snapshot are not read again.
     pub(super) fn of(
         directory: &Path,
         identity: Identity,
         meta: &SnapshotMeta,
+        previous: Option<&SnapshotFiles>,
     ) -> Result<Self, StoreError> {
         let mut entries = Vec::new();
         for name in files::names(directory)? {
             let path = directory.join(&name);
             if !is_database_file(&name) {
                 fs::remove_file(&path).map_err(StoreError::file("remove", &path))?;
+                continue;
+            }
+            if let Some(entry) = previous.and_then(|it| shared_table(it, &name, &path)) {
+                entries.push(entry.clone());
                 continue;
             }
             let (size, blake3) = digest(&path)?;
@@ -74,7 +82,7 @@ impl Manifest {
         Self::parse(directory, &bytes)
     }
 
-    /// The manifest of the snapshot in `directory`, out of its bytes.
+    /// Parses the manifest of the snapshot in `directory`.
     pub(super) fn parse(directory: &Path, bytes: &[u8]) -> Result<Self, StoreError> {
         let manifest: Self = serde_json::from_slice(bytes)
             .map_err(|error| StoreError::snapshot(directory, format!("manifest: {error}")))?;
@@ -110,10 +118,7 @@ impl Manifest {
             sealed => Some(record::decode_log_id("snapshot position", &sealed)?),
         };
         let last_membership = record::decode_membership(&bytes(&self.membership)?)?;
-        Ok(SnapshotMeta {
-            last_log_id,
-            last_membership,
-        })
+        Ok(SnapshotMeta { last_log_id, last_membership })
     }
 
     pub(super) fn verify(&self, directory: &Path) -> Result<(), StoreError> {
@@ -131,18 +136,14 @@ impl Manifest {
         self.files.iter().map(|file| file.name.as_str())
     }
 
-    /// Names and sizes, in order.
+    /// Returns the name and size of each file, in order.
     pub(super) fn files(&self) -> impl Iterator<Item = (&str, u64)> {
-        self.files
-            .iter()
-            .map(|file| (file.name.as_str(), file.size))
+        self.files.iter().map(|file| (file.name.as_str(), file.size))
     }
 
-    /// Names, sizes and hashes, in order.
+    /// Returns the name, size and hash of each file, in order.
     pub(super) fn hashes(&self) -> impl Iterator<Item = (&str, u64, &str)> {
-        self.files
-            .iter()
-            .map(|file| (file.name.as_str(), file.size, file.blake3.as_str()))
+        self.files.iter().map(|file| (file.name.as_str(), file.size, file.blake3.as_str()))
     }
 
     pub(super) fn size_bytes(&self) -> u64 {
@@ -150,12 +151,19 @@ impl Manifest {
     }
 }
 
-/// Whether a name is one RocksDB needs; its own diagnostics are not. Names with a path in them
-/// are none, whoever sent the manifest.
+/// Returns the entry of `snapshot` for the table at `path`, if both are links to one file. The name
+/// is not enough, because installing another node's snapshot reuses names.
+fn shared_table<'a>(snapshot: &'a SnapshotFiles, name: &str, path: &Path) -> Option<&'a FileEntry> {
+    let entry = snapshot.manifest().files.iter().find(|entry| entry.name == name)?;
+    let identity = |path: &Path| fs::metadata(path).ok().map(|it| (it.dev(), it.ino(), it.len()));
+    let (own, shared) = (identity(path)?, identity(&snapshot.path().join(name))?);
+    (name.ends_with(".sst") && own == shared && own.2 == entry.size).then_some(entry)
+}
+
+/// Returns whether RocksDB needs a file with this name, which excludes its diagnostic logs. Names
+/// that contain a path are rejected, because the manifest may come from a peer.
 fn is_database_file(name: &str) -> bool {
-    let is_plain = name
-        .bytes()
-        .all(|byte| byte.is_ascii_alphanumeric() || b"-.".contains(&byte));
+    let is_plain = name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-.".contains(&byte));
     let is_known = name.ends_with(".sst")
         || name.ends_with(".log")
         || name.starts_with("MANIFEST-")
@@ -168,8 +176,6 @@ fn is_database_file(name: &str) -> bool {
 fn digest(path: &Path) -> Result<(u64, String), StoreError> {
     let file = File::open(path).map_err(StoreError::file("open", path))?;
     let mut hasher = blake3::Hasher::new();
-    hasher
-        .update_reader(file)
-        .map_err(StoreError::file("read", path))?;
+    hasher.update_reader(file).map_err(StoreError::file("read", path))?;
     Ok((hasher.count(), hasher.finalize().to_hex().to_string()))
 }

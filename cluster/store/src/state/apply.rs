@@ -1,8 +1,9 @@
-//! Folding a chunk of entries into the state.
+//! Applies a chunk of entries to the state.
 
 use openraft::EntryPayload;
 use prost::Message;
-use raftpool_ledger::coin::CoinId;
+use raftpool_ledger::archive::Stage;
+use raftpool_ledger::coin::{CoinId, CoinState};
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::state::{Changes, Overlay};
 use raftpool_ledger::view::LedgerView;
@@ -19,7 +20,7 @@ use crate::record;
 use crate::types::{Entry, StoredMembership};
 
 impl StateCore {
-    /// Applies entries in order and writes everything that follows from them in one batch.
+    /// Applies entries in order and writes all resulting changes in one batch.
     pub(crate) fn apply(&self, entries: &[Entry]) -> Result<(), StoreError> {
         self.fail_stop.check()?;
         let mut cache = self.cache.lock();
@@ -30,15 +31,17 @@ impl StateCore {
         let mut overlay = Overlay::new(&cached);
         let mut position = self.position.lock().clone();
         let mut outcomes = Vec::with_capacity(entries.len());
-        let mut checkpoints = Vec::new();
+        let (mut checkpoints, mut has_pruned) = (Vec::new(), false);
         for entry in entries {
             check_order(&position, entry)?;
             position.applied = Some(entry.log_id);
             outcomes.extend(apply_one(&mut overlay, &mut position, entry)?);
             let index = entry.log_id.index();
+            has_pruned |=
+                ends_pruning(&overlay, entry).map_err(|error| unreadable(index, error))?;
             if let Some(fault) = &self.options.fault {
-                let interfered = fault.after_apply(index, &mut overlay);
-                interfered.map_err(|error| unreadable(index, error))?;
+                let injected = fault.after_apply(index, &mut overlay);
+                injected.map_err(|error| unreadable(index, error))?;
             }
             if Checkpoints::is_due(index) {
                 let digest = LedgerView::new(&overlay).digest();
@@ -49,20 +52,36 @@ impl StateCore {
         let changes = overlay.into_changes();
         let batch = batch_of(&database, &changes, &position);
         if let Some(fault) = &self.options.fault {
-            fault
-                .before_state_write()
-                .map_err(StoreError::write("the state"))?;
+            fault.before_state_write().map_err(StoreError::write("the state"))?;
         }
         database.write("the state", batch)?;
         cache.update(changes);
+        if has_pruned {
+            // Nothing writes to the pruned keys again, so RocksDB would keep their space for weeks.
+            database.start_compaction();
+        }
         let applied = position.applied.map(|applied| applied.index());
         *self.position.lock() = position;
         self.checkpoints.extend(checkpoints);
-        // Before the index is announced: whoever waits for that looks here next.
+        // Store the outcomes before publishing the index, because waiters look them up as soon as
+        // it changes.
         self.outcomes.extend(outcomes);
         self.applied.send_replace(applied);
         Ok(())
     }
+}
+
+/// Returns whether the entry, which was just applied, completed the pruning of a segment.
+fn ends_pruning(state: &Overlay<'_>, entry: &Entry) -> Result<bool, StateError> {
+    let EntryPayload::Normal(proposal) = &entry.payload else {
+        return Ok(false);
+    };
+    let Some(Body::PruneSegment(prune)) = &proposal.command().body else {
+        return Ok(false);
+    };
+    let state = CoinState::new(state, CoinId::new(proposal.command().coin));
+    let segment = LedgerView::new(&state).segment(prune.number)?;
+    Ok(segment.is_some_and(|segment| segment.stage == Stage::Pruned))
 }
 
 fn unreadable(index: u64, error: StateError) -> StoreError {
@@ -70,7 +89,7 @@ fn unreadable(index: u64, error: StateError) -> StoreError {
     StoreError::Apply { index, source }
 }
 
-/// About how large an entry is in memory and in the batch, in bytes.
+/// Returns an entry's approximate size in memory and in the batch, in bytes.
 pub(super) fn size_of(entry: &Entry) -> usize {
     match &entry.payload {
         EntryPayload::Normal(proposal) => proposal.command().encoded_len(),
@@ -78,8 +97,8 @@ pub(super) fn size_of(entry: &Entry) -> usize {
     }
 }
 
-/// Entries come in rising order, and a command directly after what was applied last: to skip one
-/// would be to lose money without a word.
+/// Checks that indexes increase and that a command directly follows the last applied entry.
+/// Skipping a command would silently lose money.
 fn check_order(position: &Position, entry: &Entry) -> Result<(), StoreError> {
     let found = entry.log_id.index();
     let expected = position.applied.map_or(0, |applied| applied.index() + 1);
@@ -90,7 +109,7 @@ fn check_order(position: &Position, entry: &Entry) -> Result<(), StoreError> {
     Ok(())
 }
 
-/// Applies an entry, and says what came of it if it is a command.
+/// Applies an entry and returns its outcome if it is a command.
 fn apply_one(
     overlay: &mut Overlay<'_>,
     position: &mut Position,
@@ -103,10 +122,7 @@ fn apply_one(
             Ok(None)
         }
         EntryPayload::Normal(proposal) => {
-            let (index, term) = (
-                entry.log_id.index(),
-                entry.log_id.committed_leader_id().term,
-            );
+            let (index, term) = (entry.log_id.index(), entry.log_id.committed_leader_id().term);
             let context = EntryContext { index, term };
             let coin = CoinId::new(proposal.command().coin);
             let batch = match &proposal.command().body {
@@ -115,21 +131,13 @@ fn apply_one(
             };
             let outcome = raftpool_ledger::apply(overlay, context, proposal.command())
                 .map_err(|source| StoreError::Apply { index, source })?;
-            Ok(Some(Applied {
-                index,
-                term,
-                batch,
-                outcome,
-            }))
+            Ok(Some(Applied { index, term, batch, outcome }))
         }
     }
 }
 
 fn batch_of(database: &Database, changes: &Changes, position: &Position) -> WriteBatch {
-    let (ledger, meta) = (
-        database.family(family::LEDGER),
-        database.family(family::META),
-    );
+    let (ledger, meta) = (database.family(family::LEDGER), database.family(family::META));
     let mut batch = WriteBatch::default();
     for (key, change) in changes {
         match change {
@@ -140,10 +148,6 @@ fn batch_of(database: &Database, changes: &Changes, position: &Position) -> Writ
     if let Some(applied) = &position.applied {
         batch.put_cf(meta, APPLIED, record::encode_log_id(applied));
     }
-    batch.put_cf(
-        meta,
-        MEMBERSHIP,
-        record::encode_membership(&position.membership),
-    );
+    batch.put_cf(meta, MEMBERSHIP, record::encode_membership(&position.membership));
     batch
 }

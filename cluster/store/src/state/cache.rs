@@ -1,27 +1,29 @@
-//! The records that the writer reads often. Every batch of shares asks for the same settings and totals,
-//! and for many of the miners of the one before; RocksDB finds each among all of its recent versions.
+//! Cache of the records that the writer reads often.
 //!
-//! A stale record would credit a batch twice (promise P2) or lose money (P4). So the cache belongs to
-//! the one writer, takes a change only when the database has it, and ends with its generation. Tried by
-//! `reads_are_those_of_the_database_whatever_is_written_and_forgotten` and
+//! Every share batch reads the same settings and totals, and many of the previous batch's miners.
+//! RocksDB would have to find each record among all of its recent versions.
+//!
+//! A stale record would credit a batch twice (guarantee P2) or lose money (P4). The cache is
+//! therefore owned by the single writer, updated only after the database write, and discarded with
+//! its generation. Tested by `reads_match_the_database_after_writes_and_evictions` and
 //! `snapshot_carries_the_state_to_another_node`.
 
 use std::borrow::Cow;
 use std::cell::RefCell;
 
 use raftpool_ledger::coin::CoinId;
-use raftpool_ledger::state::{Changes, Direction, Visit};
+use raftpool_ledger::state::{Changes, Direction, ScanVisitor};
 use raftpool_ledger::{StateError, StateRead};
 
 const SLOTS: usize = 16_384;
-/// Of key and value together; larger records are not kept.
+/// Maximum combined size of key and value. Larger records are not cached.
 const RECORD_BYTES_MAX: usize = 1_024;
 
-/// `None` says that the database has nothing under a key.
+/// `None` means that the key is absent from the database.
 type Value = Option<Vec<u8>>;
 
-/// A direct-mapped cache: each key has one slot, by its checksum. Keys that were chosen to share one
-/// are merely read from the database.
+/// A direct-mapped cache in which a key's checksum selects its slot. Deliberate collisions only
+/// cause database reads.
 pub(super) struct RecordCache {
     slots: Vec<Slot>,
 }
@@ -30,10 +32,10 @@ pub(super) struct RecordCache {
 struct Slot {
     record: Option<Box<(Vec<u8>, Value)>>,
     /// Checksum of the record's key.
-    kept: u32,
-    /// Checksum of the key that was asked for last. A record comes in when it is asked for twice in a
-    /// row, so that the miners of a large pool, who come rarely, cost no copy and push nothing out.
-    asked: u32,
+    cached: u32,
+    /// Checksum of the most recently requested key. A record is cached only after two consecutive
+    /// requests, so that the rarely read miners of a large pool cause no copies or evictions.
+    last_requested: u32,
 }
 
 impl Default for RecordCache {
@@ -44,13 +46,13 @@ impl Default for RecordCache {
 }
 
 impl RecordCache {
-    /// The state of `database`, read through this cache.
+    /// Returns a view of `database` that reads through this cache.
     pub(super) fn over<'a>(&'a mut self, database: &'a dyn StateRead) -> Cached<'a> {
         let cache = RefCell::new(self);
         Cached { cache, database }
     }
 
-    /// Follows what was written to the database.
+    /// Updates the cache with changes that were written to the database.
     pub(super) fn update(&mut self, written: Changes) {
         for (key, value) in written {
             let (checksum, slot) = self.slot_of(&key);
@@ -64,13 +66,13 @@ impl RecordCache {
 
     fn get(&mut self, key: &[u8], database: &dyn StateRead) -> Result<Value, StateError> {
         let (checksum, slot) = self.slot_of(key);
-        let is_asked_again = std::mem::replace(&mut slot.asked, checksum) == checksum;
+        let is_repeated = std::mem::replace(&mut slot.last_requested, checksum) == checksum;
         if let Some(value) = slot.find(checksum, key) {
             return Ok(value.clone());
         }
         let value = database.get(key)?.map(Cow::into_owned);
-        if is_asked_again && fits(key, &value) {
-            slot.kept = checksum;
+        if is_repeated && fits(key, &value) {
+            slot.cached = checksum;
             slot.record = Some(Box::new((key.to_vec(), value.clone())));
         }
         Ok(value)
@@ -85,7 +87,7 @@ impl RecordCache {
 impl Slot {
     fn find(&mut self, checksum: u32, key: &[u8]) -> Option<&mut Value> {
         let (known, value) = self.record.as_deref_mut()?;
-        (self.kept == checksum && known == key).then_some(value)
+        (self.cached == checksum && known == key).then_some(value)
     }
 }
 
@@ -93,7 +95,7 @@ fn fits(key: &[u8], value: &Value) -> bool {
     key.len() + value.as_ref().map_or(0, Vec::len) <= RECORD_BYTES_MAX
 }
 
-/// A database behind its cache.
+/// A database read through its cache.
 pub(super) struct Cached<'a> {
     cache: RefCell<&'a mut RecordCache>,
     database: &'a dyn StateRead,
@@ -114,7 +116,7 @@ impl StateRead for Cached<'_> {
         start: &[u8],
         end: &[u8],
         direction: Direction,
-        visit: Visit<'_>,
+        visit: ScanVisitor<'_>,
     ) -> Result<(), StateError> {
         self.database.scan(start, end, direction, visit)
     }
@@ -127,21 +129,18 @@ mod tests {
 
     use super::*;
 
-    /// Keys with a slot of their own, keys that share one, and keys that share their whole checksum.
+    /// Returns keys with their own slot, keys that share a slot, and keys with identical checksums.
     fn keys() -> Vec<Vec<u8>> {
         let numbers = || (0_u32..).map(|number| number.to_be_bytes().to_vec());
         let neighbours = numbers().filter(|key| crc32c::crc32c(key) as usize % SLOTS == 1);
-        let twins = [b"a", b"b"].map(|key| [&key[..], &crc32c::crc32c(key).to_le_bytes()].concat());
-        assert_eq!(crc32c::crc32c(&twins[0]), crc32c::crc32c(&twins[1]));
-        numbers()
-            .take(3)
-            .chain(neighbours.take(3))
-            .chain(twins)
-            .collect()
+        let collisions =
+            [b"a", b"b"].map(|key| [&key[..], &crc32c::crc32c(key).to_le_bytes()].concat());
+        assert_eq!(crc32c::crc32c(&collisions[0]), crc32c::crc32c(&collisions[1]));
+        numbers().take(3).chain(neighbours.take(3)).chain(collisions).collect()
     }
 
     #[test]
-    fn reads_are_those_of_the_database_whatever_is_written_and_forgotten() {
+    fn reads_match_the_database_after_writes_and_evictions() {
         let (mut random, keys) = (StdRng::seed_from_u64(1), keys());
         let (mut database, mut cache) = (MemoryState::default(), RecordCache::default());
         for step in 0..20_000 {
@@ -156,16 +155,13 @@ mod tests {
                 let found = cache.get(key, &database).unwrap();
                 assert_eq!(found.as_ref(), database.pairs().get(key), "step {step}");
             }
-            let kept = cache.slot_of(key).1.record.as_deref();
-            assert!(
-                kept.is_none_or(|(key, value)| fits(key, value)),
-                "step {step}"
-            );
+            let cached = cache.slot_of(key).1.record.as_deref();
+            assert!(cached.is_none_or(|(key, value)| fits(key, value)), "step {step}");
         }
     }
 
     #[test]
-    fn a_crowd_that_is_read_once_does_not_push_out_what_is_read_often() {
+    fn one_off_reads_do_not_evict_hot_records() {
         let (mut database, mut cache) = (MemoryState::default(), RecordCache::default());
         database.commit(Changes::from([(b"often".to_vec(), Some(vec![7]))]));
         for _ in 0..2 {

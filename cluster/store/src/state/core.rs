@@ -1,4 +1,4 @@
-//! What the state's writer, readers and snapshots share.
+//! Data shared by the state's writer, readers and snapshots.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -12,7 +12,7 @@ use super::cache::RecordCache;
 use super::checkpoint::Checkpoints;
 use super::generation;
 use super::outcomes::Outcomes;
-use crate::database::{Claim, Database, family};
+use crate::database::{Database, DirectoryClaim, family};
 use crate::error::StoreError;
 use crate::fail_stop::FailStop;
 use crate::header;
@@ -22,31 +22,31 @@ use crate::record;
 use crate::snapshot::Snapshots;
 use crate::types::{LogId, SnapshotMeta, StoredMembership};
 
-/// Keys of the `meta` family.
+/// Keys in the `meta` column family.
 pub(crate) const APPLIED: &str = "applied";
 pub(crate) const MEMBERSHIP: &str = "membership";
 pub(crate) const CLUSTER: &str = "cluster";
 
 pub(crate) struct StateCore {
-    /// The generation in use; `None` once the store is closed.
+    /// The active generation, or `None` after the store is closed.
     database: ArcSwapOption<Database>,
-    /// Records of that generation; held by whoever writes or replaces it.
+    /// Record cache of the active generation. Locked while the generation is written or replaced.
     pub(super) cache: Mutex<RecordCache>,
-    /// `state/`.
+    /// Path of `state/`.
     pub(super) directory: PathBuf,
     pub(crate) options: StoreOptions,
-    pub(super) claim: Mutex<Option<Claim>>,
+    pub(super) claim: Mutex<Option<DirectoryClaim>>,
     pub(crate) snapshots: Snapshots,
     pub(crate) fail_stop: Arc<FailStop>,
     pub(crate) position: Mutex<Position>,
     pub(crate) applied: watch::Sender<Option<u64>>,
     pub(super) checkpoints: Checkpoints,
     pub(super) outcomes: Outcomes,
-    /// Held while a backup is made, so that there is one at a time.
-    pub(crate) backing_up: Mutex<()>,
+    /// Ensures that only one backup is created at a time.
+    pub(crate) backup_lock: Mutex<()>,
 }
 
-/// How far the state was folded, and the membership at that point.
+/// The last applied entry and the membership at that point.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Position {
     pub(crate) applied: Option<LogId>,
@@ -54,29 +54,20 @@ pub(crate) struct Position {
 }
 
 impl Position {
-    /// Reads a position through whatever reads the `meta` family.
+    /// Reads the position using `get`, which looks up keys in the `meta` column family.
     pub(crate) fn read(
         get: impl Fn(&'static str) -> Result<Option<Vec<u8>>, StoreError>,
     ) -> Result<Self, StoreError> {
         let applied = get(APPLIED)?;
-        let applied = applied
-            .map(|bytes| record::decode_log_id("applied position", &bytes))
-            .transpose()?;
+        let applied =
+            applied.map(|bytes| record::decode_log_id("applied position", &bytes)).transpose()?;
         let membership = get(MEMBERSHIP)?;
-        let membership = membership
-            .map(|bytes| record::decode_membership(&bytes))
-            .transpose()?;
-        Ok(Self {
-            applied,
-            membership: membership.unwrap_or_default(),
-        })
+        let membership = membership.map(|bytes| record::decode_membership(&bytes)).transpose()?;
+        Ok(Self { applied, membership: membership.unwrap_or_default() })
     }
 
     pub(crate) fn meta(&self) -> SnapshotMeta {
-        SnapshotMeta {
-            last_log_id: self.applied,
-            last_membership: self.membership.clone(),
-        }
+        SnapshotMeta { last_log_id: self.applied, last_membership: self.membership.clone() }
     }
 }
 
@@ -85,7 +76,7 @@ impl StateCore {
         directory: PathBuf,
         snapshots: Snapshots,
         options: &StoreOptions,
-        claim: Claim,
+        claim: DirectoryClaim,
         fail_stop: Arc<FailStop>,
     ) -> Result<Self, StoreError> {
         let current = generation::current(&directory)?;
@@ -105,7 +96,7 @@ impl StateCore {
             applied,
             checkpoints: Checkpoints::default(),
             outcomes: Outcomes::default(),
-            backing_up: Mutex::new(()),
+            backup_lock: Mutex::new(()),
         })
     }
 
@@ -113,7 +104,7 @@ impl StateCore {
         self.database.load_full().ok_or(StoreError::Closed)
     }
 
-    /// Puts a snapshot in place of the state.
+    /// Replaces the state with a snapshot.
     pub(crate) fn install(
         &self,
         meta: &SnapshotMeta,
@@ -138,8 +129,9 @@ impl StateCore {
         *self.position.lock() = position;
         self.checkpoints.keep_up_to(applied);
         self.database.store(Some(Arc::new(new)));
-        // Readers may still be in the old generation; the last of them removes it.
+        // Readers may still use the old generation. The last one removes it.
         old.retire(old_directory);
+        old.abort_compaction();
         self.snapshots.keep_only(&kept)?;
         self.applied.send_replace(applied);
         Ok(())
@@ -159,18 +151,20 @@ impl StateCore {
         }
     }
 
-    /// Lets go of the database; readers that are at it finish.
+    /// Releases the database. Reads in progress can finish.
     pub(crate) fn close(&self) {
-        self.database.store(None);
+        if let Some(database) = self.database.swap(None) {
+            database.abort_compaction();
+        }
         *self.claim.lock() = None;
     }
 }
 
-/// Opens a generation and makes sure it belongs to this cluster: volumes get mixed up.
+/// Opens a generation and checks that it belongs to this cluster, in case volumes were mixed up.
 fn open_database(
     path: &Path,
     options: &StoreOptions,
-    claim: Claim,
+    claim: DirectoryClaim,
 ) -> Result<Database, StoreError> {
     let database = Database::open_state(path, options, claim)?;
     let expected = options.identity.cluster_id;

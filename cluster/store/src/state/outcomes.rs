@@ -1,11 +1,12 @@
-//! What the newest commands led to, for whoever proposed them on this node.
+//! Outcomes of recent commands, for proposers on this node.
 //!
-//! Promises P1 and P2 hang on this: what a miner is told of its share is what stands here. An outcome
-//! is given out for index and term of its entry alone, and what is not known is nobody's success. They
-//! are kept in memory only: after a restart, and behind a snapshot, nobody is left who waits for one.
+//! Guarantees P1 and P2 depend on this module, because the response to a miner's share comes from
+//! it. An outcome is returned only for its entry's exact index and term, and an unknown outcome is
+//! never a success. Outcomes are kept only in memory, because no proposer waits for one across a
+//! restart or snapshot installation.
 //!
-//! A batch of shares whose answer was lost is proposed again, and then the books only say that they have
-//! it. Which of its shares they refused stands with the first time it was applied.
+//! A share batch whose response was lost is proposed again, and the ledger then reports only that
+//! it is already credited. Its rejected shares are taken from the outcome of the first application.
 
 use std::collections::VecDeque;
 
@@ -14,36 +15,36 @@ use raftpool_ledger::Outcome;
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::command::BatchId;
 
-/// Newest outcomes kept: several times as many as proposals may be under way.
+/// Maximum number of outcomes kept. Several times the limit on in-flight proposals.
 const KEPT_MAX: usize = 16_384;
-/// About how much memory they may take. Those of one write are kept together, whatever they take.
+/// Approximate memory limit. The outcomes of the latest write are kept regardless of their size.
 const BYTES_MAX: usize = 8 << 20;
-/// About what one outcome takes, and what each share takes that it refuses.
+/// Approximate memory use of one outcome, and of each rejected share in it.
 const OUTCOME_BYTES: usize = 128;
-const REFUSAL_BYTES: usize = 192;
+const REJECTION_BYTES: usize = 192;
 
-/// What a command led to, and where it stands in the log.
+/// A command's outcome and log position.
 #[derive(Debug)]
 pub(super) struct Applied {
     pub(super) index: u64,
     pub(super) term: u64,
-    /// Which batch of shares it was, if it was one. Each coin numbers its batches independently.
+    /// ID of the share batch, if the command is one. Each coin numbers its batches independently.
     pub(super) batch: Option<(CoinId, BatchId)>,
     pub(super) outcome: Outcome,
 }
 
 /// The newest outcomes, oldest first.
 #[derive(Debug, Default)]
-pub(super) struct Outcomes(Mutex<Kept>);
+pub(super) struct Outcomes(Mutex<RecentOutcomes>);
 
 #[derive(Debug, Default)]
-struct Kept {
+struct RecentOutcomes {
     newest: VecDeque<Applied>,
     bytes: usize,
 }
 
 impl Outcomes {
-    /// Adds what was just applied, in rising order of index, and forgets the oldest.
+    /// Adds newly applied outcomes, in ascending index order, and evicts the oldest.
     pub(super) fn extend(&self, applied: Vec<Applied>) {
         let mut kept = self.0.lock();
         let added = applied.len();
@@ -57,17 +58,17 @@ impl Outcomes {
         }
     }
 
-    pub(super) fn of(&self, index: u64, term: u64) -> Option<Outcome> {
+    pub(super) fn get(&self, index: u64, term: u64) -> Option<Outcome> {
         let kept = self.0.lock();
-        let place = kept.newest.binary_search_by_key(&index, |each| each.index);
-        let applied = kept.newest.get(place.ok()?)?;
+        let position = kept.newest.binary_search_by_key(&index, |each| each.index);
+        let applied = kept.newest.get(position.ok()?)?;
         (applied.term == term).then(|| kept.first_outcome(applied).clone())
     }
 }
 
-impl Kept {
-    /// What came of a command, or of a batch that the books had already: what came of it then, if that
-    /// is still known.
+impl RecentOutcomes {
+    /// Returns a command's outcome. For an already credited batch, returns the original outcome if
+    /// it is still retained.
     fn first_outcome<'a>(&'a self, applied: &'a Applied) -> &'a Outcome {
         if applied.outcome != Outcome::AlreadyCredited {
             return &applied.outcome;
@@ -81,11 +82,11 @@ impl Kept {
 }
 
 fn bytes_of(applied: &Applied) -> usize {
-    let refused = match &applied.outcome {
-        Outcome::SharesCredited { refused, .. } => refused.len(),
+    let rejected = match &applied.outcome {
+        Outcome::SharesCredited { rejected, .. } => rejected.len(),
         _ => 0,
     };
-    OUTCOME_BYTES + refused * REFUSAL_BYTES
+    OUTCOME_BYTES + rejected * REJECTION_BYTES
 }
 
 #[cfg(test)]
@@ -94,40 +95,31 @@ mod tests {
 
     use super::*;
 
-    fn applied(index: u64, term: u64, refused: u32) -> Applied {
-        let refused = (0..refused).map(|position| (position, Rejection::NoSettings));
+    fn applied(index: u64, term: u64, rejected: u32) -> Applied {
+        let rejected = (0..rejected).map(|position| (position, Rejection::NoSettings));
         let outcome = Outcome::SharesCredited {
             credited: u32::try_from(index).unwrap(),
-            refused: refused.collect(),
+            rejected: rejected.collect(),
         };
-        Applied {
-            index,
-            term,
-            batch: Some(batch(index)),
-            outcome,
-        }
+        Applied { index, term, batch: Some(batch(index)), outcome }
     }
 
     fn batch(sequence: u64) -> (CoinId, BatchId) {
-        let id = BatchId {
-            node_id: 1,
-            epoch: 1,
-            sequence,
-        };
+        let id = BatchId { node_id: 1, epoch: 1, sequence };
         (CoinId::DEFAULT, id)
     }
 
     fn credited(outcomes: &Outcomes, index: u64, term: u64) -> Option<u32> {
-        match outcomes.of(index, term)? {
+        match outcomes.get(index, term)? {
             Outcome::SharesCredited { credited, .. } => Some(credited),
             other => panic!("{other:?}"),
         }
     }
 
     #[test]
-    fn an_outcome_is_that_of_its_index_and_term_and_of_no_other() {
+    fn outcome_is_returned_only_for_its_index_and_term() {
         let outcomes = Outcomes::default();
-        // Entries without a command have none.
+        // Entries without a command have no outcome.
         outcomes.extend(vec![applied(3, 1, 0), applied(5, 2, 0)]);
         outcomes.extend(vec![applied(6, 2, 0)]);
         assert_eq!(credited(&outcomes, 3, 1), Some(3));
@@ -138,7 +130,7 @@ mod tests {
     }
 
     #[test]
-    fn a_repeated_batch_has_the_outcome_of_its_first_time_while_that_is_known() {
+    fn repeated_batch_returns_its_original_outcome_while_retained() {
         let outcomes = Outcomes::default();
         let again = |index, sequence| Applied {
             batch: Some(batch(sequence)),
@@ -147,16 +139,16 @@ mod tests {
         };
         outcomes.extend(vec![applied(3, 1, 2), applied(4, 1, 0), again(5, 3)]);
         outcomes.extend(vec![again(6, 3), again(7, 4), again(8, 1)]);
-        let first = outcomes.of(3, 1).unwrap();
-        assert!(matches!(&first, Outcome::SharesCredited { refused, .. } if refused.len() == 2));
-        assert_eq!(outcomes.of(5, 2), Some(first.clone()));
-        assert_eq!(outcomes.of(6, 2), Some(first));
+        let first = outcomes.get(3, 1).unwrap();
+        assert!(matches!(&first, Outcome::SharesCredited { rejected, .. } if rejected.len() == 2));
+        assert_eq!(outcomes.get(5, 2), Some(first.clone()));
+        assert_eq!(outcomes.get(6, 2), Some(first));
         assert_eq!(credited(&outcomes, 7, 2), Some(4));
-        assert_eq!(outcomes.of(8, 2), Some(Outcome::AlreadyCredited));
+        assert_eq!(outcomes.get(8, 2), Some(Outcome::AlreadyCredited));
     }
 
     #[test]
-    fn the_oldest_are_forgotten() {
+    fn oldest_outcomes_are_evicted() {
         let outcomes = Outcomes::default();
         let kept_max = KEPT_MAX as u64;
         outcomes.extend((0..kept_max).map(|index| applied(index, 1, 0)).collect());
@@ -167,9 +159,9 @@ mod tests {
     }
 
     #[test]
-    fn large_ones_push_others_out_but_none_that_was_applied_with_them() {
+    fn large_outcomes_evict_only_outcomes_of_earlier_writes() {
         let outcomes = Outcomes::default();
-        let all = u32::try_from(BYTES_MAX / REFUSAL_BYTES).unwrap();
+        let all = u32::try_from(BYTES_MAX / REJECTION_BYTES).unwrap();
         outcomes.extend(vec![applied(1, 1, 0)]);
         outcomes.extend(vec![applied(2, 1, all), applied(3, 1, all)]);
         assert_eq!(credited(&outcomes, 1, 1), None);

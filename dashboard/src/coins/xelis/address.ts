@@ -15,7 +15,7 @@ const TEXT_LENGTH_MAX = 2048;
 
 export type AddressPrefix = "xel" | "xet";
 
-/** Why a text is no address the pool can pay, as a name the messages have words for. */
+/** Why a text is not a payable address, as a message key. */
 export type AddressProblem =
   | "no_prefix"
   | "wrong_network"
@@ -31,29 +31,29 @@ export type AddressCheck =
   | { ok: false; problem: AddressProblem };
 
 /**
- * Checks what was typed. Blanks, line breaks and invisible characters in it do not count: no address
- * has any, and the checksum tells whether something is missing. `wanted` is the pool's prefix.
+ * Validates an address, ignoring whitespace and invisible characters: no address contains any, and
+ * the checksum detects missing characters. `wanted` is the pool's prefix.
  */
 export function checkAddress(typed: string, wanted?: string): AddressCheck {
   const text = withoutBlanks(typed);
-  if (text.length > TEXT_LENGTH_MAX) return refuse("wrong_length");
+  if (text.length > TEXT_LENGTH_MAX) return reject("wrong_length");
   const colon = text.indexOf(":");
-  if (colon < 0) return refuse("no_prefix");
-  if (/[A-Z]/.test(text)) return refuse("upper_case");
+  if (colon < 0) return reject("no_prefix");
+  if (/[A-Z]/.test(text)) return reject("upper_case");
   const prefix = text.slice(0, colon);
-  if (prefix !== "xel" && prefix !== "xet") return refuse("no_prefix");
+  if (prefix !== "xel" && prefix !== "xet") return reject("no_prefix");
   const values = fiveBitValues(text.slice(colon + 1));
-  if (values === null || values.length < CHECKSUM_LENGTH) return refuse("mistyped");
-  if (polymod([...expandPrefix(prefix), ...values]) !== 1) return refuse("mistyped");
+  if (values === null || values.length < CHECKSUM_LENGTH) return reject("mistyped");
+  if (polymod([...expandPrefix(prefix), ...values]) !== 1) return reject("mistyped");
   const payload = toBytes(values.slice(0, -CHECKSUM_LENGTH));
-  if (payload === null) return refuse("mistyped");
+  if (payload === null) return reject("mistyped");
   const problem = payloadProblem(payload);
-  if (problem !== null) return refuse(problem);
-  if (wanted !== undefined && prefix !== wanted) return refuse("wrong_network");
+  if (problem !== null) return reject(problem);
+  if (wanted !== undefined && prefix !== wanted) return reject("wrong_network");
   return { ok: true, address: text, prefix };
 }
 
-function refuse(problem: AddressProblem): AddressCheck {
+function reject(problem: AddressProblem): AddressCheck {
   return { ok: false, problem };
 }
 
@@ -88,7 +88,7 @@ function polymod(values: number[]): number {
   return checksum >>> 0;
 }
 
-/** Groups of five bits as bytes; null when the rest that fills the last group is not zero. */
+/** Converts 5-bit groups to bytes; null if the padding is not zero. */
 function toBytes(values: number[]): number[] | null {
   const bytes: number[] = [];
   let bits = 0;

@@ -6,10 +6,12 @@ import { Problem } from "@/ui/form";
 import { setup } from "./messages/setup";
 import { signInWallet, type WalletStage } from "./xswd";
 
-/** People have to find and unlock their wallet; no text is good for longer. */
+/** Leaves time to find and unlock the wallet; a challenge is not valid for longer. */
 const WAIT_MAX_MS = 10 * SPAN.MINUTE;
 
-/** Asks the wallet on this device, and only on a click: browsers warn of pages that look around. */
+/**
+ * Connects to the local wallet only on a click, because browsers warn about pages that probe it.
+ */
 export function WalletButton({
   text,
   onSigned,
@@ -20,7 +22,7 @@ export function WalletButton({
   const [stage, setStage] = useState<WalletStage | null>(null);
   const [problem, setProblem] = useState<string | null>(null);
   const isWaiting = stage !== null;
-  const hear = useEffectEvent(onSigned);
+  const notify = useEffectEvent(onSigned);
   useEffect(() => {
     if (!isWaiting) return;
     const left = new AbortController();
@@ -29,7 +31,7 @@ export function WalletButton({
     signInWallet(text, setStage, signal).then(
       (signature) => {
         setStage(null);
-        hear(signature);
+        notify(signature);
       },
       (error: Error) => {
         if (left.signal.aborted) return;

@@ -1,7 +1,7 @@
-// Has a wallet on this machine sign a text over XSWD, the WebSocket interface of XELIS wallets.
-// The page introduces itself, then calls `sign_data`; the wallet asks its user before each answer.
-// Permissions are a list, as wallets read them (xelis_wallet/src/api/xswd/types.rs); XELIS's
-// documentation shows an object, which they refuse.
+// Signs a text with a local wallet over XSWD, the WebSocket interface of XELIS wallets. The page
+// registers itself and then calls `sign_data`; the wallet prompts its user for each step.
+// Permissions are a list, as wallets expect (xelis_wallet/src/api/xswd/types.rs). XELIS's
+// documentation shows an object, which wallets reject.
 
 import { poolName } from "@/lib/title";
 import { setup } from "./messages/setup";
@@ -12,12 +12,12 @@ const XSWD_URL = "ws://127.0.0.1:44325/xswd";
 const CALL_ID = 1;
 const DETAIL_LENGTH_MAX = 200;
 
-/** What is waited for: the connection, the user's yes to the page, their yes to the signature. */
+/** What is pending: the connection, the user's approval of the page, or of the signature. */
 export type WalletStage = "connecting" | "introducing" | "signing";
 
-type Answer = { id?: unknown; result?: unknown; error?: { kind?: unknown; message?: unknown } };
+type Reply = { id?: unknown; result?: unknown; error?: { kind?: unknown; message?: unknown } };
 
-/** The signature, or an error in words for people. It waits until `signal` says to stop. */
+/** Returns the signature, or throws a user-facing error. Waits until `signal` aborts. */
 export function signInWallet(
   text: string,
   onStage: (stage: WalletStage) => void,
@@ -34,27 +34,27 @@ export function signInWallet(
   };
   onStage(stage);
   return new Promise<string>((resolve, reject) => {
-    const fail = (words: string) => reject(new Error(words));
+    const fail = (messages: string) => reject(new Error(messages));
     signal.addEventListener("abort", () => fail(problems.stopped));
     socket.onopen = () => send("introducing", application());
     socket.onerror = () => fail(stage === "connecting" ? problems.absent : problems.closed);
     socket.onclose = socket.onerror;
     socket.onmessage = ({ data }) => {
-      const answer = answerIn(data);
-      if (answer.error) return fail(refusalWords(answer.error));
-      if (!answer.result) return fail(problems.garbled);
+      const response = parseReply(data);
+      if (response.error) return fail(rejectionMessage(response.error));
+      if (!response.result) return fail(problems.garbled);
       if (stage === "introducing") {
         const call = { jsonrpc: "2.0", id: CALL_ID, method: "wallet.sign_data", params: text };
         return send("signing", call);
       }
-      if (answer.id !== CALL_ID) return;
-      const check = checkSignature(String(answer.result));
+      if (response.id !== CALL_ID) return;
+      const check = checkSignature(String(response.result));
       return check.ok ? resolve(check.signature) : fail(problems.garbled);
     };
   }).finally(() => socket.close());
 }
 
-/** Some browsers throw when a page over TLS wants a plain connection. */
+/** Some browsers throw when an HTTPS page opens an unencrypted connection. */
 function connect(): WebSocket | null {
   try {
     return new WebSocket(XSWD_URL);
@@ -67,7 +67,7 @@ function connect(): WebSocket | null {
 const NAME_BYTES_MAX = 32;
 
 function application() {
-  // A wallet refuses an id that is connected already, as that of another tab would be.
+  // A wallet rejects an ID that is already connected, for example from another tab.
   const id = crypto.getRandomValues(new Uint8Array(32));
   const { read } = new TextEncoder().encodeInto(poolName(), new Uint8Array(NAME_BYTES_MAX));
   return {
@@ -79,7 +79,7 @@ function application() {
   };
 }
 
-function answerIn(data: unknown): Answer {
+function parseReply(data: unknown): Reply {
   try {
     return JSON.parse(String(data)) ?? {};
   } catch {
@@ -87,7 +87,7 @@ function answerIn(data: unknown): Answer {
   }
 }
 
-function refusalWords({ kind, message }: NonNullable<Answer["error"]>): string {
+function rejectionMessage({ kind, message }: NonNullable<Reply["error"]>): string {
   const { problems } = setup.wallet;
   if (kind === "PERMISSION_DENIED") return problems.denied;
   if (typeof message !== "string") return problems.garbled;

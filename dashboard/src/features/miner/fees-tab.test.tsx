@@ -5,7 +5,7 @@ import { bonus, credits, tiers } from "@/lib/messages/incentives";
 import { SPAN } from "@/lib/time";
 import { ANNOUNCED, CREDIT, FEE, OFF, ON, pageOf } from "@/testing/incentives";
 import { OF_OWNED, OWNED } from "@/testing/owner";
-import { type Answers, renderPage, serve } from "@/testing/render";
+import { type MockResponses, renderPage, serve } from "@/testing/render";
 import FeesTab from "./fees-tab";
 
 const tier = (hashrate_min: number, days_min: number, rebate_bps: number) => ({
@@ -23,8 +23,8 @@ const standing = {
   bonus: { work: "900", mark_work: "800", days: 4, days_min: 5, is_reached: false },
 };
 
-function show(own = {}, answers: Answers = {}) {
-  const asked = serve({
+function show(own = {}, responses: MockResponses = {}) {
+  const requests = serve({
     ...ON,
     "/api/v1/incentives": {
       ...ON["/api/v1/incentives"],
@@ -33,15 +33,15 @@ function show(own = {}, answers: Answers = {}) {
     [`${OF_OWNED}/incentives`]: { rebate_bps: 1_250, fee: FEE, standing, ...own },
     [`${OF_OWNED}/credits`]: pageOf(CREDIT),
     [`${OF_OWNED}/bonuses`]: pageOf(),
-    ...answers,
+    ...responses,
   });
   renderPage(<FeesTab address={OWNED} />);
-  return asked;
+  return requests;
 }
 
 const goals = async () => (await screen.findAllByText(/^Next tier/)).map((one) => one.textContent);
 
-test("a miner sees the real fee, and what lacks to the bonus and on each way up", async () => {
+test("a miner sees the effective fee and the progress to the bonus and each next tier", async () => {
   show();
   expect(await goals()).toEqual([tiers.next("15%"), tiers.next("20%")]);
   screen.getByText("0.875%");
@@ -52,13 +52,13 @@ test("a miner sees the real fee, and what lacks to the bonus and on each way up"
   screen.getByText("4 days of 5 days: 1 day to go");
 });
 
-test("a tier that gives no more than the operator has set is no goal", async () => {
+test("a tier that is no better than the manual rebate is not shown as a goal", async () => {
   show({ rebate_bps: 2_000 });
   expect(await goals()).toEqual([tiers.next("30%")]);
   screen.getByText(tiers.byOperator);
 });
 
-test("an address that is counted with others says so in place of a standing", async () => {
+test("an address that is counted with others shows a note instead of its metrics", async () => {
   const credit = { ...CREDIT, is_counted_with_others: true, hashrate: null, loyal_days: null };
   show(
     { standing: null, is_counted_with_others: true },
@@ -68,14 +68,14 @@ test("an address that is counted with others says so in place of a standing", as
   await screen.findByText(credits.withOthers);
 });
 
-test("only a rebate that is less than its product says what limited it", async () => {
+test("only a capped rebate explains its limit", async () => {
   const of = (atomic: string) => ({ ...CREDIT, set_aside_atomic: atomic, rebate_atomic: atomic });
   show({}, { [`${OF_OWNED}/credits`]: pageOf(of("125"), of("124")) });
   expect((await screen.findByText(/^capped/)).textContent).toBe(credits.capped("0.00000124"));
 });
 
-test("without incentives, earlier credits stay and nothing else is asked for", async () => {
-  const asked = show({}, OFF);
+test("without incentives, earlier credits stay and nothing else is requested", async () => {
+  const requests = show({}, OFF);
   await screen.findByText("0.00001001 × 12.5%");
-  expect(asked.filter(({ path }) => path.endsWith("/incentives"))).toEqual([]);
+  expect(requests.filter(({ path }) => path.endsWith("/incentives"))).toEqual([]);
 });

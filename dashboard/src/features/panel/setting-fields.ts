@@ -1,9 +1,9 @@
-// A setting of the pool as a text in people's units, and back. The node says which there are.
+// Converts pool settings to and from text in display units. The node lists the fields.
 
 import type { Schemas } from "@/api/panel";
 import { checkAddress } from "@/lib/address";
 import { coin } from "@/lib/coin";
-import { settings as words } from "@/lib/messages/panel";
+import { settings as messages } from "@/lib/messages/panel";
 import { recipients } from "@/lib/messages/panel-finance";
 import { formatMoney } from "@/lib/sale";
 import { formatDuration, SPAN } from "@/lib/time";
@@ -63,7 +63,7 @@ export function textOf(field: Field, settings: PoolSettings): string {
   return input.kind.startsWith("amount") ? unscaled(BigInt(text), coin.decimals) : text;
 }
 
-/** Throws what is wrong with the text. */
+/** Throws if the text is invalid. */
 function read(field: Field, text: string, settings: PoolSettings): unknown {
   const { key, input } = field;
   if (key === CURRENCY) return trimmed(text).toUpperCase();
@@ -99,8 +99,8 @@ function sharesOf(rows: Recipient[]): Record<string, number> {
 }
 
 /**
- * The settings with what was typed; what nobody touched is sent back as it came. Money is read from
- * its text even then, and after the currency: 5.00 USD must become 5 JPY as shown, not 500.
+ * Applies the edits to the settings; untouched values are sent back unchanged. Money is always
+ * parsed from its text, after the currency: 5.00 USD must become 5 JPY as shown, not 500.
  */
 export function edited(fields: Field[], before: PoolSettings, typed: Typed) {
   const after = { ...before };
@@ -128,12 +128,12 @@ export function shown(field: Field, settings: PoolSettings): string {
   const text = textOf(field, settings);
   if (field.input.kind === "recipients") {
     const lines = recipientRows(text).map((row) => recipients.line(...row));
-    return lines.join(", ") || words.unset;
+    return lines.join(", ") || messages.unset;
   }
   if (field.input.kind === "money") return formatMoney(text, currencyOf(settings));
   const duration = durationText(field, text);
   if (duration) return `${text} (${duration})`;
   const choices = Object.entries(choicesOf(field) ?? {});
   const chosen = choices.filter(([value]) => text.split(",").includes(value));
-  return chosen.map(([, label]) => label).join(", ") || text || words.unset;
+  return chosen.map(([, label]) => label).join(", ") || text || messages.unset;
 }

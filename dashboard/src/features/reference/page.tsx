@@ -13,7 +13,7 @@ import { OperationView } from "./operation";
 import OPERATIONS from "./operations";
 
 const PUBLIC = OPERATIONS.filter(({ isOfAccounts }) => !isOfAccounts);
-/** Those of accounts last, so that nothing moves when they appear. */
+/** Account operations come last, so that nothing moves when they appear. */
 const ALL = [...PUBLIC, ...OPERATIONS.filter(({ isOfAccounts }) => isOfAccounts)];
 
 export default function ReferencePage() {
@@ -67,7 +67,7 @@ export default function ReferencePage() {
 }
 
 function fits(operation: Operation, wanted: string): boolean {
-  const words = wanted.toLowerCase().split(/\s+/).filter(Boolean);
+  const messages = wanted.toLowerCase().split(/\s+/).filter(Boolean);
   const text = `${operation.path} ${operation.summary} ${operation.description}`.toLowerCase();
-  return words.every((word) => text.includes(word));
+  return messages.every((word) => text.includes(word));
 }

@@ -1,10 +1,10 @@
 import { getRouteApi } from "@tanstack/react-router";
 import { useIncentives } from "@/api/incentives";
-import { forgetInvitation, useInvitation } from "@/api/invitation";
+import { clearInvitation, useInvitation } from "@/api/invitation";
 import { useReferral } from "@/api/referral";
 import { pageUrl } from "@/lib/coin";
 import { start } from "@/lib/messages";
-import { referral as words } from "@/lib/messages/incentives";
+import { referral as messages } from "@/lib/messages/incentives";
 import { useRecentAddresses } from "@/lib/recent";
 import { InvitationNote } from "@/ui/incentives/invitation";
 import { PageQr } from "@/ui/page-qr";
@@ -29,7 +29,7 @@ export default function StartPage() {
   return (
     <div className="flex flex-col gap-5 max-sm:gap-4">
       <PageTitle title={start.title} intro={start.intro}>
-        {/* Whoever reads this on a phone has it there already. */}
+        {/* A phone does not need the QR code. */}
         <div className="max-sm:hidden">
           <PageQr url={urlOf(setup.login.address, code)} label={start.qr} />
         </div>
@@ -44,10 +44,10 @@ export default function StartPage() {
         ) : (
           <div className="flex min-w-0 flex-col gap-5 max-sm:gap-4">
             {referral && (
-              <InvitationNote code={referral.code} onDecline={forgetInvitation}>
+              <InvitationNote code={referral.code} onDecline={clearInvitation}>
                 {referral.appliesAtLogin
-                  ? words.inCommand
-                  : terms && words.afterShare(terms.bind_within_days)}
+                  ? messages.inCommand
+                  : terms && messages.afterShare(terms.bind_within_days)}
               </InvitationNote>
             )}
             <CommandPanel
@@ -66,7 +66,7 @@ export default function StartPage() {
   );
 }
 
-/** This page with what was typed, so that the phone waits for the same first share. */
+/** This page's URL with the inputs, so that the phone waits for the same first share. */
 function urlOf(address: string | null, code: string | null): string {
   const url = new URL(pageUrl("/start"));
   if (address !== null) url.searchParams.set("address", address);

@@ -3,7 +3,7 @@ import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { renderPage, serve } from "@/testing/render";
 import { IncidentsPanel } from "./incidents-panel";
 
-const answer = (items: unknown[]) => ({
+const response = (items: unknown[]) => ({
   "/api/v1/incidents": { index: 9, ledger_time_ms: 2, items, next_before: null },
 });
 const incident = (what: string, more: object) => ({
@@ -20,9 +20,9 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-test("what happened is told in words, with why payouts were paused and which payout it was", async () => {
+test("incidents are described with the pause reason and the payout", async () => {
   serve(
-    answer([
+    response([
       incident("payouts_paused", { reason: "the daemon is on a fork" }),
       incident("payout_abandoned", { payout_id: 7 }),
     ]),
@@ -40,26 +40,26 @@ test("a settings change says what changed", async () => {
     { key: "schemes", before: "pplns,solo", after: "pplns" },
     { key: "incentives", before: null, after: null },
   ];
-  serve(answer([incident("settings_changed", { settings })]));
+  serve(response([incident("settings_changed", { settings })]));
   renderPage(<IncidentsPanel />);
   await screen.findByText(/^PPLNS fee: 0\.9\s?% → 1\.5\s?%$/);
   screen.getByText("Reward schemes: PPLNS, Solo → PPLNS");
   screen.getByText("Rebates, referrals or bonus");
 });
 
-test("a pool without incidents says what never happened", async () => {
-  serve(answer([]));
+test("a pool without incidents shows an empty state", async () => {
+  serve(response([]));
   renderPage(<IncidentsPanel />);
   expect(await screen.findByText("No events yet")).toBeTruthy();
 });
 
-test("when they cannot be read the panel says so, and offers to try again", async () => {
+test("a failed read shows an error and a retry button", async () => {
   serve({ "/api/v1/incidents": 503 });
   renderPage(<IncidentsPanel />);
   expect(await screen.findByRole("button", { name: /again/i })).toBeTruthy();
 });
 
-test("until they have come, the panel keeps their place", () => {
+test("the panel reserves its space while loading", () => {
   serve({ "/api/v1/incidents": () => new Promise(() => {}) });
   const { container } = renderPage(<IncidentsPanel />);
   expect(container.textContent).not.toContain("No events yet");

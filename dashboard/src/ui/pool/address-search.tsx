@@ -5,11 +5,11 @@ import { checkAddress, shortAddress } from "@/lib/address";
 import { adapter, type Coin, prefixOf } from "@/lib/coin";
 import { findForeignAddress } from "@/lib/foreign-address";
 import { addresses } from "@/lib/messages";
-import { forgetAddresses, useRecentAddresses } from "@/lib/recent";
+import { clearAddresses, useRecentAddresses } from "@/lib/recent";
 import { Button } from "../button";
 import { TextField } from "../field";
 
-/** Takes an address to its page, after the browser has checked it; remembers the last five. */
+/** Validates an address and opens its page. Remembers the last five. */
 export function AddressSearch({
   prefix,
   coins = [],
@@ -76,7 +76,7 @@ export function AddressSearch({
           <button
             type="button"
             className="min-h-6 text-muted hover:text-ink hover:underline"
-            onClick={forgetAddresses}
+            onClick={clearAddresses}
           >
             {addresses.clear}
           </button>

@@ -1,7 +1,7 @@
-//! The one thread of a node that hashes passwords.
+//! The node's single password hashing thread.
 //!
-//! Anybody can ask for a hash, and each costs as much as many shares. So there is one thread with one
-//! piece of memory, the system runs it when nothing else wants the processor, and few may wait for it.
+//! Any client can trigger a hash, and each costs as much as many shares. Hashing therefore uses one
+//! thread and one memory buffer, runs at low priority, and has short queues.
 
 use std::net::IpAddr;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, mpsc};
@@ -12,50 +12,51 @@ use raftpool_secrets::password::Hasher;
 use tokio::sync::{Semaphore, oneshot};
 
 use crate::problem::{self, Problem};
-use crate::rates::Rates;
+use crate::rate_limit::IpRateLimiter;
 
-/// Most passwords of one lane that wait or are being hashed.
+/// Maximum number of queued or running hashes per lane.
 const WAITING_MAX: usize = 16;
-/// Longest wait; shorter than that of its request, so that the answer can say that nothing has changed.
+/// Maximum wait for a hash. Shorter than the request timeout, so that the response can state that
+/// nothing has changed.
 const WAIT_MAX: Duration = Duration::from_secs(25);
-/// Log-ins of one network in a minute that count as few; half of them may come at once.
-const FEW_PER_MINUTE: u32 = 4;
-/// A hash takes some 30 ms; one that takes this long had to share its processor with shares.
+/// Logins per network and minute that may use the reserved lane. Half of them may come in a burst.
+const RESERVED_PER_MINUTE: u32 = 4;
+/// A hash normally takes about 30 ms. One that takes this long was competing with share
+/// verification for the CPU.
 const STARVED: Duration = Duration::from_millis(400);
-/// How long a lane is closed that was full after such a hash. Its passwords would wait in vain, take the
-/// little that the lowest priority still gets from shares, and hold up those of other lanes.
+/// How long a lane stays closed if it was full after a starved hash. Its jobs would time out, take
+/// the remaining CPU time from shares, and delay other lanes.
 const CLOSED_FOR: Duration = Duration::from_secs(10);
 
 type Job = Box<dyn FnOnce(&mut Hasher) + Send>;
 
-/// A way to the thread.
+/// A handle to the hashing thread, with a bounded lane of jobs.
 #[derive(Clone)]
 pub(super) struct Hashing {
-    /// Bounded by the places of all lanes.
+    /// Bounded by the permits of all lanes.
     jobs: mpsc::Sender<Job>,
-    places: Arc<Semaphore>,
+    permits: Arc<Semaphore>,
     closed_at: Arc<Mutex<Option<Instant>>>,
     hashes: IntCounter,
 }
 
-/// Places for the first few log-ins of each network, so that people get in beside those who keep guessing.
-pub(super) struct Reserved {
+/// A lane reserved for the first few logins of each network, so that users can log in during a
+/// guessing attack.
+pub(super) struct ReservedLane {
     lane: Hashing,
-    tries: Option<Rates>,
+    attempts: Option<IpRateLimiter>,
 }
 
-impl Reserved {
-    pub(super) fn beside(common: &Hashing) -> Self {
-        Self {
-            lane: common.lane(),
-            tries: Rates::new(FEW_PER_MINUTE),
-        }
+impl ReservedLane {
+    pub(super) fn new(common: &Hashing) -> Self {
+        Self { lane: common.lane(), attempts: IpRateLimiter::new(RESERVED_PER_MINUTE) }
     }
 
-    /// Counts a log-in; gives the lane when it is one of the few and there is room.
+    /// Counts a login. Returns the lane if the network is within its quota and the lane has
+    /// capacity.
     pub(super) fn admit(&self, ip: IpAddr) -> Option<&Hashing> {
-        let (_, refusal) = self.tries.as_ref()?.count(ip);
-        (refusal.is_none() && self.lane.check_room().is_ok()).then_some(&self.lane)
+        let (_, rejection) = self.attempts.as_ref()?.count(ip);
+        (rejection.is_none() && self.lane.check_capacity().is_ok()).then_some(&self.lane)
     }
 }
 
@@ -65,70 +66,69 @@ impl Hashing {
         let thread = std::thread::Builder::new().name("passwords".into());
         thread.spawn(move || {
             let mut hasher = Hasher::default();
-            give_way(nice);
+            lower_priority(nice);
             for job in waiting {
                 job(&mut hasher);
             }
         })?;
         Ok(Self {
             jobs,
-            places: Arc::new(Semaphore::new(WAITING_MAX)),
+            permits: Arc::new(Semaphore::new(WAITING_MAX)),
             closed_at: Arc::default(),
             hashes,
         })
     }
 
-    /// The same thread with places of its own, so that a storm at one listener leaves room at another.
+    /// Creates a new lane on the same thread, so that a flood on one listener does not block
+    /// another.
     pub(super) fn lane(&self) -> Self {
         Self {
-            places: Arc::new(Semaphore::new(WAITING_MAX)),
+            permits: Arc::new(Semaphore::new(WAITING_MAX)),
             closed_at: Arc::default(),
             ..self.clone()
         }
     }
 
-    /// Refuses when no place is free, before anything is spent on the request.
-    pub(super) fn check_room(&self) -> Result<(), Problem> {
-        match self.places.available_permits() == 0 || self.is_closed() {
+    /// Fails early if the lane is full or closed, before any work is spent on the request.
+    pub(super) fn check_capacity(&self) -> Result<(), Problem> {
+        match self.permits.available_permits() == 0 || self.is_closed() {
             true => Err(busy()),
             false => Ok(()),
         }
     }
 
-    /// Has the thread do one hash; it is left undone when nobody waits for it any more.
+    /// Runs one hash on the thread. The job is skipped if the caller has stopped waiting.
     pub(super) async fn run<T: Send + 'static>(
         &self,
         work: impl FnOnce(&mut Hasher) -> T + Send + 'static,
     ) -> Result<T, Problem> {
-        let place = Arc::clone(&self.places).try_acquire_owned();
-        let place = place.map_err(|_| busy())?;
-        let (answer, answered) = oneshot::channel();
+        let permit = Arc::clone(&self.permits).try_acquire_owned();
+        let permit = permit.map_err(|_| busy())?;
+        let (sender, response) = oneshot::channel();
         let lane = self.clone();
         let job = move |hasher: &mut Hasher| {
-            if !answer.is_closed() && !lane.is_closed() {
+            if !sender.is_closed() && !lane.is_closed() {
                 lane.hashes.inc();
                 let began = Instant::now();
                 let value = work(hasher);
-                lane.note_hash(began.elapsed());
-                drop(place);
-                let _ = answer.send(value);
+                lane.record_hash_time(began.elapsed());
+                drop(permit);
+                let _ = sender.send(value);
             }
         };
         self.jobs.send(Box::new(job)).map_err(|_| busy())?;
-        let answered = tokio::time::timeout(WAIT_MAX, answered).await;
-        answered.ok().and_then(Result::ok).ok_or_else(busy)
+        let response = tokio::time::timeout(WAIT_MAX, response).await;
+        response.ok().and_then(Result::ok).ok_or_else(busy)
     }
 
-    fn note_hash(&self, took: Duration) {
-        if took >= STARVED && self.places.available_permits() == 0 {
+    fn record_hash_time(&self, took: Duration) {
+        if took >= STARVED && self.permits.available_permits() == 0 {
             *self.closed_at() = Some(Instant::now());
         }
     }
 
     fn closed_at(&self) -> MutexGuard<'_, Option<Instant>> {
-        self.closed_at
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
+        self.closed_at.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn is_closed(&self) -> bool {
@@ -142,8 +142,9 @@ fn busy() -> Problem {
     Problem::new(problem::TOO_MANY_REQUESTS, detail).retry_after(2)
 }
 
-/// Only on Linux is the nice value that of the calling thread, and not of the whole process.
-fn give_way(nice: i32) {
+/// Lowers the calling thread's priority. Linux only, because elsewhere the nice value applies to
+/// the whole process.
+fn lower_priority(nice: i32) {
     if cfg!(target_os = "linux")
         && nice > 0
         && let Err(error) = rustix::process::setpriority_process(None, nice)
@@ -165,7 +166,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn only_the_hashing_thread_gives_way() {
+    async fn only_the_hashing_thread_lowers_its_priority() {
         let before = getpriority_process(None).unwrap();
         let there = start(19).run(|_| getpriority_process(None).unwrap()).await;
         assert_eq!(there, Ok(19));
@@ -173,7 +174,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_full_lane_refuses_at_once_leaves_another_free_and_skips_who_has_gone() {
+    async fn full_lane_rejects_immediately_and_cancelled_jobs_are_skipped() {
         let public = start(0);
         let (release, released) = mpsc::channel::<()>();
         let mut first = Box::pin(public.run(move |_| released.recv().unwrap()));
@@ -181,8 +182,8 @@ mod tests {
         for _ in 1..WAITING_MAX {
             assert!(public.run(|_| ()).now_or_never().is_none());
         }
-        let refused = public.run(|_| ()).now_or_never().unwrap();
-        assert!(refused.unwrap_err().is(problem::TOO_MANY_REQUESTS));
+        let rejected = public.run(|_| ()).now_or_never().unwrap();
+        assert!(rejected.unwrap_err().is(problem::TOO_MANY_REQUESTS));
         let panel = public.lane();
         let mut last = Box::pin(panel.run(|_| ()));
         assert!((&mut last).now_or_never().is_none());
@@ -192,15 +193,15 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_lane_that_is_full_while_hashes_starve_is_closed_for_a_while_and_no_other() {
+    async fn only_the_full_lane_closes_when_hashing_is_starved() {
         let public = start(0);
-        public.note_hash(STARVED);
-        public.places.forget_permits(WAITING_MAX);
-        public.note_hash(STARVED / 2);
+        public.record_hash_time(STARVED);
+        public.permits.forget_permits(WAITING_MAX);
+        public.record_hash_time(STARVED / 2);
         assert!(!public.is_closed());
-        public.note_hash(STARVED);
-        public.places.add_permits(WAITING_MAX);
-        assert!(public.check_room().is_err());
+        public.record_hash_time(STARVED);
+        public.permits.add_permits(WAITING_MAX);
+        assert!(public.check_capacity().is_err());
         assert_eq!(public.run(|_| ()).await, Err(busy()));
         assert_eq!(public.lane().run(|_| ()).await, Ok(()));
         *public.closed_at() = Instant::now().checked_sub(CLOSED_FOR);
@@ -208,14 +209,14 @@ mod tests {
     }
 
     #[test]
-    fn a_network_that_keeps_guessing_leaves_the_reserved_places_to_others() {
+    fn guessing_network_cannot_exhaust_the_reserved_lane() {
         let common = start(0);
-        let reserved = Reserved::beside(&common);
-        common.places.forget_permits(WAITING_MAX);
-        assert!(common.check_room().is_err());
+        let reserved = ReservedLane::new(&common);
+        common.permits.forget_permits(WAITING_MAX);
+        assert!(common.check_capacity().is_err());
         let is_admitted = |last| reserved.admit(IpAddr::from([192, 0, 2, last])).is_some();
         assert_eq!([1, 1, 1, 2].map(is_admitted), [true, true, false, true]);
-        reserved.lane.places.forget_permits(WAITING_MAX);
+        reserved.lane.permits.forget_permits(WAITING_MAX);
         assert!(!is_admitted(3));
     }
 }

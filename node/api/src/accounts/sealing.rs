@@ -1,42 +1,41 @@
-//! Whether this node's key is the pool's, and moving sealed values to it.
+//! Checks that this node's key matches the pool's, and re-encrypts sealed values with it.
 
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use raftpool_ledger::StateError;
 use raftpool_ledger::command::Resealed;
-use raftpool_ledger::notices::all_contacts;
+use raftpool_ledger::notifications::all_contacts;
 use raftpool_ledger::view::{LedgerView, User};
 use raftpool_secrets::{Keyring, Purpose, key_id_of};
 
 use super::Accounts;
 use crate::issuer::TokenIssuer;
-use crate::notices::{Receiver, Way, fingerprints};
+use crate::notifications::{Recipient, Way, fingerprints};
 
-/// Values that are opened on trial.
+/// Number of values to try to decrypt when checking a key.
 const TRIALS: usize = 8;
-/// Accounts of one read.
-const USERS_AT_ONCE: usize = 256;
-/// How long a failed check is believed.
+/// Number of accounts per read.
+const USERS_PER_READ: usize = 256;
+/// How long a failed check is cached.
 const RECHECK_AFTER: Duration = Duration::from_secs(10);
 
-/// The newest result of [`is_key_right`] for the key that seals, and when it was found.
+/// The latest result of [`is_key_correct`] for the sealing key, and its time.
 #[derive(Default)]
 pub(super) struct KeyCheck(Mutex<Option<(bool, Instant)>>);
 
-/// A sealed value of an account; that of a contact with its channel.
-struct Value {
+/// A sealed value of an account. For a contact, it includes the transport.
+struct SealedValue {
     purpose: Purpose,
     sealed: Vec<u8>,
-    way: Option<Way>,
+    transport: Option<Way>,
 }
 
-/// Whether a key opens most of what is sealed under its id, among the first `users_max` accounts; none
-/// when they have nothing under it. A mistyped key has the id of the right one.
+/// Returns whether a key decrypts at least half of a sample of the values sealed under its ID in
+/// the first `users_max` accounts, or `None` if there are no such values.
 ///
-/// # Errors
-/// When the ledger cannot be read.
-pub fn is_key_right(
+/// The ID alone is not enough, because a mistyped key has the same ID as the correct one.
+pub fn is_key_correct(
     view: &LedgerView<'_>,
     keys: &Keyring,
     id: u32,
@@ -46,7 +45,7 @@ pub fn is_key_right(
     let wanted = count.map_or(0, |count| TRIALS.min(count as usize));
     let (mut tried, mut opened, mut read, mut after) = (0, 0, 0, None);
     while tried < wanted && read < users_max {
-        let users = view.users("", after.as_deref(), USERS_AT_ONCE.min(users_max))?;
+        let users = view.users("", after.as_deref(), USERS_PER_READ.min(users_max))?;
         let Some(last) = users.last() else { break };
         (after, read) = (Some(last.name.clone()), read + users.len());
         for user in &users {
@@ -65,37 +64,36 @@ pub fn is_key_right(
 }
 
 impl Accounts {
-    /// Whether this node may seal: what a mistyped key sealed, no other node could open.
+    /// Returns whether this node may seal values. No other node could decrypt values sealed with a
+    /// mistyped key.
     pub(crate) fn may_seal(&self, view: &LedgerView<'_>) -> Result<bool, StateError> {
-        let mut last = self
-            .key_check
-            .0
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner);
-        if let Some((is_right, at)) = *last
-            && (is_right || at.elapsed() < RECHECK_AFTER)
+        let mut last = self.key_check.0.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some((is_correct, at)) = *last
+            && (is_correct || at.elapsed() < RECHECK_AFTER)
         {
-            return Ok(is_right);
+            return Ok(is_correct);
         }
-        let keys = &self.parts.keys;
-        let is_right = is_key_right(view, keys, keys.sealing_id(), usize::MAX)?;
-        *last = is_right.map(|is_right| (is_right, Instant::now()));
-        Ok(is_right != Some(false))
+        let keys = &self.deps.keys;
+        let is_correct = is_key_correct(view, keys, keys.sealing_id(), usize::MAX)?;
+        *last = is_correct.map(|is_correct| (is_correct, Instant::now()));
+        Ok(is_correct != Some(false))
     }
 
-    /// The values of an account that another key has sealed and this node can open, sealed anew.
+    /// Re-encrypts an account's values that were sealed with another key, skipping those that this
+    /// node cannot decrypt.
     pub(crate) fn resealed(
         &self,
         view: &LedgerView<'_>,
         user: &User,
         issuer: &dyn TokenIssuer,
     ) -> Result<Vec<Resealed>, StateError> {
-        let (keys, id) = (&self.parts.keys, user.id.to_be_bytes());
+        let (keys, id) = (&self.deps.keys, user.id.to_be_bytes());
         let values = values_of(view, user)?.into_iter();
         let old = values.filter(|value| key_id_of(&value.sealed) != Some(keys.sealing_id()));
         let resealed = old.filter_map(|value| {
             let plain = keys.open(value.purpose, &id, &value.sealed).ok()?;
-            let receiver = value.way.map(|way| Receiver::of_plain(way, &plain));
+            let receiver =
+                value.transport.map(|transport| Recipient::from_plaintext(transport, &plain));
             let fingerprint = receiver.and_then(|it| fingerprints(keys, &it).into_iter().next());
             Some(Resealed {
                 user_id: user.id,
@@ -107,21 +105,17 @@ impl Accounts {
         Ok(resealed.collect())
     }
 
-    /// The id of the key that seals.
+    /// Returns the ID of the current sealing key.
     pub(crate) fn sealing_id(&self) -> u32 {
-        self.parts.keys.sealing_id()
+        self.deps.keys.sealing_id()
     }
 }
 
-fn values_of(view: &LedgerView<'_>, user: &User) -> Result<Vec<Value>, StateError> {
+fn values_of(view: &LedgerView<'_>, user: &User) -> Result<Vec<SealedValue>, StateError> {
     let mut values = Vec::new();
-    let mut add = |purpose, sealed: &[u8], way| {
+    let mut add = |purpose, sealed: &[u8], transport| {
         let sealed = sealed.to_vec();
-        values.extend((!sealed.is_empty()).then_some(Value {
-            purpose,
-            sealed,
-            way,
-        }));
+        values.extend((!sealed.is_empty()).then_some(SealedValue { purpose, sealed, transport }));
     };
     add(Purpose::PASSWORD, &user.sealed_password, None);
     add(Purpose::TOTP, &user.sealed_totp, None);
@@ -140,12 +134,8 @@ fn values_of(view: &LedgerView<'_>, user: &User) -> Result<Vec<Value>, StateErro
             add(Purpose::DESTINATION, &sale.sealed_destination, None);
         }
     }
-    for contact in all_contacts(&view.notice_settings(user.id)?) {
-        add(
-            Purpose::CONTACT,
-            &contact.sealed,
-            Way::of(contact.channel()),
-        );
+    for contact in all_contacts(&view.notification_settings(user.id)?) {
+        add(Purpose::CONTACT, &contact.sealed, Way::from_channel(contact.channel()));
     }
     Ok(values)
 }

@@ -11,9 +11,9 @@ use super::sessions::logged_out;
 use super::{Caller, bad_field};
 use crate::dto::account::{NewPassword, PendingChange, PendingKind};
 use crate::dto::recovery::{RecoveryKind, RecoveryMethod, SecureAccount};
-use crate::notices::shown_contact;
-use crate::parameters::Asked;
-use crate::private::{Given, of_body};
+use crate::notifications::display_contact;
+use crate::parameters::QueryParams;
+use crate::private::{JsonBody, parse_body};
 use crate::problem::Problem;
 
 /// Sets a new password, revokes all sessions, API tokens and links, and reverts pending changes.
@@ -30,11 +30,11 @@ use crate::problem::Problem;
     security(("cookie" = []))
 )]
 pub(super) async fn secure_account(
-    _: Asked,
+    _: QueryParams,
     caller: Caller,
-    body: Given<SecureAccount>,
+    body: JsonBody<SecureAccount>,
 ) -> Result<Response, Problem> {
-    let SecureAccount { password, remove } = of_body(body)?;
+    let SecureAccount { password, remove } = parse_body(body)?;
     let sealed_password = caller.seal_new_password(NewPassword { password }).await?;
     let change = match remove.is_empty() {
         true => Change::SecureAccount(sealed_password),
@@ -48,7 +48,7 @@ pub(super) async fn secure_account(
     Ok(logged_out(&caller, index))
 }
 
-/// The recovery methods that have these IDs, as a command without a password.
+/// Builds the command that removes the recovery methods with these IDs. The password is left empty.
 async fn removals(caller: &Caller, ids: &[String]) -> Result<SecureAndRemove, Problem> {
     let methods = caller.read_own(None, recovery_methods).await?.value;
     if !ids.iter().all(|id| methods.iter().any(|it| it.id == *id)) {
@@ -65,7 +65,7 @@ async fn removals(caller: &Caller, ids: &[String]) -> Result<SecureAndRemove, Pr
     Ok(command)
 }
 
-/// The methods that can reset the password, and that securing the account would keep.
+/// Returns the methods that can reset the password and that securing the account would keep.
 pub(super) fn recovery_methods(
     view: &LedgerView<'_>,
     caller: &Caller,
@@ -79,7 +79,7 @@ pub(super) fn recovery_methods(
         id: address.miner.clone(),
         name: Some(address.miner.clone()),
     });
-    let contacts = view.notice_settings(user.id)?.contacts;
+    let contacts = view.notification_settings(user.id)?.contacts;
     let emails = contacts.iter().filter(|it| {
         let is_verified = it.state() != ContactState::Unconfirmed;
         it.channel() == Channel::Email && is_verified && is_in_effect(it.pending)
@@ -87,12 +87,12 @@ pub(super) fn recovery_methods(
     let emails = emails.map(|contact| RecoveryMethod {
         kind: RecoveryKind::Email,
         id: contact.id.to_string(),
-        name: shown_contact(&caller.desk, user.id, contact),
+        name: display_contact(&caller.service, user.id, contact),
     });
     Ok(wallets.chain(emails).collect())
 }
 
-/// What has not taken full effect yet, the soonest first.
+/// Returns the changes that have not taken full effect yet, soonest first.
 pub(super) fn pending(
     view: &LedgerView<'_>,
     caller: &Caller,
@@ -101,11 +101,7 @@ pub(super) fn pending(
     let mut all = Vec::new();
     let mut add = |kind, about, effective_at_ms| {
         if now_ms < effective_at_ms {
-            all.push(PendingChange {
-                kind,
-                about,
-                effective_at_ms,
-            });
+            all.push(PendingChange { kind, about, effective_at_ms });
         }
     };
     let until_ms = |pending| pending_until_ms(pending, now_ms).unwrap_or(0);
@@ -116,11 +112,7 @@ pub(super) fn pending(
         add(PendingKind::PayoutMethodChanged, miner(), until_ms(method));
     }
     for former in &user.former_addresses {
-        add(
-            PendingKind::WalletRemoved,
-            Some(former.miner.clone()),
-            former.until_ms,
-        );
+        add(PendingKind::WalletRemoved, Some(former.miner.clone()), former.until_ms);
     }
     if let Some(former) = &user.former_factors {
         add(PendingKind::FactorsChanged, None, former.until_ms);
@@ -129,36 +121,16 @@ pub(super) fn pending(
         let Some(referrer) = view.in_coin(coin.params.id, |view| view.referrer(user.id))? else {
             continue;
         };
-        add(
-            PendingKind::PayeeChanged,
-            Some(referrer.next_payee),
-            referrer.next_payee_from_ms,
-        );
-        add(
-            PendingKind::PayeeChanged,
-            Some(referrer.payee),
-            referrer.provisional_until_ms,
-        );
+        add(PendingKind::PayeeChanged, Some(referrer.next_payee), referrer.next_payee_from_ms);
+        add(PendingKind::PayeeChanged, Some(referrer.payee), referrer.provisional_until_ms);
     }
-    let settings = view.notice_settings(user.id)?;
-    let shown = |contact| shown_contact(&caller.desk, user.id, contact);
-    for contact in settings
-        .contacts
-        .iter()
-        .filter(|it| it.state() != ContactState::Unconfirmed)
-    {
-        add(
-            PendingKind::ContactAdded,
-            shown(contact),
-            until_ms(contact.pending),
-        );
+    let settings = view.notification_settings(user.id)?;
+    let shown = |contact| display_contact(&caller.service, user.id, contact);
+    for contact in settings.contacts.iter().filter(|it| it.state() != ContactState::Unconfirmed) {
+        add(PendingKind::ContactAdded, shown(contact), until_ms(contact.pending));
     }
     for contact in &settings.former_contacts {
-        add(
-            PendingKind::ContactRemoved,
-            shown(contact),
-            contact.kept_until_ms,
-        );
+        add(PendingKind::ContactRemoved, shown(contact), contact.kept_until_ms);
     }
     all.sort_by_key(|change| change.effective_at_ms);
     Ok(all)

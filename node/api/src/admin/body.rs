@@ -1,25 +1,25 @@
-//! What operators send, and how it is refused.
+//! Parsing and validation of admin requests.
 
 use axum::extract::Path;
 use axum::extract::rejection::PathRejection;
 
 use super::changes::Admin;
-pub(super) use crate::private::{Given, of_body};
+pub(super) use crate::private::{JsonBody, parse_body};
 use crate::problem::{self, Problem};
 
-pub(super) type Answer<T> = Result<T, Problem>;
+pub(super) type AdminResult<T> = Result<T, Problem>;
 
-/// The spelling that an address of a body is known under.
-pub(super) fn address_of(admin: &Admin, text: &str) -> Answer<String> {
+/// Returns the canonical form of an address in a request body.
+pub(super) fn body_address(admin: &Admin, text: &str) -> AdminResult<String> {
     let address = admin.issuer.canonical_address(text);
     address.map_err(|error| Problem::field("address", error))
 }
 
-/// The same for the address that a path names.
-pub(super) fn address_in(
+/// Returns the canonical form of an address in a request path.
+pub(super) fn path_address(
     admin: &Admin,
     path: Result<Path<String>, PathRejection>,
-) -> Answer<String> {
+) -> AdminResult<String> {
     let Path(text) =
         path.map_err(|_| Problem::new(problem::BAD_PATH, "invalid path: expected UTF-8"))?;
     let address = admin.issuer.canonical_address(&text);

@@ -1,4 +1,4 @@
-//! Taking this node out of service, and back.
+//! Taking this node out of service and back.
 
 use std::time::Duration;
 
@@ -6,17 +6,16 @@ use axum::extract::State;
 use axum::routing::{get, post};
 use axum::{Extension, Json, Router};
 
-use super::body::{Answer, Given, of_body};
+use super::body::{AdminResult, JsonBody, parse_body};
 use super::changes::{Admin, Author, Peer};
 use crate::dto::drain::{DrainRequest, DrainStatus, UndrainRequest};
-use crate::parameters::Asked;
+use crate::parameters::QueryParams;
 use crate::paths;
 use crate::problem::{self, Problem};
 
-/// Longest time over which miners may go: a day.
+/// Maximum duration of a drain: one day.
 const OVER_MS_MAX: u64 = 86_400_000;
 
-/// The paths about this node.
 pub(super) fn router() -> Router<Admin> {
     Router::new()
         .route(paths::NODE.path(), get(status))
@@ -25,7 +24,7 @@ pub(super) fn router() -> Router<Admin> {
 }
 
 /// `GET /admin/v1/node`
-async fn status(State(admin): State<Admin>, _: Asked) -> Answer<Json<DrainStatus>> {
+async fn status(State(admin): State<Admin>, _: QueryParams) -> AdminResult<Json<DrainStatus>> {
     Ok(Json(admin.drain.status()))
 }
 
@@ -33,13 +32,9 @@ async fn status(State(admin): State<Admin>, _: Asked) -> Answer<Json<DrainStatus
 async fn drain(
     State(admin): State<Admin>,
     Extension(peer): Extension<Peer>,
-    body: Given<DrainRequest>,
-) -> Answer<Json<DrainStatus>> {
-    let DrainRequest {
-        author,
-        over_ms,
-        is_forced,
-    } = of_body(body)?;
+    body: JsonBody<DrainRequest>,
+) -> AdminResult<Json<DrainStatus>> {
+    let DrainRequest { author, over_ms, is_forced } = parse_body(body)?;
     let Author { name, uid, .. } = Author::without_reason(author, peer)?;
     if over_ms.is_some_and(|over_ms| over_ms > OVER_MS_MAX) {
         let detail = format!("over_ms must be at most {OVER_MS_MAX} (1 day)");
@@ -50,7 +45,7 @@ async fn drain(
     let drained = admin.drain.drain(over, is_forced).await;
     drained.map(Json).map_err(|reason| {
         tracing::info!(author = name, uid, reason, "drain request rejected");
-        Problem::new(problem::MEMBERS_REFUSED, reason)
+        Problem::new(problem::DRAIN_REJECTED, reason)
     })
 }
 
@@ -58,9 +53,9 @@ async fn drain(
 async fn undrain(
     State(admin): State<Admin>,
     Extension(peer): Extension<Peer>,
-    body: Given<UndrainRequest>,
-) -> Answer<Json<DrainStatus>> {
-    let UndrainRequest { author } = of_body(body)?;
+    body: JsonBody<UndrainRequest>,
+) -> AdminResult<Json<DrainStatus>> {
+    let UndrainRequest { author } = parse_body(body)?;
     let Author { name, uid, .. } = Author::without_reason(author, peer)?;
     tracing::info!(author = name, uid, "end of drain requested");
     Ok(Json(admin.drain.undrain()))

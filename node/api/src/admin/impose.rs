@@ -10,15 +10,15 @@ use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{BanWorker, ImposeBan};
 use raftpool_ledger::view::LedgerView;
 
-use super::bans::network_of;
-use super::body::{Answer, Given, address_of, of_body};
+use super::bans::parse_network;
+use super::body::{AdminResult, JsonBody, body_address, parse_body};
 use super::changes::{Admin, Author, Peer};
 use crate::dto::ban::{BanImposed, BanRequest};
-use crate::dto::names::ChangeKind;
+use crate::dto::enums::ChangeKind;
 use crate::naming;
 use crate::problem::{self, INDEX_HEADER, Problem};
 
-/// Whom a request bans.
+/// The target of a ban request.
 #[derive(Clone)]
 enum Target {
     Worker { miner: String, worker: String },
@@ -29,9 +29,9 @@ enum Target {
 pub(super) async fn ban(
     State(admin): State<Admin>,
     Extension(peer): Extension<Peer>,
-    body: Given<BanRequest>,
-) -> Answer<BanImposed> {
-    let request = of_body(body)?;
+    body: JsonBody<BanRequest>,
+) -> AdminResult<BanImposed> {
+    let request = parse_body(body)?;
     let is_panel = matches!(peer, Peer::Panel(_));
     let author = Author::new(request.author.clone(), &request.reason, peer)?;
     let target = Target::of(&admin, &request)?;
@@ -43,10 +43,7 @@ pub(super) async fn ban(
     admin.catch_up().await?;
     let until_ms = admin.now_ms().saturating_add(request.duration_ms);
     let checked = target.clone();
-    let warning = admin
-        .reader
-        .read(None, move |view| checked.warning(view, until_ms))
-        .await?;
+    let warning = admin.reader.read(None, move |view| checked.warning(view, until_ms)).await?;
     let (kind, body) = target.command(request.reason, until_ms, is_panel);
     Ok(BanImposed {
         changed: admin.propose(&author, kind, body).await?,
@@ -56,17 +53,17 @@ pub(super) async fn ban(
 }
 
 impl Target {
-    fn of(admin: &Admin, request: &BanRequest) -> Answer<Self> {
+    fn of(admin: &Admin, request: &BanRequest) -> AdminResult<Self> {
         let worker = request.worker.as_deref().map(str::trim);
         match (&request.address, worker, &request.network) {
             (Some(address), None | Some("*"), None) => {
-                Ok(Self::Broad(BanTarget::Address(address_of(admin, address)?)))
+                Ok(Self::Broad(BanTarget::Address(body_address(admin, address)?)))
             }
             (Some(address), Some(worker), None) => Ok(Self::Worker {
-                miner: address_of(admin, address)?,
+                miner: body_address(admin, address)?,
                 worker: naming::worker(worker)?,
             }),
-            (None, None, Some(network)) => Ok(Self::Broad(network_of(network)?)),
+            (None, None, Some(network)) => Ok(Self::Broad(parse_network(network)?)),
             _ => {
                 let detail = "specify either address, with or without worker, or network";
                 Err(Problem::new(problem::BAD_BODY, detail))
@@ -81,7 +78,7 @@ impl Target {
         }
     }
 
-    /// Why the ban may not do what the operator expects.
+    /// Returns a warning if the ban may not have the expected effect.
     fn warning(&self, view: &LedgerView<'_>, until_ms: u64) -> Result<Option<String>, StateError> {
         let is_outlasted = match self {
             Self::Worker { miner, worker } => view.worker_ban(miner, worker, until_ms)?.is_some(),
@@ -104,11 +101,7 @@ impl Target {
     }
 
     fn command(&self, reason: String, until_ms: u64, is_panel: bool) -> (ChangeKind, Body) {
-        let mut ban = ImposeBan {
-            reason,
-            until_ms,
-            ..ImposeBan::default()
-        };
+        let mut ban = ImposeBan { reason, until_ms, ..ImposeBan::default() };
         let kind = match self {
             Self::Worker { miner, worker } => {
                 (ban.miner, ban.worker) = (miner.clone(), worker.clone());
@@ -122,14 +115,10 @@ impl Target {
                 }
             }
         };
-        // With a session, the older command is audited too, and it needs no finalized upgrade.
+        // From the panel, the older command is audited too, and it needs no finalized upgrade.
         if is_panel && !ban.worker.is_empty() {
-            let ban = BanWorker {
-                miner: ban.miner,
-                worker: ban.worker,
-                reason: ban.reason,
-                until_ms,
-            };
+            let ban =
+                BanWorker { miner: ban.miner, worker: ban.worker, reason: ban.reason, until_ms };
             return (kind, Body::BanWorker(ban));
         }
         (kind, Body::ImposeBan(ban))

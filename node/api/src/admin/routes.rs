@@ -1,6 +1,7 @@
-//! The resources under `/admin/v1` that read the books or propose a command; those of the cluster's
-//! members are in `members`, those of bans in `bans`, those of stray blocks in `strays`, and the
-//! operator's decisions about payouts in `payouts`.
+//! The `/admin/v1` router, and general handlers that read the ledger or propose a command.
+//!
+//! Membership handlers are in `members`, bans in `bans`, stray blocks in `strays`, and operator
+//! decisions on payouts in `payouts`.
 
 use axum::extract::{DefaultBodyLimit, OriginalUri, State};
 use axum::http::Method;
@@ -10,42 +11,44 @@ use raftpool_ledger::SECURITY_VERSION;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{PausePayouts, ReleasePayout};
 
-use super::body::{Answer, Given, of_body};
+use super::body::{AdminResult, JsonBody, parse_body};
 use super::changes::{Admin, Author, Peer};
-use super::settings::{self, Client};
+use super::settings::{self, SettingsClient};
 use super::{
-    backups, bans, books, distribution, drain, finance, forecast, funds, import, impose, members,
+    backups, bans, distribution, drain, finance, forecast, funds, import, impose, ledger, members,
     miners, payouts, price, reconcile, strays, tokens, users, workers,
 };
 use crate::coins::Unserved;
 use crate::dto::PageBack;
 use crate::dto::admin::{Changed, PauseRequest, ReleaseRequest, Status};
-use crate::dto::change::ChangeByHand;
+use crate::dto::audit::ChangeByHand;
 use crate::dto::cluster::ClusterStatus;
 use crate::dto::coin::CoinList;
-use crate::dto::names::ChangeKind;
-use crate::parameters::{Asked, Rows, takes};
+use crate::dto::enums::ChangeKind;
+use crate::input::shorten;
+use crate::parameters::{QueryParams, Rows, query_params};
 use crate::paths;
 use crate::problem::{self, Problem};
 use crate::reading::At;
-use crate::typed::shorten;
 
-/// Most bytes of a body; the largest useful one has two sets of settings with 200 addresses each.
+/// Maximum request body size. The largest valid body has two sets of settings with 200 addresses
+/// each.
 pub(crate) const BODY_BYTES_MAX: usize = 64 * 1024;
 
-/// Most changes that one page of a search looks at.
-const CHANGES_LOOKED_AT_MAX: usize = 5_000;
+/// Maximum number of audit log entries scanned for one page of search results.
+const CHANGES_SCANNED_MAX: usize = 5_000;
 
-/// One coin's paths on the admin socket.
+/// Returns one coin's router for the admin socket.
 pub(super) fn router(admin: Admin) -> Router {
     resources()
         .fallback(unknown_path)
-        .method_not_allowed_fallback(wrong_method)
+        .method_not_allowed_fallback(method_not_allowed)
         .layer(DefaultBodyLimit::max(BODY_BYTES_MAX))
         .with_state(admin)
 }
 
-/// The handlers, which find who asks as a [`Peer`] among the extensions and judge no rights.
+/// Returns the admin routes. Handlers read the caller from the [`Peer`] request extension and do
+/// not check permissions.
 pub(crate) fn resources() -> Router<Admin> {
     Router::new()
         .route(paths::COINS.path(), get(coins))
@@ -54,13 +57,10 @@ pub(crate) fn resources() -> Router<Admin> {
         .route(paths::PAUSE.path(), post(pause))
         .route(paths::RESUME.path(), post(resume))
         .route(paths::RELEASE.path(), post(release))
-        .route(
-            paths::SETTINGS.path(),
-            get(settings::show).post(settings::change),
-        )
+        .route(paths::SETTINGS.path(), get(settings::show).post(settings::change))
         .route(paths::FORECAST.path(), post(forecast::forecast))
-        .route(paths::EXPORT.path(), get(books::export_all))
-        .route(paths::ACCOUNTS.path(), get(books::accounts))
+        .route(paths::EXPORT.path(), get(ledger::export_all))
+        .route(paths::ACCOUNTS.path(), get(ledger::accounts))
         .route(paths::MOVE_FUNDS.path(), post(funds::move_funds))
         .route(paths::REVERSE_MOVE.path(), post(funds::reverse))
         .route(paths::MOVE_WALLET.path(), post(super::wallet::move_wallet))
@@ -70,7 +70,7 @@ pub(crate) fn resources() -> Router<Admin> {
         .route(paths::BANS.path(), get(bans::list).post(impose::ban))
         .route(paths::LIFT_BAN.path(), post(bans::lift))
         .route(paths::STRAY_BLOCKS.path(), get(strays::list))
-        .route(paths::BLOCK_SIMULATION.path(), get(books::simulate_block))
+        .route(paths::BLOCK_SIMULATION.path(), get(ledger::simulate_block))
         .route(paths::ACKNOWLEDGE_BLOCK.path(), post(strays::acknowledge))
         .route(paths::CONFIRM_BLOCK.path(), post(strays::confirm))
         .route(paths::DISCARD_BLOCK.path(), post(strays::discard))
@@ -96,33 +96,35 @@ pub(crate) fn resources() -> Router<Admin> {
 }
 
 /// `GET /admin/v1/coins`
-async fn coins(State(admin): State<Admin>, asked: Asked) -> Answer<At<CoinList>> {
-    admin.coins.list(&admin.reader, asked.min_index).await
+async fn coins(State(admin): State<Admin>, params: QueryParams) -> AdminResult<At<CoinList>> {
+    admin.coins.list(&admin.reader, params.min_index).await
 }
 
 /// `GET /admin/v1/status`
-async fn status(State(admin): State<Admin>, client: Client, asked: Asked) -> Answer<At<Status>> {
+async fn status(
+    State(admin): State<Admin>,
+    client: SettingsClient,
+    params: QueryParams,
+) -> AdminResult<At<Status>> {
     let source = admin.source().await;
     let nonce = admin.payouts.nonce();
-    // Only who leads knows why a payout does not move.
-    let ClusterStatus {
-        nodes, leader_id, ..
-    } = admin.control.status().await;
+    // Only the leader knows why a payout is stalled.
+    let ClusterStatus { nodes, leader_id, .. } = admin.control.status().await;
     let leader = nodes.into_iter().find(|node| Some(node.id) == leader_id);
     admin
         .reader
-        .read(asked.min_index, move |view| {
+        .read(params.min_index, move |view| {
             let mut status = Status::read(view, source, nonce, leader)?;
-            client.spare(&mut status.settings);
+            client.omit_unsupported(&mut status.settings);
             for change in &mut status.changes {
-                client.spare(&mut change.settings);
+                client.omit_unsupported(&mut change.settings);
             }
             Ok(status)
         })
         .await
 }
 
-takes! {
+query_params! {
     /// A page of changes.
     ChangesPage {
         /// Only those whose author, kind, subject and reason have all of these words.
@@ -136,28 +138,24 @@ takes! {
 
 /// `GET /admin/v1/changes?search=&before=&limit=`
 ///
-/// Everything that was changed by hand, newest first; a change of settings with the whole set.
+/// Returns the audit log, newest first. A settings change includes the complete settings.
 async fn changes(
     State(admin): State<Admin>,
-    client: Client,
-    asked: Asked<ChangesPage>,
-) -> Answer<At<PageBack<ChangeByHand>>> {
-    let ChangesPage {
-        search,
-        before,
-        limit,
-    } = asked.by;
+    client: SettingsClient,
+    params: QueryParams<ChangesPage>,
+) -> AdminResult<At<PageBack<ChangeByHand>>> {
+    let ChangesPage { search, before, limit } = params.params;
     let search = search.unwrap_or_default();
     admin
         .reader
-        .read(asked.min_index, move |view| {
+        .read(params.min_index, move |view| {
             let read = |before, limit| view.audits(before, limit);
-            // The rows of one command stay on one page, since they share its index.
-            let page = PageBack::some(before, limit, CHANGES_LOOKED_AT_MAX, read, |audit| {
+            // All rows of a command stay on the same page, because they share its log index.
+            let page = PageBack::filtered(before, limit, CHANGES_SCANNED_MAX, read, |audit| {
                 let mut rows = ChangeByHand::rows(view, audit)?;
-                rows.retain(|row| row.has_words(&search));
+                rows.retain(|row| row.matches_search(&search));
                 for row in &mut rows {
-                    client.spare(&mut row.settings);
+                    client.omit_unsupported(&mut row.settings);
                 }
                 Ok((!rows.is_empty()).then_some(rows))
             })?;
@@ -173,8 +171,8 @@ async fn changes(
 async fn pause(
     State(admin): State<Admin>,
     Extension(peer): Extension<Peer>,
-    body: Given<PauseRequest>,
-) -> Answer<Changed> {
+    body: JsonBody<PauseRequest>,
+) -> AdminResult<Changed> {
     set_paused(&admin, peer, body, true).await
 }
 
@@ -182,29 +180,25 @@ async fn pause(
 async fn resume(
     State(admin): State<Admin>,
     Extension(peer): Extension<Peer>,
-    body: Given<PauseRequest>,
-) -> Answer<Changed> {
+    body: JsonBody<PauseRequest>,
+) -> AdminResult<Changed> {
     set_paused(&admin, peer, body, false).await
 }
 
 async fn set_paused(
     admin: &Admin,
     peer: Peer,
-    body: Given<PauseRequest>,
+    body: JsonBody<PauseRequest>,
     paused: bool,
-) -> Answer<Changed> {
-    let PauseRequest { author, reason } = of_body(body)?;
+) -> AdminResult<Changed> {
+    let PauseRequest { author, reason } = parse_body(body)?;
     let author = Author::new(author, &reason, peer)?;
     let name = match paused {
         true => ChangeKind::PayoutsPaused,
         false => ChangeKind::PayoutsResumed,
     };
     let _turn = admin.turn().await?;
-    let body = Body::PausePayouts(PausePayouts {
-        paused,
-        reason,
-        ..PausePayouts::default()
-    });
+    let body = Body::PausePayouts(PausePayouts { paused, reason, ..PausePayouts::default() });
     admin.propose(&author, name, body).await
 }
 
@@ -212,41 +206,30 @@ async fn set_paused(
 async fn release(
     State(admin): State<Admin>,
     Extension(peer): Extension<Peer>,
-    body: Given<ReleaseRequest>,
-) -> Answer<Changed> {
-    let ReleaseRequest {
-        author,
-        reason,
-        payout_id,
-    } = of_body(body)?;
+    body: JsonBody<ReleaseRequest>,
+) -> AdminResult<Changed> {
+    let ReleaseRequest { author, reason, payout_id } = parse_body(body)?;
     let author = Author::new(author, &reason, peer)?;
     let _turn = admin.turn().await?;
     let payout_id = match payout_id {
         Some(id) => id,
         None => admin.open_payout_id().await?,
     };
-    // Taken now, so that the ledger refuses the command when it is written in another term.
+    // Capture the term now, so that the ledger rejects the command if it is appended in another
+    // term.
     let term = admin.cluster.leadership().term;
-    let finalized = admin
-        .reader
-        .read(None, |view| view.finalized_version())
-        .await?;
+    let finalized = admin.reader.read(None, |view| view.finalized_version()).await?;
     let body = Body::ReleasePayout(ReleasePayout {
         is_manual: finalized.value.version >= SECURITY_VERSION,
         payout_id,
         reason,
         term,
     });
-    let released = admin
-        .propose(&author, ChangeKind::PayoutReleased, body)
-        .await?;
-    Ok(Changed {
-        payout_id: Some(payout_id),
-        ..released
-    })
+    let released = admin.propose(&author, ChangeKind::PayoutReleased, body).await?;
+    Ok(Changed { payout_id: Some(payout_id), ..released })
 }
 
-/// Everything that has no resource.
+/// Fallback for unknown paths.
 async fn unknown_path(
     unserved: Option<Extension<Unserved>>,
     OriginalUri(uri): OriginalUri,
@@ -259,11 +242,8 @@ async fn unknown_path(
     Problem::new(problem::UNKNOWN_PATH, detail)
 }
 
-/// Every other method on a resource.
-pub(crate) async fn wrong_method(method: Method, OriginalUri(uri): OriginalUri) -> Problem {
+/// Fallback for unsupported methods on a known path.
+pub(crate) async fn method_not_allowed(method: Method, OriginalUri(uri): OriginalUri) -> Problem {
     let (method, path) = (shorten(method.as_str()), shorten(uri.path()));
-    Problem::new(
-        problem::WRONG_METHOD,
-        format!("method {method} is not allowed for {path}"),
-    )
+    Problem::new(problem::WRONG_METHOD, format!("method {method} is not allowed for {path}"))
 }

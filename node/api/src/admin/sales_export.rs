@@ -1,8 +1,8 @@
 //! The monthly accounting export.
 //!
-//! A sale is listed in the month in which it was paid. If it is taken back later, a second row with
-//! negative amounts is listed in that month, so that a reversal does not change a closed month.
-//! A refund is listed in the same way, in the month in which it was settled.
+//! A sale is listed in the month in which it was paid. If it is reversed later, a second row with
+//! negative amounts is listed in the month of the reversal, so that a closed month never changes. A
+//! refund is listed the same way, in the month in which it was settled.
 
 use axum::Json;
 use axum::extract::State;
@@ -13,13 +13,13 @@ use raftpool_ledger::command::SaleState;
 use raftpool_ledger::price::format_nano;
 use raftpool_ledger::sales::{Refund, Sale, fiat_value, provider_name};
 
-use super::body::Answer;
+use super::body::AdminResult;
 use super::changes::Admin;
 use crate::dto::gateway::SalesExport;
-use crate::parameters::{Asked, takes};
+use crate::input::trimmed;
+use crate::parameters::{QueryParams, query_params};
 use crate::problem::{self, INDEX_HEADER, Problem};
-use crate::spreadsheet::TableWriter;
-use crate::typed::trimmed;
+use crate::spreadsheet::CsvWriter;
 
 /// Maximum number of sales that one request reads.
 const SALES_READ_MAX: usize = 2_000;
@@ -43,7 +43,7 @@ const HEADER: [&str; 16] = [
     "key",
 ];
 
-takes! {
+query_params! {
     /// A part of the export.
     ExportQuery {
         /// The month in UTC, such as 2026-11; defaults to the current month.
@@ -56,19 +56,17 @@ takes! {
 /// `GET /admin/v1/sales/export?month=&before=`
 pub(super) async fn export(
     State(admin): State<Admin>,
-    asked: Asked<ExportQuery>,
-) -> Answer<impl IntoResponse> {
-    let ExportQuery { month, before } = asked.by;
+    params: QueryParams<ExportQuery>,
+) -> AdminResult<impl IntoResponse> {
+    let ExportQuery { month, before } = params.params;
     let month = match month {
-        Some(typed) => month_of(&typed)?,
+        Some(input) => parse_month(&input)?,
         None => time(admin.now_ms()).chars().take("2026-11".len()).collect(),
     };
     let coin = admin.currency()?;
-    // Catches up with the leader, if there is one.
+    // Catch up with the leader, if there is one.
     admin.source().await;
-    let read = admin.reader.read(asked.min_index, move |view| {
-        view.sales(before, SALES_READ_MAX)
-    });
+    let read = admin.reader.read(params.min_index, move |view| view.sales(before, SALES_READ_MAX));
     let read = read.await?;
     let csv = table(&read.value, &month, coin, before.is_none()).map_err(|error| {
         let detail = format!("cannot write the export: {error}");
@@ -78,7 +76,7 @@ pub(super) async fn export(
         csv,
         next_before: sales.get(SALES_READ_MAX - 1).map(|sale| sale.id),
     });
-    // The usual serializer would replace the line breaks with spaces.
+    // The default response serializer would replace the line breaks with spaces.
     Ok(([(INDEX_HEADER, part.index.to_string())], Json(part)))
 }
 
@@ -88,7 +86,7 @@ fn table(
     coin: Currency,
     has_header: bool,
 ) -> Result<String, csv::Error> {
-    let mut table = TableWriter::new(Vec::new());
+    let mut table = CsvWriter::new(Vec::new());
     if has_header {
         table.write_record(HEADER)?;
     }
@@ -140,7 +138,8 @@ fn row(sale: &Sale, coin: Currency, is_reversal: bool) -> [String; 16] {
     ]
 }
 
-/// The pool keeps its fee and the spread, so the row reverses a purchase without either.
+/// Returns the row for a refund. The pool keeps its fee and the spread, so the row reverses a
+/// purchase without either.
 fn refund_row(sale: &Sale, coin: Currency, refund: &Refund) -> [String; 16] {
     let purchase = Sale {
         changed_at_ms: refund.settled_at_ms,
@@ -156,15 +155,15 @@ fn refund_row(sale: &Sale, coin: Currency, refund: &Refund) -> [String; 16] {
     cells
 }
 
-/// RFC 3339 in UTC, which begins with the month.
+/// Formats a time as RFC 3339 in UTC. The result starts with the year and month.
 fn time(at_ms: u64) -> String {
     let second = i64::try_from(at_ms / 1_000).ok();
     let time = second.and_then(|second| Timestamp::from_second(second).ok());
     time.unwrap_or(Timestamp::MAX).to_string()
 }
 
-fn month_of(typed: &str) -> Answer<String> {
-    let month = trimmed(typed)
+fn parse_month(input: &str) -> AdminResult<String> {
+    let month = trimmed(input)
         .split_once(['-', '/'])
         .and_then(|(year, month)| Some((year.parse::<u16>().ok()?, month.parse::<u8>().ok()?)));
     match month {

@@ -1,10 +1,11 @@
 //! Embeds the branding in the site's page, for the first paint and for previews of shared links.
 
+use serde::Serialize;
+
 use crate::dto::branding::Branding;
 
-/// The page with the pool's name as its title and the headline as its description, followed by the
-/// branding as a JSON data block. Browsers do not run such a block, so the content security policy
-/// needs no entry for it.
+/// Sets the page's title to the pool name and its description to the headline, and embeds the
+/// branding as a JSON data block.
 pub(crate) fn with_branding(html: &str, branding: &Branding) -> Option<String> {
     let mut html = html.to_owned();
     for (name, text) in [
@@ -17,34 +18,30 @@ pub(crate) fn with_branding(html: &str, branding: &Branding) -> Option<String> {
     }
     let (before, rest) = html.split_once("<title>")?;
     let (_, after) = rest.split_once("</title>")?;
-    let title = escaped(&branding.name);
-    // Only `<` can end the element, and JSON has it only inside strings.
-    let data = serde_json::to_string(branding).ok()?;
-    let data = data.replace('<', "\\u003c");
-    Some(format!(
-        "{before}<title>{title}</title>\
-         <script type=\"application/json\" id=\"branding\">{data}</script>{after}"
-    ))
+    let title = escape_html(&branding.name);
+    let block = data_block("branding", branding)?;
+    Some(format!("{before}<title>{title}</title>{block}{after}"))
 }
 
-/// Replaces the content of a `meta` element, in which it must directly follow the name.
+/// Returns an element with `value` as JSON. Browsers do not execute data blocks, so the content
+/// security policy needs no entry for it.
+pub(crate) fn data_block(id: &str, value: &impl Serialize) -> Option<String> {
+    // Only `<` can close the script element, and in JSON it occurs only inside strings.
+    let data = serde_json::to_string(value).ok()?.replace('<', "\\u003c");
+    Some(format!("<script type=\"application/json\" id=\"{id}\">{data}</script>"))
+}
+
+/// Replaces the `content` attribute of a `meta` element. The attribute must directly follow the
+/// name.
 fn with_meta(html: &str, name: &str, text: &str) -> Option<String> {
     let (before, rest) = html.split_once(&format!("=\"{name}\""))?;
-    let (_, after) = rest
-        .trim_start()
-        .strip_prefix("content=\"")?
-        .split_once('"')?;
-    Some(format!(
-        "{before}=\"{name}\" content=\"{}\"{after}",
-        escaped(text)
-    ))
+    let (_, after) = rest.trim_start().strip_prefix("content=\"")?.split_once('"')?;
+    Some(format!("{before}=\"{name}\" content=\"{}\"{after}", escape_html(text)))
 }
 
-/// Text for an element or a quoted attribute.
-fn escaped(text: &str) -> String {
-    text.replace('&', "&amp;")
-        .replace('<', "&lt;")
-        .replace('"', "&quot;")
+/// Escapes text for use in an element or a quoted attribute.
+fn escape_html(text: &str) -> String {
+    text.replace('&', "&amp;").replace('<', "&lt;").replace('"', "&quot;")
 }
 
 #[cfg(test)]
@@ -55,7 +52,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_previews_of_the_dashboards_page_follow_the_branding() {
+    fn link_preview_tags_use_escaped_branding() {
         let stored = ledger::Branding {
             name: "A & B".into(),
             headline: "\"><b>Mine".into(),

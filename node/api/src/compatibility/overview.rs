@@ -1,34 +1,43 @@
-//! The figures of the pool and of one miner that both APIs report.
+//! Pool and miner statistics that both compatibility APIs report.
 
 use raftpool_ledger::StateError;
 use raftpool_ledger::coin::Currency;
 use raftpool_ledger::view::{self, LedgerView};
 use serde_json::Value;
 
-use super::values::{Reply, coins, respond};
+use super::values::{Reply, coins, number, respond};
 use crate::app::App;
-use crate::census::Counted;
 use crate::dto::pool::{OfferedScheme, Pool};
-use crate::facts::TemplateFacts;
+use crate::miner_stats::MinerStats;
+use crate::node_info::TemplateInfo;
 use crate::problem::Problem;
 use crate::reading::At;
 
-/// The pool, from the same sources as `/api/v1/pool`.
+/// Pool statistics, from the same sources as `/api/v1/pool`.
 pub(super) struct Overview<'a> {
     pub(super) currency: Currency,
     pub(super) pool: Pool,
-    pub(super) census: &'a Counted,
-    pub(super) template: Option<TemplateFacts>,
+    pub(super) miner_stats: &'a MinerStats,
+    pub(super) template: Option<TemplateInfo>,
 }
 
 impl Overview<'_> {
-    /// The scheme of miners that choose none.
     pub(super) fn default_scheme(&self) -> Option<&OfferedScheme> {
         let schemes = &self.pool.settings.as_ref()?.schemes;
         schemes.iter().find(|scheme| scheme.is_default)
     }
 
-    /// The fee of the default scheme.
+    /// Returns the network's hashrate and difficulty. They are 0 without a template, as in the
+    /// originals, because front ends show a missing number as NaN.
+    pub(super) fn network(&self) -> (f64, f64) {
+        let parse = |text: &str| number(text).unwrap_or_default();
+        let template = self.template.as_ref();
+        let values =
+            template.map(|it| (parse(&it.network_hashrate), parse(&it.network_difficulty)));
+        values.unwrap_or_default()
+    }
+
+    /// Returns the fee of the default scheme.
     pub(super) fn fee_percent(&self) -> Option<f64> {
         Some(f64::from(self.default_scheme()?.fee_bps) / 100.0)
     }
@@ -40,7 +49,7 @@ impl Overview<'_> {
     }
 }
 
-/// Builds a response in one read of the ledger. `build` also gets the current time.
+/// Builds a response from a single ledger read. `build` also receives the current time.
 pub(super) async fn read(
     app: &App,
     build: impl FnOnce(&LedgerView<'_>, u64) -> Result<Value, StateError> + Send + 'static,
@@ -68,20 +77,20 @@ pub(super) async fn read_overview(
     respond(overview_value(app, build).await?)
 }
 
-/// Builds a part of such a response.
+/// Like [`read_overview`], but returns the JSON value instead of a response.
 pub(super) async fn overview_value(
     app: &App,
     build: impl FnOnce(&LedgerView<'_>, &Overview<'_>, u64) -> Result<Value, StateError>
     + Send
     + 'static,
 ) -> Result<At<Value>, Problem> {
-    let census = app.census.take(&app.reader, app.offline_after()).await?;
+    let miner_stats = app.miner_stats.get(&app.reader, app.offline_after()).await?;
     let (cache, template) = (app.pool.clone(), app.live.node().template);
     read_value(app, move |view, now_ms| {
         let overview = Overview {
             currency: view.currency()?,
             pool: cache.read(view, None)?,
-            census: &census.value,
+            miner_stats: &miner_stats.value,
             template,
         };
         build(view, &overview, now_ms)
@@ -89,8 +98,8 @@ pub(super) async fn overview_value(
     .await
 }
 
-/// What the pool owes a miner. It includes an open payout, which would otherwise be missing from both
-/// the balance and the amount paid until it is confirmed.
+/// Returns the amount owed to a miner. It includes an open payout, which would otherwise be missing
+/// from both the balance and the amount paid until it is confirmed.
 pub(super) fn unpaid_atomic(miner: &view::Miner) -> u64 {
     miner.balance_atomic.saturating_add(miner.in_flight_atomic)
 }

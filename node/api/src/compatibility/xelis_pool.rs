@@ -8,6 +8,7 @@ use raftpool_ledger::series::Step;
 use raftpool_ledger::view::{self, LedgerView, Span};
 use serde_json::{Value, json};
 
+use super::activity::activity;
 use super::charts::{Chart, DAY_MS};
 use super::history::scan_payments;
 use super::overview::{read, read_overview, unpaid_atomic};
@@ -17,14 +18,13 @@ use crate::app::App;
 use crate::dto::Hash;
 use crate::dto::block::amount_of;
 use crate::number::blocks_of_work;
-use crate::parameters::places::{Named, OfMiner, Place};
+use crate::parameters::path_params::{OfMiner, PathParams, PathSpec};
 use crate::problem::Problem;
 
-/// The lengths of the lists, as in the original.
+/// List lengths, as in the original.
 const BLOCKS_MAX: usize = 100;
 const WITHDRAWALS_MAX: usize = 50;
 
-/// Every path with its handler.
 pub(super) fn routes() -> Vec<(String, MethodRouter<App>)> {
     vec![
         ("/ping".into(), get(|| async { "pong" })),
@@ -36,10 +36,10 @@ pub(super) fn routes() -> Vec<(String, MethodRouter<App>)> {
 }
 
 /// An address, optionally followed by `+DIFFICULTY` as in a login.
-enum OfLogin {}
+enum LoginPath {}
 
-impl Place for OfLogin {
-    type Text = String;
+impl PathSpec for LoginPath {
+    type Raw = String;
     type Value = String;
 
     fn read(mut text: String) -> Result<String, Problem> {
@@ -62,8 +62,8 @@ async fn ministats(State(app): State<App>) -> Reply {
     read_overview(&app, |_, overview, _| {
         Ok(json!({
             "pool_hr": overview.pool.hashrate,
-            "connected_addresses": overview.census.active.miners,
-            "connected_workers": overview.census.active.workers,
+            "connected_addresses": overview.miner_stats.active.miners,
+            "connected_workers": overview.miner_stats.active.workers,
             "last_block_time": overview.pool.last_block_found_at_ms.map(unix_time),
         }))
     })
@@ -71,17 +71,22 @@ async fn ministats(State(app): State<App>) -> Reply {
 }
 
 async fn stats(State(app): State<App>) -> Reply {
-    read_overview(&app, |view, overview, now_ms| {
+    let activity = activity(&app).await;
+    read_overview(&app, move |view, overview, now_ms| {
+        let active = activity.values().chain([&overview.miner_stats.active]);
+        let (addresses, workers): (Vec<_>, Vec<_>) =
+            active.map(|it| (it.miners, it.workers)).unzip();
+        let (network_hashrate, network_difficulty) = overview.network();
         let (pool, template) = (&overview.pool, overview.template.as_ref());
         let blocks = view.blocks(None, BLOCKS_MAX)?;
         let chart = day_chart(now_ms);
         Ok(json!({
             "pool_hr": pool.hashrate,
-            "connected_addresses": overview.census.active.miners,
-            "connected_workers": overview.census.active.workers,
-            "net_hr": template.and_then(|template| number(&template.network_hashrate)),
+            "connected_addresses": overview.miner_stats.active.miners,
+            "connected_workers": overview.miner_stats.active.workers,
+            "net_hr": network_hashrate,
             "height": template.map(|template| template.topoheight),
-            "difficulty": template.and_then(|template| number(&template.network_difficulty)),
+            "difficulty": network_difficulty,
             "reward": template.and_then(|template| template.miner_reward_atomic).map(xel),
             "effort": number(&pool.round_effort),
             "num_blocks_found": pool.totals.blocks,
@@ -90,13 +95,17 @@ async fn stats(State(app): State<App>) -> Reply {
             "last_block": blocks.first().map(last_block),
             "recent_blocks_found": blocks.iter().map(found_block).collect::<Value>(),
             "withdrawals": withdrawals(view, None)?,
-            "chart": { "hashrate": points(chart, &view.pool_series(chart.query())?) },
+            "chart": {
+                "hashrate": points(chart, &view.pool_series(chart.query())?),
+                "workers": workers,
+                "addresses": addresses,
+            },
         }))
     })
     .await
 }
 
-async fn miner_stats(State(app): State<App>, Named(address): Named<OfLogin>) -> Reply {
+async fn miner_stats(State(app): State<App>, PathParams(address): PathParams<LoginPath>) -> Reply {
     read(&app, move |view, now_ms| {
         let is_visible = is_visible(view, &address)?;
         let Some(miner) = view.miner(&address)?.filter(|_| is_visible) else {
@@ -105,7 +114,7 @@ async fn miner_stats(State(app): State<App>, Named(address): Named<OfLogin>) -> 
                 "hr_chart": [], "withdrawals": [],
             }));
         };
-        // The ledger bounds the number of workers per miner.
+        // The ledger limits the number of workers per miner.
         let workers = view.workers(&address, None, usize::MAX)?;
         let hashrates = workers.iter().map(|worker| worker.hashrate);
         let chart = day_chart(now_ms);
@@ -130,7 +139,7 @@ fn last_block(block: &view::Block) -> Value {
     json!({
         "height": block.height,
         "timestamp": unix_time(block.found_at_ms),
-        // This is the one amount that the original reports in atomic units.
+        // This is the only amount that the original reports in atomic units.
         "reward": amount_of(block),
         "hash": Hash(block.hash),
     })
@@ -160,16 +169,10 @@ fn withdrawals(view: &LedgerView<'_>, miner: Option<&str>) -> Result<Vec<Value>,
 }
 
 fn day_chart(now_ms: u64) -> Chart {
-    Chart {
-        step: Step::TenMinutes,
-        range_ms: DAY_MS,
-        now_ms,
-    }
+    Chart { step: Step::TenMinutes, range_ms: DAY_MS, now_ms }
 }
 
 fn points(chart: Chart, spans: &[Span]) -> Value {
     let samples = chart.samples(spans).into_iter();
-    samples
-        .map(|sample| json!({ "t": unix_time(sample.start_ms), "h": sample.hashrate }))
-        .collect()
+    samples.map(|sample| json!({ "t": unix_time(sample.start_ms), "h": sample.hashrate })).collect()
 }

@@ -1,4 +1,4 @@
-//! Bans, as operators see and lift them.
+//! Types for listing, imposing and lifting bans.
 
 use std::net::IpAddr;
 
@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::admin::{Changed, Source};
-use super::names::{BanKind, BanKindName};
+use super::enums::{BanKind, BanKindName};
 
 /// Response of `GET /admin/v1/bans`.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
@@ -190,15 +190,8 @@ impl NodeBan {
         }
     }
 
-    /// An IP address, or a /64 by its first one.
+    /// Creates a ban of an IP address, or of a /64 identified by its first address.
     pub fn of_ip(ip: IpAddr, reason: String, until_ms: u64) -> Self {
-        Self {
-            kind: BanKind::Ip.into(),
-            miner: None,
-            worker: None,
-            ip: Some(ip),
-            reason,
-            until_ms,
-        }
+        Self { kind: BanKind::Ip.into(), miner: None, worker: None, ip: Some(ip), reason, until_ms }
     }
 }

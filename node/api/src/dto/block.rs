@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::effort::luck;
-use super::names::{BlockState, BlockStateName, SchemeName};
+use super::enums::{BlockState, BlockStateName, SchemeName};
 use super::{Decimal, Hash, Page};
 use crate::number::blocks_of_work;
 
@@ -90,7 +90,7 @@ pub struct MinerShare {
     pub share_atomic: Decimal,
 }
 
-/// What a block paid, or is expected to pay.
+/// Returns a block's actual reward, or its expected reward while it is maturing.
 pub(crate) fn amount_of(block: &view::Block) -> u64 {
     match block.status {
         BlockStatus::Settled { amount_atomic, .. } => amount_atomic,
@@ -155,10 +155,7 @@ impl From<view::Block> for Block {
                 settled_at_ms: Some(settled_at_ms),
                 ..found
             },
-            BlockStatus::Orphaned { reason } => Self {
-                orphan_reason: Some(reason),
-                ..found
-            },
+            BlockStatus::Orphaned { reason } => Self { orphan_reason: Some(reason), ..found },
         }
     }
 }

@@ -1,10 +1,10 @@
-//! What miners copy into their configuration, and what pages need to know of the pool beside it.
+//! Connection details for miners, and pool metadata for the site.
 
 use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::cluster::{ClusterStatus, Endpoint};
-use crate::facts::About;
+use crate::node_info::PoolMetadata;
 
 /// Response of `/api/v1/connect`.
 #[derive(Debug, Serialize, ToSchema)]
@@ -52,7 +52,7 @@ pub struct Links {
 }
 
 impl Connect {
-    pub(crate) fn new(about: &About, status: ClusterStatus) -> Self {
+    pub(crate) fn new(about: &PoolMetadata, status: ClusterStatus) -> Self {
         let node = |node: super::cluster::ClusterNode| {
             let public = node.public.unwrap_or_default();
             ConnectNode {

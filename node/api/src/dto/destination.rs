@@ -1,4 +1,4 @@
-//! A payment destination, as its address's owner and the operators see it. It is never public.
+//! Payment destinations. They are visible only to the address's owner and to operators.
 
 use raftpool_ledger::StateError;
 use raftpool_ledger::sales::{Destination, awaits_signature};
@@ -7,7 +7,7 @@ use raftpool_ledger::view::LedgerView;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::names::ProviderName;
+use super::enums::ProviderName;
 use crate::accounts::Accounts;
 
 /// The PayPal or Stripe account to which an address's balance is paid.
@@ -24,7 +24,7 @@ pub struct PaymentDestination {
 }
 
 impl PaymentDestination {
-    /// The destination of an address of the view's coin.
+    /// Reads the destination of an address in the view's coin.
     pub(crate) fn read(
         view: &LedgerView<'_>,
         accounts: Option<&Accounts>,

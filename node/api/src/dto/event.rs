@@ -1,11 +1,11 @@
-//! What the stream of events says.
+//! Payloads of the event stream.
 
 use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::block::Block;
+use super::enums::{EntryKindName, ResetReasonName};
 use super::miner::Miner;
-use super::names::{EntryKindName, ResetReasonName};
 use super::payout::PayoutSummary;
 use super::worker::Worker;
 

@@ -1,4 +1,4 @@
-//! What happened to the pool that visitors should know.
+//! Public incidents, derived from the audit log.
 
 use raftpool_ledger::command::Settings;
 use raftpool_ledger::view::{Audit, Change};
@@ -6,10 +6,10 @@ use serde::Serialize;
 use serde_json::Value;
 use utoipa::ToSchema;
 
-use super::names::{IncidentKind, IncidentName};
+use super::enums::{IncidentKind, IncidentName};
 use super::settings::AdminSettings;
 
-/// The settings that determine what miners earn and when they are paid.
+/// The settings that determine miners' earnings and the timing of their payouts.
 const PUBLIC_SETTINGS: [&str; 11] = [
     "schemes",
     "default_scheme",
@@ -55,7 +55,7 @@ pub struct ChangedSetting {
 }
 
 impl ChangedSetting {
-    /// The differences that affect miners; none if there are none.
+    /// Returns the changed settings that affect miners, or `None` if there are none.
     pub(crate) fn between(before: Settings, after: Settings) -> Option<Vec<Self>> {
         let [before, after] = [before, after].map(|settings| AdminSettings::from(settings).0);
         let keys = PUBLIC_SETTINGS.into_iter();
@@ -81,10 +81,10 @@ fn public_text(value: &Value) -> Option<String> {
 }
 
 impl Incident {
-    /// What visitors should know of a change; nothing of those that are the operators' or one miner's
-    /// affair.
+    /// Converts an audit record to a public incident. Returns `None` for changes that concern only
+    /// operators or a single miner.
     pub(crate) fn of(audit: Audit) -> Option<Self> {
-        let (what, payout_id) = match audit.change {
+        let (kind, payout_id) = match audit.change {
             Change::Paused => (IncidentKind::PayoutsPaused, None),
             Change::Resumed => (IncidentKind::PayoutsResumed, None),
             Change::PayoutsReconciled { is_complete: true } => {
@@ -95,10 +95,11 @@ impl Incident {
                 (IncidentKind::PayoutAbandoned, Some(payout_id))
             }
             Change::Settings(_) => (IncidentKind::SettingsChanged, None),
-            Change::TokenMade { .. }
+            Change::TokenCreated { .. }
             | Change::TokenRevoked { .. }
             | Change::TokenRequired { .. }
             | Change::Branding(_)
+            | Change::NodeInvitation(_)
             | Change::FundsMoved(_)
             | Change::BalancesImported(_)
             | Change::MoveReversed { .. }
@@ -120,12 +121,12 @@ impl Incident {
             | Change::StrayAcknowledged { .. }
             | Change::BlockConfirmed { .. } => return None,
         };
-        // The pool says so itself while payouts are paused.
-        let is_public = what == IncidentKind::PayoutsPaused;
+        // The reason for a pause is already public while payouts are paused.
+        let is_public = kind == IncidentKind::PayoutsPaused;
         Some(Self {
             index: audit.index,
             time_ms: audit.time_ms,
-            what: what.into(),
+            what: kind.into(),
             payout_id,
             reason: is_public.then_some(audit.reason),
             settings: None,

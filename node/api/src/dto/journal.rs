@@ -1,17 +1,17 @@
-//! The journal, what a miner's part of it is, and the proof of a block.
+//! Journal entries, miner statements and block proofs.
 
 use std::collections::BTreeMap;
 
 use raftpool_ledger::command::{Account, Scheme};
 use raftpool_ledger::sales::Sale;
-use raftpool_ledger::schemes::is_paid_at_once;
+use raftpool_ledger::schemes::is_paid_per_share;
 use raftpool_ledger::view;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::export::named;
+use super::enums::{EntryKindName, ProviderName, ReserveLevelName, SchemeName};
+use super::export::amounts_by_name;
 use super::keys::{AccountAmounts, MinerAmounts};
-use super::names::{EntryKindName, ProviderName, ReserveLevelName, SchemeName};
 use super::{Decimal, Hash, Page};
 use crate::number::ratio;
 
@@ -108,11 +108,11 @@ pub struct BlockProof {
     pub parts: Page<ProofPart>,
 }
 
-/// What the weights of a block are part of.
+/// The PPLNS window that a block's weights were taken from.
 pub(crate) struct Weights {
-    /// Window in force, in thousandths of the expected work of a block.
+    /// Window size, in thousandths of the expected work of a block.
     pub(crate) window_milli: u32,
-    /// Their sum, in 2^-64 of it.
+    /// Sum of the weights, in units of 2^-64 of the expected work of a block.
     pub(crate) total: u128,
 }
 
@@ -162,7 +162,7 @@ impl From<view::JournalEntry> for Entry {
             block_number: entry.block_number,
             payout_id: entry.payout_id,
             day: entry.day,
-            amounts: named(&entry.amounts),
+            amounts: amounts_by_name(&entry.amounts),
         }
     }
 }
@@ -179,7 +179,7 @@ impl StatementLine {
             sale_id: sale.map(|sale| sale.id),
             provider: sale.map(|sale| sale.provider().into()),
             entry: entry.into(),
-            own_amounts: named(&line.amounts),
+            own_amounts: amounts_by_name(&line.amounts),
             paid_per_block_atomic: paid_per_block_atomic(&line),
             shares: line.shares,
             score: line.score.into(),
@@ -190,7 +190,7 @@ impl StatementLine {
 
 fn paid_per_block_atomic(line: &view::JournalLine) -> Option<Decimal> {
     let paid = line.amounts.get(&Account::Mature).copied()?;
-    // No miner's work of an hour is paid with as much as 2^64 units.
+    // One hour of a miner's work never earns 2^64 atomic units or more.
     let paid = u128::from(u64::try_from(paid).ok()?) << 64;
     paid.checked_div(line.score).map(Decimal::from)
 }
@@ -207,7 +207,8 @@ impl From<view::BlockPart> for ProofPart {
 }
 
 impl BlockProof {
-    /// The proof of a recorded block, or of one that would be found now.
+    /// Builds the proof for a recorded block or, if `block` is `None`, for a hypothetical block
+    /// found now.
     pub(crate) fn new(
         block: Option<&view::Block>,
         fee_bps: u32,
@@ -216,7 +217,7 @@ impl BlockProof {
         parts: Page<ProofPart>,
     ) -> Self {
         let scheme = block.map_or(Scheme::Pplns, |block| block.scheme);
-        let is_paid = is_paid_at_once(scheme);
+        let is_paid = is_paid_per_share(scheme);
         let fee_bps = if is_paid { 0 } else { fee_bps };
         let reserve = if is_paid { amount_atomic } else { 0 };
         let fee = u128::from(amount_atomic) * u128::from(fee_bps) / 10_000;

@@ -1,11 +1,11 @@
-//! Miners and their workers as operators see them. The public API never serves these types, because
-//! they contain IP addresses and miners that are hidden from the rankings.
+//! Miner and worker details for operators. The public API never serves these types, because they
+//! contain IP addresses and hidden miners.
 
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::Decimal;
-use super::names::WorkerStateName;
+use super::enums::WorkerStateName;
 
 /// Response of `GET /admin/v1/miners/{address}/workers`.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]

@@ -1,4 +1,4 @@
-//! What the network's blocks pay in fees, with everything that the published average follows from.
+//! Chain state and the network's average transaction fees, with the samples behind the average.
 
 use raftpool_ledger::view;
 use serde::Serialize;
@@ -6,7 +6,7 @@ use utoipa::ToSchema;
 
 use super::Decimal;
 use super::node::Daemon;
-use crate::facts::{About, NodeFacts};
+use crate::node_info::{NodeInfo, PoolMetadata};
 use crate::number::age_ms;
 
 /// Response of `/api/v1/network`: the current state of the chain, as seen by the responding node.
@@ -60,19 +60,15 @@ impl Network {
     /// `name` and `average_fees_atomic` come from the ledger.
     pub(crate) fn new(
         (name, average_fees_atomic): (Option<String>, u64),
-        about: &About,
+        about: &PoolMetadata,
         node_id: u64,
-        facts: NodeFacts,
+        node_info: NodeInfo,
         now_ms: u64,
     ) -> Self {
-        let height = facts
-            .daemons
-            .iter()
-            .filter_map(|daemon| daemon.height)
-            .max();
-        let daemons = DaemonAgreement::of(&facts.daemons);
-        let template = facts.template;
-        let stability_heights = facts.stability_heights;
+        let height = node_info.daemons.iter().filter_map(|daemon| daemon.height).max();
+        let daemons = DaemonAgreement::of(&node_info.daemons);
+        let template = node_info.template;
+        let stability_heights = node_info.stability_heights;
         Self {
             name,
             address_prefix: about.address_prefix,
@@ -86,9 +82,7 @@ impl Network {
             template_age_ms: template
                 .as_ref()
                 .map(|template| age_ms(now_ms, template.received_at_ms)),
-            difficulty: template
-                .as_ref()
-                .map(|template| template.network_difficulty.clone()),
+            difficulty: template.as_ref().map(|template| template.network_difficulty.clone()),
             hashrate: template.map(|template| template.network_hashrate),
             average_fees_atomic: average_fees_atomic.into(),
             block_time_ms: about.block_time_ms,
@@ -106,9 +100,7 @@ impl DaemonAgreement {
         Self {
             configured: daemons.len() as u64,
             healthy: healthy().count() as u64,
-            heights_apart: apart
-                .filter(|_| heights().count() > 1)
-                .map(|(max, min)| max - min),
+            heights_apart: apart.filter(|_| heights().count() > 1).map(|(max, min)| max - min),
         }
     }
 }

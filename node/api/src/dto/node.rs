@@ -1,10 +1,10 @@
-//! What the answering node says about itself.
+//! Local state and readiness of the responding node.
 
 use raftpool_ledger::cluster::Leadership;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::facts::{Condition, NodeFacts};
+use crate::node_info::{Condition, NodeInfo};
 use crate::number::age_ms;
 
 /// Local state of the responding node. It is not part of the ledger.
@@ -66,31 +66,29 @@ pub struct Template {
     pub age_ms: u64,
 }
 
-/// Whether the node is ready, condition by condition.
+/// Readiness of the node, with the result of each condition.
 #[derive(Debug, Serialize)]
 pub struct Readiness {
-    /// Whether all conditions hold but for hints.
+    /// Whether all conditions other than hints are met.
     pub ready: bool,
-    /// Each condition.
     pub conditions: Vec<ConditionState>,
 }
 
-/// One condition of readiness or liveness.
+/// A readiness or liveness condition.
 #[derive(Debug, Serialize)]
 pub struct ConditionState {
     /// Name in snake case.
     pub name: &'static str,
-    /// Whether it holds.
     pub met: bool,
-    /// What was seen.
+    /// The observed state.
     pub detail: String,
-    /// Whether the node is ready without it.
+    /// Whether the condition is advisory and does not affect readiness.
     pub is_hint: bool,
 }
 
 impl Node {
-    pub(crate) fn new(facts: NodeFacts, leadership: Leadership, now_ms: u64) -> Self {
-        let template = facts.template.map(|template| Template {
+    pub(crate) fn new(info: NodeInfo, leadership: Leadership, now_ms: u64) -> Self {
+        let template = info.template.map(|template| Template {
             height: template.height,
             topoheight: template.topoheight,
             network_difficulty: template.network_difficulty,
@@ -101,16 +99,16 @@ impl Node {
             id: leadership.node_id,
             leader_id: leadership.leader_id,
             term: leadership.term,
-            version: facts.build.version,
-            revision: facts.build.revision,
-            started_at_ms: facts.started_at_ms,
+            version: info.build.version,
+            revision: info.build.revision,
+            started_at_ms: info.started_at_ms,
             now_ms,
-            miner_connections: facts.miner_connections,
-            daemons: facts.daemons,
+            miner_connections: info.miner_connections,
+            daemons: info.daemons,
             template,
-            stability_heights: facts.stability_heights,
-            payout_status: facts.payout.status,
-            payout_alarms: facts.payout.alarms,
+            stability_heights: info.stability_heights,
+            payout_status: info.payout.status,
+            payout_alarms: info.payout.alarms,
         }
     }
 }
@@ -126,17 +124,7 @@ impl From<Vec<Condition>> for Readiness {
 
 impl From<Condition> for ConditionState {
     fn from(condition: Condition) -> Self {
-        let Condition {
-            name,
-            met,
-            detail,
-            is_hint,
-        } = condition;
-        Self {
-            name,
-            met,
-            detail,
-            is_hint,
-        }
+        let Condition { name, met, detail, is_hint } = condition;
+        Self { name, met, detail, is_hint }
     }
 }

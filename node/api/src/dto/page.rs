@@ -1,4 +1,4 @@
-//! Pages of lists.
+//! Cursor-based pagination.
 
 use raftpool_ledger::StateError;
 use raftpool_ledger::incentives::Bonus;
@@ -7,9 +7,9 @@ use raftpool_ledger::view::{self, Audit};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-/// Rows of a page when the request does not say.
+/// Default page size.
 pub(crate) const ROWS_DEFAULT: usize = 50;
-/// Most rows of a page.
+/// Maximum page size.
 pub(crate) const ROWS_MAX: usize = 100;
 
 /// One page of a list in ascending order.
@@ -31,12 +31,12 @@ pub struct PageBack<T> {
 }
 
 impl<T> Page<T> {
-    /// A page of these items, which the page behind `next_after` goes on.
-    pub(crate) fn up_to(items: Vec<T>, next_after: Option<String>) -> Self {
+    pub(crate) fn with_cursor(items: Vec<T>, next_after: Option<String>) -> Self {
         Self { items, next_after }
     }
 
-    /// A page of at most `limit` rows, from one row more than that if there is one.
+    /// Builds a page of at most `limit` rows. Pass `limit + 1` rows if there are more, so that the
+    /// cursor is set.
     pub(crate) fn new<R>(
         mut rows: Vec<R>,
         limit: usize,
@@ -46,16 +46,13 @@ impl<T> Page<T> {
         let has_more = rows.len() > limit;
         rows.truncate(limit);
         let next_after = rows.last().filter(|_| has_more).map(cursor);
-        Self {
-            items: rows.into_iter().map(row).collect(),
-            next_after,
-        }
+        Self { items: rows.into_iter().map(row).collect(), next_after }
     }
 }
 
 impl<T> Page<T> {
-    /// A page of those of at most `limit` rows that `row` makes something of.
-    pub(crate) fn some<R>(
+    /// Like [`Page::new`], but drops the rows for which `row` returns `None`.
+    pub(crate) fn filtered<R>(
         rows: Vec<R>,
         limit: usize,
         cursor: impl Fn(&R) -> String,
@@ -63,20 +60,13 @@ impl<T> Page<T> {
     ) -> Result<Self, StateError> {
         let Page { items, next_after } = Page::new(rows, limit, cursor, row);
         let items = items.into_iter().filter_map(Result::transpose);
-        Ok(Self {
-            items: items.collect::<Result<_, _>>()?,
-            next_after,
-        })
+        Ok(Self { items: items.collect::<Result<_, _>>()?, next_after })
     }
 }
 
 impl<T> PageBack<T> {
-    /// The rows alone.
-    pub(crate) fn into_items(self) -> Vec<T> {
-        self.items
-    }
-
-    /// A page of at most `limit` rows, from one row more than that if there is one.
+    /// Builds a page of at most `limit` rows. Pass `limit + 1` rows if there are more, so that the
+    /// cursor is set.
     pub(crate) fn new<R>(
         mut rows: Vec<R>,
         limit: usize,
@@ -86,16 +76,12 @@ impl<T> PageBack<T> {
         let has_more = rows.len() > limit;
         rows.truncate(limit);
         let next_before = rows.last().filter(|_| has_more).map(cursor);
-        Self {
-            items: rows.into_iter().map(row).collect(),
-            next_before,
-        }
+        Self { items: rows.into_iter().map(row).collect(), next_before }
     }
 }
 
-/// What has a number that lists go back by.
+/// A record with a number that serves as the cursor for reverse pagination.
 pub(crate) trait Numbered {
-    /// The number.
     fn number(&self) -> u64;
 }
 
@@ -130,39 +116,37 @@ impl Numbered for Audit {
 }
 
 impl<T> PageBack<T> {
-    /// A page of at most `limit` rows that `row` makes, out of at most `looked_at_max` that `read`
-    /// finds below a number; where it ends is where to go on.
-    pub(crate) fn some<R: Numbered>(
+    /// Scans backwards from `before` with `read`, and collects at most `limit` rows for which `row`
+    /// returns `Some`. Stops after `scanned_max` records; the cursor marks where the scan ended.
+    pub(crate) fn filtered<R: Numbered>(
         before: Option<u64>,
         limit: usize,
-        looked_at_max: usize,
+        scanned_max: usize,
         read: impl Fn(Option<u64>, usize) -> Result<Vec<R>, StateError>,
         mut row: impl FnMut(R) -> Result<Option<T>, StateError>,
     ) -> Result<Self, StateError> {
-        let (mut items, mut before, mut looked_at) = (Vec::new(), before, 0);
-        // Most pages are full after as many, and one more that tells whether there is another page.
-        let mut wanted = ROWS_MAX.min(limit.saturating_add(1));
+        let (mut items, mut before, mut scanned) = (Vec::new(), before, 0);
+        // `limit` rows usually fill the page, and one more shows whether another page follows.
+        let mut batch_size = ROWS_MAX.min(limit.saturating_add(1));
         loop {
-            let chunk = wanted.min(looked_at_max - looked_at);
+            let chunk = batch_size.min(scanned_max - scanned);
             let found = read(before, chunk)?;
             let is_last = found.len() < chunk;
-            for one in found {
+            for record in found {
                 if items.len() == limit {
-                    return Ok(Self {
-                        items,
-                        next_before: before,
-                    });
+                    return Ok(Self { items, next_before: before });
                 }
-                before = Some(one.number());
-                looked_at += 1;
-                items.extend(row(one)?);
+                before = Some(record.number());
+                scanned += 1;
+                items.extend(row(record)?);
             }
-            // Rows that are not wanted are rare or the rule: twice as many tell soon which.
-            wanted = ROWS_MAX.min(looked_at.max(limit - items.len() + 1));
-            // A full chunk that was cut by the bound is not the end.
-            let is_cut = looked_at == looked_at_max;
-            if is_last || is_cut {
-                let next_before = before.filter(|number| is_cut && *number > 1);
+            // Filters tend to drop either few rows or most of them, so double the number scanned
+            // each round.
+            batch_size = ROWS_MAX.min(scanned.max(limit - items.len() + 1));
+            // Reaching the scan limit does not mean that the list has ended.
+            let hit_scan_limit = scanned == scanned_max;
+            if is_last || hit_scan_limit {
+                let next_before = before.filter(|number| hit_scan_limit && *number > 1);
                 return Ok(Self { items, next_before });
             }
         }

@@ -1,4 +1,4 @@
-//! What operators see of accounts, miners and the pool's health, and what they change of accounts.
+//! Types for operators: accounts, miners, pool health and account management.
 
 use raftpool_ledger::command::{CredentialKind, Role, UserState};
 use raftpool_ledger::{users, view};
@@ -8,7 +8,7 @@ use utoipa::ToSchema;
 use super::admin::Source;
 use super::cluster::ClusterStatus;
 use super::destination::PaymentDestination;
-use super::names::OperatorRoleName;
+use super::enums::OperatorRoleName;
 use super::node::Daemon;
 use super::pool::Active;
 use super::price::Price;
@@ -97,7 +97,7 @@ pub struct HealthFinding {
 }
 
 impl HealthFinding {
-    /// As one line of text, with its node.
+    /// Formats the finding as one line, prefixed with its node and fault name.
     pub fn line(&self) -> String {
         let node = self.node_id.map(|id| format!("node {id}"));
         let parts = node.iter().chain(&self.fault).chain([&self.summary]);
@@ -267,20 +267,16 @@ pub struct UserAddress {
     pub destination: Option<PaymentDestination>,
 }
 
-/// The body of `POST /admin/v1/users/create`. It cannot be printed for debugging, so that a password
-/// gets into no log.
+/// Request body for `POST /admin/v1/users/create`. No `Debug`, to keep the password out of logs.
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct CreateUserRequest {
-    /// Who asks.
     pub author: String,
-    /// Why.
     pub reason: String,
-    /// The account's name.
+    /// Username.
     pub name: String,
-    /// Its password.
     pub password: String,
-    /// Its role; null or "none" for a miner's account.
+    /// Null or "none" for a miner's account.
     pub role: Option<String>,
 }
 
@@ -316,17 +312,15 @@ pub struct SuspendRequest {
     pub is_suspended: bool,
 }
 
-/// The body of `POST /admin/v1/users/password`; it cannot be printed either.
+/// Request body for `POST /admin/v1/users/password`. No `Debug`, to keep the password out of logs.
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct PasswordRequest {
-    /// Who asks.
     pub author: String,
-    /// Why.
     pub reason: String,
-    /// The account's name.
+    /// Username.
     pub name: String,
-    /// Its password from now on.
+    /// The new password.
     pub password: String,
 }
 
@@ -369,7 +363,7 @@ pub struct ResealStep {
 }
 
 impl MinerFound {
-    pub(crate) fn new(miner: view::Miner, terms: &view::Terms) -> Self {
+    pub(crate) fn new(miner: view::Miner, terms: &view::MinerSettings) -> Self {
         Self {
             address: miner.address,
             balance_atomic: miner.balance_atomic.into(),
@@ -395,15 +389,15 @@ impl From<&view::User> for UserRow {
 
 impl UserDetail {
     pub(crate) fn new(user: &view::User, accounts: Option<&Accounts>, now_ms: u64) -> Self {
-        let shown = |stored| PaymentDestination::new(accounts, user.id, stored, now_ms);
+        let to_destination = |stored| PaymentDestination::new(accounts, user.id, stored, now_ms);
         let sessions = user.credentials.iter().filter(|credential| {
             let kinds = [CredentialKind::Session, CredentialKind::PanelSession];
             kinds.contains(&credential.kind()) && users::is_open(credential, now_ms)
         });
-        let addresses = user.addresses.iter().map(|followed| UserAddress {
-            address: followed.miner.clone(),
-            is_owned: followed.is_owned,
-            destination: followed.destination.as_ref().map(shown),
+        let addresses = user.addresses.iter().map(|tracked| UserAddress {
+            address: tracked.miner.clone(),
+            is_owned: tracked.is_owned,
+            destination: tracked.destination.as_ref().map(to_destination),
         });
         Self {
             row: user.into(),
@@ -411,7 +405,7 @@ impl UserDetail {
             passkeys: user.passkeys.len() as u64,
             sessions: sessions.count() as u64,
             active_at_ms: user.active_at_ms,
-            locked_until_ms: users::is_locked_until_ms(user, now_ms),
+            locked_until_ms: users::latest_lock_end_ms(user, now_ms),
             addresses: addresses.collect(),
         }
     }

@@ -1,4 +1,4 @@
-//! The pool as a whole.
+//! Pool-wide settings, balances and statistics.
 
 use std::collections::BTreeMap;
 
@@ -8,12 +8,12 @@ use raftpool_ledger::view;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use super::enums::{FeePayer, SchemeName};
 use super::keys::RejectCounts;
-use super::names::{FeePayer, SchemeName};
 use super::payout::PayoutSummary;
 use super::price::Price;
 use super::worker::Hashrates;
-use super::{Decimal, Hash, node, rejects, texts};
+use super::{Decimal, Hash, node, rejects, with_string_keys};
 
 /// A consistent snapshot of the pool's settings, balances and counters.
 #[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
@@ -43,8 +43,8 @@ pub struct Pool {
 }
 
 impl Pool {
-    /// Removes a price that has expired by the node's clock, because an idle ledger's time stands
-    /// still.
+    /// Removes the price if it has expired by the node's clock. Ledger time cannot be used, because
+    /// it does not advance while the ledger is idle.
     pub(crate) fn expire_price(&mut self, now_ms: u64) {
         self.price.take_if(|price| price.expires_at_ms <= now_ms);
     }
@@ -247,10 +247,7 @@ impl From<Settings> for PoolSettings {
         Self {
             schemes: schemes.collect(),
             has_incentives: settings.incentives.is_some(),
-            has_gateways: settings
-                .gateway
-                .as_ref()
-                .is_some_and(|it| !it.providers.is_empty()),
+            has_gateways: settings.gateway.as_ref().is_some_and(|it| !it.providers.is_empty()),
             network_fee_payer: settings.network_fee_payer().into(),
             network: settings.network,
             pool_address: settings.pool_address,
@@ -269,7 +266,7 @@ impl From<view::Totals> for Totals {
         Self {
             shares: totals.shares,
             work: totals.work.into(),
-            rejects: texts(rejects(&totals.rejects)),
+            rejects: with_string_keys(rejects(&totals.rejects)),
             blocks: totals.blocks,
             blocks_maturing: totals.blocks.saturating_sub(blocks_final),
             blocks_settled: totals.blocks_settled,

@@ -1,9 +1,9 @@
-//! What blocks brought a miner.
+//! A miner's rewards per block.
 
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use super::names::{BlockStateName, SchemeName};
+use super::enums::{BlockStateName, SchemeName};
 use super::{Decimal, Hash};
 
 /// A miner's reward from one block.

@@ -1,4 +1,4 @@
-//! Where an answer to an operator comes from.
+//! Identifies the node that produced an admin response.
 
 use raftpool_ledger::cluster::Leadership;
 use serde::{Deserialize, Serialize};
@@ -20,16 +20,7 @@ pub struct Source {
 
 impl Source {
     pub(crate) fn new(leadership: Leadership, is_current: bool) -> Self {
-        let Leadership {
-            node_id,
-            term,
-            leader_id,
-        } = leadership;
-        Self {
-            node_id,
-            leader_id,
-            term,
-            is_current,
-        }
+        let Leadership { node_id, term, leader_id } = leadership;
+        Self { node_id, leader_id, term, is_current }
     }
 }

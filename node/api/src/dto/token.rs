@@ -1,14 +1,14 @@
-//! Tokens of addresses, as operators make, see and revoke them.
+//! Types for creating, listing and revoking mining tokens.
 //!
-//! A token is in one answer and nowhere else: the one to the request that made it.
+//! A token's secret appears only in the response to the request that created it.
 
-use raftpool_ledger::view::{self, Beginning};
+use raftpool_ledger::view::{self, RestoreInfo};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::Page;
 use super::admin::Source;
-use super::names::ChangeName;
+use super::enums::ChangeName;
 
 /// Response of `/admin/v1/tokens`.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
@@ -127,7 +127,7 @@ pub struct RequireTokenRequest {
 }
 
 /// Response of `POST /admin/v1/tokens/make`.
-// No `Debug`, so that the token gets into no log.
+// No `Debug`, to keep the token out of logs.
 #[derive(Serialize, Deserialize, ToSchema)]
 pub struct TokenMade {
     /// Log index of the change.
@@ -144,29 +144,21 @@ pub struct TokenMade {
 
 impl From<view::TokenRule> for TokenRule {
     fn from(rule: view::TokenRule) -> Self {
-        let view::TokenRule {
-            address,
-            is_required,
-            tokens,
-        } = rule;
-        Self {
-            address,
-            is_required,
-            tokens,
-        }
+        let view::TokenRule { address, is_required, tokens } = rule;
+        Self { address, is_required, tokens }
     }
 }
 
 impl Token {
-    pub(crate) fn new(token: view::Token, now_ms: u64, beginning: Option<&Beginning>) -> Self {
+    pub(crate) fn new(token: view::Token, now_ms: u64, beginning: Option<&RestoreInfo>) -> Self {
         Self {
-            is_restored: beginning.is_some_and(|began| began.is_after(token.made_at_ms)),
+            is_restored: beginning.is_some_and(|began| began.is_after(token.created_at_ms)),
             id: hex::encode(token.id()),
             is_expired: token.is_expired(now_ms),
             ending: token.ending,
             label: token.label,
             worker: token.worker,
-            made_at_ms: token.made_at_ms,
+            made_at_ms: token.created_at_ms,
             author: token.author,
             expires_at_ms: token.expires_at_ms,
         }

@@ -1,15 +1,14 @@
-//! What a stream is about.
+//! Topic selection for an event stream.
 
 use utoipa::openapi::Object;
 
-use crate::parameters::{Cursor, Kind};
+use crate::input::{is_address, shorten};
+use crate::parameters::{Cursor, ParamValue};
 use crate::problem::Problem;
-use crate::typed::{is_address, shorten};
 
-/// Most miners that one stream is about.
+/// Maximum number of miners that one stream can watch.
 const MINERS_MAX: usize = 4;
 
-/// The topics of one stream.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Topics {
     pub(crate) pool: bool,
@@ -21,29 +20,18 @@ pub(crate) struct Topics {
 
 impl Default for Topics {
     fn default() -> Self {
-        Self {
-            pool: true,
-            blocks: true,
-            payouts: true,
-            nodes: false,
-            miners: Vec::new(),
-        }
+        Self { pool: true, blocks: true, payouts: true, nodes: false, miners: Vec::new() }
     }
 }
 
-/// A list with commas.
-impl Kind for Topics {
-    fn form() -> Object {
-        Cursor::form()
+/// Parsed from a comma-separated list.
+impl ParamValue for Topics {
+    fn param_schema() -> Object {
+        Cursor::param_schema()
     }
 
     fn read(name: &str, text: &str) -> Result<Self, Problem> {
-        let mut topics = Self {
-            pool: false,
-            blocks: false,
-            payouts: false,
-            ..Self::default()
-        };
+        let mut topics = Self { pool: false, blocks: false, payouts: false, ..Self::default() };
         for topic in String::read(name, text)?.split(',') {
             match topic {
                 "pool" => topics.pool = true,
@@ -59,10 +47,8 @@ impl Kind for Topics {
         topics.miners.sort_unstable();
         topics.miners.dedup();
         if topics.miners.len() > MINERS_MAX {
-            let detail = format!(
-                "lists {} miners; the maximum is {MINERS_MAX}",
-                topics.miners.len()
-            );
+            let detail =
+                format!("lists {} miners; the maximum is {MINERS_MAX}", topics.miners.len());
             return Err(Problem::parameter(name, detail));
         }
         Ok(topics)
@@ -82,23 +68,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn topics_are_a_list_of_known_words() {
+    fn parses_known_topics_and_rejects_others() {
         let read = |text| Topics::read("topics", text);
         let topics = read("blocks,miner:xel:b,miner:xel:a,miner:xel:b").unwrap();
         assert!(topics.blocks && !topics.pool && !topics.payouts && !topics.nodes);
         assert_eq!(topics.miners, ["xel:a", "xel:b"]);
-        let usual = Topics::default();
-        assert!(usual.pool && usual.blocks && usual.payouts && !usual.nodes);
-        for wrong in [
-            "",
-            "block",
-            "pool,",
-            "miner:",
-            "miner:a b",
-            "pool;blocks",
-            "POOL",
-        ] {
-            assert!(read(wrong).is_err(), "{wrong}");
+        let defaults = Topics::default();
+        assert!(defaults.pool && defaults.blocks && defaults.payouts && !defaults.nodes);
+        for invalid in ["", "block", "pool,", "miner:", "miner:a b", "pool;blocks", "POOL"] {
+            assert!(read(invalid).is_err(), "{invalid}");
         }
         let many = "miner:a,miner:b,miner:c,miner:d,miner:e";
         assert!(read(many).is_err());

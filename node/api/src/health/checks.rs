@@ -1,4 +1,4 @@
-//! What is looked at, and for whom which of it counts.
+//! The readiness checks, and which of them apply to each kind of traffic.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -7,45 +7,42 @@ use raftpool_ledger::Cluster;
 use tokio::sync::Mutex;
 use tokio::time::Instant;
 
-use crate::dto::word::Words;
-use crate::facts::{Condition, LiveFacts};
+use crate::dto::open_enum::ApiEnum;
+use crate::node_info::{Condition, NodeInfoSource};
 use crate::privacy::redact;
 use crate::reading::Reader;
 
-/// How long the cluster may take to confirm that this node is up to date.
+/// Time allowed for the cluster to confirm that this node is up to date.
 const QUORUM_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// How long a confirmation is good for. Anybody may ask `/readyz`, and each confirmation costs
-/// the cluster a round of messages.
-const QUORUM_REUSE: Duration = Duration::from_millis(200);
+/// How long a confirmation is cached. `/readyz` is public, and each confirmation costs the cluster
+/// a round of messages.
+const QUORUM_CACHE_TTL: Duration = Duration::from_millis(200);
 
 /// How long a public probe waits for the ledger to redact a detail.
 const REDACTION_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// What somebody is to be sent to this node for.
+/// The kind of traffic that readiness is checked for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Purpose {
-    /// Whatever there is.
     Everything,
-    /// To mine.
     Stratum,
-    /// To look at the pool.
     Api,
-    /// To find the node that leads.
+    /// Traffic that must reach the leader.
     Leader,
 }
 
-/// What `for` may say.
-impl Words for Purpose {
+/// The values of the `for` parameter.
+impl ApiEnum for Purpose {
     const NAME: &'static str = "Purpose";
-    const ABOUT: &'static str = "The kind of traffic to check this node's readiness for.";
+    const DESCRIPTION: &'static str = "The kind of traffic to check this node's readiness for.";
 
     fn all() -> impl Iterator<Item = Self> {
-        // Who says nothing means everything.
+        // `Everything` is selected by omitting the parameter.
         [Self::Stratum, Self::Api, Self::Leader].into_iter()
     }
 
-    fn word(self) -> &'static str {
+    fn wire_name(self) -> &'static str {
         match self {
             Self::Everything => "everything",
             Self::Stratum => "stratum",
@@ -56,8 +53,8 @@ impl Words for Purpose {
 }
 
 impl Purpose {
-    /// Which of the live conditions count for it.
-    fn counts(self, name: &str) -> bool {
+    /// Returns whether the named node condition applies to this purpose.
+    fn requires(self, name: &str) -> bool {
         match self {
             Self::Everything => true,
             Self::Stratum => !matches!(name, "daemon" | "payouts"),
@@ -67,31 +64,26 @@ impl Purpose {
     }
 }
 
-/// Looks at everything that health is about.
+/// Runs the health checks of one coin.
 pub(crate) struct Checks {
     cluster: Arc<dyn Cluster>,
-    live: Arc<dyn LiveFacts>,
+    live: Arc<dyn NodeInfoSource>,
     reader: Reader,
-    /// The cluster's newest confirmation: asked for once for all who ask at the same time.
+    /// The latest quorum confirmation, shared by concurrent probes.
     quorum: Arc<Mutex<Option<(Instant, Condition)>>>,
 }
 
 impl Checks {
     pub(crate) fn new(
         cluster: Arc<dyn Cluster>,
-        live: Arc<dyn LiveFacts>,
+        live: Arc<dyn NodeInfoSource>,
         reader: Reader,
     ) -> Arc<Self> {
-        Arc::new(Self {
-            cluster,
-            live,
-            reader,
-            quorum: Arc::default(),
-        })
+        Arc::new(Self { cluster, live, reader, quorum: Arc::default() })
     }
 
-    /// The checks of another coin, which reuse the same confirmations of the quorum.
-    pub(crate) fn for_coin(&self, live: Arc<dyn LiveFacts>, reader: Reader) -> Arc<Self> {
+    /// Returns the checks for another coin, which share the cached quorum confirmation.
+    pub(crate) fn for_coin(&self, live: Arc<dyn NodeInfoSource>, reader: Reader) -> Arc<Self> {
         Arc::new(Self {
             cluster: Arc::clone(&self.cluster),
             live,
@@ -104,7 +96,7 @@ impl Checks {
         self.live.liveness()
     }
 
-    /// Every condition that counts for a purpose.
+    /// Evaluates every condition that applies to `purpose`.
     pub(super) async fn readiness(&self, purpose: Purpose) -> Vec<Condition> {
         let mut conditions = match purpose {
             Purpose::Everything => vec![
@@ -114,15 +106,15 @@ impl Checks {
             ],
             Purpose::Stratum => vec![self.leader_known(), self.quorum_confirmed().await],
             Purpose::Api => vec![self.ledger_readable().await],
-            // One that was cut off may still take itself for the leader.
-            Purpose::Leader => vec![self.leads(), self.quorum_confirmed().await],
+            // A partitioned node may still believe that it is the leader.
+            Purpose::Leader => vec![self.is_leader(), self.quorum_confirmed().await],
         };
         let live = self.live.conditions().into_iter();
-        conditions.extend(live.filter(|condition| purpose.counts(condition.name)));
+        conditions.extend(live.filter(|condition| purpose.requires(condition.name)));
         conditions
     }
 
-    /// Removes hidden addresses from the state of payouts, the only condition that can name a miner.
+    /// Removes hidden addresses from the `payouts` condition, the only one that can name a miner.
     pub(super) async fn redact(&self, conditions: &mut [Condition]) {
         for condition in conditions.iter_mut().filter(|it| it.name == "payouts") {
             let mut detail = std::mem::take(&mut condition.detail);
@@ -139,9 +131,9 @@ impl Checks {
 
     async fn quorum_confirmed(&self) -> Condition {
         const NAME: &str = "quorum_confirmed";
-        let mut newest = self.quorum.lock().await;
-        if let Some((at, condition)) = &*newest
-            && at.elapsed() < QUORUM_REUSE
+        let mut cached = self.quorum.lock().await;
+        if let Some((at, condition)) = &*cached
+            && at.elapsed() < QUORUM_CACHE_TTL
         {
             return condition.clone();
         }
@@ -153,14 +145,10 @@ impl Checks {
             Ok(Err(error)) => Condition::new(NAME, false, error.to_string()),
             Err(_) => {
                 let waited_ms = QUORUM_TIMEOUT.as_millis();
-                Condition::new(
-                    NAME,
-                    false,
-                    format!("no confirmation within {waited_ms} ms"),
-                )
+                Condition::new(NAME, false, format!("no confirmation within {waited_ms} ms"))
             }
         };
-        *newest = Some((Instant::now(), condition.clone()));
+        *cached = Some((Instant::now(), condition.clone()));
         condition
     }
 
@@ -180,16 +168,14 @@ impl Checks {
         let leadership = self.cluster.leadership();
         let term = leadership.term;
         match leadership.leader_id {
-            Some(id) => Condition::new(
-                NAME,
-                true,
-                format!("node {id} is the leader in term {term}"),
-            ),
+            Some(id) => {
+                Condition::new(NAME, true, format!("node {id} is the leader in term {term}"))
+            }
             None => Condition::new(NAME, false, format!("no leader is known in term {term}")),
         }
     }
 
-    fn leads(&self) -> Condition {
+    fn is_leader(&self) -> Condition {
         let leadership = self.cluster.leadership();
         let detail = match leadership.leader_id {
             Some(id) => format!("node {id} is the leader in term {}", leadership.term),

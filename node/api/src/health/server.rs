@@ -1,8 +1,7 @@
-//! The listener for probes and for Prometheus: plain HTTP, by default for this machine alone.
+//! The listener for probes and Prometheus. It serves plain HTTP, by default only on loopback.
 //!
-//! It shares nothing with the API's that visitors could use up: it has connections, reads of the
-//! ledger and patience of its own, and no limit of requests, since those who may reach it are the
-//! operator's own.
+//! It has its own connection limit, ledger reads and timeouts, so public API traffic cannot starve
+//! it. It has no rate limit, because only the operator's systems can reach it.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -16,120 +15,111 @@ use axum::response::Response;
 use axum::routing::get;
 use prometheus::Registry;
 use raftpool_ledger::Cluster;
-use raftpool_ledger::coin::{CoinCluster, CoinId};
+use raftpool_ledger::coin::{Coin, CoinCluster, CoinId};
 use tokio::sync::watch;
 use tower_http::set_header::SetResponseHeaderLayer;
 
-use super::{Checks, answer_livez, answer_readyz};
+use super::{Checks, respond_livez, respond_readyz};
 use crate::coins::{Coins, Unserved, by_coin};
-use crate::facts::LiveFacts;
-use crate::metrics::Scraped;
+use crate::metrics::MetricsScraper;
+use crate::node_info::NodeInfoSource;
 use crate::problem::Problem;
 use crate::reading::Reader;
 use crate::routes;
-use crate::server::accept::{Bounds, Door, Listening};
-use crate::server::serving::Patience;
+use crate::server::accept::{Acceptor, Listener, ListenerLimits};
+use crate::server::serving::ConnectionTimeouts;
 
-/// Probes and scrapers are few, but a balancer may open a connection for each probe.
-const BOUNDS: Bounds = Bounds {
+/// There are few probes and scrapers, but a load balancer may open a connection per probe.
+const LIMITS: ListenerLimits = ListenerLimits {
     connections_max: 128,
     connections_per_ip_max: 64,
-    patience: Patience {
+    timeouts: ConnectionTimeouts {
         header_timeout: Duration::from_secs(5),
         connection_age_max: Duration::from_secs(60),
     },
     shutdown_timeout: Duration::from_secs(1),
     proxies: Vec::new(),
 };
-/// Reads of the ledger at the same time.
+/// Maximum number of concurrent ledger reads.
 const READS_MAX: usize = 4;
 
-/// What health is told from.
-pub struct HealthParts {
-    /// The cluster; only read.
+/// Dependencies of the health server.
+pub struct HealthDeps {
+    /// Used only for reads.
     pub cluster: Arc<dyn Cluster>,
     /// The supported coins, including the default coin.
-    pub coins: Vec<HealthCoinParts>,
+    pub coins: Vec<HealthCoinDeps>,
+    /// The coin of paths without a coin prefix.
+    pub default_coin: Coin,
 }
 
 /// The sources of one coin's readiness and metrics.
-pub struct HealthCoinParts {
-    /// The coin.
+pub struct HealthCoinDeps {
     pub id: CoinId,
-    /// What only the running process knows.
-    pub live: Arc<dyn LiveFacts>,
-    /// The coin's metrics; those of the default coin are the process's.
+    pub live: Arc<dyn NodeInfoSource>,
+    /// The coin's metrics. The default coin's registry also holds the process-wide metrics.
     pub registry: Registry,
 }
 
-/// Why there is no listener for probes.
+/// Failure to bind the probe listener.
 #[derive(Debug, thiserror::Error)]
 #[error("cannot listen on {address} for health probes")]
 pub struct HealthError {
-    /// The address.
     pub address: SocketAddr,
-    /// What the system said.
     #[source]
     pub source: std::io::Error,
 }
 
-/// A running listener for probes. Dropping it ends it at once.
-pub struct HealthServer(Listening);
+/// A running probe listener. Dropping it stops it immediately.
+pub struct HealthServer(Listener);
 
 #[derive(Clone)]
 struct Health {
     checks: Arc<Checks>,
-    scraped: Scraped,
+    scraped: MetricsScraper,
 }
 
 impl HealthServer {
-    /// Starts to listen and answer.
-    ///
-    /// # Errors
-    /// When the address cannot be listened on.
-    pub async fn start(address: SocketAddr, parts: HealthParts) -> Result<Self, HealthError> {
+    /// Binds `address` and starts serving.
+    pub async fn start(address: SocketAddr, deps: HealthDeps) -> Result<Self, HealthError> {
         let (stop, _) = watch::channel(false);
         let listening =
-            Listening::start(address, Door::new(router(parts), None, BOUNDS), stop).await;
+            Listener::start(address, Acceptor::new(router(deps), None, LIMITS), stop).await;
         let listening = listening.map_err(|source| HealthError { address, source })?;
         tracing::info!(local_addr = %listening.local_addr(), "serving health and metrics");
         Ok(Self(listening))
     }
 
-    /// Where it listens.
     pub fn local_addr(&self) -> SocketAddr {
         self.0.local_addr()
     }
 
-    /// Stops listening and ends; after that nothing here holds on to the facts.
+    /// Stops the server. Afterwards it holds no reference to any [`NodeInfoSource`].
     pub async fn shutdown(self) {
         self.0.shutdown().await;
     }
 }
 
 /// As on the API's listener, `/api/v1/coins/{name}/readyz` reaches that coin's router.
-fn router(parts: HealthParts) -> Router {
-    let HealthParts { cluster, coins } = parts;
-    // Probes never ask for an index.
+fn router(deps: HealthDeps) -> Router {
+    let HealthDeps { cluster, coins, default_coin } = deps;
+    // Probes never pass `min_index`, so reads do not need to wait.
     let reader = Reader::new(cluster.clone(), READS_MAX, Duration::ZERO);
     let registries = coins.iter().map(|coin| (coin.id, coin.registry.clone()));
-    let scraped = Scraped::new(reader.clone(), registries.collect());
+    let scraped = MetricsScraper::new(reader.clone(), &default_coin, registries.collect());
     let (mut routers, mut shared) = (BTreeMap::new(), None);
-    for HealthCoinParts { id, live, .. } in coins {
+    for HealthCoinDeps { id, live, .. } in coins {
         let new = || Checks::new(cluster.clone(), live.clone(), reader.clone());
         let shared = shared.get_or_insert_with(new);
-        let own_reader = reader.over(&CoinCluster::of(cluster.clone(), id));
-        let health = Health {
-            checks: shared.for_coin(live, own_reader),
-            scraped: scraped.clone(),
-        };
-        routers.insert(id, of_coin(health));
+        let own_reader = reader.for_cluster(&CoinCluster::wrap(cluster.clone(), id));
+        let health = Health { checks: shared.for_coin(live, own_reader), scraped: scraped.clone() };
+        routers.insert(id, coin_router(health));
     }
-    let served = Coins::new(&reader, routers.keys().copied());
+    let served = Coins::new(&reader, &default_coin, routers.keys().copied());
     by_coin(served, routers)
 }
 
-fn of_coin(health: Health) -> Router {
+fn coin_router(health: Health) -> Router {
     let no_store = HeaderValue::from_static("no-store");
     Router::new()
         .route("/livez", get(livez))
@@ -137,19 +127,16 @@ fn of_coin(health: Health) -> Router {
         .route("/metrics", get(show_metrics))
         .fallback(unknown_path)
         .method_not_allowed_fallback(routes::method_not_allowed)
-        .layer(SetResponseHeaderLayer::if_not_present(
-            header::CACHE_CONTROL,
-            no_store,
-        ))
+        .layer(SetResponseHeaderLayer::if_not_present(header::CACHE_CONTROL, no_store))
         .with_state(health)
 }
 
 async fn livez(State(health): State<Health>, uri: Uri) -> Result<Response, Problem> {
-    answer_livez(&health.checks, &uri)
+    respond_livez(&health.checks, &uri)
 }
 
 async fn readyz(State(health): State<Health>, uri: Uri) -> Result<Response, Problem> {
-    answer_readyz(&health.checks, &uri).await
+    respond_readyz(&health.checks, &uri).await
 }
 
 async fn show_metrics(State(health): State<Health>) -> Result<Response, Problem> {

@@ -1,4 +1,5 @@
-//! Reads the ledger and the node's facts at scrape time: nothing can drift from the books.
+//! Reads the ledger and the node's state at scrape time, so that metrics cannot drift from the
+//! ledger.
 
 use std::sync::{Arc, Weak};
 
@@ -8,33 +9,33 @@ use raftpool_ledger::cluster::Leadership;
 use raftpool_ledger::coin::{CoinId, CoinParams};
 use raftpool_ledger::reserve::Reserve;
 use raftpool_ledger::view::{
-    Accounts, Lateness, LedgerView, NetworkFees, Payout, PayoutStatus, StrayCounts, Totals,
+    Accounts, BlockDelays, LedgerView, NetworkFees, Payout, PayoutStatus, StrayCounts, Totals,
 };
 use raftpool_ledger::{Clock, Cluster, StateError};
 
 use super::families::{counter, counters, gauge, gauges};
 use crate::dto::rejects;
-use crate::facts::{LiveFacts, NodeFacts};
+use crate::node_info::{NodeInfo, NodeInfoSource};
 use crate::number::age_ms;
 use crate::reading::read_at;
 
-/// 2^64, the unit of scores. Metrics are floats; the exact numbers are in the API.
+/// 2^64, the score of one block's expected work. Metrics are floats; the API has the exact values.
 const SCORE_ONE: f64 = 18_446_744_073_709_551_616.0;
 
-/// Everything that one coin shows to Prometheus besides the request counts.
+/// Collects all of a coin's metrics except the request counts.
 ///
-/// The registry outlives the API, and the parts of the node hold the registry: it must not keep
-/// them alive in turn. A collector whose node has ended shows nothing.
+/// The registry outlives the API and is held by the node's components, so the collector uses weak
+/// references to avoid a cycle. It reports nothing once the node has stopped.
 pub(crate) struct PoolCollector {
     coin: CoinId,
     cluster: Weak<dyn Cluster>,
     clock: Arc<dyn Clock>,
-    live: Weak<dyn LiveFacts>,
+    live: Weak<dyn NodeInfoSource>,
     desc: Desc,
 }
 
-struct Books {
-    /// None until the coin has been added.
+struct LedgerMetrics {
+    /// `None` until the coin has been added.
     params: Option<CoinParams>,
     totals: Totals,
     accounts: Accounts,
@@ -42,39 +43,32 @@ struct Books {
     is_paused: bool,
     is_credit_due: bool,
     bans: u64,
-    lateness: Lateness,
+    block_delays: BlockDelays,
     network_fees: Option<NetworkFees>,
     strays: StrayCounts,
-    /// Only where a scheme is offered that is paid from it.
+    /// `None` unless a scheme funded by the reserve is offered.
     reserve: Option<Reserve>,
 }
 
 impl PoolCollector {
-    /// A collector over the cluster and the node's facts.
     pub(crate) fn new(
         coin: CoinId,
         cluster: &Arc<dyn Cluster>,
         clock: Arc<dyn Clock>,
-        live: &Arc<dyn LiveFacts>,
+        live: &Arc<dyn NodeInfoSource>,
     ) -> Result<Self, prometheus::Error> {
         let help = "Whether this node can read its ledger.";
         let name = "raftpool_ledger_readable";
         let desc = Desc::new(name.into(), help.into(), vec![], Default::default())?;
         let (cluster, live) = (Arc::downgrade(cluster), Arc::downgrade(live));
-        Ok(Self {
-            coin,
-            cluster,
-            clock,
-            live,
-            desc,
-        })
+        Ok(Self { coin, cluster, clock, live, desc })
     }
 
-    fn collect_from(&self, cluster: &dyn Cluster, live: &dyn LiveFacts) -> Vec<MetricFamily> {
+    fn collect_from(&self, cluster: &dyn Cluster, live: &dyn NodeInfoSource) -> Vec<MetricFamily> {
         let mut families = Vec::new();
-        let (now_ms, facts) = (self.clock.now_ms(), live.node());
-        let read = read_at(cluster, |view| Books::read(view, now_ms));
-        // The series of the process exist once, with the default coin.
+        let (now_ms, info) = (self.clock.now_ms(), live.node());
+        let read = read_at(cluster, |view| LedgerMetrics::read(view, now_ms));
+        // Process-wide series are reported once, by the default coin.
         if self.coin.is_default() {
             let is_readable = number(read.is_ok());
             families.push(gauge(&self.desc.fq_name, &self.desc.help, is_readable));
@@ -83,7 +77,7 @@ impl PoolCollector {
                 families.push(gauge("raftpool_ledger_index", help, read.index as f64));
             }
             collect_leadership(cluster.leadership(), &mut families);
-            collect_process(&facts, &mut families);
+            collect_process(&info, &mut families);
         }
         match read {
             Ok(read) => read.value.collect(now_ms, &mut families),
@@ -92,7 +86,7 @@ impl PoolCollector {
                 "cannot read the ledger for metrics"
             ),
         }
-        collect_chain(&facts, now_ms, &mut families);
+        collect_chain(&info, now_ms, &mut families);
         families
     }
 }
@@ -110,17 +104,17 @@ impl Collector for PoolCollector {
     }
 }
 
-impl Books {
+impl LedgerMetrics {
     fn read(view: &LedgerView<'_>, now_ms: u64) -> Result<Self, StateError> {
         Ok(Self {
             params: view.coin_params()?,
-            bans: view.bans_in_force(now_ms)?,
+            bans: view.active_ban_count(now_ms)?,
             totals: view.totals()?,
             accounts: view.accounts()?,
             open_payouts: view.open_payouts()?,
             is_paused: view.payouts_paused()?.is_some(),
             is_credit_due: view.is_credit_due(now_ms)?,
-            lateness: view.lateness()?,
+            block_delays: view.block_delays()?,
             network_fees: view.network_fees()?,
             strays: view.stray_counts()?,
             reserve: view.reserve_in_use()?,
@@ -134,10 +128,7 @@ impl Books {
         families.push(gauges(
             "raftpool_coin_unit_atomic",
             "Atomic units in one coin, with the coin's ticker symbol (`symbol`).",
-            [(
-                [("symbol", currency.symbol())],
-                currency.one_atomic() as f64,
-            )],
+            [([("symbol", currency.symbol())], currency.one_atomic() as f64)],
         ));
         self.collect_accounts(families);
         if let Some(reserve) = &self.reserve {
@@ -145,7 +136,7 @@ impl Books {
         }
         self.collect_work(families);
         self.collect_payouts(now_ms, families);
-        super::lateness::collect(&self.lateness, families);
+        super::block_delay::collect(&self.block_delays, families);
         super::network::collect(self.network_fees, self.strays, families);
         let help = "Workers currently banned on all nodes.";
         families.push(gauge("raftpool_bans", help, self.bans as f64));
@@ -184,7 +175,7 @@ impl Books {
         families.push(gauges(
             "raftpool_account_atomic",
             "Balance of each ledger account, in atomic units. The sum of income, deposits, \
-             reconciled, exchanged and expected equals the sum of all other accounts.",
+             reconciled, debt, exchanged and expected equals the sum of all other accounts.",
             accounts.map(|(name, amount)| ([("account", name)], amount as f64)),
         ));
     }
@@ -203,29 +194,17 @@ impl Books {
             blocks.map(|(status, count)| ([("status", status)], count as f64)),
         ));
         let help = "Shares credited in the ledger.";
-        families.push(counter(
-            "raftpool_shares_accepted_total",
-            help,
-            totals.shares as f64,
-        ));
-        let refused = rejects(&totals.rejects).into_iter();
+        families.push(counter("raftpool_shares_accepted_total", help, totals.shares as f64));
+        let rejected = rejects(&totals.rejects).into_iter();
         families.push(counters(
             "raftpool_shares_rejected_total",
             "Rejected shares reported to the ledger, by reason.",
-            refused.map(|(reason, count)| ([("reason", reason)], count as f64)),
+            rejected.map(|(reason, count)| ([("reason", reason)], count as f64)),
         ));
         let help = "Accepted work in expected hashes.";
-        families.push(counter(
-            "raftpool_work_hashes_total",
-            help,
-            totals.work as f64,
-        ));
+        families.push(counter("raftpool_work_hashes_total", help, totals.work as f64));
         let help = "Estimated hashrate over roughly the last 10 minutes, in hashes per second.";
-        families.push(gauge(
-            "raftpool_pool_hashrate",
-            help,
-            totals.hashrate as f64,
-        ));
+        families.push(gauge("raftpool_pool_hashrate", help, totals.hashrate as f64));
         let help = "Work in the PPLNS window, in expected blocks.";
         let window = totals.window_score as f64 / SCORE_ONE;
         families.push(gauge("raftpool_pplns_window_blocks", help, window));
@@ -244,11 +223,7 @@ impl Books {
             self.totals.payouts as f64,
         ));
         let help = "Whether payouts are paused.";
-        families.push(gauge(
-            "raftpool_payouts_paused",
-            help,
-            number(self.is_paused),
-        ));
+        families.push(gauge("raftpool_payouts_paused", help, number(self.is_paused)));
         let open = &self.open_payouts;
         let is_in = |signed: bool| {
             let is_signed = |payout: &Payout| payout.status == PayoutStatus::Signed;
@@ -257,20 +232,11 @@ impl Books {
         families.push(gauges(
             "raftpool_payout_open",
             "Whether a payout is open, by status.",
-            [
-                ([("status", "reserved")], is_in(false)),
-                ([("status", "signed")], is_in(true)),
-            ],
+            [([("status", "reserved")], is_in(false)), ([("status", "signed")], is_in(true))],
         ));
         let help = "Age of the oldest open payout; 0 when none is open.";
-        let age = open
-            .first()
-            .map_or(0, |payout| age_ms(now_ms, payout.reserved_at_ms));
-        families.push(gauge(
-            "raftpool_payout_open_age_seconds",
-            help,
-            seconds(age),
-        ));
+        let age = open.first().map_or(0, |payout| age_ms(now_ms, payout.reserved_at_ms));
+        families.push(gauge("raftpool_payout_open_age_seconds", help, seconds(age)));
     }
 }
 
@@ -282,30 +248,24 @@ fn collect_leadership(leadership: Leadership, families: &mut Vec<MetricFamily>) 
     ));
 }
 
-fn collect_process(facts: &NodeFacts, families: &mut Vec<MetricFamily>) {
-    let revision = facts.build.revision.as_deref().unwrap_or_default();
-    let build = [("revision", revision), ("version", &facts.build.version)];
+fn collect_process(info: &NodeInfo, families: &mut Vec<MetricFamily>) {
+    let revision = info.build.revision.as_deref().unwrap_or_default();
+    let build = [("revision", revision), ("version", &info.build.version)];
     families.push(gauges(
         "raftpool_build_info",
         "Build information: the release (`version`) and commit (`revision`) of the running binary.",
         [(build, 1.0)],
     ));
     let help = "Process start time, in seconds since the Unix epoch.";
-    families.push(gauge(
-        "raftpool_start_time_seconds",
-        help,
-        seconds(facts.started_at_ms),
-    ));
+    families.push(gauge("raftpool_start_time_seconds", help, seconds(info.started_at_ms)));
 }
 
-fn collect_chain(facts: &NodeFacts, now_ms: u64, families: &mut Vec<MetricFamily>) {
-    let daemons = facts.daemons.iter();
+fn collect_chain(info: &NodeInfo, now_ms: u64, families: &mut Vec<MetricFamily>) {
+    let daemons = info.daemons.iter();
     families.push(gauges(
         "raftpool_daemon_healthy",
         "Whether each daemon is currently in use.",
-        daemons
-            .clone()
-            .map(|daemon| ([("daemon", daemon.name.as_str())], number(daemon.healthy))),
+        daemons.clone().map(|daemon| ([("daemon", daemon.name.as_str())], number(daemon.healthy))),
     ));
     let heights = daemons.filter_map(|daemon| daemon.height.map(|height| (daemon, height)));
     families.push(gauges(
@@ -313,16 +273,12 @@ fn collect_chain(facts: &NodeFacts, now_ms: u64, families: &mut Vec<MetricFamily
         "Latest height reported by each daemon that responded.",
         heights.map(|(daemon, height)| ([("daemon", daemon.name.as_str())], height as f64)),
     ));
-    if let Some(template) = &facts.template {
+    if let Some(template) = &info.template {
         let help = "Age of the latest block template.";
         let age = age_ms(now_ms, template.received_at_ms);
         families.push(gauge("raftpool_template_age_seconds", help, seconds(age)));
         let help = "Height of the latest block template.";
-        families.push(gauge(
-            "raftpool_template_height",
-            help,
-            template.height as f64,
-        ));
+        families.push(gauge("raftpool_template_height", help, template.height as f64));
     }
     families.retain(|family| !family.get_metric().is_empty());
 }

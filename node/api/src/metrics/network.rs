@@ -1,11 +1,11 @@
-//! What the chain says beside the pool's own blocks.
+//! Metrics about the network's blocks and the pool's stray blocks.
 
 use prometheus::proto::MetricFamily;
 use raftpool_ledger::view::{NetworkFees, StrayCounts};
 
 use super::families::{gauge, gauges};
 
-/// Adds how far the chain was looked at, the published average of fees, and stray blocks.
+/// Collects the scanned topoheight, the published fee average and the stray block counts.
 pub(super) fn collect(
     fees: Option<NetworkFees>,
     strays: StrayCounts,
@@ -23,11 +23,8 @@ pub(super) fn collect(
             fees.average_fees_atomic as f64,
         ));
     }
-    let acknowledged = strays.kept.saturating_sub(strays.unacknowledged);
-    let counts = [
-        ("open", strays.unacknowledged),
-        ("acknowledged", acknowledged),
-    ];
+    let acknowledged = strays.total.saturating_sub(strays.unacknowledged);
+    let counts = [("open", strays.unacknowledged), ("acknowledged", acknowledged)];
     families.push(gauges(
         "raftpool_stray_blocks",
         "Blocks that pay the pool but are not in its ledger, by whether an operator has \

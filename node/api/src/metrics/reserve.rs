@@ -1,19 +1,15 @@
-//! What PPS and FPPS are paid from.
+//! Metrics about the reserve that funds PPS and FPPS.
 
 use prometheus::proto::MetricFamily;
 use raftpool_ledger::reserve::{Reserve, ReserveLevel};
 
 use super::families::{gauge, gauges};
-use crate::dto::names::level_name;
+use crate::dto::enums::level_name;
 
-/// Adds how safe the reserve is. What it holds is an account.
+/// Collects the reserve's risk metrics. Its balance is exported with the other accounts.
 pub(super) fn collect(reserve: &Reserve, families: &mut Vec<MetricFamily>) {
-    let levels = [
-        ReserveLevel::Safe,
-        ReserveLevel::Low,
-        ReserveLevel::Exhausted,
-        ReserveLevel::Stopped,
-    ];
+    let levels =
+        [ReserveLevel::Safe, ReserveLevel::Low, ReserveLevel::Exhausted, ReserveLevel::Stopped];
     let is_level = |level| f64::from(u8::from(reserve.level == level));
     families.push(gauges(
         "raftpool_reserve_level",
@@ -25,10 +21,6 @@ pub(super) fn collect(reserve: &Reserve, families: &mut Vec<MetricFamily>) {
     families.push(gauge("raftpool_reserve_ruin_ratio", help, ruin));
     if let Some(required) = reserve.required_atomic {
         let help = "Required size of the PPS and FPPS reserve, in atomic units.";
-        families.push(gauge(
-            "raftpool_reserve_required_atomic",
-            help,
-            required as f64,
-        ));
+        families.push(gauge("raftpool_reserve_required_atomic", help, required as f64));
     }
 }

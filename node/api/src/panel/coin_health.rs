@@ -1,14 +1,14 @@
-//! The health of a pool with several coins, from the findings of each.
+//! Combines the health findings of several coins.
 
 use raftpool_ledger::coin::{Coin, CoinId};
 
-use super::health::{NOT_SERVING, conclude};
+use super::health::{NOT_SERVING, derive_health};
 use super::runbooks::Alert;
 use crate::admin::Admin;
 use crate::dto::cluster::ClusterStatus;
 use crate::dto::panel::HealthFinding;
 
-/// The alerts about one coin's daemons, wallet or funds.
+/// Alerts that concern one coin's daemons, wallet or funds.
 const COIN_ALERTS: [Alert; 22] = [
     Alert::JobsStopped,
     Alert::TestModeOnMainnet,
@@ -34,10 +34,12 @@ const COIN_ALERTS: [Alert; 22] = [
     Alert::SaleApprovalWanted,
 ];
 
-/// Replaces the findings of a status with those of all coins, if there are several, and updates its
-/// health and problems. Findings about the nodes and the cluster are taken from the default coin,
-/// whose registry has the metrics of the process.
-pub fn judge_coins(cluster: &mut ClusterStatus, coins: Vec<(Coin, Vec<HealthFinding>)>) {
+/// Replaces a status's findings with those of all coins, if there are several, and updates its
+/// health and problems.
+///
+/// Findings about nodes and the cluster come from the default coin, whose registry contains the
+/// process metrics.
+pub fn merge_coin_findings(cluster: &mut ClusterStatus, coins: Vec<(Coin, Vec<HealthFinding>)>) {
     if coins.len() < 2 {
         return;
     }
@@ -45,19 +47,19 @@ pub fn judge_coins(cluster: &mut ClusterStatus, coins: Vec<(Coin, Vec<HealthFind
     for (coin, findings) in coins {
         for finding in findings {
             if is_about_coin(&finding) {
-                cluster.findings.push(named(finding, &coin));
+                cluster.findings.push(with_coin(finding, &coin));
             } else if coin.params.id.is_default() {
                 cluster.findings.push(finding);
             }
         }
     }
     cluster.findings.sort_by_key(|finding| finding.severity);
-    conclude(cluster);
+    derive_health(cluster);
 }
 
 impl Admin {
-    /// This coin's status with the findings of all coins. `amend` is applied to each coin's own status
-    /// first.
+    /// Returns this coin's status with the findings of all coins. `amend` is first applied to each
+    /// coin's own status.
     pub(crate) async fn status_of_all_coins(
         &self,
         amend: impl Fn(CoinId, &mut ClusterStatus) + Send + Sync,
@@ -77,7 +79,7 @@ impl Admin {
             };
             all.push((coin, findings));
         }
-        judge_coins(&mut own, all);
+        merge_coin_findings(&mut own, all);
         own
     }
 }
@@ -89,8 +91,9 @@ fn is_about_coin(finding: &HealthFinding) -> bool {
     }
 }
 
-/// The default coin's keys do not change when a second coin is added.
-fn named(mut finding: HealthFinding, coin: &Coin) -> HealthFinding {
+/// Labels a finding with its coin. The default coin's keys get no prefix, so they do not change
+/// when a second coin is added.
+fn with_coin(mut finding: HealthFinding, coin: &Coin) -> HealthFinding {
     if !coin.params.id.is_default() {
         finding.key = format!("{}/{}", coin.name, finding.key);
     }

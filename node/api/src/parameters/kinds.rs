@@ -1,35 +1,35 @@
-//! What a parameter may be: how it is read, and what the document says of it.
+//! Parameter value types, with their parsers and OpenAPI schemas.
 
 use std::ops::{Deref, RangeInclusive};
 
 use raftpool_ledger::command::Account;
 use raftpool_ledger::settings::ADDRESS_BYTES_MAX;
-use raftpool_ledger::view::{account_name, account_of_name, accounts};
+use raftpool_ledger::view::{account_by_name, account_name, accounts};
 use utoipa::openapi::Object;
 use utoipa::openapi::schema::{ObjectBuilder, SchemaFormat, SchemaType, Type};
 
 use super::Parameter;
+use crate::dto::open_enum::ApiEnum;
 use crate::dto::page::{ROWS_DEFAULT, ROWS_MAX};
-use crate::dto::word::Words;
+use crate::input::{is_address, shorten, trimmed};
 use crate::problem::Problem;
-use crate::typed::{is_address, shorten, trimmed};
 
-/// Longest text of a cursor or a name; those in the ledger are far shorter.
+/// Maximum length of a cursor or name. Those in the ledger are far shorter.
 pub(crate) const TEXT_LENGTH_MAX: usize = 256;
 
-/// What a parameter may be that was given.
-pub(crate) trait Kind: Sized {
-    /// What the document says it may be.
-    fn form() -> Object;
+/// A type that a parameter's value can be parsed into.
+pub(crate) trait ParamValue: Sized {
+    /// Returns the OpenAPI schema.
+    fn param_schema() -> Object;
 
-    /// Reads it; `name` is for the error.
+    /// Parses the value. `name` is used in error messages.
     fn read(name: &str, text: &str) -> Result<Self, Problem>;
 }
 
-/// How many rows a page may have.
+/// A page size.
 pub(crate) type Rows = usize;
 
-/// Where a page begins.
+/// A pagination cursor.
 pub(crate) struct Cursor(String);
 
 /// A calendar year.
@@ -37,7 +37,7 @@ pub(crate) struct Year(pub(crate) u64);
 
 const YEARS: RangeInclusive<u64> = 1970..=9998;
 
-/// An address as miners give it.
+/// A miner's wallet address.
 pub(crate) struct Address(String);
 
 impl Deref for Cursor {
@@ -57,13 +57,13 @@ impl Deref for Address {
 }
 
 impl Parameter for Rows {
-    fn form() -> Object {
-        let form = number().minimum(Some(1)).maximum(Some(ROWS_MAX));
-        form.default(Some(ROWS_DEFAULT.into())).build()
+    fn param_schema() -> Object {
+        let param_schema = number().minimum(Some(1)).maximum(Some(ROWS_MAX));
+        param_schema.default(Some(ROWS_DEFAULT.into())).build()
     }
 
-    fn read(name: &str, given: Option<&str>) -> Result<Self, Problem> {
-        let limit = match given {
+    fn read(name: &str, input: Option<&str>) -> Result<Self, Problem> {
+        let limit = match input {
             None => return Ok(ROWS_DEFAULT),
             Some(text) => usize::try_from(u64::read(name, text)?).unwrap_or(usize::MAX),
         };
@@ -75,9 +75,8 @@ impl Parameter for Rows {
     }
 }
 
-/// A whole number.
-impl Kind for u64 {
-    fn form() -> Object {
+impl ParamValue for u64 {
+    fn param_schema() -> Object {
         number().minimum(Some(0)).maximum(Some(usize::MAX)).build()
     }
 
@@ -97,8 +96,8 @@ impl Kind for u64 {
     }
 }
 
-impl Kind for Year {
-    fn form() -> Object {
+impl ParamValue for Year {
+    fn param_schema() -> Object {
         let (first, last) = YEARS.into_inner();
         number().minimum(Some(first)).maximum(Some(last)).build()
     }
@@ -113,10 +112,10 @@ impl Kind for Year {
     }
 }
 
-impl Kind for Cursor {
-    fn form() -> Object {
-        let form = text().min_length(Some(1));
-        form.max_length(Some(TEXT_LENGTH_MAX)).build()
+impl ParamValue for Cursor {
+    fn param_schema() -> Object {
+        let param_schema = text().min_length(Some(1));
+        param_schema.max_length(Some(TEXT_LENGTH_MAX)).build()
     }
 
     fn read(name: &str, text: &str) -> Result<Self, Problem> {
@@ -131,8 +130,8 @@ impl Kind for Cursor {
 }
 
 /// A name in the ledger, which may be empty.
-impl Kind for String {
-    fn form() -> Object {
+impl ParamValue for String {
+    fn param_schema() -> Object {
         text().max_length(Some(TEXT_LENGTH_MAX)).build()
     }
 
@@ -147,53 +146,48 @@ impl Kind for String {
     }
 }
 
-impl Kind for Address {
-    fn form() -> Object {
-        text_like("^[0-9A-Za-z:]+$", Some(ADDRESS_BYTES_MAX))
+impl ParamValue for Address {
+    fn param_schema() -> Object {
+        pattern_schema("^[0-9A-Za-z:]+$", Some(ADDRESS_BYTES_MAX))
     }
 
-    fn read(name: &str, given: &str) -> Result<Self, Problem> {
-        let text = trimmed(given);
+    fn read(name: &str, input: &str) -> Result<Self, Problem> {
+        let text = trimmed(input);
         if is_address(text) {
             return Ok(Self(text.to_owned()));
         }
-        let given = shorten(text);
-        let problem = format!("invalid value \"{given}\": expected a wallet address");
+        let input = shorten(text);
+        let problem = format!("invalid value \"{input}\": expected a wallet address");
         Err(Problem::parameter(name, problem))
     }
 }
 
-/// An account of the books.
-impl Kind for Account {
-    fn form() -> Object {
-        text()
-            .enum_values(Some(accounts().map(account_name)))
-            .build()
+/// A ledger account.
+impl ParamValue for Account {
+    fn param_schema() -> Object {
+        text().enum_values(Some(accounts().map(account_name))).build()
     }
 
     fn read(name: &str, text: &str) -> Result<Self, Problem> {
-        account_of_name(text).ok_or_else(|| {
+        account_by_name(text).ok_or_else(|| {
             let problem = format!("unknown ledger account \"{}\"", shorten(text));
             Problem::parameter(name, problem)
         })
     }
 }
 
-/// One of a few words.
-impl<T: Words> Kind for T {
-    fn form() -> Object {
-        text().enum_values(Some(T::all().map(T::word))).build()
+/// A string enum.
+impl<T: ApiEnum> ParamValue for T {
+    fn param_schema() -> Object {
+        text().enum_values(Some(T::all().map(T::wire_name))).build()
     }
 
     fn read(name: &str, text: &str) -> Result<Self, Problem> {
-        let found = T::all().find(|known| known.word() == text);
+        let found = T::all().find(|known| known.wire_name() == text);
         found.ok_or_else(|| {
-            let known: Vec<_> = T::all().map(T::word).collect();
-            let (known, given) = (known.join(", "), shorten(text));
-            Problem::parameter(
-                name,
-                format!("invalid value \"{given}\": expected one of {known}"),
-            )
+            let known: Vec<_> = T::all().map(T::wire_name).collect();
+            let (known, input) = (known.join(", "), shorten(text));
+            Problem::parameter(name, format!("invalid value \"{input}\": expected one of {known}"))
         })
     }
 }
@@ -201,7 +195,7 @@ impl<T: Words> Kind for T {
 fn number() -> ObjectBuilder {
     ObjectBuilder::new()
         .schema_type(SchemaType::new(Type::Integer))
-        // Without a sign, and more than the largest number that has one.
+        // Unsigned, and may exceed the range of `int64`.
         .format(Some(SchemaFormat::Custom("uint64".into())))
 }
 
@@ -209,7 +203,7 @@ fn text() -> ObjectBuilder {
     ObjectBuilder::new().schema_type(SchemaType::new(Type::String))
 }
 
-/// Text of a pattern, and perhaps of a bounded length.
-pub(crate) fn text_like(pattern: &str, length_max: Option<usize>) -> Object {
+/// Returns the schema of a string with a pattern and an optional maximum length.
+pub(crate) fn pattern_schema(pattern: &str, length_max: Option<usize>) -> Object {
     text().pattern(Some(pattern)).max_length(length_max).build()
 }

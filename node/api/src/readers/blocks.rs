@@ -1,83 +1,107 @@
-//! Blocks as everybody may see them, and what they brought a miner.
+//! Reads the public view of blocks, and a miner's rewards from them.
 
 use raftpool_ledger::StateError;
 use raftpool_ledger::view::{self, BlockStatus, LedgerView};
 
 use crate::dto::Hash;
 use crate::dto::block::Block;
-use crate::dto::names::BlockState;
+use crate::dto::enums::BlockState;
+use crate::dto::page::Numbered;
 use crate::dto::reward::Reward;
 use crate::number::ratio;
 use crate::privacy::redact;
-use crate::weights::WeightsKept;
+use crate::weights::WeightsCache;
 
 impl Block {
-    /// A block as everybody may see it.
+    /// Returns the public view of a block, without hidden addresses.
     pub(crate) fn read(view: &LedgerView<'_>, block: view::Block) -> Result<Self, StateError> {
         let is_finder_hidden = view.is_hidden(&block.miner)?;
-        let mut shown = Self::from(block);
-        if let Some(reason) = &mut shown.orphan_reason {
+        let mut public = Self::from(block);
+        if let Some(reason) = &mut public.orphan_reason {
             redact(view, reason)?;
         }
         Ok(match is_finder_hidden {
-            false => shown,
-            true => Self {
-                miner: None,
-                worker: None,
-                is_finder_hidden,
-                ..shown
-            },
+            false => public,
+            true => Self { miner: None, worker: None, is_finder_hidden, ..public },
         })
     }
 }
 
-/// Whose part it is, and what holds for all blocks of a read.
-pub(crate) struct Whose<'a> {
+/// The miner whose rewards are read, and the state shared by all blocks of the read.
+pub(crate) struct RewardContext<'a> {
     address: &'a str,
     /// The miner's number.
     number: u64,
-    /// How many blocks there are.
+    /// The total number of blocks.
     blocks: u64,
-    kept: &'a WeightsKept,
+    weights: &'a WeightsCache,
 }
 
-impl<'a> Whose<'a> {
-    /// A miner; none when the ledger does not know it.
+impl<'a> RewardContext<'a> {
+    /// Returns `None` if the miner is not in the ledger.
     pub(crate) fn find(
         view: &LedgerView<'_>,
         address: &'a str,
-        kept: &'a WeightsKept,
+        weights: &'a WeightsCache,
     ) -> Result<Option<Self>, StateError> {
         let blocks = view.totals()?.blocks;
         let number = view.miner_number(address)?;
-        Ok(number.map(|number| Self {
-            address,
-            number,
-            blocks,
-            kept,
-        }))
+        Ok(number.map(|number| Self { address, number, blocks, weights }))
+    }
+
+    /// Returns up to `limit` blocks numbered below `before`, newest first.
+    pub(crate) fn blocks(
+        &self,
+        view: &LedgerView<'_>,
+        before: Option<u64>,
+        limit: usize,
+    ) -> Result<Vec<RewardBlock>, StateError> {
+        let blocks = view.blocks(before, limit)?;
+        let numbers = blocks.last().zip(blocks.first());
+        let numbers = numbers.map_or(0..0, |(oldest, newest)| oldest.number..newest.number + 1);
+        let archived = view.archived_parts(self.number, numbers)?;
+        let with_part = |block: view::Block| RewardBlock {
+            archived_part_atomic: archived.get(&block.number).copied(),
+            block,
+        };
+        Ok(blocks.into_iter().map(with_part).collect())
+    }
+}
+
+/// A block that may have paid the miner.
+pub(crate) struct RewardBlock {
+    block: view::Block,
+    /// The miner's part, if the block's weights were pruned.
+    archived_part_atomic: Option<u64>,
+}
+
+impl Numbered for RewardBlock {
+    fn number(&self) -> u64 {
+        self.block.number
     }
 }
 
 impl Reward {
-    /// The part of a miner; nothing when it has none, or the block was given up.
+    /// Returns a miner's reward from a block, or `None` if it has none or the block is orphaned.
     pub(crate) fn read(
         view: &LedgerView<'_>,
-        block: &view::Block,
-        of: &Whose<'_>,
+        RewardBlock { block, archived_part_atomic }: &RewardBlock,
+        context: &RewardContext<'_>,
     ) -> Result<Option<Self>, StateError> {
         let status = BlockState::from(&block.status);
         let (amount, settled_at_ms) = match block.status {
             BlockStatus::Maturing => (block.expected_atomic, None),
-            BlockStatus::Settled {
-                amount_atomic,
-                settled_at_ms,
-                ..
-            } => (amount_atomic, Some(settled_at_ms)),
+            BlockStatus::Settled { amount_atomic, settled_at_ms, .. } => {
+                (amount_atomic, Some(settled_at_ms))
+            }
             BlockStatus::Orphaned { .. } => return Ok(None),
         };
-        let weight = || of.kept.of(view, block.number, of.number, of.blocks);
-        let part = block.part_of(amount, of.address, weight)?;
+        let weight =
+            || context.weights.weight_of(view, block.number, context.number, context.blocks);
+        let part = match archived_part_atomic {
+            Some(part) => *part,
+            None => block.part_of(amount, context.address, weight)?,
+        };
         if part == 0 {
             return Ok(None);
         }

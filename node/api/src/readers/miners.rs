@@ -1,59 +1,56 @@
-//! Miners with all that is known of them.
+//! Reads miner details and rankings.
 
 use raftpool_ledger::StateError;
 use raftpool_ledger::series::Step;
 use raftpool_ledger::settings::fee_bps;
 use raftpool_ledger::view::{self, LedgerView};
 
-use crate::census::Counted;
 use crate::dto::Decimal;
 use crate::dto::block::amount_of;
+use crate::dto::enums::Ranking;
 use crate::dto::miner::{Miner, MinerDetail, TopMiner, TopMiners, WorkerSums};
-use crate::dto::names::Ranking;
-use crate::dto::rules::Preferences;
+use crate::dto::payout_rules::Preferences;
 use crate::dto::worker::OfflineAfter;
 use crate::dto::worker::{Hashrates, WorkerCounts, last_day};
-use crate::facts::TemplateFacts;
+use crate::miner_stats::MinerStats;
+use crate::node_info::TemplateInfo;
 
 impl TopMiners {
-    pub(crate) fn new(counted: &Counted, by: Ranking, limit: usize) -> Self {
+    pub(crate) fn new(census: &MinerStats, by: Ranking, limit: usize) -> Self {
         let rows = match by {
-            Ranking::Window => &counted.by_window,
-            Ranking::Paid => &counted.by_paid,
-            Ranking::Hashrate => &counted.by_hashrate,
+            Ranking::Window => &census.by_window,
+            Ranking::Paid => &census.by_paid,
+            Ranking::Hashrate => &census.by_hashrate,
         };
         let item = |(miner, hashrate): &(view::Miner, u64)| TopMiner {
-            miner: Miner::new(miner.clone(), counted.window_score),
+            miner: Miner::new(miner.clone(), census.window_score),
             hashrate: *hashrate,
         };
-        Self {
-            by: by.into(),
-            items: rows.iter().take(limit).map(item).collect(),
-        }
+        Self { by: by.into(), items: rows.iter().take(limit).map(item).collect() }
     }
 }
 
 impl MinerDetail {
-    /// A miner with everything about it; nothing when the ledger does not know it.
+    /// Returns a miner's details, or `None` if it is not in the ledger.
     pub(crate) fn read(
         view: &LedgerView<'_>,
         address: &str,
         offline: OfflineAfter,
-        template: Option<&TemplateFacts>,
+        template: Option<&TemplateInfo>,
     ) -> Result<Option<Self>, StateError> {
         let Some(miner) = view.miner(address)? else {
             return Ok(None);
         };
-        let (terms, time_ms) = (view.terms(address)?, view.time_ms()?);
+        let (terms, time_ms) = (view.miner_settings(address)?, view.time_ms()?);
         let settings = view.settings()?;
-        // The ledger bounds the workers of one miner, so this read is bounded as well.
+        // The ledger limits the workers per miner, so this read is bounded.
         let workers = view.workers(address, None, usize::MAX)?;
         let states = WorkerCounts::read(view, address, &workers, time_ms, offline)?;
         let workers = WorkerSums::of(&workers, states);
         let spans = view.miner_series(address, last_day(time_ms))?;
         let spans = spans.unwrap_or_default();
         let hashrates = Hashrates::new(workers.hashrate, miner.work, &spans, time_ms);
-        // The average of an hour understates a miner who started within it.
+        // The hourly average understates a miner that started within the hour.
         let has_hour = |span: &view::Span| span.start_ms + Step::Hour.length_ms() <= time_ms;
         let hashrate = match spans.first().is_some_and(has_hour) {
             true => hashrates.hour,
@@ -62,9 +59,7 @@ impl MinerDetail {
         let newest = view.blocks(None, 1)?.pop();
         let newest = newest.map(|block| (amount_of(&block), block.network_difficulty));
         let if_block_now = newest.map(|(amount, _)| view.window_part_of(amount, address));
-        let fee = settings
-            .as_ref()
-            .map_or(0, |settings| fee_bps(settings, terms.scheme));
+        let fee = settings.as_ref().map_or(0, |settings| fee_bps(settings, terms.scheme));
         let estimate = |(amount, difficulty): (u64, u128)| {
             estimated_day_atomic(hashrate, amount, difficulty, fee).into()
         };
@@ -94,26 +89,26 @@ impl MinerDetail {
     }
 }
 
-/// The reward with average fees, and the difficulty, that the site's calculator also uses.
+/// Returns the next block's reward, including average fees, and its difficulty. The site's
+/// calculator uses the same values.
 fn next_block(
     view: &LedgerView<'_>,
-    template: Option<&TemplateFacts>,
+    template: Option<&TemplateInfo>,
 ) -> Result<Option<(u64, u128)>, StateError> {
-    let fees_atomic = view
-        .network_fees()?
-        .map_or(0, |fees| fees.average_fees_atomic);
+    let fees_atomic = view.network_fees()?.map_or(0, |fees| fees.average_fees_atomic);
     Ok(template.and_then(|template| {
         let amount_atomic = template.miner_reward_atomic?.saturating_add(fees_atomic);
         Some((amount_atomic, template.network_difficulty.parse().ok()?))
     }))
 }
 
-/// Expected blocks of a day times what one leaves after the fee.
+/// Returns the expected blocks per day times the block reward after the fee.
 fn estimated_day_atomic(hashrate: u64, amount_atomic: u64, difficulty: u128, fee_bps: u32) -> u128 {
     const SECONDS_PER_DAY: u128 = 86_400;
-    let kept_bps = 10_000_u128.saturating_sub(fee_bps.into());
-    let day = u128::from(hashrate) * SECONDS_PER_DAY * kept_bps;
-    // At most 2^64 * 2^17 * 2^14 hashes and 2^51 units: what does not fit is no estimate any more.
+    let net_bps = 10_000_u128.saturating_sub(fee_bps.into());
+    let day = u128::from(hashrate) * SECONDS_PER_DAY * net_bps;
+    // At most 2^64 * 2^17 * 2^14 hashes times 2^51 units. An estimate that saturates is meaningless
+    // anyway.
     let earned = day.saturating_mul(amount_atomic.into());
     earned / difficulty.max(1).saturating_mul(10_000)
 }
@@ -123,12 +118,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_days_estimate_is_the_expected_blocks_times_what_is_kept() {
-        // A block of 1,000 units takes 86,400 hashes: at one hash per second that is one a day.
+    fn daily_estimate_is_expected_blocks_times_net_reward() {
+        // A block pays 1,000 units and takes 86,400 hashes, so 1 H/s finds one per day.
         assert_eq!(estimated_day_atomic(1, 1_000, 86_400, 0), 1_000);
         assert_eq!(estimated_day_atomic(3, 1_000, 86_400, 100), 2_970);
         assert_eq!(estimated_day_atomic(0, 1_000, 86_400, 0), 0);
-        let absurd = estimated_day_atomic(u64::MAX, u64::MAX, 1, 0);
-        assert!(absurd > 0, "{absurd}");
+        let saturated = estimated_day_atomic(u64::MAX, u64::MAX, 1, 0);
+        assert!(saturated > 0, "{saturated}");
     }
 }

@@ -1,4 +1,4 @@
-//! What owners of addresses have set.
+//! Reads the settings of an address's owner.
 
 use raftpool_ledger::StateError;
 use raftpool_ledger::command::Scheme;
@@ -6,26 +6,26 @@ use raftpool_ledger::settings::offered;
 use raftpool_ledger::view::LedgerView;
 
 use crate::dto::destination::PaymentDestination;
-use crate::dto::names::SchemeName;
+use crate::dto::enums::SchemeName;
 use crate::dto::owner::{OwnLabel, OwnToken, OwnerSettings};
 
-/// Most labels that settings show; a miner has no more workers with a record.
+/// Maximum number of labels returned. A miner cannot have more worker records than this.
 const LABELS_MAX: usize = 10_000;
 
 impl OwnerSettings {
-    /// Everything an owner has set, and between what there is to choose.
+    /// Returns the owner's settings and the available choices.
     pub(crate) fn read(
         view: &LedgerView<'_>,
         miner: &str,
         session_expires_at_ms: u64,
         destination: Option<PaymentDestination>,
     ) -> Result<Self, StateError> {
-        let (terms, gate) = (view.terms(miner)?, view.gate(miner)?);
+        let (terms, gate) = (view.miner_settings(miner)?, view.token_policy(miner)?);
         let settings = view.settings()?.unwrap_or_default();
         let own = terms.own_threshold_atomic;
         let has_scheme = terms.own_scheme != Scheme::Unspecified;
         let labels = view.worker_labels(miner, LABELS_MAX)?;
-        let beginning = view.beginning()?;
+        let beginning = view.last_restore()?;
         let token = |token| OwnToken::new(token, beginning.as_ref());
         Ok(Self {
             session_expires_at_ms,
@@ -38,10 +38,7 @@ impl OwnerSettings {
             is_owned_by_account: view.owning_user(miner)?.is_some(),
             destination,
             tokens: gate.tokens.into_iter().map(token).collect(),
-            labels: labels
-                .into_iter()
-                .map(|(worker, label)| OwnLabel { worker, label })
-                .collect(),
+            labels: labels.into_iter().map(|(worker, label)| OwnLabel { worker, label }).collect(),
         })
     }
 }

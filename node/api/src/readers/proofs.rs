@@ -7,12 +7,13 @@ use crate::dto::payout::PaymentProof;
 use crate::problem::{self, Problem};
 use crate::reading::At;
 
-/// The key of the variant that was executed, or the reason that there is none.
+/// Returns the transaction key of the executed variant, or an error that explains why there is
+/// none.
 pub(crate) fn payment_proof(found: At<Payout>) -> Result<At<PaymentProof>, Problem> {
     let (payout, index) = (&found.value, found.index);
     let missing = |reason: &str| {
         let detail = format!("payout {} has no transaction key: {reason}", payout.id);
-        Problem::new(problem::NOT_FOUND, detail).at(index)
+        Problem::new(problem::NOT_FOUND, detail).at_index(index)
     };
     let PayoutStatus::Confirmed { tx_hash, .. } = payout.status else {
         return Err(missing("it is not confirmed"));

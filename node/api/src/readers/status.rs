@@ -1,28 +1,25 @@
-//! What operators are shown of payouts, bans and stray blocks.
+//! Reads the operator's view of payouts, bans and stray blocks.
 
 use raftpool_ledger::StateError;
 use raftpool_ledger::strays::STRAY_BLOCKS_MAX;
 use raftpool_ledger::view::{self, LedgerView};
 
 use crate::dto::admin::{AdminSettings, Approval, OpenPayout, Source, Status, Verified};
+use crate::dto::audit::ChangeByHand;
 use crate::dto::ban::{Ban, Bans, BroadBan, NodeBan};
-use crate::dto::change::ChangeByHand;
 use crate::dto::cluster::ClusterNode;
 use crate::dto::payout::PayoutDetail;
-use crate::dto::rules::NonceInsight;
+use crate::dto::payout_rules::NonceInsight;
 use crate::dto::stray::{StrayBlock, StrayBlocks, StrayCounts};
 
-/// Newest changes by hand that a status shows.
+/// Number of recent audit entries in a status.
 const CHANGES_SHOWN: usize = 5;
 
-/// Most bans of the ledger that one answer shows.
+/// Maximum number of ledger bans in a response.
 const BANS_SHOWN: usize = 500;
 
 impl Verified {
-    /// Verifies the whole books.
-    ///
-    /// # Errors
-    /// When the state cannot be read.
+    /// Verifies the entire ledger.
     pub fn read(view: &LedgerView<'_>) -> Result<Self, StateError> {
         let violations = view.verify()?.into_iter();
         Ok(Self {
@@ -46,11 +43,7 @@ impl Status {
         let (open_payout, approvals, approvals_needed) = match open.first() {
             Some(payout) => {
                 let oldest = OpenPayout::new(payout.clone());
-                (
-                    Some(oldest.payout),
-                    oldest.approvals,
-                    oldest.approvals_needed,
-                )
+                (Some(oldest.payout), oldest.approvals, oldest.approvals_needed)
             }
             None => (None, Vec::new(), 0),
         };
@@ -106,7 +99,7 @@ impl Bans {
         let broad = view.broad_bans(now_ms)?;
         Ok(Self {
             source,
-            in_force: view.bans_in_force(now_ms)? + broad.len() as u64,
+            in_force: view.active_ban_count(now_ms)? + broad.len() as u64,
             broad: broad.into_iter().map(BroadBan::from).collect(),
             bans: bans.into_iter().map(Ban::from).collect(),
             next_after_miner,
@@ -118,14 +111,8 @@ impl Bans {
 
 impl StrayCounts {
     pub(crate) fn read(view: &LedgerView<'_>) -> Result<Self, StateError> {
-        let view::StrayCounts {
-            kept,
-            unacknowledged,
-        } = view.stray_counts()?;
-        Ok(Self {
-            kept,
-            unacknowledged,
-        })
+        let view::StrayCounts { total: kept, unacknowledged } = view.stray_counts()?;
+        Ok(Self { kept, unacknowledged })
     }
 }
 
@@ -133,7 +120,7 @@ impl StrayBlocks {
     pub(crate) fn read(
         view: &LedgerView<'_>,
         source: Source,
-        looked_up_to: Option<u64>,
+        scanned_topoheight: Option<u64>,
         stable_topoheight: Option<u64>,
     ) -> Result<Self, StateError> {
         let blocks = view.stray_blocks()?;
@@ -142,7 +129,7 @@ impl StrayBlocks {
             source,
             counts: StrayCounts::read(view)?,
             kept_max: STRAY_BLOCKS_MAX,
-            looked_up_to: looked_up_to.max(sampled),
+            looked_up_to: scanned_topoheight.max(sampled),
             stable_topoheight,
             blocks: blocks.into_iter().map(StrayBlock::from).collect(),
         })

@@ -1,15 +1,15 @@
-//! Workers and how they are doing.
+//! Reads the health of workers.
 
 use raftpool_ledger::StateError;
 use raftpool_ledger::text::duration;
 use raftpool_ledger::view::{self, LedgerView};
 use raftpool_ledger::worker_state::{Presence, low_hashrate};
 
-use crate::dto::names::WorkerState;
+use crate::dto::enums::WorkerState;
 use crate::dto::worker::{Hashrates, OfflineAfter, WorkerBan, WorkerHealth, last_day};
 
 impl WorkerHealth {
-    /// Reads what is beside the worker's own record.
+    /// Combines a worker's record with its series, presence and label.
     pub(crate) fn read(
         view: &LedgerView<'_>,
         address: &str,
@@ -18,16 +18,14 @@ impl WorkerHealth {
         offline: OfflineAfter,
     ) -> Result<Self, StateError> {
         let time_ms = view.time_ms()?;
-        let spans = view
-            .worker_series(address, &worker.name, last_day(time_ms))?
-            .unwrap_or_default();
+        let spans =
+            view.worker_series(address, &worker.name, last_day(time_ms))?.unwrap_or_default();
         let now_ms = time_ms.max(now_ms);
         let presence = view.presence(address, &worker, now_ms, offline)?;
         let ban = match &presence {
-            Presence::Banned(ban) => Some(WorkerBan {
-                reason: ban.reason.clone(),
-                until_ms: ban.until_ms,
-            }),
+            Presence::Banned(ban) => {
+                Some(WorkerBan { reason: ban.reason.clone(), until_ms: ban.until_ms })
+            }
             _ => None,
         };
         let (state, state_detail) = describe(&worker, presence, &spans, now_ms);
@@ -42,21 +40,21 @@ impl WorkerHealth {
     }
 }
 
-/// The state as the API names it, with its description.
+/// Returns a worker's API state and a description of it.
 fn describe(
     worker: &view::Worker,
     presence: Presence,
     spans: &[view::Span],
     now_ms: u64,
 ) -> (WorkerState, String) {
-    let silent_ms = now_ms.saturating_sub(worker.last_share_ms);
+    let idle_ms = now_ms.saturating_sub(worker.last_share_ms);
     match presence {
         Presence::Banned(ban) => (WorkerState::Banned, format!("banned: {}", ban.reason)),
         Presence::Offline if worker.last_share_ms == 0 => {
             (WorkerState::Offline, "no accepted shares yet".to_owned())
         }
         Presence::Offline => {
-            let detail = format!("no shares for {}", duration(silent_ms - silent_ms % 60_000));
+            let detail = format!("no shares for {}", duration(idle_ms - idle_ms % 60_000));
             (WorkerState::Offline, detail)
         }
         Presence::Online => match low_hashrate(worker, spans, now_ms) {
@@ -65,7 +63,7 @@ fn describe(
                 (WorkerState::Low, detail)
             }
             None => {
-                let detail = format!("last share {} seconds ago", silent_ms / 1_000);
+                let detail = format!("last share {} seconds ago", idle_ms / 1_000);
                 (WorkerState::Ok, detail)
             }
         },
@@ -90,12 +88,9 @@ mod tests {
     }
 
     #[test]
-    fn only_an_online_worker_is_low() {
-        let worker = view::Worker {
-            hashrate: 499,
-            last_share_ms: NOW_MS,
-            ..view::Worker::default()
-        };
+    fn only_online_worker_has_low_state() {
+        let worker =
+            view::Worker { hashrate: 499, last_share_ms: NOW_MS, ..view::Worker::default() };
         let described = |presence| describe(&worker, presence, &spans(12, 600_000), NOW_MS);
         let low = (WorkerState::Low, "499 H/s, usually 1000 H/s".to_owned());
         assert_eq!(described(Presence::Online), low);
@@ -103,7 +98,7 @@ mod tests {
     }
 
     #[test]
-    fn hashrates_count_only_the_time_they_are_about() {
+    fn hashrates_cover_only_their_own_period() {
         let hashrates = Hashrates::new(7, 12 * 600_000, &spans(12, 600_000), NOW_MS);
         assert_eq!((hashrates.ten_minutes, hashrates.hour), (7, 1_000));
         assert_eq!(hashrates.shares_of_hour, 60);

@@ -1,8 +1,7 @@
-//! What a miner got, as tables for spreadsheets.
+//! CSV downloads of a miner's rewards, payouts and statements.
 //!
-//! One read for the whole table, so that it is of one moment; the bound of rows is far above what a
-//! miner of this pool gets in a year. Such a read takes long, so that few are made at a time, in turns of
-//! their own.
+//! Each file comes from a single read, so it is consistent. A longer history continues in the file
+//! that the `Link` header names. These reads are slow, so they run in their own lane with few permits.
 
 use std::sync::Arc;
 
@@ -17,27 +16,37 @@ use raftpool_ledger::view::{
 
 use super::miners::rewards_of;
 use crate::app::App;
+use crate::dto::PageBack;
 use crate::dto::payout::MinerPayout;
 use crate::export::{ExportCoin, miners_accounts};
-use crate::parameters::places::{Named, OfMiner};
-use crate::parameters::{Asked, Year, takes};
+use crate::parameters::path_params::{OfMiner, PathParams};
+use crate::parameters::{QueryParams, Year, query_params};
 use crate::problem::{INDEX_HEADER, LEDGER_UNREADABLE, Problem};
 use crate::readers::statement_page;
 use crate::reading::At;
-use crate::spreadsheet::TableWriter;
+use crate::spreadsheet::CsvWriter;
 
-/// Most rows of a table.
+/// Maximum number of rows in a file.
 const ROWS_MAX: usize = 10_000;
+
+query_params! {
+    /// Where a file starts.
+    Older {
+        /// Return only rows whose first column is below this number.
+        before: Option<u64>,
+    }
+}
 
 /// Download a miner's rewards as CSV.
 ///
-/// There is one row for each block, among the latest 10,000, that paid the miner. Amounts are in
-/// atomic units, and times are in milliseconds since the Unix epoch.
+/// There is one row for each block, among the latest 10,000, that paid the miner. If older blocks
+/// exist, the `Link` header names the next file. Amounts are in atomic units, and times are in
+/// milliseconds since the Unix epoch.
 #[utoipa::path(
     get,
     path = "/api/v1/miners/{address}/rewards.csv",
     tag = "miners",
-    params(OfMiner),
+    params(OfMiner, Older),
     responses((
         status = 200,
         description = "Data as of the log index in the `x-raftpool-index` header",
@@ -47,17 +56,18 @@ const ROWS_MAX: usize = 10_000;
 )]
 pub(crate) async fn rewards_csv(
     State(app): State<App>,
-    Named(address): Named<OfMiner>,
-    asked: Asked,
+    PathParams(address): PathParams<OfMiner>,
+    query: QueryParams<Older>,
 ) -> Result<Response, Problem> {
-    let kept = Arc::clone(&app.weights);
+    let Older { before } = query.params;
+    let weights = Arc::clone(&app.weights);
     let found = app
         .downloads
-        .about_miner(asked.min_index, address, move |view, address| {
-            rewards_of(view, &kept, address, None, ROWS_MAX, ROWS_MAX)
+        .read_miner(query.min_index, address, move |view, address| {
+            rewards_of(view, &weights, address, before, ROWS_MAX, ROWS_MAX)
         })
         .await?;
-    let head = [
+    let columns = [
         "block_number",
         "block_hash",
         "height",
@@ -69,18 +79,18 @@ pub(crate) async fn rewards_csv(
         "amount_atomic",
         "is_expected",
     ];
-    let rows = found.value.into_items();
-    table(&app, "rewards", found.index, &head, &rows)
+    csv_response(&app, "rewards", found.index, &columns, &found.value)
 }
 
 /// Download a miner's latest 10,000 payouts as CSV.
 ///
-/// Amounts are in atomic units, and times are in milliseconds since the Unix epoch.
+/// If older payouts exist, the `Link` header names the next file. Amounts are in atomic units, and
+/// times are in milliseconds since the Unix epoch.
 #[utoipa::path(
     get,
     path = "/api/v1/miners/{address}/payouts.csv",
     tag = "miners",
-    params(OfMiner),
+    params(OfMiner, Older),
     responses((
         status = 200,
         description = "Data as of the log index in the `x-raftpool-index` header",
@@ -90,18 +100,17 @@ pub(crate) async fn rewards_csv(
 )]
 pub(crate) async fn payouts_csv(
     State(app): State<App>,
-    Named(address): Named<OfMiner>,
-    asked: Asked,
+    PathParams(address): PathParams<OfMiner>,
+    query: QueryParams<Older>,
 ) -> Result<Response, Problem> {
-    let found = app
-        .downloads
-        .about_miner(asked.min_index, address, |view, address| {
-            let payouts = view.miner_payouts(address, None, ROWS_MAX)?;
-            let row = |payout| Line::from(MinerPayout::new(payout, address));
-            Ok(payouts.iter().map(row).collect::<Vec<_>>())
-        });
+    let Older { before } = query.params;
+    let found = app.downloads.read_miner(query.min_index, address, move |view, address| {
+        let payouts = view.miner_payouts(address, before, ROWS_MAX + 1)?;
+        let row = |payout| PayoutRow::from(MinerPayout::new(&payout, address));
+        Ok(PageBack::new(payouts, ROWS_MAX, |payout| payout.id, row))
+    });
     let At { index, value, .. } = found.await?;
-    let head = [
+    let columns = [
         "payout_id",
         "status",
         "reserved_at_ms",
@@ -111,21 +120,14 @@ pub(crate) async fn payouts_csv(
         "debit_atomic",
         "transfer_atomic",
     ];
-    table(&app, "payouts", index, &head, &value)
-}
-
-takes! {
-    /// Where a statement ends.
-    Older {
-        /// Return only rows below this log index.
-        before: Option<u64>,
-    }
+    csv_response(&app, "payouts", index, &columns, &value)
 }
 
 /// Download the latest 10,000 rows of a miner's statement as CSV.
 ///
-/// The last columns contain the changes to the miner's ledger accounts; `mature` is the balance.
-/// Amounts are in atomic units, and times are in milliseconds since the Unix epoch.
+/// The last columns contain the changes to the miner's ledger accounts; `mature` is the balance. If
+/// older rows exist, the `Link` header names the next file. Amounts are in atomic units, and times
+/// are in milliseconds since the Unix epoch.
 #[utoipa::path(
     get,
     path = "/api/v1/miners/{address}/statement.csv",
@@ -140,10 +142,10 @@ takes! {
 )]
 pub(crate) async fn statement_csv(
     State(app): State<App>,
-    Named(address): Named<OfMiner>,
-    asked: Asked<Older>,
+    PathParams(address): PathParams<OfMiner>,
+    query: QueryParams<Older>,
 ) -> Result<Response, Problem> {
-    let Older { before } = asked.by;
+    let Older { before } = query.params;
     let row = |(entry, line): (JournalEntry, JournalLine)| {
         (
             (entry.index, entry_kind_name(entry.kind), entry.time_ms),
@@ -152,20 +154,18 @@ pub(crate) async fn statement_csv(
             MINERS_ACCOUNTS.map(|account| line.amounts.get(&account).copied()),
         )
     };
-    let found = app
-        .downloads
-        .about_miner(asked.min_index, address, move |view, address| {
-            let lines = statement_page(view, address, before, ROWS_MAX)?.items;
-            Ok(lines.into_iter().map(row).collect::<Vec<_>>())
-        });
+    let found = app.downloads.read_miner(query.min_index, address, move |view, address| {
+        let PageBack { items, next_before } = statement_page(view, address, before, ROWS_MAX)?;
+        Ok(PageBack { items: items.into_iter().map(row).collect(), next_before })
+    });
     let At { index, value, .. } = found.await?;
-    let mut head = vec!["index", "kind", "time_ms"];
-    head.extend(["block_number", "payout_id", "day", "fee_atomic"]);
-    head.extend(miners_accounts());
-    table(&app, "statement", index, &head, &value)
+    let mut columns = vec!["index", "kind", "time_ms"];
+    columns.extend(["block_number", "payout_id", "day", "fee_atomic"]);
+    columns.extend(miners_accounts());
+    csv_response(&app, "statement", index, &columns, &value)
 }
 
-takes! {
+query_params! {
     /// The period of a yearly statement.
     OfYear {
         /// Calendar year (UTC), from 1970 to 9998. Defaults to the current year.
@@ -191,10 +191,10 @@ takes! {
 )]
 pub(crate) async fn yearly_csv(
     State(app): State<App>,
-    Named(address): Named<OfMiner>,
-    asked: Asked<OfYear>,
+    PathParams(address): PathParams<OfMiner>,
+    query: QueryParams<OfYear>,
 ) -> Result<Response, Problem> {
-    let year = asked.by.year.map(|Year(year)| year);
+    let year = query.params.year.map(|Year(year)| year);
     let row = |((day, kind), total): ((u64, EntryKind), DayTotal)| {
         let date = date_of(day).map(|date| date.to_string());
         (
@@ -203,27 +203,24 @@ pub(crate) async fn yearly_csv(
             MINERS_ACCOUNTS.map(|account| total.amounts.get(&account).copied()),
         )
     };
-    let found = app
-        .downloads
-        .about_miner(asked.min_index, address, move |view, address| {
-            let today = date_of(day_of(view.time_ms()?));
-            let current = today.map_or(0, |date| u64::from(date.year().unsigned_abs()));
-            let year = year.unwrap_or(current);
-            let start = |year| first_day_of_year(year).map_or(u64::MAX, start_ms);
-            let days = view.statement_days(address, start(year), start(year + 1))?;
-            Ok(days.into_iter().map(row).collect::<Vec<_>>())
-        });
+    let found = app.downloads.read_miner(query.min_index, address, move |view, address| {
+        let today = date_of(day_of(view.time_ms()?));
+        let current = today.map_or(0, |date| u64::from(date.year().unsigned_abs()));
+        let year = year.unwrap_or(current);
+        let start = |year| first_day_of_year(year).map_or(u64::MAX, start_ms);
+        let days = view.statement_days(address, start(year), start(year + 1))?;
+        Ok(PageBack { items: days.into_iter().map(row).collect(), next_before: None })
+    });
     let At { index, value, .. } = found.await?;
-    let mut head = vec!["date", "kind", "entries", "fee_atomic"];
-    head.extend(miners_accounts());
-    table(&app, "yearly", index, &head, &value)
+    let mut columns = vec!["date", "kind", "entries", "fee_atomic"];
+    columns.extend(miners_accounts());
+    csv_response(&app, "yearly", index, &columns, &value)
 }
 
-/// One payout in the table.
 #[derive(serde::Serialize)]
-struct Line {
+struct PayoutRow {
     payout_id: u64,
-    status: crate::dto::names::PayoutStageName,
+    status: crate::dto::enums::PayoutStageName,
     reserved_at_ms: u64,
     confirmed_at_ms: Option<u64>,
     tx_hash: Option<crate::dto::Hash>,
@@ -232,7 +229,7 @@ struct Line {
     transfer_atomic: crate::dto::Decimal,
 }
 
-impl From<MinerPayout> for Line {
+impl From<MinerPayout> for PayoutRow {
     fn from(own: MinerPayout) -> Self {
         Self {
             payout_id: own.payout.id,
@@ -247,15 +244,16 @@ impl From<MinerPayout> for Line {
     }
 }
 
-/// Except for the default coin, the file name and three last columns name the coin.
-fn table(
+/// Builds the CSV response. For coins other than the default, the file name and the last three
+/// columns identify the coin.
+fn csv_response(
     app: &App,
     name: &'static str,
     index: u64,
-    head: &[&str],
-    rows: &[impl serde::Serialize],
+    columns: &[&str],
+    PageBack { items: rows, next_before }: &PageBack<impl serde::Serialize>,
 ) -> Result<Response, Problem> {
-    let (name, coin_head, coin_cells) = match ExportCoin::of(app.coin()?) {
+    let (name, coin_columns, coin_cells) = match ExportCoin::of(app.coin()?) {
         Some(coin) => (
             format!("{}-{name}", coin.name),
             vec!["coin", "symbol", "decimals"],
@@ -264,14 +262,11 @@ fn table(
         None => (name.to_owned(), Vec::new(), Vec::new()),
     };
     let mut text = Vec::new();
-    let mut writer = TableWriter::new(&mut text);
-    // The head is written even when there is no row.
+    let mut writer = CsvWriter::new(&mut text);
+    // Write the header even if there are no rows.
     let written = writer
-        .write_record(head.iter().copied().chain(coin_head))
-        .and_then(|()| {
-            rows.iter()
-                .try_for_each(|row| writer.serialize(&(row, &coin_cells)))
-        });
+        .write_record(columns.iter().copied().chain(coin_columns))
+        .and_then(|()| rows.iter().try_for_each(|row| writer.serialize(&(row, &coin_cells))));
     let written = written.is_ok() && writer.flush().is_ok();
     drop(writer);
     if !written {
@@ -280,15 +275,14 @@ fn table(
     }
     let disposition = format!("attachment; filename=\"{name}.csv\"");
     let headers = [
-        (
-            header::CONTENT_TYPE,
-            HeaderValue::from_static("text/csv; charset=utf-8"),
-        ),
+        (header::CONTENT_TYPE, HeaderValue::from_static("text/csv; charset=utf-8")),
         (
             header::CONTENT_DISPOSITION,
             HeaderValue::try_from(disposition).unwrap_or(HeaderValue::from_static("attachment")),
         ),
         (INDEX_HEADER, HeaderValue::from(index)),
     ];
-    Ok((headers, text).into_response())
+    let link =
+        next_before.map(|before| [(header::LINK, format!("<?before={before}>; rel=\"next\""))]);
+    Ok((headers, link, text).into_response())
 }

@@ -1,12 +1,11 @@
-//! Counts open connections, in all and by address, and says who may come in.
+//! Limits open connections, in total and per IP address.
 
 use std::collections::HashMap;
 use std::net::IpAddr;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use crate::visitor::network_of;
+use crate::client_ip::network_of;
 
-/// The open connections.
 #[derive(Clone)]
 pub(crate) struct Connections {
     counts: Arc<Mutex<Counts>>,
@@ -17,32 +16,27 @@ pub(crate) struct Connections {
 #[derive(Default)]
 struct Counts {
     open: usize,
-    /// By address, or by the /64 of one of IPv6.
+    /// Keyed by IPv4 address or IPv6 /64 network.
     by_ip: HashMap<IpAddr, usize>,
 }
 
-/// One open connection; it is counted until this is dropped.
+/// An open connection, which is counted until this is dropped.
 pub(crate) struct Slot {
     counts: Arc<Mutex<Counts>>,
     ip: IpAddr,
 }
 
 impl Connections {
-    /// No connections, with limits for all and for each address.
     pub(crate) fn new(open_max: usize, per_ip_max: usize) -> Self {
-        Self {
-            counts: Arc::default(),
-            open_max,
-            per_ip_max,
-        }
+        Self { counts: Arc::default(), open_max, per_ip_max }
     }
 
-    /// Counts a connection in, unless a limit is reached.
+    /// Acquires a slot unless a limit is reached.
     pub(crate) fn admit(&self, ip: IpAddr) -> Option<Slot> {
         self.admit_up_to(ip, self.per_ip_max)
     }
 
-    /// The same for a proxy, behind which there are many.
+    /// Acquires a slot for a proxy, which is exempt from the per-IP limit.
     pub(crate) fn admit_proxy(&self, ip: IpAddr) -> Option<Slot> {
         self.admit_up_to(ip, self.open_max)
     }
@@ -50,16 +44,13 @@ impl Connections {
     fn admit_up_to(&self, ip: IpAddr, per_ip_max: usize) -> Option<Slot> {
         let ip = network_of(ip);
         let mut counts = lock(&self.counts);
-        let of_ip = counts.by_ip.get(&ip).copied().unwrap_or(0);
-        if counts.open >= self.open_max || of_ip >= per_ip_max {
+        let ip_count = counts.by_ip.get(&ip).copied().unwrap_or(0);
+        if counts.open >= self.open_max || ip_count >= per_ip_max {
             return None;
         }
         counts.open += 1;
-        counts.by_ip.insert(ip, of_ip + 1);
-        Some(Slot {
-            counts: Arc::clone(&self.counts),
-            ip,
-        })
+        counts.by_ip.insert(ip, ip_count + 1);
+        Some(Slot { counts: Arc::clone(&self.counts), ip })
     }
 }
 
@@ -68,7 +59,7 @@ impl Drop for Slot {
         let mut counts = lock(&self.counts);
         counts.open -= 1;
         match counts.by_ip.get_mut(&self.ip) {
-            Some(of_ip) if *of_ip > 1 => *of_ip -= 1,
+            Some(ip_count) if *ip_count > 1 => *ip_count -= 1,
             _ => {
                 counts.by_ip.remove(&self.ip);
             }
@@ -76,7 +67,7 @@ impl Drop for Slot {
     }
 }
 
-/// The counts are never left half changed, so a panic elsewhere does not spoil them.
+/// Ignores poisoning, because the counts are never left partially updated.
 fn lock(counts: &Mutex<Counts>) -> MutexGuard<'_, Counts> {
     counts.lock().unwrap_or_else(PoisonError::into_inner)
 }
@@ -86,7 +77,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn limits_hold_for_all_and_for_each_address_and_are_given_back() {
+    fn total_and_per_ip_limits_apply_until_slots_are_dropped() {
         let connections = Connections::new(3, 2);
         let (a, b) = (IpAddr::from([127, 0, 0, 1]), IpAddr::from([127, 0, 0, 2]));
         let first = connections.admit(a).unwrap();
@@ -97,15 +88,12 @@ mod tests {
         drop(first);
         let _fourth = connections.admit(a).unwrap();
         drop(third);
-        assert!(
-            !lock(&connections.counts).by_ip.contains_key(&b),
-            "forgotten when unused"
-        );
+        assert!(!lock(&connections.counts).by_ip.contains_key(&b), "forgotten when unused");
         assert!(connections.admit(b).is_some());
     }
 
     #[test]
-    fn all_addresses_of_a_network_of_ipv6_are_one_visitors() {
+    fn ipv6_addresses_in_one_network_share_a_limit() {
         let connections = Connections::new(9, 1);
         let ip = |text: &str| text.parse::<IpAddr>().unwrap();
         let _first = connections.admit(ip("2001:db8::1")).unwrap();

@@ -1,4 +1,4 @@
-//! One connection from its first byte to its last, whatever it runs over.
+//! Serves one HTTP connection over any transport.
 
 use std::convert::Infallible;
 use std::net::SocketAddr;
@@ -21,57 +21,60 @@ use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 
-use super::https::Way;
+use super::https::ConnectionKind;
 
-/// Bytes a connection buffers; the head of a request must fit.
+/// Size of a connection's buffer, which must hold the request headers.
 const BUFFER_BYTES_MAX: usize = 16 * 1024;
-/// How long a connection that has reached its age may take to finish its request.
+/// How long a connection that has reached its maximum age may take to finish its request.
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Says that the answer to a request goes on for as long as its client listens: then the age of the
-/// connection does not end it.
+/// Marks a response that streams for as long as the client listens, which exempts it from the
+/// connection's maximum age.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct LongAnswer(Arc<AtomicBool>);
+pub(crate) struct StreamingFlag(Arc<AtomicBool>);
 
-impl LongAnswer {
-    /// From now on the answer decides when it ends.
-    pub(crate) fn begin(&self) {
+impl StreamingFlag {
+    /// Marks the response as streaming. From then on, it decides when it ends.
+    pub(crate) fn set(&self) {
         self.0.store(true, Ordering::Relaxed);
     }
 
-    pub(super) fn is_begun(&self) -> bool {
+    pub(super) fn is_set(&self) -> bool {
         self.0.load(Ordering::Relaxed)
     }
 }
 
-/// How long a client is waited for.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Patience {
-    /// Longest time it may take to send the head of a request.
+pub(crate) struct ConnectionTimeouts {
+    /// Maximum time for a client to send the request headers.
     pub(crate) header_timeout: Duration,
-    /// Longest life of its connection; it is closed after the request it is in.
+    /// Maximum age of a connection. It is closed after its current request.
     pub(crate) connection_age_max: Duration,
 }
 
-/// What the requests of one connection are answered with, and what they are told of it.
-pub(super) struct Answering {
+/// Passes a connection's requests to the router, with the connection's details as extensions.
+pub(super) struct Responder {
     router: TowerToHyperService<Router>,
     peer: Option<SocketAddr>,
-    way: Option<Way>,
-    pub(super) long_answer: LongAnswer,
+    kind: Option<ConnectionKind>,
+    pub(super) streaming: StreamingFlag,
 }
 
-impl Answering {
-    pub(super) fn new(router: Router, peer: Option<SocketAddr>, way: Option<Way>) -> Self {
+impl Responder {
+    pub(super) fn new(
+        router: Router,
+        peer: Option<SocketAddr>,
+        kind: Option<ConnectionKind>,
+    ) -> Self {
         Self {
             router: TowerToHyperService::new(router),
             peer,
-            way,
-            long_answer: LongAnswer::default(),
+            kind,
+            streaming: StreamingFlag::default(),
         }
     }
 
-    pub(super) fn answer(
+    pub(super) fn respond(
         &self,
         mut request: Request<Incoming>,
     ) -> impl Future<Output = Result<Response<Body>, Infallible>> + Send + use<> {
@@ -79,66 +82,68 @@ impl Answering {
         if let Some(peer) = self.peer {
             extensions.insert(ConnectInfo(peer));
         }
-        if self.way == Some(Way::Encrypted) {
+        if self.kind == Some(ConnectionKind::Encrypted) {
             extensions.insert(Scheme::HTTPS);
         }
-        if let Some(way) = self.way {
-            extensions.insert(way);
+        if let Some(kind) = self.kind {
+            extensions.insert(kind);
         }
-        extensions.insert(self.long_answer.clone());
+        extensions.insert(self.streaming.clone());
         self.router.call(request)
     }
 }
 
 /// Serves one connection until it ends, is upgraded, is too old, or `stopped` changes. Handlers
-/// find `peer`, where there is one, as `ConnectInfo`.
+/// receive `peer`, if any, as `ConnectInfo`.
 pub(crate) async fn serve(
     stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
     peer: Option<SocketAddr>,
     router: Router,
-    patience: Patience,
+    timeouts: ConnectionTimeouts,
     stopped: watch::Receiver<bool>,
 ) {
-    let answering = Answering::new(router, peer, None);
-    serve_http_1(stream, answering, patience, stopped).await;
+    let responder = Responder::new(router, peer, None);
+    serve_http_1(stream, responder, timeouts, stopped).await;
 }
 
 pub(super) async fn serve_http_1(
     stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
-    answering: Answering,
-    patience: Patience,
+    responder: Responder,
+    timeouts: ConnectionTimeouts,
     stopped: watch::Receiver<bool>,
 ) {
-    let long_answer = answering.long_answer.clone();
-    let service = service_fn(move |request| answering.answer(request));
+    let streaming = responder.streaming.clone();
+    let service = service_fn(move |request| responder.respond(request));
     let connection = http1::Builder::new()
         .timer(TokioTimer::new())
-        .header_read_timeout(patience.header_timeout)
+        .header_read_timeout(timeouts.header_timeout)
         .max_buf_size(BUFFER_BYTES_MAX)
         .serve_connection(TokioIo::new(stream), service)
         .with_upgrades();
     let too_old = async move {
-        tokio::time::sleep(patience.connection_age_max).await;
-        // A long answer ends by itself, when the server stops at the latest.
-        (!long_answer.is_begun()).then_some(CLOSE_TIMEOUT)
+        tokio::time::sleep(timeouts.connection_age_max).await;
+        // A streaming response ends by itself, at the latest when the server stops.
+        (!streaming.is_set()).then_some(CLOSE_TIMEOUT)
     };
     let finish = http1::UpgradeableConnection::graceful_shutdown;
     run(connection, finish, too_old, stopped).await;
 }
 
-/// Runs a connection until it has ended. When `enough` says so, or `stopped` changes, it is told to
-/// `finish` what it is in; `enough` also says for how long that may take.
+/// Drives a connection to completion.
+///
+/// When `expiry` resolves or `stopped` changes, `finish` starts a graceful shutdown. `expiry` also
+/// yields the timeout for that shutdown.
 pub(super) async fn run<C: Future>(
     connection: C,
     finish: impl Fn(Pin<&mut C>),
-    enough: impl Future<Output = Option<Duration>>,
+    expiry: impl Future<Output = Option<Duration>>,
     mut stopped: watch::Receiver<bool>,
 ) {
     tokio::pin!(connection);
     tokio::select! {
-        // A client that breaks off or sends nonsense is its own affair.
+        // Disconnects and malformed requests are the client's errors, so they are ignored.
         _ = connection.as_mut() => {}
-        timeout = enough => {
+        timeout = expiry => {
             finish(connection.as_mut());
             match timeout {
                 Some(timeout) => {
@@ -156,11 +161,11 @@ pub(super) async fn run<C: Future>(
     }
 }
 
-/// Waits for connections that were told to end, and cuts those that do not in time.
-pub(crate) async fn end_all(mut connections: JoinSet<()>, timeout: Duration) {
+/// Waits for connections that are shutting down, and aborts those that exceed the timeout.
+pub(crate) async fn drain_connections(mut connections: JoinSet<()>, timeout: Duration) {
     let all_ended = async { while connections.join_next().await.is_some() {} };
     if tokio::time::timeout(timeout, all_ended).await.is_err() {
-        // Waits until the cut connections have let go of what they served from.
+        // Waits until the aborted tasks have released their resources.
         connections.shutdown().await;
     }
 }

@@ -2,42 +2,46 @@ use std::borrow::Cow;
 use std::cell::Cell;
 use std::ops::ControlFlow;
 
+use raftpool_ledger::archive::{ArchivedState, Table};
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::compose;
+use raftpool_ledger::incentives::start_ms;
 use raftpool_ledger::state::{Direction, MemoryState};
 use raftpool_ledger::testing::{
-    MemoryCluster, change_settings, credit_shares, distribute_block, record_block, sample_settings,
-    sample_share, settle_block,
+    MemoryArchive, MemoryCluster, change_settings, credit_shares, distribute_block,
+    finalize_version, record_block, sample_settings, sample_share, settle_block,
 };
-use raftpool_ledger::{Outcome, StateRead};
+use raftpool_ledger::{Cluster, Outcome, StateRead};
 
 use super::*;
 use crate::dto::reward::Reward;
+use crate::export::export;
+use crate::export::selection::Selection;
 use crate::routes::rewards_of;
 
-/// More than one record of weights holds.
+/// More miners than fit in one weights record.
 const MINERS: u64 = 1_100;
 const BLOCKS: u64 = 60;
 
-/// Counts what is read of a state.
-pub(crate) struct Counting<'a> {
+/// Counts the reads of a state.
+pub(crate) struct CountingState<'a> {
     state: &'a MemoryState,
     reads: Cell<usize>,
 }
 
-impl<'a> Counting<'a> {
+impl<'a> CountingState<'a> {
     pub(crate) fn new(state: &'a MemoryState) -> Self {
         let reads = Cell::new(0);
         Self { state, reads }
     }
 
-    /// Values and pairs since the last time.
+    /// Returns the number of values and pairs read since the last call.
     pub(crate) fn take(&self) -> usize {
         self.reads.take()
     }
 }
 
-impl StateRead for Counting<'_> {
+impl StateRead for CountingState<'_> {
     fn coin(&self) -> CoinId {
         CoinId::DEFAULT
     }
@@ -71,7 +75,7 @@ fn hash(block: u64) -> [u8; 32] {
     hash
 }
 
-/// A pool whose miners have different weights in every block.
+/// Returns a pool whose miners have different weights in every block.
 pub(crate) fn pool() -> MemoryState {
     let cluster = MemoryCluster::new();
     let propose = |time_ms: u64, body| {
@@ -87,10 +91,7 @@ pub(crate) fn pool() -> MemoryState {
             let difficulty = 1_000 + miner;
             sample_share(&address(miner), difficulty, 1_000_000_000)
         });
-        propose(
-            time_ms,
-            credit_shares(sequence as u64 + 1, shares.collect()),
-        );
+        propose(time_ms, credit_shares(sequence as u64 + 1, shares.collect()));
     }
     for block in 1..=BLOCKS {
         time_ms += 1_000;
@@ -98,11 +99,7 @@ pub(crate) fn pool() -> MemoryState {
         propose(time_ms, record_block(hash(block), block * 100, finder));
         if block < BLOCKS {
             propose(time_ms, settle_block(hash(block), 100_000_000, block * 100));
-            while !LedgerView::new(&cluster.state())
-                .blocks_undistributed()
-                .unwrap()
-                .is_empty()
-            {
+            while !LedgerView::new(&cluster.state()).blocks_undistributed().unwrap().is_empty() {
                 propose(time_ms, distribute_block(hash(block)));
             }
         }
@@ -110,40 +107,97 @@ pub(crate) fn pool() -> MemoryState {
     cluster.state()
 }
 
-fn amounts(state: &dyn StateRead, kept: &WeightsKept, miner: u64) -> Vec<(u64, u128)> {
-    let view = LedgerView::new(state);
-    let page = rewards_of(&view, kept, &address(miner), None, 20, 1_000).unwrap();
-    let amount = |row: Reward| (row.block_number, row.amount_atomic.0);
-    page.into_items().into_iter().map(amount).collect()
+/// Returns [`pool`] after its blocks were pruned and one more miner joined.
+pub(crate) fn pruned_pool() -> (MemoryCluster, Arc<MemoryArchive>) {
+    let (cluster, archive) = (MemoryCluster::with_state(pool()), MemoryArchive::default());
+    let propose = |day, body| cluster.propose_now(compose("test", start_ms(day), body)).unwrap();
+    propose(0, finalize_version(cluster.leadership().term));
+    for day in 31..160 {
+        propose(day, credit_shares(day, vec![sample_share(&address(MINERS), 1, 1_000_000_000)]));
+    }
+    archive.catch_up(&cluster, CoinId::DEFAULT).unwrap();
+    (cluster, Arc::new(archive))
 }
 
-/// A page once read as many blocks as the largest page has, and for each one several records more.
+fn amounts(state: &dyn StateRead, cache: &WeightsCache, miner: u64) -> Vec<(u64, u128)> {
+    let view = LedgerView::new(state);
+    let page = rewards_of(&view, cache, &address(miner), None, 20, 1_000).unwrap();
+    let amount = |row: Reward| (row.block_number, row.amount_atomic.0);
+    page.items.into_iter().map(amount).collect()
+}
+
+/// The number of reads must scale with the requested page size, not the maximum one.
 #[test]
-fn a_page_of_rewards_reads_its_blocks_and_a_record_of_weights_for_each() {
+fn rewards_page_reads_one_weights_record_per_block() {
     let state = pool();
-    let (counting, kept) = (Counting::new(&state), WeightsKept::default());
-    assert_eq!(amounts(&counting, &kept, 3).len(), 20);
+    let (counting, cache) = (CountingState::new(&state), WeightsCache::default());
+    assert_eq!(amounts(&counting, &cache, 3).len(), 20);
     let first = counting.take();
-    // The newest block pays nothing yet, so that the page is full with the second look at blocks.
+    // The newest block pays nothing yet, so filling the page takes a second batch of blocks.
     assert!(first <= 2 * 21 + 20 + 10, "{first} reads");
-    // A neighbour's weights are in the same records.
-    assert_eq!(amounts(&counting, &kept, 4).len(), 20);
+    // A neighbouring miner's weights are in the same records.
+    assert_eq!(amounts(&counting, &cache, 4).len(), 20);
     let second = counting.take();
     assert!(second <= 2 * 21 + 10, "{second} reads");
 }
 
 #[test]
-fn weights_that_are_kept_are_those_of_the_ledger() {
+fn pruned_rewards_and_exports_read_only_the_rows_of_their_miner() {
+    let (unpruned, (cluster, archive)) = (pool(), pruned_pool());
+    let state = cluster.state();
+    let (state, cache) = (ArchivedState::new(&state, &*archive), WeightsCache::default());
+    assert_eq!(amounts(&state, &cache, MINERS), []);
+    assert_eq!(archive.take_rows_read(), 0);
+    let exported = |state: &dyn StateRead, miner| {
+        let selection = Selection { miner: Some(address(miner)), ..Selection::default() };
+        let mut rows = Vec::new();
+        let result = export(&LedgerView::new(state), &selection, &mut |row| {
+            rows.push(row);
+            ControlFlow::Continue(())
+        });
+        result.map(|()| rows.split_off(1)).unwrap()
+    };
+    let segment = LedgerView::new(&state).segments().unwrap().remove(0);
+    for table in [Table::Lines, Table::Weights] {
+        archive.remove(segment.file(table).unwrap());
+    }
+    // These miners are credited by the first and by the second command of each block.
+    for miner in [3, MINERS - 1] {
+        let expected = amounts(&unpruned, &WeightsCache::default(), miner);
+        assert_eq!(amounts(&state, &cache, miner), expected);
+        let rows = archive.take_rows_read();
+        assert!((20..=2 * 22).contains(&rows), "{rows} rows");
+        let expected = exported(&unpruned, miner);
+        assert_eq!((expected.len() as u64, exported(&state, miner)), (2 * (BLOCKS - 1), expected));
+        // A line and three entries for each block.
+        let rows = archive.take_rows_read();
+        assert!(rows <= 4 * BLOCKS, "{rows} rows");
+    }
+}
+
+#[test]
+fn yearly_statement_reads_one_index_key_and_one_record_per_line() {
+    let state = pool();
+    let counting = CountingState::new(&state);
+    let days = LedgerView::new(&counting).statement_days(&address(3), 0, start_ms(365)).unwrap();
+    assert_eq!(days.values().map(|day| day.lines).sum::<u64>(), BLOCKS - 1);
+    let reads = counting.take() as u64;
+    assert!(reads <= 2 * BLOCKS + 15, "{reads} reads");
+}
+
+#[test]
+fn cached_weights_match_the_ledger() {
     let state = pool();
     let view = LedgerView::new(&state);
-    let kept = WeightsKept::default();
-    // Forwards and backwards, so that each record is met first from its beginning and from its end.
+    let cache = WeightsCache::default();
+    // Iterate in both directions, so that each record is approached from its start and from its
+    // end.
     let mut miners: Vec<u64> = (0..MINERS).step_by(37).collect();
     let back = miners.iter().rev().copied().collect::<Vec<_>>();
     miners.extend(back.into_iter().chain([0, MINERS - 1]));
     for miner in miners {
-        let of_memory = amounts(&state, &kept, miner);
-        for (block, amount) in &of_memory {
+        let cached = amounts(&state, &cache, miner);
+        for (block, amount) in &cached {
             let parts = view.block_shares(&hash(*block), 100_000_000).unwrap();
             let part = parts.iter().find(|(of, _)| *of == address(miner));
             if *block < BLOCKS {
@@ -151,28 +205,28 @@ fn weights_that_are_kept_are_those_of_the_ledger() {
                 assert_eq!(part, Some(*amount), "miner {miner}, block {block}");
             }
         }
-        assert_eq!(of_memory.len(), 20, "miner {miner}");
+        assert_eq!(cached.len(), 20, "miner {miner}");
     }
     let view = LedgerView::new(&state);
-    assert_eq!(kept.of(&view, BLOCKS, u64::MAX, BLOCKS).unwrap(), 0);
-    assert_eq!(kept.of(&view, BLOCKS + 1, 1, BLOCKS).unwrap(), 0);
+    assert_eq!(cache.weight_of(&view, BLOCKS, u64::MAX, BLOCKS).unwrap(), 0);
+    assert_eq!(cache.weight_of(&view, BLOCKS + 1, 1, BLOCKS).unwrap(), 0);
 }
 
 #[test]
-fn only_so_many_records_are_kept_and_the_oldest_block_goes_first() {
+fn cache_is_bounded_and_evicts_oldest_block() {
     const COPIES: u64 = 10;
     let state = pool();
-    let (view, kept) = (LedgerView::new(&state), WeightsKept::default());
+    let (view, cache) = (LedgerView::new(&state), WeightsCache::default());
     for copy in 0..COPIES {
         for block in 1..=BLOCKS {
             let weights = view.weights_around(block, 1).unwrap().unwrap();
-            kept.keep(block + copy * BLOCKS, 1, weights);
+            cache.insert(block + copy * BLOCKS, 1, weights);
         }
     }
-    assert_eq!(kept.records().len(), RECORDS_MAX);
-    assert!(kept.known(COPIES * BLOCKS, 1).is_some());
-    assert!(kept.known(1, 1).is_none());
-    // What the ledger may have forgotten since is not taken from memory.
+    assert_eq!(cache.records().len(), RECORDS_MAX);
+    assert!(cache.get(COPIES * BLOCKS, 1).is_some());
+    assert!(cache.get(1, 1).is_none());
+    // Weights that the ledger may have pruned are not served from the cache.
     let blocks = COPIES * BLOCKS + BLOCKS_MAX;
-    assert_eq!(kept.of(&view, COPIES * BLOCKS, 1, blocks).unwrap(), 0);
+    assert_eq!(cache.weight_of(&view, COPIES * BLOCKS, 1, blocks).unwrap(), 0);
 }

@@ -1,4 +1,4 @@
-//! The same responses before and after history moves to the archive.
+//! Checks that responses are the same before and after history moves to the archive.
 
 use std::ops::ControlFlow;
 use std::sync::Arc;
@@ -8,7 +8,9 @@ use raftpool_api::dto::export::{ExportRow, export};
 use raftpool_api::dto::selection::Selection;
 use raftpool_ledger::archive::{ArchivedCluster, ArchivedState, Table};
 use raftpool_ledger::coin::CoinId;
-use raftpool_ledger::testing::{MemoryArchive, MemoryCluster};
+use raftpool_ledger::testing::{
+    MemoryArchive, MemoryCluster, record_block, sample_share, settle_block,
+};
 use raftpool_ledger::view::LedgerView;
 
 use crate::support::{ALICE, BOB, TestPool, keys};
@@ -25,7 +27,7 @@ async fn responses(pool: &TestPool) -> Result<Vec<String>> {
     for path in paths {
         let response = pool.get(&format!("/api/v1/{path}")).await?;
         let text = response.error_for_status()?.text().await?;
-        // Pruning raises the log index with which JSON responses begin.
+        // JSON responses start with the log index, which pruning advances.
         let (_, text) = text.split_once(',').context("empty response")?;
         all.push(text.to_owned());
     }
@@ -35,23 +37,16 @@ async fn responses(pool: &TestPool) -> Result<Vec<String>> {
 fn exported(pool: &TestPool, archive: &MemoryArchive) -> Result<Vec<ExportRow>> {
     let (state, mut rows) = (pool.cluster.state(), Vec::new());
     let state = ArchivedState::new(&state, archive);
-    export(
-        &LedgerView::new(&state),
-        &Selection::default(),
-        &mut |row| {
-            rows.push(row);
-            ControlFlow::Continue(())
-        },
-    )?;
+    export(&LedgerView::new(&state), &Selection::default(), &mut |row| {
+        rows.push(row);
+        ControlFlow::Continue(())
+    })?;
     Ok(rows.split_off(1))
 }
 
 #[tokio::test]
-async fn history_is_served_across_the_boundary_or_the_missing_file_is_named() -> Result<()> {
-    let (first, archive) = (
-        TestPool::with_accounts().await?,
-        Arc::new(MemoryArchive::default()),
-    );
+async fn archived_history_is_served_and_missing_file_is_reported() -> Result<()> {
+    let (first, archive) = (TestPool::with_accounts().await?, Arc::new(MemoryArchive::default()));
     first.confirm(2)?;
     for _ in 0..140 {
         first.clock.advance(86_400_000);
@@ -59,28 +54,49 @@ async fn history_is_served_across_the_boundary_or_the_missing_file_is_named() ->
     }
     let wrap =
         |cluster: Arc<MemoryCluster>| Arc::new(ArchivedCluster::new(cluster, archive.clone()));
-    let pool = first.beside(keys(), |_| {}, wrap).await?;
+    let pool = first.add_node(keys(), |_| {}, wrap).await?;
     let before = (responses(&pool).await?, exported(&pool, &archive)?);
     let yearly = before.0.last().context("no responses")?;
     assert!(yearly.contains("\n2027-01-15,block_settled,2,"), "{yearly}");
 
-    archive
-        .catch_up(&pool.cluster, CoinId::DEFAULT)
-        .map_err(anyhow::Error::msg)?;
-    assert_eq!(
-        (responses(&pool).await?, exported(&pool, &archive)?),
-        before
-    );
-    assert!(archive.scans() > 0);
+    archive.catch_up(&pool.cluster, CoinId::DEFAULT).map_err(anyhow::Error::msg)?;
+    assert_eq!((responses(&pool).await?, exported(&pool, &archive)?), before);
+    assert!(archive.take_rows_read() > 0);
 
     let segments = LedgerView::new(&pool.cluster.state()).segments()?;
     let file = segments[0].file(Table::Entries).context("no file")?;
     archive.remove(file);
     let problem = pool.problem("/api/v1/journal", 503).await?;
-    assert!(
-        problem["detail"].to_string().contains(&file.name),
-        "{problem}"
-    );
+    assert!(problem["detail"].to_string().contains(&file.name), "{problem}");
     let ancient = format!("/api/v1/miners/{ALICE}/yearly.csv?year=1969");
     pool.problem(&ancient, 400).await.map(drop)
+}
+
+#[tokio::test]
+async fn csv_links_lead_through_more_than_ten_thousand_blocks() -> Result<()> {
+    const BLOCKS: u64 = 10_050;
+    let pool = TestPool::with_accounts().await?;
+    let first = LedgerView::new(&pool.cluster.state()).totals()?.blocks + 1;
+    for number in first..=BLOCKS {
+        let mut hash = [0xff; 32];
+        hash[..8].copy_from_slice(&number.to_be_bytes());
+        pool.propose(record_block(hash, number, sample_share(ALICE, 1_000, 1_000)))?;
+        pool.propose(settle_block(hash, 1_000_000, number))?;
+    }
+    for (file, column) in [("rewards.csv", 0), ("statement.csv", 3)] {
+        let (mut query, mut files, mut blocks) = (Some(String::new()), 0, Vec::new());
+        while let Some(next) = query {
+            let response = pool.get(&format!("/api/v1/miners/{ALICE}/{file}{next}")).await?;
+            let link = response.headers().get("link").and_then(|it| it.to_str().ok());
+            let target = link.and_then(|it| it.strip_prefix('<')?.strip_suffix(">; rel=\"next\""));
+            query = target.map(str::to_owned);
+            let text = response.error_for_status()?.text().await?;
+            let numbers = text.lines().filter_map(|row| row.split(',').nth(column)?.parse().ok());
+            blocks.extend(numbers.filter(|number: &u64| *number >= first));
+            files += 1;
+        }
+        assert_eq!(files, 2, "{file}");
+        assert!(blocks.into_iter().eq((first..=BLOCKS).rev()), "{file}");
+    }
+    Ok(())
 }

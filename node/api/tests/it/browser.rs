@@ -1,4 +1,5 @@
-//! Somebody with a browser, or a program with a token. Every answer is checked against the document.
+//! A test client that acts as a browser or as a program with a token. Every response is checked
+//! against the OpenAPI document.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -9,12 +10,12 @@ use reqwest::Method;
 use reqwest::header::HeaderMap;
 use serde_json::{Value, json};
 
-use crate::contract::check_answer;
+use crate::contract::check_response;
 use crate::support::TestPool;
 
 pub const PASSWORD: &str = "plum kettle drifts north";
 
-/// Clones share their cookie, as tabs do.
+/// Clones share their cookie, like browser tabs.
 #[derive(Clone)]
 pub struct Browser {
     pub address: SocketAddr,
@@ -31,23 +32,18 @@ pub struct Reply {
 }
 
 impl Reply {
-    /// The body, if the status is this one.
+    /// Checks the status and returns the body.
     pub fn expect(&self, status: u16) -> Result<Value> {
-        ensure!(
-            self.status == status,
-            "{} instead of {status}: {}",
-            self.status,
-            self.body
-        );
+        ensure!(self.status == status, "{} instead of {status}: {}", self.status, self.body);
         Ok(self.body.clone())
     }
 
-    /// The code of a refusal; empty for anything else.
+    /// Returns the error code, or an empty string if there is none.
     pub fn code(&self) -> &str {
         self.body["code"].as_str().unwrap_or_default()
     }
 
-    /// A field that is text.
+    /// Returns a string field of the body.
     pub fn text(&self, field: &str) -> Result<String> {
         let text = self.body[field].as_str().map(str::to_owned);
         text.with_context(|| format!("no {field} in {}", self.body))
@@ -59,7 +55,7 @@ impl TestPool {
         Browser::at(self.server.local_addr())
     }
 
-    /// A new account with [`PASSWORD`], logged in.
+    /// Registers an account with [`PASSWORD`] and returns its logged-in browser.
     pub async fn register(&self, name: &str) -> Result<Browser> {
         let browser = self.browser();
         let body = json!({"name": name, "password": PASSWORD});
@@ -78,15 +74,12 @@ impl Browser {
         }
     }
 
-    /// The same one at another listener.
+    /// Returns a clone that connects to another listener.
     pub fn moved_to(&self, address: SocketAddr) -> Self {
-        Self {
-            address,
-            ..self.clone()
-        }
+        Self { address, ..self.clone() }
     }
 
-    /// The same one with a header; without it, when the value is empty.
+    /// Returns a clone with a header set, or removed if the value is empty.
     pub fn with(&self, name: &str, value: &str) -> Self {
         let mut other = self.clone();
         other.headers.insert(name.into(), value.into());
@@ -94,40 +87,40 @@ impl Browser {
         other
     }
 
-    /// A program with this bearer token, and no cookie.
-    pub fn bearing(&self, secret: &str) -> Self {
-        let program = Self::at(self.address).with("sec-fetch-site", "");
-        program.with("authorization", &format!("Bearer {secret}"))
+    /// Returns a client with this bearer token and no cookie.
+    pub fn with_bearer(&self, secret: &str) -> Self {
+        let client = Self::at(self.address).with("sec-fetch-site", "");
+        client.with("authorization", &format!("Bearer {secret}"))
     }
 
-    /// `name=value`.
+    /// Returns the cookie as `name=value`.
     pub fn cookie(&self) -> Option<String> {
         let cookie = self.cookie.lock().unwrap_or_else(PoisonError::into_inner);
         cookie.clone()
     }
 
     pub async fn get(&self, path: &str) -> Result<Reply> {
-        self.ask(Method::GET, path, Value::Null).await
+        self.request(Method::GET, path, Value::Null).await
     }
 
     pub async fn post(&self, path: &str, body: Value) -> Result<Reply> {
-        self.ask(Method::POST, path, body).await
+        self.request(Method::POST, path, body).await
     }
 
     pub async fn put(&self, path: &str, body: Value) -> Result<Reply> {
-        self.ask(Method::PUT, path, body).await
+        self.request(Method::PUT, path, body).await
     }
 
     pub async fn patch(&self, path: &str, body: Value) -> Result<Reply> {
-        self.ask(Method::PATCH, path, body).await
+        self.request(Method::PATCH, path, body).await
     }
 
     pub async fn delete(&self, path: &str) -> Result<Reply> {
-        self.ask(Method::DELETE, path, Value::Null).await
+        self.request(Method::DELETE, path, Value::Null).await
     }
 
-    /// Null is no body.
-    pub async fn ask(&self, method: Method, path: &str, body: Value) -> Result<Reply> {
+    /// Sends a request. A null `body` is omitted.
+    pub async fn request(&self, method: Method, path: &str, body: Value) -> Result<Reply> {
         let url = format!("http://{}{path}", self.address);
         let mut request = self.http.request(method.clone(), url);
         for (name, value) in &self.headers {
@@ -148,12 +141,8 @@ impl Browser {
         }
         let text = response.text().await?;
         let body = serde_json::from_str(&text).unwrap_or(Value::String(text));
-        check_answer(method.as_str(), path, status, &body)?;
-        Ok(Reply {
-            status,
-            body,
-            headers,
-        })
+        check_response(method.as_str(), path, status, &body)?;
+        Ok(Reply { status, body, headers })
     }
 
     pub async fn log_in(&self, name: &str, password: &str) -> Result<Reply> {
@@ -172,7 +161,7 @@ impl Browser {
         self.put(&path, signed).await?.expect(204).map(drop)
     }
 
-    /// Asks for a text, and has the wallet sign it.
+    /// Requests a challenge and signs it.
     pub async fn sign(&self, purpose: &str, name: &str, address: &str) -> Result<Value> {
         let body = json!({"purpose": purpose, "name": name, "address": address});
         let reply = self.post("/api/v1/account/challenge", body).await?;
@@ -181,18 +170,18 @@ impl Browser {
 
     pub async fn token(&self, is_read_only: bool) -> Result<Self> {
         let body = json!({"label": "script", "is_read_only": is_read_only});
-        let made = self.post("/api/v1/account/tokens", body).await?;
-        Ok(self.bearing(&made.text("secret")?))
+        let created = self.post("/api/v1/account/tokens", body).await?;
+        Ok(self.with_bearer(&created.text("secret")?))
     }
 
     pub async fn link(&self) -> Result<Self> {
         let body = json!({"label": "landlord"});
-        let made = self.post("/api/v1/account/links", body).await?;
-        Ok(self.bearing(&made.text("secret")?))
+        let created = self.post("/api/v1/account/links", body).await?;
+        Ok(self.with_bearer(&created.text("secret")?))
     }
 }
 
-/// A text with what the tests' issuer takes for its signature.
+/// Returns the text with a signature that the test issuer accepts.
 pub fn signed(text: &str) -> Value {
     json!({"text": text, "signature": hex::encode(&text[text.len() - 64..])})
 }

@@ -1,4 +1,4 @@
-//! The network's fees, stray blocks, and the effort of blocks, over HTTP.
+//! Network fees, stray blocks and block effort over HTTP.
 
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{PublishNetworkSample, ReportBlock};
@@ -27,7 +27,7 @@ impl TestAdmin {
     async fn acknowledge(&self, hash: &str, reason: &str) -> anyhow::Result<(u16, Value)> {
         let path = "/admin/v1/blocks/acknowledge";
         let body = json!({"author": "otto", "reason": reason, "hash": hash});
-        self.socket.ask(Method::POST, path, Some(&body)).await
+        self.socket.request(Method::POST, path, Some(&body)).await
     }
 }
 
@@ -55,7 +55,7 @@ fn report(pool: &TestPool, number: u8) -> anyhow::Result<()> {
 }
 
 #[tokio::test]
-async fn the_average_of_the_networks_fees_follows_from_what_is_shown() -> anyhow::Result<()> {
+async fn network_fee_average_matches_listed_samples() -> anyhow::Result<()> {
     let pool = TestPool::empty().await?;
     pool.set_up()?;
     let nothing = pool.json("/api/v1/network/fees").await?;
@@ -64,19 +64,13 @@ async fn the_average_of_the_networks_fees_follows_from_what_is_shown() -> anyhow
     assert_eq!(nothing["last_topoheight"], Value::Null);
 
     let sums = [200, 210, 190, 0, 205, 195, 220, 1_000_000, 180, 207];
-    for (place, fees_atomic) in (0..).zip(sums) {
-        publish(&pool, 10 * place, fees_atomic)?;
+    for (index, fees_atomic) in (0..).zip(sums) {
+        publish(&pool, 10 * index, fees_atomic)?;
     }
     let body = pool.json("/api/v1/network/fees").await?;
     assert_eq!(body["average_fees_atomic"], "20");
-    assert_eq!(
-        (&body["blocks"], &body["blocks_max"]),
-        (&json!(100), &json!(17_280))
-    );
-    assert_eq!(
-        (&body["first_topoheight"], &body["last_topoheight"]),
-        (&json!(0), &json!(99))
-    );
+    assert_eq!((&body["blocks"], &body["blocks_max"]), (&json!(100), &json!(17_280)));
+    assert_eq!((&body["first_topoheight"], &body["last_topoheight"]), (&json!(0), &json!(99)));
     let items = body["items"].as_array().cloned().unwrap_or_default();
     let (mut fees, mut blocks) = (0, 0);
     for item in items.iter().filter(|item| item["is_counted"] == true) {
@@ -111,21 +105,13 @@ async fn stray_blocks_are_shown_to_operators_until_they_are_acknowledged() -> an
     report(&admin.pool, 0xaa)?;
     report(&admin.pool, 0xab)?;
     let status = admin.get("status").await?;
-    assert_eq!(
-        status["stray_blocks"],
-        json!({"kept": 2, "unacknowledged": 2})
-    );
-    let (status, _) = admin
-        .acknowledge(&"aa".repeat(32), "of the old pool")
-        .await?;
+    assert_eq!(status["stray_blocks"], json!({"kept": 2, "unacknowledged": 2}));
+    let (status, _) = admin.acknowledge(&"aa".repeat(32), "of the old pool").await?;
     assert_eq!(status, 200);
     let listed = admin.get("blocks/stray").await?;
-    assert_eq!(
-        (&listed["kept"], &listed["unacknowledged"]),
-        (&json!(2), &json!(1))
-    );
+    assert_eq!((&listed["kept"], &listed["unacknowledged"]), (&json!(2), &json!(1)));
     assert_eq!(listed["kept_max"], 1_000);
-    // Nobody takes a short list for a complete one.
+    // The scan position shows whether the list is complete.
     assert_eq!(listed["looked_up_to"], 399);
     assert_eq!(listed["stable_topoheight"], 400);
     assert_eq!(
@@ -146,8 +132,7 @@ async fn stray_blocks_are_shown_to_operators_until_they_are_acknowledged() -> an
 }
 
 #[tokio::test]
-async fn a_block_is_confirmed_when_the_daemon_and_the_operator_name_the_same_amount()
--> anyhow::Result<()> {
+async fn block_is_confirmed_when_daemon_and_operator_agree_on_amount() -> anyhow::Result<()> {
     const AMOUNT: u64 = 6_000_000_000;
     let admin = TestAdmin::start().await?;
     admin.pool.record_block(0xcc)?;
@@ -155,13 +140,10 @@ async fn a_block_is_confirmed_when_the_daemon_and_the_operator_name_the_same_amo
         let path = "/admin/v1/blocks/confirm";
         let body = json!({"author": "otto", "reason": "in the explorer", "hash": hash,
             "amount_atomic": amount_atomic.to_string()});
-        admin.socket.ask(Method::POST, path, Some(&body)).await
+        admin.socket.request(Method::POST, path, Some(&body)).await
     };
     let (early, unknown) = confirm(&"00".repeat(32), AMOUNT).await?;
-    assert_eq!(
-        (early, &unknown["code"]),
-        (409, &json!("block_not_confirmed"))
-    );
+    assert_eq!((early, &unknown["code"]), (409, &json!("block_not_confirmed")));
     let block = "cc".repeat(32);
     let (wrong, differs) = confirm(&block, AMOUNT + 1).await?;
     assert_eq!(wrong, 409);
@@ -171,10 +153,7 @@ async fn a_block_is_confirmed_when_the_daemon_and_the_operator_name_the_same_amo
     assert_eq!(admin.pool.json(&path).await?["status"], "maturing");
 
     let (status, confirmed) = confirm(&block, AMOUNT).await?;
-    assert_eq!(
-        (status, &confirmed["change"]),
-        (200, &json!("block_confirmed"))
-    );
+    assert_eq!((status, &confirmed["change"]), (200, &json!("block_confirmed")));
     assert_eq!(admin.pool.json(&path).await?["status"], "settled");
     let changes = &admin.get("status").await?["changes"];
     assert_eq!(changes[0]["change"], "block_confirmed");
@@ -183,7 +162,7 @@ async fn a_block_is_confirmed_when_the_daemon_and_the_operator_name_the_same_amo
 }
 
 #[tokio::test]
-async fn an_acknowledgement_that_means_nothing_is_refused() -> anyhow::Result<()> {
+async fn invalid_acknowledgement_is_rejected() -> anyhow::Result<()> {
     let admin = TestAdmin::start().await?;
     let (status, body) = admin.acknowledge(&"aa".repeat(32), "what is it").await?;
     assert_eq!(status, 409, "{body}");
@@ -199,30 +178,30 @@ async fn an_acknowledgement_that_means_nothing_is_refused() -> anyhow::Result<()
 }
 
 #[tokio::test]
-async fn effort_and_luck_are_told_for_each_block_and_for_the_newest() -> anyhow::Result<()> {
+async fn effort_and_luck_are_reported_per_block_and_as_averages() -> anyhow::Result<()> {
     let pool = TestPool::empty().await?;
     pool.set_up()?;
     let empty = pool.json("/api/v1/pool/effort").await?;
     let nothing = json!({"blocks_max": 10, "blocks": 0, "effort": null, "luck": null});
     assert_eq!(empty["items"][0], nothing);
 
-    // Twelve blocks: the first with twice the expected work, the others with a half each. The
-    // share that finds a block is 100 of it.
+    // Twelve blocks: the first takes twice the expected work, and the others half each. The share
+    // that finds a block contributes 100.
     pool.credit("xet:a", "w", 2 * NETWORK_DIFFICULTY - 100)?;
     pool.record_block(1)?;
     for number in 2..=12 {
         pool.credit("xet:a", "w", NETWORK_DIFFICULTY / 2 - 100)?;
         pool.record_block(number)?;
     }
-    // What becomes of a block does not change the work it took.
+    // A block's outcome does not change its effort.
     pool.orphan_block(12)?;
     let blocks = pool.json("/api/v1/blocks?limit=12").await?;
-    let told = |place: usize| {
-        let block = &blocks["items"][place];
+    let effort_and_luck = |index: usize| {
+        let block = &blocks["items"][index];
         (block["effort"].clone(), block["luck"].clone())
     };
-    assert_eq!(told(0), (json!("0.500000"), json!("2.000000")));
-    assert_eq!(told(11), (json!("2.000000"), json!("0.500000")));
+    assert_eq!(effort_and_luck(0), (json!("0.500000"), json!("2.000000")));
+    assert_eq!(effort_and_luck(11), (json!("2.000000"), json!("0.500000")));
     pool.credit("xet:a", "w", NETWORK_DIFFICULTY / 4)?;
     let body = pool.json("/api/v1/pool/effort").await?;
     assert_eq!(body["round_effort"], "0.250000");

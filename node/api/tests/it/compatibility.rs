@@ -1,4 +1,5 @@
-//! The read APIs of Miningcore and xelis-pool report the ledger's values in their own formats.
+//! Checks that the Miningcore and xelis-pool read APIs report the ledger's values in their own
+//! formats.
 
 mod limits;
 mod privacy;
@@ -19,7 +20,7 @@ async fn get(pool: &TestPool, path: &str) -> Result<Value> {
     Ok(response.json().await?)
 }
 
-/// One field of every row.
+/// Returns one field of every row.
 fn column(rows: &Value, field: &str) -> Value {
     let rows = rows.as_array().into_iter().flatten();
     rows.map(|row| row[field].clone()).collect()
@@ -36,12 +37,10 @@ async fn miningcore_describes_the_pool_under_each_configured_id() -> Result<()> 
     assert_eq!(*info, get(&pool, POOL).await?["pool"]);
     assert_eq!(listed, get(&pool, "/api/pools/").await?);
     assert!(native["hashrate"].as_u64() > Some(0));
+    let vardiff = json!({"minDiff": 1_000.0, "maxDiff": 9_000_000.0});
     for (pointer, expected) in [
         ("/coin/symbol", json!("XEL")),
-        (
-            "/ports",
-            json!({"5077": {"difficulty": 50_000.0, "tls": false}}),
-        ),
+        ("/ports", json!({"5077": {"difficulty": 50_000.0, "varDiff": vardiff, "tls": false}})),
         ("/paymentProcessing/minimumPayment", json!(0.0005)),
         ("/paymentProcessing/payoutScheme", json!("PPLNS")),
         ("/paymentProcessing/payoutSchemeConfig/factor", json!(2.0)),
@@ -75,18 +74,9 @@ async fn miningcore_pages_and_filters_blocks() -> Result<()> {
     for (path, heights) in [
         ("blocks".to_owned(), json!([105, 104, 103, 202, 201])),
         ("blocks?PAGE=1&pagesize=2&_=7".into(), json!([103, 202])),
-        (
-            "blocks?state=Orphaned&State=confirmed".into(),
-            json!([103, 202, 201]),
-        ),
-        (
-            "blocks?state=pending&page=1&pageSize=1".into(),
-            json!([104]),
-        ),
-        (
-            format!("miners/{ALICE}/blocks?page=2&pageSize=2"),
-            json!([201]),
-        ),
+        ("blocks?state=Orphaned&State=confirmed".into(), json!([103, 202, 201])),
+        ("blocks?state=pending&page=1&pageSize=1".into(), json!([104])),
+        (format!("miners/{ALICE}/blocks?page=2&pageSize=2"), json!([201])),
         (format!("miners/{BOB}/blocks"), json!([])),
     ] {
         let blocks = get(&pool, &format!("{POOL}/{path}")).await?;
@@ -102,11 +92,7 @@ async fn miningcore_pages_and_filters_blocks() -> Result<()> {
         "hash": hash, "miner": ALICE, "created": NOW,
     });
     assert_eq!(
-        get(
-            &pool,
-            &format!("{POOL_V2}/blocks?state=confirmed&pageSize=1")
-        )
-        .await?,
+        get(&pool, &format!("{POOL_V2}/blocks?state=confirmed&pageSize=1")).await?,
         json!({"result": [block], "success": true, "itemCount": 2, "pageCount": 2})
     );
     let page = get(&pool, &format!("{POOL_V2}/blocks?pageSize=2")).await?;
@@ -144,18 +130,9 @@ async fn miningcore_reports_confirmed_payments_and_the_unpaid_balance() -> Resul
     pool.clock.advance(86_400_000);
     pool.confirm(2)?;
     let summary = get(&pool, &alice).await?;
-    assert_eq!(
-        [&summary["totalPaid"], &summary["todayPaid"]],
-        [0.00498, 0.00099]
-    );
+    assert_eq!([&summary["totalPaid"], &summary["todayPaid"]], [0.00498, 0.00099]);
     assert_eq!(summary["lastPayment"], "2027-01-16T08:00:00Z");
-    assert_eq!(
-        [
-            &summary["totalConfirmedBlocks"],
-            &summary["totalPendingBlocks"]
-        ],
-        [2, 2]
-    );
+    assert_eq!([&summary["totalConfirmedBlocks"], &summary["totalPendingBlocks"]], [2, 2]);
     assert_eq!(
         get(&pool, &format!("{alice}/earnings/daily")).await?,
         json!([
@@ -172,23 +149,18 @@ async fn charts_divide_work_by_elapsed_time_and_show_idle_time_as_zero() -> Resu
     pool.set_up()?;
     pool.credit(BOB, "rig", 3_600_000)?;
     let bob = format!("{POOL}/miners/{BOB}");
-    let native = pool
-        .json(&format!("/api/v1/miners/{BOB}/workers/rig"))
-        .await?;
+    let native = pool.json(&format!("/api/v1/miners/{BOB}/workers/rig")).await?;
     let current = &get(&pool, &bob).await?["performance"]["workers"]["rig"];
     assert_eq!(current["hashrate"], native["hashrate"]);
 
     pool.clock.advance(1_800_000);
     let stats = get(&pool, &format!("{POOL}/performance")).await?;
-    let running = json!({"poolHashrate": 2_000, "validSharesPerSecond": 0, "created": NOW});
-    assert_eq!(stats, json!({ "stats": [running] }));
+    assert_eq!(column(&stats["stats"], "poolHashrate"), json!([2_000]));
+    assert_eq!(column(&stats["stats"], "created"), json!([NOW]));
     let chart = &get(&pool, "/stats").await?["chart"]["hashrate"];
     assert_eq!(column(chart, "h"), json!([6_000, 0, 0]));
     assert_eq!(chart[1]["t"], NOW_MS / 1_000 + 600);
-    assert_eq!(
-        get(&pool, &format!("/stats/{BOB}")).await?["hr_chart"],
-        *chart
-    );
+    assert_eq!(get(&pool, &format!("/stats/{BOB}")).await?["hr_chart"], *chart);
 
     pool.clock.advance(5_400_000);
     let samples = get(&pool, &format!("{bob}/performance?MODE=day")).await?;
@@ -253,5 +225,28 @@ async fn an_empty_ledger_gives_empty_lists() -> Result<()> {
     assert_eq!(get(&pool, POOL).await?["pool"]["topMiners"], json!([]));
     assert_eq!(get(&pool, &format!("{POOL}/blocks")).await?, json!([]));
     assert_eq!(get(&pool, "/stats").await?["chart"]["hashrate"], json!([]));
+    Ok(())
+}
+
+/// The fields are those that Miningcore.WebUI, miningcore-ui and xelis-pool's page read unchecked.
+#[tokio::test]
+async fn front_ends_get_every_number_that_they_chart_or_format() -> Result<()> {
+    let pool = TestPool::filled().await?;
+    pool.clock.advance(2 * 3_600_000 + 120_000);
+    pool.credit(BOB, "rig", 900_000)?;
+    let network = get(&pool, POOL).await?["pool"]["networkStats"]["networkDifficulty"].clone();
+    let stats = &get(&pool, &format!("{POOL}/performance")).await?["stats"];
+    assert_eq!(column(stats, "connectedMiners"), json!([2, 0, 1]));
+    assert_eq!(column(stats, "networkDifficulty"), json!([1024.0, 1024.0, network]));
+    assert_eq!(stats[0]["networkHashrate"], 1024.0 / 5.0);
+
+    let chart = &get(&pool, "/stats").await?["chart"];
+    for (series, latest) in [("addresses", [2, 0, 1]), ("workers", [3, 0, 1])] {
+        let counts: Vec<u64> = serde_json::from_value(chart[series].clone())?;
+        assert!(counts.len() == 25 && counts.ends_with(&latest), "{series}: {counts:?}");
+    }
+    let miner = get(&pool, &format!("{POOL}/miners/{BOB}")).await?;
+    assert!(miner["pendingShares"].as_f64() > Some(0.0), "{miner}");
+    assert_eq!(get(&pool, &format!("{POOL}/miners/xet:nobody")).await?["pendingShares"], 0);
     Ok(())
 }

@@ -1,4 +1,4 @@
-//! A miner's earnings by day, and the pages of its statement.
+//! A miner's daily earnings and statement pagination.
 
 use anyhow::{Context, Result};
 use raftpool_ledger::command::command::Body;
@@ -11,8 +11,8 @@ use crate::support::{ALICE, NOW_MS, TestPool};
 const HOUR_MS: u64 = 3_600_000;
 const DAY_MS: u64 = 24 * HOUR_MS;
 
-/// Alice is the only miner, and keeps 99% of each block.
-async fn alone() -> Result<TestPool> {
+/// Creates a pool in which Alice is the only miner and receives 99% of each block.
+async fn single_miner_pool() -> Result<TestPool> {
     let pool = TestPool::empty().await?;
     pool.set_up()?;
     pool.propose(finalize_version(1))?;
@@ -38,8 +38,8 @@ fn move_funds(pool: &TestPool, from: Account, to: Account, amount_atomic: u64) -
 }
 
 #[tokio::test]
-async fn earnings_count_by_utc_day_and_over_24_hours_and_exclude_corrections() -> Result<()> {
-    let pool = alone().await?;
+async fn earnings_sum_by_utc_day_and_24_hours_without_corrections() -> Result<()> {
+    let pool = single_miner_pool().await?;
     // At 08:00 and 12:00, and at 09:00 on the next day.
     earn(&pool, 1, 100)?;
     pool.clock.advance(4 * HOUR_MS);
@@ -53,11 +53,8 @@ async fn earnings_count_by_utc_day_and_over_24_hours_and_exclude_corrections() -
     let day = |start_ms: u64, earned: &str| json!({"start_ms": start_ms, "earned_atomic": earned});
     let first_ms = NOW_MS - NOW_MS % DAY_MS;
     let days = earnings["items"].as_array().context("no days")?;
-    let expected = [
-        day(first_ms + DAY_MS, "990000"),
-        day(first_ms, "9999"),
-        day(first_ms - DAY_MS, "0"),
-    ];
+    let expected =
+        [day(first_ms + DAY_MS, "990000"), day(first_ms, "9999"), day(first_ms - DAY_MS, "0")];
     assert_eq!((&days[..3], days.len()), (&expected[..], 14));
     assert_eq!(earnings["last_day_atomic"], "999900");
     assert_eq!(earnings["is_shortened"], false);
@@ -68,8 +65,29 @@ async fn earnings_count_by_utc_day_and_over_24_hours_and_exclude_corrections() -
 }
 
 #[tokio::test]
+async fn equation_in_the_help_of_the_account_metric_holds_with_a_debt() -> Result<()> {
+    let pool = single_miner_pool().await?;
+    earn(&pool, 1, 100_000)?;
+    pool.pay(1, &[(ALICE, 90_000)])?;
+    pool.confirm(1)?;
+    move_funds(&pool, Account::Mature, Account::FeesPplns, 50_000)?;
+    let text = pool.get("/metrics").await?.text().await?;
+    let help = text.lines().find(|line| line.starts_with("# HELP raftpool_account_atomic "));
+    let equation = help.and_then(|help| help.split_once("The sum of ")?.1.split_once(" equals"));
+    let sources = Vec::from_iter(equation.context("no equation")?.0.split([',', ' ']));
+    let samples = crate::metrics::parse(&text)?;
+    let terms = samples.iter().filter_map(|(series, value)| {
+        let account = series.strip_prefix("raftpool_account_atomic{")?.split('"').nth(1)?;
+        Some(if sources.contains(&account) { -value } else { *value })
+    });
+    assert!(samples["raftpool_account_atomic{account=\"debt\"}"] > 0.0);
+    assert_eq!(terms.sum::<f64>(), 0.0);
+    Ok(())
+}
+
+#[tokio::test]
 async fn the_statement_adds_up_to_the_balance_at_every_page_size() -> Result<()> {
-    let pool = alone().await?;
+    let pool = single_miner_pool().await?;
     earn(&pool, 1, 100_000)?;
     pool.pay(1, &[(ALICE, 90_000)])?;
     pool.confirm(1)?;
@@ -92,9 +110,7 @@ async fn the_statement_adds_up_to_the_balance_at_every_page_size() -> Result<()>
         while let Some(before) = cursor {
             let page = pool.json(&format!("{path}?limit={limit}{before}")).await?;
             lines.extend_from_slice(page["items"].as_array().context("no lines")?);
-            cursor = page["next_before"]
-                .as_u64()
-                .map(|it| format!("&before={it}"));
+            cursor = page["next_before"].as_u64().map(|it| format!("&before={it}"));
         }
         assert_eq!(&lines, all, "pages of {limit}");
     }

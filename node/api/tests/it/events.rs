@@ -1,4 +1,4 @@
-//! The stream of events over three nodes whose ledgers come along at different speeds.
+//! The event stream across three nodes whose ledgers advance at different speeds.
 
 use std::time::Duration;
 
@@ -10,17 +10,17 @@ use serde_json::{Value, json};
 
 use crate::support::{ALICE, BOB, TestPool};
 
-/// How long an event may take: a tick is a second.
+/// Maximum wait for an event. The server ticks once a second.
 const DEADLINE: Duration = Duration::from_secs(20);
 
-/// One event as a browser understands it.
+/// A parsed server-sent event.
 #[derive(Debug)]
 struct Event {
     name: String,
     data: Value,
 }
 
-/// A client that reads a stream and remembers the newest id, as a browser does.
+/// A client that reads a stream and remembers the last event ID, like a browser.
 struct Client {
     response: Response,
     text: String,
@@ -34,11 +34,7 @@ impl Client {
         let headers: Vec<_> = headers.into_iter().collect();
         let response = pool.get_with(&path, &headers).await?;
         ensure!(response.status() == 200, "{path}: {}", response.status());
-        Ok(Self {
-            response,
-            text: String::new(),
-            last_id: last_id.map(str::to_owned),
-        })
+        Ok(Self { response, text: String::new(), last_id: last_id.map(str::to_owned) })
     }
 
     async fn next(&mut self) -> anyhow::Result<Event> {
@@ -74,7 +70,7 @@ impl Client {
         Ok(Some(Event { name, data }))
     }
 
-    /// Reads up to the next event of a name; gives what came on the way as well.
+    /// Returns all events up to and including the next one with this name.
     async fn until(&mut self, name: &str) -> anyhow::Result<Vec<Event>> {
         let mut events = Vec::new();
         loop {
@@ -86,11 +82,9 @@ impl Client {
     }
 }
 
-/// `(index, change)` of everything that happened, in the order it was told.
+/// Returns the `(index, change)` of each block and payout change, in the order received.
 fn changes(events: &[Event]) -> Vec<(u64, String)> {
-    let lists = events
-        .iter()
-        .filter(|event| event.name == "blocks" || event.name == "payouts");
+    let lists = events.iter().filter(|event| event.name == "blocks" || event.name == "payouts");
     let items = lists.flat_map(|event| event.data["items"].as_array().into_iter().flatten());
     let read = |item: &Value| {
         let change = item["change"].as_str().unwrap_or_default().to_owned();
@@ -99,7 +93,7 @@ fn changes(events: &[Event]) -> Vec<(u64, String)> {
     items.map(read).collect()
 }
 
-/// What the ledger of every node is given, step by step; says whether it is an event.
+/// Applies one step of the scenario that every node's ledger goes through.
 fn step(pool: &TestPool, number: usize) -> anyhow::Result<()> {
     match number {
         0 => pool.set_up(),
@@ -123,19 +117,13 @@ fn id_of(last_id: Option<&str>) -> Option<u64> {
     last_id.and_then(|id| id.parse().ok())
 }
 
-/// P8: nothing that happened to money is told twice or never, whichever node tells it, also when the
-/// next node is behind the one before.
+/// P8: each change to funds is delivered exactly once across nodes, even if the next node is behind
+/// the previous one.
 #[tokio::test]
-async fn no_event_is_lost_or_doubled_across_changes_of_the_node() -> anyhow::Result<()> {
-    let nodes = [
-        TestPool::empty().await?,
-        TestPool::empty().await?,
-        TestPool::empty().await?,
-    ];
+async fn no_event_is_lost_or_duplicated_when_switching_nodes() -> anyhow::Result<()> {
+    let nodes = [TestPool::empty().await?, TestPool::empty().await?, TestPool::empty().await?];
     let mut done = [0; 3];
-    let seed = std::env::var("RAFTPOOL_SEED")
-        .ok()
-        .and_then(|seed| seed.parse().ok());
+    let seed = std::env::var("RAFTPOOL_SEED").ok().and_then(|seed| seed.parse().ok());
     let mut random = seed.unwrap_or(0x9e37_79b9_7f4a_7c15_u64) | 1;
     println!("RAFTPOOL_SEED={random}");
     let mut draw = |below: usize| {
@@ -144,13 +132,13 @@ async fn no_event_is_lost_or_doubled_across_changes_of_the_node() -> anyhow::Res
         random ^= random << 17;
         usize::try_from(random % below as u64).unwrap_or(0)
     };
-    // The ledgers are set up before anybody listens.
+    // Set up the ledgers before any client subscribes.
     for (node, done) in nodes.iter().zip(&mut done) {
         step(node, 0)?;
         *done = 1;
     }
-    // Listening begins before anything happens: whoever comes later is told from then on only.
-    let mut told = Vec::new();
+    // Subscribe before anything happens, because a new client receives only later changes.
+    let mut received = Vec::new();
     let mut client = Client::open(&nodes[0], "pool", None).await?;
     client.until("pool").await?;
     let mut last_id = client.last_id;
@@ -165,21 +153,18 @@ async fn no_event_is_lost_or_doubled_across_changes_of_the_node() -> anyhow::Res
         let node = draw(3);
         let topics = "pool,blocks,payouts";
         let mut client = Client::open(&nodes[node], topics, last_id.as_deref()).await?;
-        // The pool is told when everything that is known already was told.
+        // The `pool` event follows all changes that the node already knows.
         let mut events = client.until("pool").await?;
         ensure!(events[0].name == "hello", "{events:?}");
-        // A node that is behind its client says nothing until it has caught up.
+        // A node that is behind its client sends no changes until it has caught up.
         let is_behind = events[0].data["index"].as_u64() < id_of(last_id.as_deref());
         if draw(3) == 0 && done[node] < STEPS && !is_behind {
             step(&nodes[node], done[node])?;
             done[node] += 1;
             events.extend(client.until("pool").await?);
         }
-        ensure!(
-            events.iter().all(|event| event.name != "reset"),
-            "{events:?}"
-        );
-        told.extend(changes(&events));
+        ensure!(events.iter().all(|event| event.name != "reset"), "{events:?}");
+        received.extend(changes(&events));
         last_id = client.last_id;
     }
     let mut journal = Vec::new();
@@ -188,25 +173,22 @@ async fn no_event_is_lost_or_doubled_across_changes_of_the_node() -> anyhow::Res
         let kind = entry["kind"].as_str().unwrap_or_default().to_owned();
         journal.push((entry["index"].as_u64().unwrap_or_default(), kind));
     }
-    // The last node may be behind: everything is told once it is asked again, and nothing before.
+    // The last node may have been behind, so reconnect once more to receive the remaining changes.
     let mut client = Client::open(&nodes[0], "pool,blocks,payouts", last_id.as_deref()).await?;
-    told.extend(changes(&client.until("pool").await?));
+    received.extend(changes(&client.until("pool").await?));
     assert_eq!(journal.len(), 7, "{journal:?}");
-    assert_eq!(told, journal);
+    assert_eq!(received, journal);
     Ok(())
 }
 
 #[tokio::test]
-async fn a_first_share_is_told_to_whoever_waits_for_it() -> anyhow::Result<()> {
+async fn first_share_is_sent_to_miner_subscribers() -> anyhow::Result<()> {
     let pool = TestPool::empty().await?;
     pool.set_up()?;
     let mut client = Client::open(&pool, &format!("miner:{ALICE}"), None).await?;
     let first = client.until("miner").await?;
     let news = &first.last().expect("news").data;
-    assert_eq!(
-        (&news["miner"], &news["workers"]),
-        (&Value::Null, &json!([]))
-    );
+    assert_eq!((&news["miner"], &news["workers"]), (&Value::Null, &json!([])));
     pool.credit(BOB, "rig", 500)?;
     pool.credit(ALICE, "garage", 300)?;
     let news = client.until("miner").await?;
@@ -219,13 +201,11 @@ async fn a_first_share_is_told_to_whoever_waits_for_it() -> anyhow::Result<()> {
 }
 
 #[tokio::test]
-async fn a_stream_says_who_speaks_and_may_not_be_stored_or_changed() -> anyhow::Result<()> {
+async fn stream_identifies_node_and_disables_caching_and_buffering() -> anyhow::Result<()> {
     let pool = TestPool::empty().await?;
     pool.set_up()?;
-    let packed = [("accept-encoding", "gzip")];
-    let response = pool
-        .get_with("/api/v1/events?topics=nodes", &packed)
-        .await?;
+    let gzip = [("accept-encoding", "gzip")];
+    let response = pool.get_with("/api/v1/events?topics=nodes", &gzip).await?;
     let headers = response.headers().clone();
     assert_eq!(headers["content-type"], "text/event-stream");
     assert_eq!(headers["cache-control"], "no-cache, no-transform");
@@ -234,25 +214,15 @@ async fn a_stream_says_who_speaks_and_may_not_be_stored_or_changed() -> anyhow::
     let mut client = Client::open(&pool, "nodes", None).await?;
     let hello = client.next().await?;
     assert_eq!(hello.name, "hello");
-    assert_eq!(
-        (&hello.data["node_id"], &hello.data["index"]),
-        (&json!(1), &json!(1))
-    );
-    assert!(
-        hello.data["build"]
-            .as_str()
-            .is_some_and(|build| build.starts_with("1.2.3-"))
-    );
+    assert_eq!((&hello.data["node_id"], &hello.data["index"]), (&json!(1), &json!(1)));
+    assert!(hello.data["build"].as_str().is_some_and(|build| build.starts_with("1.2.3-")));
     let nodes = client.until("nodes").await?;
-    assert_eq!(
-        nodes.last().expect("nodes").data["items"][0]["role"],
-        "leader"
-    );
+    assert_eq!(nodes.last().expect("nodes").data["items"][0]["role"], "leader");
     Ok(())
 }
 
 #[tokio::test]
-async fn entries_that_are_no_events_are_not_looked_through_without_end() -> anyhow::Result<()> {
+async fn replay_scan_of_non_event_entries_is_bounded() -> anyhow::Result<()> {
     let pool = TestPool::with(|config| config.request_timeout_ms = 60_000).await?;
     pool.set_up()?;
     for _ in 0..10_001 {
@@ -267,8 +237,7 @@ async fn entries_that_are_no_events_are_not_looked_through_without_end() -> anyh
 }
 
 #[tokio::test]
-async fn whoever_was_away_for_too_long_or_comes_from_another_log_is_told_to_ask_anew()
--> anyhow::Result<()> {
+async fn too_old_or_too_new_event_id_triggers_reset() -> anyhow::Result<()> {
     let pool = TestPool::empty().await?;
     pool.set_up()?;
     for number in 1..=220 {
@@ -285,7 +254,7 @@ async fn whoever_was_away_for_too_long_or_comes_from_another_log_is_told_to_ask_
     let mut client = Client::open(&pool, "pool,blocks", Some("30")).await?;
     let events = client.until("pool").await?;
     assert_eq!(changes(&events).len(), 191);
-    // A new stream to another site cannot set the header.
+    // A new cross-origin stream cannot set the header.
     let path = "/api/v1/events?topics=blocks&last_event_id=220";
     let mut response = pool.get(path).await?;
     let mut text = String::new();
@@ -297,9 +266,9 @@ async fn whoever_was_away_for_too_long_or_comes_from_another_log_is_told_to_ask_
     Ok(())
 }
 
-/// P9: streams are bounded by address, given back, and end with the server.
+/// P9: streams are limited per IP address, release their slots, and end with the server.
 #[tokio::test]
-async fn an_address_has_so_many_streams_and_the_server_ends_them() -> anyhow::Result<()> {
+async fn streams_are_limited_per_ip_and_closed_on_shutdown() -> anyhow::Result<()> {
     let pool = TestPool::with(|config| config.event_streams_per_ip_max = 2).await?;
     pool.set_up()?;
     let first = Client::open(&pool, "blocks", None).await?;
@@ -307,7 +276,7 @@ async fn an_address_has_so_many_streams_and_the_server_ends_them() -> anyhow::Re
     let problem = pool.problem("/api/v1/events", 429).await?;
     assert_eq!(problem["code"], "too_many_streams");
     drop(first);
-    // The server sees that the client is gone when it looks at the connection next.
+    // The server notices the disconnect only when it next polls the connection.
     let opened = async {
         loop {
             if let Ok(client) = Client::open(&pool, "blocks", None).await {
@@ -325,7 +294,7 @@ async fn an_address_has_so_many_streams_and_the_server_ends_them() -> anyhow::Re
 }
 
 #[tokio::test]
-async fn odd_topics_and_ids_are_refused() -> anyhow::Result<()> {
+async fn invalid_topics_and_ids_are_rejected() -> anyhow::Result<()> {
     let pool = TestPool::empty().await?;
     for (query, parameter) in [
         ("topics=everything", "topics"),
@@ -335,13 +304,11 @@ async fn odd_topics_and_ids_are_refused() -> anyhow::Result<()> {
         ("topics=pool&last_event_id=-1", "last_event_id"),
         ("topic=pool", "topic"),
     ] {
-        let problem = pool
-            .problem(&format!("/api/v1/events?{query}"), 400)
-            .await?;
+        let problem = pool.problem(&format!("/api/v1/events?{query}"), 400).await?;
         assert_eq!(problem["parameter"], parameter, "{query}");
     }
-    let odd = [("last-event-id", "1e3")];
-    let answer = pool.get_with("/api/v1/events", &odd).await?;
-    assert_eq!(answer.status(), 400);
+    let invalid = [("last-event-id", "1e3")];
+    let response = pool.get_with("/api/v1/events", &invalid).await?;
+    assert_eq!(response.status(), 400);
     Ok(())
 }

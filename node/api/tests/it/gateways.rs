@@ -1,4 +1,5 @@
-//! Payment gateways over HTTP, with amounts that were worked out by hand.
+//! Payment gateways over HTTP. The expected amounts are calculated independently of the
+//! implementation.
 
 mod accounts;
 mod destinations;
@@ -9,7 +10,7 @@ use std::sync::Arc;
 
 use anyhow::{Context, Result};
 use prometheus::Registry;
-use raftpool_api::{About, CoinParts, GatewayAccess, Onboarding, OnboardingError};
+use raftpool_api::{CoinDeps, GatewayAccess, Onboarding, OnboardingError, PoolMetadata};
 use raftpool_ledger::Clock;
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_ledger::command::command::Body;
@@ -24,7 +25,7 @@ use raftpool_ledger::view::LedgerView;
 use serde_json::{Value, json};
 
 use crate::browser::{Browser, Reply, signed};
-use crate::doubles::TestFacts;
+use crate::doubles::TestNodeInfo;
 use crate::support::{TestControl, TestIssuer, TestPool};
 
 pub const CAROL: &str = "xet:carol";
@@ -32,7 +33,8 @@ const EMAIL: &str = "carol@example.org";
 const ACCOUNT: &str = "/api/v1/account";
 const DAY_MS: u64 = 86_400_000;
 
-/// Stripe, at which only accounts in Germany complete their onboarding, and France is unreachable.
+/// A Stripe mock in which only German accounts complete onboarding, French requests fail as
+/// unreachable, and Australia is unsupported.
 pub struct TestGateways;
 
 impl GatewayAccess for TestGateways {
@@ -63,20 +65,18 @@ impl GatewayAccess for TestGateways {
     }
 }
 
-/// Two coins at 50.00 are worth 98.00 after the spread; the fee is 0.25 + 0.98.
-fn terms(currency: &str) -> GatewaySettings {
-    GatewaySettings {
-        currency: currency.into(),
-        first_max_minor: 50_000,
-        ..sample_gateway()
-    }
+/// With these settings, two coins at 50.00 are worth 98.00 after the spread, and the fee is 0.25 +
+/// 0.98.
+fn gateway_settings(currency: &str) -> GatewaySettings {
+    GatewaySettings { currency: currency.into(), first_max_minor: 50_000, ..sample_gateway() }
 }
 
-/// Offers both providers for the default coin at 50 USD, a price that lasts for three days.
-pub fn offer(pool: &TestPool) -> Result<()> {
+/// Enables both providers for the default coin and sets a price of 50 USD that expires in three
+/// days.
+pub fn offer_gateways(pool: &TestPool) -> Result<()> {
     let settings = LedgerView::new(&pool.cluster.state()).settings()?;
     pool.propose(change_settings(Settings {
-        gateway: Some(Box::new(terms("USD"))),
+        gateway: Some(Box::new(gateway_settings("USD"))),
         ..settings.context("no settings")?
     }))?;
     set_price(pool, "USD", 50)
@@ -110,7 +110,7 @@ fn fund(pool: &TestPool, miner: &str, amount_atomic: u64) -> Result<()> {
     pool.propose(body).map(drop)
 }
 
-fn method_of(address: &str) -> String {
+fn payout_method_path(address: &str) -> String {
     format!("{ACCOUNT}/addresses/{address}/payout-method")
 }
 
@@ -118,7 +118,7 @@ fn paypal() -> Value {
     json!({"provider": "paypal", "email": EMAIL})
 }
 
-/// A new account that owns an address with two coins.
+/// Registers an account that owns an address with a balance of two coins.
 async fn owner(pool: &TestPool, name: &str, miner: &str) -> Result<Browser> {
     fund(pool, miner, 200_000_000)?;
     let browser = pool.register(name).await?;
@@ -126,16 +126,16 @@ async fn owner(pool: &TestPool, name: &str, miner: &str) -> Result<Browser> {
     Ok(browser)
 }
 
-/// Has the wallet sign for the destination of the miner at this path.
-async fn sign(who: &Browser, miner: &str) -> Result<()> {
+/// Confirms a destination with the wallet's signature. `miner` is the miner's API path.
+async fn sign(browser: &Browser, miner: &str) -> Result<()> {
     let path = |rest| format!("{miner}/destination/{rest}");
-    let challenge = who.post(&path("challenge"), Value::Null).await?;
+    let challenge = browser.post(&path("challenge"), Value::Null).await?;
     let proof = signed(&challenge.text("text")?);
-    who.put(&path("signature"), proof).await?.expect(204)?;
+    browser.put(&path("signature"), proof).await?.expect(204)?;
     Ok(())
 }
 
-/// An owner whose coins are in a reserved PayPal sale.
+/// Registers an owner whose balance is reserved for a PayPal sale.
 pub async fn seller(pool: &TestPool, name: &str, miner: &str, sale_id: u64) -> Result<Browser> {
     let browser = owner(pool, name, miner).await?;
     choose_paypal(pool, &browser, miner).await?;
@@ -143,12 +143,9 @@ pub async fn seller(pool: &TestPool, name: &str, miner: &str, sale_id: u64) -> R
     Ok(browser)
 }
 
-/// Has an address that the account owns paid through PayPal at once.
+/// Switches an owned address to PayPal, skipping the waiting period.
 pub async fn choose_paypal(pool: &TestPool, browser: &Browser, miner: &str) -> Result<()> {
-    browser
-        .put(&method_of(miner), paypal())
-        .await?
-        .expect(204)?;
+    browser.put(&payout_method_path(miner), paypal()).await?.expect(204)?;
     sign(browser, &format!("/api/v1/miners/{miner}")).await?;
     let found = LedgerView::new(&pool.cluster.state()).destination(miner)?;
     pool.propose(Body::ConfirmDestination(ConfirmDestination {
@@ -160,25 +157,18 @@ pub async fn choose_paypal(pool: &TestPool, browser: &Browser, miner: &str) -> R
 }
 
 fn reserve(pool: &TestPool, miner: &str, sale_id: u64) -> Result<()> {
-    let body = Body::ReserveSale(ReserveSale {
-        term: 1,
-        sale_id,
-        miner: miner.into(),
-    });
+    let body = Body::ReserveSale(ReserveSale { term: 1, sale_id, miner: miner.into() });
     pool.propose(body).map(drop)
 }
 
-pub fn attempt(pool: &TestPool, sale_id: u64) -> Result<()> {
-    let body = Body::AttemptSale(AttemptSale {
-        term: 1,
-        sale_id,
-        attempt: 1,
-    });
+pub fn attempt_sale_once(pool: &TestPool, sale_id: u64) -> Result<()> {
+    let body = Body::AttemptSale(AttemptSale { term: 1, sale_id, attempt: 1 });
     pool.propose(body).map(drop)
 }
 
-/// The provider's ID of the payment is a formula, which must stay text in a spreadsheet.
-fn note(pool: &TestPool, sale_id: u64, result: SaleResult) -> Result<()> {
+/// Records a sale's result. The provider's payment ID looks like a spreadsheet formula, which
+/// exports must escape.
+fn record_sale_result(pool: &TestPool, sale_id: u64, result: SaleResult) -> Result<()> {
     let body = Body::NoteSale(NoteSale {
         term: 1,
         sale_id,
@@ -190,21 +180,23 @@ fn note(pool: &TestPool, sale_id: u64, result: SaleResult) -> Result<()> {
     pool.propose(body).map(drop)
 }
 
-/// A pool whose second coin has 12 decimals and is bought for 5,000 JPY; Carol has two of them.
-async fn with_yen() -> Result<TestPool> {
-    let parts = CoinParts {
+/// Creates a pool whose second coin has 12 decimals and a price of 5,000 JPY. Carol holds two of
+/// these coins.
+async fn pool_with_jpy_coin() -> Result<TestPool> {
+    let deps = CoinDeps {
         id: SAMPLE_COIN,
-        live: Arc::new(TestFacts::default()),
+        live: Arc::new(TestNodeInfo::default()),
         control: Arc::new(TestControl::default()),
         issuer: Arc::new(TestIssuer::second()),
-        about: About::default(),
+        about: PoolMetadata::default(),
         registry: Registry::new(),
     };
-    let pool = TestPool::supporting(parts, |config| config.request_timeout_ms = 60_000).await?;
+    let pool =
+        TestPool::with_supported_coin(deps, |config| config.request_timeout_ms = 60_000).await?;
     pool.propose(add_coin(sample_coin(), sample_coin_settings()))?;
     pool.in_coin(SAMPLE_COIN, || {
         pool.propose(change_settings(Settings {
-            gateway: Some(Box::new(terms("JPY"))),
+            gateway: Some(Box::new(gateway_settings("JPY"))),
             ..sample_coin_settings()
         }))?;
         set_price(&pool, "JPY", 5_000)?;
@@ -213,11 +205,11 @@ async fn with_yen() -> Result<TestPool> {
     Ok(pool)
 }
 
-async fn read(who: &Browser, path: &str) -> Result<Value> {
-    who.get(path).await?.expect(200)
+async fn read(browser: &Browser, path: &str) -> Result<Value> {
+    browser.get(path).await?.expect(200)
 }
 
-/// Some fields of an object, as a list.
+/// Returns the values of the given fields as a JSON array.
 fn pick(object: &Value, fields: &[&str]) -> Value {
     fields.iter().map(|field| object[*field].clone()).collect()
 }

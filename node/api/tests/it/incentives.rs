@@ -1,7 +1,8 @@
-//! Fee tiers, referrals and bonuses over HTTP, with figures that were worked out from the documentation.
+//! Fee tiers, referrals and bonuses over HTTP. The expected values are derived from the
+//! documentation.
 
-mod books;
-mod figures;
+mod accounting;
+mod amounts;
 mod privacy;
 mod referrals;
 
@@ -17,24 +18,20 @@ use serde_json::{Value, json};
 
 use crate::browser::{Browser, PASSWORD, Reply};
 use crate::groups::column;
-use crate::owners::{path_of, session_of};
+use crate::owners::{create_session, miner_path};
 use crate::support::{ALICE, BOB, NOW_MS, TestPool, decimal, keys};
 
 const ANNA: &str = "xet:anna";
 const CAROL: &str = "xet:carol";
 const DAVE: &str = "xet:dave";
-/// Hashes per second over 30 days. One account owns the first two; Carol has a rebate by hand.
-const MINERS: [(&str, u64); 5] = [
-    (ALICE, 61_111),
-    (ANNA, 52_222),
-    (BOB, 7_000),
-    (CAROL, 30_000),
-    (DAVE, 7_000),
-];
+/// Each miner's 30-day hashrate in hashes per second. One account owns the first two, and Carol has
+/// a manually set rebate.
+const MINERS: [(&str, u64); 5] =
+    [(ALICE, 61_111), (ANNA, 52_222), (BOB, 7_000), (CAROL, 30_000), (DAVE, 7_000)];
 const JOINT_HASHRATE: u64 = 113_333;
 
 const DAY_MS: u64 = 86_400_000;
-/// The day at which the tests' clock stands.
+/// The day on which the test clock starts.
 const FRIDAY: u64 = NOW_MS / DAY_MS;
 pub const SUNDAY: u64 = FRIDAY + 2;
 
@@ -43,11 +40,8 @@ const REFERRER: &str = "/api/v1/account/referrer";
 const COMMISSIONS: &str = "/api/v1/account/commissions";
 
 pub fn rules() -> Incentives {
-    let tier = |(hashrate_min, days_min, rebate_bps)| FeeTier {
-        hashrate_min,
-        days_min,
-        rebate_bps,
-    };
+    let tier =
+        |(hashrate_min, days_min, rebate_bps)| FeeTier { hashrate_min, days_min, rebate_bps };
     let tiers = [(100_000, 0, 2_500), (5_000, 0, 1_000), (6_000, 60, 4_000)];
     Incentives {
         tiers: tiers.map(tier).into(),
@@ -69,8 +63,8 @@ pub fn set_rules(pool: &TestPool, rules: Option<Incentives>) -> Result<()> {
     pool.propose(change_settings(settings)).map(drop)
 }
 
-/// Lets days pass, each with its run.
-pub fn pass_days(pool: &TestPool, days: u64) -> Result<()> {
+/// Advances the clock day by day and completes each day's credit run.
+pub fn advance_days(pool: &TestPool, days: u64) -> Result<()> {
     for _ in 0..days {
         pool.clock.advance(DAY_MS);
         while LedgerView::new(&pool.cluster.state()).is_credit_due(pool.clock.now_ms())? {
@@ -81,17 +75,17 @@ pub fn pass_days(pool: &TestPool, days: u64) -> Result<()> {
 }
 
 /// A pool in which each of [`MINERS`] has mined once.
-struct Scene {
+struct IncentivesFixture {
     pool: TestPool,
-    /// Owns Alice and Anna, and has its commissions paid to Alice.
+    /// The account that owns Alice and Anna. Its commissions are paid to Alice.
     farm: Browser,
     code: String,
 }
 
-impl Scene {
+impl IncentivesFixture {
     async fn new() -> Result<Self> {
         let first = TestPool::empty().await?;
-        let pool = first.beside(keys(), |_| {}, |cluster| cluster).await?;
+        let pool = first.add_node(keys(), |_| {}, |cluster| cluster).await?;
         pool.set_up()?;
         pool.propose(finalize_version(1))?;
         set_rules(&pool, Some(rules()))?;
@@ -101,33 +95,31 @@ impl Scene {
         let farm = pool.register("farm").await?;
         farm.own("farm", ALICE).await?;
         farm.own("farm", ANNA).await?;
-        let made = farm.put(REFERRER, json!({"payee": ALICE})).await?;
-        let code = serde_json::from_value(made.expect(200)?["referrer"]["code"].take())?;
+        let created = farm.put(REFERRER, json!({"payee": ALICE})).await?;
+        let code = serde_json::from_value(created.expect(200)?["referrer"]["code"].take())?;
         Ok(Self { pool, farm, code })
     }
 
-    /// The same on Monday, with one miner referred.
+    /// Like [`Self::new`], but with one referred miner and the clock advanced to Monday.
     async fn credited(referred: &str) -> Result<Self> {
-        let scene = Self::new().await?;
-        bind(&scene.owner(referred).await?, referred, &scene.code)
-            .await?
-            .expect(200)?;
-        pass_days(&scene.pool, 3)?;
-        scene.farm.log_in("farm", PASSWORD).await?.expect(201)?;
-        Ok(scene)
+        let fixture = Self::new().await?;
+        bind(&fixture.owner(referred).await?, referred, &fixture.code).await?.expect(200)?;
+        advance_days(&fixture.pool, 3)?;
+        fixture.farm.log_in("farm", PASSWORD).await?.expect(201)?;
+        Ok(fixture)
     }
 
-    /// Who has just signed for an address.
+    /// Returns a browser with a new wallet session for `address`.
     async fn owner(&self, address: &str) -> Result<Browser> {
-        Ok(self.farm.bearing(&session_of(&self.pool, address).await?))
+        Ok(self.farm.with_bearer(&create_session(&self.pool, address).await?))
     }
 
-    async fn public(&self, path: &str) -> Result<Value> {
+    async fn read_public(&self, path: &str) -> Result<Value> {
         read(&self.pool.browser(), &format!("/api/v1/{path}")).await
     }
 
-    async fn of_miner(&self, address: &str, rest: &str) -> Result<Value> {
-        self.public(&format!("miners/{address}/{rest}")).await
+    async fn read_miner(&self, address: &str, rest: &str) -> Result<Value> {
+        self.read_public(&format!("miners/{address}/{rest}")).await
     }
 }
 
@@ -137,22 +129,20 @@ fn mine(pool: &TestPool, miner: &str, hashrate: u64) -> Result<()> {
     let mut share = sample_share(miner, work(hashrate), 1 << 50);
     share.set_scheme(Scheme::Solo);
     pool.propose(record_block([number; 32], number.into(), share))?;
-    pool.propose(settle_block([number; 32], 200_000_000, number.into()))
-        .map(drop)
+    pool.propose(settle_block([number; 32], 200_000_000, number.into())).map(drop)
 }
 
 fn work(hashrate: u64) -> u64 {
     hashrate * 30 * 86_400
 }
 
-async fn bind(who: &Browser, address: &str, code: &str) -> Result<Reply> {
-    who.put(&path_of(address, "referral"), json!({"code": code}))
-        .await
+async fn bind(browser: &Browser, address: &str, code: &str) -> Result<Reply> {
+    browser.put(&miner_path(address, "referral"), json!({"code": code})).await
 }
 
-/// An answer without its place in the log.
-async fn read(who: &Browser, path: &str) -> Result<Value> {
-    let mut body = who.get(path).await?.expect(200)?;
+/// Returns the response body without `index` and `ledger_time_ms`.
+async fn read(browser: &Browser, path: &str) -> Result<Value> {
+    let mut body = browser.get(path).await?.expect(200)?;
     if let Some(fields) = body.as_object_mut() {
         fields.retain(|name, _| name != "index" && name != "ledger_time_ms");
     }

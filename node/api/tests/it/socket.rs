@@ -1,13 +1,13 @@
-//! An admin socket for tests, and a client that checks the form of every answer.
+//! An admin socket for tests, with a client that validates the format of every response.
 //!
-//! What may surprise: the routes of the cluster's members are not answered from the books and so
-//! name no index; they are asked with [`AdminSocket::ask_unindexed`].
+//! The membership routes are not served from the ledger, so their responses have no index. Call
+//! them with [`AdminSocket::request_unindexed`].
 
 use std::path::PathBuf;
 use std::sync::Arc;
 
 use anyhow::{Context, ensure};
-use raftpool_api::{AdminCoinParts, AdminParts, AdminServer};
+use raftpool_api::{AdminCoinDeps, AdminDeps, AdminServer};
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::testing::MemoryCluster;
 use reqwest::header::HeaderValue;
@@ -18,11 +18,11 @@ use tempfile::TempDir;
 use crate::doubles::NoBackups;
 use crate::support::{TestBans, TestClock, TestControl, TestDrain, TestIssuer, TestPayouts};
 
-/// An admin socket in a directory of its own, what it works with, and a client of it.
+/// An admin socket in a temporary directory, with its mock dependencies and a client.
 pub struct AdminSocket {
     http: reqwest::Client,
     pub path: PathBuf,
-    /// None once a test has taken it, to shut it down.
+    /// `None` after a test has taken the server to shut it down.
     pub server: Option<AdminServer>,
     pub control: Arc<TestControl>,
     pub bans: Arc<TestBans>,
@@ -32,37 +32,28 @@ pub struct AdminSocket {
 
 impl AdminSocket {
     pub async fn over(cluster: &Arc<MemoryCluster>) -> anyhow::Result<Self> {
-        Self::with(parts(cluster)).await
+        Self::with(admin_deps(cluster)).await
     }
 
-    /// With these parts, but for the default coin's nodes, bans and payouts, which it keeps for the test.
-    pub async fn with(mut parts: AdminParts) -> anyhow::Result<Self> {
+    /// Starts a socket with the given dependencies. The default coin's control, bans and payouts
+    /// are replaced by mocks that the test can access.
+    pub async fn with(mut admin_deps: AdminDeps) -> anyhow::Result<Self> {
         let directory = tempfile::tempdir()?;
         let path = directory.path().join("admin.sock");
         let control = Arc::new(TestControl::default());
         let bans = Arc::new(TestBans::default());
         let payouts = Arc::new(TestPayouts::default());
-        parts.coins[0].control = control.clone();
-        parts.coins[0].bans = bans.clone();
-        parts.coins[0].payouts = payouts.clone();
-        let server = AdminServer::start(&path, parts).await?;
-        let http = reqwest::Client::builder()
-            .unix_socket(path.as_path())
-            .build()?;
-        Ok(Self {
-            http,
-            path,
-            server: Some(server),
-            control,
-            bans,
-            payouts,
-            _directory: directory,
-        })
+        admin_deps.coins[0].control = control.clone();
+        admin_deps.coins[0].bans = bans.clone();
+        admin_deps.coins[0].payouts = payouts.clone();
+        let server = AdminServer::start(&path, admin_deps).await?;
+        let http = reqwest::Client::builder().unix_socket(path.as_path()).build()?;
+        Ok(Self { http, path, server: Some(server), control, bans, payouts, _directory: directory })
     }
 
-    /// Status and body; checks that a success is JSON whose body names the index of its header,
-    /// and that everything else is a problem document.
-    pub async fn ask(
+    /// Returns the status and body. Checks that a success is JSON with the same index as its
+    /// header, and that any other response is a problem document.
+    pub async fn request(
         &self,
         method: Method,
         path: &str,
@@ -76,36 +67,33 @@ impl AdminSocket {
         Ok((status.as_u16(), body))
     }
 
-    /// As [`Self::ask`], but checks that neither header nor body names an index.
-    pub async fn ask_unindexed(
+    /// Like [`Self::request`], but checks that neither the header nor the body has an index.
+    pub async fn request_unindexed(
         &self,
         method: Method,
         path: &str,
         body: Option<&Value>,
     ) -> anyhow::Result<(u16, Value)> {
         let (status, index, body) = self.send(method, path, body).await?;
-        ensure!(
-            index.is_none() && body["index"].is_null(),
-            "{path}: index {index:?} and {body}"
-        );
+        ensure!(index.is_none() && body["index"].is_null(), "{path}: index {index:?} and {body}");
         Ok((status.as_u16(), body))
     }
 
-    /// A successful answer.
+    /// Sends a GET request and fails unless the status is 200.
     pub async fn get(&self, path: &str) -> anyhow::Result<Value> {
-        let (status, body) = self.ask(Method::GET, path, None).await?;
+        let (status, body) = self.request(Method::GET, path, None).await?;
         ensure!(status == 200, "{path}: {status} {body}");
         Ok(body)
     }
 
-    /// A successful answer.
+    /// Sends a POST request and fails unless the status is 200.
     pub async fn post(&self, path: &str, body: &Value) -> anyhow::Result<Value> {
-        let (status, answer) = self.ask(Method::POST, path, Some(body)).await?;
-        ensure!(status == 200, "{path} {body}: {status} {answer}");
-        Ok(answer)
+        let (status, response) = self.request(Method::POST, path, Some(body)).await?;
+        ensure!(status == 200, "{path} {body}: {status} {response}");
+        Ok(response)
     }
 
-    /// An answer of many lines, each JSON.
+    /// Returns the lines of an NDJSON response.
     pub async fn lines(&self, path: &str) -> anyhow::Result<Vec<Value>> {
         let url = format!("http://localhost{path}");
         let response = self.http.get(url).send().await?.error_for_status()?;
@@ -129,32 +117,33 @@ impl AdminSocket {
         let response = request.send().await?;
         let status = response.status();
         let kind = response.headers()["content-type"].to_str()?.to_owned();
-        let wanted = match status {
+        let expected = match status {
             StatusCode::OK => "application/json",
             _ => "application/problem+json",
         };
-        ensure!(kind == wanted, "{path}: {status} as {kind}");
+        ensure!(kind == expected, "{path}: {status} as {kind}");
         let index = response.headers().get("x-raftpool-index").cloned();
         Ok((status, index, response.json().await?))
     }
 }
 
-/// What an admin socket works with, for tests that start one by themselves.
-pub fn parts(cluster: &Arc<MemoryCluster>) -> AdminParts {
-    AdminParts {
+/// Returns default dependencies, for tests that start their own admin socket.
+pub fn admin_deps(cluster: &Arc<MemoryCluster>) -> AdminDeps {
+    AdminDeps {
+        default_coin: Default::default(),
         cluster: cluster.clone(),
         clock: Arc::new(TestClock),
         drain: Arc::new(TestDrain::default()),
-        coins: vec![coin_parts(CoinId::DEFAULT)],
+        coins: vec![admin_coin_deps(CoinId::DEFAULT)],
         backups: Arc::new(NoBackups),
         verifier: Arc::new(crate::verifier::WithoutFiles),
         accounts: None,
     }
 }
 
-/// What it works with for one coin.
-pub fn coin_parts(id: CoinId) -> AdminCoinParts {
-    AdminCoinParts {
+/// Returns the default dependencies for one coin.
+pub fn admin_coin_deps(id: CoinId) -> AdminCoinDeps {
+    AdminCoinDeps {
         id,
         control: Arc::new(TestControl::default()),
         issuer: Arc::new(TestIssuer::default()),
@@ -163,7 +152,7 @@ pub fn coin_parts(id: CoinId) -> AdminCoinParts {
     }
 }
 
-/// The body of a request for a change, made by otto for the reason "a try".
+/// Adds the author "otto" and the reason "a try" to a request body.
 pub fn by_otto(mut body: Value) -> Value {
     body["author"] = json!("otto");
     body["reason"] = json!("a try");

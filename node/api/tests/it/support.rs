@@ -1,6 +1,6 @@
-//! A running API over a cluster in memory.
+//! A running API server over an in-memory cluster.
 
-mod filling;
+mod populate;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
 use anyhow::{Context, ensure};
 use prometheus::Registry;
 use raftpool_api::{
-    About, AccountParts, Accounts, ApiConfig, ApiParts, ApiServer, ApiTls, CoinParts, SiteFile,
+    AccountDeps, Accounts, ApiConfig, ApiDeps, ApiServer, ApiTls, CoinDeps, PoolMetadata, SiteFile,
 };
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::command::command::Body;
@@ -19,46 +19,46 @@ use raftpool_secrets::Keyring;
 use reqwest::{Response, StatusCode};
 use serde_json::Value;
 
-use crate::doubles::TestFacts;
+use crate::doubles::TestNodeInfo;
 pub use crate::doubles::{TestBans, TestClock, TestControl, TestDrain, TestIssuer, TestPayouts};
 use crate::gateways::TestGateways;
-use crate::notices::TestCourier;
+use crate::notifications::TestSender;
 
 pub const ALICE: &str = "xet:alice";
 pub const BOB: &str = "xet:bob";
 pub const NOW_MS: u64 = 1_800_000_000_000;
 pub const NETWORK_DIFFICULTY: u64 = 1_024;
 
-/// The API, its ledger and its knobs.
+/// An API server with its ledger and mock dependencies.
 pub struct TestPool {
     pub cluster: Arc<MemoryCluster>,
-    pub facts: Arc<TestFacts>,
+    pub info: Arc<TestNodeInfo>,
     pub server: ApiServer,
     pub registry: Registry,
     pub http: reqwest::Client,
     pub accounts: Option<Accounts>,
-    pub courier: Arc<TestCourier>,
+    pub sender: Arc<TestSender>,
     pub clock: Arc<MovableClock>,
     pub issuer: Arc<TestIssuer>,
     tls: Option<ApiTls>,
     sequence: AtomicU64,
-    /// The `coin` field of the commands that are proposed.
+    /// The `coin` field of proposed commands.
     coin: AtomicU32,
 }
 
-/// What the nodes of one pool have in common.
+/// State shared by the nodes of one pool.
 #[derive(Default)]
 struct Shared {
     cluster: Arc<MemoryCluster>,
     clock: Arc<MovableClock>,
     issuer: Arc<TestIssuer>,
-    courier: Arc<TestCourier>,
+    sender: Arc<TestSender>,
     keys: Option<Keyring>,
     tls: Option<ApiTls>,
-    other_coin: Option<CoinParts>,
+    other_coin: Option<CoinDeps>,
 }
 
-/// Stands at [`NOW_MS`] until a test moves it.
+/// A clock that stays at [`NOW_MS`] until a test advances it.
 #[derive(Default)]
 pub struct MovableClock(AtomicU64);
 
@@ -74,23 +74,23 @@ impl Clock for MovableClock {
     }
 }
 
-/// The keys of the accounts.
+/// Returns the keyring for accounts.
 pub fn keys() -> Keyring {
     Keyring::parse(&Keyring::line(1, &[7; 32])).expect("one line of a key")
 }
 
 impl TestPool {
-    /// An API over an empty ledger.
+    /// Starts an API over an empty ledger.
     pub async fn empty() -> anyhow::Result<Self> {
         Self::with(|_| {}).await
     }
 
-    /// An API over an empty ledger, with other limits.
+    /// Starts an API over an empty ledger with a modified configuration.
     pub async fn with(change: impl FnOnce(&mut ApiConfig)) -> anyhow::Result<Self> {
         Self::over(change, |cluster| cluster).await
     }
 
-    /// An API that serves paths for miners as well.
+    /// Starts an API that also serves the given miner routes.
     pub async fn with_miners(
         change: impl FnOnce(&mut ApiConfig),
         miners: axum::Router,
@@ -98,7 +98,7 @@ impl TestPool {
         Self::serve(change, |cluster| cluster, miners, None).await
     }
 
-    /// The same, which speaks TLS too.
+    /// Like [`Self::with_miners`], but also accepts TLS.
     pub async fn with_tls(
         change: impl FnOnce(&mut ApiConfig),
         miners: axum::Router,
@@ -107,7 +107,7 @@ impl TestPool {
         Self::serve(change, |cluster| cluster, miners, Some(tls)).await
     }
 
-    /// An API over what `wrap` makes of the cluster.
+    /// Starts an API over the cluster that `wrap` returns.
     pub async fn over<C: Cluster>(
         change: impl FnOnce(&mut ApiConfig),
         wrap: impl FnOnce(Arc<MemoryCluster>) -> Arc<C>,
@@ -121,29 +121,24 @@ impl TestPool {
         miners: axum::Router,
         tls: Option<ApiTls>,
     ) -> anyhow::Result<Self> {
-        let shared = Shared {
-            tls,
-            ..Shared::default()
-        };
+        let shared = Shared { tls, ..Shared::default() };
         Self::start(shared, change, wrap, miners).await
     }
 
-    /// A filled pool with accounts.
+    /// Starts a populated pool with accounts enabled.
     pub async fn with_accounts() -> anyhow::Result<Self> {
         let first = Self::filled().await?;
         first.propose(finalize_version(1))?;
-        // Some tests read many thousand workers without optimization.
-        let patient = |config: &mut ApiConfig| config.request_timeout_ms = 60_000;
-        let pool = first.beside(keys(), patient, |cluster| cluster).await?;
-        Ok(Self {
-            sequence: first.sequence,
-            ..pool
-        })
+        // Some tests read thousands of workers in an unoptimized build.
+        let long_timeout = |config: &mut ApiConfig| config.request_timeout_ms = 60_000;
+        let pool = first.add_node(keys(), long_timeout, |cluster| cluster).await?;
+        Ok(Self { sequence: first.sequence, ..pool })
     }
 
-    /// A filled pool with accounts that also supports a coin, which has yet to be added.
-    pub async fn supporting(
-        coin: CoinParts,
+    /// Starts a populated pool with accounts enabled and support for a second coin, which is not
+    /// yet added to the ledger.
+    pub async fn with_supported_coin(
+        coin: CoinDeps,
         change: impl FnOnce(&mut ApiConfig),
     ) -> anyhow::Result<Self> {
         let first = Self::filled().await?;
@@ -157,14 +152,11 @@ impl TestPool {
             ..Shared::default()
         };
         let pool = Self::start(shared, change, |cluster| cluster, axum::Router::new()).await?;
-        Ok(Self {
-            sequence: first.sequence,
-            ..pool
-        })
+        Ok(Self { sequence: first.sequence, ..pool })
     }
 
-    /// Another node over the same books, with accounts under these keys.
-    pub async fn beside<C: Cluster>(
+    /// Starts another node over the same ledger, with accounts that use `keys`.
+    pub async fn add_node<C: Cluster>(
         &self,
         keys: Keyring,
         change: impl FnOnce(&mut ApiConfig),
@@ -174,7 +166,7 @@ impl TestPool {
             cluster: self.cluster.clone(),
             clock: self.clock.clone(),
             issuer: self.issuer.clone(),
-            courier: self.courier.clone(),
+            sender: self.sender.clone(),
             keys: Some(keys),
             tls: self.tls.clone(),
             other_coin: None,
@@ -188,41 +180,34 @@ impl TestPool {
         wrap: impl FnOnce(Arc<MemoryCluster>) -> Arc<C>,
         miners: axum::Router,
     ) -> anyhow::Result<Self> {
-        let Shared {
-            cluster,
-            clock,
-            issuer,
-            courier,
-            keys,
-            tls,
-            other_coin,
-        } = shared;
-        let facts = Arc::new(TestFacts::default());
+        let Shared { cluster, clock, issuer, sender, keys, tls, other_coin } = shared;
+        let info = Arc::new(TestNodeInfo::default());
         let registry = Registry::new();
         let mut config = ApiConfig::new("127.0.0.1:0".parse()?);
-        // Tests ask far more often than people, and from one address.
+        // Tests send many requests from a single address, so disable the rate limit.
         config.requests_per_minute_per_ip_max = 0;
         change(&mut config);
-        let accounts = keys.map(|keys| AccountParts {
+        let accounts = keys.map(|keys| AccountDeps {
             keys: Arc::new(keys),
             site_url: Some("https://pool.example".into()),
             pool_name: about().pool_name,
-            courier: courier.clone(),
+            sender: sender.clone(),
             gateways: Arc::new(TestGateways),
             registry: registry.clone(),
-            // Other tests keep the processor busy.
+            // Keep normal priority, because other tests saturate the CPU.
             hashing_nice: 0,
         });
         let accounts = accounts.map(Accounts::start).transpose()?;
-        let default = CoinParts {
+        let default = CoinDeps {
             id: CoinId::DEFAULT,
-            live: facts.clone(),
+            live: info.clone(),
             control: Arc::new(TestControl::default()),
             issuer: issuer.clone(),
             about: about(),
             registry: registry.clone(),
         };
-        let parts = ApiParts {
+        let deps = ApiDeps {
+            default_coin: Default::default(),
             miners,
             tls: tls.clone(),
             accounts: accounts.clone(),
@@ -231,15 +216,15 @@ impl TestPool {
             coins: [default].into_iter().chain(other_coin).collect(),
             site: SITE.to_vec(),
         };
-        let server = ApiServer::start(config, parts).await?;
+        let server = ApiServer::start(config, deps).await?;
         Ok(Self {
             cluster,
-            facts,
+            info,
             server,
             registry,
             http: reqwest::Client::new(),
             accounts,
-            courier,
+            sender,
             clock,
             issuer,
             tls,
@@ -248,7 +233,8 @@ impl TestPool {
         })
     }
 
-    /// An API over a ledger with settings, work of two miners, five blocks and two payouts.
+    /// Starts an API over a ledger with settings, work from two miners, five blocks and two
+    /// payouts.
     pub async fn filled() -> anyhow::Result<Self> {
         let pool = Self::empty().await?;
         pool.set_up()?;
@@ -276,14 +262,11 @@ impl TestPool {
         Ok(self.http.get(self.url(path)).send().await?)
     }
 
-    /// A successful answer; checks that header and body name the same index.
+    /// Returns the body of a successful response, checking that the header and the body have the
+    /// same index.
     pub async fn json(&self, path: &str) -> anyhow::Result<Value> {
         let response = self.get(path).await?;
-        ensure!(
-            response.status() == StatusCode::OK,
-            "{path}: {}",
-            response.status()
-        );
+        ensure!(response.status() == StatusCode::OK, "{path}: {}", response.status());
         let index: u64 = response.headers()["x-raftpool-index"].to_str()?.parse()?;
         let body: Value = response.json().await?;
         ensure!(body["index"] == index, "{path}: index {index} and {body}");
@@ -291,7 +274,7 @@ impl TestPool {
         Ok(body)
     }
 
-    /// The same with headers of the request.
+    /// Like [`Self::get`], with request headers.
     pub async fn get_with(&self, path: &str, headers: &[(&str, &str)]) -> anyhow::Result<Response> {
         let mut request = self.http.get(self.url(path));
         for (name, value) in headers {
@@ -300,28 +283,22 @@ impl TestPool {
         Ok(request.send().await?)
     }
 
-    /// A refusal; checks that it is a problem document of this status.
+    /// Returns the body of an error response, checking that it is a problem document with the given
+    /// status.
     pub async fn problem(&self, path: &str, status: u16) -> anyhow::Result<Value> {
         let response = self.get(path).await?;
-        ensure!(
-            response.status().as_u16() == status,
-            "{path}: {}",
-            response.status()
-        );
+        ensure!(response.status().as_u16() == status, "{path}: {}", response.status());
         let kind = response.headers()["content-type"].to_str()?.to_owned();
         ensure!(kind == "application/problem+json", "{path}: {kind}");
         let body: Value = response.json().await?;
         ensure!(body["status"] == status, "{path}: {body}");
         for field in ["type", "title", "code", "detail"] {
-            ensure!(
-                body[field].as_str().is_some_and(|text| !text.is_empty()),
-                "{path}: {body}"
-            );
+            ensure!(body[field].as_str().is_some_and(|text| !text.is_empty()), "{path}: {body}");
         }
         Ok(body)
     }
 
-    /// Proposes the commands of `fill` for another coin.
+    /// Runs `fill` with its commands addressed to `coin`.
     pub fn in_coin<T>(&self, coin: CoinId, fill: impl FnOnce() -> T) -> T {
         self.coin.store(coin.field(), Ordering::Relaxed);
         let filled = fill();
@@ -336,17 +313,17 @@ impl TestPool {
         })?;
         match committed.outcome {
             Outcome::Rejected(rejection) => anyhow::bail!("refused: {rejection}"),
-            Outcome::SharesCredited { refused, .. } if !refused.is_empty() => {
-                anyhow::bail!("shares refused: {refused:?}")
+            Outcome::SharesCredited { rejected, .. } if !rejected.is_empty() => {
+                anyhow::bail!("shares refused: {rejected:?}")
             }
             outcome => Ok(outcome),
         }
     }
 }
 
-/// What the operator says of the pool.
-fn about() -> About {
-    About {
+/// Returns the pool's operator-configured description.
+fn about() -> PoolMetadata {
+    PoolMetadata {
         pool_name: Some("Test pool".into()),
         explorer_block_url: Some("https://explorer.example/{hash}".into()),
         address_prefix: "xet",
@@ -354,7 +331,8 @@ fn about() -> About {
         algorithm: "XelisHash",
         family: "xelis",
         miningcore_pool_ids: vec!["xel1".into(), "xel1-solo".into()],
-        ..About::default()
+        difficulty_range: Some((1_000, 9_000_000)),
+        ..PoolMetadata::default()
     }
 }
 
@@ -365,20 +343,12 @@ const SITE: [SiteFile; 3] = [
         bytes: b"<!doctype html><title>Raftpool</title>\
                  <script>theme()</script><script src=\"/assets/app-1f.js\"></script>",
     },
-    SiteFile {
-        path: "assets/app-1f.js",
-        bytes: &[b'a'; 4_096],
-    },
-    SiteFile {
-        path: "favicon.svg",
-        bytes: b"<svg/>",
-    },
+    SiteFile { path: "assets/app-1f.js", bytes: &[b'a'; 4_096] },
+    SiteFile { path: "favicon.svg", bytes: b"<svg/>" },
 ];
 
-/// Decimal text of the API as a number.
+/// Parses a decimal string from an API response.
 pub fn decimal(value: &Value) -> anyhow::Result<u128> {
-    let text = value
-        .as_str()
-        .with_context(|| format!("{value} is not text"))?;
+    let text = value.as_str().with_context(|| format!("{value} is not text"))?;
     Ok(text.parse()?)
 }

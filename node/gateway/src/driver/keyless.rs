@@ -1,7 +1,8 @@
-//! Payments that PayPal's history lists without their key.
+//! Payments that appear in PayPal's history without their key.
 //!
-//! Such a payment is matched by the transaction ID of a sale's payout item. One that matches no sale is
-//! taken for other business of the account, unless it could be a sale that would then be paid twice.
+//! Such a payment is matched by the transaction ID of a sale's payout item. An unmatched payment is
+//! assumed to be unrelated activity on the account, unless it could be a sale that would then be
+//! paid twice.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,10 +13,11 @@ use super::reconcile::{MARGIN_MS, is_live};
 use super::send::net_amount;
 use super::{Driver, Step};
 use crate::paypal::transaction_id;
-use crate::{Listed, Listing, Provider, ProviderError};
+use crate::{ListedPayment, Listing, Provider, ProviderError};
 
 impl Driver {
-    /// Gives each keyless payment of one of `sales` its key, and moves it to the listing's payments.
+    /// Matches keyless payments to `sales`, sets their keys, and moves them to the listing's
+    /// payments.
     pub(super) async fn identify(
         &mut self,
         provider: &dyn Provider,
@@ -23,9 +25,7 @@ impl Driver {
         listing: &mut Listing,
     ) -> Step {
         let recent: BTreeSet<&str> = sales.iter().map(|it| it.provider_id.as_str()).collect();
-        self.tenure
-            .transaction_ids
-            .retain(|id, _| recent.contains(id.as_str()));
+        self.leader_state.transaction_ids.retain(|id, _| recent.contains(id.as_str()));
         let listed: BTreeSet<String> = listing.payments.iter().map(|it| it.key.clone()).collect();
         let mut by_id = BTreeMap::new();
         for payment in std::mem::take(&mut listing.keyless) {
@@ -35,7 +35,7 @@ impl Driver {
             if by_id.is_empty() || sale.provider_id.is_empty() || listed.contains(&sale.key) {
                 continue;
             }
-            // An operator may have entered the transaction ID itself.
+            // An operator may have entered the transaction ID as the provider ID.
             let mut found = by_id.remove(transaction_id(&sale.provider_id));
             if found.is_none() {
                 let id = self.transaction_of(provider, sale).await?;
@@ -43,41 +43,42 @@ impl Driver {
             }
             if let Some(payment) = found {
                 let key = sale.key.clone();
-                listing.payments.push(Listed { key, ..payment });
+                listing.payments.push(ListedPayment { key, ..payment });
             }
         }
         listing.keyless = by_id.into_values().collect();
         Ok(())
     }
 
-    /// The ID is remembered, so that a run that hits a rate limit is continued by the next one.
+    /// Returns a sale's transaction ID. IDs are cached, so that the next run can continue after a
+    /// rate limit.
     async fn transaction_of(
         &mut self,
         provider: &dyn Provider,
         sale: &Sale,
     ) -> Step<Option<String>> {
-        if let Some(id) = self.tenure.transaction_ids.get(&sale.provider_id) {
+        if let Some(id) = self.leader_state.transaction_ids.get(&sale.provider_id) {
             return Ok(Some(id.clone()));
         }
         let record = match provider.look_up(&sale.provider_id).await {
-            Ok(record) => record.filter(|record| self.is_of(sale, record)),
-            // A mistyped ID makes the sale a difference, and must not stop the reconciliation.
+            Ok(record) => record.filter(|record| self.matches_sale(sale, record)),
+            // A mistyped ID must be reported as a difference instead of aborting the
+            // reconciliation.
             Err(ProviderError::Rejected(_)) => None,
             Err(error) => return Err(error.into()),
         };
         let id = record.and_then(|record| record.transaction_id);
         if let Some(id) = &id {
-            self.tenure
-                .transaction_ids
-                .insert(sale.provider_id.clone(), id.clone());
+            self.leader_state.transaction_ids.insert(sale.provider_id.clone(), id.clone());
         }
         Ok(id)
     }
 }
 
-/// The unmatched payments that may be a returned sale, or one that a restore has lost.
+/// Describes the unmatched payments that may belong to a returned sale or to a sale lost in a
+/// restore.
 pub(super) fn differences(
-    unmatched: &[Listed],
+    unmatched: &[ListedPayment],
     sales: &[Sale],
     gateway: &Gateway,
     since_ms: u64,

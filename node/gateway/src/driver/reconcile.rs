@@ -1,10 +1,11 @@
 //! Compares the ledger's sales with the provider's list of payments, by key.
 //!
-//! Each run judges what happened since the previous one, up to the time for which the list is complete.
-//! A period with differences is judged again until it is clean or an operator resumes the gateway.
-//! Refunds are looked for in a longer period. They are not differences, because any recipient can cause
-//! one. Keys of other coins and other pools are ignored.
-//! `keyless.rs` handles payments that are listed without a key.
+//! Each run covers the period from the previous run up to the time for which the list is complete.
+//! A period with differences is checked again until it is clean or an operator resumes the gateway.
+//!
+//! Refunds are searched for over a longer period. They do not count as differences, because any
+//! recipient can cause one. Keys of other coins and other pools are ignored. `keyless.rs` handles
+//! payments that are listed without a key.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -12,24 +13,24 @@ use std::ops::Range;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{NoteSale, ReconcileGateway, RecordSale, SaleResult, SaleState};
 use raftpool_ledger::sales::{
-    DIFFERENCES_MAX, Gateway, Sale, fiat_decimals, fiat_text, provider_name, refunded_minor,
+    DIFFERENCES_MAX, Gateway, Sale, fiat_decimals, format_fiat, provider_name, refunded_minor,
     state_name,
 };
 
 use super::send::{fee_minor, net_amount};
 use super::{Driver, Snapshot, Step, keyless};
-use crate::{Attribution, DAY_MS, Listed, MINUTE_MS, Provider, Record, Status};
+use crate::{Attribution, DAY_MS, ListedPayment, MINUTE_MS, Provider, Record, Status};
 
 const INTERVAL_MS: u64 = DAY_MS;
 /// The interval after a failure, and while differences or a restore keep the gateway paused.
 const RETRY_MS: u64 = 15 * MINUTE_MS;
-/// Longer than PayPal keeps an unclaimed payment.
+/// How far back payments are listed. Longer than PayPal keeps an unclaimed payment.
 const HISTORY_MS: u64 = 35 * DAY_MS;
-/// Allows for the provider's clock and for requests in progress.
+/// Allows for clock skew at the provider and for requests in flight.
 pub(super) const MARGIN_MS: u64 = 10 * MINUTE_MS;
 const PAGE_SALES: usize = 500;
 
-/// One run.
+/// The parameters of one reconciliation run.
 struct Comparison<'a> {
     provider: &'a dyn Provider,
     period: Range<u64>,
@@ -47,12 +48,12 @@ impl Driver {
         let gateway = &snapshot.gateway;
         let is_urgent = gateway.must_reconcile || has_open_differences(gateway);
         let due_ms = gateway.reconciled_at_ms + if is_urgent { RETRY_MS } else { INTERVAL_MS };
-        if now_ms < due_ms.max(self.tenure.next_reconciliation_ms) {
+        if now_ms < due_ms.max(self.leader_state.next_reconciliation_ms) {
             return Ok(());
         }
-        self.tenure.next_reconciliation_ms = now_ms + RETRY_MS;
+        self.leader_state.next_reconciliation_ms = now_ms + RETRY_MS;
         let result = self.reconcile(&*provider, &snapshot).await;
-        self.tenure.reconciliation_failure = result.as_ref().err().map(ToString::to_string);
+        self.leader_state.reconciliation_failure = result.as_ref().err().map(ToString::to_string);
         result
     }
 
@@ -62,18 +63,13 @@ impl Driver {
         let starts = snapshot.open.iter().map(|sale| sale.reserved_at_ms);
         let from_ms = starts.fold(since_ms.min(now_ms.saturating_sub(HISTORY_MS)), u64::min);
         let prefix = self.view(|view| view.sale_key_prefix())?;
-        let mut listing = provider
-            .list(&prefix, from_ms.saturating_sub(MARGIN_MS), now_ms)
-            .await?;
-        let until_ms = listing
-            .complete_until_ms
-            .min(now_ms)
-            .saturating_sub(MARGIN_MS);
+        let mut listing = provider.list(&prefix, from_ms.saturating_sub(MARGIN_MS), now_ms).await?;
+        let until_ms = listing.complete_until_ms.min(now_ms).saturating_sub(MARGIN_MS);
         if until_ms <= since_ms {
             return Ok(());
         }
         // A deposed leader must not compare the list with a stale ledger.
-        self.parts.cluster.linearize().await?;
+        self.deps.cluster.linearize().await?;
         let sales = self.sales_since(from_ms)?;
         self.identify(provider, &sales, &mut listing).await?;
         let comparison = Comparison {
@@ -81,36 +77,24 @@ impl Driver {
             period: since_ms..until_ms,
             is_restored: gateway.must_reconcile,
         };
-        let mut by_key: BTreeMap<&str, Vec<&Listed>> = BTreeMap::new();
+        let mut by_key: BTreeMap<&str, Vec<&ListedPayment>> = BTreeMap::new();
         for payment in &listing.payments {
-            by_key
-                .entry(payment.key.as_str())
-                .or_default()
-                .push(payment);
+            by_key.entry(payment.key.as_str()).or_default().push(payment);
         }
         let mut differences = unlisted(&sales, &by_key, from_ms, &comparison.period);
-        differences.extend(keyless::differences(
-            &listing.keyless,
-            &sales,
-            gateway,
-            since_ms,
-        ));
-        self.tenure.unrecorded_refunds.clear();
+        differences.extend(keyless::differences(&listing.keyless, &sales, gateway, since_ms));
+        self.leader_state.unrecorded_refunds.clear();
         for payments in by_key.values() {
             let difference = self.compare(&comparison, payments).await?;
             differences.extend(difference);
         }
         if !differences.is_empty() {
-            let (provider, count) = (provider_name(self.parts.id), differences.len());
-            tracing::error!(
-                provider,
-                count,
-                "the ledger differs from the provider's records"
-            );
+            let (provider, count) = (provider_name(self.deps.id), differences.len());
+            tracing::error!(provider, count, "the ledger differs from the provider's records");
         }
         differences.truncate(DIFFERENCES_MAX);
         let result = ReconcileGateway {
-            provider: self.parts.id.into(),
+            provider: self.deps.id.into(),
             since_ms,
             until_ms,
             payments: listing.payments.len() as u64,
@@ -119,7 +103,7 @@ impl Driver {
         self.propose(Body::ReconcileGateway(result)).await.map(drop)
     }
 
-    /// This provider's sales that were reserved since `from_ms`, newest first.
+    /// Returns this provider's sales that were reserved since `from_ms`, newest first.
     fn sales_since(&self, from_ms: u64) -> Step<Vec<Sale>> {
         let (mut sales, mut before) = (Vec::new(), None);
         loop {
@@ -133,30 +117,28 @@ impl Driver {
                 if sale.reserved_at_ms < from_ms && !sale.is_restored {
                     return Ok(sales);
                 }
-                if sale.provider() == self.parts.id {
+                if sale.provider() == self.deps.id {
                     sales.push(sale);
                 }
             }
         }
     }
 
-    /// Compares the payments that have one key with the ledger, and returns the difference.
+    /// Compares the payments that share one key with the ledger, and returns the difference, if
+    /// any.
     async fn compare(
         &mut self,
         run: &Comparison<'_>,
-        payments: &[&Listed],
+        payments: &[&ListedPayment],
     ) -> Step<Option<String>> {
-        let live: Vec<&Listed> = payments.iter().copied().filter(|it| is_live(it)).collect();
+        let live: Vec<&ListedPayment> = payments.iter().copied().filter(|it| is_live(it)).collect();
         let Some(payment) = live.first().or(payments.first()).copied() else {
             return Ok(None);
         };
         let (key, amount) = (&payment.key, &payment.amount);
         let is_new = payments.iter().any(|it| it.created_ms >= run.period.start);
         if live.len() > 1 && is_new {
-            return Ok(Some(format!(
-                "the provider has {} payments with key {key}",
-                live.len()
-            )));
+            return Ok(Some(format!("the provider has {} payments with key {key}", live.len())));
         }
         let sale = self.view(|view| view.sale_by_key(key))?;
         let is_lost = match &sale {
@@ -184,7 +166,7 @@ impl Driver {
         &mut self,
         run: &Comparison<'_>,
         sale: &Sale,
-        payment: &Listed,
+        payment: &ListedPayment,
     ) -> Step<Option<String>> {
         let (state, period) = (sale.state(), &run.period);
         let is_same_amount = net_amount(sale).as_ref() == Some(&payment.amount);
@@ -199,7 +181,7 @@ impl Driver {
             (SaleState::Paid, _) if !is_same_amount => is_new,
             (SaleState::Paid, _) => {
                 self.compare_refunds(sale, payment).await?;
-                // PayPal may give back a part of its fee with a refund.
+                // PayPal may return part of its fee with a refund.
                 if is_live(payment) && payment.partial_reversal.is_none() {
                     self.compare_fee(sale, payment).await?;
                 }
@@ -210,15 +192,15 @@ impl Driver {
             (SaleState::Returned, Status::Pending) => is_new && (is_settled || run.is_restored),
             (SaleState::Reversed, Status::Paid) => is_new && is_settled,
             (SaleState::Reserved, _) => true,
-            // The others are in progress, or already wait for an operator.
+            // The remaining states are in progress or already await an operator.
             _ => false,
         };
         Ok(is_different.then(|| difference(sale, payment)))
     }
 
-    /// Records what has come back of a paid sale. The list is enough evidence, because no coins move
-    /// before an operator has checked it.
-    async fn compare_refunds(&mut self, sale: &Sale, payment: &Listed) -> Step {
+    /// Records the refunded amount of a paid sale. The list is sufficient evidence, because no
+    /// coins move until an operator has checked the refund.
+    async fn compare_refunds(&mut self, sale: &Sale, payment: &ListedPayment) -> Step {
         let part = payment.partial_reversal.as_ref();
         let total_minor = match is_live(payment) {
             true => part.and_then(|it| it.minor(fiat_decimals(&sale.currency))),
@@ -229,7 +211,7 @@ impl Driver {
         };
         tracing::warn!(sale_id = sale.id, "a payment has come back");
         if !self.is_finalized()? {
-            self.tenure.unrecorded_refunds.insert(sale.id);
+            self.leader_state.unrecorded_refunds.insert(sale.id);
             return Ok(());
         }
         let note = NoteSale {
@@ -240,22 +222,17 @@ impl Driver {
         self.note(note).await
     }
 
-    /// Records the fee that the provider lists, and pauses the gateway if it had reported another one.
-    async fn compare_fee(&self, sale: &Sale, payment: &Listed) -> Step {
+    /// Records the listed fee, and pauses the gateway if the provider had reported a different fee.
+    async fn compare_fee(&self, sale: &Sale, payment: &ListedPayment) -> Step {
         let listed_minor = fee_minor(payment.fee.as_ref(), &sale.currency);
         if listed_minor == 0 || listed_minor == sale.provider_fee_minor {
             return Ok(());
         }
         if sale.provider_fee_minor > 0 {
             let [listed, recorded] =
-                [listed_minor, sale.provider_fee_minor].map(|it| fiat_text(it, &sale.currency));
+                [listed_minor, sale.provider_fee_minor].map(|it| format_fiat(it, &sale.currency));
             let reason = format!("the provider's fee is {listed} instead of {recorded}");
-            tracing::warn!(
-                sale_id = sale.id,
-                listed,
-                recorded,
-                "the provider's fee differs"
-            );
+            tracing::warn!(sale_id = sale.id, listed, recorded, "the provider's fee differs");
             self.pause_for(sale, &reason).await?;
         }
         let note = NoteSale {
@@ -266,8 +243,8 @@ impl Driver {
         self.note(note).await
     }
 
-    /// Brings a sent sale up to date. The list counts only if the payment cannot be looked up.
-    async fn refresh(&self, run: &Comparison<'_>, sale: &Sale, payment: &Listed) -> Step {
+    /// Updates a sent sale. The list is used only if the lookup finds no record of the payment.
+    async fn refresh(&self, run: &Comparison<'_>, sale: &Sale, payment: &ListedPayment) -> Step {
         if payment.status == Status::Pending {
             return Ok(());
         }
@@ -280,16 +257,17 @@ impl Driver {
                 status: payment.status,
                 fee: payment.fee.clone(),
                 cause: String::new(),
-                attribution: Attribution::Nobody,
+                attribution: Attribution::Unknown,
             },
             // Polling will try again.
             Err(_) => return Ok(()),
         };
-        self.conclude(sale, &record).await
+        self.apply_record(sale, &record).await
     }
 
-    /// Records a payment that a restored ledger lacks, and returns whether that succeeded.
-    async fn record(&self, payment: &Listed, known: Option<&Sale>) -> Step<bool> {
+    /// Records a payment that is missing from a restored ledger, and returns whether that
+    /// succeeded.
+    async fn record(&self, payment: &ListedPayment, known: Option<&Sale>) -> Step<bool> {
         let miner = match known {
             Some(sale) => Some(sale.miner.clone()),
             None => self.view(|view| view.miner_of_key(&payment.key))?,
@@ -301,12 +279,13 @@ impl Driver {
         };
         let state = match payment.status {
             Status::Pending | Status::Unclaimed => SaleState::Sent,
-            // Returning the coins of a refund would give them back at the old price.
+            // Treat a refund as paid, because returning its coins would value them at the old
+            // price.
             Status::Paid | Status::Reversed => SaleState::Paid,
             Status::Returned => SaleState::Returned,
         };
         let record = RecordSale {
-            provider: self.parts.id.into(),
+            provider: self.deps.id.into(),
             key: payment.key.clone(),
             miner,
             currency: currency.clone(),
@@ -321,10 +300,10 @@ impl Driver {
     }
 }
 
-/// The sales that were recorded as paid in the period, and that the provider does not list.
+/// Describes the sales that were recorded as paid in the period but are not listed by the provider.
 fn unlisted(
     sales: &[Sale],
-    listed: &BTreeMap<&str, Vec<&Listed>>,
+    listed: &BTreeMap<&str, Vec<&ListedPayment>>,
     from_ms: u64,
     period: &Range<u64>,
 ) -> Vec<String> {
@@ -333,37 +312,34 @@ fn unlisted(
         sale.state() == SaleState::Paid && is_covered && !listed.contains_key(sale.key.as_str())
     };
     let ids = sales.iter().filter(is_missing).map(|sale| sale.id);
-    ids.map(|id| format!("sale {id} is paid, but the provider does not list it"))
-        .collect()
+    ids.map(|id| format!("sale {id} is paid, but the provider does not list it")).collect()
 }
 
-/// An operator may have resolved a sale without an ID. An empty one keeps the sale's own.
-fn missing_id(sale: &Sale, payment: &Listed) -> String {
+/// Returns the payment's ID if the sale has none, as after an operator resolved it without one.
+/// Otherwise returns an empty string, which keeps the sale's ID.
+fn missing_id(sale: &Sale, payment: &ListedPayment) -> String {
     match sale.provider_id.is_empty() {
         true => payment.reference.clone(),
         false => String::new(),
     }
 }
 
-/// Whether the recipient has the money or may still get it.
-pub(super) fn is_live(payment: &Listed) -> bool {
+/// Returns whether the recipient has the money or may still receive it.
+pub(super) fn is_live(payment: &ListedPayment) -> bool {
     !matches!(payment.status, Status::Returned | Status::Reversed)
 }
 
-fn difference(sale: &Sale, payment: &Listed) -> String {
+fn difference(sale: &Sale, payment: &ListedPayment) -> String {
     let theirs = match payment.status {
         Status::Pending | Status::Unclaimed => "pending",
         Status::Paid => "paid",
         Status::Returned | Status::Reversed => "returned",
     };
     let (id, ours) = (sale.id, state_name(sale.state()));
-    format!(
-        "sale {id} is {ours}, but the provider lists {} as {theirs}",
-        payment.amount
-    )
+    format!("sale {id} is {ours}, but the provider lists {} as {theirs}", payment.amount)
 }
 
-/// Resuming the gateway accepts its differences.
+/// Returns whether differences are unresolved. Resuming the gateway accepts them.
 fn has_open_differences(gateway: &Gateway) -> bool {
     let latest = gateway.reconciliation.as_ref();
     gateway.is_paused && latest.is_some_and(|latest| !latest.differences.is_empty())

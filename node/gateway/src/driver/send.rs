@@ -1,8 +1,9 @@
-//! Takes one open sale a step further.
+//! Advances an open sale by one step.
 //!
-//! Coins return to the balance only on proof that nothing was paid: the rejection of a sale's only
-//! attempt that can have had an effect, or the provider's own record of the payment. Anything else is
-//! repeated under the same key while the provider keeps it, and then left to an operator.
+//! Coins are returned to the balance only on proof that nothing was paid: either the rejection of
+//! the only attempt that could have had an effect, or the provider's own record of the payment. In
+//! all other cases the request is retried with the same key while the provider retains that key,
+//! and is then left to an operator.
 
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{AttemptSale, NoteSale, SaleResult};
@@ -17,15 +18,16 @@ use crate::{
 
 const RETRY_FIRST_MS: u64 = 5_000;
 const RETRY_MAX_MS: u64 = 10 * MINUTE_MS;
-/// A committed attempt that is older is not sent, because its key may expire before it arrives.
+/// A committed attempt older than this is not sent, because its key could expire before it arrives.
 const ATTEMPT_LIFETIME_MS: u64 = MINUTE_MS;
-/// An unclaimed payment would otherwise give the miner a free 30-day option on the coin's price.
+/// Unclaimed payments are cancelled after this time. Otherwise the miner would have a free 30-day
+/// option on the coin's price.
 const UNCLAIMED_MS_MAX: u64 = DAY_MS;
 
 impl Driver {
     pub(super) async fn advance(&mut self, sale: &Sale) -> Step {
         let now_ms = self.now_ms();
-        let next_call_ms = self.tenure.next_call_ms.get(&sale.id).copied();
+        let next_call_ms = self.leader_state.next_call_ms.get(&sale.id).copied();
         if next_call_ms.is_some_and(|next_ms| now_ms < next_ms) {
             return Ok(());
         }
@@ -36,11 +38,10 @@ impl Driver {
             SaleStep::Poll | SaleStep::GiveUp => MINUTE_MS,
             SaleStep::Attempt(_) | SaleStep::Cancel(_) => RETRY_FIRST_MS,
         };
-        self.tenure.next_call_ms.insert(sale.id, now_ms + wait_ms);
-        match (step, self.parts.provider.clone()) {
+        self.leader_state.next_call_ms.insert(sale.id, now_ms + wait_ms);
+        match (step, self.deps.provider.clone()) {
             (SaleStep::Cancel(reason), _) => {
-                self.note(self.result(sale, SaleResult::Cancelled, reason))
-                    .await
+                self.note(self.result(sale, SaleResult::Cancelled, reason)).await
             }
             (SaleStep::Attempt(attempt), _) => self.attempt(sale, attempt).await,
             (SaleStep::GiveUp, Ok(provider)) => {
@@ -48,21 +49,20 @@ impl Driver {
                     return Ok(());
                 }
                 let reason = "no outcome was reported before the idempotency key could expire";
-                self.note(self.result(sale, SaleResult::Unknown, reason))
-                    .await
+                self.note(self.result(sale, SaleResult::Unknown, reason)).await
             }
             (SaleStep::Poll, Ok(provider)) => self.poll(&*provider, sale).await,
             _ => Ok(()),
         }
     }
 
-    /// `None` if this node cannot decrypt the destination.
+    /// Builds the payment for a sale. Returns `None` if this node cannot decrypt the destination.
     pub(super) fn payment(&self, sale: &Sale) -> Option<Payment> {
-        let (keys, user) = (self.parts.keys.as_ref()?, sale.user_id.to_be_bytes());
+        let (keys, user) = (self.deps.keys.as_ref()?, sale.user_id.to_be_bytes());
         let plain = keys.open(Purpose::DESTINATION, &user, &sale.sealed_destination);
         let branded = self.view(|view| view.branding_name()).ok().flatten();
         Some(Payment {
-            sender: branded.unwrap_or_else(|| self.parts.pool_name.clone()),
+            sender: branded.unwrap_or_else(|| self.deps.pool_name.clone()),
             key: sale.key.clone(),
             destination: String::from_utf8(plain.ok()?).ok()?,
             amount: net_amount(sale)?,
@@ -77,69 +77,65 @@ impl Driver {
         if sale.attempts > 0 && self.now_ms() < sale.last_attempt_ms + backoff_ms {
             return Ok(());
         }
-        // Stripe would replay an internal error even if it has made the transfer.
+        // Search first, because Stripe replays an internal error even if it has made the transfer.
         if sale.attempts > 0 && self.adopt(&*provider, sale).await? {
             return Ok(());
         }
         let deadline_ms = self.now_ms() + ATTEMPT_LIFETIME_MS;
-        let command = AttemptSale {
-            term: self.term(),
-            sale_id: sale.id,
-            attempt,
-        };
+        let command = AttemptSale { term: self.term(), sale_id: sale.id, attempt };
         if !self.propose(Body::AttemptSale(command)).await? || self.now_ms() > deadline_ms {
             return Ok(());
         }
         let response = provider.pay(&payment).await;
-        self.parts
-            .metrics
-            .count_attempt(self.parts.id, response.as_ref().err());
+        self.deps.metrics.count_attempt(self.deps.id, response.as_ref().err());
         match response {
-            Ok(reference) => self.accepted(&*provider, sale, &reference).await,
-            Err(error) => self.failed(sale, attempt, error).await,
+            Ok(reference) => self.on_accepted(&*provider, sale, &reference).await,
+            Err(error) => self.on_failed(sale, attempt, error).await,
         }
     }
 
-    /// Records the payment that the provider has under the sale's key, and returns whether there is any.
+    /// Records the provider's existing payment with the sale's key, and returns whether there is
+    /// one.
     async fn adopt(&self, provider: &dyn Provider, sale: &Sale) -> Step<bool> {
         match provider.find(&sale.key).await {
             Ok(None) => return Ok(false),
-            Ok(Some(reference)) => self.accepted(provider, sale, &reference).await?,
-            Err(error @ ProviderError::KeyUsed) => self.failed(sale, sale.attempts, error).await?,
-            // The rejection of a search says nothing about the payment.
+            Ok(Some(reference)) => self.on_accepted(provider, sale, &reference).await?,
+            Err(error @ ProviderError::KeyUsed) => {
+                self.on_failed(sale, sale.attempts, error).await?
+            }
+            // A rejected search implies nothing about the payment.
             Err(error) => return Err(error.into()),
         }
         Ok(true)
     }
 
-    async fn accepted(&self, provider: &dyn Provider, sale: &Sale, reference: &str) -> Step {
+    async fn on_accepted(&self, provider: &dyn Provider, sale: &Sale, reference: &str) -> Step {
         let sent = NoteSale {
             provider_id: reference.to_owned(),
             ..self.result(sale, SaleResult::Sent, "")
         };
         self.note(sent).await?;
         match provider.look_up(reference).await? {
-            Some(record) => self.conclude(sale, &record).await,
+            Some(record) => self.apply_record(sale, &record).await,
             None => Ok(()),
         }
     }
 
-    async fn failed(&self, sale: &Sale, attempt: u32, error: ProviderError) -> Step {
+    async fn on_failed(&self, sale: &Sale, attempt: u32, error: ProviderError) -> Step {
         let reason = error.to_string();
         let is_only_attempt = attempt == sale.attempts_without_effect + 1;
         let (result, is_destination_at_fault) = match error {
             ProviderError::Unavailable(_) | ProviderError::Unknown(_) => {
                 let had_no_effect = matches!(error, ProviderError::Unavailable(_));
-                self.retrying(sale, &reason, had_no_effect.then_some(attempt))
-                    .await?;
+                self.record_retry(sale, &reason, had_no_effect.then_some(attempt)).await?;
                 return Err(error.into());
             }
             // A retry can still find an earlier attempt's payment once access is restored.
             ProviderError::Denied(_) if !is_only_attempt => {
                 self.pause_for(sale, &reason).await?;
-                return self.retrying(sale, &reason, Some(attempt)).await;
+                return self.record_retry(sale, &reason, Some(attempt)).await;
             }
-            // The ledger returns the coins only if no other attempt can have had an effect.
+            // The ledger returns the coins only if no other attempt could have had an effect.
             ProviderError::Rejected(_) => (SaleResult::Declined, true),
             ProviderError::Denied(_)
             | ProviderError::Account(_)
@@ -149,15 +145,13 @@ impl Driver {
         if !is_destination_at_fault {
             self.pause_for(sale, &reason).await?;
         }
-        let note = NoteSale {
-            is_destination_at_fault,
-            ..self.result(sale, result, &reason)
-        };
+        let note = NoteSale { is_destination_at_fault, ..self.result(sale, result, &reason) };
         self.note(note).await
     }
 
-    /// Records why an attempt failed, and its number if it certainly created no payment.
-    async fn retrying(&self, sale: &Sale, reason: &str, without_effect: Option<u32>) -> Step {
+    /// Records the reason for a failed attempt, and the attempt's number if it certainly created no
+    /// payment.
+    async fn record_retry(&self, sale: &Sale, reason: &str, without_effect: Option<u32>) -> Step {
         if !self.is_finalized()? {
             return Ok(());
         }
@@ -174,45 +168,46 @@ impl Driver {
             return Ok(());
         };
         let is_overdue = self.now_ms() >= sale.changed_at_ms + UNCLAIMED_MS_MAX;
-        if record.status != Status::Unclaimed || !is_overdue || !self.is_of(sale, &record) {
-            return self.conclude(sale, &record).await;
+        if record.status != Status::Unclaimed || !is_overdue || !self.matches_sale(sale, &record) {
+            return self.apply_record(sale, &record).await;
         }
-        // The recipient may claim it at the same moment, so only the record counts.
+        // The recipient may claim the payment concurrently, so only the record is authoritative.
         let cancelled = provider.cancel(reference).await;
         if let Some(record) = provider.look_up(reference).await? {
-            self.conclude(sale, &record).await?;
+            self.apply_record(sale, &record).await?;
         }
         Ok(cancelled?)
     }
 
-    /// Records what the provider says about an open sale that it has accepted.
-    pub(super) async fn conclude(&self, sale: &Sale, record: &Record) -> Step {
+    /// Updates an open sale from the provider's record of its accepted payment.
+    pub(super) async fn apply_record(&self, sale: &Sale, record: &Record) -> Step {
         let is_finalized = self.is_finalized()?;
         let (result, reason, needs_operator) = match (record.status, record.attribution) {
-            _ if !self.is_of(sale, record) => {
+            _ if !self.matches_sale(sale, record) => {
                 let reason = "the provider has a different payment under this key";
                 (SaleResult::Unknown, reason.to_owned(), true)
             }
             (Status::Pending | Status::Unclaimed, _) => {
-                let reason = explained("the provider has not completed the payment", record);
+                let reason = with_cause("the provider has not completed the payment", record);
                 if !is_finalized || record.cause.is_empty() || reason == sale.reason {
                     return Ok(());
                 }
                 (SaleResult::Sent, reason, false)
             }
             (Status::Reversed, _) if is_finalized => (SaleResult::Reversed, String::new(), false),
-            // An older ledger would return the coins of a reversal; the reconciliation reports it.
+            // An older ledger would return the coins of a reversal, so leave it to the
+            // reconciliation to report.
             (Status::Paid | Status::Reversed, _) => (SaleResult::Paid, String::new(), false),
             (Status::Returned, Attribution::Pool) => {
-                let reason = explained("the pool's account cannot make the payment", record);
+                let reason = with_cause("the pool's account cannot make the payment", record);
                 (SaleResult::Failed, reason, true)
             }
             (Status::Returned, _) => {
-                let reason = explained("the payment failed or was not claimed", record);
+                let reason = with_cause("the payment failed or was not claimed", record);
                 (SaleResult::Failed, reason, false)
             }
         };
-        // First, so that a crash between the two commands cannot lose the alarm.
+        // Pause first, so that a crash between the two commands cannot lose the alarm.
         if needs_operator {
             self.pause_for(sale, &reason).await?;
         }
@@ -226,8 +221,9 @@ impl Driver {
         self.note(note).await
     }
 
-    /// Compares as much as both sides know: a closed sale has no destination.
-    pub(super) fn is_of(&self, sale: &Sale, record: &Record) -> bool {
+    /// Returns whether the record matches the sale in all fields known to both. A closed sale has
+    /// no destination.
+    pub(super) fn matches_sale(&self, sale: &Sale, record: &Record) -> bool {
         let Some(theirs) = &record.payment else {
             return true;
         };
@@ -260,25 +256,21 @@ impl Driver {
     }
 }
 
-fn explained(reason: &str, record: &Record) -> String {
+fn with_cause(reason: &str, record: &Record) -> String {
     match record.cause.as_str() {
         "" => reason.to_owned(),
         cause => format!("{reason} ({cause})"),
     }
 }
 
-/// A provider's fee as the ledger records it: 0 if it is unknown or in another currency.
+/// Converts a provider's fee to minor units for the ledger. Returns 0 if it is unknown or in
+/// another currency.
 pub(super) fn fee_minor(fee: Option<&Money>, currency: &str) -> u64 {
     let fee = fee.filter(|fee| fee.currency == currency);
-    fee.and_then(|fee| fee.minor(fiat_decimals(currency)))
-        .unwrap_or(0)
+    fee.and_then(|fee| fee.minor(fiat_decimals(currency))).unwrap_or(0)
 }
 
-/// What the miner receives.
+/// Returns the amount that the miner receives.
 pub(super) fn net_amount(sale: &Sale) -> Option<Money> {
-    Money::from_minor(
-        &sale.currency,
-        sale.net_minor,
-        fiat_decimals(&sale.currency),
-    )
+    Money::from_minor(&sale.currency, sale.net_minor, fiat_decimals(&sale.currency))
 }

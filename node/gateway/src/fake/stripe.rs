@@ -1,4 +1,5 @@
-//! The fake Stripe: connected accounts, and transfers under idempotency keys that last 24 hours.
+//! The fake Stripe: connected accounts, and transfers with idempotency keys that expire after 24
+//! hours.
 
 use std::collections::BTreeMap;
 
@@ -9,17 +10,17 @@ use crate::{DAY_MS, Status};
 
 const INVALID: &str = "invalid_request_error";
 const COUNTRY: &str = "US";
-/// Some of the countries to which a platform in the US can transfer.
+/// A subset of the countries to which a US platform can transfer.
 const PAYABLE_COUNTRIES: [&str; 6] = [COUNTRY, "CA", "CH", "DE", "FR", "GB"];
-/// Some of the countries in which Stripe opens no account under the full service agreement.
+/// A subset of the countries in which Stripe does not offer the full service agreement.
 const UNSUPPORTED_COUNTRIES: [&str; 2] = ["IS", "NG"];
 
-/// The platform's settings, and what Stripe knows of its connected accounts.
+/// The platform's settings and the profiles of its connected accounts.
 #[derive(Default)]
 pub(super) struct Platform {
     rejects_accounts_v1: bool,
     pays_recipient_accounts: bool,
-    /// By account ID; an account that is not listed is domestic and has the full agreement.
+    /// Keyed by account ID. An unlisted account is domestic and has the full agreement.
     profiles: BTreeMap<String, Profile>,
 }
 
@@ -29,18 +30,15 @@ struct Profile {
 }
 
 impl Fake {
-    /// Whether Stripe creates accounts through Accounts v1, which a new platform must enable.
+    /// Enables or disables account creation through Accounts v1, which new platforms must opt into.
     pub fn set_accounts_v1_support(&self, is_enabled: bool) {
         self.shared.state.lock().platform.rejects_accounts_v1 = !is_enabled;
     }
 
-    /// Puts a Stripe account abroad and under the recipient service agreement. Only older platforms
-    /// can pay it.
+    /// Makes an account foreign and puts it under the recipient service agreement. Only older
+    /// platforms can pay such accounts.
     pub fn set_recipient_agreement(&self, account: &str, is_payable: bool) {
-        let profile = Profile {
-            country: "DE".into(),
-            is_recipient: true,
-        };
+        let profile = Profile { country: "DE".into(), is_recipient: true };
         let mut state = self.shared.state.lock();
         state.platform.profiles.insert(account.to_owned(), profile);
         state.platform.pays_recipient_accounts = is_payable;
@@ -70,9 +68,9 @@ pub(super) fn handle(
     let response = match (request.method.as_str(), segments.as_slice()) {
         ("POST", ["v1", "transfers"]) => Some(create(state, request, fault)),
         ("GET", ["v1", "transfers"]) => Some(list(state, request)),
-        ("GET", ["v1", "transfers", id]) => state
-            .position("tr_", id)
-            .map(|at| (200, transfer(state, at))),
+        ("GET", ["v1", "transfers", id]) => {
+            state.position("tr_", id).map(|position| (200, transfer(state, position)))
+        }
         ("POST", ["v1", "accounts"]) => Some(create_account(state, request)),
         ("GET", ["v1", "account"]) => Some(account(state, "acct_platform", true)),
         ("GET", ["v1", "accounts", id]) => {
@@ -85,7 +83,7 @@ pub(super) fn handle(
 }
 
 fn create(state: &mut State, request: &FakeRequest, fault: Option<Fault>) -> FakeResponse {
-    // These are decided before the key is examined, and are not saved under it.
+    // These errors occur before the idempotency key is examined and are not stored under it.
     match (fault, request.number("amount")) {
         (Some(Fault::RateLimit), _) => return error(429, INVALID, "rate_limit"),
         (Some(Fault::Forbidden), _) => return error(403, INVALID, "account_invalid"),
@@ -135,11 +133,11 @@ fn execute(state: &mut State, request: &FakeRequest, fault: Option<Fault>) -> Fa
     }
 }
 
-fn transfer(state: &State, at: usize) -> Value {
-    let payment = &state.payments[at];
+fn transfer(state: &State, position: usize) -> Value {
+    let payment = &state.payments[position];
     let amount: u64 = payment.amount.parse().unwrap_or_default();
     let is_reversed = payment.status != Status::Paid;
-    let parts = state.reversals.iter().rev().filter(|part| part.0 == at);
+    let parts = state.reversals.iter().rev().filter(|part| part.0 == position);
     let parts: Vec<(u64, u64)> = match is_reversed {
         true => vec![(amount, payment.created_ms)],
         false => parts.map(|part| (part.1, part.2)).collect(),
@@ -151,7 +149,7 @@ fn transfer(state: &State, at: usize) -> Value {
         .map(|&(minor, at_ms)| json!({"amount": minor, "created": at_ms / 1_000}))
         .collect();
     json!({
-        "id": format!("tr_{at}"),
+        "id": format!("tr_{position}"),
         "object": "transfer",
         "amount": amount,
         "amount_reversed": amount_reversed,
@@ -164,27 +162,21 @@ fn transfer(state: &State, at: usize) -> Value {
     })
 }
 
-/// The newest first.
+/// Lists transfers, newest first.
 fn list(state: &State, request: &FakeRequest) -> FakeResponse {
     let group = request.fields["transfer_group"].as_str();
     let from = request.number("created[gte]").unwrap_or(0);
     let seconds = from..=request.number("created[lte]").unwrap_or(u64::MAX);
     let end = state.position("tr_", request.field("starting_after"));
-    let mut found = (0..end.unwrap_or(state.payments.len())).rev().filter(|at| {
-        let payment = &state.payments[*at];
+    let mut found = (0..end.unwrap_or(state.payments.len())).rev().filter(|position| {
+        let payment = &state.payments[*position];
         seconds.contains(&(payment.created_ms / 1_000)) && group.is_none_or(|it| it == payment.key)
     });
     let limit = request.number("limit").unwrap_or(10).clamp(1, 100) as usize;
-    let data: Vec<Value> = found
-        .by_ref()
-        .take(limit)
-        .map(|at| transfer(state, at))
-        .collect();
+    let data: Vec<Value> =
+        found.by_ref().take(limit).map(|position| transfer(state, position)).collect();
     let has_more = found.next().is_some();
-    (
-        200,
-        json!({"object": "list", "data": data, "has_more": has_more}),
-    )
+    (200, json!({"object": "list", "data": data, "has_more": has_more}))
 }
 
 fn create_account(state: &mut State, request: &FakeRequest) -> FakeResponse {
@@ -211,10 +203,7 @@ fn create_account(state: &mut State, request: &FakeRequest) -> FakeResponse {
         );
     }
     let id = format!("acct_fake{}", state.accounts.len());
-    let profile = Profile {
-        country: country.to_owned(),
-        is_recipient,
-    };
+    let profile = Profile { country: country.to_owned(), is_recipient };
     state.accounts.insert(id.clone(), false);
     state.platform.profiles.insert(id.clone(), profile);
     account(state, &id, false)

@@ -1,6 +1,7 @@
 //! PayPal's transaction history: payouts, and the reversals and refunds that refer to them.
 //!
-//! A row's `custom_field` is optional, and is described as only "usually" holding the item's key.
+//! A row's `custom_field` is optional, and PayPal documents it as only "usually" containing the
+//! item's key.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,7 +10,7 @@ use serde_json::Value;
 
 use super::errors::success;
 use super::{PayPal, TRANSACTION_PREFIX};
-use crate::provider::{Listed, Listing, ProviderError, Status};
+use crate::provider::{ListedPayment, Listing, ProviderError, Status};
 use crate::transport::{PAGES_MAX, Response, form, identifier, malformed, too_many_pages};
 use crate::{DAY_MS, HOUR_MS, MINUTE_MS, Money};
 
@@ -17,21 +18,22 @@ use crate::{DAY_MS, HOUR_MS, MINUTE_MS, Money};
 const PAYOUT_EVENT: &str = "T0001";
 /// The event codes of a payout's reversal and of its refund.
 const REVERSAL_EVENTS: [&str; 2] = ["T1114", "T1115"];
-/// How long a transaction may take to appear in the history.
+/// Maximum delay before a transaction appears in the history.
 const LISTING_DELAY_MS: u64 = 3 * HOUR_MS;
 /// PayPal lists at most 31 days in one query.
 const QUERY_SPAN_MS: u64 = 30 * DAY_MS;
-/// A shorter query is not split further.
+/// Queries with a shorter span are not split further.
 const QUERY_SPAN_MS_MIN: u64 = 2_000;
 /// Keeps a page within the HTTP client's size limit.
 const PAGE_SIZE: &str = "100";
 
-/// The rows that have been read.
+/// Accumulates the rows read from the history.
 #[derive(Default)]
 struct Rows {
-    /// By transaction ID. Adjacent queries overlap by a second, and a transaction can have several rows.
-    payouts: BTreeMap<String, Listed>,
-    /// The transaction IDs of the reversals that are counted.
+    /// Deduplicated by transaction ID, because adjacent queries overlap by a second and a
+    /// transaction can have several rows.
+    payouts: BTreeMap<String, ListedPayment>,
+    /// Transaction IDs of the reversals that have already been counted.
     reversals: BTreeSet<String>,
 }
 
@@ -59,14 +61,11 @@ impl PayPal {
             complete_until_ms = complete_until_ms.min(until_ms);
         }
         let (keyless, payments) = rows.payouts.into_values().partition(|it| it.key.is_empty());
-        Ok(Listing {
-            payments,
-            keyless,
-            complete_until_ms,
-        })
+        Ok(Listing { payments, keyless, complete_until_ms })
     }
 
-    /// Visits each row of an event at least once, and returns the time until which they are complete.
+    /// Visits each row of an event type at least once, and returns the time up to which the rows
+    /// are complete.
     async fn each_row(
         &self,
         event: &str,
@@ -98,7 +97,7 @@ impl PayPal {
             if page < body["total_pages"].as_u64().unwrap_or(0) {
                 page += 1;
             } else {
-                // One busy hour must not make every later query as short.
+                // Grow the span again, so that one busy hour does not shorten all later queries.
                 (start_ms, span_ms, page) = (end_ms, QUERY_SPAN_MS.min(2 * span_ms), 1);
             }
         }
@@ -126,19 +125,19 @@ impl PayPal {
 }
 
 impl Rows {
-    /// Ignores the row unless it is a debit whose key has this prefix or is omitted.
+    /// Adds a row if it is a debit whose key is omitted or starts with `key_prefix`.
     fn add_payout(&mut self, info: &Value, key_prefix: &str) -> Result<(), ProviderError> {
         let key = info["custom_field"].as_str().unwrap_or_default();
         if !key.is_empty() && !key.starts_with(key_prefix) {
             return Ok(());
         }
-        let (is_debit, amount) = signed(&info["transaction_amount"]).ok_or_else(malformed)?;
+        let (is_debit, amount) = parse_signed(&info["transaction_amount"]).ok_or_else(malformed)?;
         if !is_debit {
             return Ok(());
         }
         let id = identifier(&info["transaction_id"])?;
-        let fee = signed(&info["fee_amount"]).filter(|(is_debit, _)| *is_debit);
-        let listed = Listed {
+        let fee = parse_signed(&info["fee_amount"]).filter(|(is_debit, _)| *is_debit);
+        let listed = ListedPayment {
             key: match key {
                 "" => String::new(),
                 _ => identifier(&info["custom_field"])?,
@@ -163,13 +162,14 @@ impl Rows {
         Ok(())
     }
 
-    /// Ignores the row unless it is a completed credit that refers to one of the payouts.
+    /// Applies a row if it is a completed credit that refers to one of the payouts.
     fn add_reversal(&mut self, info: &Value) -> Result<(), ProviderError> {
         let original = info["paypal_reference_id"].as_str();
         let Some(payout) = original.and_then(|id| self.payouts.get_mut(id)) else {
             return Ok(());
         };
-        let (is_debit, mut amount) = signed(&info["transaction_amount"]).ok_or_else(malformed)?;
+        let (is_debit, mut amount) =
+            parse_signed(&info["transaction_amount"]).ok_or_else(malformed)?;
         let counts = !is_debit
             && info["transaction_status"] == "S"
             && amount.currency == payout.amount.currency
@@ -177,10 +177,7 @@ impl Rows {
         if !counts || !self.reversals.insert(identifier(&info["transaction_id"])?) {
             return Ok(());
         }
-        let earlier = payout
-            .partial_reversal
-            .take()
-            .map_or(0, |it| it.thousandths);
+        let earlier = payout.partial_reversal.take().map_or(0, |it| it.thousandths);
         amount.thousandths = amount.thousandths.saturating_add(earlier);
         match amount.thousandths < payout.amount.thousandths {
             true => payout.partial_reversal = Some(amount),
@@ -190,8 +187,8 @@ impl Rows {
     }
 }
 
-/// Whether an amount is negative, and its magnitude.
-fn signed(amount: &Value) -> Option<(bool, Money)> {
+/// Parses an amount into whether it is negative and its magnitude.
+fn parse_signed(amount: &Value) -> Option<(bool, Money)> {
     let value = amount["value"].as_str()?;
     let magnitude = value.strip_prefix('-');
     let currency = amount["currency_code"].as_str()?;
@@ -199,12 +196,10 @@ fn signed(amount: &Value) -> Option<(bool, Money)> {
     Some((magnitude.is_some(), money))
 }
 
-/// RFC 3339, in whole seconds.
+/// Formats a time as RFC 3339, in whole seconds.
 pub(crate) fn date(time_ms: u64) -> String {
     let second = i64::try_from(time_ms / 1_000).unwrap_or(i64::MAX);
-    Timestamp::from_second(second)
-        .unwrap_or(Timestamp::MAX)
-        .to_string()
+    Timestamp::from_second(second).unwrap_or(Timestamp::MAX).to_string()
 }
 
 pub(crate) fn parse_date(date: &Value) -> Option<u64> {

@@ -1,14 +1,14 @@
-//! The providers' clients and the control loop, against the fakes and a cluster in memory.
+//! Tests of the provider clients and the driver, against the fakes and an in-memory cluster.
 
 #![allow(clippy::unwrap_used, reason = "helpers of tests")]
 
+mod api_schema;
 mod crashes;
-mod descriptions;
+mod fixture;
 mod keyless;
 mod providers;
 mod reconciliation;
 mod refunds;
 mod rejections;
 mod sales;
-mod scene;
 mod stripe;

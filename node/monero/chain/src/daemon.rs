@@ -19,7 +19,7 @@ use crate::{ChainError, Difficulty, Failure, Hash, Network, Transport, Transport
 const CORE_BUSY: i64 = -9;
 const FLUSH_TXPOOL: &str = "flush_txpool";
 
-/// The other methods and paths that [`Daemon`] calls.
+/// The methods and paths that [`Daemon`] calls, other than `FLUSH_TXPOOL`.
 const CALLS: &[&str] = &[
     "get_info",
     "get_block",
@@ -36,7 +36,7 @@ const CALLS: &[&str] = &[
     "/is_key_image_spent",
 ];
 
-/// A daemon. Clones share the transport.
+/// A `monerod` RPC client. Clones share the transport.
 ///
 /// Every call fails with a [`ChainError`] unless the response is complete and its `status` is `OK`.
 #[derive(Clone)]
@@ -44,10 +44,9 @@ pub struct Daemon {
     rpc: Rpc,
 }
 
-/// A daemon's view of the chain and of itself.
+/// A daemon's status and view of the chain.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Info {
-    /// Its network.
     pub network: Network,
     /// The height of the newest block. The daemon's own `height` is one more.
     pub tip_height: u64,
@@ -55,11 +54,14 @@ pub struct Info {
     pub tip_hash: Hash,
     /// The difficulty of the next block.
     pub difficulty: Difficulty,
-    /// Whether it believes that it has the whole chain.
+    /// Whether the daemon considers itself fully synchronized.
     pub is_synchronized: bool,
-    /// The number of its peers; `None` with `--restricted-rpc`, which hides it.
+    /// Whether the daemon is downloading blocks. Once `is_synchronized` is true, it stays true
+    /// however far the daemon falls behind.
+    pub is_downloading: bool,
+    /// The number of peers. `None` with `--restricted-rpc`, which hides it.
     pub peers: Option<u64>,
-    /// Its release; empty with `--restricted-rpc`.
+    /// The daemon's version. Empty with `--restricted-rpc`.
     pub version: String,
 }
 
@@ -70,6 +72,8 @@ struct RawInfo {
     top_block_hash: Hash,
     wide_difficulty: Difficulty,
     synchronized: bool,
+    #[serde(default)]
+    busy_syncing: bool,
     incoming_connections_count: u64,
     outgoing_connections_count: u64,
     #[serde(default)]
@@ -79,60 +83,56 @@ struct RawInfo {
 }
 
 impl Daemon {
-    /// A client over this transport.
     pub fn new(transport: Arc<dyn Transport>) -> Self {
         let role = "daemon";
-        Self {
-            rpc: Rpc { role, transport },
-        }
+        Self { rpc: Rpc { role, transport } }
     }
 
-    /// The name of its transport.
+    /// Returns the transport's name.
     pub fn name(&self) -> &str {
         self.rpc.transport.name()
     }
 
-    /// The daemon's state. It also responds while it is not synchronized.
+    /// Returns the ID of the node that lends this daemon, or `None` if it is this node's own.
+    pub(crate) fn lender(&self) -> Option<u64> {
+        self.rpc.transport.lender()
+    }
+
+    /// Returns the daemon's status. Also succeeds while the daemon is not synchronized.
     pub async fn info(&self) -> Result<Info, ChainError> {
         const METHOD: &str = "get_info";
         let raw: RawInfo = self.call(METHOD, json!({})).await?;
         let network = raw.nettype.parse::<Network>();
-        let (incoming, outgoing) = (
-            raw.incoming_connections_count,
-            raw.outgoing_connections_count,
-        );
+        let (incoming, outgoing) = (raw.incoming_connections_count, raw.outgoing_connections_count);
         Ok(Info {
             network: network.map_err(|error| self.rpc.invalid(METHOD, &error.to_string()))?,
             tip_height: raw.height.get() - 1,
             tip_hash: raw.top_block_hash,
             difficulty: raw.wide_difficulty,
             is_synchronized: raw.synchronized,
+            is_downloading: raw.busy_syncing,
             peers: (!raw.restricted).then_some(incoming.saturating_add(outgoing)),
             version: crate::error::excerpt(&raw.version),
         })
     }
 
-    /// Passes on a request that another node's [`Daemon`] gave to its transport. Calls that this client
-    /// never makes, such as `/stop_daemon`, are not sent.
+    /// Forwards a request from another node's [`Daemon`]. Calls that this client never makes, such
+    /// as `/stop_daemon`, are rejected without being sent.
     pub async fn forward(&self, path: &str, body: &[u8]) -> Result<Bytes, TransportError> {
         let request: Value = serde_json::from_slice(body).unwrap_or_default();
         let call = match path {
-            JSON_RPC_PATH => request["method"]
-                .as_str()
-                .filter(|name| !name.starts_with('/')),
+            JSON_RPC_PATH => request["method"].as_str().filter(|name| !name.starts_with('/')),
             _ => Some(path).filter(|path| path.starts_with('/')),
         };
         let is_allowed = |call: &str| match call {
-            // Without an ID, it would empty the whole pool.
+            // Without an ID, the call would empty the whole mempool.
             FLUSH_TXPOOL => <[Hash; 1]>::deserialize(&request["params"]["txids"]).is_ok(),
             _ => CALLS.contains(&call),
         };
         if !request.is_object() || !call.is_some_and(is_allowed) {
-            return Err(TransportError::NotSent(
-                "the call is not allowed".to_owned(),
-            ));
+            return Err(TransportError::NotSent("the call is not allowed".to_owned()));
         }
-        // Encoded again, so that the daemon cannot read a repeated key differently.
+        // Re-encode the body, so that the daemon cannot interpret a duplicate key differently.
         let body = request.to_string().into();
         self.rpc.transport.post(path, body).await
     }
@@ -142,12 +142,16 @@ impl Daemon {
         method: &'static str,
         params: Value,
     ) -> Result<T, ChainError> {
-        let result = self.unchecked(method, params).await?;
+        let result = self.call_unchecked(method, params).await?;
         self.check_status(method, &result)?;
         self.rpc.decode(method, result)
     }
 
-    async fn unchecked(&self, method: &'static str, params: Value) -> Result<Value, ChainError> {
+    async fn call_unchecked(
+        &self,
+        method: &'static str,
+        params: Value,
+    ) -> Result<Value, ChainError> {
         let result = self.rpc.call(method, params).await;
         result.map_err(|error| match error.code() {
             Some(CORE_BUSY) => self.rpc.error(method, Failure::Busy),
@@ -155,7 +159,7 @@ impl Daemon {
         })
     }
 
-    /// A busy daemon fills all other fields with zeros.
+    /// Checks the `status` field. A busy daemon fills all other fields with zeros.
     fn check_status(&self, method: &'static str, result: &Value) -> Result<(), ChainError> {
         let failure = match result["status"].as_str() {
             Some("OK") => return Ok(()),

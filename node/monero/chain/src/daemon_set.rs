@@ -1,7 +1,8 @@
-//! Several daemons, of which the healthy ones serve queries and all receive blocks and transactions.
+//! A set of daemons. Queries go to the healthy ones, and blocks and transactions are sent to all.
 
 mod broadcast;
 mod health;
+mod tip;
 
 use std::{collections::HashSet, sync::Arc, time::Duration};
 
@@ -9,6 +10,8 @@ pub use broadcast::{Broadcast, Outcome};
 use futures_util::future::join_all;
 use futures_util::stream::{FuturesUnordered, StreamExt};
 pub use health::{Health, LAG_BLOCKS_MAX, MemberStatus};
+pub use tip::TIP_AGE_MAX;
+use tip::Tip;
 use tokio::sync::watch;
 use tokio::time::MissedTickBehavior;
 
@@ -19,19 +22,29 @@ use crate::{Block, ChainError, Daemon, Failure, Hash, Network};
 #[derive(Clone)]
 pub struct DaemonSet {
     network: Network,
+    /// The clock against which blocks are dated, if their age is checked.
+    now_ms: Option<fn() -> u64>,
     members: Arc<watch::Sender<Vec<MemberStatus>>>,
 }
 
 impl DaemonSet {
-    /// No member is healthy until it has been polled.
+    /// Creates a set. No member is healthy until it has been polled.
     pub fn new(network: Network, daemons: Vec<Daemon>) -> Self {
         let members = Arc::new(watch::Sender::new(Vec::new()));
-        let set = Self { network, members };
+        let set = Self { network, now_ms: None, members };
         set.set_members(daemons);
         set
     }
 
-    /// Replaces the members. One whose name stays keeps its health; of equal names, the first counts.
+    /// Treats a mainnet daemon as stuck if its newest block is older than [`TIP_AGE_MAX`]. On
+    /// other networks the pool may be the only miner, and releasing its miners would halt the chain.
+    #[must_use]
+    pub fn with_clock(self, now_ms: fn() -> u64) -> Self {
+        Self { now_ms: (self.network == Network::Mainnet).then_some(now_ms), ..self }
+    }
+
+    /// Replaces the members. A member whose name is unchanged keeps its health. Of duplicate names,
+    /// the first is used.
     pub fn set_members(&self, daemons: Vec<Daemon>) {
         self.members.send_modify(|members| {
             let (before, mut names) = (std::mem::take(members), HashSet::new());
@@ -41,40 +54,47 @@ impl DaemonSet {
                     members.push(MemberStatus {
                         health: known.map_or(Health::Unchecked, |old| old.health.clone()),
                         info: known.and_then(|old| old.info.clone()),
+                        tip: known.and_then(|old| old.tip),
                         daemon,
                     });
                 }
             }
-            health::mark_lagging(members);
+            health::compare_heights(members);
         });
     }
 
-    /// The members as of their last poll, in order of preference.
+    /// Returns the members' statuses as of their last poll, in order of preference.
     pub fn statuses(&self) -> Vec<MemberStatus> {
         self.members.borrow().clone()
     }
 
-    /// Signals a change of the members, or of a member's health or tip.
+    /// Subscribes to changes in the membership, or in a member's health or tip.
     pub fn subscribe(&self) -> watch::Receiver<Vec<MemberStatus>> {
         self.members.subscribe()
     }
 
-    /// The healthy members: those with the highest tip first, then in order of preference.
+    /// Returns the healthy members, sorted by highest confirmed tip and then by preference. Members
+    /// whose tip is not confirmed come last.
     pub fn healthy(&self) -> Vec<(Daemon, Info)> {
-        let members = self.statuses().into_iter();
+        let members = self.statuses();
+        let confirmed = health::confirmed_height(&members).unwrap_or(0);
         let mut healthy: Vec<_> = members
+            .into_iter()
             .filter(|member| member.health == Health::Healthy)
             .filter_map(|member| Some((member.daemon, member.info?)))
             .collect();
-        healthy.sort_by_key(|(_, info)| std::cmp::Reverse(info.tip_height));
+        healthy.sort_by_key(|(_, info)| {
+            (info.tip_height > confirmed, std::cmp::Reverse(info.tip_height))
+        });
         healthy
     }
 
-    /// Runs a query on the [`Self::healthy`] members in turn until it succeeds. Facts that must be
-    /// consistent belong in one query, so that they come from one daemon.
+    /// Runs a query on each of the [`Self::healthy`] members in turn until it succeeds. Reads that
+    /// must be consistent belong in one query, so that they come from the same daemon.
     ///
     /// # Errors
-    /// The first member's error, or [`Failure::Unhealthy`] without a healthy member.
+    ///
+    /// Returns the first member's error, or [`Failure::Unhealthy`] if no member is healthy.
     pub async fn query<T, F>(&self, mut query: impl FnMut(Daemon) -> F) -> Result<T, ChainError>
     where
         F: Future<Output = Result<T, ChainError>>,
@@ -89,22 +109,20 @@ impl DaemonSet {
         Err(first_error.unwrap_or_else(|| unhealthy(&self.statuses())))
     }
 
-    /// Submits a block to all members at once, and waits for all of them.
+    /// Submits a block to all members concurrently and waits for all of them.
     pub async fn submit_block(&self, block: &Block) -> Broadcast<BlockOutcome> {
         let submit = |daemon: Daemon| async move { daemon.submit_block(block).await };
         Broadcast::run(self.statuses(), submit).await
     }
 
-    /// Sends a transaction to all members at once, and waits for all of them.
+    /// Sends a transaction to all members concurrently and waits for all of them.
     pub async fn send_raw_transaction(&self, blob: &[u8]) -> Broadcast<SendOutcome> {
         let send = |daemon: Daemon| async move { daemon.send_raw_transaction(blob).await };
         Broadcast::run(self.statuses(), send).await
     }
 
-    /// Removes a transaction from the pools of all healthy members at once.
-    ///
-    /// # Errors
-    /// The first error, after every member has been tried.
+    /// Removes a transaction from the mempools of all healthy members concurrently. Returns the
+    /// first error after every member has been tried.
     pub async fn flush_transaction(&self, id: Hash) -> Result<(), ChainError> {
         let mut calls = Vec::new();
         for (daemon, _) in self.healthy() {
@@ -116,10 +134,11 @@ impl DaemonSet {
     /// Polls every member once.
     pub async fn poll(&self) {
         let members = self.statuses().into_iter();
-        join_all(members.map(|member| self.poll_member(member.daemon))).await;
+        join_all(members.map(|member| self.poll_member(member))).await;
     }
 
-    /// Polls every member at this interval until the future is dropped. A slow member delays no other.
+    /// Polls every member at `interval` until the future is dropped. A slow member does not delay
+    /// the others.
     pub async fn run(&self, interval: Duration) {
         let mut ticks = tokio::time::interval(interval);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -129,7 +148,7 @@ impl DaemonSet {
                 _ = ticks.tick() => {
                     for member in self.statuses() {
                         if pending.insert(member.daemon.name().to_owned()) {
-                            polls.push(self.poll_member(member.daemon));
+                            polls.push(self.poll_member(member));
                         }
                     }
                 }
@@ -140,17 +159,22 @@ impl DaemonSet {
         }
     }
 
-    /// Returns the member's name.
-    async fn poll_member(&self, daemon: Daemon) -> String {
+    /// Polls one member, updates its status, and returns its name.
+    async fn poll_member(&self, member: MemberStatus) -> String {
+        let MemberStatus { daemon, mut tip, .. } = member;
         let (name, result) = (daemon.name(), daemon.info().await);
+        if let (Ok(info), Some(now_ms)) = (&result, self.now_ms) {
+            tip = Some(Tip::observe(tip, &daemon, info, now_ms).await);
+        }
         self.members.send_if_modified(|members| {
             let before = summary(members);
             let Some(member) = members.iter_mut().find(|known| known.daemon.name() == name) else {
                 return false;
             };
-            member.health = Health::of(&result, self.network);
+            member.health = Health::from_poll(&result, tip, self.network);
+            member.tip = tip;
             member.info = result.ok();
-            health::mark_lagging(members);
+            health::compare_heights(members);
             for (member, (old, _)) in members.iter().zip(&before) {
                 member.log_change_from(old);
             }
@@ -160,13 +184,11 @@ impl DaemonSet {
     }
 }
 
-/// What subscribers are told about.
+/// Returns the state whose changes are signalled to subscribers.
 fn summary(members: &[MemberStatus]) -> Vec<(Health, Option<Hash>)> {
     let tip = |member: &MemberStatus| member.info.as_ref().map(|info| info.tip_hash);
     let members = members.iter();
-    members
-        .map(|member| (member.health.clone(), tip(member)))
-        .collect()
+    members.map(|member| (member.health.clone(), tip(member))).collect()
 }
 
 fn unhealthy(members: &[MemberStatus]) -> ChainError {

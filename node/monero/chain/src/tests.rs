@@ -7,6 +7,7 @@ mod http;
 mod payments;
 mod real;
 mod templates;
+mod tips;
 
 use std::{collections::VecDeque, sync::Arc};
 
@@ -16,7 +17,7 @@ use serde_json::Value;
 use crate::transport::{BoxFuture, Bytes};
 use crate::{Daemon, Transport, TransportError};
 
-/// A line of `testdata/exchanges.jsonl`.
+/// Returns the named exchange from `testdata/exchanges.jsonl`.
 fn recorded(name: &str) -> Value {
     let lines = include_str!("../testdata/exchanges.jsonl").lines();
     let mut exchanges = lines.map(|line| serde_json::from_str::<Value>(line).unwrap());
@@ -28,13 +29,13 @@ fn response(name: &str) -> Value {
 }
 
 /// Returns prepared responses in order, and then behaves like a server that is down.
-struct Script {
+struct ScriptedTransport {
     name: &'static str,
     responses: Mutex<VecDeque<Result<Value, TransportError>>>,
     requests: Mutex<Vec<Value>>,
 }
 
-impl Script {
+impl ScriptedTransport {
     fn new(name: &'static str, responses: impl IntoIterator<Item = Value>) -> Arc<Self> {
         Arc::new(Self {
             name,
@@ -48,22 +49,20 @@ impl Script {
     }
 }
 
-impl Transport for Script {
+impl Transport for ScriptedTransport {
     fn name(&self) -> &str {
         self.name
     }
 
     fn post<'a>(&'a self, _: &'a str, body: Bytes) -> BoxFuture<'a, Result<Bytes, TransportError>> {
-        self.requests
-            .lock()
-            .push(serde_json::from_slice(&body).unwrap());
+        self.requests.lock().push(serde_json::from_slice(&body).unwrap());
         let down = Err(TransportError::NotSent("down".to_owned()));
         let response = self.responses.lock().pop_front().unwrap_or(down);
         Box::pin(async move { Ok(response?.to_string().into()) })
     }
 }
 
-/// A daemon that gives these recorded responses.
+/// Creates a daemon that replays the named recorded responses.
 fn daemon(names: &[&str]) -> Daemon {
-    Daemon::new(Script::new("a", names.iter().map(|name| response(name))))
+    Daemon::new(ScriptedTransport::new("a", names.iter().map(|name| response(name))))
 }

@@ -1,13 +1,13 @@
-//! The fuzz target for Monero's requests. It uses the fuzzer of the XELIS protocols.
+//! Fuzz target for Monero stratum requests. Reuses the fuzzer of the XELIS protocols.
 
 #[path = "../../../xelis/mining/tests/fuzz/engine.rs"]
 mod engine;
 #[path = "../../../xelis/mining/tests/fuzz/mutate.rs"]
 mod mutate;
 
-use crate::harness::{CONVERSATIONS, lines_of};
+use crate::harness::{CONVERSATIONS, parse_conversation};
 
-/// Requests that the recordings lack, and inputs that once failed.
+/// Requests missing from the recordings, and regression inputs.
 const CORPUS: [&str; 3] = [
     r#"{"id":7,"jsonrpc":"2.0","method":"keepalived","params":{"id":"session"}}"#,
     r#"{"id":"a","method":"getjob"}"#,
@@ -16,7 +16,7 @@ const CORPUS: [&str; 3] = [
 
 #[test]
 fn monero_request() {
-    let recorded = CONVERSATIONS.into_iter().flat_map(lines_of);
+    let recorded = CONVERSATIONS.into_iter().flat_map(parse_conversation);
     let recorded = recorded.map(|(_, line)| line.to_string());
     let corpus = recorded.chain(CORPUS.map(str::to_owned));
     engine::fuzz(

@@ -1,4 +1,4 @@
-//! A pool of one server with two daemons.
+//! Test pool with one mining server and two fake daemons.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -15,8 +15,8 @@ use raftpool_ledger::view::LedgerView;
 use raftpool_ledger::{Clock, Cluster, Outcome, cluster, compose};
 use raftpool_monero_chain::{Address, Daemon, DaemonSet, Network, coin};
 use raftpool_monero_mining::miner::{Miner, MinerError};
-use raftpool_monero_mining::{Feed, Hasher, MoneroParts, default_config, start};
-use raftpool_stratum::{NodeIdentity, StratumConfig, StratumParts, StratumServer};
+use raftpool_monero_mining::{Feed, Hasher, MoneroDeps, default_config, start};
+use raftpool_stratum::{Availability, NodeIdentity, StratumConfig, StratumDeps, StratumServer};
 use serde_json::{Value, json};
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::net::TcpStream;
@@ -27,37 +27,33 @@ pub const MINER: &str = "42ey1afDFnn4886T7196doS9GPMzexD9gXpsZJDwVjeRVdFCSoHnv7K
 pub const POOL: &str = "47Amm36YGKF8dtWAKNyyjMcSPoxvgZ25G31FjDCJKU2nBCDanRzuJTtNaRqVQMAKdDDRzSy3X7B4RjkuX3VRDMY7TPhUXC6";
 
 /// The recorded conversations with XMRig.
-pub const CONVERSATIONS: [&str; 2] = [
-    include_str!("../testdata/xmrig.jsonl"),
-    include_str!("../testdata/xmrig-nicehash.jsonl"),
-];
+pub const CONVERSATIONS: [&str; 2] =
+    [include_str!("../testdata/xmrig.jsonl"), include_str!("../testdata/xmrig-nicehash.jsonl")];
 
 const NOW_MS: u64 = 1_700_000_000_000;
 const DEADLINE: Duration = Duration::from_secs(60);
 
-/// Each line of a conversation, and whether the miner sent it.
-pub fn lines_of(conversation: &str) -> Vec<(bool, Value)> {
+/// Returns each line of a conversation and whether the miner sent it.
+pub fn parse_conversation(conversation: &str) -> Vec<(bool, Value)> {
     let entries = conversation.lines();
     let entries = entries.map(|entry| serde_json::from_str::<Value>(entry).unwrap());
-    entries
-        .map(|entry| (entry["from"] == "miner", entry["line"].clone()))
-        .collect()
+    entries.map(|entry| (entry["from"] == "miner", entry["line"].clone())).collect()
 }
 
-pub fn bytes_of(text: &Value) -> Vec<u8> {
+pub fn decode_hex(text: &Value) -> Vec<u8> {
     hex::decode(text.as_str().unwrap()).unwrap()
 }
 
-pub async fn until(mut condition: impl FnMut() -> bool) {
-    let begun = Instant::now();
+pub async fn wait_until(mut condition: impl FnMut() -> bool) {
+    let started = Instant::now();
     while !condition() {
-        assert!(begun.elapsed() < DEADLINE, "timed out");
+        assert!(started.elapsed() < DEADLINE, "timed out");
         tokio::time::sleep(Duration::from_millis(2)).await;
     }
 }
 
-/// Moves the runtime's clock, which verifier threads do not see.
-pub async fn skip(seconds: u64) {
+/// Advances the tokio clock. Verifier threads are not affected.
+pub async fn advance_clock(seconds: u64) {
     tokio::time::pause();
     tokio::time::advance(Duration::from_secs(seconds)).await;
     tokio::time::resume();
@@ -71,9 +67,9 @@ pub fn assert_rejected<T>(result: Result<T, MinerError>, expected: &str) {
     }
 }
 
-struct Still;
+struct FixedClock;
 
-impl Clock for Still {
+impl Clock for FixedClock {
     fn now_ms(&self) -> u64 {
         NOW_MS
     }
@@ -82,6 +78,7 @@ impl Clock for Still {
 pub struct Pool {
     pub server: StratumServer,
     pub feed: Feed,
+    pub availability: Availability,
     pub memory: Arc<MemoryCluster>,
     pub cluster: Arc<dyn Cluster>,
     pub daemons: [Arc<FakeDaemon>; 2],
@@ -95,8 +92,8 @@ impl Pool {
         Self::start_with(|_, _| {}).await
     }
 
-    /// Returns when it has a job.
-    pub async fn start_with(change: impl FnOnce(&mut StratumConfig, &mut MoneroParts)) -> Self {
+    /// Starts the pool and waits for its first job.
+    pub async fn start_with(change: impl FnOnce(&mut StratumConfig, &mut MoneroDeps)) -> Self {
         let memory = Arc::new(MemoryCluster::new());
         let monero = add_coin(coin().to_definition(), sample_coin_settings());
         let settings = change_settings(sample_settings());
@@ -104,7 +101,7 @@ impl Pool {
             let committed = memory.propose_now(compose("test", NOW_MS, body));
             assert_eq!(committed.unwrap().outcome, Outcome::Done);
         }
-        let cluster = CoinCluster::of(memory.clone(), coin().params.id);
+        let cluster = CoinCluster::wrap(memory.clone(), coin().params.id);
         let daemons = [FakeDaemon::new("first"), FakeDaemon::new("second")];
         let members = daemons.iter().map(|fake| Daemon::new(fake.clone()));
         let set = DaemonSet::new(Network::Regtest, members.collect());
@@ -114,7 +111,7 @@ impl Pool {
             job_refresh_ms: 600_000,
             ..default_config(vec![([127, 0, 0, 1], 0).into()])
         };
-        let mut monero = MoneroParts {
+        let mut monero = MoneroDeps {
             daemons: set.clone(),
             hasher: hasher.clone(),
             pool_address: Address::parse(POOL, Network::Regtest).unwrap(),
@@ -122,42 +119,32 @@ impl Pool {
             reconnect_to: None,
         };
         change(&mut config, &mut monero);
-        let parts = StratumParts {
+        let availability = Availability::always();
+        let parts = StratumDeps {
             cluster: cluster.clone(),
-            clock: Arc::new(Still),
+            clock: Arc::new(FixedClock),
             registry: registry.clone(),
-            identity: NodeIdentity {
-                node_id: 1,
-                epoch: 1,
-            },
+            identity: NodeIdentity { node_id: 1, epoch: 1 },
+            availability: availability.clone(),
         };
         let (server, feed) = start(config, parts, monero).await.unwrap();
         set.poll().await;
-        until(|| feed.condition().is_mining()).await;
-        Self {
-            server,
-            feed,
-            memory,
-            cluster,
-            daemons,
-            set,
-            hasher,
-            registry,
-        }
+        wait_until(|| feed.status().is_mining()).await;
+        Self { server, feed, memory, cluster, daemons, set, hasher, registry, availability }
     }
 
     pub fn address(&self) -> SocketAddr {
         self.server.local_addresses()[0]
     }
 
-    /// A miner of the worker `rig`, at a fixed difficulty.
+    /// Connects a miner as worker `rig` with a fixed difficulty.
     pub async fn connect(&self, difficulty: u64) -> Result<Miner, MinerError> {
         let hasher: Arc<dyn Hasher> = Arc::new(FakeHasher::default());
         let login = format!("{MINER}.rig+{difficulty}");
         Miner::connect(self.address(), &login, Some(hasher)).await
     }
 
-    /// Changes both daemons, and lets the node notice.
+    /// Applies `change` to both daemons and polls them.
     pub async fn change(&self, change: impl Fn(&mut Chain)) {
         for daemon in &self.daemons {
             change(&mut daemon.chain.lock());
@@ -165,7 +152,7 @@ impl Pool {
         self.set.poll().await;
     }
 
-    /// Adds a block with this change, and waits for the job on it.
+    /// Appends a block, applies `change` and waits for the job on the new tip.
     pub async fn grow(&self, change: impl Fn(&mut Chain)) {
         self.change(|chain| {
             chain.grow();
@@ -173,15 +160,26 @@ impl Pool {
         })
         .await;
         let height = self.daemons[0].chain.lock().ids.len() as u64;
-        until(|| self.feed.template().is_some_and(|job| job.height == height)).await;
+        wait_until(|| self.feed.template().is_some_and(|job| job.height == height)).await;
     }
 
-    /// The shares that the ledger has credited to one of `MINER`'s workers.
+    /// Returns the number of shares credited to one of `MINER`'s workers.
     pub fn credited(&self, worker: &str) -> u64 {
-        let worker = cluster::read(&*self.cluster, |state| {
-            LedgerView::new(state).worker(MINER, worker)
-        });
+        let worker =
+            cluster::read(&*self.cluster, |state| LedgerView::new(state).worker(MINER, worker));
         worker.unwrap().map_or(0, |worker| worker.shares)
+    }
+
+    /// Credits a share as if another node had accepted it.
+    pub fn credit(&self, share: Share) {
+        let mut commands = self.memory.proposals().into_iter();
+        let batch = commands.find(|command| matches!(command.body, Some(Body::CreditShares(_))));
+        let mut command = batch.unwrap();
+        if let Some(Body::CreditShares(batch)) = &mut command.body {
+            batch.batch.as_mut().unwrap().node_id = 2;
+            batch.shares = vec![share];
+        }
+        self.memory.propose_now(command).unwrap();
     }
 
     pub fn last_share(&self) -> Share {
@@ -193,7 +191,7 @@ impl Pool {
         share.unwrap()
     }
 
-    /// The value of the series of a metric that has this label value.
+    /// Returns the value of the metric series with this label value.
     pub fn metric(&self, name: &str, label: &str) -> u64 {
         use prometheus::Encoder;
         let mut text = Vec::new();
@@ -211,7 +209,7 @@ impl Pool {
     }
 }
 
-/// A connection that sends any line.
+/// A raw connection for sending arbitrary lines.
 pub struct Socket(BufReader<TcpStream>);
 
 impl Socket {
@@ -226,7 +224,7 @@ impl Socket {
         self.request(&request.to_string()).await
     }
 
-    /// `Null` at the end of the connection.
+    /// Reads the next message, or returns `Null` at end of stream.
     pub async fn read(&mut self) -> Value {
         let mut line = String::new();
         let read = tokio::time::timeout(DEADLINE, self.0.read_line(&mut line)).await;

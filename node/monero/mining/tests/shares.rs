@@ -1,4 +1,4 @@
-//! Which shares are credited.
+//! Tests for share validation and crediting.
 
 use std::time::Duration;
 
@@ -11,17 +11,14 @@ use crate::fakes::{BASE_REWARD, FakeHasher};
 use crate::harness::{MINER, Pool, assert_rejected};
 
 #[tokio::test]
-async fn a_work_is_credited_once_whatever_it_claims_and_wherever_it_is_sent() {
+async fn share_is_credited_once_across_claims_and_connections() {
     let pool = Pool::start().await;
     let mut miner = pool.connect(4).await.unwrap();
     let share = miner.find_share().await.unwrap();
     miner.submit(&share).await.unwrap();
     assert_eq!(pool.credited("rig"), 1);
     for result in [share.result, None, Some([0; 32])] {
-        let again = Solution {
-            result,
-            ..share.clone()
-        };
+        let again = Solution { result, ..share.clone() };
         assert_rejected(miner.submit(&again).await, "duplicate share");
     }
     let mut other = pool.connect(4).await.unwrap();
@@ -33,7 +30,7 @@ async fn a_work_is_credited_once_whatever_it_claims_and_wherever_it_is_sent() {
 }
 
 #[tokio::test]
-async fn a_new_difficulty_comes_with_new_work_and_the_old_job_keeps_its_own() {
+async fn retarget_issues_new_work_and_old_job_keeps_difficulty() {
     let pool = Pool::start_with(|config, _| config.starting_difficulty = 1).await;
     let hasher = std::sync::Arc::new(FakeHasher::default());
     let miner = Miner::connect(pool.address(), MINER, Some(hasher)).await;
@@ -56,7 +53,7 @@ async fn a_new_difficulty_comes_with_new_work_and_the_old_job_keeps_its_own() {
 }
 
 #[tokio::test]
-async fn a_share_below_its_difficulty_is_rejected_whatever_it_claims() {
+async fn low_difficulty_share_is_rejected_for_any_claimed_hash() {
     let pool = Pool::start().await;
     let mut miner = pool.connect(1_000_000_000).await.unwrap();
     for (nonce, result, expected) in [
@@ -64,18 +61,14 @@ async fn a_share_below_its_difficulty_is_rejected_whatever_it_claims() {
         (2, None, "low difficulty"),
         (3, Some([0; 32]), "wrong result"),
     ] {
-        let share = Solution {
-            job_id: miner.job().id.clone(),
-            nonce: [nonce; 4],
-            result,
-        };
+        let share = Solution { job_id: miner.job().id.clone(), nonce: [nonce; 4], result };
         assert_rejected(miner.submit(&share).await, expected);
     }
     assert_eq!(pool.credited("rig"), 0);
 }
 
 #[tokio::test]
-async fn a_late_share_counts_briefly_even_across_a_change_of_seed() {
+async fn late_share_is_credited_during_grace_across_seed_change() {
     hide_stalls();
     let pool = Pool::start().await;
     pool.grow(|chain| chain.next_seed = Some([9; 32])).await;
@@ -93,7 +86,7 @@ async fn a_late_share_counts_briefly_even_across_a_change_of_seed() {
 }
 
 #[tokio::test]
-async fn a_failure_of_the_hasher_is_not_the_miners_fault() {
+async fn hasher_failure_does_not_count_against_miner() {
     let pool = Pool::start_with(|config, _| config.bans.shares_min = 1).await;
     let mut miner = pool.connect(4).await.unwrap();
     let share = miner.find_share().await.unwrap();
@@ -112,7 +105,7 @@ async fn a_failure_of_the_hasher_is_not_the_miners_fault() {
 }
 
 #[tokio::test]
-async fn without_a_quorum_no_share_is_accepted_and_jobs_go_on() {
+async fn share_is_rejected_when_its_quorum_wait_ends() {
     let pool = Pool::start_with(|config, _| config.no_quorum_wait_ms = 100).await;
     let mut miner = pool.connect(4).await.unwrap();
     pool.memory.fail_next(10_000, Fault::NotAccepted);
@@ -123,15 +116,14 @@ async fn without_a_quorum_no_share_is_accepted_and_jobs_go_on() {
 }
 
 #[tokio::test]
-async fn the_ledger_gets_the_reward_without_fees() {
+async fn share_reward_excludes_fees() {
     let pool = Pool::start().await;
     for (fees, is_restricted, expected) in [
         (0, true, BASE_REWARD),
         (5_000_000_000, false, BASE_REWARD),
         (5_000_000_000, true, 600_000_000_000),
     ] {
-        pool.grow(|chain| (chain.fees, chain.is_restricted) = (fees, is_restricted))
-            .await;
+        pool.grow(|chain| (chain.fees, chain.is_restricted) = (fees, is_restricted)).await;
         pool.connect(4).await.unwrap().mine_share().await.unwrap();
         let share = pool.last_share();
         assert_eq!(share.expected_reward_atomic, expected);

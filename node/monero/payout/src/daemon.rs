@@ -1,4 +1,4 @@
-//! A Monero daemon, as the payout service reads it. Each result comes from a single daemon.
+//! Adapts Monero daemons to the payout service. Each result comes from a single daemon.
 
 use std::sync::Arc;
 
@@ -12,12 +12,12 @@ use crate::errors::daemon_error;
 use crate::pool::Pool;
 use crate::rules::{self, TAIL_EMISSION_ATOMIC};
 
-/// The daemon's code for an unknown block, and for other failures.
+/// The daemon's error code for an unknown block, which it also uses for other failures.
 const INTERNAL_ERROR: i64 = -5;
 
 pub(crate) struct MoneroDaemon {
     pub(crate) pool: Arc<Pool>,
-    /// `None` for all daemons, with failover.
+    /// The daemon to query, or `None` to query the whole set with failover.
     pub(crate) only: Option<Daemon>,
 }
 
@@ -34,20 +34,18 @@ impl MoneroDaemon {
     }
 
     fn recorded_height(&self, hash: [u8; 32]) -> Result<Option<u64>, DaemonError> {
-        let block = read(&*self.pool.cluster, |state| {
-            LedgerView::new(state).block(&hash)
-        });
+        let block = read(&*self.pool.cluster, |state| LedgerView::new(state).block(&hash));
         Ok(block.map_err(daemon_error)?.map(|block| block.height))
     }
 
-    /// Finds out whom blocks of the main chain pay, and how much of it are fees.
-    async fn describe(
+    /// Determines the recipient and the fees of each main-chain block.
+    async fn to_chain_blocks(
         &self,
         daemon: &Daemon,
         key: &ViewKey,
         headers: Vec<BlockHeader>,
     ) -> Result<Vec<ChainBlock>, ChainError> {
-        // The genesis block pays nobody, and its transaction has an older format.
+        // The genesis block has no recipient, and its transaction has an older format.
         let mined = headers.iter().filter(|header| header.height > 0);
         let ids: Vec<Hash> = mined.map(|header| header.miner_tx_hash).collect();
         let mut rewards = daemon.pruned_transactions(&ids).await?.into_iter();
@@ -63,12 +61,12 @@ impl MoneroDaemon {
                 None => return Err(invalid(daemon, "a miner transaction cannot be decoded")),
             };
             let fees_atomic = match self.pool.network {
-                // This is net of the penalty for a large block, as the miner's income is.
+                // Net of the large-block penalty, like the miner's income.
                 Network::Mainnet => header.reward_atomic.saturating_sub(TAIL_EMISSION_ATOMIC),
                 _ if header.transaction_count == 0 => 0,
                 _ => daemon.block_fees_atomic(header.hash).await?,
             };
-            blocks.push(convert(&header, miner, fees_atomic));
+            blocks.push(to_chain_block(&header, miner, fees_atomic));
         }
         Ok(blocks)
     }
@@ -96,14 +94,14 @@ impl payout::Daemon for MoneroDaemon {
         })
     }
 
-    /// A block outside the main chain pays nothing, and counts as unknown.
+    /// A block outside the main chain pays nothing and is reported as unknown.
     fn block(&self, hash: [u8; 32]) -> BoxFuture<'_, Result<Option<ChainBlock>, DaemonError>> {
         Box::pin(async move {
             let height = self.recorded_height(hash)?;
             let key = self.pool.any_view_key().await?;
             let query = |daemon: Daemon| async move {
-                let header = main_header(&daemon, Hash(hash), height).await?;
-                self.describe(&daemon, key, Vec::from_iter(header)).await
+                let header = main_chain_header(&daemon, Hash(hash), height).await?;
+                self.to_chain_blocks(&daemon, key, Vec::from_iter(header)).await
             };
             Ok(self.query(query).await?.pop())
         })
@@ -123,7 +121,7 @@ impl payout::Daemon for MoneroDaemon {
                     headers.extend(daemon.headers(next..=end).await?);
                     next = end.saturating_add(1);
                 }
-                self.describe(&daemon, key, headers).await
+                self.to_chain_blocks(&daemon, key, headers).await
             };
             self.query(query).await
         })
@@ -143,11 +141,12 @@ impl payout::Daemon for MoneroDaemon {
     }
 }
 
-/// The header of a block, if it is in the main chain.
+/// Returns the header of a block if it is in the main chain.
 ///
-/// An unknown ID looks like an internal failure. So the block is missing only if the main chain also has
-/// another one, or none, at the height that the ledger has recorded.
-async fn main_header(
+/// The daemon reports an unknown ID as an internal error. The block is therefore considered missing
+/// only if the main chain also has a different block, or none, at the height recorded in the
+/// ledger.
+async fn main_chain_header(
     daemon: &Daemon,
     id: Hash,
     recorded_height: Option<u64>,
@@ -172,15 +171,12 @@ async fn execution(daemon: &Daemon, id: Hash) -> Result<Option<Execution>, Chain
     let header = daemon.header_by_height(height).await?;
     let is_unchanged = daemon.transactions(&[id]).await? == statuses;
     match header.filter(|_| is_unchanged) {
-        Some(header) => Ok(Some(Execution {
-            block_hash: header.hash.0,
-            topoheight: height,
-        })),
+        Some(header) => Ok(Some(Execution { block_hash: header.hash.0, topoheight: height })),
         None => Err(invalid(daemon, "the chain changed during the query")),
     }
 }
 
-fn convert(header: &BlockHeader, miner: String, fees_atomic: u64) -> ChainBlock {
+fn to_chain_block(header: &BlockHeader, miner: String, fees_atomic: u64) -> ChainBlock {
     let difficulty = header.difficulty.get().to_be_bytes().into_iter();
     let total_fees_atomic = fees_atomic.min(header.reward_atomic);
     ChainBlock {

@@ -1,7 +1,7 @@
-//! This node's wallet, which is made to spend a payout's inputs by freezing all other outputs.
+//! This node's wallet. It is forced to spend a payout's inputs by freezing all other outputs.
 //!
-//! Nothing relies on these flags: they are set anew before each build, and balances count frozen outputs.
-//! So a wallet that dies or hangs in a build leaves nothing behind that matters.
+//! Nothing relies on leftover frozen flags: they are reset before each build, and balances include
+//! frozen outputs. A wallet that crashes or hangs during a build therefore needs no cleanup.
 
 use std::sync::Arc;
 
@@ -12,21 +12,21 @@ use serde_json::{Value, json};
 use tokio::sync::Mutex;
 
 use crate::errors::wallet_error;
-use crate::link::{Built, Call, Order};
+use crate::link::{BuildOrder, BuiltTransaction, Call};
 use crate::rules::own_transfer_atomic;
 
-/// A wallet of the pool that only this process uses. Clones share the lock that serializes builds.
+/// A pool wallet used only by this process. Clones share the lock that serializes builds.
 #[derive(Debug, Clone)]
 pub struct LocalWallet {
     client: Wallet,
-    flags: Arc<Mutex<()>>,
+    build_lock: Arc<Mutex<()>>,
 }
 
 impl LocalWallet {
-    /// Call it once for each wallet.
+    /// Call only once per wallet, so that all users share one lock.
     pub fn new(client: Wallet) -> Self {
-        let flags = Arc::default();
-        Self { client, flags }
+        let build_lock = Arc::default();
+        Self { client, build_lock }
     }
 
     pub(crate) fn name(&self) -> String {
@@ -36,7 +36,8 @@ impl LocalWallet {
     pub(crate) async fn execute(&self, call: Call) -> Result<Value, WalletError> {
         let client = &self.client;
         let result = match call {
-            // Every use of a wallet begins with this call, so one that cannot sign is never chosen.
+            // Every use of a wallet begins with this call, so a wallet that cannot sign is never
+            // selected.
             Call::Address => {
                 client.check_can_sign().await.map_err(wallet_error)?;
                 client.address().await.map(|it| json!(it.as_str()))
@@ -57,16 +58,19 @@ impl LocalWallet {
                 json!(all)
             }),
             Call::Transfers(at) => client.transfers(at..=at).await.map(|all| json!(all)),
-            Call::Thaw => return self.exclusively(None).await,
-            Call::Build(order) => return self.exclusively(Some(order)).await,
-            Call::Probe(order) => return self.exclusively(Some(order)).await.map(|_| Value::Null),
+            Call::Thaw => return self.build_and_thaw(None).await,
+            Call::Build(order) => return self.build_and_thaw(Some(order)).await,
+            Call::Probe(order) => {
+                return self.build_and_thaw(Some(order)).await.map(|_| Value::Null);
+            }
         };
         result.map_err(wallet_error)
     }
 
-    /// Builds the order, if any, and thaws. A task does it, so that it finishes when the caller gives up.
-    async fn exclusively(&self, order: Option<Order>) -> Result<Value, WalletError> {
-        let (lock, client) = (self.flags.clone().lock_owned().await, self.client.clone());
+    /// Builds the order, if any, and thaws all outputs, holding the build lock. Runs in a spawned
+    /// task so that it completes even if the caller is cancelled.
+    async fn build_and_thaw(&self, order: Option<BuildOrder>) -> Result<Value, WalletError> {
+        let (lock, client) = (self.build_lock.clone().lock_owned().await, self.client.clone());
         let task = tokio::spawn(async move {
             let _lock = lock;
             let Some(order) = order else {
@@ -93,7 +97,7 @@ async fn thaw(client: &Wallet) -> Result<(), ChainError> {
     Ok(())
 }
 
-async fn build(client: &Wallet, order: &Order) -> Result<Built, WalletError> {
+async fn build(client: &Wallet, order: &BuildOrder) -> Result<BuiltTransaction, WalletError> {
     let payees = order.payees(client.network())?;
     let outputs = client.unspent_outputs().await.map_err(wallet_error)?;
     for input in &order.inputs {
@@ -106,7 +110,7 @@ async fn build(client: &Wallet, order: &Order) -> Result<Built, WalletError> {
     }
     let signed = sign(client, order, &payees, &outputs).await;
     let transaction = signed.map_err(wallet_error)?;
-    Ok(Built {
+    Ok(BuiltTransaction {
         id: transaction.id,
         blob: hex::encode(transaction.blob),
         key: hex::encode(transaction.key),
@@ -116,7 +120,7 @@ async fn build(client: &Wallet, order: &Order) -> Result<Built, WalletError> {
 
 async fn sign(
     client: &Wallet,
-    order: &Order,
+    order: &BuildOrder,
     payees: &[Payee],
     outputs: &[Output],
 ) -> Result<SignedTransaction, ChainError> {
@@ -131,16 +135,14 @@ async fn sign(
         return client.build_transaction(payees, order.priority).await;
     };
     let mut all = payees.to_vec();
-    all.push(Payee {
-        address: client.address().await?,
-        amount_atomic,
-    });
+    all.push(Payee { address: client.address().await?, amount_atomic });
     let larger = match client.build_transaction(&all, order.priority).await {
         Ok(built) if built.fee_atomic <= order.fee_budget_atomic => return Ok(built),
         Err(error) if error.code().is_none() => return Err(error),
         larger => larger,
     };
-    // The additional output was too expensive. If the anchor needs it, the payout is planned anew.
+    // The extra output was too expensive. If it is needed to spend the anchor, the payout is
+    // replanned.
     let plain = client.build_transaction(payees, order.priority).await?;
     match order.inputs.first() {
         Some(anchor) if !plain.key_images.contains(anchor) => larger,

@@ -1,7 +1,7 @@
-//! Lends this node's wallet to the other nodes.
+//! Exposes this node's wallet to the other nodes.
 //!
-//! It signs only an open payout of its own ledger, and only for the leader, so a node cannot spend
-//! anything through it that the ledger has not recorded. The transaction of a probe never leaves this node.
+//! The server signs only open payouts in its own ledger, and only for the leader, so a peer cannot
+//! spend anything that the ledger has not recorded. A probe's transaction never leaves this node.
 
 use std::sync::Arc;
 
@@ -12,12 +12,12 @@ use raftpool_ledger::view::LedgerView;
 use tokio::sync::Semaphore;
 
 use crate::LocalWallet;
-use crate::link::{Call, Order, Response};
+use crate::link::{BuildOrder, Call, Response};
 
-/// Requests that the wallet works on at once.
+/// Maximum number of concurrent wallet requests.
 const REQUESTS_MAX: usize = 8;
 
-/// Responds to other nodes from this node's wallet.
+/// Serves wallet requests from other nodes.
 pub struct WalletServer {
     wallet: LocalWallet,
     cluster: Arc<dyn Cluster>,
@@ -27,27 +27,21 @@ pub struct WalletServer {
 impl WalletServer {
     /// `cluster` is the coin's ledger.
     pub fn new(wallet: LocalWallet, cluster: Arc<dyn Cluster>) -> Self {
-        Self {
-            wallet,
-            cluster,
-            permits: Semaphore::new(REQUESTS_MAX),
-        }
+        Self { wallet, cluster, permits: Semaphore::new(REQUESTS_MAX) }
     }
 
     /// Handles a request that `from_node`, an authenticated member, sent through its
     /// [`WalletPeers`](crate::WalletPeers).
     ///
     /// # Errors
-    /// When the request is not allowed. A failure of the wallet is part of the response.
+    ///
+    /// Fails if the request is rejected. Wallet failures are encoded in the response instead.
     pub async fn respond(&self, from_node: u64, request: &[u8]) -> Result<Vec<u8>, String> {
         let call: Call =
             serde_json::from_slice(request).map_err(|_| "cannot decode the request")?;
-        let _permit = self
-            .permits
-            .try_acquire()
-            .map_err(|_| "the wallet is busy")?;
-        let is_reserved = matches!(call, Call::Build(_) | Call::Probe(_) | Call::Thaw);
-        if is_reserved && self.cluster.leadership().leader_id != Some(from_node) {
+        let _permit = self.permits.try_acquire().map_err(|_| "the wallet is busy")?;
+        let is_leader_only = matches!(call, Call::Build(_) | Call::Probe(_) | Call::Thaw);
+        if is_leader_only && self.cluster.leadership().leader_id != Some(from_node) {
             return Err(format!("node {from_node} is not the leader"));
         }
         if let Call::Build(order) = &call {
@@ -62,7 +56,7 @@ impl WalletServer {
         serde_json::to_vec(&response).map_err(|error| error.to_string())
     }
 
-    async fn check_recorded(&self, order: &Order) -> Result<(), String> {
+    async fn check_recorded(&self, order: &BuildOrder) -> Result<(), String> {
         let caught_up = self.cluster.linearize().await;
         caught_up.map_err(|error| error.to_string())?;
         let found = read(&*self.cluster, |state| {
@@ -70,12 +64,12 @@ impl WalletServer {
             Ok((view.open_payouts()?, view.payouts_paused()?))
         });
         let (open, paused) = found.map_err(|error| error.to_string())?;
-        let is_recorded = open
-            .iter()
-            .any(|payout| Order::of(payout, order.priority) == *order && !payout.awaits_approval());
+        let is_recorded = open.iter().any(|payout| {
+            BuildOrder::from_payout(payout, order.priority) == *order && !payout.awaits_approval()
+        });
         if !is_recorded || paused.is_some() {
             return Err(
-                "the request does not match an open payout that is ready for signing".into(),
+                "the request does not match an open payout that is ready for signing".into()
             );
         }
         Ok(())

@@ -1,4 +1,4 @@
-//! A Monero wallet, this node's or a peer's, as the payout service uses it.
+//! Adapts a local or remote Monero wallet to the payout service.
 
 use std::sync::Arc;
 
@@ -14,17 +14,17 @@ use raftpool_monero_chain::{Daemon, Hash, KeyImage, verify_payment};
 
 use crate::destinations::sent_to_others;
 use crate::errors::unavailable;
-use crate::link::{Built, Call, Link, Order};
+use crate::link::{BuildOrder, BuiltTransaction, Call, WalletLink};
 use crate::pool::Pool;
 use crate::rules;
 
 pub(crate) struct MoneroWallet {
     pub(crate) pool: Arc<Pool>,
-    pub(crate) link: Link,
+    pub(crate) link: WalletLink,
 }
 
 impl MoneroWallet {
-    /// The outputs that the wallet considers unspent, and their key images.
+    /// Returns the outputs that the wallet considers unspent, and their key images.
     async fn outputs(&self) -> Result<(Vec<Output>, Vec<KeyImage>), WalletError> {
         let outputs: Vec<Output> = self.link.call(Call::Outputs).await?;
         let key_images = outputs.iter().map(|it| it.key_image).collect();
@@ -37,7 +37,8 @@ impl Wallet for MoneroWallet {
         self.link.name()
     }
 
-    /// The service asks this first, so the view key is known before any payout is planned.
+    /// Also fetches the view key. The service calls this first, so the key is known before any
+    /// payout is planned.
     fn address(&self) -> BoxFuture<'_, Result<String, WalletError>> {
         Box::pin(async move {
             let address: String = self.link.call(Call::Address).await?;
@@ -52,7 +53,7 @@ impl Wallet for MoneroWallet {
         Box::pin(self.link.call::<bool>(Call::Refresh))
     }
 
-    /// The wallet connects to its daemon whenever it needs to.
+    /// The wallet connects to its daemon on demand.
     fn reconnect(&self) -> BoxFuture<'_, Result<(), WalletError>> {
         Box::pin(self.link.call::<()>(Call::Reconnect))
     }
@@ -61,7 +62,7 @@ impl Wallet for MoneroWallet {
         Box::pin(self.link.call::<u64>(Call::Height))
     }
 
-    /// The wallet's own figure omits frozen outputs.
+    /// Sums the outputs, because the wallet's own balance omits frozen ones.
     fn balance_atomic(&self) -> BoxFuture<'_, Result<u64, WalletError>> {
         Box::pin(async move {
             let outputs: Vec<Output> = self.link.call(Call::Outputs).await?;
@@ -101,8 +102,9 @@ impl Wallet for MoneroWallet {
         })
     }
 
-    /// A reward is known by its height, because the ledger has the block's ID and not its transaction's.
-    fn knows(&self, entry: HistoryEntry) -> BoxFuture<'_, Result<bool, WalletError>> {
+    /// Rewards are matched by height, because the ledger stores the block ID but not the miner
+    /// transaction's ID.
+    fn has_history_entry(&self, entry: HistoryEntry) -> BoxFuture<'_, Result<bool, WalletError>> {
         Box::pin(async move {
             let transfers: Vec<Transfer> =
                 self.link.call(Call::Transfers(entry.topoheight)).await?;
@@ -141,11 +143,11 @@ impl Wallet for MoneroWallet {
         _fee_atomic: u64,
     ) -> BoxFuture<'a, Result<SignedTransaction, WalletError>> {
         Box::pin(async move {
-            let mut order = Order::of(payout, self.pool.fee_priority);
-            order.priority = self.pool.priority_for(&self.link, &order).await?;
+            let mut order = BuildOrder::from_payout(payout, self.pool.fee_priority);
+            order.priority = self.pool.order_priority(&self.link, &order).await?;
             let payees = order.payees(self.pool.network)?;
             let view_key = self.pool.view_key_from(&self.link).await?;
-            let built: Built = self.link.call(Call::Build(order)).await?;
+            let built: BuiltTransaction = self.link.call(Call::Build(order)).await?;
             let invalid = |problem: &str| {
                 let wallet = self.link.name();
                 WalletError::other(format!("{wallet} built an invalid transaction: {problem}"))
@@ -173,10 +175,10 @@ impl Wallet for MoneroWallet {
         fee_atomic: u64,
     ) -> BoxFuture<'a, Result<(), WalletError>> {
         Box::pin(async move {
-            if matches!(self.link, Link::Local(_)) {
+            if matches!(self.link, WalletLink::Local(_)) {
                 return self.build(payout, fee_atomic).await.map(drop);
             }
-            let order = Order::of(payout, crate::Priority::Low);
+            let order = BuildOrder::from_payout(payout, crate::Priority::Low);
             self.link.call::<()>(Call::Probe(order)).await
         })
     }
@@ -192,11 +194,11 @@ impl Wallet for MoneroWallet {
             let all = outputs.into_iter().zip(statuses.map_err(unavailable)?);
             let free = all.filter(|(_, status)| *status == KeyImageStatus::Unspent);
             let free = Vec::from_iter(free.map(|(output, _)| output));
-            Ok(rules::select(request, &free, height))
+            Ok(rules::select_inputs(request, &free, height))
         })
     }
 
-    /// A reconciliation must see the mempool as it is now, so this bypasses the cache.
+    /// Bypasses the cache, because a reconciliation must see the current mempool.
     fn pending_inputs(&self) -> BoxFuture<'_, Result<Vec<Input>, WalletError>> {
         Box::pin(async move {
             let (_, key_images) = self.outputs().await?;

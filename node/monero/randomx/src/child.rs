@@ -1,4 +1,4 @@
-//! The hasher process: threads that serve requests, and a main loop that manages the seeds.
+//! The hasher process: worker threads that serve requests, and a main loop that manages the seeds.
 
 mod plan;
 mod store;
@@ -12,30 +12,28 @@ use std::sync::mpsc::{SyncSender, sync_channel};
 
 use parking_lot::{Mutex, RwLock};
 
-use self::store::{Built, Store};
+use self::store::{BuildResult, Store};
 use crate::engine::{Engine, EngineError};
 use crate::protocol::{
-    HashRequest, HashResponse, REPORT_INTERVAL, RequestKind, ResponseKind, VERSION, describe,
-    invalid,
+    HashRequest, HashResponse, REPORT_INTERVAL, RequestKind, ResponseKind, VERSION,
+    format_error_chain, invalid,
 };
 use crate::seeds::Seeds;
 use crate::{Algorithm, Mode, Seed, THREADS_MAX};
 
 const EVENTS_MAX: usize = 16;
 
-/// Why the hasher stopped.
+/// The reason the hasher stopped.
 #[derive(Debug, thiserror::Error)]
 pub enum ServeError {
     /// The connection failed, or the node sent an invalid message.
     #[error("cannot communicate with the node")]
     Connection(#[from] io::Error),
-    /// The node is of another release.
+    /// The node runs an incompatible release.
     #[error("unsupported protocol version {0}: expected {VERSION}; restart the node")]
     Version(u32),
-    /// A thread could not be created.
     #[error("cannot start a thread")]
     Thread(#[source] io::Error),
-    /// A thread panicked.
     #[error("the {0} thread panicked")]
     Panic(&'static str),
     /// The RandomX library failed.
@@ -46,11 +44,11 @@ pub enum ServeError {
 /// A message to the main loop.
 enum Event {
     Seeds(Seeds),
-    Built(Built),
+    Built(BuildResult),
     Failed(ServeError),
 }
 
-/// The state of the hashing threads.
+/// State shared by the hashing threads.
 struct Workers {
     socket: UnixStream,
     /// The thread that reads a request also serves it, which saves a context switch per hash.
@@ -59,11 +57,13 @@ struct Workers {
     events: SyncSender<Event>,
 }
 
-/// Serves the node on `socket` until the node disconnects. The caller must then exit the process,
-/// because threads may still be running. `on_alive` is called at least once a second.
+/// Serves the node on `socket` until it disconnects. The caller must then exit the process, because
+/// threads may still be running. `on_alive` is called at least once a second.
 ///
 /// # Errors
-/// If the self-test, an allocation or the protocol fails. The node is sent the reason as well.
+///
+/// Fails if the self-test, an allocation or the protocol fails. The reason is also sent to the
+/// node.
 pub fn serve(socket: &UnixStream, on_alive: impl Fn()) -> Result<(), ServeError> {
     // If memory runs out, the kernel should kill the hasher rather than the node.
     let _ = std::fs::write("/proc/self/oom_score_adj", "1000");
@@ -76,7 +76,7 @@ pub fn serve(socket: &UnixStream, on_alive: impl Fn()) -> Result<(), ServeError>
     {
         return Ok(());
     }
-    let _ = ResponseKind::Failure(describe(&error)).send(socket);
+    let _ = ResponseKind::Failure(format_error_chain(&error)).send(socket);
     Err(error)
 }
 
@@ -148,10 +148,7 @@ impl Workers {
             Some(engine) => engine.hash(algorithm, &request.blob)?.to_vec(),
             None => Vec::new(),
         };
-        Ok(HashResponse {
-            id: request.id,
-            hash,
-        })
+        Ok(HashResponse { id: request.id, hash })
     }
 }
 
@@ -162,12 +159,10 @@ fn spawn(
     task: impl FnOnce() -> Event + Send + 'static,
 ) -> Result<(), ServeError> {
     let events = events.clone();
-    let thread = std::thread::Builder::new()
-        .name(name.to_owned())
-        .spawn(move || {
-            let event = catch_unwind(AssertUnwindSafe(task));
-            let _ = events.send(event.unwrap_or(Event::Failed(ServeError::Panic(name))));
-        });
+    let thread = std::thread::Builder::new().name(name.to_owned()).spawn(move || {
+        let event = catch_unwind(AssertUnwindSafe(task));
+        let _ = events.send(event.unwrap_or(Event::Failed(ServeError::Panic(name))));
+    });
     thread.map(drop).map_err(ServeError::Thread)
 }
 
@@ -177,13 +172,9 @@ mod tests {
     use crate::protocol::Start;
 
     #[test]
-    fn a_node_with_another_protocol_version_is_told_why_the_hasher_exits() {
+    fn version_mismatch_is_reported_to_node() {
         let (mut node, hasher) = UnixStream::pair().unwrap();
-        let start = Start {
-            version: VERSION + 1,
-            threads: 1,
-            mode: 0,
-        };
+        let start = Start { version: VERSION + 1, threads: 1, mode: 0 };
         RequestKind::Start(start).send(&node).unwrap();
         let error = serve(&hasher, || ()).unwrap_err();
         assert!(matches!(error, ServeError::Version(_)), "{error}");

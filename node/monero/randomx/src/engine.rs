@@ -1,4 +1,4 @@
-//! A thread-safe wrapper of the RandomX library for one seed, and the self-test.
+//! A thread-safe wrapper around the RandomX library for one seed, and the self-test.
 
 use parking_lot::Mutex;
 use randomx_rs::{RandomXCache, RandomXDataset, RandomXError, RandomXFlag, RandomXVM};
@@ -8,10 +8,8 @@ use crate::{Algorithm, Hash};
 /// The key, input and hashes of the first test vector of the reference implementation.
 const TEST_KEY: &[u8] = b"test key 000";
 const TEST_INPUT: &[u8] = b"This is a test";
-const TEST_HASHES: [(Algorithm, &str); 1] = [(
-    Algorithm::RandomXV1,
-    "639183aae1bf4c9a35884cb46b09cad9175f04efd7684e7262a0ac1c2f0b4e3f",
-)];
+const TEST_HASHES: [(Algorithm, &str); 1] =
+    [(Algorithm::RandomXV1, "639183aae1bf4c9a35884cb46b09cad9175f04efd7684e7262a0ac1c2f0b4e3f")];
 
 /// A failure of the RandomX library.
 #[derive(Debug, thiserror::Error)]
@@ -28,9 +26,9 @@ pub enum EngineError {
     /// The library computed a wrong hash, because of a faulty build or faulty hardware.
     #[error("the RandomX self-test failed: expected {expected}, got {actual}")]
     SelfTest {
-        /// The correct hash, in hexadecimal.
+        /// The correct hash, hex-encoded.
         expected: String,
-        /// The computed hash, in hexadecimal.
+        /// The computed hash, hex-encoded.
         actual: String,
     },
 }
@@ -72,13 +70,7 @@ impl Engine {
         let mut flags = RandomXFlag::get_recommended_flags();
         flags.set(RandomXFlag::FLAG_JIT, is_jit);
         match RandomXCache::new(flags | pages.flag(), key) {
-            Ok(cache) => Ok(Self {
-                flags,
-                pages,
-                cache,
-                dataset: None,
-                idle: Mutex::default(),
-            }),
+            Ok(cache) => Ok(Self { flags, pages, cache, dataset: None, idle: Mutex::default() }),
             Err(_) if pages == Pages::Huge => Self::light(key, is_jit, Pages::Normal),
             Err(error) => Err(EngineError::Cache(error)),
         }
@@ -149,20 +141,20 @@ impl Pages {
     }
 }
 
-/// Checks every algorithm against its known answer.
+/// Checks every algorithm against its reference test vector.
 pub(crate) fn self_test(is_jit: bool) -> Result<(), EngineError> {
     let engine = Engine::light(TEST_KEY, is_jit, Pages::Normal)?;
-    TEST_HASHES
-        .into_iter()
-        .try_for_each(|(algorithm, expected)| engine.check(algorithm, expected))
+    TEST_HASHES.into_iter().try_for_each(|(algorithm, expected)| engine.check(algorithm, expected))
 }
 
-/// Whether the JIT compiler exists for this CPU and may run in this process.
+/// Returns whether the JIT compiler supports this CPU and is allowed to run in this process.
 pub(crate) fn is_jit_usable() -> bool {
     RandomXFlag::get_recommended_flags().contains(RandomXFlag::FLAG_JIT)
         && can_make_memory_executable()
 }
 
+/// Returns whether this process may make memory executable.
+///
 /// The library ignores a failed `mprotect` and then crashes, so this tries the same call first.
 /// Unlike `PR_GET_MDWE`, it also detects seccomp filters and SELinux policies.
 #[allow(unsafe_code, reason = "there is no safe interface to mprotect")]

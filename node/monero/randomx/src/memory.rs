@@ -1,4 +1,4 @@
-//! How much memory this process uses and may still use, according to `/proc` and its cgroups.
+//! Reads this process's used and available memory from `/proc` and its cgroups.
 
 use std::path::{Path, PathBuf};
 
@@ -17,7 +17,7 @@ pub(crate) struct Memory {
     pub(crate) huge_bytes: u64,
 }
 
-/// The files that describe a limit, in one version of cgroups.
+/// The files that describe a limit in one cgroup version.
 struct Limit {
     /// The version 1 controller, or empty for version 2.
     controller: &'static str,
@@ -70,13 +70,10 @@ impl Memory {
         Self::read_under(Path::new("/"))
     }
 
-    /// A cache uses only the huge pages that are left over after whole datasets.
+    /// Returns the page type for a cache, which may use only the huge pages left over after whole
+    /// datasets.
     pub(crate) fn pages_for_cache(&self) -> Pages {
-        if self.huge_bytes % DATASET_BYTES >= CACHE_BYTES {
-            Pages::Huge
-        } else {
-            Pages::Normal
-        }
+        if self.huge_bytes % DATASET_BYTES >= CACHE_BYTES { Pages::Huge } else { Pages::Normal }
     }
 
     fn read_under(root: &Path) -> Self {
@@ -103,7 +100,8 @@ impl Memory {
 }
 
 impl Limit {
-    /// The process's cgroup and its ancestors. In a container, only the topmost may be visible.
+    /// Returns the directories of the process's cgroup and its ancestors. In a container, only the
+    /// topmost may be visible.
     fn directories(&self, root: &Path, cgroups: &str) -> Vec<PathBuf> {
         let path = cgroups.lines().find_map(|line| {
             let (controllers, path) = line.split_once(':')?.1.split_once(':')?;
@@ -115,7 +113,7 @@ impl Limit {
         ancestors.map(|ancestor| mount.join(ancestor)).collect()
     }
 
-    /// `None` if the cgroup has no such limit.
+    /// Returns the memory remaining under this limit, or `None` if the cgroup does not set it.
     fn remaining_bytes(&self, directory: &Path) -> Option<u64> {
         let number = |name: &str| text(&directory.join(name)).trim().parse::<u64>().ok();
         let (maximum, usage) = (number(self.maximum)?, number(self.usage)?);
@@ -126,7 +124,7 @@ impl Limit {
     }
 }
 
-/// The resident memory of this process, including huge pages.
+/// Returns the resident memory of this process, including huge pages.
 pub(crate) fn resident_bytes() -> u64 {
     let status = text(Path::new("/proc/self/status"));
     let kib = |name| field(&status, name).unwrap_or(0);
@@ -137,12 +135,12 @@ fn text(path: &Path) -> String {
     std::fs::read_to_string(path).unwrap_or_default()
 }
 
-/// The number that follows `name` at the start of a line.
+/// Parses the number that follows `name` at the start of a line.
 fn field(text: &str, name: &str) -> Option<u64> {
     text.lines().find_map(|line| {
-        let mut words = line.split_whitespace();
-        words.next().filter(|word| *word == name)?;
-        words.next()?.parse().ok()
+        let mut tokens = line.split_whitespace();
+        tokens.next().filter(|token| *token == name)?;
+        tokens.next()?.parse().ok()
     })
 }
 
@@ -168,13 +166,13 @@ mod tests {
     }
 
     #[test]
-    fn without_cgroups_the_host_decides() {
+    fn host_memory_is_used_without_cgroups() {
         assert_eq!(read(&[HOST]), (Some(8 * MIB), 8 * MIB));
         assert_eq!(read(&[]), (None, 0));
     }
 
     #[test]
-    fn the_tightest_ancestor_decides_and_its_page_cache_counts_as_available() {
+    fn tightest_cgroup_limit_applies_and_page_cache_is_available() {
         let files = [
             HOST,
             ("proc/self/cgroup", "0::/pod/node\n"),
@@ -183,10 +181,7 @@ mod tests {
             ("sys/fs/cgroup/pod/node/memory.current", "100\n"),
             ("sys/fs/cgroup/pod/memory.max", "5000\n"),
             ("sys/fs/cgroup/pod/memory.current", "4000\n"),
-            (
-                "sys/fs/cgroup/pod/memory.stat",
-                "anon 3700\ninactive_file 200\nactive_file 100\n",
-            ),
+            ("sys/fs/cgroup/pod/memory.stat", "anon 3700\ninactive_file 200\nactive_file 100\n"),
             ("sys/fs/cgroup/pod/hugetlb.2MB.max", "0\n"),
             ("sys/fs/cgroup/pod/hugetlb.2MB.current", "0\n"),
         ];
@@ -194,7 +189,7 @@ mod tests {
     }
 
     #[test]
-    fn a_version_1_container_sees_its_limit_at_the_mount_point() {
+    fn cgroup_v1_limit_is_read_from_mount_point() {
         let files = [
             HOST,
             ("proc/self/cgroup", "5:cpu:/\n4:memory:/docker/1f\n0::/\n"),
@@ -208,11 +203,7 @@ mod tests {
     fn a_cache_leaves_huge_pages_to_the_dataset() {
         let pages = |huge_bytes| {
             let available_bytes = None;
-            Memory {
-                available_bytes,
-                huge_bytes,
-            }
-            .pages_for_cache()
+            Memory { available_bytes, huge_bytes }.pages_for_cache()
         };
         assert_eq!(pages(0), Pages::Normal);
         assert_eq!(pages(CACHE_BYTES), Pages::Huge);

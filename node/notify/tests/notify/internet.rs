@@ -1,6 +1,6 @@
-//! A network in which every connection, whichever address was asked for, ends at one HTTPS server
-//! on loopback. Names are answered from memory and addresses only written down, so that not even a
-//! broken guard can send a packet elsewhere.
+//! A fake network that routes every connection to one HTTPS server on loopback, whatever the
+//! requested address. Names are resolved from memory and dialled addresses are only recorded, so
+//! even a broken guard cannot send a packet elsewhere.
 
 use std::collections::VecDeque;
 use std::io;
@@ -20,7 +20,7 @@ use raftpool_ledger::Clock;
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_notify::http::Network;
 use raftpool_notify::{
-    Config, Contact, Message, SmsConfig, SmsProvider, TelegramConfig, Way, Ways,
+    Config, Contact, Message, SmsConfig, SmsProvider, TelegramConfig, Transport, Transports,
 };
 use rcgen::{CertifiedKey, KeyPair};
 use serde_json::Value;
@@ -32,17 +32,15 @@ use tokio_rustls::rustls::{ServerConfig, crypto};
 
 use crate::services::{self, BOT_TOKEN, TWILIO_SID};
 
-/// What names stand for unless a test says otherwise.
+/// The address that names resolve to by default.
 pub const PUBLIC: &str = "203.0.114.7";
-/// 2024-03-30 12:00 UTC; in the night after it, Europe changes to summer time.
+/// 2024-03-30 12:00 UTC. Europe switches to summer time the following night.
 pub const START_MS: u64 = 1_711_800_000_000;
 pub const DEADLINE: Duration = Duration::from_secs(120);
 pub const WEBHOOK_SECRET: &str = "whsec_c2VjcmV0IG9mIHRoZSB0ZXN0cw==";
 
 pub static CERTIFICATE: LazyLock<CertifiedKey<KeyPair>> = LazyLock::new(|| {
-    let hosts = [
-        "twilio", "vonage", "gateway", "telegram", "discord", "ntfy", "hook", "slow",
-    ];
+    let hosts = ["twilio", "vonage", "gateway", "telegram", "discord", "ntfy", "hook", "slow"];
     let mut names = hosts.map(|host| format!("{host}.test")).to_vec();
     names.push("127.0.0.1".into());
     rcgen::generate_simple_self_signed(names).unwrap()
@@ -57,18 +55,16 @@ impl Clock for TestClock {
 }
 
 #[derive(Debug, Clone)]
-pub struct Seen {
+pub struct RecordedRequest {
     pub method: String,
     pub path: String,
     pub body: String,
     headers: HeaderMap,
 }
 
-impl Seen {
+impl RecordedRequest {
     pub fn header(&self, name: &str) -> &str {
-        self.headers
-            .get(name)
-            .map_or("", |value| value.to_str().unwrap())
+        self.headers.get(name).map_or("", |value| value.to_str().unwrap())
     }
 
     pub fn fields(&self) -> Value {
@@ -82,21 +78,21 @@ impl Seen {
 pub enum Reply {
     Json(u16, Value),
     Header(u16, &'static str, &'static str),
-    /// Takes the request and closes the connection.
+    /// Reads the request and closes the connection without responding.
     Drop,
 }
 
-pub struct Internet {
+pub struct FakeInternet {
     pub server: SocketAddr,
     pub clock: Arc<TestClock>,
-    /// What the next look-ups give.
+    /// Results of the next DNS lookups.
     pub addresses: Mutex<VecDeque<Vec<IpAddr>>>,
     pub dialled: Mutex<Vec<SocketAddr>>,
     replies: Mutex<VecDeque<Reply>>,
-    seen: watch::Sender<Vec<Seen>>,
+    seen: watch::Sender<Vec<RecordedRequest>>,
 }
 
-impl Internet {
+impl FakeInternet {
     pub async fn start() -> Arc<Self> {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let internet = Arc::new(Self {
@@ -111,33 +107,30 @@ impl Internet {
         internet
     }
 
-    pub fn ways(self: &Arc<Self>, config: Config) -> Ways {
-        Ways::on(self.clone(), config, self.clock.clone()).unwrap()
+    pub fn transports(self: &Arc<Self>, config: Config) -> Transports {
+        Transports::with_network(self.clone(), config, self.clock.clone()).unwrap()
     }
 
-    /// In place of the next answer of success.
+    /// Queues a reply to send instead of the next success response.
     pub fn reply(&self, reply: Reply) {
         self.replies.lock().push_back(reply);
     }
 
-    /// What has arrived since the last call.
-    pub fn take(&self) -> Vec<Seen> {
+    /// Returns the requests received since the last call.
+    pub fn take(&self) -> Vec<RecordedRequest> {
         self.seen.send_replace(Vec::new())
     }
 
     #[track_caller]
-    pub fn one(&self) -> Seen {
+    pub fn one(&self) -> RecordedRequest {
         let [seen] = self.take().try_into().unwrap();
         seen
     }
 
-    pub async fn wait_for(&self, is_it: impl Fn(&Seen) -> bool) {
+    pub async fn wait_for(&self, predicate: impl Fn(&RecordedRequest) -> bool) {
         let mut seen = self.seen.subscribe();
-        let arrival = seen.wait_for(|seen| seen.iter().any(&is_it));
-        tokio::time::timeout(DEADLINE, arrival)
-            .await
-            .unwrap()
-            .unwrap();
+        let matched = seen.wait_for(|seen| seen.iter().any(&predicate));
+        tokio::time::timeout(DEADLINE, matched).await.unwrap().unwrap();
     }
 
     async fn serve(self: Arc<Self>, listener: TcpListener) {
@@ -154,49 +147,46 @@ impl Internet {
             let (internet, accepting) = (self.clone(), tls.accept(stream));
             tokio::spawn(async move {
                 let stream = TokioIo::new(accepting.await.ok()?);
-                let service = hyper::service::service_fn(|asked| internet.clone().answer(asked));
-                http1::Builder::new()
-                    .serve_connection(stream, service)
-                    .await
-                    .ok()
+                let service =
+                    hyper::service::service_fn(|request| internet.clone().respond(request));
+                http1::Builder::new().serve_connection(stream, service).await.ok()
             });
         }
     }
 
-    async fn answer(
+    async fn respond(
         self: Arc<Self>,
-        asked: Request<Incoming>,
+        request: Request<Incoming>,
     ) -> io::Result<Response<Full<Bytes>>> {
-        let (head, body) = asked.into_parts();
+        let (head, body) = request.into_parts();
         let body = body.collect().await.map_err(io::Error::other)?.to_bytes();
-        let seen = Seen {
+        let seen = RecordedRequest {
             method: head.method.to_string(),
             path: head.uri.to_string(),
             body: String::from_utf8(body.into()).unwrap(),
             headers: head.headers,
         };
-        // What is not as described does not arrive.
-        let (status, success) = services::answer(&seen).unwrap();
+        // A request that violates the service's specification is not recorded.
+        let (status, success) = services::respond(&seen).unwrap();
         self.seen.send_modify(|all| all.push(seen.clone()));
         if seen.header("host") == "slow.test" {
             return std::future::pending().await;
         }
         let reply = self.replies.lock().pop_front();
-        let answer = match reply.unwrap_or(Reply::Json(status, success)) {
-            Reply::Json(status, body) => Response::builder()
-                .status(status)
-                .body(body.to_string().into()),
-            Reply::Header(status, name, value) => Response::builder()
-                .status(status)
-                .header(name, value)
-                .body(Full::default()),
+        let respond = match reply.unwrap_or(Reply::Json(status, success)) {
+            Reply::Json(status, body) => {
+                Response::builder().status(status).body(body.to_string().into())
+            }
+            Reply::Header(status, name, value) => {
+                Response::builder().status(status).header(name, value).body(Full::default())
+            }
             Reply::Drop => return Err(io::ErrorKind::ConnectionAborted.into()),
         };
-        Ok(answer.unwrap())
+        Ok(respond.unwrap())
     }
 }
 
-impl Network for Internet {
+impl Network for FakeInternet {
     fn resolve<'a>(&'a self, _: &'a str) -> BoxFuture<'a, io::Result<Vec<IpAddr>>> {
         let next = self.addresses.lock().pop_front();
         Box::pin(async { Ok(next.unwrap_or_else(|| vec![PUBLIC.parse().unwrap()])) })
@@ -208,7 +198,7 @@ impl Network for Internet {
     }
 }
 
-/// Every way but mail, with SMS by Vonage.
+/// Returns a configuration with every transport except email, using Vonage for SMS.
 pub fn config() -> Config {
     with_sms(SmsProvider::Vonage {
         url: "https://vonage.test".into(),
@@ -240,40 +230,27 @@ pub fn with_sms(provider: SmsProvider) -> Config {
             token: BOT_TOKEN.into(),
         }),
         has_webhooks: true,
-        authorities_pem: Some(CERTIFICATE.cert.pem().into_bytes()),
+        ca_certs_pem: Some(CERTIFICATE.cert.pem().into_bytes()),
         ..Config::default()
     }
 }
 
-pub fn contact(way: Way) -> Contact {
-    let (to, secret) = match way {
-        Way::Mail => ("miner@example.org", None),
-        Way::Sms => ("+447700900123", None),
-        Way::Webhook => ("https://hook.test/in?key=hook-key", Some(WEBHOOK_SECRET)),
-        Way::Telegram => ("-1001234", None),
-        Way::Discord => ("https://discord.test/api/webhooks/123/hook-token", None),
-        Way::Ntfy => ("https://ntfy.test/my-rigs", Some("tk_token")),
+pub fn contact(transport: Transport) -> Contact {
+    let (to, secret) = match transport {
+        Transport::Mail => ("miner@example.org", None),
+        Transport::Sms => ("+447700900123", None),
+        Transport::Webhook => ("https://hook.test/in?key=hook-key", Some(WEBHOOK_SECRET)),
+        Transport::Telegram => ("-1001234", None),
+        Transport::Discord => ("https://discord.test/api/webhooks/123/hook-token", None),
+        Transport::Ntfy => ("https://ntfy.test/my-rigs", Some("tk_token")),
     };
-    Contact {
-        way,
-        to: to.into(),
-        secret: secret.map(Into::into),
-    }
+    Contact { transport, to: to.into(), secret: secret.map(Into::into) }
 }
 
-pub fn contact_at(way: Way, to: &str) -> Contact {
-    Contact {
-        to: to.into(),
-        ..contact(way)
-    }
+pub fn contact_at(transport: Transport, to: &str) -> Contact {
+    Contact { to: to.into(), ..contact(transport) }
 }
 
 pub fn message() -> Message {
-    Message::new(
-        [0xab; 16],
-        "test",
-        "A test",
-        "It works.",
-        Some("https://pool.test/a"),
-    )
+    Message::new([0xab; 16], "test", "A test", "It works.", Some("https://pool.test/a"))
 }

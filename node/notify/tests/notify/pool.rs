@@ -1,4 +1,4 @@
-//! A pool in memory with the real ledger, accounts, and a clock that the test moves.
+//! An in-memory pool with the real ledger, accounts and a manually advanced clock.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -14,32 +14,30 @@ use raftpool_ledger::command::{Channel, Command, Fact, Finding, NoticeKind, Rais
 use raftpool_ledger::testing::{self, MemoryCluster};
 use raftpool_ledger::view::{self, LedgerView, Notice, NoticeState};
 use raftpool_ledger::{Clock, Cluster, Outcome, compose};
-use raftpool_notify::{Alarm, Config, Contact, Host, Metrics, Sender, Service, Way, Ways};
+use raftpool_notify::{
+    Alarm, Config, Contact, Host, Metrics, Sender, Service, Transport, Transports,
+};
 use raftpool_secrets::{Keyring, Purpose};
 
-use crate::internet::{DEADLINE, Internet, config, contact};
+use crate::internet::{DEADLINE, FakeInternet, config, contact};
 
 pub const MINUTE_MS: u64 = 60_000;
 pub const DAY_MINUTES: u64 = 1_440;
 
 #[derive(Default)]
-pub struct Program {
-    /// The alarms of a coin without an entry are not known.
+pub struct FakeHost {
+    /// A coin without an entry has unknown alarms.
     pub alarms: Mutex<BTreeMap<CoinId, Vec<Alarm>>>,
     pub share_intervals_ms: Mutex<BTreeMap<CoinId, u64>>,
 }
 
-impl Host for Program {
+impl Host for FakeHost {
     fn alarms(&self, coin: Coin) -> BoxFuture<'_, Option<Vec<Alarm>>> {
         Box::pin(async move { self.alarms.lock().get(&coin.params.id).cloned() })
     }
 
     fn share_interval_ms(&self, coin: CoinId) -> u64 {
-        self.share_intervals_ms
-            .lock()
-            .get(&coin)
-            .copied()
-            .unwrap_or(0)
+        self.share_intervals_ms.lock().get(&coin).copied().unwrap_or(0)
     }
 
     fn transaction_url(&self, coin: &Coin, hash: &str) -> Option<String> {
@@ -53,20 +51,20 @@ impl Host for Program {
 
 pub struct Pool {
     pub cluster: Arc<MemoryCluster>,
-    pub internet: Arc<Internet>,
-    pub program: Arc<Program>,
-    ways: Arc<Ways>,
+    pub internet: Arc<FakeInternet>,
+    pub host: Arc<FakeHost>,
+    transports: Arc<Transports>,
     registry: Registry,
     metrics: Metrics,
 }
 
 impl Pool {
     pub async fn new(config: Config) -> Self {
-        let (internet, registry) = (Internet::start().await, Registry::new());
+        let (internet, registry) = (FakeInternet::start().await, Registry::new());
         let pool = Self {
             cluster: Arc::default(),
-            program: Arc::default(),
-            ways: Arc::new(internet.ways(config)),
+            host: Arc::default(),
+            transports: Arc::new(internet.transports(config)),
             metrics: Metrics::new(&registry).unwrap(),
             internet,
             registry,
@@ -76,10 +74,10 @@ impl Pool {
         pool
     }
 
-    /// A pool with account 1, which is reached in this way.
-    pub async fn with_account(way: Way) -> Self {
+    /// Creates a pool whose account 1 has a contact on `transport`.
+    pub async fn with_account(transport: Transport) -> Self {
         let pool = Self::new(config()).await;
-        pool.account(1, &contact(way));
+        pool.account(1, &contact(transport));
         pool
     }
 
@@ -87,9 +85,9 @@ impl Pool {
         Service {
             cluster: self.cluster.clone(),
             clock: self.internet.clock.clone(),
-            ways: self.ways.clone(),
+            transports: self.transports.clone(),
             keys: keys(1),
-            host: self.program.clone(),
+            host: self.host.clone(),
             url: Some("https://pool.test/".into()),
             metrics: self.metrics.clone(),
         }
@@ -99,21 +97,14 @@ impl Pool {
         self.internet.clock.now_ms()
     }
 
-    pub fn pass(&self, minutes: u64) {
-        self.internet
-            .clock
-            .0
-            .fetch_add(minutes * MINUTE_MS, Ordering::SeqCst);
+    pub fn advance_minutes(&self, minutes: u64) {
+        self.internet.clock.0.fetch_add(minutes * MINUTE_MS, Ordering::SeqCst);
     }
 
-    /// This node is number 1.
+    /// Starts a new term with the given leader. This node has ID 1.
     pub fn elect(&self, leader: u64) {
         let term = self.cluster.leadership().term + 1;
-        self.cluster.set_leadership(Leadership {
-            node_id: 1,
-            term,
-            leader_id: Some(leader),
-        });
+        self.cluster.set_leadership(Leadership { node_id: 1, term, leader_id: Some(leader) });
     }
 
     #[track_caller]
@@ -123,10 +114,7 @@ impl Pool {
 
     #[track_caller]
     pub fn apply_in(&self, coin: CoinId, body: Body) {
-        let command = Command {
-            coin: coin.field(),
-            ..compose("test", self.now_ms(), body)
-        };
+        let command = Command { coin: coin.field(), ..compose("test", self.now_ms(), body) };
         let done = self.cluster.propose_now(command).unwrap();
         assert!(!matches!(done.outcome, Outcome::Rejected(_)), "{done:?}");
     }
@@ -140,11 +128,11 @@ impl Pool {
     }
 
     pub fn batch_in(&self, coin: CoinId, shares: Vec<Share>) -> Body {
-        let last = self.read(|view| view.in_coin(coin, |view| view.batches_of_node(1)));
+        let last = self.read(|view| view.in_coin(coin, |view| view.batch_position(1)));
         testing::credit_shares(last.unwrap_or_default().1 + 1, shares)
     }
 
-    /// An account with an address of its own and one contact, which has the account's number.
+    /// Creates an account with its own address and one contact, whose ID is the account's.
     pub fn account(&self, user: u64, contact: &Contact) {
         let (name, miner) = (session(user), address(user));
         self.apply(self.batch(vec![share(user, "first")]));
@@ -154,19 +142,14 @@ impl Pool {
             Some(secret) => format!("{}\n{secret}", contact.to),
             None => contact.to.clone(),
         };
-        let sealed = keys(1).seal(
-            Purpose::CONTACT,
-            &user.to_be_bytes(),
-            plain.as_bytes(),
-            [0; 32],
-        );
-        let channel = match contact.way {
-            Way::Mail => Channel::Email,
-            Way::Sms => Channel::Sms,
-            Way::Webhook => Channel::Webhook,
-            Way::Telegram => Channel::Telegram,
-            Way::Discord => Channel::Discord,
-            Way::Ntfy => Channel::Ntfy,
+        let sealed = keys(1).seal(Purpose::CONTACT, &user.to_be_bytes(), plain.as_bytes(), [0; 32]);
+        let channel = match contact.transport {
+            Transport::Mail => Channel::Email,
+            Transport::Sms => Channel::Sms,
+            Transport::Webhook => Channel::Webhook,
+            Transport::Telegram => Channel::Telegram,
+            Transport::Discord => Channel::Discord,
+            Transport::Ntfy => Channel::Ntfy,
         };
         self.apply(testing::add_contact(&name, user, channel, &sealed));
         self.apply(testing::confirm_contact(user, user));
@@ -177,10 +160,10 @@ impl Pool {
     }
 
     pub fn switch_on(&self, user: u64, kind: NoticeKind) {
-        self.apply(testing::switch_notices(&session(user), kind, true));
+        self.apply(testing::set_notifications(&session(user), kind, true));
     }
 
-    /// Raises that a worker is silent from now on.
+    /// Raises a notification that `worker` has been offline since the current time.
     pub fn raise(&self, user_id: u64, worker: &str) {
         let fact = Fact {
             kind: NoticeKind::WorkerSilent.into(),
@@ -190,47 +173,39 @@ impl Pool {
             ..Fact::default()
         };
         let key = self.cluster.proposal_count().to_string().into_bytes();
-        let findings = vec![Finding {
-            user_id,
-            key,
-            fact: Some(fact),
-            ..Finding::default()
-        }];
+        let findings = vec![Finding { user_id, key, fact: Some(fact), ..Finding::default() }];
         let term = self.cluster.leadership().term;
         self.apply(Body::RaiseNotices(RaiseNotices { term, findings }));
     }
 
-    /// By a sender that has just started.
+    /// Sends all due notifications with a new sender.
     pub async fn send(&self) {
         send(self.service()).await;
     }
 
-    /// Title and text of what webhooks get now.
-    pub async fn told(&self) -> Vec<String> {
+    /// Sends all due notifications and returns the title and text of each webhook received.
+    pub async fn deliver_webhooks(&self) -> Vec<String> {
         self.send().await;
         let bodies = self.internet.take().into_iter().map(|seen| seen.fields());
-        let told = bodies.map(|body| {
-            ["title", "text"]
-                .map(|part| body["data"][part].as_str().unwrap())
-                .join(" | ")
+        let deliver_webhooks = bodies.map(|body| {
+            ["title", "text"].map(|part| body["data"][part].as_str().unwrap()).join(" | ")
         });
-        told.collect()
+        deliver_webhooks.collect()
     }
 
-    /// Requests that have arrived since the last look, and the state of an account's newest notice.
-    pub fn fate(&self, user: u64) -> (usize, NoticeState) {
+    /// Returns the number of requests received since the last check, and the state of the account's
+    /// newest notification.
+    pub fn delivery_outcome(&self, user: u64) -> (usize, NoticeState) {
         (self.internet.take().len(), self.newest(user).state())
     }
 
     pub fn newest(&self, user: u64) -> Notice {
-        self.read(|view| view.user_notices(user, None, 1)).remove(0)
+        self.read(|view| view.user_notifications(user, None, 1)).remove(0)
     }
 
     #[track_caller]
     pub fn assert_metric(&self, line: &str) {
-        let all = TextEncoder
-            .encode_to_string(&self.registry.gather())
-            .unwrap();
+        let all = TextEncoder.encode_to_string(&self.registry.gather()).unwrap();
         assert!(all.contains(&format!("raftpool_notices_{line}\n")), "{all}");
     }
 }
@@ -238,14 +213,14 @@ impl Pool {
 pub async fn send(service: Service) {
     let mut sender = Sender::new(service.into());
     sender.send_due(DEADLINE).await.unwrap();
-    sender.land().await;
+    sender.drain().await;
 }
 
 pub fn keys(id: u8) -> Arc<Keyring> {
     Arc::new(Keyring::parse(&Keyring::line(id.into(), &[id; 32])).unwrap())
 }
 
-/// Also the account's name.
+/// Returns the session name, which is also the account name.
 pub fn session(user: u64) -> String {
     format!("user{user}")
 }
@@ -255,8 +230,5 @@ pub fn address(user: u64) -> String {
 }
 
 pub fn share(user: u64, worker: &str) -> Share {
-    Share {
-        worker: worker.into(),
-        ..testing::sample_share(&address(user), 10_000, 1_000_000)
-    }
+    Share { worker: worker.into(), ..testing::sample_share(&address(user), 10_000, 1_000_000) }
 }

@@ -1,4 +1,4 @@
-//! aiosmtpd as the operator's relay.
+//! Runs aiosmtpd as the operator's SMTP relay.
 
 use std::process::Stdio;
 
@@ -17,14 +17,13 @@ pub struct Relay {
 
 impl Relay {
     pub async fn start(mode: &str) -> Self {
-        let both = CERTIFICATE.cert.pem() + &CERTIFICATE.signing_key.serialize_pem();
-        Self::with_certificate(mode, &both).await
+        let cert_and_key = CERTIFICATE.cert.pem() + &CERTIFICATE.signing_key.serialize_pem();
+        Self::with_certificate(mode, &cert_and_key).await
     }
 
-    /// `both` is a certificate and its key.
-    pub async fn with_certificate(mode: &str, both: &str) -> Self {
+    pub async fn with_certificate(mode: &str, cert_and_key: &str) -> Self {
         let pem = tempfile::NamedTempFile::new().unwrap();
-        std::fs::write(&pem, both).unwrap();
+        std::fs::write(&pem, cert_and_key).unwrap();
         let mut process = Command::new("/usr/bin/python3")
             .args(["-c", include_str!("smtp_server.py"), mode])
             .args([pem.path(), pem.path()])
@@ -34,11 +33,7 @@ impl Relay {
             .spawn()
             .expect("Python, which `make test-tools` installs");
         let lines = BufReader::new(process.stdout.take().unwrap()).lines();
-        let mut relay = Self {
-            process,
-            lines,
-            port: 0,
-        };
+        let mut relay = Self { process, lines, port: 0 };
         relay.port = relay.line().await.parse().unwrap();
         relay
     }
@@ -48,7 +43,7 @@ impl Relay {
         Config { mail, ..config() }
     }
 
-    /// What it has taken since the last call.
+    /// Returns the emails accepted since the last call.
     pub async fn take(&mut self) -> Vec<Value> {
         let input = self.process.stdin.as_mut().unwrap();
         input.write_all(b"\n").await.unwrap();
@@ -68,9 +63,7 @@ impl Relay {
 
     async fn line(&mut self) -> String {
         let line = tokio::time::timeout(DEADLINE, self.lines.next_line()).await;
-        line.unwrap()
-            .unwrap()
-            .expect("aiosmtpd, which `make test-tools` installs")
+        line.unwrap().unwrap().expect("aiosmtpd, which `make test-tools` installs")
     }
 }
 

@@ -1,4 +1,5 @@
-//! What the services take, as their descriptions say; every request to a fake is held against it.
+//! Request schemas from the providers' specifications. Every request to a fake is validated against
+//! them.
 //!
 //! | service | description |
 //! |---|---|
@@ -10,24 +11,20 @@
 
 use serde_json::{Value, json};
 
-use crate::internet::Seen;
+use crate::internet::RecordedRequest;
 
 pub const TWILIO_SID: &str = "AC00000000000000000000000000000000";
 pub const BOT_TOKEN: &str = "424242:bot-token";
 const FORM: &str = "application/x-www-form-urlencoded";
 const JSON: &str = "application/json";
 
-/// A name, whether it is required, and what it may be.
+/// A field's name, whether it is required, and its validator.
 type Field = (&'static str, bool, fn(&Value) -> bool);
 
 const TWILIO: &[Field] = &[
-    ("To", true, |to| {
-        text(to).strip_prefix('+').is_some_and(is_phone)
-    }),
+    ("To", true, |to| text(to).strip_prefix('+').is_some_and(is_phone)),
     ("From", false, Value::is_string),
-    ("MessagingServiceSid", false, |sid| {
-        text(sid).starts_with("MG") && text(sid).len() == 34
-    }),
+    ("MessagingServiceSid", false, |sid| text(sid).starts_with("MG") && text(sid).len() == 34),
     ("Body", true, has_at_most::<1_600>),
 ];
 const VONAGE: &[Field] = &[
@@ -41,36 +38,28 @@ const VONAGE: &[Field] = &[
 const SEND_MESSAGE: &[Field] = &[
     ("chat_id", true, |id| id.is_i64() || id.is_string()),
     ("text", true, has_at_most::<4_096>),
-    ("link_preview_options", false, |options| {
-        options["is_disabled"].is_boolean()
-    }),
+    ("link_preview_options", false, |options| options["is_disabled"].is_boolean()),
 ];
 const GET_UPDATES: &[Field] = &[
     ("offset", false, Value::is_i64),
-    ("limit", false, |limit| {
-        matches!(limit.as_u64(), Some(1..=100))
-    }),
+    ("limit", false, |limit| matches!(limit.as_u64(), Some(1..=100))),
     ("timeout", false, Value::is_u64),
     ("allowed_updates", false, Value::is_array),
 ];
 const DISCORD: &[Field] = &[
     ("content", true, has_at_most::<2_000>),
-    ("allowed_mentions", false, |allowed| {
-        allowed["parse"].is_array()
-    }),
+    ("allowed_mentions", false, |allowed| allowed["parse"].is_array()),
     ("flags", false, Value::is_u64),
 ];
 const NTFY: &[Field] = &[
     ("topic", true, has_at_most::<64>),
-    ("message", false, |message| {
-        (1..=4_096).contains(&text(message).len())
-    }),
+    ("message", false, |message| (1..=4_096).contains(&text(message).len())),
     ("title", false, Value::is_string),
     ("click", false, |url| url::Url::parse(text(url)).is_ok()),
 ];
 
-/// The service's answer of success, or what is wrong with the request.
-pub fn answer(seen: &Seen) -> Result<(u16, Value), String> {
+/// Returns the service's success response, or the validation error.
+pub fn respond(seen: &RecordedRequest) -> Result<(u16, Value), String> {
     let bot = |method| format!("/bot{BOT_TOKEN}/{method}");
     let success = match seen.header("host") {
         "twilio.test" => {
@@ -105,28 +94,23 @@ pub fn answer(seen: &Seen) -> Result<(u16, Value), String> {
     Ok((200, success))
 }
 
-fn check(seen: &Seen, path: &str, content_type: &str, fields: &[Field]) -> Result<(), String> {
-    let head = (
-        seen.method.as_str(),
-        seen.path.as_str(),
-        seen.header("content-type"),
-    );
+fn check(
+    seen: &RecordedRequest,
+    path: &str,
+    content_type: &str,
+    fields: &[Field],
+) -> Result<(), String> {
+    let head = (seen.method.as_str(), seen.path.as_str(), seen.header("content-type"));
     if head != ("POST", path, content_type) {
         return Err(format!("not described: {head:?}"));
     }
-    let mut given = seen.fields().as_object().unwrap().clone();
-    for (name, is_required, is_right) in fields {
-        if !given
-            .remove(*name)
-            .map_or(!is_required, |value| is_right(&value))
-        {
+    let mut actual = seen.fields().as_object().unwrap().clone();
+    for (name, is_required, is_valid) in fields {
+        if !actual.remove(*name).map_or(!is_required, |value| is_valid(&value)) {
             return Err(format!("wrong or missing: {name}"));
         }
     }
-    given
-        .keys()
-        .next()
-        .map_or(Ok(()), |name| Err(format!("not described: {name}")))
+    actual.keys().next().map_or(Ok(()), |name| Err(format!("not described: {name}")))
 }
 
 pub fn text(value: &Value) -> &str {

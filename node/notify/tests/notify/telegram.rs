@@ -1,4 +1,4 @@
-//! Start links: the bot verifies the first chat that sends the link's token.
+//! Tests start links: the bot verifies the first chat that sends the link's token.
 
 use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::command::{AddContact, Channel};
@@ -12,7 +12,7 @@ use crate::internet::{Reply, config};
 use crate::pool::{Pool, keys, session};
 
 #[tokio::test]
-async fn a_start_link_verifies_one_chat_and_a_wrong_token_none() {
+async fn start_link_verifies_only_first_chat_with_valid_token() {
     let pool = Pool::new(config()).await;
     pool.apply(testing::register_user(1, &session(1), &session(1)));
     let (keys, user) = (keys(1), 1_u64.to_be_bytes());
@@ -35,22 +35,15 @@ async fn a_start_link_verifies_one_chat_and_a_wrong_token_none() {
     pool.internet.reply(Reply::Json(200, updates));
     let stop = CancellationToken::new();
     let running = tokio::spawn(pool.service().run(stop.clone()));
-    for (chat, reply) in [
-        ("11", "expired"),
-        ("22", "Alerts are on"),
-        ("33", "expired"),
-    ] {
+    for (chat, reply) in [("11", "expired"), ("22", "Alerts are on"), ("33", "expired")] {
         pool.internet
             .wait_for(|seen| seen.fields()["chat_id"] == chat && seen.body.contains(reply))
             .await;
     }
     stop.cancel();
     running.await.unwrap();
-    let contact = pool.read(|view| view.notice_settings(1)).contacts.remove(0);
-    assert_eq!(
-        (contact.state(), contact.wrong_codes),
-        (ContactState::On, 0)
-    );
+    let contact = pool.read(|view| view.notification_settings(1)).contacts.remove(0);
+    assert_eq!((contact.state(), contact.wrong_codes), (ContactState::On, 0));
     let chat = keys.open(Purpose::CONTACT, &user, &contact.sealed).unwrap();
     assert_eq!(chat, b"22");
 }

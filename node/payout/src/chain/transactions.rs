@@ -1,15 +1,15 @@
-//! Payouts' transactions on the chain: sent, waiting, executed, and who says so.
+//! Submits payout transactions and queries their mempool and execution status.
 
 use std::sync::Arc;
 
-use raftpool_coin::payout::{Answer, Daemon, Execution};
+use raftpool_coin::payout::{Daemon, Execution, SubmitStatus};
 use raftpool_ledger::view::Payout;
 
 use super::Chain;
-use crate::obstacle::{Obstacle, with_causes};
+use crate::wait_reason::{WaitReason, with_causes};
 
-/// Most daemons that are asked before a payout is final.
-const OPINIONS_MAX: usize = 4;
+/// Maximum number of daemons queried before a payout is confirmed.
+const CROSS_CHECKS_MAX: usize = 4;
 
 /// Which of a payout's variants the daemons hold in their mempools.
 pub(crate) struct Mempools {
@@ -20,15 +20,12 @@ pub(crate) struct Mempools {
 }
 
 impl Mempools {
-    /// No daemon has a variant of this payout.
+    /// Returns the state in which no daemon has a variant of `payout`.
     pub(crate) fn empty(payout: &Payout) -> Self {
-        Self {
-            pending: vec![false; payout.variants.len()],
-            has_gap: false,
-        }
+        Self { pending: vec![false; payout.variants.len()], has_gap: false }
     }
 
-    /// The newest pending variant, if some daemon has none.
+    /// Returns the newest pending variant if some daemon has none.
     pub(crate) fn missing_variant(&self) -> Option<usize> {
         let newest = self.pending.iter().rposition(|is_pending| *is_pending);
         newest.filter(|_| self.has_gap)
@@ -36,18 +33,18 @@ impl Mempools {
 }
 
 impl Chain {
-    /// Where a transaction was executed, stable or not.
-    pub(crate) async fn execution(&self, tx: [u8; 32]) -> Result<Option<Execution>, Obstacle> {
+    /// Returns where a transaction was executed, whether or not that block is stable.
+    pub(crate) async fn execution(&self, tx: [u8; 32]) -> Result<Option<Execution>, WaitReason> {
         let execution = self.daemons.execution(tx).await;
-        execution.map_err(Obstacle::daemon("execution"))
+        execution.map_err(WaitReason::daemon("execution"))
     }
 
-    /// Where each variant was executed. To be asked after the slot: one that was used by then is used
-    /// by a transaction that the daemon now knows as executed.
+    /// Returns the execution of each variant. Call this after reading the slot, so that the daemon
+    /// already knows the execution of any transaction that had used the slot by then.
     pub(crate) async fn executions(
         &self,
         payout: &Payout,
-    ) -> Result<Vec<Option<Execution>>, Obstacle> {
+    ) -> Result<Vec<Option<Execution>>, WaitReason> {
         let mut executions = Vec::with_capacity(payout.variants.len());
         for variant in &payout.variants {
             executions.push(self.execution(variant.tx_hash).await?);
@@ -56,13 +53,13 @@ impl Chain {
     }
 
     /// Queries each daemon's mempool for each variant.
-    pub(crate) async fn mempools(&self, payout: &Payout) -> Result<Mempools, Obstacle> {
+    pub(crate) async fn mempools(&self, payout: &Payout) -> Result<Mempools, WaitReason> {
         let mut mempools = Mempools::empty(payout);
-        for daemon in self.single_daemons() {
+        for daemon in self.individual_daemons() {
             let mut has_any = false;
             for (variant, is_pending) in payout.variants.iter().zip(&mut mempools.pending) {
                 let response = daemon.is_pending(variant.tx_hash).await;
-                let has_variant = response.map_err(Obstacle::daemon("mempool"))?;
+                let has_variant = response.map_err(WaitReason::daemon("mempool"))?;
                 *is_pending |= has_variant;
                 has_any |= has_variant;
             }
@@ -71,25 +68,25 @@ impl Chain {
         Ok(mempools)
     }
 
-    /// Hands a signed transaction to all daemons; what they say is also told in words.
-    pub(crate) async fn submit(&self, tx: &[u8]) -> (Answer, String) {
+    /// Submits a signed transaction to all daemons. Returns the result and its description.
+    pub(crate) async fn submit(&self, tx: &[u8]) -> (SubmitStatus, String) {
         match self.coin.submit(tx).await {
-            Ok(answer) => answer,
-            // Whether it arrived is not known, and need not be: the chain will tell.
-            Err(error) => (Answer::Unknown, format!("unknown: {}", with_causes(&error))),
+            Ok(response) => response,
+            // The transaction may or may not have arrived. Later chain queries resolve that.
+            Err(error) => (SubmitStatus::Unknown, format!("unknown: {}", with_causes(&error))),
         }
     }
 
-    /// Fails when any daemon knows one of the payout's transactions as executed: one without its old
-    /// blocks knows no old executions, and another one may.
-    pub(crate) async fn check_unknown_everywhere(&self, payout: &Payout) -> Result<(), Obstacle> {
-        for daemon in self.single_daemons() {
+    /// Fails if any daemon reports one of the payout's transactions as executed. Each daemon is
+    /// queried because a pruned one does not know old executions.
+    pub(crate) async fn check_not_executed(&self, payout: &Payout) -> Result<(), WaitReason> {
+        for daemon in self.individual_daemons() {
             for variant in &payout.variants {
                 let tx = hex::encode(variant.tx_hash);
                 let execution = daemon.execution(variant.tx_hash).await;
-                if execution.map_err(Obstacle::daemon("execution"))?.is_some() {
+                if execution.map_err(WaitReason::daemon("execution"))?.is_some() {
                     let name = daemon.name();
-                    return Err(Obstacle::Inconsistent(format!(
+                    return Err(WaitReason::Inconsistent(format!(
                         "{name} reports {tx} as executed"
                     )));
                 }
@@ -98,22 +95,22 @@ impl Chain {
         Ok(())
     }
 
-    /// Fails when a daemon that can be trusted does not share that a transaction is executed for good.
+    /// Fails unless every trusted daemon agrees that a transaction is executed and stable.
     ///
-    /// A confirmation is for ever, so one daemon's word is enough only where no other one has an
-    /// opinion. One that does not answer, is on its way to the tip, or has pruned the execution has
-    /// none.
-    pub(crate) async fn check_shared(
+    /// A confirmation is irreversible, so a single daemon suffices only if no other can be
+    /// consulted. Daemons that are unreachable, still syncing or have pruned the execution are
+    /// skipped.
+    pub(crate) async fn cross_check_execution(
         &self,
         tx: [u8; 32],
         execution: &Execution,
         stable_topoheight: u64,
-    ) -> Result<(), Obstacle> {
+    ) -> Result<(), WaitReason> {
         let (hash, tx) = (tx, hex::encode(tx));
-        let daemons = self.coin.opinions();
-        // A list of one is the daemon that has spoken already.
+        let daemons = self.coin.trusted_daemons();
+        // A sole daemon is the one that reported the execution.
         let others = if daemons.len() < 2 { &[] } else { &daemons[..] };
-        for daemon in others.iter().take(OPINIONS_MAX) {
+        for daemon in others.iter().take(CROSS_CHECKS_MAX) {
             let (found, info) = match (daemon.execution(hash).await, daemon.info().await) {
                 (Ok(found), Ok(info)) => (found, info),
                 (Err(error), _) | (_, Err(error)) => {
@@ -133,35 +130,25 @@ impl Chain {
                     return Err(self.unstable(tx, found.topoheight, stable));
                 }
                 Some(found) if found.block_hash == execution.block_hash => continue,
-                Some(found) => format!(
-                    "{tx} is executed in block {}",
-                    hex::encode(found.block_hash)
-                ),
+                Some(found) => {
+                    format!("{tx} is executed in block {}", hex::encode(found.block_hash))
+                }
                 None if info.tip.pruned_topoheight.unwrap_or(0) > execution.topoheight => continue,
                 None => format!("{tx} is not executed"),
             };
             let daemon = daemon.name();
-            return Err(Obstacle::DaemonsDisagree { daemon, detail });
+            return Err(WaitReason::DaemonsDisagree { daemon, detail });
         }
         Ok(())
     }
 
-    /// Why a transaction that is executed above the stable topoheight is not final.
-    pub(crate) fn unstable(&self, tx: String, topoheight: u64, stable: u64) -> Obstacle {
-        Obstacle::Unstable {
-            tx,
-            position: self.coin.position_name(),
-            topoheight,
-            stable,
-        }
+    /// Returns the wait reason for a transaction executed above the stable topoheight.
+    pub(crate) fn unstable(&self, tx: String, topoheight: u64, stable: u64) -> WaitReason {
+        WaitReason::Unstable { tx, position: self.coin.position_name(), topoheight, stable }
     }
 
-    fn single_daemons(&self) -> Vec<Arc<dyn Daemon>> {
-        let daemons = self.coin.opinions();
-        if daemons.is_empty() {
-            vec![self.daemons.clone()]
-        } else {
-            daemons
-        }
+    fn individual_daemons(&self) -> Vec<Arc<dyn Daemon>> {
+        let daemons = self.coin.trusted_daemons();
+        if daemons.is_empty() { vec![self.daemons.clone()] } else { daemons }
     }
 }

@@ -1,8 +1,8 @@
-//! Which payees share a transaction.
+//! Selects the payees that share a transaction.
 
 use raftpool_coin::payout::PayoutChain;
 
-/// The most candidates that are skipped for one payout. Each one costs a check of the whole batch.
+/// Maximum number of candidates skipped for one payout. Each skip costs a check of the whole batch.
 pub(super) const SKIPPED_MAX: usize = 32;
 
 /// Keeps the first `payees_max` candidates that can share a transaction, in their order. One that does not
@@ -17,10 +17,10 @@ pub(super) fn fill(
     let (mut first_skipped, mut skipped) = (None, 0);
     loop {
         let batch = &candidates[..candidates.len().min(payees_max)];
-        let fitting = coin.fitting_into_transaction(batch).min(batch.len());
+        let fitting = coin.payees_per_transaction(batch).min(batch.len());
         if fitting == batch.len() || skipped == SKIPPED_MAX {
             candidates.truncate(fitting);
-            return first_skipped.is_some_and(|place| place < fitting);
+            return first_skipped.is_some_and(|position| position < fitting);
         }
         first_skipped.get_or_insert(fitting);
         candidates.remove(fitting);

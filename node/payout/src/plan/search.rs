@@ -1,9 +1,9 @@
-//! Finds the payees on whom the wallet fails, whatever the failure looks like (promise P9).
+//! Finds the payees that cause wallet failures of any kind (guarantee P9).
 //!
-//! Each payee is probed alone. A failure counts only directly after a successful probe of the same wallet,
-//! and a payee is quarantined at its second one, so neither a broken wallet nor a single lost response
-//! excludes anybody. Probing one by one costs two failures for each faulty payee; halving would cost
-//! more, and a failure can take a whole timeout.
+//! Each payee is probed alone. A failure counts only directly after a successful probe of the same
+//! wallet, and a payee is quarantined on its second failure, so neither a broken wallet nor a
+//! single lost response excludes anyone. Probing one by one costs two failures per faulty payee.
+//! Bisection would cost more, and each failure can take a full timeout.
 
 use std::collections::BTreeSet;
 use std::mem::replace;
@@ -15,18 +15,18 @@ use raftpool_ledger::StateError;
 use raftpool_ledger::view::{LedgerView, Payout};
 use tokio::time::Instant;
 
-use super::suspicion::Suspicion;
+use super::quarantine::PayeeIsolation;
 use crate::chain::PoolWallet;
 use crate::context::Context;
-use crate::obstacle::Obstacle;
+use crate::wait_reason::WaitReason;
 
 /// The amount of a probe that tests only the address.
 pub(crate) const TOKEN_ATOMIC: u64 = 1;
 /// Time after which a search is continued in the next step.
 const STEP_TIME_MAX: Duration = Duration::from_secs(120);
-/// Miners that one step tries as controls.
+/// Maximum number of miners tried as controls per step.
 const CONTROLS_MAX: usize = 16;
-/// The newest payouts, among which a payee is sought as the first control.
+/// Number of recent payouts searched for a payee to use as the first control.
 const RECENT_PAYOUTS: usize = 4;
 
 /// The operation that fails.
@@ -34,13 +34,13 @@ const RECENT_PAYOUTS: usize = 4;
 pub(crate) struct Probe<'a> {
     pub(crate) ctx: &'a Context,
     pub(crate) wallet: &'a PoolWallet,
-    /// The payout that cannot be built; none if the fee estimate fails before a reservation.
+    /// The payout that cannot be built, or `None` if the fee estimate fails before a reservation.
     pub(crate) payout: Option<&'a Payout>,
 }
 
 /// The result of one step of a search.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Finding {
+pub(crate) enum SearchResult {
     /// Payees were quarantined.
     Payees,
     /// Each payee succeeds alone, but together they fail.
@@ -70,42 +70,40 @@ pub(crate) struct Search {
 
 impl Search {
     /// Counts a failure. A search is due after `failures_max`, or at once if the wallet blames a payee.
-    pub(crate) fn note_failure(&mut self, error: &WalletError, failures_max: u32) -> u32 {
+    pub(crate) fn record_failure(&mut self, error: &WalletError, failures_max: u32) -> u32 {
         self.failures = self.failures.saturating_add(1);
         self.is_due = error.kind == WalletErrorKind::Payee || self.failures >= failures_max;
         self.error = Some(error.clone());
         self.failures
     }
 
-    /// The newest failure, while a search for its cause is due.
+    /// Returns the latest failure if a search for its cause is due.
     pub(crate) fn due(&self) -> Option<WalletError> {
         self.error.clone().filter(|_| self.is_due)
     }
 
-    /// Probes the transfers, and quarantines the payees that fail.
-    ///
-    /// # Errors
-    /// When the ledger cannot be read.
+    /// Probes the transfers and quarantines the payees that fail. Returns an error only if the
+    /// ledger cannot be read.
     pub(crate) async fn run(
         &mut self,
         probe: Probe<'_>,
         transfers: &[(String, u64)],
-        suspicion: &mut Suspicion,
-    ) -> Result<Finding, Obstacle> {
+        isolation: &mut PayeeIsolation,
+    ) -> Result<SearchResult, WaitReason> {
         let began = Instant::now();
         let mut has_just_succeeded = false;
         for transfer @ (address, _) in transfers {
-            while !self.passed.contains(address) && !suspicion.is_left_out(address) {
+            while !self.passed.contains(address) && !isolation.is_excluded(address) {
                 if began.elapsed() >= STEP_TIME_MAX {
-                    return Ok(Finding::Unfinished);
+                    return Ok(SearchResult::Unfinished);
                 }
-                if !has_just_succeeded && !self.find_control(probe, suspicion).await? {
+                if !has_just_succeeded && !self.find_control(probe, isolation).await? {
                     probe.wallet.demote();
                     if probe.has_crashed().await {
-                        return Ok(Finding::Unfinished);
+                        return Ok(SearchResult::Unfinished);
                     }
                     self.is_due = false;
-                    return Ok(Finding::Wallet);
+                    return Ok(SearchResult::Wallet);
                 }
                 let result = probe.run(slice::from_ref(transfer)).await;
                 has_just_succeeded = result.is_ok();
@@ -116,28 +114,28 @@ impl Search {
                     }
                     Err(_) if self.failed_once.insert(address.clone()) => {}
                     Err(reason) => {
-                        suspicion.quarantine(address, reason, probe.ctx.config.payee_quarantine);
+                        isolation.quarantine(address, reason, probe.ctx.config.payee_quarantine);
                     }
                 }
             }
         }
         *self = Self::default();
-        if transfers.iter().any(|(to, _)| suspicion.is_left_out(to)) {
-            return Ok(Finding::Payees);
+        if transfers.iter().any(|(to, _)| isolation.is_excluded(to)) {
+            return Ok(SearchResult::Payees);
         }
         if transfers.len() > 1 && probe.run(transfers).await.is_err() {
-            suspicion.split(transfers.iter().map(|(address, _)| address.clone()));
-            return Ok(Finding::Size);
+            isolation.split(transfers.iter().map(|(address, _)| address.clone()));
+            return Ok(SearchResult::Size);
         }
-        Ok(Finding::Nothing)
+        Ok(SearchResult::Nothing)
     }
 
-    /// Whether the wallet works for any address. Successive calls go through all miners.
+    /// Returns whether the wallet works for any address. Successive calls cycle through all miners.
     async fn find_control(
         &mut self,
         probe: Probe<'_>,
-        suspicion: &Suspicion,
-    ) -> Result<bool, Obstacle> {
+        isolation: &PayeeIsolation,
+    ) -> Result<bool, WaitReason> {
         if probe.has_crashed().await {
             return Ok(false);
         }
@@ -149,12 +147,12 @@ impl Search {
         }
         let (ctx, began) = (probe.ctx, Instant::now());
         let (paid, miners) = ctx.read(|view| controls(view, self.cursor.as_deref()))?;
-        // If the recent payee itself stops the wallet, the miners must still get their turn.
+        // The recent payee may itself crash the wallet, so try it only once before the miners.
         let was_tried = replace(&mut self.has_tried_paid, true);
         let paid = paid.filter(|_| !was_tried);
         let mut probed = 0;
         for address in paid.iter().chain(&miners) {
-            if probed > paid.iter().len() + 1 && began.elapsed() >= ctx.config.wallet_patience {
+            if probed > paid.iter().len() + 1 && began.elapsed() >= ctx.config.wallet_timeout {
                 break;
             }
             if miners.contains(address) {
@@ -162,7 +160,7 @@ impl Search {
             }
             let coin = &ctx.chain.coin;
             let is_payable = coin.check_payee(address).is_ok() && !coin.is_pool(address);
-            if !is_payable || suspicion.is_left_out(address) {
+            if !is_payable || isolation.is_excluded(address) {
                 continue;
             }
             if probe.run(&[(address.clone(), TOKEN_ATOMIC)]).await.is_ok() {
@@ -183,13 +181,15 @@ impl Probe<'_> {
         self.wallet.probe(transfers, self.payout).await
     }
 
-    /// A payee may stop the wallet's process, which then fails for everybody until it is restarted.
+    /// Returns whether the wallet is down. A payee may crash its process, which then fails for all
+    /// payees until it is restarted.
     async fn has_crashed(self) -> bool {
         self.wallet.check_ready(None).await.is_err()
     }
 }
 
-/// The payee of a recently signed payout, and the miners after `cursor`, wrapping around at the end.
+/// Returns a payee of a recently signed payout, and the miners after `cursor`, wrapping around at
+/// the end.
 fn controls(
     view: &LedgerView<'_>,
     cursor: Option<&str>,

@@ -1,8 +1,9 @@
-//! The payees of a transaction that no payout record explains.
+//! Determines the payees of a transaction that matches no payout record.
 //!
 //! A wallet's history may show the same data for several addresses, or no payees at all. A guess is
-//! always reported, and the operator's statement overrides it. Without a single likely payee, nothing can
-//! be recorded until the operator names one: a wrong one would pay for another's payout (promise P3).
+//! always reported, and the operator's statement overrides it. Without a single likely payee,
+//! nothing can be recorded until the operator names one, because a wrong guess would charge one
+//! miner for another's payout (guarantee P3).
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,7 +14,7 @@ use raftpool_ledger::view::{LedgerView, Payout};
 
 use super::Reconciliation;
 
-/// What the operator states about the transactions that the ledger lacks.
+/// The operator's statements about the transactions missing from the ledger.
 #[derive(Debug, Clone, Default)]
 pub struct Statements {
     /// Transfers, each with the hash of its transaction in hexadecimal.
@@ -25,34 +26,36 @@ pub struct Statements {
 /// A transfer whose payee the wallet's history does not identify, and the operator has not named.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct UncertainTransfer {
-    /// Its transaction.
     pub tx_hash: Vec<u8>,
-    /// The transfer as the history shows it.
-    pub shown: SpentTo,
-    /// The address that is charged unless the operator names another; none if one must be named.
+    /// The transfer as it appears in the wallet's history.
+    pub entry: SpentTo,
+    /// The address that is charged unless the operator names another, or `None` if one must be
+    /// named.
     pub guess: Option<String>,
-    /// Without a guess, some addresses that it may have paid.
+    /// Possible payees, if there is no guess.
     pub candidates: Vec<String>,
 }
 
 struct Transfer<'a> {
     /// The position of its transaction among the spends.
     position: usize,
-    shown: &'a SpentTo,
+    entry: &'a SpentTo,
     attribution: Attribution,
     named: Option<String>,
 }
 
 impl<'a> Transfer<'a> {
     fn appearance(&self) -> (&'a str, Option<&'a str>) {
-        (&self.shown.address, self.shown.data.as_deref())
+        (&self.entry.address, self.entry.data.as_deref())
     }
 }
 
-/// The payout of which this transaction is a variant.
-pub(super) fn owner(view: &LedgerView<'_>, hash: &[u8; 32]) -> Result<Option<Payout>, StateError> {
-    view.payout_id_of(hash)?
-        .map_or(Ok(None), |id| view.stored_payout(id))
+/// Returns the payout that has this transaction as a variant.
+pub(super) fn owning_payout(
+    view: &LedgerView<'_>,
+    hash: &[u8; 32],
+) -> Result<Option<Payout>, StateError> {
+    view.payout_id_of(hash)?.map_or(Ok(None), |id| view.stored_payout(id))
 }
 
 pub(super) fn payees_of(payout: &Payout) -> Vec<PaidTo> {
@@ -79,29 +82,30 @@ impl Reconciliation {
                 continue;
             }
             let mut own = Vec::new();
-            let shown = history.get(&spend.tx_hash).into_iter().flatten();
-            for shown in shown.filter(|it| it.amount_atomic > 0) {
+            let entry = history.get(&spend.tx_hash).into_iter().flatten();
+            for entry in entry.filter(|it| it.amount_atomic > 0) {
                 own.push(Transfer {
                     position,
-                    shown,
-                    attribution: coin.payee_of(view, shown)?,
+                    entry,
+                    attribution: coin.payee_of(view, entry)?,
                     named: None,
                 });
             }
             let stated = match own.is_empty() {
-                true => state_all(spend, statements),
+                true => apply_stated_payees(spend, statements),
                 false => name_transfers(&spend.tx_hash, &mut own, coin, statements),
             };
             self.payee_problems.extend(stated.err());
             transfers.append(&mut own);
         }
-        withdraw_doubtful_guesses(&mut transfers);
+        withdraw_ambiguous_guesses(&mut transfers);
         transfers.into_iter().for_each(|it| self.assign(it));
         Ok(())
     }
 
-    /// A mistyped hash must not leave a guess in force. One that the ledger has is accepted, so that an
-    /// interrupted reconciliation can be repeated as it was.
+    /// Validates the hashes in the statements, so that a typo cannot leave a guess in effect.
+    /// Hashes already in the ledger are accepted, so that an interrupted reconciliation can be
+    /// repeated unchanged.
     fn check_hashes(
         &mut self,
         view: &LedgerView<'_>,
@@ -123,11 +127,7 @@ impl Reconciliation {
 
     fn assign(&mut self, transfer: Transfer<'_>) {
         let spend = &mut self.spends[transfer.position];
-        let SpentTo {
-            address,
-            amount_atomic,
-            ..
-        } = transfer.shown;
+        let SpentTo { address, amount_atomic, .. } = transfer.entry;
         let (guess, candidates) = match (transfer.named, transfer.attribution) {
             (Some(payee), _) | (None, Attribution::Certain(payee)) => {
                 return add_payee(&mut spend.payees, payee, *amount_atomic);
@@ -145,7 +145,7 @@ impl Reconciliation {
         }
         self.uncertain.push(UncertainTransfer {
             tx_hash: spend.tx_hash.clone(),
-            shown: transfer.shown.clone(),
+            entry: transfer.entry.clone(),
             guess,
             candidates,
         });
@@ -167,8 +167,8 @@ fn is_hash(text: &str, tx_hash: &[u8]) -> bool {
     hex::decode(text.trim()).is_ok_and(|bytes| bytes == tx_hash)
 }
 
-/// Completes a transaction of which the wallet knows only the total.
-fn state_all(spend: &mut ExecutedSpend, statements: &Statements) -> Result<(), String> {
+/// Applies the statements to a transaction for which the wallet knows only the total.
+fn apply_stated_payees(spend: &mut ExecutedSpend, statements: &Statements) -> Result<(), String> {
     let mut payees = Vec::new();
     let mut total = 0_u128;
     for paid in statements.paid_by(&spend.tx_hash) {
@@ -194,7 +194,8 @@ fn state_all(spend: &mut ExecutedSpend, statements: &Statements) -> Result<(), S
     Ok(())
 }
 
-/// Each statement names one transfer of the same amount that the address can have received.
+/// Matches each statement to one transfer of the same amount that the stated address could have
+/// received.
 fn name_transfers(
     tx_hash: &[u8],
     transfers: &mut [Transfer<'_>],
@@ -211,8 +212,8 @@ fn name_transfers(
         let (address, amount_atomic) = (&paid.address, paid.amount_atomic);
         let matching = transfers.iter_mut().find(|it| {
             it.named.is_none()
-                && it.shown.amount_atomic == amount_atomic
-                && coin.may_have_paid(it.shown, address)
+                && it.entry.amount_atomic == amount_atomic
+                && coin.may_have_paid(it.entry, address)
         });
         let Some(transfer) = matching else {
             return Err(format!(
@@ -225,36 +226,35 @@ fn name_transfers(
     Ok(())
 }
 
-/// A payout pays an address once, so transfers that look alike within one transaction reveal a second
-/// address. So does a statement that contradicts a guess. No transfer that looks like these is guessed.
-fn withdraw_doubtful_guesses(transfers: &mut [Transfer<'_>]) {
-    let (mut seen, mut doubtful) = (BTreeSet::new(), BTreeSet::new());
+/// Withdraws the guesses for transfers whose history entry is known to be ambiguous.
+///
+/// A payout pays each address once, so identical entries within one transaction imply a second
+/// address. So does a statement that contradicts a guess.
+fn withdraw_ambiguous_guesses(transfers: &mut [Transfer<'_>]) {
+    let (mut seen, mut ambiguous) = (BTreeSet::new(), BTreeSet::new());
     for transfer in transfers.iter() {
         let Attribution::Guessed(guess) = &transfer.attribution else {
             continue;
         };
         let is_repeated = !seen.insert((transfer.position, transfer.appearance()));
         if is_repeated || transfer.named.as_ref().is_some_and(|it| it != guess) {
-            doubtful.insert(transfer.appearance());
+            ambiguous.insert(transfer.appearance());
         }
     }
     for transfer in transfers {
         if let Attribution::Guessed(guess) = &transfer.attribution
-            && doubtful.contains(&transfer.appearance())
+            && ambiguous.contains(&transfer.appearance())
         {
             transfer.attribution = Attribution::Unknown(vec![guess.clone()]);
         }
     }
 }
 
-/// Several transfers to one address are one payee.
+/// Adds a transfer, merging it with earlier ones to the same address.
 fn add_payee(payees: &mut Vec<PaidTo>, address: String, amount_atomic: u64) {
     match payees.iter_mut().find(|known| known.address == address) {
         Some(known) => known.amount_atomic = known.amount_atomic.saturating_add(amount_atomic),
-        None => payees.push(PaidTo {
-            address,
-            amount_atomic,
-        }),
+        None => payees.push(PaidTo { address, amount_atomic }),
     }
 }
 
@@ -263,7 +263,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn unknown_payees_are_stated_in_full_or_written_off_but_not_both() {
+    fn unknown_payees_must_be_fully_stated_or_written_off() {
         let state = |amounts: &[u64], write_off: &[String]| {
             let mut spend = ExecutedSpend {
                 tx_hash: vec![0xab],
@@ -271,17 +271,14 @@ mod tests {
                 ..ExecutedSpend::default()
             };
             let transfer = |amount: &u64| {
-                let paid = PaidTo {
-                    address: format!("miner{amount}"),
-                    amount_atomic: *amount,
-                };
+                let paid = PaidTo { address: format!("miner{amount}"), amount_atomic: *amount };
                 ("AB".to_owned(), paid)
             };
             let statements = Statements {
                 paid: amounts.iter().map(transfer).collect(),
                 write_off: write_off.to_vec(),
             };
-            state_all(&mut spend, &statements).ok()?;
+            apply_stated_payees(&mut spend, &statements).ok()?;
             Some((spend.payees.len(), spend.is_written_off))
         };
         assert_eq!(state(&[4, 6], &[]), Some((2, false)));

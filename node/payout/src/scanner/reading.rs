@@ -1,21 +1,21 @@
-//! Reading a stretch of the chain's order.
+//! Reads ranges of blocks in chain order.
 
 use raftpool_coin::payout::{ChainBlock, Daemon, DaemonError};
 
 use crate::chain::{Chain, Tip};
-use crate::obstacle::Obstacle;
+use crate::wait_reason::WaitReason;
 
-/// Blocks that follow each other in the chain's order.
+/// An inclusive range of topoheights.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Stretch {
+pub(super) struct BlockRange {
     pub(super) first: u64,
     pub(super) last: u64,
-    /// Blocks before it that no daemon can show; the first stretch of all has nothing before it.
+    /// Number of preceding blocks that no daemon can provide. Always 0 for the very first range.
     pub(super) unreadable: u64,
     is_first: bool,
 }
 
-impl Stretch {
+impl BlockRange {
     pub(super) fn new(first: u64, blocks: u64, is_first: bool) -> Self {
         Self {
             first,
@@ -25,8 +25,8 @@ impl Stretch {
         }
     }
 
-    /// The stretch that begins at `first` in place of this one, which cannot be read.
-    pub(super) fn from(self, first: u64, blocks: u64) -> Self {
+    /// Returns the range starting at `first` that replaces this unreadable one.
+    pub(super) fn skip_to(self, first: u64, blocks: u64) -> Self {
         let skipped = first.saturating_sub(self.first);
         Self {
             unreadable: if self.is_first { 0 } else { skipped },
@@ -39,27 +39,28 @@ impl Stretch {
     }
 }
 
-/// Why a stretch was not read.
-pub(super) enum Unreadable {
-    /// The daemon has nothing below this topoheight, and nobody else answered.
+/// The reason a range could not be read.
+pub(super) enum RangeError {
+    /// The daemon has pruned everything below this topoheight, and no other daemon responded.
     Pruned(u64),
-    /// Something went wrong that may be over soon.
-    Failed(Obstacle),
+    /// A failure that may be transient.
+    Failed(WaitReason),
 }
 
-/// Every block of a stretch; `tip` is what the daemon said of itself before.
+/// Reads all blocks of a range. `tip` must have been read from the daemon beforehand.
 pub(super) async fn read(
     daemon: &dyn Daemon,
-    stretch: Stretch,
+    range: BlockRange,
     tip: &Tip,
-) -> Result<Vec<ChainBlock>, Unreadable> {
+) -> Result<Vec<ChainBlock>, RangeError> {
     let pruned = tip.pruned_topoheight;
-    match daemon.ordered_blocks(stretch.first, stretch.last).await {
+    match daemon.ordered_blocks(range.first, range.last).await {
         Ok(blocks) => Ok(blocks),
-        // A daemon that has pruned blocks refuses to show them, and what comes first is its word.
+        // A daemon rejects requests for pruned blocks. Its tip gives the first block that it still
+        // has.
         Err(error) if error.is_rejection => {
-            Err(match pruned.filter(|pruned| *pruned > stretch.first) {
-                Some(pruned) => Unreadable::Pruned(pruned),
+            Err(match pruned.filter(|pruned| *pruned > range.first) {
+                Some(pruned) => RangeError::Pruned(pruned),
                 None => failed(error),
             })
         }
@@ -67,9 +68,12 @@ pub(super) async fn read(
     }
 }
 
-/// What another daemon says of a stretch; none when it does not answer.
-pub(super) async fn opinion(daemon: &dyn Daemon, stretch: Stretch) -> Option<Vec<ChainBlock>> {
-    match daemon.ordered_blocks(stretch.first, stretch.last).await {
+/// Reads a range from another daemon. Returns `None` if the request fails.
+pub(super) async fn read_for_cross_check(
+    daemon: &dyn Daemon,
+    range: BlockRange,
+) -> Option<Vec<ChainBlock>> {
+    match daemon.ordered_blocks(range.first, range.last).await {
         Ok(blocks) => Some(blocks),
         Err(error) => {
             let daemon = daemon.name();
@@ -79,16 +83,16 @@ pub(super) async fn opinion(daemon: &dyn Daemon, stretch: Stretch) -> Option<Vec
     }
 }
 
-/// The first difference between what two daemons say of a stretch, in words.
-pub(super) fn difference(
+/// Describes the first difference between two daemons' versions of a range.
+pub(super) fn first_difference(
     ours: &[ChainBlock],
     others: &[ChainBlock],
     chain: &Chain,
 ) -> Option<String> {
     let (currency, position) = (chain.currency, chain.coin.position_name());
-    let facts = |block: &ChainBlock| (block.hash, block.height, block.miner.clone(), block.ordered);
+    let key = |block: &ChainBlock| (block.hash, block.height, block.miner.clone(), block.ordered);
     let mut pairs = ours.iter().zip(others);
-    let (one, other) = pairs.find(|(one, other)| facts(one) != facts(other))?;
+    let (one, other) = pairs.find(|(one, other)| key(one) != key(other))?;
     Some(match (one.ordered, other.ordered) {
         (Some(ordered), _) if one.hash != other.hash => format!(
             "the block at {position} {} is {}, not {}",
@@ -108,6 +112,6 @@ pub(super) fn difference(
     })
 }
 
-fn failed(error: DaemonError) -> Unreadable {
-    Unreadable::Failed(Obstacle::daemon("ordered blocks")(error))
+fn failed(error: DaemonError) -> RangeError {
+    RangeError::Failed(WaitReason::daemon("ordered blocks")(error))
 }

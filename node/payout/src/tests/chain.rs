@@ -1,4 +1,5 @@
-//! A small chain of outputs with its daemon and wallet. An unbound wallet picks other inputs every time.
+//! A minimal output-based chain with a fake daemon and wallet. With `ignores_binding`, the wallet
+//! picks different inputs each time.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -9,7 +10,7 @@ use raftpool_ledger::cluster::BoxFuture;
 use raftpool_ledger::coin::{CoinId, CoinParams, Currency};
 use raftpool_ledger::view::Payout;
 
-use super::isolation::{Fault, strike};
+use super::isolation::{Fault, inject_fault};
 
 pub(super) const STABILITY: u64 = 20;
 pub(super) const PARAMS: CoinParams = CoinParams {
@@ -36,10 +37,10 @@ pub(super) struct Tx {
 }
 
 #[derive(Default)]
-pub(super) struct State {
+pub(super) struct FakeChainState {
     pub(super) height: u64,
     serial: u64,
-    /// Outputs from blocks, which are unlocked.
+    /// Unlocked outputs received from blocks.
     received: Vec<(Input, u64)>,
     received_at: BTreeMap<Input, u64>,
     /// The height at which the ledger was created. Blocks are two minutes apart.
@@ -54,15 +55,15 @@ pub(super) struct State {
     /// Blocks leave out the transactions that pay this address.
     pub(super) censored: Option<String>,
     pub(super) ignores_binding: bool,
-    /// Payees on whom the wallet fails.
+    /// Payees that cause wallet failures.
     pub(super) faults: BTreeMap<String, Fault>,
-    /// How often the daemon was asked whether an output is spent.
+    /// Number of queries for whether an output is spent.
     pub(super) anchor_queries: u64,
     /// The wallet reports a fee that exceeds its estimate by this amount.
     pub(super) surcharge: u64,
 }
 
-impl State {
+impl FakeChainState {
     pub(super) fn receive(&mut self, amount: u64) -> [u8; 32] {
         self.serial += 1;
         self.received.push((id(self.serial), amount));
@@ -75,23 +76,24 @@ impl State {
         self.received_at.remove(&input);
     }
 
-    /// Where an output was created, or a transaction executed.
+    /// Returns the height at which an output was created or a transaction was executed.
     fn height_of(&self, hash: &[u8; 32]) -> Option<u64> {
         let executed = self.executed.iter().find(|(tx, _)| tx.hash == *hash);
         let received_at = self.received_at.get(hash).copied();
         received_at.or(executed.map(|(_, at)| *at))
     }
 
-    /// Whether a wallet with this restore height recognizes a transaction as its own.
+    /// Returns whether a wallet with this restore height recognizes a transaction as its own.
     fn is_seen_spending(&self, tx: &Tx, restore_height: u64) -> bool {
         let mut inputs = tx.inputs.iter();
         inputs.any(|input| self.height_of(input) >= Some(restore_height))
     }
 
-    /// The unspent outputs that a wallet with this restore height has, with their heights.
+    /// Returns the unspent outputs visible to a wallet with this restore height, with their amounts
+    /// and heights.
     fn outputs_since(&self, restore_height: u64) -> Vec<(Input, u64, u64)> {
-        let placed = |(input, amount)| Some((input, amount, self.height_of(&input)?));
-        let all = self.outputs(0).into_iter().filter_map(placed);
+        let with_height = |(input, amount)| Some((input, amount, self.height_of(&input)?));
+        let all = self.outputs(0).into_iter().filter_map(with_height);
         all.filter(|(_, _, at)| *at >= restore_height).collect()
     }
 
@@ -111,22 +113,14 @@ impl State {
     }
 
     fn is_spent(&self, input: &Input) -> bool {
-        self.executed
-            .iter()
-            .any(|(tx, _)| tx.inputs.contains(input))
+        self.executed.iter().any(|(tx, _)| tx.inputs.contains(input))
     }
 
-    /// The unspent outputs that are at least so many blocks old. Change is named by its transaction.
+    /// Returns the unspent outputs that are at least `age` blocks old. A change output is
+    /// identified by its transaction's hash.
     fn outputs(&self, age: u64) -> Vec<(Input, u64)> {
-        let old = self
-            .executed
-            .iter()
-            .filter(|(_, at)| at + age <= self.height);
-        let all = self
-            .received
-            .iter()
-            .copied()
-            .chain(old.map(|(tx, _)| (tx.hash, tx.change)));
+        let old = self.executed.iter().filter(|(_, at)| at + age <= self.height);
+        let all = self.received.iter().copied().chain(old.map(|(tx, _)| (tx.hash, tx.change)));
         all.filter(|(input, _)| !self.is_spent(input)).collect()
     }
 
@@ -135,43 +129,27 @@ impl State {
         inputs: Vec<Input>,
         transfers: Vec<(String, u64)>,
     ) -> Option<Tx> {
-        let outputs = self
-            .outputs(0)
-            .into_iter()
-            .filter(|(it, _)| inputs.contains(it));
+        let outputs = self.outputs(0).into_iter().filter(|(it, _)| inputs.contains(it));
         let funds: u64 = outputs.map(|(_, amount)| amount).sum();
         let fee = fee_of(&inputs);
         let change = funds.checked_sub(fee + transfers.iter().map(|it| it.1).sum::<u64>())?;
         self.serial += 1;
-        self.built.push(Tx {
-            hash: id(self.serial),
-            inputs,
-            transfers,
-            fee,
-            change,
-        });
+        self.built.push(Tx { hash: id(self.serial), inputs, transfers, fee, change });
         self.built.last().cloned()
     }
 
-    pub(super) fn submit(&mut self, hash: [u8; 32]) -> Answer {
-        let tx = self
-            .built
-            .iter()
-            .find(|tx| tx.hash == hash)
-            .unwrap()
-            .clone();
-        let known = self
-            .mempool
-            .iter()
-            .chain(self.executed.iter().map(|(tx, _)| tx));
-        let mut rivals = known.filter(|other| other.inputs.iter().any(|it| tx.inputs.contains(it)));
-        match rivals.next().map(|rival| rival.hash) {
-            Some(rival) if rival == hash => Answer::Taken,
-            Some(_) => Answer::SlotContested,
-            None if self.rejected.contains(&hash) => Answer::Refused,
+    pub(super) fn submit(&mut self, hash: [u8; 32]) -> SubmitStatus {
+        let tx = self.built.iter().find(|tx| tx.hash == hash).unwrap().clone();
+        let known = self.mempool.iter().chain(self.executed.iter().map(|(tx, _)| tx));
+        let mut conflicts =
+            known.filter(|other| other.inputs.iter().any(|it| tx.inputs.contains(it)));
+        match conflicts.next().map(|conflict| conflict.hash) {
+            Some(conflict) if conflict == hash => SubmitStatus::Accepted,
+            Some(_) => SubmitStatus::SlotContested,
+            None if self.rejected.contains(&hash) => SubmitStatus::Rejected,
             None => {
                 self.mempool.push(tx);
-                Answer::Taken
+                SubmitStatus::Accepted
             }
         }
     }
@@ -179,15 +157,11 @@ impl State {
     pub(super) fn mine(&mut self, blocks: u64) {
         let is_left_out = |tx: &Tx| {
             self.rejected.contains(&tx.hash)
-                || tx
-                    .transfers
-                    .iter()
-                    .any(|it| Some(&it.0) == self.censored.as_ref())
+                || tx.transfers.iter().any(|it| Some(&it.0) == self.censored.as_ref())
         };
         let (left, mined): (Vec<_>, Vec<_>) = self.mempool.drain(..).partition(is_left_out);
         self.mempool = left;
-        self.executed
-            .extend(mined.into_iter().map(|tx| (tx, self.height + 1)));
+        self.executed.extend(mined.into_iter().map(|tx| (tx, self.height + 1)));
         self.height += blocks;
     }
 }
@@ -198,18 +172,18 @@ fn fee_of(inputs: &[Input]) -> u64 {
 
 /// The chain, and the restore height of the wallet.
 #[derive(Clone, Default)]
-pub(super) struct Fake(pub(super) Arc<Mutex<State>>, pub(super) u64);
+pub(super) struct FakeChain(pub(super) Arc<Mutex<FakeChainState>>, pub(super) u64);
 
-impl Fake {
+impl FakeChain {
     fn with<'a, T: Send + 'a, E: Send + 'a>(
         &self,
-        call: impl FnOnce(&mut State) -> T,
+        call: impl FnOnce(&mut FakeChainState) -> T,
     ) -> BoxFuture<'a, Result<T, E>> {
         Box::pin(std::future::ready(Ok(call(&mut self.0.lock()))))
     }
 }
 
-impl Daemon for Fake {
+impl Daemon for FakeChain {
     fn name(&self) -> String {
         "daemon".into()
     }
@@ -242,10 +216,7 @@ impl Daemon for Fake {
     fn execution(&self, hash: [u8; 32]) -> BoxFuture<'_, Result<Option<Execution>, DaemonError>> {
         self.with(|state| {
             let at = state.height_of(&hash)?;
-            Some(Execution {
-                block_hash: id(at),
-                topoheight: at,
-            })
+            Some(Execution { block_hash: id(at), topoheight: at })
         })
     }
 
@@ -254,7 +225,7 @@ impl Daemon for Fake {
     }
 }
 
-impl OutputSource for Fake {
+impl OutputSource for FakeChain {
     fn is_spent(&self, input: Input) -> BoxFuture<'_, Result<bool, DaemonError>> {
         self.with(|state| {
             state.anchor_queries += 1;
@@ -263,7 +234,7 @@ impl OutputSource for Fake {
     }
 }
 
-impl PayoutChain for Fake {
+impl PayoutChain for FakeChain {
     fn params(&self) -> CoinParams {
         PARAMS
     }
@@ -288,11 +259,11 @@ impl PayoutChain for Fake {
         Arc::new(self.clone())
     }
 
-    fn opinions(&self) -> Vec<Arc<dyn Daemon>> {
+    fn trusted_daemons(&self) -> Vec<Arc<dyn Daemon>> {
         vec![self.daemons()]
     }
 
-    fn missing_opinions(&self) -> Vec<(String, String)> {
+    fn untrusted_daemons(&self) -> Vec<(String, String)> {
         Vec::new()
     }
 
@@ -304,17 +275,18 @@ impl PayoutChain for Fake {
         })
     }
 
-    fn submit<'a>(&'a self, tx: &'a [u8]) -> BoxFuture<'a, Result<(Answer, String), DaemonError>> {
+    fn submit<'a>(
+        &'a self,
+        tx: &'a [u8],
+    ) -> BoxFuture<'a, Result<(SubmitStatus, String), DaemonError>> {
         self.with(|state| (state.submit(tx.try_into().unwrap()), "response".into()))
     }
 
     fn evict(&self, hash: [u8; 32]) -> Option<BoxFuture<'_, Result<(), DaemonError>>> {
         let mut state = self.0.lock();
         if state.is_restricted {
-            let error = DaemonError {
-                message: "the daemon is restricted".into(),
-                is_rejection: false,
-            };
+            let error =
+                DaemonError { message: "the daemon is restricted".into(), is_rejection: false };
             return Some(Box::pin(std::future::ready(Err(error))));
         }
         state.mempool.retain(|tx| tx.hash != hash);
@@ -325,13 +297,13 @@ impl PayoutChain for Fake {
         Ok(())
     }
 
-    fn fitting_into_transaction(&self, payees: &[(String, u64)]) -> usize {
+    fn payees_per_transaction(&self, payees: &[(String, u64)]) -> usize {
         let shared = payees.iter().take_while(|it| !it.0.starts_with("alone"));
         shared.count().max(1)
     }
 }
 
-impl Wallet for Fake {
+impl Wallet for FakeChain {
     fn name(&self) -> String {
         format!("wallet from height {}", self.1)
     }
@@ -353,16 +325,10 @@ impl Wallet for Fake {
     }
 
     fn balance_atomic(&self) -> BoxFuture<'_, Result<u64, WalletError>> {
-        self.with(|state| {
-            state
-                .outputs_since(self.1)
-                .iter()
-                .map(|it| it.1)
-                .sum::<u64>()
-        })
+        self.with(|state| state.outputs_since(self.1).iter().map(|it| it.1).sum::<u64>())
     }
 
-    fn knows(&self, entry: HistoryEntry) -> BoxFuture<'_, Result<bool, WalletError>> {
+    fn has_history_entry(&self, entry: HistoryEntry) -> BoxFuture<'_, Result<bool, WalletError>> {
         self.with(|state| match entry.kind {
             EntryKind::Spend => (state.executed.iter())
                 .any(|(tx, _)| tx.hash == entry.hash && state.is_seen_spending(tx, self.1)),
@@ -403,7 +369,7 @@ impl Wallet for Fake {
         inputs: &'a [Input],
     ) -> BoxFuture<'a, Result<u64, WalletError>> {
         let payees = transfers.iter().map(|it| it.0.clone()).collect();
-        Box::pin(async move { strike(self, true, payees).await.map(|()| fee_of(inputs)) })
+        Box::pin(async move { inject_fault(self, true, payees).await.map(|()| fee_of(inputs)) })
     }
 
     fn build<'a>(
@@ -421,23 +387,18 @@ impl Wallet for Fake {
             others.rotate_left(turn);
             inputs = others[..inputs.len()].to_vec();
         }
-        let transfers = payout
-            .payees
-            .iter()
-            .map(|it| (it.address.clone(), it.transfer_atomic));
-        let signed = state
-            .build(inputs, transfers.collect())
-            .map(|tx| SignedTransaction {
-                tx_hash: tx.hash,
-                bytes: tx.hash.to_vec(),
-                fee_atomic: tx.fee + surcharge,
-                reference_topoheight: 0,
-                inputs: tx.inputs,
-                coin_data: b"key".to_vec(),
-            });
+        let transfers = payout.payees.iter().map(|it| (it.address.clone(), it.transfer_atomic));
+        let signed = state.build(inputs, transfers.collect()).map(|tx| SignedTransaction {
+            tx_hash: tx.hash,
+            bytes: tx.hash.to_vec(),
+            fee_atomic: tx.fee + surcharge,
+            reference_topoheight: 0,
+            inputs: tx.inputs,
+            coin_data: b"key".to_vec(),
+        });
         let payees = payout.payees.iter().map(|it| it.address.clone()).collect();
         Box::pin(async move {
-            strike(self, false, payees).await?;
+            inject_fault(self, false, payees).await?;
             signed.ok_or_else(|| WalletError::other("not enough money"))
         })
     }

@@ -1,10 +1,10 @@
-//! Public keys as authenticators write them (COSE: RFC 9053, and RFC 8230 for RSA), and their signatures.
+//! COSE public keys (RFC 9053, and RFC 8230 for RSA) and signature verification.
 
 use ring::signature::{self, RsaPublicKeyComponents, UnparsedPublicKey};
 
 use super::cbor::{self, Item};
 
-/// The algorithms that are taken, by their COSE numbers, the preferred one first.
+/// The COSE identifiers of the supported algorithms, in order of preference.
 pub const ALGORITHMS: [i32; 3] = [EDDSA, ES256, RS256];
 
 const EDDSA: i32 = -8;
@@ -25,7 +25,7 @@ const TYPE_RSA: i128 = 3;
 const CURVE_P256: i128 = 1;
 const CURVE_ED25519: i128 = 6;
 
-/// Most bytes of a key: one of RSA with 4,096 bits fits.
+/// Maximum size of an encoded key. Large enough for 4,096-bit RSA.
 const KEY_BYTES_MAX: usize = 600;
 
 pub(super) enum PublicKey<'a> {
@@ -34,16 +34,13 @@ pub(super) enum PublicKey<'a> {
 }
 
 impl<'a> PublicKey<'a> {
-    /// Which of [`ALGORITHMS`] it is for, and the key; none without the type, curve and lengths of one.
+    /// Parses a key and returns it with its algorithm. Returns `None` unless the type, curve and
+    /// lengths match one of [`ALGORITHMS`].
     pub(super) fn read(bytes: &'a [u8]) -> Option<(i32, Self)> {
         let (key, _) = cbor::read(bytes).filter(|_| bytes.len() <= KEY_BYTES_MAX)?;
-        let coordinate = |name| key.bytes_at(&name).filter(|bytes| bytes.len() == 32);
-        let algorithm = i32::try_from(key.integer_at(&ALGORITHM)?).ok()?;
-        match (
-            algorithm,
-            key.integer_at(&KEY_TYPE)?,
-            key.integer_at(&CURVE),
-        ) {
+        let coordinate = |name| key.get_bytes(&name).filter(|bytes| bytes.len() == 32);
+        let algorithm = i32::try_from(key.get_integer(&ALGORITHM)?).ok()?;
+        match (algorithm, key.get_integer(&KEY_TYPE)?, key.get_integer(&CURVE)) {
             (EDDSA, TYPE_OKP, Some(CURVE_ED25519)) => {
                 let key = UnparsedPublicKey::new(&signature::ED25519, coordinate(X)?.to_vec());
                 Some((algorithm, Self::Curve(key)))
@@ -54,7 +51,7 @@ impl<'a> PublicKey<'a> {
                 Some((algorithm, Self::Curve(key)))
             }
             (RS256, TYPE_RSA, _) => {
-                let (n, e) = (key.bytes_at(&MODULUS)?, key.bytes_at(&EXPONENT)?);
+                let (n, e) = (key.get_bytes(&MODULUS)?, key.get_bytes(&EXPONENT)?);
                 let key = Self::Rsa(RsaPublicKeyComponents { n, e });
                 (256..=512).contains(&n.len()).then_some((algorithm, key))
             }
@@ -62,7 +59,7 @@ impl<'a> PublicKey<'a> {
         }
     }
 
-    pub(super) fn has_signed(&self, message: &[u8], signed: &[u8]) -> bool {
+    pub(super) fn verify(&self, message: &[u8], signed: &[u8]) -> bool {
         let verified = match self {
             Self::Curve(key) => key.verify(message, signed),
             Self::Rsa(key) => key.verify(&signature::RSA_PKCS1_2048_8192_SHA256, message, signed),

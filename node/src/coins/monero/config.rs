@@ -1,4 +1,4 @@
-//! `[coins.monero]`: its defaults, options and checks, and the clients that it describes.
+//! Defaults, options and validation of `[coins.monero]`, and construction of its clients.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -11,10 +11,10 @@ use raftpool_stratum::Protocol;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::config::{CoinConfig, ConfigError, read_secret, word};
+use crate::config::{CoinConfig, ConfigError, case_insensitive, read_secret};
 
-/// A share costs several times as much to verify as a XELIS share, so workers send fewer. A block on an
-/// old tip earns nothing, so there is no grace.
+/// A share costs several times as much to verify as a XELIS share, so workers send fewer. A block
+/// on an old tip earns nothing, so there is no grace period.
 pub(super) const DEFAULTS: &str = r#"
 [daemon]
 timeout_ms = 10000
@@ -43,11 +43,11 @@ const DAEMON_PASSWORD_KEY: &str = "options.daemon_password_file";
 pub(super) struct Options {
     /// How shares are hashed: "fast" needs 2.3 GiB of memory, "light" needs 256 MiB and is nine times
     /// slower, and "auto" uses fast mode while enough memory is available.
-    #[serde(deserialize_with = "word")]
+    #[serde(deserialize_with = "case_insensitive")]
     pub(super) randomx_mode: RandomxMode,
     /// Fee priority of the payouts that this node creates as the leader: "low", "normal", "elevated" or
     /// "highest". They cost about 1, 4, 16 and 200 times the minimum fee.
-    #[serde(deserialize_with = "word")]
+    #[serde(deserialize_with = "case_insensitive")]
     pub(super) fee_priority: FeePriority,
     /// Username of the daemons' `--rpc-login`. It applies to every URL in `daemon.urls`.
     daemon_username: Option<String>,
@@ -97,7 +97,7 @@ impl From<FeePriority> for Priority {
     }
 }
 
-/// Accepts the operator's and the ledger's names.
+/// Parses either the operator's or the ledger's name for a network.
 pub(super) fn parse_network(name: &str) -> Result<Network, String> {
     match name {
         REGTEST_IN_LEDGER => Ok(Network::Regtest),
@@ -141,7 +141,7 @@ pub(super) fn check(config: &CoinConfig) -> Result<(), ConfigError> {
     let mut wallets = sections.wallet.iter();
     let rules = [
         (
-            listeners.iter().all(|it| it.speaks == Protocol::STRATUM),
+            listeners.iter().all(|it| it.protocol == Protocol::STRATUM),
             "stratum.listener.dialect",
             "Monero miners support only \"stratum\"",
         ),
@@ -161,25 +161,22 @@ pub(super) fn check(config: &CoinConfig) -> Result<(), ConfigError> {
             "not supported for Monero: the wallet reconnects to its own --daemon-address",
         ),
     ];
-    if let Some((_, key, problem)) = rules.into_iter().find(|(holds, ..)| !holds) {
+    if let Some((_, key, problem)) = rules.into_iter().find(|(is_valid, ..)| !is_valid) {
         return Err(ConfigError::value(key, problem));
     }
     daemons_with(config, login(options.daemon_username, None))?;
     wallet(config, None).map(drop)
 }
 
-/// The node's own daemons. This reads their password.
+/// Creates clients for the node's own daemons, reading their password file.
 pub(super) fn daemons(config: &CoinConfig) -> Result<Vec<Daemon>, ConfigError> {
     let options = config.options::<Options>()?;
     let file = options.daemon_password_file.as_deref();
     let password = file.map(|file| read_secret(DAEMON_PASSWORD_KEY, file));
-    daemons_with(
-        config,
-        login(options.daemon_username, password.transpose()?),
-    )
+    daemons_with(config, login(options.daemon_username, password.transpose()?))
 }
 
-/// The node's own wallet, if it has one.
+/// Creates a client for the node's own wallet, if it has one.
 pub(super) fn wallet(
     config: &CoinConfig,
     password: Option<String>,
@@ -207,8 +204,5 @@ fn daemons_with(config: &CoinConfig, login: Option<Login>) -> Result<Vec<Daemon>
 }
 
 fn login(username: Option<String>, password: Option<String>) -> Option<Login> {
-    Some(Login {
-        username: username?,
-        password: password.unwrap_or_default(),
-    })
+    Some(Login { username: username?, password: password.unwrap_or_default() })
 }

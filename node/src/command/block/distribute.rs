@@ -9,9 +9,9 @@ use raftpool_api::paths;
 
 use crate::admin_client::AdminClient;
 use crate::coin_option::{Access, CoinOption};
+use crate::formatting::{duration, pluralize};
 use crate::pool_coin::PoolCoin;
 use crate::system::user_name;
-use crate::words::{counted, duration};
 
 /// Which stray block, and how it was found.
 #[derive(Debug, Args)]
@@ -39,18 +39,14 @@ pub(crate) struct DistributeArgs {
 }
 
 pub(super) async fn execute(args: &DistributeArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::of(&args.config)?;
-    let client = client
-        .select(option, Access::financial_if(args.apply))
-        .await?;
+    let client = AdminClient::from_config_file(&args.config)?;
+    let client = client.select(option, Access::financial_if(args.apply)).await?;
     let coin = client.coin();
-    let mut question = paths::DISTRIBUTION
-        .with("hash", &args.hash)
-        .with("scheme", &args.scheme);
+    let mut query = paths::DISTRIBUTION.with("hash", &args.hash).with("scheme", &args.scheme);
     if let Some(miner) = &args.miner {
-        question = question.with("miner", miner);
+        query = query.with("miner", miner);
     }
-    print!("{}", preview(&client.get(question).await?.value, coin));
+    print!("{}", preview(&client.get(query).await?.value, coin));
     let Some(reason) = args.reason.clone().filter(|_| args.apply) else {
         println!("nothing was changed; to distribute the block, add --apply --reason TEXT");
         return Ok(());
@@ -74,37 +70,22 @@ fn preview(plan: &Distribution, coin: &PoolCoin) -> String {
         coin.amount(plan.amount_atomic),
         plan.scheme,
         coin.amount(plan.credited_atomic),
-        counted(plan.miners, "miner")
+        pluralize(plan.miners, "miner")
     );
     // Writing to a string cannot fail.
     if let Some(at_ms) = plan.weights_at_ms {
         let source = plan.weights_block_number;
         let source = source.map_or("the current window".into(), |at| format!("block {at}"));
         let distance = duration(at_ms.abs_diff(plan.mined_at_ms));
-        let side = if at_ms < plan.mined_at_ms {
-            "before"
-        } else {
-            "after"
-        };
-        let _ = writeln!(
-            text,
-            "weights: from {source}, {distance} {side} the stray block was mined"
-        );
+        let side = if at_ms < plan.mined_at_ms { "before" } else { "after" };
+        let _ =
+            writeln!(text, "weights: from {source}, {distance} {side} the stray block was mined");
     }
     for part in &plan.parts {
-        let _ = write!(
-            text,
-            "  {} to {}",
-            coin.amount(part.amount_atomic),
-            part.miner
-        );
+        let _ = write!(text, "  {} to {}", coin.amount(part.amount_atomic), part.miner);
         let _ = match part.already_paid_atomic.0 {
             0 => writeln!(text),
-            paid => writeln!(
-                text,
-                ", of which {} was paid before the restore",
-                coin.amount(paid)
-            ),
+            paid => writeln!(text, ", of which {} was paid before the restore", coin.amount(paid)),
         };
     }
     text

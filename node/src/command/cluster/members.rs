@@ -1,4 +1,4 @@
-//! The commands of `raftpool cluster` that change who its nodes are.
+//! The `raftpool cluster` subcommands that change the membership or other cluster-wide state.
 
 use std::path::{Path, PathBuf};
 
@@ -135,10 +135,7 @@ pub(super) async fn replace(args: &ReplaceArgs) -> anyhow::Result<()> {
 }
 
 pub(super) async fn remove(args: &RemoveArgs) -> anyhow::Result<()> {
-    let remove = MemberChange::Remove {
-        node_id: args.node.into(),
-        is_forced: args.force,
-    };
+    let remove = MemberChange::Remove { node_id: args.node.into(), is_forced: args.force };
     change(&args.config, remove).await
 }
 
@@ -153,16 +150,13 @@ pub(super) async fn revoke(args: &RevokeArgs) -> anyhow::Result<()> {
 }
 
 pub(super) async fn finalize(args: &FinalizeArgs) -> anyhow::Result<()> {
-    let finalize = MemberChange::Finalize {
-        is_check: args.check,
-        reason: args.reason.clone(),
-    };
+    let finalize = MemberChange::Finalize { is_check: args.check, reason: args.reason.clone() };
     change(&args.config, finalize).await
 }
 
-/// Asks for a change until it is made.
+/// Requests a change, retrying until it has been applied.
 async fn change(config_file: &Path, change: MemberChange) -> anyhow::Result<()> {
-    let client = AdminClient::of(config_file)?;
-    let tell = |text: &str| println!("{text}");
-    client.change_members(change, tell).await
+    let client = AdminClient::from_config_file(config_file)?;
+    let report = |text: &str| println!("{text}");
+    client.change_members(change, report).await
 }

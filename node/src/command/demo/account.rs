@@ -1,6 +1,6 @@
-//! The sample account, which is set up through the public API as a miner would do it.
+//! The sample account, which is set up through the public API like a real miner's account.
 //!
-//! Every step first checks what exists, so that an interrupted setup can be repeated.
+//! Every step checks the existing state first, so that an interrupted setup can be repeated.
 
 use std::io::Write;
 use std::path::{Path, PathBuf};
@@ -16,19 +16,18 @@ use tokio::sync::broadcast::Receiver;
 use super::mailbox::{Email, Mailbox};
 use super::miners::NAMED_MINERS;
 use super::new_password;
-use crate::files::WholeFile;
+use crate::files::AtomicFile;
 
 const NAME: &str = "demo";
 const EMAIL: &str = "demo@example.org";
 /// Each group's name, and the name prefixes of its workers.
-const GROUPS: [(&str, &[&str]); 2] = [
-    ("Downstairs", &["garage", "cellar"]),
-    ("Upstairs", &["attic"]),
-];
+const GROUPS: [(&str, &[&str]); 2] =
+    [("Downstairs", &["garage", "cellar"]), ("Upstairs", &["attic"])];
 
 /// Includes the wait for every miner's first share on a busy machine.
 const SETUP_TIMEOUT: Duration = Duration::from_secs(600);
-/// For a request, which may hash a password or send an email, and for that email.
+/// Timeout for one request, which may hash a password or send an email, and for the arrival of that
+/// email.
 const STEP_TIMEOUT: Duration = Duration::from_secs(40);
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
@@ -37,14 +36,14 @@ const RETRY_PAUSE: Duration = Duration::from_secs(1);
 pub(super) struct SampleAccount {
     pub(super) name: String,
     pub(super) password: String,
-    /// Later runs leave the account alone, so that a visitor's changes persist.
+    /// Once set, later runs skip the setup, so that a visitor's changes persist.
     is_set_up: bool,
 }
 
 /// An error response of the API.
 #[derive(Debug, thiserror::Error)]
 #[error("{path} returned {status}: {detail}")]
-struct Rejected {
+struct ErrorResponse {
     path: String,
     status: StatusCode,
     detail: String,
@@ -58,23 +57,20 @@ struct Client {
 }
 
 impl SampleAccount {
-    /// The login of an earlier run, or a new one. It is stored before the account is registered.
+    /// Loads the login from an earlier run, or generates one. A new login is stored before the
+    /// account is registered.
     pub(super) fn load_or_generate(file: &Path) -> anyhow::Result<Self> {
         if let Ok(text) = std::fs::read(file) {
             return serde_json::from_slice(&text)
                 .with_context(|| format!("cannot read {}", file.display()));
         }
-        let account = Self {
-            name: NAME.into(),
-            password: new_password(),
-            is_set_up: false,
-        };
+        let account = Self { name: NAME.into(), password: new_password(), is_set_up: false };
         account.store(file)?;
         Ok(account)
     }
 
-    /// Sets the account up, unless an earlier run did, and returns a line for the screen. Without
-    /// the demo's own `mailbox`, the account gets no email address.
+    /// Sets up the account, unless an earlier run did, and returns a line for the screen. If
+    /// `mailbox` is `None`, the account gets no email address.
     pub(super) async fn set_up(
         mut self,
         file: PathBuf,
@@ -85,9 +81,7 @@ impl SampleAccount {
             return Ok(None);
         }
         let mut client = Client {
-            http: crate::system::local_http_client()
-                .timeout(STEP_TIMEOUT)
-                .build()?,
+            http: crate::system::local_http_client().timeout(STEP_TIMEOUT).build()?,
             site: format!("http://127.0.0.1:{site_port}"),
             cookie: None,
         };
@@ -106,13 +100,11 @@ impl SampleAccount {
             .context("cannot set up the sample account")?;
         self.is_set_up = true;
         self.store(&file)?;
-        Ok(Some(
-            "the sample account is ready: it tracks alice and bob".into(),
-        ))
+        Ok(Some("the sample account is ready: it tracks alice and bob".into()))
     }
 
     fn store(&self, file: &Path) -> anyhow::Result<()> {
-        let mut written = WholeFile::private(file)?;
+        let mut written = AtomicFile::private(file)?;
         written.write_all(&serde_json::to_vec(self)?)?;
         written.finish()?;
         Ok(())
@@ -133,8 +125,7 @@ impl Client {
             self.verify_email(mailbox).await?;
         }
         let rules = json!({"rules": [{"kind": "block_found", "is_on": true}]});
-        self.send(Method::PATCH, "/account/notices/rules", Some(rules))
-            .await?;
+        self.send(Method::PATCH, "/account/notices/rules", Some(rules)).await?;
         for (_, address) in NAMED_MINERS {
             self.track(address).await?;
         }
@@ -234,7 +225,7 @@ impl Client {
         if status.is_success() {
             return Ok(body);
         }
-        let rejected = Rejected {
+        let rejected = ErrorResponse {
             path: path.to_owned(),
             status,
             detail: body["detail"].as_str().unwrap_or_default().to_owned(),
@@ -243,7 +234,7 @@ impl Client {
     }
 }
 
-/// The item of a list response whose `field` is `value`.
+/// Returns the item of a list response whose `field` equals `value`.
 fn find<'a>(list: &'a Value, field: &str, value: &str) -> Option<&'a Value> {
     let items = list["items"].as_array()?;
     items.iter().find(|item| item[field] == value)
@@ -263,16 +254,15 @@ async fn next_code(emails: &mut Receiver<Email>) -> anyhow::Result<String> {
 
 fn is_code(word: &str) -> bool {
     let is_half = |half: &str| half.len() == 4 && half.bytes().all(|byte| byte.is_ascii_digit());
-    word.split_once('-')
-        .is_some_and(|(first, second)| is_half(first) && is_half(second))
+    word.split_once('-').is_some_and(|(first, second)| is_half(first) && is_half(second))
 }
 
 fn status_of(error: &anyhow::Error) -> Option<StatusCode> {
-    let rejected = error.downcast_ref::<Rejected>()?;
+    let rejected = error.downcast_ref::<ErrorResponse>()?;
     Some(rejected.status)
 }
 
-/// Whether a node was killed, is busy, or is waiting for an election.
+/// Returns whether the error can be caused by a killed or busy node, or by a pending election.
 fn is_transient(error: &anyhow::Error) -> bool {
     match status_of(error) {
         Some(status) => status.is_server_error() || status == StatusCode::TOO_MANY_REQUESTS,

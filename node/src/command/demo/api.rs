@@ -19,11 +19,7 @@ pub(super) struct Api<'a> {
 impl<'a> Api<'a> {
     pub(super) fn new(http: &'a reqwest::Client, address: SocketAddr) -> Self {
         let coin = None;
-        Self {
-            http,
-            address,
-            coin,
-        }
+        Self { http, address, coin }
     }
 
     pub(super) fn for_coin(self, name: &'static str) -> Self {
@@ -37,7 +33,7 @@ impl<'a> Api<'a> {
         response.with_context(|| format!("the node returned 404 for {path}"))
     }
 
-    /// `None` if the resource does not exist yet.
+    /// Like `get`, but returns `None` if the resource does not exist yet.
     pub(super) async fn find<T: DeserializeOwned>(
         &self,
         request: Get<T>,

@@ -1,8 +1,8 @@
 //! Fits the demo's screen into a terminal.
 
-use crate::words::plain;
+use crate::formatting::sanitize;
 
-/// More events would only bury the rest on a tall terminal.
+/// Limits the events on a tall terminal, where they would otherwise dominate the screen.
 pub(super) const EVENT_ROWS_MAX: usize = 12;
 
 /// The size of a terminal, in characters.
@@ -13,29 +13,26 @@ pub(super) struct Size {
 }
 
 impl Size {
-    pub(super) const STANDARD: Self = Self {
-        columns: 80,
-        rows: 24,
-    };
+    pub(super) const STANDARD: Self = Self { columns: 80, rows: 24 };
 
-    /// The current size of standard output, or the standard one if it reports none.
-    pub(super) fn of_terminal() -> Self {
+    /// Returns the size of the terminal on standard output, or 80x24 if it reports none.
+    pub(super) fn from_terminal() -> Self {
         match rustix::termios::tcgetwinsize(std::io::stdout()) {
-            Ok(size) if size.ws_col > 1 && size.ws_row > 1 => Self {
-                columns: size.ws_col.into(),
-                rows: size.ws_row.into(),
-            },
+            Ok(size) if size.ws_col > 1 && size.ws_row > 1 => {
+                Self { columns: size.ws_col.into(), rows: size.ws_row.into() }
+            }
             _ => Self::STANDARD,
         }
     }
 
-    /// The rows that a line takes at most. The terminal wraps it, so that a long link stays one link.
-    fn rows_of(self, line: &str) -> usize {
+    /// Returns an upper bound on the rows that a line occupies. Wrapping is left to the terminal,
+    /// so that long links stay intact.
+    fn rows_needed(self, line: &str) -> usize {
         let visible = without_styles(line);
         if visible.is_ascii() {
             return visible.len().div_ceil(self.columns).max(1);
         }
-        // Any other character may be two columns wide, and then leave the last column empty.
+        // A non-ASCII character may be two columns wide, which can leave the last column empty.
         let widths = visible.chars().map(|it| if it.is_ascii() { 1 } else { 2 });
         widths.sum::<usize>().div_ceil(self.columns - 1)
     }
@@ -58,7 +55,7 @@ impl Style {
     }
 }
 
-/// Removes what [`Style::apply`] added.
+/// Removes the escape sequences added by [`Style::apply`].
 pub(super) fn without_styles(text: &str) -> String {
     let mut parts = text.split('\x1b');
     let first = parts.next().unwrap_or_default();
@@ -66,17 +63,17 @@ pub(super) fn without_styles(text: &str) -> String {
     std::iter::once(first).chain(rest).collect()
 }
 
-/// As much of `header` as fits, and then the newest `events` that fit. The last row stays empty for the
-/// cursor, so the terminal never scrolls.
+/// Renders as much of `header` as fits, followed by the newest `events` that fit. The last row
+/// stays empty for the cursor, so the terminal never scrolls.
 pub(super) fn fit(header: Vec<String>, events: &[String], size: Size) -> String {
     let mut free_rows = size.rows - 1;
     let mut lines = take_rows(header.into_iter(), &mut free_rows, size);
     free_rows = free_rows.min(EVENT_ROWS_MAX);
-    // An event that needs more than all rows is cut, or it would hide the earlier ones as well.
+    // Truncate an event that exceeds the available rows, or it would hide the earlier events too.
     let rows_max = free_rows;
     let newest_first = events.iter().rev().map(|event| {
-        let mut event = plain(event);
-        while size.rows_of(&event) > rows_max && event.pop().is_some() {}
+        let mut event = sanitize(event);
+        while size.rows_needed(&event) > rows_max && event.pop().is_some() {}
         event
     });
     let newest_first = take_rows(newest_first, &mut free_rows, size);
@@ -86,7 +83,7 @@ pub(super) fn fit(header: Vec<String>, events: &[String], size: Size) -> String 
 
 fn take_rows(lines: impl Iterator<Item = String>, free: &mut usize, size: Size) -> Vec<String> {
     let fitting = lines.take_while(|line| {
-        let left = free.checked_sub(size.rows_of(line));
+        let left = free.checked_sub(size.rows_needed(line));
         *free = left.unwrap_or(0);
         left.is_some()
     });
@@ -97,10 +94,7 @@ fn take_rows(lines: impl Iterator<Item = String>, free: &mut usize, size: Size) 
 mod tests {
     use super::*;
 
-    const SMALL: Size = Size {
-        columns: 10,
-        rows: 5,
-    };
+    const SMALL: Size = Size { columns: 10, rows: 5 };
 
     fn fitted(header: &[&str], events: &[&str]) -> String {
         let owned = |lines: &[&str]| Vec::from_iter(lines.iter().map(ToString::to_string));
@@ -108,25 +102,22 @@ mod tests {
     }
 
     #[test]
-    fn the_newest_events_get_the_rows_that_the_header_leaves() {
+    fn newest_events_fill_rows_below_header() {
         assert_eq!(fitted(&["url"], &["1", "2", "3", "4"]), "url\n2\n3\n4\n");
         assert_eq!(fitted(&["1", "2", "3", "4", "5"], &["a"]), "1\n2\n3\n4\n");
     }
 
     #[test]
-    fn wrapped_and_wide_lines_count_with_all_their_rows_and_styles_with_none() {
+    fn row_count_includes_wrapping_and_wide_chars_but_not_styles() {
         let url = Style::Cyan.apply("0123456789");
         let expected = format!("{url}\n2\n0123456789a\n");
         assert_eq!(fitted(&[&url], &["1", "2", "0123456789a"]), expected);
         let wide = "地下室地下室";
-        assert_eq!(
-            fitted(&["url"], &["1", "2", wide]),
-            format!("url\n2\n{wide}\n")
-        );
+        assert_eq!(fitted(&["url"], &["1", "2", wide]), format!("url\n2\n{wide}\n"));
     }
 
     #[test]
-    fn an_event_can_neither_overflow_nor_control_the_terminal() {
+    fn events_are_truncated_and_sanitized() {
         let cut = format!("url\n{}\n", "x".repeat(30));
         assert_eq!(fitted(&["url"], &[&"x".repeat(500)]), cut);
         assert_eq!(fitted(&["url"], &["a\nb\x1b[H"]), "url\na b [H\n");

@@ -1,8 +1,9 @@
 //! A week of sample history for a new pool.
 //!
-//! Before any process starts, the demo runs the simulated network and node 1's log itself, on a clock
-//! that begins a week ago. Shares are generated. Blocks and payouts happen on the chain and reach the
-//! ledger as ordinary commands, so the nodes resume a pool that agrees with its chain and wallet.
+//! Before starting any child process, the demo runs the simulated network and node 1's Raft log
+//! in-process, on a clock that starts a week ago. Shares are synthetic. Blocks and payouts happen
+//! on the chain and reach the ledger as ordinary commands, so the nodes resume a pool that is
+//! consistent with its chain and wallet.
 
 mod recorder;
 mod schedule;
@@ -15,7 +16,7 @@ use raftpool_devnet::{Devnet, DevnetConfig, DifficultyRule};
 use raftpool_raft::RaftNode;
 
 use super::miners::Speed;
-use super::network::{Layout, NODES, NodePorts, Shared, write};
+use super::network::{Layout, NODES, NodePorts, SharedConfig, write};
 use crate::config::{Config, environment};
 use crate::process::DevnetAddresses;
 use crate::system::now_ms;
@@ -29,12 +30,13 @@ pub(super) const FILE: &str = "history";
 const STARTED: &str = "started\n";
 const COMPLETE: &str = "complete\n";
 
-/// Whether the pool in this directory has a sample history.
+/// Returns whether the pool in this directory has a complete sample history.
 pub(super) fn exists(directory: &Path) -> bool {
     has_state(directory, COMPLETE)
 }
 
-/// Whether an earlier run ended while it created the history. Its chain may lag behind its ledger.
+/// Returns whether an earlier run exited while creating the history. Its chain may then lag behind
+/// its ledger.
 pub(super) fn was_interrupted(directory: &Path) -> bool {
     has_state(directory, STARTED)
 }
@@ -58,7 +60,7 @@ pub(super) async fn create(
         ..DevnetConfig::new(clock.for_devnet(), rand::random())
     };
     let devnet = Devnet::start(network.clone()).await?;
-    let shared = Shared {
+    let shared = SharedConfig {
         network: &DevnetAddresses::of(&devnet),
         site_port: ports[0].api,
         mail_port: None,
@@ -90,7 +92,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_history_that_was_started_but_not_completed_does_not_count() {
+    fn incomplete_history_counts_as_interrupted() {
         let directory = tempfile::tempdir().unwrap();
         let state = || (was_interrupted(directory.path()), exists(directory.path()));
         assert_eq!(state(), (false, false));

@@ -30,10 +30,7 @@ pub(super) const SAMPLE_WORKERS: [Worker; 12] = [
     Worker::new(ALICE, "cellar", 25, 168),
     Worker::new(ALICE, "garage-2", 35, 100),
     Worker::new(ALICE, "cellar-2", 20, 55),
-    Worker {
-        offline_hours: 3,
-        ..Worker::new(ALICE, "shed", 15, 140)
-    },
+    Worker { offline_hours: 3, ..Worker::new(ALICE, "shed", 15, 140) },
     Worker::new(BOB, "attic-2", 25, 80),
     Worker::new(BOB, "office", 15, 35),
     Worker::new(OTHERS[0], "rack-1", 35, 62),
@@ -43,11 +40,11 @@ pub(super) const SAMPLE_WORKERS: [Worker; 12] = [
 ];
 
 const BENCHMARK_TIME: Duration = Duration::from_millis(400);
-/// A throttled miner is slower than the benchmark: its caches go cold while it rests, and some of its
-/// shares are stale.
+/// A throttled miner is slower than the benchmark: its caches go cold while it sleeps, and some of
+/// its shares are stale.
 const EFFICIENCY: f64 = 0.8;
 
-/// A mining process. Worker names are unique, because they name the logs.
+/// A mining process. Worker names must be unique, because they are used as log file names.
 pub(super) struct Worker {
     pub(super) address: &'static str,
     pub(super) name: &'static str,
@@ -62,7 +59,7 @@ pub(super) struct Worker {
 /// The speed at which this machine mines.
 #[derive(Clone, Copy)]
 pub(super) struct Speed {
-    /// Of one core.
+    /// Hashrate of one core.
     pub(super) hashes_per_second: f64,
     /// The value of `--load`.
     pub(super) load: u8,
@@ -70,20 +67,14 @@ pub(super) struct Speed {
 
 impl Worker {
     const fn new(address: &'static str, name: &'static str, size: u16, age_hours: u64) -> Self {
-        Self {
-            address,
-            name,
-            size_percent: size,
-            age_hours,
-            offline_hours: 0,
-        }
+        Self { address, name, size_percent: size, age_hours, offline_hours: 0 }
     }
 
     pub(super) fn is_online(&self) -> bool {
         self.offline_hours == 0
     }
 
-    /// CPU usage in percent of one core.
+    /// Returns the CPU usage in percent of one core.
     pub(super) fn load_percent(&self, load: u8) -> u16 {
         (u16::from(load) * self.size_percent).div_ceil(100)
     }
@@ -105,8 +96,8 @@ impl Speed {
         }
     }
 
-    /// A worker's hashes per second while it is online.
-    pub(super) fn of(self, worker: &Worker) -> f64 {
+    /// Returns a worker's hashes per second while it is online.
+    pub(super) fn hashrate(self, worker: &Worker) -> f64 {
         self.hashes_per_second * f64::from(worker.load_percent(self.load)) / 100.0
     }
 }
@@ -121,7 +112,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_sample_workers_have_payable_addresses_and_share_the_load_of_three_miners() {
+    fn sample_workers_are_payable_and_match_load_of_three_miners() {
         for worker in &SAMPLE_WORKERS {
             let address = Address::parse_payee(worker.address, Network::Devnet).unwrap();
             assert_ne!(*address.public_key(), wallet_key(DEFAULT_WALLET_SEED));

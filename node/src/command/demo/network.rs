@@ -1,4 +1,5 @@
-//! What the demo writes down before it starts anything: certificates, ports, configurations.
+//! The files that the demo prepares before starting any process: certificates, ports and
+//! configurations.
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -8,30 +9,28 @@ use raftpool_devnet::Dialect;
 use raftpool_raft::CertificateAuthority;
 use serde::{Deserialize, Serialize};
 
-use super::directory::CONFIGURATION_HEAD;
+use super::directory::CONFIGURATION_HEADER;
 use super::monero::DemoMonero;
 use super::{DEFAULT_DIRECTORY, balancer, history};
-use crate::command::account::make_key_file;
+use crate::command::account::create_key_file;
 use crate::process::DevnetAddresses;
 use crate::system::now_ms;
 
-/// Nodes of the demo's cluster.
+/// Node IDs of the demo's cluster.
 pub(super) const NODES: [u64; 3] = [1, 2, 3];
 
 /// The simulated network's difficulty until the miners' hashrate is known.
 pub(super) const NETWORK_DIFFICULTY: u64 = 6_000;
 
-/// Other people's blocks, so that the chain moves and blocks become stable soon.
+/// Interval between third-party blocks, which keep the chain moving so that blocks become stable
+/// quickly.
 pub(super) const FOREIGN_BLOCK_EVERY_MS: u64 = 2_000;
 
-/// Other people's transactions in a block at most, so that the base fee moves.
+/// Maximum size of the third-party transactions per block, which make the base fee vary.
 const TRAFFIC_BYTES: u64 = 400_000;
 
 /// Preferred in the default directory only, so that other demos on the machine leave them free.
-const DEFAULT_PORTS: BalancerPorts = BalancerPorts {
-    site: 8470,
-    panel: 8471,
-};
+const DEFAULT_PORTS: BalancerPorts = BalancerPorts { site: 8470, panel: 8471 };
 
 /// Fee tiers, referrals and a bonus. Like all settings, they take effect at the cluster's bootstrap.
 const INCENTIVES: &str = r#"[settings.incentives]
@@ -44,30 +43,29 @@ tiers = [
 bonus = { period = "week", mark_bps = 100, days_min = 1, fee_part_bps = 1000 }
 "#;
 
-/// Where a node listens.
+/// A node's listening ports.
 #[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
 pub(super) struct NodePorts {
-    /// For the other nodes.
+    /// Port for the other nodes.
     pub(super) peer: u16,
-    /// For miners.
     stratum: u16,
-    /// For the site; missing in the directory of an earlier release.
+    /// Port of the site. Missing in directories created by an earlier release.
     #[serde(default)]
     pub(super) api: u16,
-    /// For the admin panel; missing in the directory of an earlier release.
+    /// Port of the admin panel. Missing in directories created by an earlier release.
     #[serde(default)]
     panel: u16,
 }
 
-/// The ports in front of all nodes.
+/// The listening ports of the load balancers.
 #[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
 pub(super) struct BalancerPorts {
     pub(super) site: u16,
     pub(super) panel: u16,
 }
 
-/// What the configurations of all nodes have in common.
-pub(super) struct Shared<'a> {
+/// Configuration values that are common to all nodes.
+pub(super) struct SharedConfig<'a> {
     pub(super) network: &'a DevnetAddresses,
     pub(super) site_port: u16,
     /// `None` if the environment configures email.
@@ -75,17 +73,17 @@ pub(super) struct Shared<'a> {
     pub(super) has_incentives: bool,
     pub(super) has_history: bool,
     pub(super) monero: Option<&'a DemoMonero>,
-    /// The sections of the payment providers; may be empty.
+    /// Configuration sections of the payment providers; may be empty.
     pub(super) gateways: String,
 }
 
-/// Where the demo keeps what.
+/// The file layout of the demo directory.
 pub(super) struct Layout {
     directory: PathBuf,
 }
 
 impl Layout {
-    /// Makes the directory. Whatever is put into it is named in [`super::directory`] as well.
+    /// Creates the directory. Every file placed in it must also be listed in [`super::directory`].
     pub(super) fn new(directory: &Path) -> anyhow::Result<Self> {
         super::directory::claim(directory)?;
         for node in NODES {
@@ -97,7 +95,7 @@ impl Layout {
         write(&directory.join("wallet-password"), "demo\n")?;
         let key_file = directory.join("accounts.key");
         if !key_file.exists() {
-            make_key_file(&key_file)?;
+            create_key_file(&key_file)?;
         }
         Ok(Self { directory })
     }
@@ -114,7 +112,7 @@ impl Layout {
         self.directory.join("sample-account.json")
     }
 
-    /// Whether an earlier run has chosen ports, which it does before it starts anything.
+    /// Returns whether an earlier run has chosen ports, which it does before starting any process.
     pub(super) fn is_resumed(&self) -> bool {
         self.ports_file().exists()
     }
@@ -135,12 +133,12 @@ impl Layout {
         Self::network_file_in(&self.directory)
     }
 
-    /// Addresses of the simulated network, for `raftpool demo stop-wallet`.
+    /// Returns the file with the simulated network's addresses, for `raftpool demo stop-wallet`.
     pub(super) fn network_file_in(directory: &Path) -> PathBuf {
         directory.join("network.json")
     }
 
-    /// Process ids of the nodes, for `raftpool demo kill`.
+    /// Returns the file with the nodes' process IDs, for `raftpool demo kill`.
     pub(super) fn process_file(directory: &Path) -> PathBuf {
         directory.join("processes.json")
     }
@@ -161,8 +159,8 @@ impl Layout {
         self.directory.join(format!("node-{node}"))
     }
 
-    /// Removes what would name ports and processes of an earlier run.
-    pub(super) fn forget_addresses(&self) {
+    /// Removes the address files of an earlier run, which are stale.
+    pub(super) fn remove_address_files(&self) {
         let _ = std::fs::remove_file(self.network_file());
         for node in NODES {
             let _ = std::fs::remove_file(self.addresses_file(node));
@@ -195,8 +193,8 @@ impl Layout {
         ]
     }
 
-    /// Makes the authority and the nodes' certificates, once.
-    pub(super) fn certify(&self) -> anyhow::Result<()> {
+    /// Creates the CA and the node certificates, unless they exist.
+    pub(super) fn create_certificates(&self) -> anyhow::Result<()> {
         let directory = self.directory.join("authority");
         let authority = match directory.exists() {
             true => CertificateAuthority::load(&directory),
@@ -211,8 +209,8 @@ impl Layout {
         Ok(())
     }
 
-    /// Ports of the nodes. Those of their peer listeners are part of the replicated membership,
-    /// and the miners know the others, so they stay as they were chosen the first time.
+    /// Reserves the nodes' ports. They stay the same across runs, because the peer ports are part
+    /// of the replicated membership and the miners know the others.
     pub(super) fn ports(&self) -> anyhow::Result<Vec<NodePorts>> {
         let file = self.ports_file();
         let mut ports: Vec<NodePorts> = match std::fs::read(&file) {
@@ -221,12 +219,7 @@ impl Layout {
             Err(_) => vec![NodePorts::default(); NODES.len()],
         };
         for node in &mut ports {
-            for port in [
-                &mut node.peer,
-                &mut node.stratum,
-                &mut node.api,
-                &mut node.panel,
-            ] {
+            for port in [&mut node.peer, &mut node.stratum, &mut node.api, &mut node.panel] {
                 let wanted = *port;
                 *port = reserve_port(wanted).with_context(|| match wanted {
                     0 => "cannot find free ports".to_owned(),
@@ -253,10 +246,8 @@ impl Layout {
             Err(_) => BalancerPorts::default(),
         };
         let loopback = |port: u16| SocketAddr::from(([127, 0, 0, 1], port));
-        let (apis, panels): (Vec<_>, Vec<_>) = nodes
-            .iter()
-            .map(|node| (loopback(node.api), loopback(node.panel)))
-            .unzip();
+        let (apis, panels): (Vec<_>, Vec<_>) =
+            nodes.iter().map(|node| (loopback(node.api), loopback(node.panel))).unzip();
         let site = balancer::start(previous.site, apis).await;
         let panel = balancer::start(previous.panel, panels).await;
         let ports = BalancerPorts {
@@ -267,7 +258,11 @@ impl Layout {
         Ok(ports)
     }
 
-    pub(super) fn configure(&self, shared: &Shared<'_>, ports: &[NodePorts]) -> anyhow::Result<()> {
+    pub(super) fn configure(
+        &self,
+        shared: &SharedConfig<'_>,
+        ports: &[NodePorts],
+    ) -> anyhow::Result<()> {
         for (position, (node, ports)) in NODES.into_iter().zip(ports).enumerate() {
             let mut text = configuration(shared, node, ports);
             text.extend(shared.monero.map(|monero| monero.sections(position)));
@@ -277,8 +272,9 @@ impl Layout {
     }
 }
 
-/// Keeps a loopback port (0 for any) from being assigned to another program while its node is down. The
-/// socket stays bound without listening until the demo ends; `SO_REUSEADDR` lets the node listen there.
+/// Reserves a loopback port (0 for any), so that no other program is assigned it while its node is
+/// down. The socket stays bound without listening until the demo exits; `SO_REUSEADDR` lets the
+/// node listen on it.
 pub(super) fn reserve_port(port: u16) -> std::io::Result<u16> {
     let socket = tokio::net::TcpSocket::new_v4()?;
     socket.set_reuseaddr(true)?;
@@ -299,11 +295,11 @@ from = "pool@example.org"
     )
 }
 
-fn configuration(shared: &Shared<'_>, node: u64, ports: &NodePorts) -> String {
-    let (daemon, wallet) = shared.network.of_node(node);
+fn configuration(shared: &SharedConfig<'_>, node: u64, ports: &NodePorts) -> String {
+    let (daemon, wallet) = shared.network.urls_for_node(node);
     let payout_interval_ms = if shared.has_history { 600_000 } else { 20_000 };
     format!(
-        r#"{CONFIGURATION_HEAD}
+        r#"{CONFIGURATION_HEADER}
 [pool]
 network = "devnet"
 address = "{pool}"
@@ -356,11 +352,7 @@ operator_second_factor = "optional"
         site = shared.site_port,
         mail = shared.mail_port.map(mail_section).unwrap_or_default(),
         gateways = shared.gateways,
-        rules = if shared.has_incentives {
-            INCENTIVES
-        } else {
-            ""
-        },
+        rules = if shared.has_incentives { INCENTIVES } else { "" },
         panel = ports.panel,
         stratum = ports.stratum,
         pool = shared.network.pool_address,

@@ -1,4 +1,4 @@
-//! The processes of the demo.
+//! Starts, supervises and stops the demo's processes.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -19,36 +19,36 @@ use super::mailbox::{self, Email, Mailbox};
 use super::miners::{BASIC_WORKERS, SAMPLE_WORKERS, Speed, Worker};
 use super::monero::{self, DemoMonero};
 use super::network::{
-    BalancerPorts, FOREIGN_BLOCK_EVERY_MS, Layout, NETWORK_DIFFICULTY, NODES, NodePorts, Shared,
-    write,
+    BalancerPorts, FOREIGN_BLOCK_EVERY_MS, Layout, NETWORK_DIFFICULTY, NODES, NodePorts,
+    SharedConfig, write,
 };
 use super::operator::Operator;
 use super::retarget::Retarget;
-use super::scene::{self, Scene};
-use super::screen::Access;
+use super::screen::AccessInfo;
+use super::snapshot::{self, Snapshot};
 use super::{DemoRunArgs, gateway, history, price};
-use crate::admin_client::{AdminClient, Missing};
+use crate::admin_client::{AdminClient, AdminClientError};
 use crate::config::{Config, environment};
+use crate::formatting::error_chain;
 use crate::process::{DevnetAddresses, NodeAddresses, Process, ProcessError};
-use crate::words::chain_of;
 
-/// How long a process may take to come up on a slow machine.
+/// Maximum startup time of a process, allowing for a slow machine.
 const START_DEADLINE: Duration = Duration::from_secs(60);
 
-/// How long a process may take to stop by itself.
+/// Maximum time for a process to shut down gracefully.
 const STOP_DEADLINE: Duration = Duration::from_secs(10);
 
-/// How long a node that was killed stays away.
-const AWAY: Duration = Duration::from_secs(20);
+/// Delay before a killed node is restarted.
+const RESTART_DELAY: Duration = Duration::from_secs(20);
 
-/// Everything the demo started.
+/// All processes and tasks of a running demo.
 pub(super) struct DemoPool {
     layout: Layout,
     executable: PathBuf,
     network: Process,
     /// URL of the network's control interface.
     control: String,
-    /// `None` in a pool with history, whose difficulty continues that of the history.
+    /// `None` in a pool with history, which keeps the history's final difficulty.
     retarget: Option<Retarget>,
     nodes: BTreeMap<u64, DemoNode>,
     miners: Vec<Process>,
@@ -59,26 +59,25 @@ pub(super) struct DemoPool {
     http: reqwest::Client,
 }
 
-/// One of the nodes.
 struct DemoNode {
-    /// `None` while it is away.
+    /// `None` while the node is down.
     process: Option<Process>,
     addresses: NodeAddresses,
-    /// When it was found dead.
+    /// When the node's exit was detected.
     died_at: Option<Instant>,
 }
 
 impl DemoPool {
-    /// Starts all processes: first the network, then the nodes, which are formed into a cluster
-    /// the first time, then the miners.
+    /// Starts the network, the nodes and the miners, in that order. On the first run, it also joins
+    /// the nodes into a cluster.
     pub(super) async fn start(
         args: &DemoRunArgs,
         has_monero: bool,
-    ) -> anyhow::Result<(Self, Access)> {
+    ) -> anyhow::Result<(Self, AccessInfo)> {
         let layout = Layout::new(&args.directory)?;
         let executable = std::env::current_exe().context("cannot locate the raftpool binary")?;
-        layout.forget_addresses();
-        layout.certify()?;
+        layout.remove_address_files();
+        layout.create_certificates()?;
         let (ports, difficulty) = prepare(args, &layout).await?;
         let has_history = difficulty.is_some();
         let balancer = layout.start_balancers(&ports).await?;
@@ -93,10 +92,9 @@ impl DemoPool {
         let arguments = layout.network_arguments(args.dialect, difficulty);
         let log = layout.log("network");
         let mut network = Process::start("network", &executable, &arguments, &[], &log)?;
-        let addresses: DevnetAddresses = network
-            .addresses(&layout.network_file(), START_DEADLINE)
-            .await?;
-        let shared = Shared {
+        let addresses: DevnetAddresses =
+            network.addresses(&layout.network_file(), START_DEADLINE).await?;
+        let shared = SharedConfig {
             network: &addresses,
             site_port: balancer.site,
             mail_port: mailbox.as_ref().map(|mailbox| mailbox.port),
@@ -117,17 +115,13 @@ impl DemoPool {
             setup: JoinSet::new(),
             control: addresses.control.clone(),
             retarget: (!has_history).then(Retarget::default),
-            http: scene::http_client()?,
+            http: snapshot::http_client()?,
         };
         let owner = pool.start_cluster(&ports).await?;
-        let workers: &[Worker] = if has_history {
-            &SAMPLE_WORKERS
-        } else {
-            &BASIC_WORKERS
-        };
+        let workers: &[Worker] = if has_history { &SAMPLE_WORKERS } else { &BASIC_WORKERS };
         pool.start_miners(workers, args.load)?;
         let account = pool.create_sample_data(args, balancer, mailbox).await?;
-        let access = Access {
+        let access = AccessInfo {
             ports: balancer,
             account: account.map(|account| (account.name, account.password)),
             owner: (owner.name, owner.password),
@@ -168,15 +162,15 @@ impl DemoPool {
         price::set_if_missing(&self.client()?).await?;
         let file = self.layout.sample_account_file();
         let account = SampleAccount::load_or_generate(&file)?;
-        self.setup
-            .spawn(account.clone().set_up(file, balancer.site, mailbox));
+        self.setup.spawn(account.clone().set_up(file, balancer.site, mailbox));
         if args.gateway {
             self.setup.spawn(gateway::enable(self.client()?));
         }
         Ok(Some(account))
     }
 
-    /// Lines for the emails that arrived, and the setup tasks that ended, since the last call.
+    /// Returns display lines for the emails received and the setup tasks finished since the last
+    /// call.
     pub(super) fn take_events(&mut self) -> Vec<String> {
         let mut lines = Vec::new();
         loop {
@@ -192,7 +186,7 @@ impl DemoPool {
             // The pool works without its sample data, and the next run tries again.
             match joined.unwrap_or_else(|error| Err(error.into())) {
                 Ok(line) => lines.extend(line),
-                Err(error) => lines.push(chain_of(&error)),
+                Err(error) => lines.push(error_chain(&error)),
             }
         }
         lines
@@ -206,11 +200,7 @@ impl DemoPool {
         let log = self.layout.log(&name);
         let mut process = Process::start(&name, &self.executable, &arguments, &[], &log)?;
         let addresses = process.addresses(&file, START_DEADLINE).await?;
-        Ok(DemoNode {
-            process: Some(process),
-            addresses,
-            died_at: None,
-        })
+        Ok(DemoNode { process: Some(process), addresses, died_at: None })
     }
 
     fn client(&self) -> anyhow::Result<AdminClient> {
@@ -222,9 +212,9 @@ impl DemoPool {
         let (client, file) = (self.client()?, self.layout.operator_file());
         let deadline = Instant::now() + START_DEADLINE;
         loop {
-            match Operator::of(&client, &file).await {
+            match Operator::load_or_create(&client, &file).await {
                 // The nodes may be electing a leader.
-                Err(error) if error.is::<Missing>() && Instant::now() < deadline => {
+                Err(error) if error.is::<AdminClientError>() && Instant::now() < deadline => {
                     tokio::time::sleep(Duration::from_millis(500)).await;
                 }
                 found => {
@@ -234,7 +224,7 @@ impl DemoPool {
         }
     }
 
-    /// Makes the three nodes one cluster; what is done already is done.
+    /// Joins the three nodes into one cluster. Idempotent.
     async fn form_cluster(&self, ports: &[NodePorts]) -> anyhow::Result<()> {
         let client = self.client()?;
         let members = client.get(paths::CLUSTER).await?.nodes;
@@ -243,21 +233,16 @@ impl DemoPool {
         }
         client.change_members(MemberChange::Init, |_| {}).await?;
         for (id, ports) in NODES.into_iter().zip(ports).skip(1) {
-            let add = MemberChange::Add {
-                node_id: id,
-                address: format!("localhost:{}", ports.peer),
-            };
+            let add =
+                MemberChange::Add { node_id: id, address: format!("localhost:{}", ports.peer) };
             client.change_members(add, |_| {}).await?;
         }
         let deadline = Instant::now() + START_DEADLINE;
         loop {
-            let promote = MemberChange::Promote {
-                node_ids: NODES[1..].to_vec(),
-                is_forced: false,
-            };
+            let promote = MemberChange::Promote { node_ids: NODES[1..].to_vec(), is_forced: false };
             match client.change_members(promote, |_| {}).await {
                 Ok(()) => return Ok(()),
-                // They have not caught up yet.
+                // The learners have not caught up yet.
                 Err(_) if Instant::now() < deadline => {
                     tokio::time::sleep(Duration::from_millis(100)).await;
                 }
@@ -280,15 +265,12 @@ impl DemoPool {
             if !node.addresses.stratum.is_empty() {
                 return Ok(());
             }
-            if let Some(error) = process.ended() {
+            if let Some(error) = process.exit_error() {
                 return Err(error.into());
             }
             if start.elapsed() > START_DEADLINE {
                 let log = self.layout.log(&format!("node-{id}"));
-                bail!(
-                    "node {id} did not start serving miners; see its log, {}",
-                    log.display()
-                );
+                bail!("node {id} did not start serving miners; see its log, {}", log.display());
             }
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
@@ -321,8 +303,8 @@ impl DemoPool {
     }
 
     /// Adapts the network's difficulty to the miners' hashrate.
-    pub(super) async fn retarget(&mut self, scene: &Scene) {
-        let (Some(retarget), Some(xelis)) = (&mut self.retarget, scene.coins.first()) else {
+    pub(super) async fn retarget(&mut self, snapshot: &Snapshot) {
+        let (Some(retarget), Some(xelis)) = (&mut self.retarget, snapshot.coins.first()) else {
             return;
         };
         let Some(difficulty) = retarget.observe(Instant::now(), xelis.pool.pool.totals.work.0)
@@ -330,9 +312,7 @@ impl DemoPool {
             return;
         };
         let body = json!({"every_ms": FOREIGN_BLOCK_EVERY_MS, "difficulty": difficulty});
-        let request = self
-            .http
-            .post(format!("{}/control/auto_mine", self.control));
+        let request = self.http.post(format!("{}/control/auto_mine", self.control));
         // After a failure, the next observation returns a difficulty again.
         let response = request.json(&body).send().await;
         if response.is_ok_and(|response| response.status().is_success()) {
@@ -340,46 +320,45 @@ impl DemoPool {
         }
     }
 
-    /// Fails when a process other than a node has ended by itself; notices dead nodes, and starts
-    /// them again in time.
-    pub(super) async fn look_after(&mut self) -> anyhow::Result<()> {
+    /// Detects killed nodes and restarts them after [`RESTART_DELAY`]. Fails if any other process
+    /// has exited.
+    pub(super) async fn supervise(&mut self) -> anyhow::Result<()> {
         let others = std::iter::once(&mut self.network).chain(&mut self.miners);
-        if let Some(error) = others.filter_map(Process::ended).next() {
+        if let Some(error) = others.filter_map(Process::exit_error).next() {
             return Err(error.into());
         }
         self.monero.iter_mut().try_for_each(DemoMonero::check)?;
-        let mut back = Vec::new();
+        let mut to_restart = Vec::new();
         for (id, node) in &mut self.nodes {
-            match (node.process.as_mut().and_then(Process::ended), node.died_at) {
-                // A node that could not start would be started for ever.
+            match (node.process.as_mut().and_then(Process::exit_error), node.died_at) {
+                // Otherwise a node that fails to start would be restarted forever.
                 (Some(error), _) if !was_killed(&error) => return Err(error.into()),
                 (Some(_), _) => {
                     node.process = None;
                     node.died_at = Some(Instant::now());
                 }
-                (None, Some(died_at)) if died_at.elapsed() >= AWAY => back.push(*id),
+                (None, Some(died_at)) if died_at.elapsed() >= RESTART_DELAY => to_restart.push(*id),
                 _ => {}
             }
         }
-        for id in back {
-            // Where it serves miners is known, and the screen must not wait until it does.
+        for id in to_restart {
+            // Reuse the known stratum addresses, so that the screen need not wait until the node
+            // serves miners.
             let mut node = self.start_node(id).await?;
-            node.addresses
-                .stratum
-                .clone_from(&self.nodes[&id].addresses.stratum);
+            node.addresses.stratum.clone_from(&self.nodes[&id].addresses.stratum);
             self.nodes.insert(id, node);
             self.write_process_ids()?;
         }
         Ok(())
     }
 
-    /// Seconds until each node that is away comes back.
-    pub(super) fn away(&self) -> Vec<(u64, u64)> {
-        let away = self.nodes.iter().filter_map(|(id, node)| {
-            let left = AWAY.saturating_sub(node.died_at?.elapsed());
+    /// Returns the ID of each killed node and the seconds until it restarts.
+    pub(super) fn pending_restarts(&self) -> Vec<(u64, u64)> {
+        let pending_restarts = self.nodes.iter().filter_map(|(id, node)| {
+            let left = RESTART_DELAY.saturating_sub(node.died_at?.elapsed());
             Some((*id, left.as_secs()))
         });
-        away.collect()
+        pending_restarts.collect()
     }
 
     fn write_process_ids(&self) -> anyhow::Result<()> {
@@ -391,11 +370,11 @@ impl DemoPool {
         write(&self.layout.processes(), &ids)
     }
 
-    /// What the first node that answers says.
-    pub(super) async fn scene(&self) -> anyhow::Result<Option<Scene>> {
+    /// Returns a snapshot from the first node that responds.
+    pub(super) async fn snapshot(&self) -> anyhow::Result<Option<Snapshot>> {
         for node in self.nodes.values().filter(|node| node.process.is_some()) {
-            match Scene::read(&self.http, node.addresses.api, self.monero.is_some()).await {
-                Ok(scene) => return Ok(Some(scene)),
+            match Snapshot::read(&self.http, node.addresses.api, self.monero.is_some()).await {
+                Ok(snapshot) => return Ok(Some(snapshot)),
                 Err(error) if error.is::<reqwest::Error>() => {}
                 Err(error) => return Err(error),
             }
@@ -420,8 +399,8 @@ impl DemoPool {
     }
 }
 
-/// Reserves the nodes' ports, and gives a new pool its history. Also returns the network difficulty for
-/// a pool with history.
+/// Reserves the nodes' ports and creates the history of a new pool. Also returns the network
+/// difficulty if the pool has a history.
 async fn prepare(
     args: &DemoRunArgs,
     layout: &Layout,
@@ -442,5 +421,5 @@ async fn prepare(
 
 fn was_killed(error: &ProcessError) -> bool {
     use std::os::unix::process::ExitStatusExt;
-    matches!(error, ProcessError::Ended { status, .. } if status.signal().is_some())
+    matches!(error, ProcessError::Exited { status, .. } if status.signal().is_some())
 }

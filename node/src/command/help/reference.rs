@@ -1,4 +1,4 @@
-//! The page of all commands, made from the command line itself.
+//! Generates the command reference from the CLI definition.
 
 use std::fmt::Write;
 
@@ -6,7 +6,7 @@ use clap::{Arg, Command, CommandFactory};
 
 use crate::command::Cli;
 
-/// `docs/reference/commands.md`.
+/// Returns the contents of `docs/reference/commands.md`.
 fn reference() -> String {
     let mut text = String::from(
         "# Commands\n\n\
@@ -23,7 +23,7 @@ fn reference() -> String {
     text
 }
 
-/// `parents` are all spellings of the parent command, the current one first.
+/// `parents` lists the parent command's name, followed by its aliases.
 fn write_command(text: &mut String, parents: &[String], command: &Command) {
     if command.get_name() == "help" {
         return;
@@ -84,27 +84,18 @@ fn write_argument(text: &mut String, argument: &Arg) {
         (Some(long), false) => format!("--{long} {values}"),
     };
     let help = argument.get_help().map(ToString::to_string);
-    let help = help
-        .unwrap_or_default()
-        .replace('\n', " ")
-        .replace('|', "\\|");
+    let help = help.unwrap_or_default().replace('\n', " ").replace('|', "\\|");
     let choices: Vec<_> = match argument.get_action().takes_values() {
         true => argument.get_possible_values(),
         false => Vec::new(),
     };
-    let choices: Vec<_> = choices
-        .iter()
-        .map(|choice| format!("`{}`", choice.get_name()))
-        .collect();
+    let choices: Vec<_> = choices.iter().map(|choice| format!("`{}`", choice.get_name())).collect();
     let mut about = vec![help];
     if !choices.is_empty() {
         about.push(choices.join(", "));
     }
     let defaults = argument.get_default_values();
-    let defaults: Vec<_> = defaults
-        .iter()
-        .map(|value| value.to_string_lossy())
-        .collect();
+    let defaults: Vec<_> = defaults.iter().map(|value| value.to_string_lossy()).collect();
     if !defaults.is_empty() && argument.get_action().takes_values() {
         about.push(format!("default `{}`", defaults.join(" ")));
     }
@@ -126,7 +117,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_committed_reference_of_commands_is_what_the_program_takes() {
+    fn committed_command_reference_is_up_to_date() {
         let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/reference/commands.md");
         if std::env::var_os("UPDATE_EXPECT").is_some() {
             std::fs::write(&file, reference()).unwrap();

@@ -1,24 +1,24 @@
-//! Balances in a CSV file, as spreadsheets and `psql` save it.
+//! Reads balances from a CSV file, as saved by spreadsheets and `psql`.
 
 use anyhow::{Context, bail, ensure};
 use csv::StringRecord;
-use raftpool_api::typed::trimmed;
+use raftpool_api::input::trimmed;
 use raftpool_ledger::coin::Currency;
 
-use super::coins::Coins;
+use super::amounts::AmountParser;
 use super::rows::Row;
 
 const SEPARATORS: [u8; 4] = *b",;\t|";
-/// Most non-empty rows above the header.
+/// Maximum number of non-empty rows above the header.
 const TITLE_ROWS_MAX: usize = 20;
 
-/// Accepted names of each column: ours first, then Miningcore's and other usual ones.
+/// Accepted names of each column: ours first, then Miningcore's and other common ones.
 const ADDRESS: &[&str] = &["address", "wallet", "walletaddress", "miner"];
 const AMOUNT: &[&str] = &["amount", "balance"];
 const THRESHOLD: &[&str] = &["threshold", "paymentthreshold", "payoutthreshold"];
 const PAID: &[&str] = &["paid", "totalpaid"];
 
-/// Whether a word is an address of the coin.
+/// Tests whether a string is an address of the coin.
 type IsAddress<'a> = &'a dyn Fn(&str) -> bool;
 
 /// Positions of the columns.
@@ -27,12 +27,12 @@ struct Header {
     amount: usize,
     threshold: Option<usize>,
     paid: Option<usize>,
-    /// Cells up to the last one that has a name.
+    /// Number of columns up to and including the last named one.
     width: usize,
 }
 
-/// # Errors
-/// When the file has no header. Problems of single rows are in the rows.
+/// Parses the file into rows. Fails if it has no usable header; errors in individual rows are
+/// stored in `Row::problem`.
 pub(super) fn read(
     bytes: &[u8],
     currency: Currency,
@@ -46,7 +46,7 @@ pub(super) fn read(
     for separator in SEPARATORS {
         let mut records = records(&text, separator);
         let mut titles = records.by_ref().take(TITLE_ROWS_MAX + 1);
-        let header = titles.find_map(|(_, record)| Header::of(&record, currency).transpose());
+        let header = titles.find_map(|(_, record)| Header::parse(&record, currency).transpose());
         let Some(header) = header else {
             continue;
         };
@@ -56,11 +56,11 @@ pub(super) fn read(
             let columns = amounts.into_iter().flatten();
             columns.filter_map(|column| record.get(column))
         });
-        let coins = Coins::of(cells, currency);
+        let parser = AmountParser::new(cells, currency);
         let rows = records.iter();
-        return Ok(Vec::from_iter(rows.map(|(line, record)| {
-            header.row(*line, record, &coins, is_address)
-        })));
+        return Ok(Vec::from_iter(
+            rows.map(|(line, record)| header.row(*line, record, &parser, is_address)),
+        ));
     }
     bail!(
         "it is neither xelis-pool's pool.db nor a CSV file with a header row that names the columns \
@@ -68,7 +68,8 @@ pub(super) fn read(
     )
 }
 
-/// Everything that matters is ASCII, so any 8-bit encoding can be read as Latin-1.
+/// Decodes UTF-16 or UTF-8. All significant characters are ASCII, so any other 8-bit encoding can
+/// be read as Latin-1.
 fn decode(bytes: &[u8]) -> String {
     let utf16 = |unit: fn([u8; 2]) -> u16| {
         let units = bytes.as_chunks().0.iter().copied().map(unit);
@@ -85,34 +86,29 @@ fn decode(bytes: &[u8]) -> String {
     text.trim_start_matches('\u{feff}').to_owned()
 }
 
-/// The non-empty records, with their line numbers.
+/// Returns the non-empty records with their line numbers.
 fn records(text: &str, separator: u8) -> impl Iterator<Item = (u64, StringRecord)> {
     let reader = csv::ReaderBuilder::new()
         .has_headers(false)
         .flexible(true)
         .delimiter(separator)
         .from_reader(text.as_bytes());
-    // Flexible records of valid UTF-8 in memory cannot fail.
+    // Reading flexible records from valid in-memory UTF-8 cannot fail.
     let records = reader.into_records().flatten();
     let records = records.filter(|record| record.iter().any(|cell| !trimmed(cell).is_empty()));
     records.filter_map(move |record| {
         // The position is where the reader started, before the empty lines that it skipped.
         let position = record.position()?;
-        let rest = text
-            .as_bytes()
-            .get(usize::try_from(position.byte()).ok()?..)?;
+        let rest = text.as_bytes().get(usize::try_from(position.byte()).ok()?..)?;
         let skipped = rest.iter().take_while(|byte| **byte == b'\n').count();
         Some((position.line() + skipped as u64, record))
     })
 }
 
 impl Header {
-    /// None if the record is not the header.
-    fn of(record: &StringRecord, currency: Currency) -> anyhow::Result<Option<Self>> {
-        let names: Vec<_> = record
-            .iter()
-            .map(|cell| column_name(cell, currency))
-            .collect();
+    /// Returns `None` if the record is not the header.
+    fn parse(record: &StringRecord, currency: Currency) -> anyhow::Result<Option<Self>> {
+        let names: Vec<_> = record.iter().map(|cell| column_name(cell, currency)).collect();
         let has = |accepted: &[&str]| names.iter().any(|name| accepted.contains(&name.as_str()));
         if !has(ADDRESS) || !has(AMOUNT) {
             return Ok(None);
@@ -143,7 +139,7 @@ impl Header {
         &self,
         line: u64,
         record: &StringRecord,
-        coins: &Coins,
+        parser: &AmountParser,
         is_address: IsAddress<'_>,
     ) -> Row {
         let cell = |column: Option<usize>| column.and_then(|it| record.get(it)).unwrap_or_default();
@@ -154,11 +150,8 @@ impl Header {
         };
         let mut fill = || {
             self.check_shape(record, is_address)?;
-            let read = |name, column| {
-                coins
-                    .read(cell(column))
-                    .map_err(|it| format!("{name}: {it}"))
-            };
+            let read =
+                |name, column| parser.read(cell(column)).map_err(|it| format!("{name}: {it}"));
             let amount = read("amount", Some(self.amount))?;
             let threshold = read("threshold", self.threshold)?;
             amount.or(threshold).ok_or("the amount is missing")?;
@@ -171,7 +164,7 @@ impl Header {
         row
     }
 
-    /// Rejects what would otherwise lose part of an amount, or whole rows, without a word.
+    /// Rejects records that would otherwise silently lose part of an amount, or swallow whole rows.
     fn check_shape(&self, record: &StringRecord, is_address: IsAddress<'_>) -> Result<(), String> {
         let mut extra = record.iter().skip(self.width);
         if extra.any(|cell| !trimmed(cell).is_empty()) {
@@ -180,22 +173,21 @@ impl Header {
         }
         let later_lines = record.iter().flat_map(|cell| cell.lines().skip(1));
         let is_separator = |c: char| !c.is_ascii_alphanumeric() && c != ':';
-        let mut words = later_lines.flat_map(|line| line.split(is_separator));
-        match words.any(is_address) {
+        let mut tokens = later_lines.flat_map(|line| line.split(is_separator));
+        match tokens.any(is_address) {
             true => Err("a cell includes the following rows; close its quotation mark".to_owned()),
             false => Ok(()),
         }
     }
 }
 
-/// `Amount (SYMBOL)` with the coin's symbol is `amount`. Any other unit makes it another column.
+/// Normalizes a column name. `Amount (SYMBOL)` with the coin's symbol becomes `amount`; any other
+/// unit yields a different name.
 fn column_name(cell: &str, currency: Currency) -> String {
     let letters = cell.chars().filter(|c| c.is_alphanumeric());
     let name = letters.collect::<String>().to_lowercase();
     let symbol = currency.symbol().to_lowercase();
-    name.strip_suffix(symbol.as_str())
-        .unwrap_or(&name)
-        .to_owned()
+    name.strip_suffix(symbol.as_str()).unwrap_or(&name).to_owned()
 }
 
 #[cfg(test)]
@@ -204,7 +196,7 @@ mod tests {
     use crate::pool_coin::PoolCoin;
 
     fn read(bytes: &[u8]) -> anyhow::Result<Vec<Row>> {
-        let is_address = |word: &str| word.starts_with("xel:");
+        let is_address = |token: &str| token.starts_with("xel:");
         super::read(bytes, PoolCoin::default().currency, &is_address)
     }
 
@@ -212,18 +204,13 @@ mod tests {
         let rows = read(bytes).unwrap().into_iter();
         let values = |row: Row| {
             let address = trimmed(&row.address).to_owned();
-            (
-                address,
-                row.amount_atomic,
-                row.threshold_atomic,
-                row.problem,
-            )
+            (address, row.amount_atomic, row.threshold_atomic, row.problem)
         };
         rows.map(values).collect()
     }
 
     #[test]
-    fn every_way_to_save_a_table_gives_the_same_rows() {
+    fn all_encodings_and_separators_yield_same_rows() {
         let plain = "address,amount,threshold\nxel:a,1234.5,\nxel:b,1.125,2\n";
         let expected = [
             ("xel:a".to_owned(), 123_450_000_000, 0, None),
@@ -254,7 +241,7 @@ mod tests {
     }
 
     #[test]
-    fn a_row_that_cannot_be_read_has_its_line_and_the_cause() {
+    fn invalid_row_reports_line_and_cause() {
         for (row, cause) in [
             ("xel:b,1,,5", "more cells"),
             ("xel:b,", "missing"),
@@ -286,12 +273,10 @@ mod tests {
     }
 
     #[test]
-    fn no_mutation_of_a_file_panics() {
+    fn mutated_files_do_not_panic() {
         use rand::{Rng, SeedableRng};
         let mut random = rand::rngs::StdRng::seed_from_u64(37);
-        let pieces = [
-            "\"", ",", ";", "\n", "\r", ".", "e-", "9", "é", "\u{feff}", "\0", "XEL",
-        ];
+        let pieces = ["\"", ",", ";", "\n", "\r", ".", "e-", "9", "é", "\u{feff}", "\0", "XEL"];
         for _ in 0..5_000 {
             let mut file = b"address,amount,threshold\nxel:a,1234.5,\nxel:b,1.125,2\n".to_vec();
             for _ in 0..random.random_range(1..6) {

@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
-use raftpool_api::typed::without_blanks;
+use raftpool_api::input::without_whitespace;
 use raftpool_coin::Addresses;
 
 use crate::coins::Recipient;
 use crate::config::CoinConfig;
 
-/// The rules that a coin has for imported rows.
+/// A coin's validation rules for imported rows.
 pub(super) struct Target {
     config: CoinConfig,
     addresses: Arc<dyn Addresses>,
@@ -17,23 +17,21 @@ pub(super) struct Target {
 impl Target {
     pub(super) fn new(config: CoinConfig) -> anyhow::Result<Self> {
         let addresses = config.kind.addresses(&config.sections.pool.network);
-        Ok(Self {
-            addresses: addresses.map_err(anyhow::Error::msg)?,
-            config,
-        })
+        Ok(Self { addresses: addresses.map_err(anyhow::Error::msg)?, config })
     }
 
-    /// The ledger's spelling of an address. Letter case is corrected only if the address is invalid as it
-    /// is written, because it is significant for some coins.
-    pub(super) fn canonical(&self, typed: &str) -> Result<String, String> {
-        let text = without_blanks(typed);
+    /// Returns the canonical form of an address. It is lowercased only if it is invalid as written,
+    /// because some coins have case-sensitive addresses.
+    pub(super) fn canonical(&self, input: &str) -> Result<String, String> {
+        let text = without_whitespace(input);
         self.addresses.canonical(&text).or_else(|error| {
             let corrected = self.addresses.canonical(&text.to_ascii_lowercase());
             corrected.map_err(|_| error)
         })
     }
 
-    /// How the wallet's history lists transfers to a canonical address.
+    /// Returns the recipient under which the wallet's history lists transfers to a canonical
+    /// address.
     pub(super) fn recipient(&self, address: &str) -> Recipient {
         let network = &self.config.sections.pool.network;
         self.config.kind.recipient(network, address)

@@ -1,4 +1,4 @@
-//! What `raftpool pool apply` says of the cost of incentives.
+//! The estimated cost of incentives that `raftpool pool apply` prints.
 
 use raftpool_api::dto::Decimal;
 use raftpool_api::dto::settings::AdminSettings;
@@ -8,7 +8,10 @@ use raftpool_api::paths;
 use crate::admin_client::AdminClient;
 use crate::pool_coin::PoolCoin;
 
-pub(super) async fn tell(client: &AdminClient, settings: AdminSettings) -> anyhow::Result<()> {
+pub(super) async fn print_estimate(
+    client: &AdminClient,
+    settings: AdminSettings,
+) -> anyhow::Result<()> {
     println!("\nEstimated cost of these incentives over the last 30 full days:");
     let request = ForecastRequest { settings };
     loop {
@@ -38,11 +41,7 @@ fn cost_listing(cost: &IncentivesCost, coin: &PoolCoin) -> String {
         ("commissions", cost.commissions_atomic, ""),
         ("bonus pool", cost.pot_atomic, ""),
         ("total", cost.total_atomic, ""),
-        (
-            "maximum",
-            cost.at_most_atomic,
-            "  if every miner had the top rebate and a referrer",
-        ),
+        ("maximum", cost.at_most_atomic, "  if every miner had the top rebate and a referrer"),
     ];
     format!("{}  {miners}\n", lines.map(line).concat())
 }
@@ -54,7 +53,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_cost_is_listed_as_the_manual_shows_it() {
+    fn cost_listing_matches_manual() {
         let cost = json!({
             "fees_atomic": "120000000000", "rebates_atomic": "15000000000",
             "commissions_atomic": "600000000", "pot_atomic": "5250000000",

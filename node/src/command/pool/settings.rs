@@ -1,5 +1,5 @@
-//! `raftpool pool show` and `raftpool pool apply`: settings as lines of the configuration file, and what
-//! changes between two sets of them.
+//! `raftpool pool show` and `raftpool pool apply`: formats settings in configuration file syntax,
+//! and computes diffs between them.
 
 use std::collections::BTreeMap;
 use std::io::{BufRead, IsTerminal, Write};
@@ -14,15 +14,15 @@ use serde_json::{Value, json};
 
 use super::{forecast, review};
 use crate::admin_client::AdminClient;
-use crate::arguments::{LookArgs, OutputFormat, reason};
+use crate::arguments::{OutputFormat, QueryArgs, reason};
 use crate::coin_option::{Access, CoinOption};
 use crate::config::{Config, environment};
 use crate::pool_coin::PoolCoin;
 use crate::system::user_name;
 
-/// The only setting that may be not there, and what is said of it then: a key without a value cannot be
-/// written.
-const APPROVAL: &str = "payout_approval_above_atomic";
+/// A setting that may be unset. TOML cannot express a key without a value, so a diff shows
+/// [`NEVER`] instead.
+const APPROVAL_KEY: &str = "payout_approval_above_atomic";
 const NEVER: &str = "never";
 
 /// Which settings, and why.
@@ -30,6 +30,13 @@ const NEVER: &str = "never";
 pub(crate) struct ApplyArgs {
     /// Configuration file of the node, containing the new settings
     config: PathBuf,
+    #[command(flatten)]
+    confirmation: Confirmation,
+}
+
+/// The options of every command that changes settings.
+#[derive(Debug, Default, Args)]
+pub(super) struct Confirmation {
     /// Reason for the change: one line, stored permanently in the ledger
     #[arg(long, value_name = "TEXT")]
     reason: Option<String>,
@@ -38,17 +45,40 @@ pub(crate) struct ApplyArgs {
     yes: bool,
     /// Show the changes, warnings and the estimated cost of incentives without applying anything
     #[arg(long)]
-    dry_run: bool,
+    pub(super) dry_run: bool,
 }
 
-pub(super) async fn show(args: &LookArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::of(&args.config)?;
+impl Confirmation {
+    /// Prompts unless `--yes` was given. Returns `false` for a dry run, and fails if the operator
+    /// declines.
+    pub(super) fn confirm(&self) -> anyhow::Result<bool> {
+        if self.dry_run {
+            println!("nothing was changed: this is a dry run");
+        } else if !self.yes && !prompt_confirmation()? {
+            bail!("nothing was changed");
+        }
+        Ok(!self.dry_run)
+    }
+
+    /// Returns a request that takes effect only while the settings are still `current`.
+    pub(super) fn request(&self, current: AdminSettings, new: AdminSettings) -> SettingsRequest {
+        SettingsRequest {
+            author: user_name(),
+            reason: reason(self.reason.as_deref(), "settings changed"),
+            settings: new,
+            replaces: Some(current),
+        }
+    }
+}
+
+pub(super) async fn show(args: &QueryArgs, option: &CoinOption) -> anyhow::Result<()> {
+    let client = AdminClient::from_config_file(&args.config)?;
     let client = client.select(option, Access::Ordinary).await?;
     let coin = client.coin();
-    let answer = client.get(paths::SETTINGS).await?;
+    let response = client.get(paths::SETTINGS).await?;
     match args.output {
-        OutputFormat::Text => print!("{}", settings_in_force(answer, coin)?),
-        OutputFormat::Json => println!("{:#}", json!(answer)),
+        OutputFormat::Text => client.print_report(&describe_current(response, coin)?),
+        OutputFormat::Json => println!("{:#}", json!(response)),
     }
     Ok(())
 }
@@ -57,149 +87,136 @@ pub(super) async fn apply(args: &ApplyArgs, option: &CoinOption) -> anyhow::Resu
     let file = args.config.display();
     let config = Config::load_without_secrets(&args.config, environment()?)?;
     let client = AdminClient::new(&config, &args.config)?;
-    let client = client
-        .select(option, Access::financial_if(!args.dry_run))
-        .await?;
+    let client = client.select(option, Access::financial_if(!args.confirmation.dry_run)).await?;
     let coin = client.coin();
-    let present = in_force(client.get(paths::SETTINGS).await?.value)?;
-    let configured = config.coin(Some(&coin.name))?.ledger_settings()?;
+    let current = require_settings(client.get(paths::SETTINGS).await?.value)?;
+    let coin_config = config.coin(Some(&coin.name))?;
+    let configured = coin_config.ledger_settings()?;
     let has_incentives = configured.incentives.is_some();
-    let wanted = for_node(configured.into(), &present)?;
-    let changes = difference(&present, &wanted, coin);
+    let proposed = for_node(configured.into(), &current)?;
+    let changes = difference(&current, &proposed, coin);
     print!("{changes}");
-    let are_new = wanted.0.get("incentives") != present.0.get("incentives");
-    if has_incentives && (are_new || args.dry_run) {
-        forecast::tell(&client, wanted.clone()).await?;
+    let incentives_changed = proposed.0.get("incentives") != current.0.get("incentives");
+    if has_incentives && (incentives_changed || args.confirmation.dry_run) {
+        forecast::print_estimate(&client, proposed.clone()).await?;
     }
     if changes.is_empty() {
         println!("nothing to change: the settings in {file} are already in effect");
         return Ok(());
     }
-    review::warn(&client, &wanted).await;
-    if args.dry_run {
-        println!("nothing was changed: this is a dry run");
+    if coin_config.written_settings.is_empty() {
+        println!(
+            "warning: {file} has no settings, so this restores the defaults; to change one \
+             setting, use {}",
+            coin.command("pool set")
+        );
+    }
+    review::warn(&client, &proposed).await;
+    review::warn_about_panel_changes(&client, &proposed).await;
+    if !args.confirmation.confirm()? {
         return Ok(());
     }
-    if !args.yes && !is_confirmed()? {
-        bail!("nothing was changed");
-    }
-    let request = SettingsRequest {
-        author: user_name(),
-        reason: reason(args.reason.as_deref(), "settings changed"),
-        settings: wanted,
-        replaces: Some(present),
-    };
+    let request = args.confirmation.request(current, proposed);
     let changed = client.post(paths::CHANGE_SETTINGS, &request).await?;
-    println!(
-        "applied the settings from {file} at log index {}",
-        changed.index
-    );
+    println!("applied the settings from {file} at log index {}", changed.index);
     Ok(())
 }
 
-/// Settings for a node that may be of another version: what only it knows stays as it is.
-fn for_node(mut wanted: AdminSettings, present: &AdminSettings) -> anyhow::Result<AdminSettings> {
+/// Adapts the settings to a node that may run another version. Settings that only the node supports
+/// keep their current values.
+fn for_node(mut proposed: AdminSettings, current: &AdminSettings) -> anyhow::Result<AdminSettings> {
     for (name, unset) in AdminSettings::from(Settings::default()).0 {
-        if !present.0.contains_key(&name) && wanted.0.remove(&name) != Some(unset) {
+        if !current.0.contains_key(&name) && proposed.0.remove(&name) != Some(unset) {
             bail!("the node does not support settings.{name}: upgrade it first");
         }
     }
-    Ok(wanted.keeping(present))
+    Ok(proposed.with_newer_keys_from(current))
 }
 
-fn in_force(answer: SettingsInForce) -> anyhow::Result<AdminSettings> {
-    answer.settings.context("the pool has no settings yet")
+pub(super) fn require_settings(response: SettingsInForce) -> anyhow::Result<AdminSettings> {
+    response.settings.context("the pool has no settings yet")
 }
 
-fn is_confirmed() -> anyhow::Result<bool> {
+fn prompt_confirmation() -> anyhow::Result<bool> {
     let stdin = std::io::stdin();
     if !stdin.is_terminal() {
         bail!("nothing was changed: cannot prompt for confirmation without a terminal; pass --yes");
     }
     print!("Apply these settings to the whole pool? [y/N] ");
-    std::io::stdout()
-        .flush()
-        .context("cannot show the prompt")?;
-    let mut answer = String::new();
-    stdin
-        .lock()
-        .read_line(&mut answer)
-        .context("cannot read the confirmation")?;
-    Ok(matches!(answer.trim(), "y" | "Y" | "yes"))
+    std::io::stdout().flush().context("cannot show the prompt")?;
+    let mut response = String::new();
+    stdin.lock().read_line(&mut response).context("cannot read the confirmation")?;
+    Ok(matches!(response.trim(), "y" | "Y" | "yes"))
 }
 
-/// The settings in force for people.
-fn settings_in_force(answer: At<SettingsInForce>, coin: &PoolCoin) -> anyhow::Result<String> {
-    let settings = listing(&in_force(answer.value)?, coin);
-    Ok(format!(
-        "# in effect at log index {}\n{settings}",
-        answer.index
-    ))
+/// Formats the current settings for display.
+fn describe_current(response: At<SettingsInForce>, coin: &PoolCoin) -> anyhow::Result<String> {
+    let settings = listing(&require_settings(response.value)?, coin);
+    Ok(format!("# in effect at log index {}\n{settings}", response.index))
 }
 
-/// The whole set, one key of the configuration file a line.
+/// Formats all settings, one configuration key per line.
 pub(super) fn listing(settings: &AdminSettings, coin: &PoolCoin) -> String {
-    let line = |(name, value): (String, Value)| match (key(&name, coin), written(&value)) {
+    let line = |(name, value): (String, Value)| match (key(&name, coin), to_toml(&value)) {
         (key, Some(value)) => format!("{key} = {value}\n"),
-        (key, None) if name == APPROVAL => {
+        (key, None) if name == APPROVAL_KEY => {
             format!("# {key} is not set: no payout needs approval\n")
         }
         (key, None) => format!("# {key} is not set\n"),
     };
-    lines(settings).into_iter().map(line).collect()
+    flat_entries(settings).into_iter().map(line).collect()
 }
 
-/// What would change, line by line; empty when nothing would.
+/// Returns a line-by-line diff, which is empty if nothing would change.
 pub(super) fn difference(
-    present: &AdminSettings,
-    wanted: &AdminSettings,
+    current: &AdminSettings,
+    proposed: &AdminSettings,
     coin: &PoolCoin,
 ) -> String {
     let line = |sign: char, name: &str, value: &Value| {
-        let value = written(value).unwrap_or_else(|| NEVER.into());
+        let value = to_toml(value).unwrap_or_else(|| NEVER.into());
         format!("{sign} {} = {value}\n", key(name, coin))
     };
-    let mut present = BTreeMap::from_iter(lines(present));
+    let mut current = BTreeMap::from_iter(flat_entries(current));
     let mut text = String::new();
-    for (name, new) in lines(wanted) {
-        let old = present.remove(&name);
+    for (name, new) in flat_entries(proposed) {
+        let old = current.remove(&name);
         if old.as_ref() != Some(&new) {
             text.extend(old.map(|old| line('-', &name, &old)));
             text.push_str(&line('+', &name, &new));
         }
     }
-    text.extend(present.iter().map(|(name, gone)| line('-', name, gone)));
+    text.extend(current.iter().map(|(name, removed)| line('-', name, removed)));
     text
 }
 
-/// Every value with its name; those of tables with dotted ones, so that each has a line.
-fn lines(settings: &AdminSettings) -> Vec<(String, Value)> {
+/// Returns every value with its name. Tables are flattened into dotted names, so that each value
+/// gets its own line.
+fn flat_entries(settings: &AdminSettings) -> Vec<(String, Value)> {
     let entries = settings.entries().into_iter();
-    entries
-        .flat_map(|(name, value)| dotted(name.into(), value))
-        .collect()
+    entries.flat_map(|(name, value)| flatten(name.into(), value)).collect()
 }
 
-fn dotted(name: String, value: Value) -> Vec<(String, Value)> {
+fn flatten(name: String, value: Value) -> Vec<(String, Value)> {
     let Value::Object(table) = value else {
         return vec![(name, value)];
     };
     let is_bare = |key: &str| key.chars().all(|c| c.is_ascii_alphanumeric() || c == '_');
-    let given = table.into_iter().filter(|(_, value)| !value.is_null());
-    let inner = given.flat_map(|(key, value)| match is_bare(&key) {
-        true => dotted(format!("{name}.{key}"), value),
-        false => dotted(format!("{name}.{}", json!(key)), value),
+    let set_values = table.into_iter().filter(|(_, value)| !value.is_null());
+    let inner = set_values.flat_map(|(key, value)| match is_bare(&key) {
+        true => flatten(format!("{name}.{key}"), value),
+        false => flatten(format!("{name}.{}", json!(key)), value),
     });
     inner.collect()
 }
 
-/// A value as TOML; none for a limit that is not there.
-fn written(value: &Value) -> Option<String> {
+/// Formats a value as TOML, or returns `None` if it is unset.
+fn to_toml(value: &Value) -> Option<String> {
     let text = toml::Value::try_from(value).map_or_else(|_| value.to_string(), |it| it.to_string());
     (!value.is_null()).then_some(text)
 }
 
-/// Where the configuration file has a setting.
+/// Returns a setting's key in the configuration file.
 fn key(name: &str, coin: &PoolCoin) -> String {
     match name {
         "network" => coin.key("pool.network"),
@@ -224,7 +241,7 @@ mod tests {
 
     #[test]
     fn settings_are_shown_as_lines_of_the_configuration() {
-        let answer = json!({
+        let response = json!({
             "index": 9, "ledger_time_ms": 1, "node_id": 1, "leader_id": 1, "term": 1,
             "is_current": true,
             "settings": {
@@ -237,12 +254,10 @@ mod tests {
                 "payout_approval_above_atomic": null, "network_fee_payer": "miners",
             },
         });
-        let shown = settings_in_force(
-            serde_json::from_value(answer).unwrap(),
-            &PoolCoin::default(),
-        )
-        .unwrap();
-        // Newer settings follow.
+        let shown =
+            describe_current(serde_json::from_value(response).unwrap(), &PoolCoin::default())
+                .unwrap();
+        // Match only a prefix, because newer settings follow.
         let known = shown.starts_with(
             "# in effect at log index 9\n\
              pool.network = \"testnet\"\n\
@@ -268,17 +283,17 @@ mod tests {
     }
 
     #[test]
-    fn a_difference_has_the_changed_keys_and_no_others() {
-        let (present, wanted) = (
+    fn diff_contains_only_changed_keys() {
+        let (current, proposed) = (
             example(|_| {}),
             example(|settings| {
                 settings.pplns_fee_bps = 250;
                 settings.solo_offered = false;
             }),
         );
-        assert_eq!(difference(&present, &present, &PoolCoin::default()), "");
+        assert_eq!(difference(&current, &current, &PoolCoin::default()), "");
         assert_eq!(
-            difference(&present, &wanted, &PoolCoin::default()),
+            difference(&current, &proposed, &PoolCoin::default()),
             "- settings.pplns_fee_bps = 100\n\
              + settings.pplns_fee_bps = 250\n\
              - settings.schemes = [\"pplns\", \"solo\"]\n\
@@ -287,11 +302,9 @@ mod tests {
     }
 
     #[test]
-    fn a_listing_is_read_back_as_the_same_settings() {
+    fn listing_round_trips_through_config_parser() {
         let manual = include_str!("../../../../docs/features/incentives.md");
-        let rules = manual
-            .split("```")
-            .find_map(|part| part.strip_prefix("toml"));
+        let rules = manual.split("```").find_map(|part| part.strip_prefix("toml"));
         let text = format!("{EXAMPLE}{}", rules.unwrap());
         let config = Config::parse(Path::new("raftpool.toml"), &text, []).unwrap();
         let settings = example(|settings| {

@@ -1,4 +1,4 @@
-//! What a supervisor such as systemd is told (`sd_notify(3)`). Without one, nothing.
+//! Notifies a service manager such as systemd (`sd_notify(3)`). Does nothing without one.
 
 use std::time::Duration;
 
@@ -6,44 +6,46 @@ use sd_notify::{NotifyState, notify, watchdog_enabled};
 use tokio::task::JoinHandle;
 use tokio::time::MissedTickBehavior;
 
-/// A supervisor that hears that the process lives, until this is dropped.
-pub(super) struct Watched {
-    beating: Option<JoinHandle<()>>,
+/// Keeps the watchdog heartbeats running until it is dropped.
+pub(super) struct WatchdogGuard {
+    task: Option<JoinHandle<()>>,
 }
 
-/// Tells that the node serves, or waits to be added to a cluster, and from now on that it lives.
-/// The beats come from the runtime that serves miners: when that hangs, they stop, and the
-/// supervisor restarts the process.
-pub(super) fn tell_ready() -> Watched {
-    tell(&[NotifyState::Ready]);
-    let beating = watchdog_enabled().map(|timeout| tokio::spawn(beat(timeout / 3)));
-    Watched { beating }
+/// Reports that the node is serving or waiting to be added to a cluster, and starts the watchdog
+/// heartbeats.
+///
+/// The heartbeats run on the runtime that serves miners. If it hangs, they stop, and the service
+/// manager restarts the process.
+pub(super) fn notify_ready() -> WatchdogGuard {
+    send(&[NotifyState::Ready]);
+    let task = watchdog_enabled().map(|timeout| tokio::spawn(send_heartbeats(timeout / 3)));
+    WatchdogGuard { task }
 }
 
-/// Tells that the process has begun to stop.
-pub(super) fn tell_stopping() {
-    tell(&[NotifyState::Stopping]);
+/// Reports that shutdown has begun.
+pub(super) fn notify_stopping() {
+    send(&[NotifyState::Stopping]);
 }
 
-async fn beat(interval: Duration) {
+async fn send_heartbeats(interval: Duration) {
     let mut ticks = tokio::time::interval(interval.max(Duration::from_millis(1)));
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     loop {
         ticks.tick().await;
-        tell(&[NotifyState::Watchdog]);
+        send(&[NotifyState::Watchdog]);
     }
 }
 
-fn tell(state: &[NotifyState]) {
+fn send(state: &[NotifyState]) {
     if let Err(error) = notify(state) {
         tracing::warn!(%error, "cannot notify the service manager");
     }
 }
 
-impl Drop for Watched {
+impl Drop for WatchdogGuard {
     fn drop(&mut self) {
-        if let Some(beating) = &self.beating {
-            beating.abort();
+        if let Some(task) = &self.task {
+            task.abort();
         }
     }
 }

@@ -1,8 +1,9 @@
-//! Taking out of an archive what nobody else may see.
+//! Removes secrets from a support archive.
 //!
-//! A configuration is cleaned by what its keys mean: a key that the program does not know may be a
-//! misspelt password, and of a command line only the program is anybody's business. What was taken out
-//! there may stand in a log or a complaint as well, so it is looked for in every other file.
+//! A configuration is redacted according to the meaning of its keys. An unknown key may be a
+//! misspelt password key, so its value is removed. Only the program name of a command line is kept.
+//! Removed values may also appear in logs or error messages, so every other file is searched for
+//! them.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -17,63 +18,63 @@ use toml::Value;
 
 use crate::config::{EXAMPLE, RawConfig};
 
-/// What stands in place of a secret.
+/// The placeholder that replaces a secret.
 pub(super) const REMOVED: &str = "(removed)";
 
-/// Parts of a key's name that say that its value is a secret; the path of a secret's file is none.
-const SECRET_WORDS: [&str; 5] = ["password", "secret", "token", "passphrase", "key_id"];
+/// Substrings of a key's name that mark its value as a secret, unless the value is the path of a
+/// secret file.
+const SECRET_KEY_PARTS: [&str; 5] = ["password", "secret", "token", "passphrase", "key_id"];
 /// Keys of command lines, whose arguments may be credentials.
-const COMMANDS: [&str; 1] = ["copy_command"];
-/// Keys of the parts of a request to a gateway, into which a credential may be written though it has a
-/// file. Their words are too common to be looked for elsewhere.
-const TEMPLATES: [&str; 2] = ["headers", "body"];
-/// Shorter texts are not looked for elsewhere: they are found in everything.
-const LOOKED_FOR_BYTES_MIN: usize = 4;
+const COMMAND_KEYS: [&str; 1] = ["copy_command"];
+/// Keys of the request templates for a gateway, which may contain a credential even though a secret
+/// file is supported. Their contents are too generic to search for in other files.
+const TEMPLATE_KEYS: [&str; 2] = ["headers", "body"];
+/// Shorter strings are not searched for in other files, because they would match everywhere.
+const SECRET_BYTES_MIN: usize = 4;
 
-/// Cleans configurations, and remembers what it has taken out.
-pub(super) struct Redaction {
-    /// Names of all keys and sections that a configuration may have, including the aliases that the
-    /// schema lists under `x-aliases`.
+/// Redacts configurations, and remembers the removed values.
+pub(super) struct Redactor {
+    /// Names of all valid keys and sections, including the aliases that the schema lists under
+    /// `x-aliases`.
     known: BTreeSet<String>,
-    /// Tables whose keys are the operator's own.
-    own_tables: BTreeSet<String>,
-    taken: BTreeSet<String>,
+    /// Tables whose keys are chosen by the operator.
+    free_form_tables: BTreeSet<String>,
+    secrets: BTreeSet<String>,
 }
 
-impl Redaction {
+impl Redactor {
     pub(super) fn new() -> Self {
-        let mut redaction = Self {
+        let mut redactor = Self {
             known: BTreeSet::new(),
-            own_tables: BTreeSet::new(),
-            taken: BTreeSet::new(),
+            free_form_tables: BTreeSet::new(),
+            secrets: BTreeSet::new(),
         };
-        redaction.learn(&schema_for!(RawConfig).to_value());
-        redaction
+        redactor.collect_keys(&schema_for!(RawConfig).to_value());
+        redactor
     }
 
-    fn learn(&mut self, schema: &Json) {
+    fn collect_keys(&mut self, schema: &Json) {
         let parts: Vec<&Json> = match schema {
             Json::Object(fields) => fields.values().collect(),
             Json::Array(items) => items.iter().collect(),
             _ => return,
         };
         if let Some(Json::Object(properties)) = schema.get("properties") {
-            let is_own = |schema: &Json| {
+            let is_free_form = |schema: &Json| {
                 let items = schema.get("additionalProperties");
                 items.is_some_and(Json::is_object)
             };
-            let own = properties.iter().filter(|(_, schema)| is_own(schema));
-            self.own_tables.extend(own.map(|(name, _)| name.clone()));
+            let free_form = properties.iter().filter(|(_, schema)| is_free_form(schema));
+            self.free_form_tables.extend(free_form.map(|(name, _)| name.clone()));
             self.known.extend(properties.keys().cloned());
         }
-        parts.into_iter().for_each(|part| self.learn(part));
+        parts.into_iter().for_each(|part| self.collect_keys(part));
     }
 
-    /// A configuration file without comments, which may hold anything, and without secrets; `path` is
-    /// where it lies.
+    /// Returns the configuration without secrets, and without comments, which may contain anything.
+    /// `path` is the location of the file.
     ///
-    /// # Errors
-    /// When it is not TOML; the message quotes nothing of it.
+    /// Fails if the text is not valid TOML. The error does not quote any of it.
     pub(super) fn configuration(&mut self, path: &Path, text: &str) -> anyhow::Result<String> {
         let parsed: Result<toml::Table, _> = toml::from_str(text);
         let mut table = parsed.map_err(|_| anyhow::anyhow!("the file is not valid TOML"))?;
@@ -83,10 +84,10 @@ impl Redaction {
         Ok(toml::to_string(&table)?)
     }
 
-    /// A variable of the environment that overrides a key, without a secret.
+    /// Formats an environment variable that overrides a key, with secrets removed.
     pub(super) fn variable(&mut self, path: &Path, name: &str, text: &str) -> String {
         let key = name.rsplit("__").next().unwrap_or(name).to_lowercase();
-        // As the configuration reads it: a list, a number, or plain text.
+        // Parse it as the configuration does: as a list, a number or plain text.
         let parsed: Option<toml::Table> = toml::from_str(&format!("value = {text}")).ok();
         let parsed = parsed.and_then(|mut table| table.remove("value"));
         let mut value = parsed.unwrap_or_else(|| Value::String(text.to_owned()));
@@ -99,12 +100,12 @@ impl Redaction {
 
     fn clean(&mut self, path: &Path, key: &str, value: &mut Value) {
         if !self.known.contains(key) {
-            self.take_out(value);
+            self.redact(value);
             return;
         }
         match value {
-            _ if TEMPLATES.contains(&key) => *value = Value::String(REMOVED.to_owned()),
-            Value::Table(table) if self.own_tables.contains(key) => {
+            _ if TEMPLATE_KEYS.contains(&key) => *value = Value::String(REMOVED.to_owned()),
+            Value::Table(table) if self.free_form_tables.contains(key) => {
                 let values = table.iter_mut().map(|(_, value)| value);
                 values.for_each(|value| self.clean(path, key, value));
             }
@@ -112,11 +113,8 @@ impl Redaction {
                 let fields = table.iter_mut();
                 fields.for_each(|(key, value)| self.clean(path, key, value));
             }
-            Value::Array(words) if COMMANDS.contains(&key) => {
-                words
-                    .iter_mut()
-                    .skip(1)
-                    .for_each(|word| self.take_out(word));
+            Value::Array(args) if COMMAND_KEYS.contains(&key) => {
+                args.iter_mut().skip(1).for_each(|part| self.redact(part));
             }
             Value::Array(values) => {
                 let values = values.iter_mut();
@@ -124,8 +122,8 @@ impl Redaction {
             }
             Value::String(text) => {
                 let is_misplaced = key.ends_with("_file") && !is_path(path, text);
-                if is_secret(key) || is_misplaced || COMMANDS.contains(&key) {
-                    self.take_out(value);
+                if is_secret(key) || is_misplaced || COMMAND_KEYS.contains(&key) {
+                    self.redact(value);
                 } else if let Some(cleaned) = self.without_credentials(text) {
                     *text = cleaned;
                 }
@@ -134,7 +132,7 @@ impl Redaction {
         }
     }
 
-    fn take_out(&mut self, value: &mut Value) {
+    fn redact(&mut self, value: &mut Value) {
         self.remember_all(value);
         *value = Value::String(REMOVED.to_owned());
     }
@@ -144,65 +142,63 @@ impl Redaction {
             Value::Table(table) => table.iter().for_each(|(_, value)| self.remember_all(value)),
             Value::Array(values) => values.iter().for_each(|value| self.remember_all(value)),
             Value::String(text) => self.remember(text),
-            // A number or a switch is found in every file.
+            // Numbers and booleans would match in every file.
             _ => {}
         }
     }
 
-    /// Has a text, and the parts that a program might repeat alone, looked for in the other files. What
-    /// every example has is no secret, and would be found everywhere.
+    /// Registers a secret for scrubbing from the other files, along with the parts of it that a
+    /// program might print separately. Strings that occur in the example configuration are skipped:
+    /// they are not secret, and would match everywhere.
     pub(super) fn remember(&mut self, text: &str) {
         let parts = text.split([':', '=', '@', '/', ' ', ',', '&']);
         let parts = std::iter::once(text).chain(parts).map(str::trim);
-        let worth = |part: &&str| part.len() >= LOOKED_FOR_BYTES_MIN && !EXAMPLE.contains(part);
-        self.taken.extend(parts.filter(worth).map(str::to_owned));
+        let is_distinctive =
+            |part: &&str| part.len() >= SECRET_BYTES_MIN && !EXAMPLE.contains(part);
+        self.secrets.extend(parts.filter(is_distinctive).map(str::to_owned));
     }
 
-    /// Has each line of a file with secrets looked for, and what follows its number: that is a key or a
-    /// bot's token, while the number is what an alarm names.
+    /// Registers each line of a secret file for scrubbing. For a line of the form `NUMBER:SECRET`,
+    /// which is a key or a bot token, only the secret is registered, because alarms refer to the
+    /// number.
     pub(super) fn remember_file(&mut self, text: &str) {
         let secrets = text.lines().map(|line| match line.split_once(':') {
             Some((number, secret)) if number.parse::<u64>().is_ok() => secret.trim(),
             _ => line.trim(),
         });
-        let secrets = secrets.filter(|secret| secret.len() >= LOOKED_FOR_BYTES_MIN);
-        self.taken.extend(secrets.map(str::to_owned));
+        let secrets = secrets.filter(|secret| secret.len() >= SECRET_BYTES_MIN);
+        self.secrets.extend(secrets.map(str::to_owned));
     }
 
-    /// Takes what was removed elsewhere, and every token and session, out of a file.
+    /// Removes the registered secrets, and all tokens and session secrets, from a file.
     pub(super) fn scrub(&self, content: &[u8]) -> Vec<u8> {
-        // The longest first: another may be a part of it.
-        let mut taken: Vec<&String> = self.taken.iter().collect();
-        taken.sort_by_key(|text| std::cmp::Reverse(text.len()));
+        // Longest first, because a secret may contain a shorter one.
+        let mut secrets: Vec<&String> = self.secrets.iter().collect();
+        secrets.sort_by_key(|text| std::cmp::Reverse(text.len()));
         let mut content = content.to_vec();
-        for text in taken {
+        for text in secrets {
             content = replace(&content, text.as_bytes(), |_| 0);
         }
         let rest_of_token = |rest: &[u8]| {
             let is_part = |byte: &&u8| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'_');
             rest.iter().take_while(is_part).count()
         };
-        for prefix in [TOKEN_PREFIX, SESSION_PREFIX]
-            .iter()
-            .chain(&ACCOUNT_SECRET_PREFIXES)
-        {
+        for prefix in [TOKEN_PREFIX, SESSION_PREFIX].iter().chain(&ACCOUNT_SECRET_PREFIXES) {
             content = replace(&content, prefix.as_bytes(), rest_of_token);
         }
         content
     }
 
-    /// A URL without what may let its reader in: user, password and query. `None` when there is
-    /// nothing to take out.
+    /// Removes the username, password and query from a URL. Returns `None` if there is nothing to
+    /// remove.
     fn without_credentials(&mut self, text: &str) -> Option<String> {
         let is_url = text.contains("://");
-        let has_user = text
-            .split_once('@')
-            .is_some_and(|(user, _)| user.contains(':'));
+        let has_user = text.split_once('@').is_some_and(|(user, _)| user.contains(':'));
         if !is_url && !has_user {
             return None;
         }
         let Some(mut url) = Url::parse(text).ok().filter(|_| is_url) else {
-            // It may be one all the same, for somebody else.
+            // Another parser might still accept it as a URL with credentials.
             self.remember(text);
             return Some(REMOVED.to_owned());
         };
@@ -223,24 +219,26 @@ impl Redaction {
 
 fn is_secret(key: &str) -> bool {
     let is_path = key.ends_with("_file");
-    !is_path && SECRET_WORDS.iter().any(|word| key.contains(word))
+    !is_path && SECRET_KEY_PARTS.iter().any(|part| key.contains(part))
 }
 
-/// Whether a text that should name a file does. Some write the secret itself there.
+/// Returns whether a value that should be a file path is one. Users sometimes put the secret itself
+/// there.
 fn is_path(configuration: &Path, text: &str) -> bool {
     let directory = configuration.parent().unwrap_or(Path::new(""));
     text.starts_with('/') || EXAMPLE.contains(text) || directory.join(text).exists()
 }
 
-/// Puts [`REMOVED`] in place of each `wanted` and as many bytes behind it as `more` says.
-fn replace(content: &[u8], wanted: &[u8], more: impl Fn(&[u8]) -> usize) -> Vec<u8> {
+/// Replaces each occurrence of `needle`, and the following `extra_len(rest)` bytes, with
+/// [`REMOVED`].
+fn replace(content: &[u8], needle: &[u8], extra_len: impl Fn(&[u8]) -> usize) -> Vec<u8> {
     let mut replaced = Vec::with_capacity(content.len());
     let mut rest = content;
     while let Some(first) = rest.first() {
-        match rest.strip_prefix(wanted) {
-            Some(behind) => {
+        match rest.strip_prefix(needle) {
+            Some(tail) => {
                 replaced.extend_from_slice(REMOVED.as_bytes());
-                rest = &behind[more(behind)..];
+                rest = &tail[extra_len(tail)..];
             }
             None => {
                 replaced.push(*first);
@@ -256,11 +254,11 @@ mod tests {
     use super::*;
 
     fn configuration(text: &str) -> anyhow::Result<String> {
-        Redaction::new().configuration(Path::new("raftpool.toml"), text)
+        Redactor::new().configuration(Path::new("raftpool.toml"), text)
     }
 
     #[test]
-    fn a_bucket_is_shown_without_its_credentials() {
+    fn bucket_credentials_are_redacted() {
         let text = "[backup.remote]\nbucket = \"pool\"\nkey_id = \"AKIA123\"\n\
                     secret_key_file = \"hunter2\"\n";
         let cleaned = configuration(text).unwrap();
@@ -269,7 +267,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_that_lets_anybody_in_stays_in_a_configuration() {
+    fn all_credentials_are_removed_from_configuration() {
         let text = r#"
 # the password is hunter1
 [wallet]
@@ -296,10 +294,7 @@ url = "https://sms.example/send?key=hunter13&to={to}"
 headers = { Authorization = "Bearer hunter14" }
 body = "key=hunter15&text={text}"
 "#;
-        let text = text.replace(
-            "secrets/wallet-password",
-            "/etc/raftpool/secrets/wallet-password",
-        );
+        let text = text.replace("secrets/wallet-password", "/etc/raftpool/secrets/wallet-password");
         let cleaned = configuration(&text).expect("TOML");
         assert!(!cleaned.contains("hunter"), "{cleaned}");
         let kept = [
@@ -317,7 +312,7 @@ body = "key=hunter15&text={text}"
     }
 
     #[test]
-    fn the_section_of_a_coin_is_cleaned_like_the_top_level() {
+    fn coin_sections_are_redacted_like_top_level() {
         let text = "[coins.xelis.wallet]\nurl = \"http://u:hunter1@127.0.0.1:1\"\n\
                     pasword = \"hunter2\"\n[coins.xelis.options]\nkey2 = \"hunter3\"\n\
                     [coins.unknown.wallet]\nusername = \"hunter4\"\n";
@@ -327,8 +322,8 @@ body = "key=hunter15&text={text}"
     }
 
     #[test]
-    fn keys_under_their_former_names_are_kept() {
-        let (known, reference) = (Redaction::new().known, crate::config::reference());
+    fn aliased_keys_are_kept() {
+        let (known, reference) = (Redactor::new().known, crate::config::reference());
         let notes = reference.split("Alias: `").skip(1);
         let aliases: Vec<_> = notes.filter_map(|note| note.split('`').next()).collect();
         assert!(aliases.len() >= 10, "{aliases:?}");
@@ -341,45 +336,39 @@ body = "key=hunter15&text={text}"
     }
 
     #[test]
-    fn a_password_in_place_of_its_file_is_none_that_is_shown() {
+    fn password_in_place_of_file_path_is_redacted() {
         let cleaned = configuration("[wallet]\npassword_file = \"hunter2\"").expect("TOML");
         assert!(!cleaned.contains("hunter"), "{cleaned}");
-        // Every key of the example is known, and nothing in it is a secret.
+        // Every key of the example is known, and none of its values is a secret.
         let uncommented = EXAMPLE.replace("\n#", "\n");
         let lines = uncommented.lines().filter(|line| {
             line.starts_with('[')
-                || line
-                    .split_once(" = ")
-                    .is_some_and(|(key, _)| !key.contains(' '))
+                || line.split_once(" = ").is_some_and(|(key, _)| !key.contains(' '))
         });
         let whole = lines.collect::<Vec<_>>().join("\n");
         let shown = configuration(&whole).unwrap_or_else(|_| panic!("no TOML: {whole}"));
-        assert_eq!(
-            shown.matches(REMOVED).count(),
-            7,
-            "arguments, templates and key IDs: {shown}"
-        );
+        assert_eq!(shown.matches(REMOVED).count(), 7, "arguments, templates and key IDs: {shown}");
     }
 
     #[test]
-    fn keys_credentials_and_tokens_of_accounts_are_taken_out_of_a_log() {
-        let mut redaction = Redaction::new();
-        redaction.remember_file("# keys\n40711:00ff00ff\n");
-        redaction.remember_file("hunter:2\r\n");
-        let scrubbed = redaction.scrub(b"key 40711 00ff00ff hunter:2 rpa_x-1 rpl_y");
+    fn account_keys_credentials_and_tokens_are_scrubbed_from_log() {
+        let mut redactor = Redactor::new();
+        redactor.remember_file("# keys\n40711:00ff00ff\n");
+        redactor.remember_file("hunter:2\r\n");
+        let scrubbed = redactor.scrub(b"key 40711 00ff00ff hunter:2 rpa_x-1 rpl_y");
         let expected = format!("key 40711 {}", [REMOVED; 4].join(" "));
         assert_eq!(String::from_utf8_lossy(&scrubbed), expected);
     }
 
     #[test]
-    fn what_is_no_configuration_is_not_quoted() {
+    fn invalid_toml_is_not_quoted_in_error() {
         let error = configuration("password = hunter1").expect_err("no TOML");
         assert!(!error.to_string().contains("hunter"), "{error}");
     }
 
     #[test]
-    fn variables_are_cleaned_like_the_keys_they_override() {
-        let mut redaction = Redaction::new();
+    fn variables_are_redacted_like_the_keys_they_override() {
+        let mut redactor = Redactor::new();
         let path = Path::new("raftpool.toml");
         for (name, text, shown) in [
             ("WALLET__URL", "\"http://a:hunter@host/\"", "http://host/"),
@@ -394,28 +383,23 @@ body = "key=hunter15&text={text}"
             ("BACKUP__COPY_COMMAND", "curl --user b:hunter2", REMOVED),
         ] {
             let name = format!("RAFTPOOL__{name}");
-            let found = redaction.variable(path, &name, text);
+            let found = redactor.variable(path, &name, text);
             assert_eq!(found, format!("{name}={shown}\n"));
         }
     }
 
     #[test]
-    fn what_was_taken_out_is_found_in_other_files_as_well() {
-        let mut redaction = Redaction::new();
+    fn redacted_values_are_scrubbed_from_other_files() {
+        let mut redactor = Redactor::new();
         let text =
             r#"backup = { copy_command = ["curl", "--user", "raftpool:hunter2", "{path}"] }"#;
-        redaction
-            .configuration(Path::new("raftpool.toml"), text)
-            .expect("TOML");
-        redaction.remember("correct horse");
+        redactor.configuration(Path::new("raftpool.toml"), text).expect("TOML");
+        redactor.remember("correct horse");
         let log =
             b"\xffcurl: no access for raftpool with hunter2; correct horse; rpt_a-B_1, rps_2-3.";
-        let scrubbed = redaction.scrub(log);
+        let scrubbed = redactor.scrub(log);
         let expected =
             b"\xffcurl: no access for raftpool with (removed); (removed); (removed), (removed).";
-        assert_eq!(
-            String::from_utf8_lossy(&scrubbed),
-            String::from_utf8_lossy(expected)
-        );
+        assert_eq!(String::from_utf8_lossy(&scrubbed), String::from_utf8_lossy(expected));
     }
 }

@@ -1,4 +1,5 @@
-//! Every former name of a key works in files and in the environment, and can be mixed with the current one.
+//! Tests that every alias works in files and in the environment, and can be mixed with current
+//! names.
 
 use std::path::Path;
 
@@ -12,7 +13,7 @@ const CLUSTER: &str = "address = \"a:1\"\ncertificates = \"c\"";
 const ACME: &str = "names = \"pool.example\"\nagrees_to_terms = true";
 const DNS: &str = "zone = \"pool.example\"\nname_servers = \"ns.pool.example\"";
 
-/// A renamed key, with two values of which the first is not the default.
+/// A renamed key with two sample values. The first differs from the default.
 struct Case {
     section: &'static str,
     alias: &'static str,
@@ -21,9 +22,7 @@ struct Case {
 }
 
 fn cases() -> impl Iterator<Item = Case> {
-    let keys = ALIASES
-        .into_iter()
-        .filter(|(section, ..)| !section.is_empty());
+    let keys = ALIASES.into_iter().filter(|(section, ..)| !section.is_empty());
     keys.map(|(section, alias, current)| Case {
         section,
         alias,
@@ -39,7 +38,7 @@ fn cases() -> impl Iterator<Item = Case> {
 }
 
 impl Case {
-    /// Each way to write the section and the key.
+    /// Returns every (section, key) spelling.
     fn spellings(&self) -> Vec<(&'static str, &'static str)> {
         let mut spellings = vec![(self.section, self.alias), (self.section, self.current)];
         if self.section == "notifications" {
@@ -49,7 +48,7 @@ impl Case {
     }
 }
 
-/// A valid file that ends with the section and these lines.
+/// Returns a valid file that ends with `section` and `lines`.
 fn file(section: &str, lines: &str) -> String {
     let (before, required) = match section {
         "cluster" => (String::new(), CLUSTER),
@@ -107,7 +106,7 @@ fn every_spelling_works_in_a_file_and_in_a_variable() {
 }
 
 #[test]
-fn the_environment_wins_whichever_name_each_side_uses() {
+fn environment_overrides_file_for_every_spelling() {
     for case in cases() {
         let [winner, loser] = case.values;
         let current = file(case.section, &format!("{} = {winner}", case.current));
@@ -123,14 +122,8 @@ fn the_environment_wins_whichever_name_each_side_uses() {
 }
 
 #[test]
-fn both_names_in_one_file_or_in_the_environment_are_an_error_that_names_both() {
-    for Case {
-        section,
-        alias,
-        current,
-        values: [value, _],
-    } in cases()
-    {
+fn setting_both_alias_and_current_name_is_an_error() {
+    for Case { section, alias, current, values: [value, _] } in cases() {
         let text = file(section, &format!("{current} = {value}\n{alias} = {value}"));
         let line = text.lines().count();
         let expected = format!(
@@ -160,20 +153,17 @@ fn subsections_follow_the_alias_of_their_section() {
         assert_eq!(mail.host, "b.example");
         assert_eq!(mail.from, "pool@pool.example");
     }
-    // The key wins over its whole section, although its variable sorts first.
+    // The single key overrides the table for its section, although its variable sorts first.
     let variables = [
         ("RAFTPOOL__NOTICES__MAIL__HOST", "b.example"),
-        (
-            "RAFTPOOL__NOTIFICATIONS__MAIL",
-            "{ host = \"a.example\", from = \"a@a.example\" }",
-        ),
+        ("RAFTPOOL__NOTIFICATIONS__MAIL", "{ host = \"a.example\", from = \"a@a.example\" }"),
     ];
     let config = parse(MINIMAL, &variables).unwrap();
     assert_eq!(config.raw.notices.mail.unwrap().host, "b.example");
 }
 
 #[test]
-fn aliases_work_in_a_table_that_a_variable_holds() {
+fn aliases_work_in_inline_table_of_a_variable() {
     let name = "RAFTPOOL__API__TLS";
     let tls = |keys: &str| format!("{{ acme = {{ {}, {keys} }} }}", ACME.replace('\n', ", "));
     let config = parse(MINIMAL, &[(name, &tls("trust = \"/ca.pem\""))]).unwrap();
@@ -195,7 +185,7 @@ fn an_alias_applies_only_in_its_own_section() {
 }
 
 #[test]
-fn an_invalid_value_under_an_alias_keeps_its_line_or_variable() {
+fn invalid_aliased_value_reports_its_line_or_variable() {
     let text = file("stratum.bans", "bad_percent = \"half\"");
     check_error(&text, &[], "line 11, column 15: invalid type");
     check_error(
@@ -206,29 +196,19 @@ fn an_invalid_value_under_an_alias_keeps_its_line_or_variable() {
 }
 
 #[test]
-fn the_reference_and_the_schema_name_every_alias_and_the_example_uses_none() {
+fn aliases_are_in_reference_and_schema_but_not_example() {
     let (reference, example) = (reference(), example());
     for case in cases() {
         let heading = format!("## `[{}]`", case.section);
         let (_, rest) = reference.split_once(&heading).unwrap();
         let start = format!("| `{}` |", case.current);
         let row = rest.lines().find(|line| line.starts_with(&start)).unwrap();
-        assert!(
-            row.ends_with(&format!(" Alias: `{}`. |", case.alias)),
-            "{row}"
-        );
-        assert!(
-            !example.contains(&format!("{} = ", case.alias)),
-            "{}",
-            case.alias
-        );
+        assert!(row.ends_with(&format!(" Alias: `{}`. |", case.alias)), "{row}");
+        assert!(!example.contains(&format!("{} = ", case.alias)), "{}", case.alias);
     }
     assert!(reference.contains(" Alias: `notices`.\n") && !example.contains("[notices"));
     let schema = schema_for!(RawConfig).to_value();
     for (_, alias, _) in ALIASES {
-        assert!(
-            schema["x-aliases"]["properties"][alias].is_object(),
-            "{alias}"
-        );
+        assert!(schema["x-aliases"]["properties"][alias].is_object(), "{alias}");
     }
 }

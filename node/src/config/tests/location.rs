@@ -1,4 +1,4 @@
-//! Sections that name a directory or a bucket, using `[backup.remote]`.
+//! Tests for directory and bucket locations, using `[backup.remote]`.
 
 use std::path::Path;
 
@@ -16,13 +16,10 @@ fn with(keys: &str) -> String {
 }
 
 #[test]
-fn a_location_is_accepted_as_typed_and_its_paths_are_relative_to_the_file() {
+fn location_is_normalized_and_paths_are_resolved() {
     let raw = parse(&with(BUCKET), &[]).unwrap().raw;
     let secret = Path::new("/etc/raftpool/s3-secret").to_owned();
-    assert_eq!(
-        raw.secret_files(),
-        [("backup.remote.secret_key_file", secret)]
-    );
+    assert_eq!(raw.secret_files(), [("backup.remote.secret_key_file", secret)]);
     let remote = raw.backup.unwrap().remote.unwrap();
     assert_eq!(remote.url.unwrap(), "https://s3.example.org");
     assert_eq!(remote.prefix.unwrap(), "main/backups");
@@ -33,7 +30,7 @@ fn a_location_is_accepted_as_typed_and_its_paths_are_relative_to_the_file() {
 }
 
 #[test]
-fn each_mistake_in_a_location_names_its_key() {
+fn location_errors_name_the_key() {
     for (good, bad, expected) in [
         ("key_id = \"AKIA1\"", "", "key_id: is required"),
         ("AKIA1", "AKIA 1", "key_id: invalid"),
@@ -59,4 +56,12 @@ fn a_bucket_is_not_opened_without_its_secret() {
     std::fs::write(directory.path().join("s3-secret"), "hunter2\n").unwrap();
     let storage = config.open_backup_remote().unwrap().unwrap();
     assert_eq!(storage.to_string(), "s3://pool/main/backups");
+}
+
+#[test]
+fn virtual_hosting_requires_a_host_name() {
+    let keys = format!("{BUCKET}virtual_hosted = true\nobject_lock = true\n");
+    parse(&with(&keys), &[]).unwrap();
+    let error = parse(&with(&keys.replace("s3.example.org", "127.0.0.1")), &[]).unwrap_err();
+    assert!(error.to_string().starts_with("backup.remote.virtual_hosted: requires a host name"));
 }

@@ -1,4 +1,4 @@
-//! `[coins.monero]`
+//! Tests for `[coins.monero]`.
 
 use std::path::Path;
 
@@ -7,7 +7,7 @@ use raftpool_monero_chain::regtest;
 use super::{EXAMPLE, MINIMAL, check_error, parse};
 use crate::config::{CoinConfig, Config};
 
-/// A valid file with the coin, followed by `more`.
+/// Returns a valid file with the coin, followed by `more`.
 fn file(more: &str) -> String {
     format!(
         "{MINIMAL}[coins.monero.pool]\nnetwork = \"Regtest\"\naddress = \" {}\"\n\
@@ -52,7 +52,7 @@ fn the_example_is_valid_and_shows_the_defaults() {
 }
 
 #[test]
-fn what_monero_does_not_support_is_rejected_by_name() {
+fn unsupported_monero_settings_are_rejected() {
     let options = |line: &str| format!("[coins.monero.options]\n{line}");
     for (more, expected) in [
         (
@@ -71,10 +71,7 @@ fn what_monero_does_not_support_is_rejected_by_name() {
             "[coins.monero.wallet]\nurl = \"ftp://u:hunter2@host\"".into(),
             "coins.monero.wallet.url: invalid daemon or wallet URL: expected http",
         ),
-        (
-            "[coins.monero.settings]\npayout_payees_max = 16".into(),
-            "coins.monero.settings: ",
-        ),
+        ("[coins.monero.settings]\npayout_payees_max = 16".into(), "coins.monero.settings: "),
     ] {
         check_error(&file(&more), &[], expected);
     }
@@ -85,7 +82,7 @@ fn what_monero_does_not_support_is_rejected_by_name() {
 }
 
 #[test]
-fn a_coins_section_accepts_the_aliases_of_the_top_level_section() {
+fn coin_section_accepts_top_level_aliases() {
     let interval_ms = |more: &str, environment: &[(&str, &str)]| {
         let config = parse(&file(more), environment).unwrap();
         let coin = config.coin(Some("monero")).unwrap();
@@ -96,9 +93,29 @@ fn a_coins_section_accepts_the_aliases_of_the_top_level_section() {
     let variable = ("RAFTPOOL__COINS__MONERO__PAYOUT__SIGHTING_GAP_MS", "72");
     assert_eq!(interval_ms(section, &[variable]), 72);
     let both = file(&format!("{section}\nobservation_interval_ms = 73"));
-    check_error(
-        &both,
-        &[],
-        "`coins.monero.payout.sighting_gap_ms` is an alias",
+    check_error(&both, &[], "`coins.monero.payout.sighting_gap_ms` is an alias");
+}
+
+#[test]
+fn default_coin_takes_the_top_level_sections_and_its_own_defaults() {
+    let text = format!(
+        "[pool]\ncoin = \"Monero\"\nnetwork = \"regtest\"\naddress = \"{}\"\n\
+         [node]\ndata_directory = \"data\"\n[daemon]\nurls = \"127.0.0.1:2\"\n\
+         [options]\ndaemon_username = \"u\"\ndaemon_password_file = \"secret\"\n",
+        regtest::address(1)
     );
+    let config = parse(&text, &[("RAFTPOOL__SETTINGS__REGISTRATION", "closed")]).unwrap();
+    let coin = config.coin(None).unwrap();
+    assert_eq!((config.coins().len(), coin.kind.coin().name.as_str()), (1, "monero"));
+    assert!(coin.kind.coin().params.id.is_default());
+    assert_eq!(coin.ledger_settings().unwrap().payout_threshold_atomic, 10_000_000_000);
+    assert_eq!(coin.sections.stratum.grace_heights, 0);
+    let password_file = coin.sections.options["daemon_password_file"].as_str();
+    assert_eq!(password_file, Some("/etc/raftpool/secret"));
+    assert!(config.coin(Some("xelis")).is_err());
+
+    check_error(&text.replace("Monero", "doge"), &[], "line 2, column 8: unknown coin `doge`");
+    check_error(&format!("{text}[coins.monero.pool]"), &[], "[coins.monero] is not allowed");
+    check_error(&format!("{text}[settings]\npayout_threshold_atomic = 0.5"), &[], "0.25 XMR");
+    check_error(&format!("{MINIMAL}[options]\nrandomx_mode = \"fast\""), &[], "has no options");
 }

@@ -1,4 +1,4 @@
-//! One order of a certificate, from the account to the text that is kept.
+//! The steps of an ACME order, from the account to the issued certificate.
 
 use std::time::Duration;
 
@@ -9,44 +9,38 @@ use instant_acme::{
 };
 use raftpool_proto::node::ChallengeText;
 
-use super::shared::{self, account_text};
+use super::store::{self, serialize_account};
 use super::transport::Transport;
 use crate::config::{AcmeSection, Proof};
 
-/// What authorities call an account that they do not know (RFC 8555, 6.7).
+/// Problem type for an account that the CA does not know (RFC 8555, section 6.7).
 const NO_SUCH_ACCOUNT: &str = "urn:ietf:params:acme:error:accountDoesNotExist";
-/// How long the authority may take to look at the names, and then to sign.
-const PATIENCE: RetryPolicy = RetryPolicy::new()
+/// Polling schedule and timeout for validation, and again for issuance.
+const POLL_POLICY: RetryPolicy = RetryPolicy::new()
     .initial_delay(Duration::from_millis(500))
     .backoff(1.5)
     .timeout(Duration::from_secs(120));
 
-/// The account that the pool has, if it is one of this authority.
-///
-/// # Errors
-/// When it cannot be used, or the authority does not answer.
-pub(super) async fn known_account(
+/// Loads the stored account, or returns `None` if there is none for the configured CA.
+pub(super) async fn load_account(
     section: &AcmeSection,
     transport: &Transport,
-    known: Option<shared::Account>,
+    stored: Option<store::Account>,
 ) -> anyhow::Result<Option<Account>> {
-    let is_of_authority =
-        |account: &shared::Account| account.credentials["directory"] == section.directory.as_str();
-    let Some(known) = known.filter(is_of_authority) else {
+    let is_for_this_ca =
+        |account: &store::Account| account.credentials["directory"] == section.directory.as_str();
+    let Some(stored) = stored.filter(is_for_this_ca) else {
         return Ok(None);
     };
     let credentials =
-        serde_json::from_value(known.credentials).context("cannot parse the ACME account")?;
+        serde_json::from_value(stored.credentials).context("cannot parse the ACME account")?;
     let builder = Account::builder_with_http(Box::new(transport.clone()));
     let account = builder.from_credentials(credentials).await;
     let account = account.context("cannot load the existing ACME account")?;
     Ok(Some(account))
 }
 
-/// A new account at the authority, and the text that it is kept as.
-///
-/// # Errors
-/// When the authority gives none.
+/// Registers a new account, and returns it with its serialized form.
 pub(super) async fn new_account(
     section: &AcmeSection,
     transport: &Transport,
@@ -54,19 +48,19 @@ pub(super) async fn new_account(
     let contact = section.contact.iter().map(|to| format!("mailto:{to}"));
     let contact: Vec<_> = contact.collect();
     let contact: Vec<&str> = contact.iter().map(String::as_str).collect();
-    let wanted = NewAccount {
+    let request = NewAccount {
         contact: &contact,
         terms_of_service_agreed: section.agrees_to_terms,
         only_return_existing: false,
     };
     let builder = Account::builder_with_http(Box::new(transport.clone()));
-    let made = builder.create(&wanted, section.directory.clone(), None);
-    let (account, credentials) = made.await.context("cannot create an ACME account")?;
-    let text = account_text(account.key_thumbprint(), &credentials)?;
+    let created = builder.create(&request, section.directory.clone(), None);
+    let (account, credentials) = created.await.context("cannot create an ACME account")?;
+    let text = serialize_account(account.key_thumbprint(), &credentials)?;
     Ok((account, text))
 }
 
-/// Whether the authority refused because it does not know the account any more.
+/// Returns whether the CA rejected a request because it no longer knows the account.
 pub(super) fn is_account_gone(error: &anyhow::Error) -> bool {
     match error.downcast_ref::<Error>() {
         Some(Error::Api(problem)) => problem.r#type.as_deref() == Some(NO_SUCH_ACCOUNT),
@@ -74,11 +68,8 @@ pub(super) fn is_account_gone(error: &anyhow::Error) -> bool {
     }
 }
 
-/// Begins an order for the pool's names. Gives what the name servers have to answer before it goes on;
-/// nothing when the authority asks over HTTP, where the account alone says the answer.
-///
-/// # Errors
-/// When the authority refuses.
+/// Creates an order for the pool's names. Also returns the TXT records that must be published
+/// before validation. HTTP challenges need none, because the account determines their response.
 pub(super) async fn begin(
     section: &AcmeSection,
     account: &Account,
@@ -94,24 +85,21 @@ pub(super) async fn begin(
     Ok((order, texts))
 }
 
-/// Has the authority look at the names, and sign. Gives the certificate with its chain and key.
+/// Completes validation and issuance, and returns the certificate chain and private key as PEM.
 ///
 /// # Errors
-/// When the authority does not believe the names, refuses, or takes too long.
+/// Fails if validation fails, or if the CA rejects a request or times out.
 pub(super) async fn finish(section: &AcmeSection, mut order: Order) -> anyhow::Result<String> {
     let kind = match section.proof {
         Proof::Http => ChallengeType::Http01,
         Proof::Dns => ChallengeType::Dns01,
     };
     if !validate(&mut order, &kind).await? {
-        let doubts = doubts(&mut order).await;
+        let doubts = validation_errors(&mut order).await;
         bail!("domain validation failed: {doubts}");
     }
-    let key = order
-        .finalize()
-        .await
-        .context("cannot finalize the certificate order")?;
-    let chain = order.poll_certificate(&PATIENCE).await;
+    let key = order.finalize().await.context("cannot finalize the certificate order")?;
+    let chain = order.poll_certificate(&POLL_POLICY).await;
     let mut pem = chain.context("cannot download the certificate")?;
     if !pem.ends_with('\n') {
         pem.push('\n');
@@ -140,23 +128,24 @@ async fn texts(order: &mut Order) -> anyhow::Result<Vec<ChallengeText>> {
 
 /// Requests validation of all names, and returns whether the CA has validated them.
 async fn validate(order: &mut Order, kind: &ChallengeType) -> anyhow::Result<bool> {
-    if let Err(error) = prove(order, kind).await {
-        // A CA can finish a validation before it responds to the request for it. instant-acme returns
-        // the failed challenge's error like a rejected request; only the order's status tells which.
+    if let Err(error) = request_validation(order, kind).await {
+        // A CA can finish a validation before it responds to the request for it. instant-acme then
+        // returns the failed challenge's error as if the request were rejected, and only the
+        // order's status distinguishes the two.
         return match order.refresh().await {
             Ok(state) if state.status == OrderStatus::Invalid => Ok(false),
             _ => Err(error),
         };
     }
-    match order.poll_ready(&PATIENCE).await {
+    match order.poll_ready(&POLL_POLICY).await {
         Ok(status) => Ok(status == OrderStatus::Ready),
         Err(Error::Api(_)) => Ok(false),
         Err(error) => Err(error).context("cannot complete domain validation"),
     }
 }
 
-/// Lets the authority ask.
-async fn prove(order: &mut Order, kind: &ChallengeType) -> anyhow::Result<()> {
+/// Marks each pending challenge as ready for validation.
+async fn request_validation(order: &mut Order, kind: &ChallengeType) -> anyhow::Result<()> {
     let mut authorizations = order.authorizations();
     while let Some(authorization) = authorizations.next().await {
         let mut authorization = authorization.context("cannot fetch the ACME authorization")?;
@@ -168,29 +157,26 @@ async fn prove(order: &mut Order, kind: &ChallengeType) -> anyhow::Result<()> {
         let challenge = authorization.challenge(kind.clone());
         let mut challenge =
             challenge.context("the CA does not offer the configured challenge type")?;
-        challenge
-            .set_ready()
-            .await
-            .context("cannot request validation of the challenge")?;
+        challenge.set_ready().await.context("cannot request validation of the challenge")?;
     }
     Ok(())
 }
 
-/// What the authority says of the names that it does not believe.
-async fn doubts(order: &mut Order) -> String {
-    let mut doubts = Vec::new();
+/// Collects the CA's errors for the names that failed validation.
+async fn validation_errors(order: &mut Order) -> String {
+    let mut validation_errors = Vec::new();
     let mut authorizations = order.authorizations();
     while let Some(Ok(mut authorization)) = authorizations.next().await {
-        // What was read at the beginning says nothing of it.
+        // The cached state predates the validation.
         let Ok(state) = authorization.refresh().await else {
             continue;
         };
         let errors = state.challenges.iter().filter_map(|one| one.error.as_ref());
-        doubts.extend(errors.map(|error| format!("{}: {error}", state.identifier())));
+        validation_errors.extend(errors.map(|error| format!("{}: {error}", state.identifier())));
     }
-    match doubts.is_empty() {
+    match validation_errors.is_empty() {
         true => "the CA gave no reason".to_owned(),
-        false => doubts.join("; "),
+        false => validation_errors.join("; "),
     }
 }
 

@@ -1,5 +1,5 @@
-//! HTTPS to the authority, for a library that leaves that to us: a connection for each request, with
-//! bounds, by the client that notices use.
+//! The HTTPS client for `instant_acme`. It uses the same client as notifications, with limits and
+//! one connection per request.
 
 use std::path::Path;
 use std::pin::Pin;
@@ -12,54 +12,45 @@ use hyper::header::RETRY_AFTER;
 use hyper::{Request, Response, StatusCode};
 use instant_acme::{BodyWrapper, BytesResponse, Error, HttpClient};
 use parking_lot::Mutex;
-use raftpool_notify::http::{Authorities, Client};
+use raftpool_notify::http::{Client, TrustRoots};
 use tokio::time::Instant;
 
-/// Longest wait for one answer.
+/// Timeout for one request.
 const TIMEOUT: Duration = Duration::from_secs(30);
-/// Longest time that an authority can send us away for.
+/// Upper limit for the CA's `Retry-After`.
 const PAUSE_MAX_S: u64 = 86_400;
 
-/// The way to the authority.
 #[derive(Clone)]
 pub(super) struct Transport {
     client: Client,
-    /// Until when it does not want to be asked again.
+    /// The end of the CA's latest `Retry-After` period.
     pause: Arc<Mutex<Option<Instant>>>,
 }
 
 impl Transport {
-    /// Trusts the authorities in `file`, or those that the system trusts. Blocks.
-    ///
-    /// # Errors
-    /// When there are none.
+    /// Creates a client that trusts the CAs in `file`, or else the system's. Fails if there are
+    /// none. Blocks.
     pub(super) fn new(file: Option<&Path>) -> anyhow::Result<Self> {
         let read = |file: &Path| {
             std::fs::read(file).with_context(|| format!("cannot read {}", file.display()))
         };
         let pem = file.map(read).transpose()?;
         Ok(Self {
-            client: Client::new(
-                pem.as_deref()
-                    .map_or(Authorities::System, Authorities::Only),
-            )?,
+            client: Client::new(pem.as_deref().map_or(TrustRoots::System, TrustRoots::Only))?,
             pause: Arc::default(),
         })
     }
 
-    /// Until when the authority does not want to be asked again, if it has said so.
+    /// Returns the end of the CA's latest `Retry-After` period, if any.
     pub(super) fn pause_until(&self) -> Option<Instant> {
         *self.pause.lock()
     }
 
     async fn send(self, request: Request<BodyWrapper<Bytes>>) -> anyhow::Result<Response<Bytes>> {
         let url = request.uri().clone();
-        ensure!(
-            url.scheme_str() == Some("https"),
-            "{url} is not an https:// URL"
-        );
+        ensure!(url.scheme_str() == Some("https"), "{url} is not an https:// URL");
         let response = self.client.send(request).await?;
-        if let Some(pause) = pause_in(&response) {
+        if let Some(pause) = retry_after(&response) {
             *self.pause.lock() = Some(Instant::now() + pause);
         }
         Ok(response)
@@ -74,11 +65,11 @@ impl HttpClient for Transport {
         let url = request.uri().to_string();
         let sending = tokio::time::timeout(TIMEOUT, self.clone().send(request));
         Box::pin(async move {
-            let answer = match sending.await {
-                Ok(answer) => answer,
+            let result = match sending.await {
+                Ok(result) => result,
                 Err(_) => Err(anyhow::anyhow!("timed out")),
             };
-            match answer.with_context(|| format!("request to {url} failed")) {
+            match result.with_context(|| format!("request to {url} failed")) {
                 Ok(response) => {
                     let (parts, body) = response.into_parts();
                     let body = Box::new(body);
@@ -90,15 +81,15 @@ impl HttpClient for Transport {
     }
 }
 
-/// For how long a refusal wants not to be followed by another question. What is only not ready yet
-/// says so too, and is asked again by the library.
-fn pause_in(response: &Response<Bytes>) -> Option<Duration> {
-    let is_refusal = matches!(
+/// Returns the `Retry-After` delay of a 429 or 503 response. Pending resources also send the
+/// header, but the library polls those itself.
+fn retry_after(response: &Response<Bytes>) -> Option<Duration> {
+    let is_throttled = matches!(
         response.status(),
         StatusCode::TOO_MANY_REQUESTS | StatusCode::SERVICE_UNAVAILABLE
     );
     let seconds = response.headers().get(RETRY_AFTER)?.to_str().ok()?;
-    let seconds: u64 = seconds.trim().parse().ok().filter(|_| is_refusal)?;
+    let seconds: u64 = seconds.trim().parse().ok().filter(|_| is_throttled)?;
     Some(Duration::from_secs(seconds.min(PAUSE_MAX_S)))
 }
 
@@ -107,18 +98,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_refusal_says_for_how_long_to_stay_away() {
+    fn retry_after_is_honoured_only_for_429_and_503() {
         let pause = |status: u16, after: &str| {
-            let response = Response::builder()
-                .status(status)
-                .header(RETRY_AFTER, after);
-            pause_in(&response.body(Bytes::new()).unwrap())
+            let response = Response::builder().status(status).header(RETRY_AFTER, after);
+            retry_after(&response.body(Bytes::new()).unwrap())
         };
         assert_eq!(pause(429, "120"), Some(Duration::from_secs(120)));
-        assert_eq!(
-            pause(503, "999999999"),
-            Some(Duration::from_secs(PAUSE_MAX_S))
-        );
+        assert_eq!(pause(503, "999999999"), Some(Duration::from_secs(PAUSE_MAX_S)));
         assert_eq!(pause(200, "3"), None);
         assert_eq!(pause(429, "soon"), None);
     }

@@ -1,5 +1,6 @@
-//! Hands leadership to a voter that has the accounts key while this node leads without it: only the
-//! leader sends notifications. A node with the key never hands over, so leadership cannot flap.
+//! Transfers leadership to a voter that has the accounts key if this node leads without it, because
+//! only the leader sends notifications. A node that has the key never transfers, so leadership
+//! cannot flap.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -10,24 +11,24 @@ use raftpool_ledger::Cluster;
 use raftpool_raft::RaftNode;
 use tokio::sync::watch;
 
-use super::keys::{KEY_FAULT, KeyFit};
+use super::keys::{KEY_FAULT, KeyStatus};
 
-/// Between two checks. Longer than a node takes to check its own key, so that a successor's report is
-/// not older than the reason to hand over.
+/// Interval between checks. It exceeds the interval at which a node checks its own key, so that a
+/// successor's report is never older than the reason for the transfer.
 const INTERVAL: Duration = Duration::from_secs(7);
 
 /// Never returns.
 pub(in crate::node) async fn run(
     raft: Arc<RaftNode>,
     control: Arc<dyn ClusterControl>,
-    fit: watch::Receiver<KeyFit>,
+    key_status: watch::Receiver<KeyStatus>,
 ) {
-    let mut was_lacking = false;
+    let mut was_missing = false;
     loop {
         tokio::time::sleep(INTERVAL).await;
-        let is_lacking = fit.borrow().trouble.is_some();
-        if std::mem::replace(&mut was_lacking, is_lacking)
-            && is_lacking
+        let is_missing = key_status.borrow().problem.is_some();
+        if std::mem::replace(&mut was_missing, is_missing)
+            && is_missing
             && raft.leadership().is_leader()
         {
             let status = control.status().await;
@@ -46,9 +47,9 @@ pub(in crate::node) async fn run(
 }
 
 fn has_key(node: &ClusterNode) -> bool {
-    let Some(vitals) = &node.vitals else {
+    let Some(report) = &node.vitals else {
         return false;
     };
     let is_available = node.is_voter && node.serving && node.drain_phase.is_none();
-    is_available && vitals.faults.iter().all(|fault| fault.kind != KEY_FAULT)
+    is_available && report.faults.iter().all(|fault| fault.kind != KEY_FAULT)
 }

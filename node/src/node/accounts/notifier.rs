@@ -1,12 +1,12 @@
-//! Runs the sending of notices while this node's keys are those of the books, and tells it what only
-//! the program knows.
+//! Runs the notification service while this node's keys match the ledger, and provides it with
+//! node-level information.
 
 use std::sync::Arc;
 
 use raftpool_api::ClusterControl;
 use raftpool_api::dto::panel::HealthFinding;
-use raftpool_api::notices::unsubscribe_url;
-use raftpool_api::panel::judge_coins;
+use raftpool_api::notifications::unsubscribe_url;
+use raftpool_api::panel::merge_coin_findings;
 use raftpool_ledger::Cluster;
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_ledger::coin::{Coin, CoinId};
@@ -15,30 +15,31 @@ use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
 use super::NodeAccounts;
-use super::keys::KeyFit;
+use super::keys::KeyStatus;
 use crate::system::SystemClock;
 
-/// What notices are sent with.
+/// The dependencies of the notification service.
 pub(in crate::node) struct Notifier {
     pub(in crate::node) accounts: NodeAccounts,
     pub(in crate::node) cluster: Arc<dyn Cluster>,
-    /// One for each coin that this node is configured for, beginning with the default coin.
+    /// One entry per coin, starting with the default coin.
     pub(in crate::node) controls: Vec<(CoinId, Arc<dyn ClusterControl>)>,
     pub(in crate::node) metrics: Metrics,
 }
 
 impl Notifier {
-    /// Until `stop`. What is due while the keys do not fit stays in the books, for a leader whose do.
+    /// Runs until `stop` is cancelled. While the keys do not match, due notifications stay in the
+    /// ledger for a leader whose keys do.
     pub(in crate::node) async fn run(
         self,
-        mut fit: watch::Receiver<KeyFit>,
+        mut key_status: watch::Receiver<KeyStatus>,
         stop: CancellationToken,
     ) {
         let notifier = Arc::new(self);
-        while comes_to(&mut fit, true, &stop).await {
+        while wait_for_may_send(&mut key_status, true, &stop).await {
             let pause = stop.child_token();
             let watching = async {
-                comes_to(&mut fit, false, &stop).await;
+                wait_for_may_send(&mut key_status, false, &stop).await;
                 pause.cancel();
             };
             tokio::join!(notifier.service().run(pause.clone()), watching);
@@ -54,7 +55,7 @@ impl Notifier {
         Service {
             cluster: self.cluster.clone(),
             clock: Arc::new(SystemClock),
-            ways: self.accounts.ways.clone(),
+            transports: self.accounts.transports.clone(),
             keys: self.accounts.keys.clone(),
             host: self.clone(),
             url: self.accounts.site_url.clone(),
@@ -63,16 +64,17 @@ impl Notifier {
     }
 }
 
-/// Waits until the keys allow sending, or forbid it; `false` when the node stops instead.
-async fn comes_to(
-    fit: &mut watch::Receiver<KeyFit>,
+/// Waits until the key status equals `may_send`. Returns `false` if the node stops first.
+async fn wait_for_may_send(
+    key_status: &mut watch::Receiver<KeyStatus>,
     may_send: bool,
     stop: &CancellationToken,
 ) -> bool {
-    let waiting = async { fit.wait_for(|fit| fit.may_send == may_send).await.is_ok() };
-    let has_come = stop.run_until_cancelled(waiting).await == Some(true);
-    // The last value stays when nobody looks at the keys any more.
-    has_come && fit.has_changed().is_ok()
+    let waiting =
+        async { key_status.wait_for(|key_status| key_status.may_send == may_send).await.is_ok() };
+    let is_reached = stop.run_until_cancelled(waiting).await == Some(true);
+    // The channel keeps its last value after the sender is dropped, so check that it is still open.
+    is_reached && key_status.has_changed().is_ok()
 }
 
 impl Host for Notifier {
@@ -80,20 +82,16 @@ impl Host for Notifier {
         Box::pin(async move {
             let mut status = self.control(coin.params.id)?.status().await;
             if !coin.params.id.is_default() {
-                // Leaves out what concerns the nodes, which is reported for the default coin.
+                // Exclude node-level findings, which are reported for the default coin.
                 let own = std::mem::take(&mut status.findings);
-                judge_coins(
-                    &mut status,
-                    vec![(Coin::default(), Vec::new()), (coin, own)],
-                );
+                merge_coin_findings(&mut status, vec![(Coin::default(), Vec::new()), (coin, own)]);
             }
             Some(status.findings.into_iter().map(alarm).collect())
         })
     }
 
     fn share_interval_ms(&self, coin: CoinId) -> u64 {
-        self.control(coin)
-            .map_or(0, |control| control.share_interval_ms())
+        self.control(coin).map_or(0, |control| control.share_interval_ms())
     }
 
     fn transaction_url(&self, coin: &Coin, hash: &str) -> Option<String> {

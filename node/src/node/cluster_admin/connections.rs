@@ -1,4 +1,4 @@
-//! Where a miner's workers are connected from, collected from all nodes for the admin panel.
+//! Collects the source addresses of a miner's workers from all nodes, for the admin panel.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -16,12 +16,12 @@ use raftpool_proto::node::{
 };
 
 use super::{ClusterAdmin, REPORT_TIMEOUT};
-use crate::coins::{AskPeers, CoinPeers};
+use crate::coins::{CoinPeers, PeerRpc};
 use crate::node::coin::NodeCoin;
 
-/// Maximum number of workers in a response, whatever the request says.
+/// Maximum number of workers in a response, regardless of the request.
 const WORKERS_MAX: usize = 200;
-/// Maximum number of IP addresses of one worker in a response.
+/// Maximum number of IP addresses per worker in a response.
 const SOURCES_MAX: usize = 10;
 
 impl ClusterAdmin {
@@ -39,10 +39,8 @@ impl ClusterAdmin {
         let mut responses = vec![(own_id, Some(own_connections(coin, &request)))];
         let peers = CoinPeers::new(self.raft.clone(), coin.id);
         let others = peers.other_members();
-        let asked = others
-            .iter()
-            .map(|id| connections_of(&peers, *id, &request));
-        let received = join_all(asked).await;
+        let requests = others.iter().map(|id| request_connections(&peers, *id, &request));
+        let received = join_all(requests).await;
         responses.extend(others.iter().copied().zip(received));
         responses.sort_by_key(|(node_id, _)| *node_id);
 
@@ -53,11 +51,7 @@ impl ClusterAdmin {
                 continue;
             };
             for row in response.rows {
-                let source = WorkerSource {
-                    node_id,
-                    ip: row.ip,
-                    connections: row.connections,
-                };
+                let source = WorkerSource { node_id, ip: row.ip, connections: row.connections };
                 all.by_worker.entry(row.worker).or_default().push(source);
             }
         }
@@ -70,22 +64,20 @@ pub(super) fn own_connections(
     request: &ConnectionsRequest,
 ) -> ConnectionsResponse {
     let serving = &coin.serving;
-    let sessions = serving.look_mining(|mining| mining.stratum.sessions_of(&request.miner));
+    let sessions = serving.inspect_mining(|mining| mining.stratum.sessions_of(&request.miner));
     let sessions = sessions.unwrap_or_default().into_iter();
     summarize(sessions.map(|it| (it.worker, it.remote.ip())), request)
 }
 
-/// `None` if the node is unreachable or does not know the request.
-async fn connections_of(
+/// Returns `None` if the node is unreachable or does not support the request.
+async fn request_connections(
     peers: &CoinPeers,
     node_id: u64,
     request: &ConnectionsRequest,
 ) -> Option<ConnectionsResponse> {
-    let request = NodeRequest {
-        request: Some(Request::Connections(request.clone())),
-    };
+    let request = NodeRequest { request: Some(Request::Connections(request.clone())) };
     let request = Bytes::from(request.encode_to_vec());
-    let response = peers.ask(node_id, request, REPORT_TIMEOUT).await.ok()?;
+    let response = peers.request(node_id, request, REPORT_TIMEOUT).await.ok()?;
     match NodeResponse::decode(response).ok()?.response? {
         Response::Connections(connections) => Some(connections),
         _ => None,
@@ -122,7 +114,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn connections_are_counted_by_worker_and_ip_address_within_the_limits() {
+    fn connections_are_grouped_by_worker_and_ip_within_limits() {
         let session = |worker: &str, ip: &str| (worker.to_owned(), ip.parse::<IpAddr>().unwrap());
         let mut sessions = vec![
             session("d", "192.0.2.1"),

@@ -1,12 +1,16 @@
-//! From what the members say of themselves to what operators are told of them.
+//! Converts the members' statuses and reports to the API's node descriptions.
 
 use raftpool_api::dto::Decimal;
 use raftpool_api::dto::cluster::{ClusterNode, Endpoint, PublicFacts};
-use raftpool_api::dto::names::{DrainPhaseName, SchemeName};
+use raftpool_api::dto::enums::{DrainPhaseName, SchemeName};
+use raftpool_api::dto::panel::Fault;
+use raftpool_api::panel::{CUT_OFF_FAULT, STALLED_FAULT};
 use raftpool_proto::node::{MinerEndpoint, NodeReport, PublicFacts as PublicReport};
 use raftpool_raft::{Member, NodeStatus};
 
-/// A member, with as much as it has said.
+use crate::node::report::CUT_OFF_WIRE_FAULT;
+
+/// Describes a member, using whichever of its status and report are available.
 pub(super) fn describe(
     member: Member,
     status: Result<NodeStatus, String>,
@@ -45,9 +49,9 @@ pub(super) fn describe(
     match status {
         Ok(status) => {
             let mut checkpoints = status.checkpoints.iter();
-            let compared = checkpoints.find(|known| Some(known.index) == compared_index);
-            node.digest = compared.map(|known| hex::encode(&known.digest[..4]));
-            node.digest_index = compared.map(|known| known.index);
+            let compared = checkpoints.find(|checkpoint| Some(checkpoint.index) == compared_index);
+            node.digest = compared.map(|checkpoint| hex::encode(&checkpoint.digest[..4]));
+            node.digest_index = compared.map(|checkpoint| checkpoint.index);
             node.command_version = Some(status.command_version);
             node.role = status.role.into();
             node.term = Some(status.term);
@@ -62,6 +66,14 @@ pub(super) fn describe(
         Ok(report) => add_report(&mut node, report),
         Err(reason) => node.errors.push(reason),
     }
+    // Only the leader can tell, so the node's own report lacks this fault.
+    if member.is_voter && member.is_stalled {
+        let detail = "this voter is not replicating the log, so it adds nothing to the majority";
+        node.errors.push(detail.into());
+        if let Some(vitals) = &mut node.vitals {
+            vitals.faults.push(Fault { kind: STALLED_FAULT.into(), detail: detail.into() });
+        }
+    }
     node
 }
 
@@ -71,49 +83,46 @@ fn add_report(node: &mut ClusterNode, report: NodeReport) {
     node.revision = report.revision;
     node.serving = report.serving;
     node.database_bytes = Some(report.database_bytes);
-    node.daemon_height = report
-        .daemons
-        .iter()
-        .filter_map(|daemon| daemon.height)
-        .max();
+    node.daemon_height = report.daemons.iter().filter_map(|daemon| daemon.height).max();
     node.connections = Some(report.connections);
-    node.shares_per_second = Some(format!(
-        "{}.{:03}",
-        thousandths / 1_000,
-        thousandths % 1_000
-    ));
+    node.shares_per_second = Some(format!("{}.{:03}", thousandths / 1_000, thousandths % 1_000));
     node.hashrate = Some(Decimal::from(report.work_per_second_hashes));
     node.payout_status = Some(report.payout_status).filter(|status| !status.is_empty());
     node.api = Some(report.api_address).filter(|address| !address.is_empty());
     node.started_at_ms = Some(report.started_at_ms);
     let drain_phase = Some(report.drain_phase).filter(|phase| !phase.is_empty());
     node.drain_phase = drain_phase.map(DrainPhaseName::from);
-    node.public = report.public.map(public_facts);
-    // An older program has none.
+    node.public = report.public.map(public_info);
+    // Older versions do not send this field.
     node.vitals = serde_json::from_str(&report.vitals_json).ok();
+    let faults = node.vitals.iter_mut().flat_map(|vitals| &mut vitals.faults);
+    for fault in faults.filter(|fault| fault.kind == CUT_OFF_WIRE_FAULT) {
+        fault.kind = CUT_OFF_FAULT.into();
+    }
     if !report.serving {
         node.errors.push(report.waiting_reason);
     }
     node.errors.extend(report.errors);
 }
 
-fn public_facts(public: PublicReport) -> PublicFacts {
-    let given = |text: String| Some(text).filter(|text| !text.is_empty());
+fn public_info(public: PublicReport) -> PublicFacts {
+    let non_empty = |text: String| Some(text).filter(|text| !text.is_empty());
     let endpoint = |endpoint: MinerEndpoint| {
         Some(Endpoint {
             protocol: endpoint.protocol.into(),
-            host: given(endpoint.host),
-            // A port that is none is of a program that this one does not understand.
+            host: non_empty(endpoint.host),
+            // Skip an endpoint with an invalid port, which can only come from an incompatible
+            // version.
             port: u16::try_from(endpoint.port).ok()?,
             encryption: endpoint.encryption.into(),
             starting_difficulty: endpoint.starting_difficulty.into(),
-            default_scheme: given(endpoint.default_scheme).map(SchemeName::from),
+            default_scheme: non_empty(endpoint.default_scheme).map(SchemeName::from),
         })
     };
     PublicFacts {
-        name: given(public.name),
-        region: given(public.region),
-        api_url: given(public.api_url),
+        name: non_empty(public.name),
+        region: non_empty(public.region),
+        api_url: non_empty(public.api_url),
         endpoints: public.endpoints.into_iter().filter_map(endpoint).collect(),
     }
 }

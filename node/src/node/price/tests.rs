@@ -1,4 +1,4 @@
-//! The feed against mock sources on the loopback interface.
+//! Tests the feed against mock sources on the loopback interface.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
@@ -42,10 +42,7 @@ async fn sources() -> String {
         .route("/dated", get(|| async { r#"{"p":0.02,"t":99999999999}"# }))
         .route("/moving", get(|| async { moving() }))
         .route("/html", get(|| async { "<html>" }))
-        .route(
-            "/error",
-            get(|| async { (StatusCode::TOO_MANY_REQUESTS, r#"{"p":0.05}"#) }),
-        )
+        .route("/error", get(|| async { (StatusCode::TOO_MANY_REQUESTS, r#"{"p":0.05}"#) }))
         .route("/slow", get(std::future::pending::<String>))
         .route("/oversized", get(oversized));
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
@@ -54,7 +51,7 @@ async fn sources() -> String {
     format!("http://{address}")
 }
 
-/// Close to 0.05, and different in every response.
+/// Returns a price that is close to 0.05 and differs in every response.
 fn moving() -> String {
     static NANO: AtomicU64 = AtomicU64::new(50_000_000);
     format!(r#"{{"p":{}e-9}}"#, NANO.fetch_add(10, Ordering::Relaxed))
@@ -62,11 +59,8 @@ fn moving() -> String {
 
 fn cluster(version: u32) -> Arc<MemoryCluster> {
     let cluster = Arc::new(MemoryCluster::new());
-    let finalize = Body::FinalizeVersion(FinalizeVersion {
-        version,
-        reason: "test".into(),
-        term: 1,
-    });
+    let finalize =
+        Body::FinalizeVersion(FinalizeVersion { version, reason: "test".into(), term: 1 });
     for body in [change_settings(sample_settings()), finalize] {
         cluster.propose_now(compose("test", 1, body)).unwrap();
     }
@@ -101,7 +95,7 @@ async fn fault(feed: &mut PriceFeed, kind: &str) -> Option<String> {
     faults.find(|it| it.kind == kind).map(|it| it.detail)
 }
 
-/// Polls now and then every ten minutes, and returns the faults after the last poll.
+/// Polls immediately and then every ten minutes, and returns the faults after the last poll.
 async fn poll_for(feed: &mut PriceFeed, clock: &TestClock, minutes: u64) -> Vec<Fault> {
     let mut faults = Vec::new();
     for step in 0..=minutes / 10 {
@@ -157,25 +151,17 @@ async fn two_sources_outvote_broken_ones_and_are_polled_once_per_interval() {
 }
 
 #[tokio::test]
-async fn one_working_source_gives_no_price_and_every_failure_is_named() {
+async fn single_source_yields_no_price_and_failures_are_listed() {
     let (base, cluster) = (sources().await, cluster(COMMAND_VERSION));
     // Bound but not listening, so that connections are refused and the port stays reserved.
     let dead = TcpSocket::new_v4().unwrap();
     dead.bind("127.0.0.1:0".parse().unwrap()).unwrap();
     let paths = ["a", "html", "error", "oversized"];
-    let mut urls = paths
-        .map(|path| format!("{base}/{path}?key=secret"))
-        .to_vec();
+    let mut urls = paths.map(|path| format!("{base}/{path}?key=secret")).to_vec();
     urls.push(format!("http://{}/", dead.local_addr().unwrap()));
     let mut feed = feed(&cluster, urls);
     let fault = fault(&mut feed, PRICE_FAULT).await.unwrap();
-    for cause in [
-        "0.05;",
-        "invalid JSON",
-        "429",
-        "oversized",
-        "cannot connect",
-    ] {
+    for cause in ["0.05;", "invalid JSON", "429", "oversized", "cannot connect"] {
         assert!(fault.contains(cause), "{fault}");
     }
     assert!(!fault.contains("secret"), "{fault}");
@@ -197,11 +183,7 @@ async fn a_source_that_never_responds_times_out() {
 async fn only_the_leader_of_a_finalized_cluster_reports() {
     let base = sources().await;
     let follower = cluster(COMMAND_VERSION);
-    follower.set_leadership(Leadership {
-        node_id: 1,
-        term: 2,
-        leader_id: Some(2),
-    });
+    follower.set_leadership(Leadership { node_id: 1, term: 2, leader_id: Some(2) });
     for cluster in [follower, cluster(PRICE_VERSION - 1)] {
         let proposals = cluster.proposal_count();
         let mut feed = feed(&cluster, ["a", "b"].map(|path| format!("{base}/{path}")));
@@ -211,7 +193,7 @@ async fn only_the_leader_of_a_finalized_cluster_reports() {
 }
 
 #[tokio::test]
-async fn a_dead_or_disagreeing_source_is_reported_after_a_lifetime_while_the_price_continues() {
+async fn faulty_source_is_reported_after_one_price_lifetime() {
     let (base, cluster, clock) = (sources().await, cluster(COMMAND_VERSION), clock());
     let urls = ["moving", "moving?2", "error", "outlier"].map(|path| format!("{base}/{path}"));
     let mut feed = feed_at(&cluster, urls, clock.clone());
@@ -247,7 +229,7 @@ async fn a_quiet_source_counts_while_a_live_one_confirms_it() {
 }
 
 #[tokio::test]
-async fn a_price_that_never_changes_expires_however_often_the_leader_changes() {
+async fn frozen_price_expires_despite_leader_changes() {
     let (base, cluster, clock) = (sources().await, cluster(COMMAND_VERSION), clock());
     let urls = ["a", "b"].map(|path| format!("{base}/{path}"));
     for hour in 1..=8 {
@@ -272,15 +254,12 @@ async fn a_manual_price_that_the_feed_contradicts_is_reported() {
 }
 
 #[tokio::test]
-async fn an_offered_gateway_needs_a_price_in_its_currency_also_without_a_feed() {
+async fn gateway_needs_a_price_in_its_currency_even_without_a_feed() {
     let (cluster, clock) = (cluster(COMMAND_VERSION), clock());
     let mut feed = PriceFeed::new(None, cluster.clone(), clock.clone()).unwrap();
     feed.grace = Duration::ZERO;
     assert_eq!(feed.step().await, []);
-    let settings = Settings {
-        gateway: Some(sample_gateway().into()),
-        ..sample_settings()
-    };
+    let settings = Settings { gateway: Some(sample_gateway().into()), ..sample_settings() };
     apply(&cluster, &clock, change_settings(settings));
     let missing = fault(&mut feed, PRICE_FAULT).await.unwrap();
     assert!(missing.contains("the gateways buy nothing"), "{missing}");

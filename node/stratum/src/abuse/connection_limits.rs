@@ -1,9 +1,8 @@
-//! How many connections there may be and how fast they may come: in all, from one IP address, and
-//! from one network.
+//! Limits on the number and rate of connections: in total, per IP address and per network.
 //!
-//! All of it is decided before a miner has said a word, so an address is all that is known. A farm
-//! behind one address reconnects as a whole after a fail-over; as many as may be open may
-//! therefore come at once, and only whoever comes again and again is slowed down.
+//! The limits apply before a miner has sent anything, so only its address is known. After a
+//! failover, a farm behind one address reconnects all at once. The allowed burst therefore equals
+//! the limit on open connections, and only repeated reconnects are throttled.
 
 use std::collections::HashMap;
 use std::hash::Hash;
@@ -18,44 +17,45 @@ use parking_lot::Mutex;
 use tokio::time::Instant;
 
 use crate::abuse::blocked_addresses::{BlockedAddress, BlockedAddresses};
+use crate::abuse::decrement;
 use crate::abuse::eviction::{ConnectionsByRank, Rank, Ticket};
-use crate::abuse::give_back;
+use crate::availability::{Availability, UNAVAILABLE};
 use crate::config::StratumConfig;
 use crate::metrics::ByLabel;
 
-/// What counts as one network: hosts get such prefixes as a whole.
+/// Prefix length of one network. Hosts are assigned such prefixes as a whole.
 const NETWORK_BITS_V4: u8 = 24;
 const NETWORK_BITS_V6: u8 = 64;
-/// How many times as fast as one address all addresses of a network may come together.
+/// Connection rate limit of a network, as a multiple of the limit of one address.
 const NETWORK_RATE_FACTOR: u32 = 4;
 
-/// Requests without authorization for each connection that may come: two or three say who a miner
-/// is.
+/// Unauthorized requests allowed per new connection. A login takes two or three.
 const REQUESTS_PER_CONNECTION: u32 = 4;
 
-/// Part of all places that is left to connections that have not authorized yet.
-const HALL_PART: usize = 100;
-/// Most connections that were sent away and are not gone yet: they hold a socket without a place.
-const LEAVING_MAX: usize = 1_024;
+/// One in this many permits is reserved for connections that have not authorized yet.
+const UNAUTHORIZED_RESERVE_DIVISOR: usize = 100;
+/// Maximum number of evicted connections that are still closing. Each holds a socket without a
+/// permit.
+const CLOSING_MAX: usize = 1_024;
 
-/// How a connection ends that makes room, or is not let in.
+/// Disconnect reason for a connection that is evicted or rejected to free capacity.
 pub(crate) const SHED: &str = "shed";
-/// How a connection ends that comes or asks too fast.
+/// Disconnect reason for exceeding the rate limit on connections or requests.
 pub const TOO_FAST: &str = "too_fast";
-/// What whoever makes too many requests without being authorized is told.
+/// Error message for a client that sends too many unauthorized requests.
 pub const TOO_MANY_REQUESTS: &str =
     "too many unauthorized requests from this IP address or network, try again in a minute";
 
-/// What miners of a node are told that lets go of its work.
+/// Error message for the miners of a node that is being drained.
 pub(crate) const DRAINED: &str = "this node is being drained, use another node";
 
-/// Counts open connections, and those that came lately.
+/// Tracks open connections and the rate of new ones.
 pub(crate) struct ConnectionLimits {
-    in_all: usize,
-    /// Beyond so many authorized connections only known workers are let in.
-    for_all: usize,
-    /// Places that are left to connections that have not authorized yet.
-    hall: usize,
+    total_max: usize,
+    /// Above this many authorized connections, only known workers are admitted.
+    unreserved_max: usize,
+    /// Number of permits reserved for connections that have not authorized yet.
+    unauthorized_reserve: usize,
     per_ip: usize,
     per_network: usize,
     rate_of_ip: DefaultKeyedRateLimiter<IpAddr>,
@@ -63,42 +63,46 @@ pub(crate) struct ConnectionLimits {
     requests_of_ip: DefaultKeyedRateLimiter<IpAddr>,
     requests_of_network: DefaultKeyedRateLimiter<IpNet>,
     blocked_addresses: Arc<BlockedAddresses>,
-    /// Nobody is let in any more.
+    /// Whether all new connections are rejected.
     is_drained: AtomicBool,
-    /// By rank: connections that were sent away to make room.
+    availability: Availability,
+    /// Evicted connections, by rank.
     shed: ByLabel,
-    open: Mutex<Open>,
+    open: Mutex<OpenConnections>,
 }
 
 #[derive(Default)]
-struct Open {
+struct OpenConnections {
     next: u64,
     connections: ConnectionsByRank,
     by_ip: HashMap<IpAddr, usize>,
     by_network: HashMap<IpNet, usize>,
 }
 
-/// Why a connection is not taken; also the label of its metric.
+/// The reason why a connection is rejected; also used as a metric label.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Refused {
+pub(crate) enum ConnectionRejection {
     NodeFull,
-    /// The node lets go of its work.
+    /// The node is being drained.
     Drained,
+    /// The node cannot serve the coin, for the reason in this message.
+    Unavailable(&'static str),
     AddressFull,
     NetworkFull,
     TooFast,
-    /// For what came from it before.
+    /// The address is blocked for earlier abuse.
     Banned {
         reason: &'static str,
         left_s: u64,
     },
 }
 
-impl Refused {
+impl ConnectionRejection {
     pub(crate) fn label(self) -> &'static str {
         match self {
             Self::NodeFull => "too_many",
             Self::Drained => "drained",
+            Self::Unavailable(_) => UNAVAILABLE,
             Self::AddressFull => "too_many_of_address",
             Self::NetworkFull => "too_many_of_network",
             Self::TooFast => TOO_FAST,
@@ -115,6 +119,7 @@ impl Refused {
             }
             Self::NodeFull => "this node has reached its connection limit, use another node",
             Self::Drained => DRAINED,
+            Self::Unavailable(message) => message,
             Self::AddressFull => "too many connections from this IP address",
             Self::NetworkFull => "too many connections from this network",
             Self::TooFast => {
@@ -125,11 +130,11 @@ impl Refused {
     }
 }
 
-/// The place of one open connection, given back when it is dropped.
-pub struct Place {
+/// The permit of one open connection, released on drop.
+pub struct ConnectionPermit {
     limits: Arc<ConnectionLimits>,
     ticket: Arc<Ticket>,
-    /// `None`: a proxy has not said yet whom it brings.
+    /// `None` until the proxy has reported the client's address.
     ip: Option<IpAddr>,
 }
 
@@ -137,6 +142,7 @@ impl ConnectionLimits {
     pub(crate) fn new(
         config: &StratumConfig,
         blocked_addresses: Arc<BlockedAddresses>,
+        availability: Availability,
         shed: ByLabel,
     ) -> Arc<Self> {
         let per_ip = config.connections_per_ip_max;
@@ -144,9 +150,9 @@ impl ConnectionLimits {
         let rate = config.connects_per_minute_per_ip_max;
         let network_rate = rate.saturating_mul(NETWORK_RATE_FACTOR);
         Arc::new(Self {
-            in_all: config.connections_max,
-            for_all: config.connections_for_all(),
-            hall: (config.connections_max / HALL_PART).max(1),
+            total_max: config.connections_max,
+            unreserved_max: config.unreserved_connections(),
+            unauthorized_reserve: (config.connections_max / UNAUTHORIZED_RESERVE_DIVISOR).max(1),
             per_ip,
             per_network,
             rate_of_ip: limiter(rate, per_ip, 1),
@@ -155,96 +161,109 @@ impl ConnectionLimits {
             requests_of_network: limiter(network_rate, per_network, REQUESTS_PER_CONNECTION),
             blocked_addresses,
             is_drained: AtomicBool::new(false),
+            availability,
             shed,
-            open: Mutex::new(Open::default()),
+            open: Mutex::new(OpenConnections::default()),
         })
     }
 
-    /// Admits somebody who is not known yet; who has shown least makes room, if need be.
+    /// Admits a connection whose address is not known yet, evicting another one if necessary.
     ///
     /// # Errors
-    /// When there are too many in all, and all of them work.
-    pub(crate) fn admit(self: &Arc<Self>) -> Result<Place, Refused> {
-        self.take_place(&mut self.open.lock())
+    ///
+    /// Fails if the node is full and no connection can be evicted.
+    pub(crate) fn admit(self: &Arc<Self>) -> Result<ConnectionPermit, ConnectionRejection> {
+        self.acquire_permit(&mut self.open.lock())
     }
 
-    /// Admits somebody from a known address.
+    /// Admits a connection from a known address.
     ///
     /// # Errors
-    /// When there are too many in all that work, or of the same address or network, when they come
-    /// too fast, or when the address is banned.
-    pub(crate) fn admit_from(self: &Arc<Self>, ip: IpAddr) -> Result<Place, Refused> {
-        // The same host must not count twice for reaching a dual-stack socket both ways.
+    ///
+    /// Fails if the node is full and no connection can be evicted, if the address or its network
+    /// exceeds a connection or rate limit, or if the address is banned.
+    pub(crate) fn admit_from(
+        self: &Arc<Self>,
+        ip: IpAddr,
+    ) -> Result<ConnectionPermit, ConnectionRejection> {
+        // A host that reaches a dual-stack socket over both IPv4 and IPv6 must count as one.
         let ip = ip.to_canonical();
         let mut open = self.open.lock();
-        // Nobody makes room for one who is not taken.
+        // Check first, so that a rejected connection causes no eviction.
         self.check(&open, ip)?;
-        let mut place = self.take_place(&mut open)?;
+        let mut permit = self.acquire_permit(&mut open)?;
         open.count(ip);
-        place.ip = Some(ip);
-        Ok(place)
+        permit.ip = Some(ip);
+        Ok(permit)
     }
 
-    fn take_place(self: &Arc<Self>, open: &mut Open) -> Result<Place, Refused> {
-        if open.connections.taken() >= self.in_all {
-            if open.connections.leaving() >= LEAVING_MAX {
-                return Err(Refused::NodeFull);
+    fn acquire_permit(
+        self: &Arc<Self>,
+        open: &mut OpenConnections,
+    ) -> Result<ConnectionPermit, ConnectionRejection> {
+        if open.connections.taken() >= self.total_max {
+            if open.connections.closing() >= CLOSING_MAX {
+                return Err(ConnectionRejection::NodeFull);
             }
-            let (rank, ticket) = open.connections.evict(self.hall).ok_or(Refused::NodeFull)?;
+            let (rank, ticket) = open
+                .connections
+                .evict(self.unauthorized_reserve)
+                .ok_or(ConnectionRejection::NodeFull)?;
             self.shed.of(rank.label()).inc();
-            let message = rank.farewell().to_owned();
-            ticket.dismissal.dismiss(SHED, message);
+            let message = rank.eviction_message().to_owned();
+            ticket.disconnect.trigger(SHED, message);
         }
         open.next += 1;
         let ticket = Ticket::new(open.next, self.clone());
-        open.connections.enter(ticket.clone());
-        Ok(Place {
-            limits: self.clone(),
-            ticket,
-            ip: None,
-        })
+        open.connections.insert(ticket.clone());
+        Ok(ConnectionPermit { limits: self.clone(), ticket, ip: None })
     }
 
-    /// Whether somebody from this address may come.
-    fn check(&self, open: &Open, ip: IpAddr) -> Result<(), Refused> {
+    /// Checks whether a new connection from `ip` is allowed.
+    fn check(&self, open: &OpenConnections, ip: IpAddr) -> Result<(), ConnectionRejection> {
         let network = network_of(ip);
         if self.is_drained.load(Ordering::Relaxed) {
-            return Err(Refused::Drained);
+            return Err(ConnectionRejection::Drained);
+        }
+        // Before the rate limits, so that retries during an outage do not count against a miner.
+        if let Err(reason) = self.availability.current() {
+            return Err(ConnectionRejection::Unavailable(reason.message()));
         }
         if let Some(BlockedAddress { until, reason }) = self.blocked_addresses.blocked(ip) {
             let left = until.saturating_duration_since(Instant::now());
-            return Err(Refused::Banned {
+            return Err(ConnectionRejection::Banned {
                 reason,
                 left_s: left.as_secs().saturating_add(1),
             });
         }
-        let of_ip = open.by_ip.get(&ip).copied().unwrap_or_default();
-        let of_network = open.by_network.get(&network).copied().unwrap_or_default();
-        if of_ip >= self.per_ip {
-            return Err(Refused::AddressFull);
+        let ip_count = open.by_ip.get(&ip).copied().unwrap_or_default();
+        let network_count = open.by_network.get(&network).copied().unwrap_or_default();
+        if ip_count >= self.per_ip {
+            return Err(ConnectionRejection::AddressFull);
         }
-        if of_network >= self.per_network {
-            return Err(Refused::NetworkFull);
+        if network_count >= self.per_network {
+            return Err(ConnectionRejection::NetworkFull);
         }
-        let is_slow = self.rate_of_ip.check_key(&ip).is_ok()
+        let is_within_rate = self.rate_of_ip.check_key(&ip).is_ok()
             && self.rate_of_network.check_key(&network).is_ok();
-        is_slow.then_some(()).ok_or(Refused::TooFast)
+        is_within_rate.then_some(()).ok_or(ConnectionRejection::TooFast)
     }
 
-    /// Whether nobody is let in any more.
+    /// Sets whether all new connections are rejected.
     pub(crate) fn set_drained(&self, is_drained: bool) {
         self.is_drained.store(is_drained, Ordering::Relaxed);
     }
 
-    /// Connections with a place.
+    /// Returns the number of connections that hold a permit.
     pub(crate) fn open(&self) -> usize {
         self.open.lock().connections.taken()
     }
 
-    /// See [`Ticket::settle`]. One that has no place any more is about to be told so.
-    pub(crate) fn settle(&self, number: u64, is_known: bool) -> bool {
+    /// See [`Ticket::try_authorize`]. An evicted connection is unaffected, because it is about to
+    /// close.
+    pub(crate) fn try_authorize(&self, number: u64, is_known: bool) -> bool {
         let connections = &mut self.open.lock().connections;
-        let may_stay = is_known || connections.authorized() < self.for_all;
+        let may_stay = is_known || connections.authorized() < self.unreserved_max;
         if may_stay {
             let rank = if is_known { Rank::Known } else { Rank::New };
             connections.raise(number, rank);
@@ -256,16 +275,16 @@ impl ConnectionLimits {
         self.open.lock().connections.raise(number, rank);
     }
 
-    /// Whether somebody who is not authorized may make one more request. Each connection has a
-    /// bound of its own, which many short ones would get around.
-    pub(crate) fn may_ask(&self, ip: IpAddr) -> bool {
+    /// Counts an unauthorized request from `ip` and returns whether it is allowed. Many short
+    /// connections would bypass the per-connection limit alone.
+    pub(crate) fn allows_request(&self, ip: IpAddr) -> bool {
         let ip = ip.to_canonical();
         self.requests_of_ip.check_key(&ip).is_ok()
             && self.requests_of_network.check_key(&network_of(ip)).is_ok()
     }
 
-    /// Forgets addresses that have not come for long; to be called now and then.
-    pub(crate) fn forget_idle(&self) {
+    /// Removes the state of addresses that have been idle for a long time. Call it periodically.
+    pub(crate) fn prune_idle(&self) {
         self.rate_of_ip.retain_recent();
         self.rate_of_network.retain_recent();
         self.requests_of_ip.retain_recent();
@@ -273,13 +292,14 @@ impl ConnectionLimits {
     }
 }
 
-impl Place {
-    /// Whose place it is; only the first call counts.
+impl ConnectionPermit {
+    /// Assigns the permit to `ip`. Only the first call has an effect.
     ///
     /// # Errors
-    /// When there are too many of the same address or network, when they come too fast, or when
-    /// the address is banned.
-    pub(crate) fn claim(&mut self, ip: IpAddr) -> Result<(), Refused> {
+    ///
+    /// Fails if the address or its network exceeds a connection or rate limit, or if the address is
+    /// banned.
+    pub(crate) fn claim(&mut self, ip: IpAddr) -> Result<(), ConnectionRejection> {
         if self.ip.is_some() {
             return Ok(());
         }
@@ -296,20 +316,20 @@ impl Place {
     }
 }
 
-impl Open {
+impl OpenConnections {
     fn count(&mut self, ip: IpAddr) {
         *self.by_ip.entry(ip).or_default() += 1;
         *self.by_network.entry(network_of(ip)).or_default() += 1;
     }
 }
 
-impl Drop for Place {
+impl Drop for ConnectionPermit {
     fn drop(&mut self) {
         let mut open = self.limits.open.lock();
-        open.connections.leave(self.ticket.number);
+        open.connections.remove(self.ticket.number);
         if let Some(ip) = self.ip {
-            give_back(&mut open.by_ip, &ip);
-            give_back(&mut open.by_network, &network_of(ip));
+            decrement(&mut open.by_ip, &ip);
+            decrement(&mut open.by_network, &network_of(ip));
         }
     }
 }
@@ -319,19 +339,20 @@ fn network_of(ip: IpAddr) -> IpNet {
         IpAddr::V4(_) => NETWORK_BITS_V4,
         IpAddr::V6(_) => NETWORK_BITS_V6,
     };
-    // Both lengths fit their kind of address.
+    // Both prefix lengths are valid for their address family.
     IpNet::new(ip, bits).map_or_else(|_| ip.into(), |network| network.trunc())
 }
 
-/// As many at once as may be open, then so many a minute; `each` of them counts so often.
-fn limiter<K>(per_minute: u32, open_max: usize, each: u32) -> DefaultKeyedRateLimiter<K>
+/// Creates a limiter that allows a burst of `open_max` and then `per_minute`, both scaled by
+/// `multiplier`.
+fn limiter<K>(per_minute: u32, open_max: usize, multiplier: u32) -> DefaultKeyedRateLimiter<K>
 where
     K: Hash + Eq + Clone,
 {
     let burst = u32::try_from(open_max).unwrap_or(u32::MAX).max(per_minute);
-    let counted =
-        |count: u32| NonZeroU32::new(count.saturating_mul(each)).unwrap_or(NonZeroU32::MIN);
-    RateLimiter::keyed(Quota::per_minute(counted(per_minute)).allow_burst(counted(burst)))
+    let scaled =
+        |count: u32| NonZeroU32::new(count.saturating_mul(multiplier)).unwrap_or(NonZeroU32::MIN);
+    RateLimiter::keyed(Quota::per_minute(scaled(per_minute)).allow_burst(scaled(burst)))
 }
 
 #[cfg(test)]

@@ -1,51 +1,52 @@
-//! Who keeps a place when there are too few.
+//! Chooses which connection to evict when the node is full.
 //!
-//! A connection's rank rises with what it has shown: nothing, a name, the name of a worker the
-//! ledger knows, an accepted share. When all places are taken, the next arrival gets one of the
-//! lowest rank: the oldest connection that has not even said who it is. Some places are always left
-//! to such connections, since everybody begins as one: when there are fewer, a worker makes room
-//! that has shown nothing but a name, new ones before known ones, again the oldest first. Whoever
-//! has had a share accepted on its connection is never sent away.
+//! A connection's rank rises as it logs in, logs in as a worker that the ledger knows, and gets a
+//! share accepted. When all permits are taken, a new connection evicts the oldest unauthorized one.
+//! Every connection starts unauthorized, so some permits are reserved for that rank. While the
+//! reserve is not filled, a worker without an accepted share is evicted instead: new workers before
+//! known ones, and the oldest first. A connection with an accepted share is never evicted.
 //!
-//! So a node can be filled by strangers, and those who come to work still get in; and a name that
-//! is known is worth less than work, since names are public.
+//! Real miners can therefore connect even if unauthorized connections fill the node. A known name
+//! ranks below an accepted share because names are public.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use crate::abuse::connection_limits::ConnectionLimits;
-use crate::server::dismissal::Dismissal;
+use crate::server::disconnect::DisconnectSignal;
 
-/// What a connection has shown of itself.
+/// A connection's priority when the node is full.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Rank {
-    /// Nothing yet.
-    Stranger,
-    /// Who it works for; the ledger has no work of this worker.
+    /// Not logged in yet.
+    Unauthorized,
+    /// Logged in as a worker that has no work in the ledger.
     New,
-    /// The name of a worker the ledger knows.
+    /// Logged in as a worker that the ledger knows.
     Known,
-    /// An accepted share.
+    /// Has an accepted share.
     Working,
 }
 
 const RANKS: usize = 4;
 
 impl Rank {
-    /// The label of its metric.
+    /// Returns the metric label.
     pub(crate) fn label(self) -> &'static str {
         match self {
-            Self::Stranger => "unauthorized",
+            Self::Unauthorized => "unauthorized",
             Self::New => "new",
             Self::Known => "known",
             Self::Working => "working",
         }
     }
 
-    /// What one of it is told that makes room.
-    pub(crate) fn farewell(self) -> &'static str {
+    /// Returns the error message for an evicted connection of this rank.
+    pub(crate) fn eviction_message(self) -> &'static str {
         match self {
-            Self::Stranger => "the node is full and is closing its oldest unauthorized connection",
+            Self::Unauthorized => {
+                "the node is full and is closing its oldest unauthorized connection"
+            }
             Self::New => {
                 "the node is full and reserves its connections for known workers, use another node"
             }
@@ -56,30 +57,26 @@ impl Rank {
     }
 }
 
-/// One connection's claim to its place.
+/// A connection's handle for raising its rank and for being evicted.
 pub(crate) struct Ticket {
     pub(crate) number: u64,
     limits: Arc<ConnectionLimits>,
-    /// Ends the connection.
-    pub(crate) dismissal: Dismissal,
+    /// Signals the connection to close.
+    pub(crate) disconnect: DisconnectSignal,
 }
 
 impl Ticket {
     pub(crate) fn new(number: u64, limits: Arc<ConnectionLimits>) -> Arc<Self> {
-        Arc::new(Self {
-            number,
-            limits,
-            dismissal: Dismissal::default(),
-        })
+        Arc::new(Self { number, limits, disconnect: DisconnectSignal::default() })
     }
 
-    /// The connection has said whom it works for; `false` when it is a new worker and the last
-    /// places are kept for known ones.
-    pub(crate) fn settle(&self, is_known: bool) -> bool {
-        self.limits.settle(self.number, is_known)
+    /// Marks the connection as authorized. Returns `false` if the worker is new and the remaining
+    /// permits are reserved for known workers.
+    pub(crate) fn try_authorize(&self, is_known: bool) -> bool {
+        self.limits.try_authorize(self.number, is_known)
     }
 
-    /// The connection has had a share accepted.
+    /// Records that the connection has an accepted share.
     pub(crate) fn note_work(&self) {
         self.limits.raise(self.number, Rank::Working);
     }
@@ -89,67 +86,64 @@ impl Ticket {
 #[derive(Default)]
 pub(crate) struct ConnectionsByRank {
     by_rank: [BTreeMap<u64, Arc<Ticket>>; RANKS],
-    /// Sent away and not gone yet.
-    leaving: usize,
+    /// Number of evicted connections that have not closed yet.
+    closing: usize,
 }
 
 impl ConnectionsByRank {
-    /// Places that are taken.
+    /// Returns the number of permits in use.
     pub(crate) fn taken(&self) -> usize {
         self.by_rank.iter().map(BTreeMap::len).sum()
     }
 
-    pub(crate) fn leaving(&self) -> usize {
-        self.leaving
+    pub(crate) fn closing(&self) -> usize {
+        self.closing
     }
 
-    /// Places of those who have said whom they work for.
+    /// Returns the number of permits held by authorized connections.
     pub(crate) fn authorized(&self) -> usize {
-        self.taken() - self.count(Rank::Stranger)
+        self.taken() - self.count(Rank::Unauthorized)
     }
 
     pub(crate) fn count(&self, rank: Rank) -> usize {
         self.by_rank[rank as usize].len()
     }
 
-    /// A connection begins.
-    pub(crate) fn enter(&mut self, ticket: Arc<Ticket>) {
-        self.by_rank[Rank::Stranger as usize].insert(ticket.number, ticket);
+    /// Adds a new connection at the lowest rank.
+    pub(crate) fn insert(&mut self, ticket: Arc<Ticket>) {
+        self.by_rank[Rank::Unauthorized as usize].insert(ticket.number, ticket);
     }
 
-    /// A connection is gone.
-    pub(crate) fn leave(&mut self, number: u64) {
-        let had_place = self
-            .by_rank
-            .iter_mut()
-            .any(|rank| rank.remove(&number).is_some());
-        if !had_place {
-            self.leaving = self.leaving.saturating_sub(1);
+    /// Removes a closed connection.
+    pub(crate) fn remove(&mut self, number: u64) {
+        let had_permit = self.by_rank.iter_mut().any(|rank| rank.remove(&number).is_some());
+        if !had_permit {
+            self.closing = self.closing.saturating_sub(1);
         }
     }
 
-    /// Raises a connection; one of that rank or above stays where it is.
+    /// Raises a connection to `rank`, unless it already has that rank or a higher one.
     pub(crate) fn raise(&mut self, number: u64, rank: Rank) {
         let (lower, higher) = self.by_rank.split_at_mut(rank as usize);
         let found = lower.iter_mut().find_map(|rank| rank.remove(&number));
-        if let (Some(ticket), Some(place)) = (found, higher.first_mut()) {
-            place.insert(number, ticket);
+        if let (Some(ticket), Some(target)) = (found, higher.first_mut()) {
+            target.insert(number, ticket);
         }
     }
 
-    /// Takes its place from whoever has shown least for longest, if anybody has to leave for an
-    /// arrival while `hall` places are left to strangers.
-    pub(crate) fn evict(&mut self, hall: usize) -> Option<(Rank, Arc<Ticket>)> {
-        let is_crowded = self.count(Rank::Stranger) >= hall;
+    /// Evicts the oldest connection of the lowest rank, if any can be evicted. Unauthorized
+    /// connections are evicted last while there are fewer than `unauthorized_reserve` of them.
+    pub(crate) fn evict(&mut self, unauthorized_reserve: usize) -> Option<(Rank, Arc<Ticket>)> {
+        let is_crowded = self.count(Rank::Unauthorized) >= unauthorized_reserve;
         let ranks = match is_crowded {
-            true => [Rank::Stranger, Rank::New, Rank::Known],
-            false => [Rank::New, Rank::Known, Rank::Stranger],
+            true => [Rank::Unauthorized, Rank::New, Rank::Known],
+            false => [Rank::New, Rank::Known, Rank::Unauthorized],
         };
         let evicted = ranks.into_iter().find_map(|rank| {
             let (_, ticket) = self.by_rank[rank as usize].pop_first()?;
             Some((rank, ticket))
         });
-        self.leaving += usize::from(evicted.is_some());
+        self.closing += usize::from(evicted.is_some());
         evicted
     }
 }

@@ -1,4 +1,4 @@
-//! Bans of this node alone: what an operator sees of them, and how they end before their time.
+//! Listing and lifting the bans that apply only on this node.
 
 use std::collections::HashSet;
 use std::net::IpAddr;
@@ -6,50 +6,47 @@ use std::net::IpAddr;
 use tokio::time::Instant;
 
 use super::bans::{ADDRESS, Bans, WORKER};
-use super::reputation::{Banned, Scope};
+use super::reputation::{BanInfo, Scope};
 
-/// Somebody this node refuses, and no other node.
+/// A ban that applies only on this node.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LocalBan {
-    /// Who.
-    pub who: LocalBanOf,
-    /// Why.
+    pub who: LocalBanTarget,
     pub reason: String,
-    /// When it is over, in milliseconds since the Unix epoch.
+    /// Expiry time, in milliseconds since the Unix epoch.
     pub until_ms: u64,
 }
 
-/// Whom a ban of one node hits.
+/// The target of a local ban.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum LocalBanOf {
-    /// A worker that is not banned in the ledger (yet): there was no quorum, or no room.
+pub enum LocalBanTarget {
+    /// A worker whose ban is not in the ledger (yet), for lack of a quorum or of space.
     Worker {
         /// The miner's address.
         address: String,
-        /// The worker's name.
         worker: String,
     },
-    /// An IP address, or a /64 of IPv6 by its first address.
+    /// An IP address, or an IPv6 /64 represented by its first address.
     Ip(IpAddr),
 }
 
 impl Bans {
-    /// What is banned here and nowhere else.
+    /// Returns the bans that apply only on this node.
     pub(crate) fn local(&self) -> Vec<LocalBan> {
         let (now_ms, now) = (self.clock.now_ms(), Instant::now());
         let mut seen = HashSet::new();
         let workers = self.reputations.all().into_iter().filter_map(|reputation| {
             let mut banned = reputation.banned()?;
-            let is_ours = banned.stored_at.is_none() && banned.until_ms > now_ms;
+            let is_local = banned.stored_at.is_none() && banned.until_ms > now_ms;
             let key = (reputation.address.clone(), reputation.worker.clone());
             if banned.scope == Scope::WorkerAtSource {
                 let source = reputation.source;
                 banned.reason = format!("connections from {source}: {}", banned.reason).into();
-            } else if is_ours && !seen.insert(key) {
+            } else if is_local && !seen.insert(key) {
                 return None;
             }
-            is_ours.then(|| LocalBan {
-                who: LocalBanOf::Worker {
+            is_local.then(|| LocalBan {
+                who: LocalBanTarget::Worker {
                     address: reputation.address.to_string(),
                     worker: reputation.worker.to_string(),
                 },
@@ -57,34 +54,30 @@ impl Bans {
                 until_ms: banned.until_ms,
             })
         });
-        let addresses = self
-            .blocked_addresses
-            .all_blocked()
-            .into_iter()
-            .map(|(ip, refused)| {
-                let left = refused.until.saturating_duration_since(now).as_millis();
-                LocalBan {
-                    who: LocalBanOf::Ip(ip),
-                    reason: refused.reason.to_owned(),
-                    until_ms: now_ms.saturating_add(u64::try_from(left).unwrap_or(u64::MAX)),
-                }
-            });
+        let addresses = self.blocked_addresses.all_blocked().into_iter().map(|(ip, blocked)| {
+            let left = blocked.until.saturating_duration_since(now).as_millis();
+            LocalBan {
+                who: LocalBanTarget::Ip(ip),
+                reason: blocked.reason.to_owned(),
+                until_ms: now_ms.saturating_add(u64::try_from(left).unwrap_or(u64::MAX)),
+            }
+        });
         workers.chain(addresses).collect()
     }
 
-    /// Ends a ban of this node; whether there was one.
-    pub(crate) fn lift(&self, who: &LocalBanOf) -> bool {
+    /// Lifts a local ban and returns whether it existed.
+    pub(crate) fn lift(&self, who: &LocalBanTarget) -> bool {
         let (is_lifted, kind) = match who {
-            LocalBanOf::Worker { address, worker } => {
+            LocalBanTarget::Worker { address, worker } => {
                 let mut reputations = self.reputations.of_worker(address, worker);
-                let is_ours = |banned: Banned| banned.stored_at.is_none();
-                reputations.retain(|one| one.banned().is_some_and(is_ours));
+                let is_local = |banned: BanInfo| banned.stored_at.is_none();
+                reputations.retain(|one| one.banned().is_some_and(is_local));
                 for reputation in &reputations {
                     reputation.replace_ban(None);
                 }
                 (!reputations.is_empty(), WORKER)
             }
-            LocalBanOf::Ip(ip) => (self.blocked_addresses.lift(*ip), ADDRESS),
+            LocalBanTarget::Ip(ip) => (self.blocked_addresses.lift(*ip), ADDRESS),
         };
         if is_lifted {
             tracing::info!(?who, "local ban lifted");

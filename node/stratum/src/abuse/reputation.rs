@@ -1,9 +1,8 @@
-//! How well a worker's shares have been lately: the ground of bans, and of who is served first.
+//! Tracks the recent share quality of each worker, which determines bans and verification priority.
 //!
-//! Only what is the miner's own fault counts. That a share was stale, that the pool was busy or
-//! had no quorum, or that a job of another node was not known, says nothing about the miner, so a
-//! failover never counts against anybody (promise P7, tried by
-//! `what_a_failover_brings_along_counts_against_nobody`).
+//! Only rejections that are the miner's fault count. Stale shares, overload, a missing quorum and
+//! unknown jobs of other nodes do not, so a failover never counts against a miner (guarantee P7,
+//! tested by `failover_rejections_do_not_count_towards_ban`).
 
 use std::collections::HashMap;
 use std::net::IpAddr;
@@ -14,18 +13,18 @@ use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
-/// Parts of the window; it slides by one of them.
+/// Number of slots in the window, which slides one slot at a time.
 const SLOTS: usize = 10;
-/// Most reputations that are kept; further ones end with their connection.
+/// Maximum number of stored reputations. Any further one lasts only as long as its connection.
 const REPUTATIONS_MAX: usize = 200_000;
-/// How many times as many accepted as bad shares make a worker one to be trusted.
+/// Minimum ratio of accepted to bad shares for a worker to be trusted.
 const TRUSTED_FACTOR: u64 = 4;
 
-/// Counts of shares over a window that slides.
+/// Share counts over a sliding window.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct Counts {
     pub(crate) accepted: u64,
-    /// Work of the accepted ones, in hashes.
+    /// Work of the accepted shares, in hashes.
     pub(crate) work: u64,
     pub(crate) bad: u64,
 }
@@ -44,14 +43,14 @@ struct Window {
 }
 
 impl Window {
-    /// Slides on to a slot, and returns the counts of the newest one.
+    /// Advances the window to `slot` and returns the counts of the newest slot.
     fn slide_to(&mut self, slot: u64) -> &mut Counts {
         let passed = slot.saturating_sub(self.newest);
         for step in 1..=passed.min(SLOTS as u64) {
-            self.slots[place(self.newest.saturating_add(step))] = Counts::default();
+            self.slots[slot_index(self.newest.saturating_add(step))] = Counts::default();
         }
         self.newest += passed;
-        &mut self.slots[place(self.newest)]
+        &mut self.slots[slot_index(self.newest)]
     }
 
     fn sum(&self) -> Counts {
@@ -64,17 +63,17 @@ impl Window {
     }
 }
 
-fn place(slot: u64) -> usize {
+fn slot_index(slot: u64) -> usize {
     // The remainder is below `SLOTS`.
     (slot % SLOTS as u64) as usize
 }
 
-/// Whom a ban applies to.
+/// The scope of a ban.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Scope {
-    /// A worker, wherever it connects from.
+    /// A worker, from any IP address.
     Worker,
-    /// What one IP address sends under a worker's name.
+    /// A worker name, when used from one IP address.
     WorkerAtSource,
     /// Every worker of a miner's address.
     Address,
@@ -82,39 +81,39 @@ pub(crate) enum Scope {
     Network,
 }
 
-/// A worker that is banned, as this node knows it.
+/// A worker's ban, as known to this node.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Banned {
+pub(crate) struct BanInfo {
     pub(crate) reason: Arc<str>,
     pub(crate) since_ms: u64,
     pub(crate) until_ms: u64,
     pub(crate) scope: Scope,
-    /// Log index of the command that made the ban known to all nodes; `None` while only this node
-    /// knows of it.
+    /// Log index of the command that replicated the ban; `None` while the ban is local to this
+    /// node.
     pub(crate) stored_at: Option<u64>,
 }
 
-impl Banned {
-    /// Whether it is the ban of an address or a network, which only the ledger can have.
+impl BanInfo {
+    /// Returns whether the ban covers an address or a network. Such bans come only from the ledger.
     pub(crate) fn is_broad(&self) -> bool {
         matches!(self.scope, Scope::Address | Scope::Network)
     }
 }
 
-/// What comes from one IP address under one worker's name, over however many connections. Anybody
-/// can use anybody's name, so what another address sends says nothing about this one.
+/// The reputation of one worker name at one IP address, shared by all such connections. Anyone can
+/// use any name, so shares from other addresses do not affect it.
 #[derive(Debug)]
 pub(crate) struct Reputation {
     pub(crate) address: Arc<str>,
     pub(crate) worker: Arc<str>,
-    /// The IP address, or the first one of its network.
+    /// The IP address, or the first address of its network.
     pub(crate) source: IpAddr,
     window: Mutex<Window>,
-    ban: watch::Sender<Option<Banned>>,
+    ban: watch::Sender<Option<BanInfo>>,
     clock: SlotClock,
 }
 
-/// Turns time into numbers of slots.
+/// Converts elapsed time to slot numbers.
 #[derive(Debug, Clone, Copy)]
 struct SlotClock {
     started: Instant,
@@ -136,7 +135,7 @@ impl Reputation {
         counts.work = counts.work.saturating_add(difficulty);
     }
 
-    /// Counts a bad share; returns the counts with it.
+    /// Counts a bad share and returns the updated counts.
     pub(crate) fn note_bad(&self) -> Counts {
         let mut window = self.window.lock();
         window.slide_to(self.clock.now()).bad += 1;
@@ -149,29 +148,29 @@ impl Reputation {
         window.sum()
     }
 
-    /// Whether nothing speaks against serving it before strangers.
+    /// Returns whether the worker has few enough bad shares to be served with priority.
     pub(crate) fn is_trusted(&self) -> bool {
         let Counts { accepted, bad, .. } = self.counts();
         bad.saturating_mul(TRUSTED_FACTOR) <= accepted
     }
 
-    /// The present ban, also one that is over and not forgotten yet.
-    pub(crate) fn banned(&self) -> Option<Banned> {
+    /// Returns the current ban, which may have expired without being pruned yet.
+    pub(crate) fn banned(&self) -> Option<BanInfo> {
         self.ban.borrow().clone()
     }
 
-    /// Whether somebody is being told of a ban now.
-    pub(crate) fn subscribe(&self) -> watch::Receiver<Option<Banned>> {
+    /// Subscribes to changes of the ban.
+    pub(crate) fn subscribe(&self) -> watch::Receiver<Option<BanInfo>> {
         self.ban.subscribe()
     }
 
-    /// Bans the worker, unless it is; all its connections hear of it. What it did before is
-    /// forgotten: it is what the ban is for.
-    pub(crate) fn ban(&self, banned: Banned) -> bool {
-        let is_new = self.ban.send_if_modified(|present| {
-            let is_new = present.is_none();
+    /// Bans the worker and notifies its connections; returns `false` if it was already banned. A
+    /// new ban resets the counts, so that the same shares are not punished twice.
+    pub(crate) fn ban(&self, banned: BanInfo) -> bool {
+        let is_new = self.ban.send_if_modified(|current| {
+            let is_new = current.is_none();
             if is_new {
-                *present = Some(banned);
+                *current = Some(banned);
             }
             is_new
         });
@@ -181,44 +180,44 @@ impl Reputation {
         is_new
     }
 
-    /// Takes over what the ledger says of a ban.
-    pub(crate) fn replace_ban(&self, banned: Option<Banned>) {
+    /// Replaces the ban with the state from the ledger.
+    pub(crate) fn replace_ban(&self, banned: Option<BanInfo>) {
         if banned.is_some() {
             *self.window.lock() = Window::default();
         }
-        self.ban.send_if_modified(|present| {
-            let is_other = *present != banned;
-            *present = banned;
-            is_other
+        self.ban.send_if_modified(|current| {
+            let is_changed = *current != banned;
+            *current = banned;
+            is_changed
         });
     }
 
-    /// The ban is known to all nodes now.
+    /// Records the log index at which the ban was replicated.
     pub(crate) fn note_stored(&self, index: u64) {
-        self.ban.send_if_modified(|present| {
-            if let Some(banned) = present {
+        self.ban.send_if_modified(|current| {
+            if let Some(banned) = current {
                 banned.stored_at = Some(index);
             }
             false
         });
     }
 
-    /// Whether there is anything to remember when no connection has it any more.
-    fn is_memorable(&self) -> bool {
-        // A broad ban covers any number of names, which would fill the table; logins find it in
-        // the ledger.
+    /// Returns whether the reputation must be kept after its last connection has closed.
+    fn is_worth_keeping(&self) -> bool {
+        // A broad ban covers any number of names, which would fill the table. Logins find it in the
+        // ledger.
         self.banned().is_some_and(|banned| !banned.is_broad()) || self.counts().bad > 0
     }
 }
 
-/// The reputations of all workers this node has seen lately.
+/// The reputations of all workers that this node has seen recently.
 pub(crate) struct Reputations {
-    known: Mutex<Known>,
+    known: Mutex<Table>,
     clock: SlotClock,
 }
 
 #[derive(Default)]
-struct Known {
+struct Table {
     by_worker: HashMap<Key, Vec<Arc<Reputation>>>,
     count: usize,
 }
@@ -229,18 +228,12 @@ type Key = (Arc<str>, Arc<str>);
 impl Reputations {
     pub(crate) fn new(window: Duration) -> Self {
         let slots = u32::try_from(SLOTS).unwrap_or(1);
-        let clock = SlotClock {
-            started: Instant::now(),
-            slot: window / slots,
-        };
-        Self {
-            known: Mutex::default(),
-            clock,
-        }
+        let clock = SlotClock { started: Instant::now(), slot: window / slots };
+        Self { known: Mutex::default(), clock }
     }
 
-    /// The reputation of what comes from an IP address as a worker, which all these connections
-    /// share.
+    /// Returns the shared reputation of a worker at the IP address `source`, creating it if
+    /// necessary.
     pub(crate) fn of(&self, address: &str, worker: &str, source: IpAddr) -> Arc<Reputation> {
         let key: Key = (address.into(), worker.into());
         let mut guard = self.known.lock();
@@ -249,10 +242,8 @@ impl Reputations {
         if let Some(reputation) = of_worker.iter().find(|one| one.source == source) {
             return reputation.clone();
         }
-        let is_whole = |banned: &Banned| banned.scope == Scope::Worker;
-        let ban = of_worker
-            .iter()
-            .find_map(|one| one.banned().filter(is_whole));
+        let is_worker_wide = |banned: &BanInfo| banned.scope == Scope::Worker;
+        let ban = of_worker.iter().find_map(|one| one.banned().filter(is_worker_wide));
         let reputation = Arc::new(Reputation {
             address: key.0.clone(),
             worker: key.1.clone(),
@@ -263,39 +254,35 @@ impl Reputations {
         });
         if known.count < REPUTATIONS_MAX {
             known.count += 1;
-            known
-                .by_worker
-                .entry(key)
-                .or_default()
-                .push(reputation.clone());
+            known.by_worker.entry(key).or_default().push(reputation.clone());
         }
         reputation
     }
 
-    /// The reputations of a worker this node remembers.
+    /// Returns a worker's stored reputations, one per IP address.
     pub(crate) fn of_worker(&self, address: &str, worker: &str) -> Vec<Arc<Reputation>> {
         let key = (address.into(), worker.into());
         let known = self.known.lock();
         known.by_worker.get(&key).cloned().unwrap_or_default()
     }
 
-    /// Every reputation that is kept.
+    /// Returns all stored reputations.
     pub(crate) fn all(&self) -> Vec<Arc<Reputation>> {
         let known = self.known.lock();
         known.by_worker.values().flatten().cloned().collect()
     }
 
-    /// Forgets bans that are over, and whoever left without a bad share.
-    pub(crate) fn forget(&self, now_ms: u64) {
+    /// Removes expired bans, and disconnected workers without bad shares.
+    pub(crate) fn prune(&self, now_ms: u64) {
         let mut known = self.known.lock();
         let mut count = 0;
         known.by_worker.retain(|_, of_worker| {
             of_worker.retain(|reputation| {
-                let is_over = |banned: &Banned| banned.until_ms <= now_ms;
-                if reputation.ban.borrow().as_ref().is_some_and(is_over) {
+                let is_expired = |banned: &BanInfo| banned.until_ms <= now_ms;
+                if reputation.ban.borrow().as_ref().is_some_and(is_expired) {
                     reputation.replace_ban(None);
                 }
-                Arc::strong_count(reputation) > 1 || reputation.is_memorable()
+                Arc::strong_count(reputation) > 1 || reputation.is_worth_keeping()
             });
             count += of_worker.len();
             !of_worker.is_empty()
@@ -309,11 +296,11 @@ mod tests {
     use super::*;
 
     const WINDOW: Duration = Duration::from_secs(600);
-    const HOME: IpAddr = IpAddr::V4(std::net::Ipv4Addr::new(203, 0, 113, 1));
-    const ELSEWHERE: IpAddr = IpAddr::V4(std::net::Ipv4Addr::new(203, 0, 113, 2));
+    const OWNER_IP: IpAddr = IpAddr::V4(std::net::Ipv4Addr::new(203, 0, 113, 1));
+    const OTHER_IP: IpAddr = IpAddr::V4(std::net::Ipv4Addr::new(203, 0, 113, 2));
 
-    fn banned() -> Banned {
-        Banned {
+    fn banned() -> BanInfo {
+        BanInfo {
             reason: "test".into(),
             since_ms: 1,
             until_ms: 100,
@@ -323,22 +310,15 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn the_window_slides_and_is_shared_by_all_connections_of_a_worker() {
+    async fn window_slides_and_is_shared_by_connections_of_a_worker() {
         let reputations = Reputations::new(WINDOW);
-        let counts = |accepted, work, bad| Counts {
-            accepted,
-            work,
-            bad,
-        };
-        let first = reputations.of("xet:a", "rig", HOME);
+        let counts = |accepted, work, bad| Counts { accepted, work, bad };
+        let first = reputations.of("xet:a", "rig", OWNER_IP);
         first.note_accepted(7);
         first.note_bad();
-        let second = reputations.of("xet:a", "rig", HOME);
+        let second = reputations.of("xet:a", "rig", OWNER_IP);
         assert_eq!(second.note_bad(), counts(1, 7, 2));
-        assert_eq!(
-            reputations.of("xet:a", "other", HOME).counts(),
-            Counts::default()
-        );
+        assert_eq!(reputations.of("xet:a", "other", OWNER_IP).counts(), Counts::default());
 
         tokio::time::advance(Duration::from_secs(540)).await;
         second.note_accepted(7);
@@ -350,46 +330,43 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_reconnect_does_not_wash_away_bad_shares_and_good_leavers_are_forgotten() {
+    async fn bad_shares_survive_a_reconnect_and_clean_workers_are_pruned() {
         let reputations = Reputations::new(WINDOW);
-        reputations.of("xet:a", "bad", HOME).note_bad();
-        reputations.of("xet:a", "good", HOME).note_accepted(7);
-        let present = reputations.of("xet:a", "present", HOME);
-        reputations.forget(0);
+        reputations.of("xet:a", "bad", OWNER_IP).note_bad();
+        reputations.of("xet:a", "good", OWNER_IP).note_accepted(7);
+        let current = reputations.of("xet:a", "present", OWNER_IP);
+        reputations.prune(0);
         assert_eq!(reputations.known.lock().count, 2);
-        assert_eq!(reputations.of("xet:a", "bad", HOME).counts().bad, 1);
-        assert!(Arc::ptr_eq(
-            &reputations.of("xet:a", "present", HOME),
-            &present
-        ));
+        assert_eq!(reputations.of("xet:a", "bad", OWNER_IP).counts().bad, 1);
+        assert!(Arc::ptr_eq(&reputations.of("xet:a", "present", OWNER_IP), &current));
 
         tokio::time::advance(WINDOW).await;
-        drop(present);
-        reputations.forget(0);
+        drop(current);
+        reputations.prune(0);
         assert_eq!(reputations.known.lock().count, 0);
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_ban_is_told_once_outlives_its_connections_and_ends() {
+    async fn ban_is_signaled_once_outlives_its_connections_and_expires() {
         let reputations = Reputations::new(WINDOW);
-        let reputation = reputations.of("xet:a", "rig", HOME);
-        let mut told = reputation.subscribe();
+        let reputation = reputations.of("xet:a", "rig", OWNER_IP);
+        let mut receiver = reputation.subscribe();
         reputation.note_bad();
         assert!(reputation.ban(banned()));
         assert!(!reputation.ban(banned()), "it is banned already");
-        assert!(told.has_changed().unwrap() && told.borrow_and_update().is_some());
+        assert!(receiver.has_changed().unwrap() && receiver.borrow_and_update().is_some());
         assert_eq!(reputation.counts().bad, 0, "a ban is the end of the story");
-        drop((reputation, told));
+        drop((reputation, receiver));
 
-        reputations.forget(99);
-        assert!(reputations.of("xet:a", "rig", HOME).banned().is_some());
-        reputations.forget(100);
-        assert_eq!(reputations.of("xet:a", "rig", HOME).banned(), None);
+        reputations.prune(99);
+        assert!(reputations.of("xet:a", "rig", OWNER_IP).banned().is_some());
+        reputations.prune(100);
+        assert_eq!(reputations.of("xet:a", "rig", OWNER_IP).banned(), None);
     }
 
     #[tokio::test(start_paused = true)]
-    async fn trust_is_lost_by_bad_shares_and_won_back_by_good_ones() {
-        let reputation = Reputations::new(WINDOW).of("xet:a", "rig", HOME);
+    async fn bad_shares_remove_trust_and_good_shares_restore_it() {
+        let reputation = Reputations::new(WINDOW).of("xet:a", "rig", OWNER_IP);
         assert!(reputation.is_trusted());
         reputation.note_bad();
         assert!(!reputation.is_trusted());
@@ -400,18 +377,13 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn what_another_address_sends_under_the_same_name_is_its_own() {
+    async fn reputation_is_separate_for_each_ip_address() {
         let reputations = Reputations::new(WINDOW);
-        let (owner, other) = (
-            reputations.of("xet:a", "rig", HOME),
-            reputations.of("xet:a", "rig", ELSEWHERE),
-        );
+        let (owner, other) =
+            (reputations.of("xet:a", "rig", OWNER_IP), reputations.of("xet:a", "rig", OTHER_IP));
         other.note_bad();
         assert!(owner.is_trusted() && !other.is_trusted());
-        other.ban(Banned {
-            scope: Scope::WorkerAtSource,
-            ..banned()
-        });
+        other.ban(BanInfo { scope: Scope::WorkerAtSource, ..banned() });
         assert!(owner.banned().is_none());
         let third = IpAddr::from([203, 0, 113, 3]);
         assert!(reputations.of("xet:a", "rig", third).banned().is_none());

@@ -1,13 +1,11 @@
-//! Lines one at a time, for a miner that keeps the first line of each read and loses what came with
-//! it.
+//! Sends lines one at a time, for miners that keep the first line of each read and drop the rest.
 //!
-//! What is written waits here, and a line goes out when the one before it has had time to be read.
-//! Nobody sleeps for it: the connection's task is woken when the next line is due, and does everything
-//! else meanwhile. The newest job replaces one that still waits, so that little is ever kept.
+//! Lines are queued, and each is sent once the miner has had time to read the previous one. Pacing
+//! does not block: the connection task is woken when the next line is due, and handles other events
+//! meanwhile. A new job replaces a queued one, which keeps the queue small.
 //!
-//! Networks and busy machines bring lines together again all the same. Since the miner asks for the
-//! same number of bytes each time, lines are filled up with blanks to just that: a read then ends
-//! where a line does.
+//! Networks and busy machines can still coalesce lines. The miner always reads the same number of
+//! bytes, so lines are padded with spaces to that size, and every read ends at the end of a line.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -15,44 +13,46 @@ use std::time::Duration;
 use bytes::{Bytes, BytesMut};
 use tokio::time::Instant;
 
-/// Lines beside the job that wait one by one; beyond, they go out together, since nothing of what is
-/// said to a miner may take memory without bound.
+/// Maximum number of queued lines other than the job. Above it they are sent together, which bounds
+/// memory.
 const OTHERS_MAX: usize = 32;
 
-/// The pace for a miner that keeps only the first line of each read.
+/// Pacing parameters for a miner that keeps only the first line of each read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct LinePacing {
-    /// Time in which it has read a line. It is woken by each, but all its threads hash.
+    /// Time that the miner needs to read a line. Each line wakes it, but all of its threads are
+    /// busy hashing.
     pub gap: Duration,
-    /// How many bytes it asks for at once, if lines may have blanks at their end.
+    /// The miner's read size, if lines may be padded with trailing spaces.
     pub read_bytes: Option<usize>,
 }
 
-/// Lines that wait for their turn.
+/// A queue of lines that are sent at a limited pace.
 pub(crate) struct PacedLines {
     pacing: LinePacing,
     next_at: Instant,
-    job: Option<Waiting>,
-    /// The difficulty of the newest job once more, in case an earlier word of it was lost.
-    again: Option<(u64, Bytes)>,
+    job: Option<PendingJob>,
+    /// The newest job's difficulty line, to be repeated in case an earlier one was lost.
+    repeat: Option<(u64, Bytes)>,
     others: VecDeque<Bytes>,
-    /// The newest difficulty the miner was told; 0 before the first.
-    told: u64,
-    /// Whether a job was written.
+    /// The last difficulty sent to the miner; 0 before the first.
+    announced: u64,
+    /// Whether any job has been written.
     has_job: bool,
-    /// Whether a job was written last, so that something else has its turn.
+    /// Whether the last line was a job, in which case another line goes next.
     is_others_turn: bool,
-    is_turn_of_again: bool,
+    is_repeat_turn: bool,
 }
 
-/// The newest job, as far as it is still to be written.
-struct Waiting {
+/// The part of the newest job that has not been written yet.
+struct PendingJob {
     difficulty: u64,
-    /// The line with it, where the dialect has one.
-    told: Option<Bytes>,
-    /// Whether that goes before the job too: only when it rises. A share that is too easy counts
-    /// against the miner, one that is too hard does not.
-    is_told_before: bool,
+    /// The difficulty line, if the protocol has one.
+    announced: Option<Bytes>,
+    /// Whether the difficulty line is also sent before the job, which is only necessary when the
+    /// difficulty rises. A share that is too easy counts against the miner, but one that is too
+    /// hard does not.
+    is_announced_first: bool,
     job: Bytes,
 }
 
@@ -62,43 +62,44 @@ impl PacedLines {
             pacing,
             next_at: now,
             job: None,
-            again: None,
+            repeat: None,
             others: VecDeque::new(),
-            told: 0,
+            announced: 0,
             has_job: false,
             is_others_turn: false,
-            is_turn_of_again: false,
+            is_repeat_turn: false,
         }
     }
 
-    /// Takes a job: its line, after the one with its difficulty where the dialect has such.
+    /// Queues a job. `lines` holds the difficulty line, if the protocol has one, and then the job
+    /// line.
     pub(crate) fn job(&mut self, difficulty: u64, mut lines: BytesMut) {
-        let job = lines.split_off(first_line(&lines));
-        let (told, job) = match job.is_empty() {
+        let job = lines.split_off(first_line_len(&lines));
+        let (announced, job) = match job.is_empty() {
             true => (None, lines),
-            false => (Some(self.fill_up(lines)), job),
+            false => (Some(self.pad(lines)), job),
         };
-        self.job = Some(Waiting {
+        self.job = Some(PendingJob {
             difficulty,
-            is_told_before: told.is_some() && difficulty > self.told,
-            told,
-            job: self.fill_up(job),
+            is_announced_first: announced.is_some() && difficulty > self.announced,
+            announced,
+            job: self.pad(job),
         });
     }
 
-    /// Takes all other lines.
+    /// Queues lines other than jobs.
     pub(crate) fn others(&mut self, mut lines: BytesMut) {
         while !lines.is_empty() {
-            let line = lines.split_to(first_line(&lines));
-            // Who a miner is, is answered as it always was.
+            let line = lines.split_to(first_line_len(&lines));
+            // Login responses are not padded.
             self.others.push_back(match self.has_job {
-                true => self.fill_up(line),
+                true => self.pad(line),
                 false => line.freeze(),
             });
         }
     }
 
-    fn fill_up(&self, mut line: BytesMut) -> Bytes {
+    fn pad(&self, mut line: BytesMut) -> Bytes {
         if let Some(size) = self.pacing.read_bytes
             && line.ends_with(b"\n")
         {
@@ -109,13 +110,13 @@ impl PacedLines {
         line.freeze()
     }
 
-    /// When the next line is due; `None` when none waits.
+    /// Returns when the next line is due; `None` if the queue is empty.
     pub(crate) fn due(&self) -> Option<Instant> {
-        let is_waiting = self.job.is_some() || self.again.is_some() || !self.others.is_empty();
+        let is_waiting = self.job.is_some() || self.repeat.is_some() || !self.others.is_empty();
         is_waiting.then_some(self.next_at)
     }
 
-    /// What is to be written now.
+    /// Returns the bytes to write now.
     pub(crate) fn next(&mut self, now: Instant) -> Option<Bytes> {
         if self.due()? > now {
             return None;
@@ -124,48 +125,48 @@ impl PacedLines {
         if self.others.len() > OTHERS_MAX {
             return Some(self.others.drain(..).flatten().collect());
         }
-        // Who a miner is, is answered before its first job.
+        // Login responses precede the first job.
         match self.is_others_turn || !self.has_job {
-            true => self.next_other().or_else(|| self.next_of_job()),
-            false => self.next_of_job().or_else(|| self.next_other()),
+            true => self.next_other().or_else(|| self.next_job_line()),
+            false => self.next_job_line().or_else(|| self.next_other()),
         }
     }
 
-    fn next_of_job(&mut self) -> Option<Bytes> {
-        let mut waiting = self.job.take()?;
-        if std::mem::take(&mut waiting.is_told_before) {
-            let told = waiting.told.clone();
-            // Also when another job takes its place meanwhile: jobs that keep coming must get out.
-            self.told = waiting.difficulty;
-            self.job = Some(waiting);
-            return told;
+    fn next_job_line(&mut self) -> Option<Bytes> {
+        let mut pending = self.job.take()?;
+        if std::mem::take(&mut pending.is_announced_first) {
+            let announced = pending.announced.clone();
+            // Set even if another job replaces this one, so that frequent jobs are still sent.
+            self.announced = pending.difficulty;
+            self.job = Some(pending);
+            return announced;
         }
-        self.again = waiting.told.map(|told| (waiting.difficulty, told));
+        self.repeat = pending.announced.map(|announced| (pending.difficulty, announced));
         self.has_job = true;
         self.is_others_turn = true;
-        Some(waiting.job)
+        Some(pending.job)
     }
 
     fn next_other(&mut self) -> Option<Bytes> {
         self.is_others_turn = false;
-        let is_again = self.again.is_some() && (self.is_turn_of_again || self.others.is_empty());
-        self.is_turn_of_again = !is_again;
-        if !is_again {
+        let is_repeat = self.repeat.is_some() && (self.is_repeat_turn || self.others.is_empty());
+        self.is_repeat_turn = !is_repeat;
+        if !is_repeat {
             return self.others.pop_front();
         }
-        let (difficulty, line) = self.again.take()?;
-        self.told = difficulty;
+        let (difficulty, line) = self.repeat.take()?;
+        self.announced = difficulty;
         Some(line)
     }
 
-    /// All that waits, for a connection that ends.
+    /// Drops the queued job and returns all other queued lines, for a connection that is closing.
     pub(crate) fn rest(&mut self) -> Bytes {
-        (self.job, self.again) = (None, None);
+        (self.job, self.repeat) = (None, None);
         self.others.drain(..).flatten().collect()
     }
 }
 
-fn first_line(lines: &[u8]) -> usize {
+fn first_line_len(lines: &[u8]) -> usize {
     let end = lines.iter().position(|byte| *byte == b'\n');
     end.map_or(lines.len(), |end| end + 1)
 }
@@ -175,24 +176,17 @@ mod tests {
     use super::*;
 
     const GAP: Duration = Duration::from_millis(100);
-    const PACING: LinePacing = LinePacing {
-        gap: GAP,
-        read_bytes: None,
-    };
+    const PACING: LinePacing = LinePacing { gap: GAP, read_bytes: None };
 
     fn lines(text: &str) -> BytesMut {
         BytesMut::from(text)
     }
 
-    /// What is written until nothing waits any more, each when it is due.
+    /// Drains the queue, taking each line at its due time.
     fn written(paced: &mut PacedLines) -> Vec<String> {
         let mut written = Vec::new();
         while let Some(due) = paced.due() {
-            assert_eq!(
-                paced.next(due - Duration::from_millis(1)),
-                None,
-                "too early"
-            );
+            assert_eq!(paced.next(due - Duration::from_millis(1)), None, "too early");
             let line = paced.next(due).unwrap();
             written.push(String::from_utf8(line.to_vec()).unwrap());
         }
@@ -200,7 +194,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn every_line_comes_alone_and_a_rising_difficulty_before_its_job() {
+    async fn lines_are_sent_singly_and_a_higher_difficulty_precedes_its_job() {
         let mut paced = PacedLines::new(PACING, Instant::now());
         paced.others(lines("yes\n"));
         paced.job(5, lines("difficulty 5\njob 1\n"));
@@ -220,11 +214,8 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_read_of_the_miners_size_ends_where_a_line_does() {
-        let pacing = LinePacing {
-            read_bytes: Some(16),
-            ..PACING
-        };
+    async fn lines_are_padded_to_the_miners_read_size() {
+        let pacing = LinePacing { read_bytes: Some(16), ..PACING };
         let mut paced = PacedLines::new(pacing, Instant::now());
         paced.others(lines("yes\n"));
         paced.job(5, lines("difficulty 5\njob 1\n"));
@@ -239,7 +230,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn nothing_waits_for_ever_behind_jobs_that_keep_coming() {
+    async fn frequent_jobs_do_not_starve_other_lines() {
         let mut now = Instant::now();
         let mut paced = PacedLines::new(PACING, now);
         let mut seen = Vec::new();
@@ -258,7 +249,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn what_waits_is_bounded_and_only_the_newest_job_does() {
+    async fn queue_is_bounded_and_keeps_only_the_newest_job() {
         let now = Instant::now();
         let mut paced = PacedLines::new(PACING, now);
         paced.job(5, lines("difficulty 5\njob 1\n"));

@@ -1,5 +1,5 @@
-//! The referral code of a login. No code is a reason to reject a login: one that cannot be applied is
-//! left out.
+//! The referral code of a login. A code that cannot be applied is ignored and never causes the
+//! login to be rejected.
 
 use std::sync::Arc;
 
@@ -7,10 +7,10 @@ use raftpool_ledger::StateError;
 use raftpool_ledger::incentives::LOGIN_REFERRALS_VERSION;
 use raftpool_ledger::view::LedgerView;
 
-/// Most characters that are kept of a code; valid codes are shorter.
+/// Maximum number of characters that are kept of a code; valid codes are shorter.
 const CHARS_MAX: usize = 32;
 
-/// What becomes of a login's code.
+/// The status of a login's referral code.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Referral {
     /// There is no code, or the address is already known. Miners keep the code in their
@@ -44,17 +44,12 @@ impl Referral {
     }
 }
 
-/// The code in an option such as `ref=CODE`, without regard to case and punctuation.
+/// Extracts the code from an option such as `ref=CODE`, ignoring case and punctuation.
 pub(crate) fn code_of_option(option: &str) -> Option<String> {
     let (key, value) = option.split_once('=')?;
     let letters = value.chars().filter(char::is_ascii_alphanumeric);
     let is_referral = key.trim().eq_ignore_ascii_case("ref");
-    is_referral.then(|| {
-        letters
-            .take(CHARS_MAX)
-            .collect::<String>()
-            .to_ascii_lowercase()
-    })
+    is_referral.then(|| letters.take(CHARS_MAX).collect::<String>().to_ascii_lowercase())
 }
 
 #[cfg(test)]
@@ -92,38 +87,21 @@ mod tests {
 
     #[test]
     fn a_malformed_code_does_not_reject_the_login() {
-        for password in [
-            "ref=",
-            "ref==",
-            "ref=\u{0}ä",
-            &format!("ref={}", "a".repeat(999)),
-        ] {
+        for password in ["ref=", "ref==", "ref=\u{0}ä", &format!("ref={}", "a".repeat(999))] {
             let login = parse("xel:abc", None, Some(password)).unwrap();
             assert!(login.referral_code.unwrap().len() <= CHARS_MAX);
         }
     }
 
-    /// A pool in which the address `old` has mined and receives the commissions of [`CODE`].
+    /// Creates a pool in which the address `old` has mined and receives the commissions of
+    /// [`CODE`].
     fn pool(version: u32) -> MemoryState {
-        let incentives = Incentives {
-            referral_bps: 1_000,
-            ..Incentives::default()
-        };
-        let referrer = SetReferrer {
-            code: CODE.into(),
-            payee: "old".into(),
-        };
+        let incentives = Incentives { referral_bps: 1_000, ..Incentives::default() };
+        let referrer = SetReferrer { code: CODE.into(), payee: "old".into() };
         let log = [
             change_settings(sample_settings()),
-            Body::FinalizeVersion(FinalizeVersion {
-                version,
-                reason: "test".into(),
-                term: 1,
-            }),
-            change_settings(Settings {
-                incentives: Some(incentives.into()),
-                ..sample_settings()
-            }),
+            Body::FinalizeVersion(FinalizeVersion { version, reason: "test".into(), term: 1 }),
+            change_settings(Settings { incentives: Some(incentives.into()), ..sample_settings() }),
             credit_shares(1, vec![sample_share("old", 1, 100)]),
             register_user(1, "farm", "s"),
             follow_address("s", "old"),
@@ -140,7 +118,7 @@ mod tests {
     }
 
     #[test]
-    fn only_a_valid_code_of_a_new_address_in_an_upgraded_pool_reaches_the_shares() {
+    fn code_applies_only_if_valid_for_a_new_address_after_upgrade() {
         let read = |version, address, code| {
             Referral::read(&LedgerView::new(&pool(version)), address, code).unwrap()
         };

@@ -1,4 +1,4 @@
-//! Taking connections: from the listening socket to a served session.
+//! Accepts connections and hands them to their protocol handler.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -8,27 +8,26 @@ use tokio::io::AsyncWriteExt;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::time::Instant;
 
-use crate::abuse::connection_limits::Place;
-use crate::client::Visitor;
-use crate::coin::Arrival;
-use crate::server::arrival::{Port, STOPPING, Unready};
-use crate::server::listener::Encryption;
+use crate::abuse::connection_limits::{ConnectionPermit, ConnectionRejection};
+use crate::client::ConnectionInfo;
+use crate::coin::IncomingConnection;
+use crate::server::handshake::{Established, HandshakeError, Port, STOPPING, Stream};
 use crate::server::proxy_header;
 use crate::shared::Shared;
 
-/// Pause after the system refused a connection, for instance for lack of file descriptors.
+/// Pause after a failed `accept`, for example for lack of file descriptors.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
-/// How long a last word may take.
-const FAREWELL_TIMEOUT: Duration = Duration::from_secs(2);
+/// Timeout for sending the error to a rejected connection.
+const REJECTION_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Takes the connections of one listener.
+/// Accepts the connections of one listener.
 #[derive(Clone)]
-pub(super) struct Accept {
+pub(super) struct Acceptor {
     shared: Arc<Shared>,
     port: Arc<Port>,
 }
 
-impl Accept {
+impl Acceptor {
     pub(super) fn new(shared: Arc<Shared>, port: Port) -> Self {
         let port = Arc::new(port);
         Self { shared, port }
@@ -41,7 +40,7 @@ impl Accept {
                 accepted = listener.accept() => accepted,
             };
             match accepted {
-                Ok((stream, remote)) => self.take(stream, remote),
+                Ok((stream, remote)) => self.admit(stream, remote),
                 Err(error) => {
                     tracing::warn!(%error, "cannot accept a connection");
                     tokio::time::sleep(ACCEPT_PAUSE).await;
@@ -50,98 +49,118 @@ impl Accept {
         }
     }
 
-    fn take(&self, stream: TcpStream, remote: SocketAddr) {
+    /// Serves a connection that needs no handshake.
+    pub(super) fn admit_established(&self, mut stream: Stream, remote: SocketAddr) {
+        let acceptor = self.clone();
+        self.shared.connections.spawn(async move {
+            match acceptor.shared.limits.admit_from(remote.ip()) {
+                Ok(permit) => {
+                    let hello_until = Instant::now() + acceptor.port.hello_timeout;
+                    let established = Established { stream, remote, is_encrypted: false };
+                    acceptor.serve(established, permit, hello_until);
+                }
+                Err(rejection) => acceptor.reject_established(&mut stream, remote, rejection).await,
+            }
+        });
+    }
+
+    fn admit(&self, stream: TcpStream, remote: SocketAddr) {
         let limits = &self.shared.limits;
-        // A proxy brings many; each is counted once it is known who it is.
+        // A proxy carries many miners. Each is counted once its own address is known.
         let admitted = match self.port.listener.is_proxy(remote.ip()) {
             true => limits.admit(),
             false => limits.admit_from(remote.ip()),
         };
         match admitted {
-            Ok(place) => {
-                self.shared
-                    .connections
-                    .spawn(self.clone().receive(stream, remote, place));
+            Ok(permit) => {
+                self.shared.connections.spawn(self.clone().receive(stream, remote, permit));
             }
-            Err(refused) => {
-                self.shared.count_refused(remote, refused);
-                self.send_away(stream, refused.message());
+            Err(rejection) => {
+                self.shared.count_rejected(remote, rejection);
+                self.reject(stream, rejection.message());
             }
         }
     }
 
-    /// Tells somebody who is not taken why, in its own language where that can be afforded.
-    fn send_away(&self, stream: TcpStream, message: String) {
-        let may_be_tls = self.port.listener.encryption != Encryption::Plain;
-        let Some(leave) = may_be_tls.then(|| self.shared.farewells.begin()).flatten() else {
-            return self.port.tell_at_once(&stream, &message);
+    /// Sends the error to a rejected connection. If the rate limit allows, it uses TLS and waits for
+    /// the miner to close, because a reset can discard the error before the miner has read it.
+    fn reject(&self, stream: TcpStream, message: String) {
+        let Some(permit) = self.shared.rejection_limiter.try_acquire() else {
+            return self.port.try_send_error(&stream, &message);
         };
         let port = self.port.clone();
         self.shared.connections.spawn(async move {
-            let told = port.send_away(stream, &message);
-            let _ = tokio::time::timeout(FAREWELL_TIMEOUT, told).await;
-            drop(leave);
+            let send = port.reject(stream, &message);
+            let _ = tokio::time::timeout(REJECTION_TIMEOUT, send).await;
+            drop(permit);
         });
     }
 
-    async fn receive(self, stream: TcpStream, socket: SocketAddr, mut place: Place) {
+    async fn receive(self, stream: TcpStream, socket: SocketAddr, mut permit: ConnectionPermit) {
         if let Err(error) = stream.set_nodelay(true) {
             tracing::debug!(remote = %socket, %error, "cannot set TCP_NODELAY");
         }
-        let hello_until = Instant::now() + self.port.hello;
-        let ended = async {
+        let hello_until = Instant::now() + self.port.hello_timeout;
+        let interrupt = async {
             tokio::select! {
-                () = tokio::time::sleep_until(hello_until) => Unready::new("hello", self.shared.login_timed_out),
-                () = self.shared.drain.cancelled() => Unready::new("drained", STOPPING),
-                dismissed = place.ticket().dismissal.wait() => {
-                    Unready::new(dismissed.reason, &dismissed.message)
+                () = tokio::time::sleep_until(hello_until) => HandshakeError::new("hello", self.shared.login_timed_out),
+                () = self.shared.drain.cancelled() => HandshakeError::new("drained", STOPPING),
+                request = permit.ticket().disconnect.wait() => {
+                    HandshakeError::new(request.reason, &request.message)
                 }
             }
         };
-        let received = self.port.receive(stream, socket, ended).await;
-        let mut arrived = match received {
-            Ok(arrived) => arrived,
+        let received = self.port.receive(stream, socket, interrupt).await;
+        let mut established = match received {
+            Ok(established) => established,
             Err(rejected) => {
-                // Behind a proxy it is not known yet whose connection this was.
+                // Behind a proxy, the client's address is not known yet.
                 if !self.port.listener.is_proxy(socket.ip()) {
-                    self.shared.bans.note_garbage(socket.ip(), rejected.reason);
+                    self.shared.bans.record_malformed(socket.ip(), rejected.reason);
                 }
                 self.shared.count_disconnect(socket, rejected.reason);
-                return self.port.tell_rejected(rejected).await;
+                return self.port.send_rejection(rejected).await;
             }
         };
-        if let Err(refused) = place.claim(arrived.remote.ip()) {
-            self.shared.count_refused(arrived.remote, refused);
-            let farewell = self.port.handler.farewell(&refused.message());
-            let write = arrived.stream.write_all(&farewell);
-            let _ = tokio::time::timeout(FAREWELL_TIMEOUT, write).await;
-            return;
+        if let Err(rejection) = permit.claim(established.remote.ip()) {
+            let Established { stream, remote, .. } = &mut established;
+            return self.reject_established(stream, *remote, rejection).await;
         }
-        let protection = if arrived.is_encrypted { "tls" } else { "plain" };
-        self.shared.metrics.arrivals.of(protection).inc();
-        let visitor = Visitor {
-            remote: arrived.remote,
-            is_encrypted: arrived.is_encrypted,
+        self.serve(established, permit, hello_until);
+    }
+
+    async fn reject_established(
+        &self,
+        stream: &mut Stream,
+        remote: SocketAddr,
+        rejection: ConnectionRejection,
+    ) {
+        self.shared.count_rejected(remote, rejection);
+        let response = self.port.handler.encode_rejection(&rejection.message());
+        let _ = tokio::time::timeout(REJECTION_TIMEOUT, stream.write_all(&response)).await;
+    }
+
+    fn serve(&self, established: Established, permit: ConnectionPermit, hello_until: Instant) {
+        let protection = if established.is_encrypted { "tls" } else { "plain" };
+        self.shared.metrics.handshakes.of(protection).inc();
+        let info = ConnectionInfo {
+            remote: established.remote,
+            is_encrypted: established.is_encrypted,
             port_options: self.port.port_options.clone(),
-            ticket: place.ticket().clone(),
+            ticket: permit.ticket().clone(),
         };
-        let arrival = Arrival {
-            stream: arrived.stream,
-            visitor,
-            place,
-            hello_until,
-        };
-        // A new task, so that the memory of this one is not held for as long as the miner stays.
-        let served = self.port.handler.clone().serve(arrival);
+        let incoming = IncomingConnection { stream: established.stream, info, permit, hello_until };
+        // Spawn a new task, so that this one's memory is not held for the life of the connection.
+        let served = self.port.handler.clone().serve(incoming);
         self.shared.connections.spawn(served);
     }
 }
 
 impl Shared {
-    /// Notes the end of a connection that was never served.
+    /// Counts and logs a connection that closed before it was served.
     pub(crate) fn count_disconnect(&self, remote: SocketAddr, reason: &'static str) {
         if let Some(problem) = proxy_header::problem_of(reason) {
-            self.gatekeeper.note_proxy(remote, problem);
+            self.guard.note_proxy(remote, problem);
         }
         self.metrics.disconnects.of(reason).inc();
         tracing::debug!(%remote, reason, "connection closed before its first message");

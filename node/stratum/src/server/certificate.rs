@@ -1,5 +1,5 @@
-//! The certificate miners see, followed when its files change. Connections made before a change
-//! keep what they began with.
+//! The server's TLS certificate, reloaded when its files change. Existing connections are
+//! unaffected by a reload.
 
 use std::fs;
 use std::hash::{DefaultHasher, Hasher};
@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use arc_swap::ArcSwap;
-use raftpool_ledger::text::tidy_pem;
+use raftpool_ledger::text::normalize_pem;
 use tokio::time::MissedTickBehavior;
 use tokio_rustls::rustls::crypto::ring;
 use tokio_rustls::rustls::pki_types::pem::PemObject;
@@ -18,43 +18,34 @@ use tokio_rustls::rustls::sign::{CertifiedKey, SigningKey};
 use tokio_rustls::rustls::{self, ServerConfig};
 use x509_parser::prelude::{FromDer, X509Certificate};
 
-/// How often the files are looked at.
+/// How often the files are checked for changes.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
-/// A certificate cannot be used.
+/// The reason why a certificate cannot be used.
 #[derive(Debug, thiserror::Error)]
 pub enum CertificateError {
-    /// A file could not be read.
     #[error("cannot read {}", path.display())]
     Read {
-        /// Which one.
         path: PathBuf,
-        /// What the system said.
         #[source]
         source: std::io::Error,
     },
-    /// A file does not hold what it should.
+    /// A file has invalid contents.
     #[error("{} contains no usable {what}: {problem}", path.display())]
     Unusable {
-        /// Which one.
         path: PathBuf,
-        /// What it should hold.
+        /// The expected contents.
         what: &'static str,
-        /// What was found instead.
         problem: String,
     },
-    /// The key is not the certificate's.
     #[error(
         "the key in {} does not match the certificate in {}",
         key.display(),
         certificate.display()
     )]
     Mismatch {
-        /// The certificate's file.
         certificate: PathBuf,
-        /// The key's file.
         key: PathBuf,
-        /// What the library said.
         #[source]
         source: rustls::Error,
     },
@@ -65,70 +56,72 @@ pub enum CertificateError {
 pub struct ServerCertificate {
     certificate: PathBuf,
     key: PathBuf,
-    current: ArcSwap<Material>,
+    current: ArcSwap<LoadedCertificate>,
 }
 
 #[derive(Debug)]
-struct Material {
+struct LoadedCertificate {
     certified: Arc<CertifiedKey>,
     expires_at_ms: u64,
-    stamp: Stamp,
+    file_hashes: FileHashes,
 }
 
-/// Hashes of the files. Time and size would not tell that one was replaced: a renewed certificate is
-/// as long as the old one, and times are coarse, or fixed by whatever deploys the files.
-type Stamp = [Option<u64>; 2];
+/// Hashes of the files. Size and modification time would miss a replacement: a renewed certificate
+/// has the same length, and timestamps are coarse or fixed by deployment tools.
+type FileHashes = [Option<u64>; 2];
 
 impl ServerCertificate {
-    /// Reads a chain of certificates, the server's own first, and its key, both in PEM. Blocks.
+    /// Reads a PEM certificate chain, leaf first, and its PEM key. Blocks the thread.
     ///
     /// # Errors
-    /// When a file is missing or unusable, or they do not belong together.
+    ///
+    /// Fails if a file is missing or invalid, or if the key does not match the certificate.
     pub fn open(certificate: &Path, key: &Path) -> Result<Arc<Self>, CertificateError> {
-        let material = Material::read(certificate, key)?;
+        let loaded = LoadedCertificate::read(certificate, key)?;
         Ok(Arc::new(Self {
             certificate: certificate.into(),
             key: key.into(),
-            current: ArcSwap::from_pointee(material),
+            current: ArcSwap::from_pointee(loaded),
         }))
     }
 
-    /// When the certificate expires, in milliseconds since the Unix epoch.
+    /// Returns the expiry time, in milliseconds since the Unix epoch.
     pub fn expires_at_ms(&self) -> u64 {
         self.current.load().expires_at_ms
     }
 
-    /// Takes up files that have changed; returns whether it did. Blocks.
+    /// Reloads the files if they have changed, and returns whether they had. Blocks the thread.
     ///
     /// # Errors
-    /// As [`ServerCertificate::open`]; the certificate in use stays in use then.
+    ///
+    /// Fails like [`ServerCertificate::open`], in which case the current certificate stays in use.
     pub fn reload(&self) -> Result<bool, CertificateError> {
-        if stamp(&self.certificate, &self.key) == self.current.load().stamp {
+        if file_hashes(&self.certificate, &self.key) == self.current.load().file_hashes {
             return Ok(false);
         }
-        let next = Material::read(&self.certificate, &self.key)?;
+        let next = LoadedCertificate::read(&self.certificate, &self.key)?;
         self.current.store(Arc::new(next));
         Ok(true)
     }
 
-    /// Looks at the files for ever.
-    pub(crate) async fn follow(self: Arc<Self>) {
+    /// Polls the files and reloads them on change. Never returns.
+    pub(crate) async fn watch(self: Arc<Self>) {
         let mut interval = tokio::time::interval(POLL_INTERVAL);
         interval.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        let mut is_told = false;
+        let mut is_logged = false;
         loop {
             interval.tick().await;
             let certificate = self.clone();
             let reloading = tokio::task::spawn_blocking(move || certificate.reload());
             match reloading.await {
                 Ok(Ok(true)) => {
-                    is_told = false;
+                    is_logged = false;
                     let expires_at_ms = self.expires_at_ms();
                     tracing::info!(expires_at_ms, "loaded a new stratum certificate");
                 }
-                // Once, because files are replaced one by one and soon fit again.
-                Ok(Err(error)) if !is_told => {
-                    is_told = true;
+                // Log only once: the files are replaced one at a time and will soon match again.
+                Ok(Err(error)) if !is_logged => {
+                    is_logged = true;
                     let error = &error as &dyn std::error::Error;
                     tracing::error!(error, "cannot load the new stratum certificate");
                 }
@@ -137,7 +130,7 @@ impl ServerCertificate {
         }
     }
 
-    /// What a TLS listener needs: TLS 1.2 or newer, no certificate asked of the miner.
+    /// Returns the configuration for a TLS listener: TLS 1.2 or newer, without client certificates.
     pub(crate) fn server_config(self: &Arc<Self>) -> Result<Arc<ServerConfig>, rustls::Error> {
         #[expect(deprecated, reason = "ring is the only provider that is built")]
         let provider = Arc::new(ring::default_provider());
@@ -155,18 +148,18 @@ impl ResolvesServerCert for ServerCertificate {
     }
 }
 
-impl Material {
+impl LoadedCertificate {
     fn read(certificate: &Path, key: &Path) -> Result<Self, CertificateError> {
-        // Before the files are read: a change in between is then seen by the next look.
-        let stamp = stamp(certificate, key);
+        // Hash the files before reading them, so that the next poll detects a change in between.
+        let stamp = file_hashes(certificate, key);
         let unusable = |path: &Path, what, problem: String| CertificateError::Unusable {
             path: path.into(),
             what,
             problem,
         };
-        let mut chain = read_chain(&tidy_pem(&read(certificate)?))
+        let mut chain = read_chain(&normalize_pem(&read(certificate)?))
             .map_err(|problem| unusable(certificate, "certificate", problem))?;
-        let signer = read_key(&tidy_pem(&read(key)?))
+        let signer = read_key(&normalize_pem(&read(key)?))
             .map_err(|problem| unusable(key, "private key", problem))?;
         let certify = |chain| {
             let certified = CertifiedKey::new(chain, signer.clone());
@@ -184,21 +177,15 @@ impl Material {
             key: key.into(),
             source,
         })?;
-        Ok(Self {
-            certified: Arc::new(certified),
-            expires_at_ms,
-            stamp,
-        })
+        Ok(Self { certified: Arc::new(certified), expires_at_ms, file_hashes: stamp })
     }
 }
 
-/// The certificates in a PEM text, one at least, or what is wrong with it.
+/// Parses the certificates in a PEM file, which must contain at least one.
 fn read_chain(pem: &[u8]) -> Result<Vec<CertificateDer<'static>>, String> {
     let chain: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(pem).collect();
     let chain = chain.map_err(|error| error.to_string())?;
-    let begun = String::from_utf8_lossy(pem)
-        .matches("BEGIN CERTIFICATE-")
-        .count();
+    let begun = String::from_utf8_lossy(pem).matches("BEGIN CERTIFICATE-").count();
     match chain.len() {
         0 => Err("no PEM certificate block found".into()),
         read if read < begun => Err(format!(
@@ -217,7 +204,7 @@ fn expiry_of(certificate: &[u8]) -> Result<u64, String> {
 fn read_key(pem: &[u8]) -> Result<Arc<dyn SigningKey>, String> {
     if String::from_utf8_lossy(pem).contains("ENCRYPTED") {
         return Err(
-            "it is protected by a passphrase; remove the passphrase with `openssl pkey`".into(),
+            "it is protected by a passphrase; remove the passphrase with `openssl pkey`".into()
         );
     }
     let key = PrivateKeyDer::from_pem_slice(pem).map_err(|error| error.to_string())?;
@@ -227,13 +214,10 @@ fn read_key(pem: &[u8]) -> Result<Arc<dyn SigningKey>, String> {
 }
 
 fn read(path: &Path) -> Result<Vec<u8>, CertificateError> {
-    fs::read(path).map_err(|source| CertificateError::Read {
-        path: path.into(),
-        source,
-    })
+    fs::read(path).map_err(|source| CertificateError::Read { path: path.into(), source })
 }
 
-fn stamp(certificate: &Path, key: &Path) -> Stamp {
+fn file_hashes(certificate: &Path, key: &Path) -> FileHashes {
     [certificate, key].map(|path| {
         let mut hasher = DefaultHasher::new();
         hasher.write(&fs::read(path).ok()?);
@@ -246,9 +230,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_chain_is_read_whole_however_its_files_were_joined() {
-        let make = |name: &str| rcgen::generate_simple_self_signed([name.to_owned()]).unwrap();
-        let (own, issuer) = (make("pool.example"), make("issuer.example"));
+    fn full_chain_is_read_regardless_of_concatenation_style() {
+        let generate = |name: &str| rcgen::generate_simple_self_signed([name.to_owned()]).unwrap();
+        let (own, issuer) = (generate("pool.example"), generate("issuer.example"));
         let directory = tempfile::tempdir().unwrap();
         let [certificate, key] = ["pool.crt", "pool.key"].map(|it| directory.path().join(it));
         fs::write(&key, own.signing_key.serialize_pem()).unwrap();
@@ -259,9 +243,9 @@ mod tests {
             format!("{second}{first}"),
         ] {
             fs::write(&certificate, &text).unwrap();
-            let material = Material::read(&certificate, &key).unwrap();
-            let wanted = [own.cert.der().clone(), issuer.cert.der().clone()];
-            assert_eq!(material.certified.cert, wanted, "{text}");
+            let loaded = LoadedCertificate::read(&certificate, &key).unwrap();
+            let expected = [own.cert.der().clone(), issuer.cert.der().clone()];
+            assert_eq!(loaded.certified.cert, expected, "{text}");
         }
     }
 }

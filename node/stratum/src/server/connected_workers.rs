@@ -1,5 +1,5 @@
-//! Which connections work for which miner: asked for whenever somebody looks at a miner's page, so
-//! that going through all connections would cost too much.
+//! An index of connections by miner address. It is queried for every view of a miner's page, so
+//! scanning all connections would be too expensive.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
@@ -8,30 +8,25 @@ use parking_lot::Mutex;
 
 use crate::client::Client;
 
-/// By the number of the connection.
+/// Keyed by connection number.
 type Connections = BTreeMap<u64, Arc<Client>>;
 
-/// The connections of each miner that gets jobs.
+/// The connections that receive jobs, by miner address.
 #[derive(Default)]
 pub(crate) struct ConnectedWorkers(Mutex<HashMap<Arc<str>, Connections>>);
 
 impl ConnectedWorkers {
-    /// Lists a connection, which has an account, until the answer is dropped.
-    pub(crate) fn enter(self: &Arc<Self>, client: &Arc<Client>) -> Listed {
+    /// Lists an authorized connection until the returned guard is dropped.
+    pub(crate) fn register(self: &Arc<Self>, client: &Arc<Client>) -> ListingGuard {
         if let Some(account) = client.account.get() {
             let mut connected_workers = self.0.lock();
-            let of_address = connected_workers
-                .entry(account.address.clone())
-                .or_default();
+            let of_address = connected_workers.entry(account.address.clone()).or_default();
             of_address.insert(client.id, client.clone());
         }
-        Listed {
-            connected_workers: self.clone(),
-            client: client.clone(),
-        }
+        ListingGuard { connected_workers: self.clone(), client: client.clone() }
     }
 
-    /// The connections of a miner, in order of connecting.
+    /// Returns the connections of a miner, in connection order.
     pub(crate) fn of(&self, address: &str) -> Vec<Arc<Client>> {
         let connected_workers = self.0.lock();
         let of_address = connected_workers.get(address).into_iter().flatten();
@@ -39,13 +34,13 @@ impl ConnectedWorkers {
     }
 }
 
-/// A connection that is listed, until this is dropped.
-pub(crate) struct Listed {
+/// Removes a connection from the index on drop.
+pub(crate) struct ListingGuard {
     connected_workers: Arc<ConnectedWorkers>,
     client: Arc<Client>,
 }
 
-impl Drop for Listed {
+impl Drop for ListingGuard {
     fn drop(&mut self) {
         let Some(account) = self.client.account.get() else {
             return;

@@ -1,4 +1,5 @@
-//! Runs the regulator of [`crate::difficulty::load`] on the server's sessions, and exports what it sees.
+//! Runs the regulator of [`crate::difficulty::load`] on the server's sessions, and exports its
+//! metrics.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,7 +12,7 @@ use crate::difficulty::load::{Demand, Regulator};
 use crate::shared::Shared;
 
 const TICK: Duration = Duration::from_secs(1);
-/// What remains of the shown utilization after a tick.
+/// Per-tick decay factor of the exported utilization.
 const UTILIZATION_MEMORY: f64 = 0.8;
 
 pub(super) struct Regulation {
@@ -19,7 +20,7 @@ pub(super) struct Regulation {
     regulator: Regulator,
     threads: usize,
     target: Duration,
-    /// Hashes and their time in seconds at the last tick.
+    /// Total number of hashes and their time in seconds, as of the last tick.
     hashed: (u64, f64),
 }
 
@@ -37,8 +38,8 @@ impl Regulation {
 
     pub(super) async fn run(mut self, drain: CancellationToken) {
         let mut last = Instant::now();
-        let shown = self.shared.metrics.load.share_interval.clone();
-        shown.set(self.target.as_secs_f64());
+        let gauge = self.shared.metrics.load.share_interval.clone();
+        gauge.set(self.target.as_secs_f64());
         while drain.run_until_cancelled(sleep(TICK)).await.is_some() {
             let now = Instant::now();
             let passed_s = (now - std::mem::replace(&mut last, now)).as_secs_f64();
@@ -47,7 +48,7 @@ impl Regulation {
             if interval != self.shared.shortest_interval.get() {
                 tracing::info!(?interval, "minimum share interval changed");
                 self.shared.shortest_interval.set(interval);
-                shown.set(interval.max(self.target).as_secs_f64());
+                gauge.set(interval.max(self.target).as_secs_f64());
             }
         }
     }
@@ -66,7 +67,8 @@ impl Regulation {
         utilization.set(busy + (utilization.get() - busy) * UTILIZATION_MEMORY);
     }
 
-    /// Workers with bad shares are left out: they are served last, and must not raise the others.
+    /// Excludes workers with bad shares: they are served last, and must not raise the difficulty of
+    /// others.
     fn demands(&self, now: Instant) -> Vec<Demand> {
         let clients: Vec<_> = self.shared.clients.lock().values().cloned().collect();
         let demands = clients.iter().filter_map(|client| {

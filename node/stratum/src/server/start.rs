@@ -1,4 +1,4 @@
-//! Starting: the one place that knows all parts.
+//! Creates the server's components and wires them together.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -13,48 +13,50 @@ use tokio::runtime::Handle;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
-use super::accept::Accept;
-use super::arrival::Port;
-use super::connection::Times;
-use super::farewells::Farewells;
+use super::accept::Acceptor;
+use super::connection::Timeouts;
+use super::handshake::Port;
 use super::listener::Listener;
 use super::regulation::Regulation;
+use super::rejection_limiter::RejectionLimiter;
 use super::{StratumServer, tokens, upkeep};
 use crate::abuse::ban_proposer::BanProposer;
 use crate::abuse::bans::Bans;
 use crate::abuse::blocked_addresses::BlockedAddresses;
 use crate::abuse::connection_limits::ConnectionLimits;
-use crate::abuse::newcomers::Newcomers;
-use crate::abuse::shedding::Shedding;
+use crate::abuse::new_workers::NewWorkers;
+use crate::abuse::shedding::LoadShedder;
+use crate::availability::Availability;
 use crate::coin::Coin;
 use crate::config::{StratumConfig, Verification};
 use crate::context::Context;
 use crate::difficulty::load::ShortestInterval;
-use crate::difficulty::vardiff::Aim;
+use crate::difficulty::vardiff::VardiffTarget;
 use crate::error::StratumError;
 use crate::login::authorize::Authorizer;
-use crate::login::gatekeeper::Gatekeeper;
+use crate::login::guard::LoginGuard;
 use crate::metrics::Metrics;
-use crate::share::answers::Answers;
 use crate::share::blocks::FoundBlocks;
-use crate::share::credit::{Batcher, Limits};
+use crate::share::credit::{BatchLimits, Batcher};
 use crate::share::proposer::Proposer;
 use crate::share::reports::Reports;
-use crate::share::verify::{Bounds, Task, Validator, Verifier, Verify};
+use crate::share::responder::Responder;
+use crate::share::verify::{QueueLimits, Task, Validator, Verifier, VerifyFactory};
 use crate::shared::Shared;
 
-/// Names this process among all processes of the cluster, ever.
+/// Uniquely identifies this process among all past and present processes of the cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct NodeIdentity {
-    /// The node, from 1; at most 2^32 - 1.
+    /// From 1 to 2^32 - 1.
     pub node_id: u64,
-    /// Counts the node's processes, from 1: it must rise with every start, since extra nonces and
-    /// batch ids are only unique within it.
+    /// Numbers the node's processes, from 1. It must increase with every start, because extra
+    /// nonces and batch IDs are unique only within an epoch.
     pub epoch: u64,
 }
 
 impl NodeIdentity {
-    /// Sets this process's job names apart from those of other nodes and earlier starts.
+    /// Returns a tag that distinguishes this process's job IDs from those of other nodes and
+    /// earlier starts.
     pub fn tag(self) -> u32 {
         let mut name = [0; 16];
         name[..8].copy_from_slice(&self.node_id.to_be_bytes());
@@ -65,58 +67,62 @@ impl NodeIdentity {
     }
 }
 
-/// What the server works with, whatever its coin.
-pub struct StratumParts {
-    /// Where shares and blocks are booked and workers looked up: the handle of the server's coin.
+/// The coin-independent dependencies of the server.
+pub struct StratumDeps {
+    /// The cluster handle of the server's coin, for recording shares and blocks and looking up
+    /// workers.
     pub cluster: Arc<dyn Cluster>,
-    /// Wall clock, for the times in commands.
+    /// Wall clock for the timestamps in commands.
     pub clock: Arc<dyn Clock>,
-    /// Where metrics are registered. Each server needs a registry of its own.
+    /// Each server needs its own registry.
     pub registry: prometheus::Registry,
-    /// This process.
     pub identity: NodeIdentity,
+    /// While the node is unavailable, the server closes its connections and rejects new ones.
+    pub availability: Availability,
 }
 
 impl StratumServer {
     /// Binds the listeners and starts serving. Must be called within a tokio runtime.
     ///
     /// # Errors
-    /// When a setting cannot work, an address is taken, or threads or metrics are refused.
+    ///
+    /// Fails if a setting is invalid, an address is in use, or threads or metrics cannot be
+    /// created.
     pub async fn start<C: Coin>(
         config: StratumConfig,
-        parts: StratumParts,
+        deps: StratumDeps,
         coin: Arc<C>,
     ) -> Result<Self, StratumError> {
         config.check()?;
-        let listeners = listen(&config.listeners).await?;
+        let listeners = listen(if config.is_simulated { &[] } else { &config.listeners }).await?;
         let addresses = listeners.iter().map(|(_, address)| *address).collect();
         let (stop, blocks) = (CancellationToken::new(), TaskTracker::new());
-        let (context, batcher, ban_proposer) = build(&config, &parts, coin, blocks.clone())?;
+        let (context, batcher, ban_proposer) = build(&config, &deps, coin, blocks.clone())?;
         let ports = open_ports(&config, &context)?;
         let jobs = context.coin.run(stop.clone());
 
         let shared = context.shared.clone();
         let (connections, drain) = (shared.connections.clone(), shared.drain.clone());
-        for ((listener, address), port) in listeners.into_iter().zip(ports) {
-            let Listener {
-                speaks, encryption, ..
-            } = port.listener;
-            tracing::info!(%address, ?speaks, ?encryption, "listening for miners");
-            let accept = Accept::new(shared.clone(), port);
-            connections.spawn(accept.run(listener));
+        let acceptors = ports.into_iter().map(|port| Acceptor::new(shared.clone(), port));
+        let acceptors: Vec<_> = acceptors.collect();
+        for (index, (listener, address)) in listeners.into_iter().enumerate() {
+            let Listener { protocol, encryption, .. } = config.listeners[index];
+            tracing::info!(%address, speaks = ?protocol, ?encryption, "listening for miners");
+            connections.spawn(acceptors[index].clone().run(listener));
         }
-        connections.spawn(upkeep::forget_idle(shared.clone(), drain.clone()));
+        connections.spawn(upkeep::prune_idle(shared.clone(), drain.clone()));
         connections.spawn(Regulation::new(shared.clone(), &config).run(drain.clone()));
         connections.spawn(tokens::watch(shared.clone(), drain.clone()));
         connections.spawn(ban_proposer.run(drain.clone()));
         let certificate = config.certificate.map(|certificate| {
             let metrics = shared.metrics.clone();
-            tokio::spawn(upkeep::follow_certificate(certificate, metrics))
+            tokio::spawn(upkeep::watch_certificate(certificate, metrics))
         });
         Ok(Self {
             shared,
             context,
             addresses,
+            acceptors,
             jobs: tokio::spawn(jobs),
             batcher: tokio::spawn(batcher.run(stop.clone())),
             _on_drop: [drain.drop_guard(), stop.clone().drop_guard()],
@@ -128,9 +134,9 @@ impl StratumServer {
     }
 }
 
-async fn listen(wanted: &[Listener]) -> Result<Vec<(TcpListener, SocketAddr)>, StratumError> {
-    let mut listeners = Vec::with_capacity(wanted.len());
-    for address in wanted.iter().map(|listener| listener.address) {
+async fn listen(configured: &[Listener]) -> Result<Vec<(TcpListener, SocketAddr)>, StratumError> {
+    let mut listeners = Vec::with_capacity(configured.len());
+    for address in configured.iter().map(|listener| listener.address) {
         let failed = |source| StratumError::Listen { address, source };
         let listener = TcpListener::bind(address).await.map_err(failed)?;
         let bound = listener.local_addr().map_err(failed)?;
@@ -147,126 +153,119 @@ fn open_ports<C: Coin>(
     let tls = tls.map(|certificate| certificate.server_config());
     let tls = tls.transpose().map_err(StratumError::Tls)?;
     let port = |listener: &Listener| {
-        let Listener {
-            address, speaks, ..
-        } = listener;
-        let handler = C::handler(context, *speaks).ok_or_else(|| StratumError::InvalidConfig {
-            setting: "listeners",
-            problem: format!("of {address}: this coin does not support {}", speaks.name()),
-        })?;
+        let Listener { address, protocol, .. } = listener;
+        let handler =
+            C::handler(context, *protocol).ok_or_else(|| StratumError::InvalidConfig {
+                setting: "listeners",
+                problem: format!("of {address}: this coin does not support {}", protocol.name()),
+            })?;
         Ok(Port {
             port_options: Arc::new(listener.port_options()),
             listener: listener.clone(),
             tls: tls.clone(),
-            hello: config.hello(handler.hello_max()),
+            hello_timeout: config.hello_timeout(handler.hello_max()),
             handler,
         })
     };
     config.listeners.iter().map(port).collect()
 }
 
-/// Makes all parts and ties them together; the batcher and the proposer are still to be run.
+/// Creates and connects all components. The caller must run the batcher and the ban proposer.
 fn build<C: Coin>(
     config: &StratumConfig,
-    parts: &StratumParts,
+    deps: &StratumDeps,
     coin: Arc<C>,
     blocks: TaskTracker,
 ) -> Result<(Arc<Context<C>>, Batcher, BanProposer), StratumError> {
-    let node_id = parts.identity.node_id;
-    let metrics = Metrics::register(&parts.registry)?;
-    let proposer = Proposer {
-        cluster: parts.cluster.clone(),
-        clock: parts.clock.clone(),
-        node_id,
-    };
+    let node_id = deps.identity.node_id;
+    let metrics = Metrics::register(&deps.registry)?;
+    let proposer = Proposer { cluster: deps.cluster.clone(), clock: deps.clock.clone(), node_id };
 
     let blocked = Arc::new(BlockedAddresses::new(config.bans));
-    let limits = ConnectionLimits::new(config, blocked.clone(), metrics.abuse.shed.clone());
+    let (availability, shed) = (deps.availability.clone(), metrics.abuse.shed.clone());
+    let limits = ConnectionLimits::new(config, blocked.clone(), availability.clone(), shed);
     let (bans, ban_proposer) = Bans::new(config.bans, blocked, metrics.clone(), proposer.clone());
-    let newcomers = Arc::new(Newcomers::new(metrics.abuse.newcomers.clone()));
-    let gatekeeper = Arc::new(Gatekeeper::new(parts.clock.clone(), metrics.clone()));
+    let new_workers = Arc::new(NewWorkers::new(metrics.abuse.new_workers.clone()));
+    let guard = Arc::new(LoginGuard::new(deps.clock.clone(), metrics.clone()));
 
-    let reports = Arc::new(Reports::new(newcomers.clone()));
-    let answers = Arc::new(Answers {
+    let reports = Arc::new(Reports::new(new_workers.clone()));
+    let responder = Arc::new(Responder {
         metrics: metrics.clone(),
         reports: reports.clone(),
         bans: bans.clone(),
         grace_heights: config.grace_heights,
     });
-    let (validator, batcher) = build_validator(config, parts, proposer, &answers, &coin, blocks);
+    let (validator, batcher) = build_validator(config, deps, proposer, &responder, &coin, blocks);
     let load = Arc::<AtomicUsize>::default();
     let verifier = start_verifier(config, &metrics, &load, &validator)?;
     let shared = Arc::new(Shared {
-        cluster: parts.cluster.clone(),
-        clock: parts.clock.clone(),
-        authorizer: build_authorizer(config, parts, coin.clone(), &gatekeeper, &answers, load),
+        cluster: deps.cluster.clone(),
+        clock: deps.clock.clone(),
+        authorizer: build_authorizer::<C>(config, deps, coin.clone(), &guard, &responder, load),
         metrics,
+        availability,
         drain: CancellationToken::new(),
         connections: TaskTracker::new(),
         next_number: AtomicU64::new(1),
         clients: Mutex::default(),
         connected_workers: Arc::default(),
         limits,
-        farewells: Farewells::default(),
-        gatekeeper,
+        rejection_limiter: RejectionLimiter::default(),
+        guard,
         bans,
-        newcomers,
+        new_workers,
         shortest_interval: ShortestInterval::default(),
-        answers,
+        responder,
         reports,
-        times: Times::of(config),
+        timeouts: Timeouts::of(config),
         login_timed_out: C::LOGIN_TIMED_OUT,
         line_bytes_max: config.line_bytes_max,
         malformed_lines_max: config.malformed_lines_max,
         requests_before_authorization_max: config.requests_before_authorization_max,
         shares_in_flight_max: config.shares_in_flight_per_connection,
     });
-    let context = Arc::new(Context {
-        shared,
-        coin,
-        verifier,
-        validator,
-    });
+    let context = Arc::new(Context { shared, coin, verifier, validator });
     Ok((context, batcher, ban_proposer))
 }
 
-fn build_authorizer(
+fn build_authorizer<C: Coin>(
     config: &StratumConfig,
-    parts: &StratumParts,
+    deps: &StratumDeps,
     payees: Arc<dyn Payees>,
-    gatekeeper: &Arc<Gatekeeper>,
-    answers: &Answers,
+    guard: &Arc<LoginGuard>,
+    responder: &Responder,
     load: Arc<AtomicUsize>,
 ) -> Authorizer {
     Authorizer {
-        cluster: parts.cluster.clone(),
+        cluster: deps.cluster.clone(),
         payees,
-        aim: Aim {
+        has_cryptonote_logins: C::HAS_CRYPTONOTE_LOGINS,
+        target: VardiffTarget {
             interval_ms: config.target_share_interval_ms,
             minimum: config.minimum_difficulty,
             maximum: config.maximum_difficulty,
         },
         starting_difficulty: config.starting_difficulty,
-        gatekeeper: gatekeeper.clone(),
-        bans: answers.bans.clone(),
-        shedding: Shedding {
+        guard: guard.clone(),
+        bans: responder.bans.clone(),
+        shedding: LoadShedder {
             load,
             queue_max: config.verification_queue_max,
-            metrics: answers.metrics.clone(),
+            metrics: responder.metrics.clone(),
         },
-        newcomers: answers.reports.newcomers.clone(),
+        new_workers: responder.reports.new_workers.clone(),
     }
 }
 
 fn build_validator<C: Coin>(
     config: &StratumConfig,
-    parts: &StratumParts,
+    deps: &StratumDeps,
     proposer: Proposer,
-    answers: &Arc<Answers>,
+    responder: &Arc<Responder>,
     coin: &Arc<C>,
     block_tasks: TaskTracker,
 ) -> (Arc<Validator<C>>, Batcher) {
-    let limits = Limits {
+    let limits = BatchLimits {
         queue_max: config.credit_queue_max,
         linger: Duration::from_millis(config.batch_linger_ms),
         crowd_linger: (config.verification != Verification::WithoutHashing)
@@ -275,21 +274,22 @@ fn build_validator<C: Coin>(
         in_flight: config.batches_in_flight,
         no_quorum_wait: config.no_quorum_wait(),
     };
-    let epoch = parts.identity.epoch;
-    let (credit, batcher) = Batcher::new(limits, proposer.clone(), answers.clone(), epoch);
+    let epoch = deps.identity.epoch;
+    let (credit, batcher) = Batcher::new(limits, proposer.clone(), responder.clone(), epoch);
     let blocks = Arc::new(FoundBlocks {
         proposer,
-        answers: answers.clone(),
+        responder: responder.clone(),
         no_quorum_wait: config.no_quorum_wait(),
         runtime: Handle::current(),
         tasks: block_tasks,
     });
     let validator = Arc::new(Validator {
-        answers: answers.clone(),
+        responder: responder.clone(),
         credit,
         blocks,
         coin: coin.clone(),
         checks_difficulty: config.verification != Verification::CostOnly,
+        hashes_inline: config.is_simulated && config.verification != Verification::WithoutHashing,
     });
     (validator, batcher)
 }
@@ -300,18 +300,18 @@ fn start_verifier<C: Coin>(
     load: &Arc<AtomicUsize>,
     validator: &Arc<Validator<C>>,
 ) -> Result<Option<Verifier<Task<C>>>, StratumError> {
-    if config.verification == Verification::WithoutHashing {
+    if config.verification == Verification::WithoutHashing || config.is_simulated {
         return Ok(None);
     }
     let validator = validator.clone();
-    let verify: Verify<Task<C>> = Arc::new(move || {
+    let verify: VerifyFactory<Task<C>> = Arc::new(move || {
         let (validator, mut hasher) = (validator.clone(), validator.coin.new_hasher());
         Box::new(move |task| validator.verify(&mut hasher, task))
     });
-    let bounds = Bounds {
+    let limits = QueueLimits {
         queue_max: config.verification_queue_max,
         per_source_max: config.unverified_shares_per_ip_max,
     };
     let (threads, metrics) = (config.verifier_threads, metrics.clone());
-    Verifier::start(threads, bounds, metrics, load.clone(), verify).map(Some)
+    Verifier::start(threads, limits, metrics, load.clone(), verify).map(Some)
 }

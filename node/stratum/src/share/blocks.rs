@@ -1,8 +1,9 @@
-//! A share that meets the block target: to the daemons first, into the books right after.
+//! Handles shares that meet the block target: submits the block to the daemons, then records it in
+//! the ledger.
 //!
-//! The block goes out before anything else happens, however late its job is. The block and the
-//! share that found it are then recorded in one log entry, proposed until it is stored; the ledger
-//! knows blocks by their hash, so doing it twice changes nothing.
+//! Submission comes first, regardless of the job's age. The block and its share are then recorded
+//! in one log entry, which is proposed until it is stored. The ledger identifies blocks by hash, so
+//! retries are idempotent.
 
 use std::fmt;
 use std::sync::Arc;
@@ -16,10 +17,10 @@ use tokio::runtime::Handle;
 use tokio_util::task::TaskTracker;
 
 use super::Share;
-use super::answers::Answers;
 use super::proposer::{Proposer, Undecided};
+use super::responder::Responder;
 
-/// Shown in hexadecimal.
+/// Displays as hexadecimal.
 #[derive(Clone, Copy)]
 struct BlockHash([u8; 32]);
 
@@ -29,23 +30,23 @@ impl fmt::Display for BlockHash {
     }
 }
 
-/// The way of found blocks.
+/// Submits and records found blocks.
 pub(crate) struct FoundBlocks {
     pub(crate) proposer: Proposer,
-    pub(crate) answers: Arc<Answers>,
+    pub(crate) responder: Arc<Responder>,
     pub(crate) no_quorum_wait: Duration,
-    /// Verifier threads are not part of the runtime.
+    /// Needed because the verifier threads run outside the runtime.
     pub(crate) runtime: Handle,
     pub(crate) tasks: TaskTracker,
 }
 
 impl FoundBlocks {
-    /// Takes a share that meets the block target. Returns at once.
+    /// Starts submitting and recording a block. Returns immediately.
     pub(crate) fn found(self: &Arc<Self>, share: Share, block: FoundBlock) {
         let hash = BlockHash(block.hash);
         self.tasks.spawn_on(block.submission, &self.runtime);
 
-        self.answers.metrics.blocks_found.inc();
+        self.responder.metrics.blocks_found.inc();
         let account = share.client.account.get();
         tracing::info!(
             block = %hash,
@@ -57,14 +58,11 @@ impl FoundBlocks {
             "block found"
         );
         let blocks = self.clone();
-        self.tasks.spawn_on(
-            async move { blocks.record(share, hash).await },
-            &self.runtime,
-        );
+        self.tasks.spawn_on(async move { blocks.record(share, hash).await }, &self.runtime);
     }
 
-    /// The share is answered when the record is stored or the time for waiting is over; the
-    /// record itself is proposed for as long as it takes.
+    /// Proposes the block's record until it is stored. The share gets its response when the record
+    /// is stored or the quorum wait expires.
     async fn record(&self, share: Share, hash: BlockHash) {
         let Some(share_command) = share.command() else {
             return;
@@ -80,10 +78,10 @@ impl FoundBlocks {
         match self.proposer.propose(&command, Some(deadline)).await {
             Ok(outcome) => self.recorded(Some(share), hash, outcome),
             Err(undecided) => {
-                share.seen_shares().doubt(share.key);
+                share.seen_shares().mark_uncertain(share.key);
                 let message = "block found and submitted to the network, but the pool's cluster \
                     has no quorum to record it yet";
-                self.answers.refuse(share, RejectReason::NoQuorum, message);
+                self.responder.reject(share, RejectReason::NoQuorum, message);
                 tracing::error!(block = %hash, ?undecided, "cannot record a found block yet: no \
                     quorum");
                 if undecided != Undecided::Stopped
@@ -96,13 +94,13 @@ impl FoundBlocks {
     }
 
     fn recorded(&self, share: Option<Share>, hash: BlockHash, outcome: Outcome) {
-        let count = |result| self.answers.metrics.block_records.of(result).inc();
+        let count = |result| self.responder.metrics.block_records.of(result).inc();
         let rejection = match outcome {
             Outcome::Done => {
                 count("recorded");
                 tracing::info!(block = %hash, "block recorded");
                 if let Some(share) = share {
-                    self.answers.accept(share);
+                    self.responder.accept(share);
                 }
                 return;
             }
@@ -113,8 +111,7 @@ impl FoundBlocks {
         tracing::error!(block = %hash, rejection, "the ledger rejected a found block");
         if let Some(share) = share {
             let message = format!("the pool's ledger rejected the block: {rejection}");
-            self.answers
-                .refuse(share, RejectReason::RejectUnspecified, message);
+            self.responder.reject(share, RejectReason::RejectUnspecified, message);
         }
     }
 }

@@ -1,13 +1,12 @@
-//! Verified shares become batches, batches become log entries, and only then are the shares
-//! answered.
+//! Batches verified shares into log entries, and responds to the shares once the outcome is known.
 //!
-//! Promise P1, tried by `nothing_is_accepted_before_it_is_committed`: a share is accepted after
-//! its batch is committed and applied, never earlier; and by
-//! `a_share_the_books_refused_is_never_accepted_because_the_answer_was_lost`: only if it was credited.
-//! Promise P2, tried by `a_batch_whose_answer_was_lost_is_credited_once`: a batch keeps its id
-//! through all attempts.
-//! Promise P6, tried by `without_a_quorum_shares_get_an_error_and_jobs_go_on`: without a quorum
-//! shares wait in a bounded queue for a bounded time, and then get an error that says so.
+//! - Guarantee P1: a share is accepted only after its batch is committed and applied (tested by
+//!   `share_is_not_accepted_before_commit`), and only if it was credited (tested by
+//!   `ledger_rejection_is_not_accepted_after_lost_response`).
+//! - Guarantee P2: a batch keeps its ID through all attempts (tested by
+//!   `batch_with_lost_response_is_credited_once`).
+//! - Guarantee P6: without a quorum, shares wait in a bounded queue for a bounded time, and then
+//!   get an error that names the cause (tested by `share_is_rejected_when_its_quorum_wait_ends`).
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -21,64 +20,59 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
 use super::Share;
-use super::answers::Answers;
 use super::proposer::{Proposer, Undecided};
-use crate::metrics::level;
+use super::responder::Responder;
+use crate::metrics::gauge_value;
 
-/// How often reports without shares are sent.
+/// How often worker reports are sent when there are no shares.
 const REPORT_INTERVAL: Duration = Duration::from_secs(5);
-/// Reports of one batch.
+/// Maximum number of worker reports per batch.
 const BATCH_REPORTS_MAX: usize = 4_096;
 
-/// Workers from which on batches wait for [`Limits::crowd_linger`].
+/// Number of workers at which batches start to wait for [`BatchLimits::crowd_linger`].
 const CROWD_WORKERS: i64 = 100;
 
-/// What a share is told when nothing could be stored in time.
+/// Error message for a share that could not be stored in time.
 const NO_QUORUM: &str = "the pool's cluster has no quorum, the share may not count";
 
-/// Bounds of the batcher.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Limits {
+pub(crate) struct BatchLimits {
     pub(crate) queue_max: usize,
     pub(crate) linger: Duration,
-    /// A commit costs a third of a hash. Among many workers, a longer wait lets shares share it.
+    /// A longer wait for nodes with many workers. It amortizes the commit, which costs a third of a
+    /// hash.
     pub(crate) crowd_linger: Option<Duration>,
     pub(crate) shares_max: usize,
     pub(crate) in_flight: usize,
     pub(crate) no_quorum_wait: Duration,
 }
 
-/// Makes the batches of one process.
+/// Collects the shares of one process into batches.
 pub(crate) struct Batcher {
-    limits: Limits,
+    limits: BatchLimits,
     proposer: Proposer,
-    answers: Arc<Answers>,
+    responder: Arc<Responder>,
     epoch: u64,
     queue: mpsc::Receiver<Share>,
     proposals: TaskTracker,
 }
 
 impl Batcher {
-    /// The batcher, and where verified shares go in.
+    /// Creates the batcher and the sender for verified shares.
     pub(crate) fn new(
-        limits: Limits,
+        limits: BatchLimits,
         proposer: Proposer,
-        answers: Arc<Answers>,
+        responder: Arc<Responder>,
         epoch: u64,
     ) -> (mpsc::Sender<Share>, Self) {
         let (sender, queue) = mpsc::channel(limits.queue_max);
-        let batcher = Self {
-            limits,
-            proposer,
-            answers,
-            epoch,
-            queue,
-            proposals: TaskTracker::new(),
-        };
+        let batcher =
+            Self { limits, proposer, responder, epoch, queue, proposals: TaskTracker::new() };
         (sender, batcher)
     }
 
-    /// Runs until `stop`, then books what is queued and waits for the last proposal.
+    /// Runs until `stop` is cancelled, then proposes the queued shares and waits for the last
+    /// proposal.
     pub(crate) async fn run(mut self, stop: CancellationToken) {
         let slots = Arc::new(Semaphore::new(self.limits.in_flight));
         let mut sequence = 0;
@@ -97,11 +91,11 @@ impl Batcher {
                 () = tokio::time::sleep_until(next_report) => None,
             };
             next_report = Instant::now() + REPORT_INTERVAL;
-            if first.is_none() && self.answers.reports.is_empty() {
+            if first.is_none() && self.responder.reports.is_empty() {
                 continue;
             }
             let shares = self.collect(first).await;
-            // The semaphore is never closed, so there is always a permit in the end.
+            // The semaphore is never closed, so a permit eventually becomes available.
             let Ok(slot) = slots.clone().acquire_owned().await else {
                 break;
             };
@@ -118,9 +112,9 @@ impl Batcher {
             return shares;
         }
         let deadline = Instant::now() + self.limits.linger;
-        // In one sleep: to be woken for each share costs more than to collect it.
+        // Sleep once, because waking up for each share costs more than collecting it.
         if let Some(linger) = self.limits.crowd_linger
-            && self.answers.metrics.workers.get() >= CROWD_WORKERS
+            && self.responder.metrics.workers.get() >= CROWD_WORKERS
             && self.queue.len() < self.limits.shares_max
         {
             tokio::time::sleep(linger).await;
@@ -132,31 +126,27 @@ impl Batcher {
                 break;
             }
         }
-        let waiting = level(self.queue.len());
-        self.answers.metrics.credit_queue.set(waiting);
+        let waiting = gauge_value(self.queue.len());
+        self.responder.metrics.credit_queue.set(waiting);
         shares
     }
 
     fn propose(&self, sequence: u64, shares: Vec<Share>, slot: OwnedSemaphorePermit) {
         let batch = Batch {
-            id: BatchId {
-                node_id: self.proposer.node_id,
-                epoch: self.epoch,
-                sequence,
-            },
-            reports: self.answers.reports.take(BATCH_REPORTS_MAX),
+            id: BatchId { node_id: self.proposer.node_id, epoch: self.epoch, sequence },
+            reports: self.responder.reports.take(BATCH_REPORTS_MAX),
             shares,
         };
-        let (proposer, answers) = (self.proposer.clone(), self.answers.clone());
+        let (proposer, responder) = (self.proposer.clone(), self.responder.clone());
         let wait = self.limits.no_quorum_wait;
         self.proposals.spawn(async move {
-            batch.run(&proposer, &answers, wait).await;
+            batch.run(&proposer, &responder, wait).await;
             drop(slot);
         });
     }
 }
 
-/// One proposal with the shares that wait for it.
+/// One proposal and the shares that await its outcome.
 struct Batch {
     id: BatchId,
     shares: Vec<Share>,
@@ -164,14 +154,10 @@ struct Batch {
 }
 
 impl Batch {
-    async fn run(self, proposer: &Proposer, answers: &Answers, wait: Duration) {
+    async fn run(self, proposer: &Proposer, responder: &Responder, wait: Duration) {
         let shares: Vec<_> = self.shares.iter().filter_map(Share::command).collect();
-        debug_assert_eq!(
-            shares.len(),
-            self.shares.len(),
-            "only authorized miners have shares"
-        );
-        answers.metrics.batch_shares.observe(shares.len() as f64);
+        debug_assert_eq!(shares.len(), self.shares.len(), "only authorized miners have shares");
+        responder.metrics.batch_shares.observe(shares.len() as f64);
         let command = proposer.command(Body::CreditShares(CreditShares {
             batch: Some(self.id),
             shares,
@@ -181,33 +167,31 @@ impl Batch {
         let started = Instant::now();
         let deadline = oldest.unwrap_or(started) + wait;
         let result = proposer.propose(&command, Some(deadline)).await;
-        answers
-            .metrics
-            .commit_time
-            .observe(started.elapsed().as_secs_f64());
+        responder.metrics.commit_time.observe(started.elapsed().as_secs_f64());
         match result {
-            Ok(outcome) => self.decided(outcome, answers),
-            Err(undecided) => self.undecided(undecided, answers),
+            Ok(outcome) => self.decided(outcome, responder),
+            Err(undecided) => self.undecided(undecided, responder),
         }
     }
 
-    fn decided(self, outcome: Outcome, answers: &Answers) {
-        let count = |result| answers.metrics.batches.of(result).inc();
+    fn decided(self, outcome: Outcome, responder: &Responder) {
+        let count = |result| responder.metrics.batches.of(result).inc();
         match outcome {
-            Outcome::SharesCredited { refused, .. } => {
+            Outcome::SharesCredited { rejected, .. } => {
                 count("credited");
-                let mut refused = refused.into_iter().peekable();
+                let mut rejected = rejected.into_iter().peekable();
                 for (position, share) in (0_u32..).zip(self.shares) {
-                    match refused.next_if(|(refused, _)| *refused == position) {
-                        Some((_, rejection)) => refuse_booked(answers, share, &rejection),
-                        None => answers.accept(share),
+                    match rejected.next_if(|(rejected, _)| *rejected == position) {
+                        Some((_, rejection)) => reject_by_ledger(responder, share, &rejection),
+                        None => responder.accept(share),
                     }
                 }
             }
             Outcome::AlreadyCredited => {
-                // An earlier answer was lost, and nobody can say any more which shares were refused.
+                // An earlier response was lost, so it is no longer known which shares were
+                // rejected.
                 count("already_credited");
-                self.give_up(answers, true);
+                self.reject_all(responder, true);
             }
             Outcome::Rejected(rejection) => {
                 count("rejected");
@@ -215,46 +199,46 @@ impl Batch {
                     shares");
                 self.shares
                     .into_iter()
-                    .for_each(|share| refuse_booked(answers, share, &rejection));
+                    .for_each(|share| reject_by_ledger(responder, share, &rejection));
             }
             other => {
-                // No outcome of another command can come back for this one.
+                // Unreachable: the outcome of another command cannot be returned for this one.
                 count("rejected");
                 tracing::error!(batch = ?self.id, outcome = ?other, "unexpected outcome for a \
                     batch of shares");
-                self.give_up(answers, true);
+                self.reject_all(responder, true);
             }
         }
     }
 
-    fn undecided(mut self, undecided: Undecided, answers: &Answers) {
+    fn undecided(mut self, undecided: Undecided, responder: &Responder) {
         tracing::warn!(
             batch = ?self.id, shares = self.shares.len(), ?undecided,
             "dropped a batch of shares: no quorum"
         );
-        answers.metrics.batches.of("no_quorum").inc();
-        let is_stored_perhaps = undecided != Undecided::NotStored;
-        if !is_stored_perhaps {
-            answers.reports.put_back(std::mem::take(&mut self.reports));
+        responder.metrics.batches.of("no_quorum").inc();
+        let may_be_stored = undecided != Undecided::NotStored;
+        if !may_be_stored {
+            responder.reports.requeue(std::mem::take(&mut self.reports));
         }
-        self.give_up(answers, is_stored_perhaps);
+        self.reject_all(responder, may_be_stored);
     }
 
-    fn give_up(self, answers: &Answers, is_stored_perhaps: bool) {
+    fn reject_all(self, responder: &Responder, may_be_stored: bool) {
         for share in self.shares {
-            if is_stored_perhaps {
-                share.seen_shares().doubt(share.key);
+            if may_be_stored {
+                share.seen_shares().mark_uncertain(share.key);
             } else {
                 share.seen_shares().forget(share.key);
             }
-            answers.refuse(share, RejectReason::NoQuorum, NO_QUORUM);
+            responder.reject(share, RejectReason::NoQuorum, NO_QUORUM);
         }
     }
 }
 
-/// The ledger has looked at the share and will never book it.
-fn refuse_booked(answers: &Answers, share: Share, rejection: &raftpool_ledger::Rejection) {
+/// Rejects a share that the ledger has permanently rejected.
+fn reject_by_ledger(responder: &Responder, share: Share, rejection: &raftpool_ledger::Rejection) {
     share.seen_shares().forget(share.key);
     let message = format!("the pool's ledger rejected the share: {rejection}");
-    answers.refuse(share, RejectReason::RejectUnspecified, message);
+    responder.reject(share, RejectReason::RejectUnspecified, message);
 }

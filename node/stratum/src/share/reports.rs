@@ -1,8 +1,9 @@
-//! What the ledger is told about workers beside their shares: the difficulty to start them with
-//! next time, and how many of their shares were refused and why. Collected here, sent along with
-//! the next batch. Nothing is sent of workers the ledger does not know, so that strangers cannot
-//! fill it with names (promise P9); what they are refused is kept by `abuse::newcomers` until they
-//! have worked.
+//! Collects worker reports for the ledger, which are sent with the next batch: each worker's next
+//! starting difficulty, and its rejected shares by reason.
+//!
+//! Workers that the ledger does not know are not reported, so that an attacker cannot fill it with
+//! names (guarantee P9). Their rejections are kept by `abuse::new_workers` until they have an
+//! accepted share.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
@@ -12,19 +13,20 @@ use parking_lot::Mutex;
 use raftpool_ledger::command::{RejectCount, RejectReason, WorkerReport};
 
 use crate::abuse::blocked_addresses::source_of;
-use crate::abuse::newcomers::{Entry, Newcomers};
+use crate::abuse::new_workers::{NewWorkers, WorkerKey};
 use crate::client::Client;
 use crate::difficulty::vardiff::Vardiff;
 
-/// Workers that wait to be reported; beyond it new ones are skipped, counts are not money.
+/// Maximum number of workers with a pending report. Further workers are skipped, which is safe
+/// because reports do not affect balances.
 const PENDING_MAX: usize = 100_000;
 
 /// Address and worker.
 type Key = (Arc<str>, Arc<str>);
 
-/// Reports that wait for the next batch.
+/// The reports that are pending for the next batch.
 pub(crate) struct Reports {
-    pub(crate) newcomers: Arc<Newcomers>,
+    pub(crate) new_workers: Arc<NewWorkers>,
     pending: Mutex<HashMap<Key, Pending>>,
 }
 
@@ -35,33 +37,30 @@ struct Pending {
 }
 
 impl Reports {
-    pub(crate) fn new(newcomers: Arc<Newcomers>) -> Self {
-        Self {
-            newcomers,
-            pending: Mutex::default(),
-        }
+    pub(crate) fn new(new_workers: Arc<NewWorkers>) -> Self {
+        Self { new_workers, pending: Mutex::default() }
     }
 
-    /// Counts a refused share; `words` is what its miner is told.
+    /// Counts a rejected share; `message` is the error sent to the miner.
     pub(crate) fn count_reject(
         &self,
         client: &Client,
         reason: RejectReason,
-        words: &str,
+        message: &str,
         now_ms: u64,
     ) {
         if client.is_known.load(Ordering::Relaxed) {
             self.update(client, |pending| {
                 *pending.rejects.entry(reason as i32).or_default() += 1;
             });
-        } else if let Some(entry) = entry_of(client) {
-            self.newcomers.note_reject(entry, reason, words, now_ms);
+        } else if let Some(key) = worker_key(client) {
+            self.new_workers.note_reject(key, reason, message, now_ms);
         }
     }
 
-    /// The ledger knows the worker from now on: what it was refused before goes there, too.
+    /// Reports the earlier rejections of a worker that has just become known to the ledger.
     pub(crate) fn adopt(&self, client: &Client) {
-        let rejects = entry_of(client).map(|entry| self.newcomers.take(entry));
+        let rejects = worker_key(client).map(|key| self.new_workers.take(key));
         let rejects = rejects.filter(|rejects| !rejects.is_empty());
         if let Some(rejects) = rejects {
             self.update(client, |pending| {
@@ -72,8 +71,8 @@ impl Reports {
         }
     }
 
-    /// Notes the worker's difficulty if it changed. One a miner asked for is not stored: the
-    /// miner asks again.
+    /// Reports the worker's difficulty if it has changed. A fixed difficulty is not stored, because
+    /// the miner requests it again at each login.
     pub(crate) fn note_difficulty(&self, client: &Client) {
         let Some(difficulty) = client.vardiff.lock().as_ref().and_then(Vardiff::to_store) else {
             return;
@@ -103,7 +102,7 @@ impl Reports {
         self.pending.lock().is_empty()
     }
 
-    /// Takes up to `limit` reports.
+    /// Removes and returns up to `limit` reports.
     pub(crate) fn take(&self, limit: usize) -> Vec<WorkerReport> {
         let mut pending = self.pending.lock();
         let keys: Vec<_> = pending.keys().take(limit).cloned().collect();
@@ -120,13 +119,12 @@ impl Reports {
         keys.into_iter().filter_map(report).collect()
     }
 
-    /// Takes reports back whose batch is certainly not stored. What came in meanwhile is newer.
-    pub(crate) fn put_back(&self, reports: Vec<WorkerReport>) {
+    /// Requeues the reports of a batch that was definitely not stored. A difficulty reported in the
+    /// meantime takes precedence.
+    pub(crate) fn requeue(&self, reports: Vec<WorkerReport>) {
         let mut pending = self.pending.lock();
         for report in reports {
-            let worker = pending
-                .entry((report.miner.into(), report.worker.into()))
-                .or_default();
+            let worker = pending.entry((report.miner.into(), report.worker.into())).or_default();
             if worker.difficulty == 0 {
                 worker.difficulty = report.difficulty;
             }
@@ -137,10 +135,10 @@ impl Reports {
     }
 }
 
-fn entry_of(client: &Client) -> Option<Entry<'_>> {
+fn worker_key(client: &Client) -> Option<WorkerKey<'_>> {
     let account = client.account.get()?;
-    Some(Entry {
-        source: source_of(client.visitor.remote.ip()),
+    Some(WorkerKey {
+        source: source_of(client.info.remote.ip()),
         address: &account.address,
         worker: &account.worker,
     })
@@ -153,11 +151,11 @@ mod tests {
 
     use super::*;
     use crate::client::Account;
-    use crate::difficulty::vardiff::Aim;
+    use crate::difficulty::vardiff::VardiffTarget;
     use crate::testing;
 
     fn client() -> Arc<Client> {
-        let (client, _) = Client::new(1, testing::visitor(), 0);
+        let (client, _) = Client::new(1, testing::connection_info(), 0);
         let account = Account {
             address: "xet:a".into(),
             worker: "rig".into(),
@@ -165,29 +163,25 @@ mod tests {
             referral_code: None,
         };
         client.account.set(account).unwrap();
-        let aim = Aim {
-            interval_ms: 5_000,
-            minimum: 1,
-            maximum: 1_000,
-        };
-        *client.vardiff.lock() = Some(Vardiff::new(aim, 500, false, Instant::now()));
+        let target = VardiffTarget { interval_ms: 5_000, minimum: 1, maximum: 1_000 };
+        *client.vardiff.lock() = Some(Vardiff::new(target, 500, false, Instant::now()));
         client
     }
 
     #[test]
-    fn reports_are_summed_and_come_back_when_they_were_not_stored() {
-        let newcomers = Newcomers::new(prometheus::IntGauge::new("workers", "test").unwrap());
-        let reports = Reports::new(Arc::new(newcomers));
+    fn reports_are_summed_and_requeued_if_not_stored() {
+        let new_workers = NewWorkers::new(prometheus::IntGauge::new("workers", "test").unwrap());
+        let reports = Reports::new(Arc::new(new_workers));
         let client = client();
         let stale = || reports.count_reject(&client, RejectReason::Stale, "test", 0);
         stale();
         reports.note_difficulty(&client);
         assert!(reports.is_empty(), "the ledger does not know the worker");
-        assert_eq!(reports.newcomers.of("xet:a").len(), 1);
+        assert_eq!(reports.new_workers.of("xet:a").len(), 1);
 
         client.is_known.store(true, Ordering::Relaxed);
         reports.adopt(&client);
-        assert_eq!(reports.newcomers.of("xet:a"), []);
+        assert_eq!(reports.new_workers.of("xet:a"), []);
         reports.note_difficulty(&client);
         stale();
         let taken = reports.take(10);
@@ -197,7 +191,7 @@ mod tests {
         reports.note_difficulty(&client);
         assert!(reports.is_empty(), "an unchanged difficulty is no news");
         stale();
-        reports.put_back(taken);
+        reports.requeue(taken);
         let taken = reports.take(10);
         assert_eq!((taken[0].difficulty, taken[0].rejects[0].count), (500, 3));
     }

@@ -1,6 +1,6 @@
-//! Sending a block or transaction to several recipients, and making one answer of theirs.
+//! Sends a block or transaction to several recipients and combines their responses.
 //!
-//! Every send is a task of its own: it goes on when the caller has its answer, or gave up.
+//! Each send runs in its own task, which continues after the caller has returned or was cancelled.
 
 use std::{sync::Arc, time::Duration};
 
@@ -12,30 +12,29 @@ use tracing::debug;
 
 use crate::{
     BoxFuture,
-    daemon::{Daemon, SubmitBlockAnswer, SubmitTransactionAnswer},
+    daemon::{Daemon, SubmitBlockResponse, SubmitTransactionResponse},
     error::ChainError,
     header::BlockHeader,
 };
 
-/// Who gets what is sent: a daemon, or a list of them.
+/// The target of a broadcast: a daemon or a set of daemons.
 pub struct Recipient {
-    /// Where it goes.
     pub daemon: Arc<dyn Daemon>,
-    /// Whether its word counts before that of others: it was healthy when it was last looked at.
+    /// Whether the recipient was healthy at its last check. Its response then takes precedence.
     pub is_trusted: bool,
 }
 
-/// One recipient's answer.
+/// One recipient's response.
 struct Reply<A> {
     is_trusted: bool,
-    answer: Result<A, ChainError>,
+    response: Result<A, ChainError>,
 }
 
-/// Sends a block to all. Accepted when anybody accepted, and then at once; otherwise an open
-/// outcome counts more than a refusal. `None`: there are no recipients.
+/// Sends a block to all recipients, and returns as soon as any of them accepts it. Otherwise an
+/// unknown outcome takes precedence over a rejection. Returns `None` if there are no recipients.
 ///
-/// The others wait up to `head_start` for the first recipient. `on_failure` gets the place of a
-/// recipient that failed, as long as the answer is not found.
+/// The other sends wait up to `head_start` for the first recipient. Until the result is determined,
+/// `on_failure` is called with the index of each recipient that fails.
 ///
 /// # Panics
 ///
@@ -45,21 +44,23 @@ pub async fn block(
     head_start: Duration,
     header: &BlockHeader,
     on_failure: impl Fn(usize, &ChainError),
-) -> Option<Result<SubmitBlockAnswer, ChainError>> {
+) -> Option<Result<SubmitBlockResponse, ChainError>> {
     let header = Arc::new(header.clone());
     let send = move |daemon: Arc<dyn Daemon>| -> BoxFuture<'static, _> {
         let header = header.clone();
         Box::pin(async move { daemon.submit_block(&header).await })
     };
-    let is_enough =
-        |reply: &Reply<SubmitBlockAnswer>| matches!(reply.answer, Ok(SubmitBlockAnswer::Accepted));
-    judge_block(send_to_all(recipients, head_start, send, is_enough, on_failure).await)
+    let is_decisive = |reply: &Reply<SubmitBlockResponse>| {
+        matches!(reply.response, Ok(SubmitBlockResponse::Accepted))
+    };
+    select_block_response(send_to_all(recipients, head_start, send, is_decisive, on_failure).await)
 }
 
-/// Sends a transaction to all. The answer of those who are trusted counts, and of several the one
-/// that asks for the most patience. `None`: there are no recipients.
+/// Sends a transaction to all recipients. Responses from trusted recipients take precedence, and
+/// among those the one that gives the most reason to keep waiting. Returns `None` if there are no
+/// recipients.
 ///
-/// `head_start` and `on_failure` are those of [`block`].
+/// See [`block`] for `head_start` and `on_failure`.
 ///
 /// # Panics
 ///
@@ -69,30 +70,32 @@ pub async fn transaction(
     head_start: Duration,
     tx: &[u8],
     on_failure: impl Fn(usize, &ChainError),
-) -> Option<Result<SubmitTransactionAnswer, ChainError>> {
+) -> Option<Result<SubmitTransactionResponse, ChainError>> {
     let tx: Arc<[u8]> = tx.into();
     let send = move |daemon: Arc<dyn Daemon>| -> BoxFuture<'static, _> {
         let tx = tx.clone();
         Box::pin(async move { daemon.submit_transaction(&tx).await })
     };
-    let is_enough = |reply: &Reply<SubmitTransactionAnswer>| {
-        reply.is_trusted && matches!(reply.answer, Ok(SubmitTransactionAnswer::Accepted))
+    let is_decisive = |reply: &Reply<SubmitTransactionResponse>| {
+        reply.is_trusted && matches!(reply.response, Ok(SubmitTransactionResponse::Accepted))
     };
-    judge_transaction(send_to_all(recipients, head_start, send, is_enough, on_failure).await)
+    select_transaction_response(
+        send_to_all(recipients, head_start, send, is_decisive, on_failure).await,
+    )
 }
 
-/// Returns the answers up to the one that is enough, or all.
+/// Returns the responses up to the first decisive one, or all of them.
 async fn send_to_all<A: std::fmt::Debug + Send + 'static>(
     recipients: Vec<Recipient>,
     head_start: Duration,
     send: impl Fn(Arc<dyn Daemon>) -> BoxFuture<'static, Result<A, ChainError>>,
-    is_enough: impl Fn(&Reply<A>) -> bool,
+    is_decisive: impl Fn(&Reply<A>) -> bool,
     on_failure: impl Fn(usize, &ChainError),
 ) -> Vec<Reply<A>> {
     let (replies, mut inbox) = mpsc::channel(recipients.len().max(1));
     let (first_is_busy, go) = watch::channel(());
     let mut first_is_busy = Some(first_is_busy);
-    for (place, recipient) in recipients.into_iter().enumerate() {
+    for (index, recipient) in recipients.into_iter().enumerate() {
         let Recipient { daemon, is_trusted } = recipient;
         let sending = send(daemon);
         let replies = replies.clone();
@@ -100,91 +103,83 @@ async fn send_to_all<A: std::fmt::Debug + Send + 'static>(
         let mut go = go.clone();
         tokio::spawn(async move {
             if busy.is_none() && !head_start.is_zero() {
-                // Ends when the first one has its answer and drops its sender.
+                // Completes when the first recipient has responded and its sender is dropped.
                 let _ = time::timeout(head_start, go.changed()).await;
             }
-            let answer = sending.await;
+            let response = sending.await;
             drop(busy);
-            // Nobody listens any more once there was enough.
-            let _ = replies.send((place, Reply { is_trusted, answer })).await;
+            // The receiver is dropped after a decisive response.
+            let _ = replies.send((index, Reply { is_trusted, response })).await;
         });
     }
     drop(replies);
     let mut collected = Vec::new();
-    while let Some((place, reply)) = inbox.recv().await {
-        debug!(place, answer = ?reply.answer, "broadcast response");
-        if let Err(error) = &reply.answer {
-            on_failure(place, error);
+    while let Some((index, reply)) = inbox.recv().await {
+        debug!(place = index, answer = ?reply.response, "broadcast response");
+        if let Err(error) = &reply.response {
+            on_failure(index, error);
         }
-        let enough = is_enough(&reply);
+        let is_done = is_decisive(&reply);
         collected.push(reply);
-        if enough {
+        if is_done {
             break;
         }
     }
     collected
 }
 
-/// Accepted by anyone is accepted. A call with an open outcome may have been accepted, so it counts
-/// more than a refusal: a block that was refused by one daemon may still be stored by another. For
-/// the same reason a refusal that may pass counts more than a final one.
-fn judge_block(
-    replies: Vec<Reply<SubmitBlockAnswer>>,
-) -> Option<Result<SubmitBlockAnswer, ChainError>> {
-    let rank = |reply: &Reply<SubmitBlockAnswer>| match &reply.answer {
-        Ok(SubmitBlockAnswer::Accepted) => 0,
-        Ok(SubmitBlockAnswer::AlreadyInChain) => 1,
+/// Selects the overall response to a block. Any acceptance wins. A call with an unknown outcome
+/// outranks a rejection, because one daemon may store a block that another rejects. For the same
+/// reason, a temporary rejection outranks a permanent one.
+fn select_block_response(
+    replies: Vec<Reply<SubmitBlockResponse>>,
+) -> Option<Result<SubmitBlockResponse, ChainError>> {
+    let rank = |reply: &Reply<SubmitBlockResponse>| match &reply.response {
+        Ok(SubmitBlockResponse::Accepted) => 0,
+        Ok(SubmitBlockResponse::AlreadyInChain) => 1,
         Err(error) if error.is_ambiguous() => 2,
-        Ok(refused) if refused.may_be_taken_later() => 3,
+        Ok(rejected) if rejected.is_retryable() => 3,
         Err(ChainError::Rpc { .. }) => 4,
-        Ok(SubmitBlockAnswer::Refused { .. }) => 5,
+        Ok(SubmitBlockResponse::Rejected { .. }) => 5,
         Err(_) => 6,
     };
-    replies
-        .into_iter()
-        .min_by_key(rank)
-        .map(|reply| reply.answer)
+    replies.into_iter().min_by_key(rank).map(|reply| reply.response)
 }
 
-/// The trusted are believed before others: a daemon that lags or hangs must not hide what a good one
-/// says. Among them the answer that asks for the most patience wins, because a refusal may lead to
-/// a further variant. A trusted one whose outcome is open counts as well; it is not trusted any
-/// more afterwards, so a repetition gets the answer of the others.
-fn judge_transaction(
-    replies: Vec<Reply<SubmitTransactionAnswer>>,
-) -> Option<Result<SubmitTransactionAnswer, ChainError>> {
-    use SubmitTransactionAnswer as Answer;
+/// Selects the overall response to a transaction.
+///
+/// Trusted recipients take precedence, so that a lagging or hung daemon cannot mask a healthy one.
+/// Among them, the response that gives the most reason to keep waiting wins, because a rejection
+/// may cause another variant to be signed. This includes an unknown outcome: that daemon then loses
+/// its trust, so a retry gets the response of the others.
+fn select_transaction_response(
+    replies: Vec<Reply<SubmitTransactionResponse>>,
+) -> Option<Result<SubmitTransactionResponse, ChainError>> {
+    use SubmitTransactionResponse as Answer;
     const FAILED: u8 = 7;
     let rank = |reply: &Reply<Answer>| {
-        let by_answer = match &reply.answer {
+        let response_rank = match &reply.response {
             Ok(Answer::Accepted) => 0,
             Ok(Answer::AlreadyExecuted) => 1,
             Ok(Answer::AlreadyPending) => 2,
             Err(error) if error.is_ambiguous() => 3,
             Ok(Answer::TryLater { .. }) => 4,
             Ok(Answer::NonceConflict { .. }) => 5,
-            Ok(Answer::Refused { .. }) => 6,
+            Ok(Answer::Rejected { .. }) => 6,
             Err(_) => FAILED,
         };
-        let is_believed = reply.is_trusted && by_answer != FAILED;
-        (!is_believed, by_answer)
+        let is_authoritative = reply.is_trusted && response_rank != FAILED;
+        (!is_authoritative, response_rank)
     };
-    replies
-        .into_iter()
-        .min_by_key(rank)
-        .map(|reply| reply.answer)
+    replies.into_iter().min_by_key(rank).map(|reply| reply.response)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn lost() -> ChainError {
-        ChainError::TimedOut {
-            endpoint: "daemon a".into(),
-            method: "submit",
-            timeout_ms: 1,
-        }
+    fn timed_out() -> ChainError {
+        ChainError::TimedOut { endpoint: "daemon a".into(), method: "submit", timeout_ms: 1 }
     }
 
     fn denied() -> ChainError {
@@ -192,7 +187,7 @@ mod tests {
             endpoint: "daemon a".into(),
             method: "submit",
             status: 401,
-            answer: String::new(),
+            response: String::new(),
         }
     }
 
@@ -208,68 +203,50 @@ mod tests {
 
     fn replies<A>(replies: Vec<(bool, Result<A, ChainError>)>) -> Vec<Reply<A>> {
         let replies = replies.into_iter();
-        replies
-            .map(|(is_trusted, answer)| Reply { is_trusted, answer })
-            .collect()
+        replies.map(|(is_trusted, response)| Reply { is_trusted, response }).collect()
     }
 
     #[test]
-    fn a_block_accepted_anywhere_is_accepted_and_an_open_outcome_is_never_a_refusal() {
-        use SubmitBlockAnswer::{Accepted, AlreadyInChain, Refused};
-        let refused = || Refused {
-            kind: "KIND".into(),
-            message: "text".into(),
-        };
-        let judge = |given| judge_block(replies(given)).expect("there are replies");
-        let all = judge(vec![
-            (true, Ok(refused())),
-            (false, Ok(Accepted)),
-            (true, Err(lost())),
-        ]);
+    fn block_acceptance_and_unknown_outcome_outrank_rejection() {
+        use SubmitBlockResponse::{Accepted, AlreadyInChain, Rejected};
+        let rejected = || Rejected { kind: "KIND".into(), message: "text".into() };
+        let select =
+            |responses| select_block_response(replies(responses)).expect("there are replies");
+        let all =
+            select(vec![(true, Ok(rejected())), (false, Ok(Accepted)), (true, Err(timed_out()))]);
         assert_eq!(all.ok(), Some(Accepted));
-        let stored = judge(vec![(true, Err(lost())), (true, Ok(AlreadyInChain))]);
+        let stored = select(vec![(true, Err(timed_out())), (true, Ok(AlreadyInChain))]);
         assert_eq!(stored.ok(), Some(AlreadyInChain));
-        let open = judge(vec![(true, Ok(refused())), (true, Err(lost()))]);
-        assert!(open.is_err_and(|error| error.is_ambiguous()));
-        let clear = judge(vec![(true, Err(denied())), (true, Ok(refused()))]);
-        assert_eq!(clear.ok(), Some(refused()));
-        let last = || Refused {
-            kind: "INVALID_DIFFICULTY".into(),
-            message: String::new(),
-        };
-        let lagging = judge(vec![(true, Ok(last())), (true, Ok(refused()))]);
-        assert_eq!(lagging.ok(), Some(refused()), "it may be taken later");
-        let failing = judge(vec![(true, Ok(last())), (true, Err(broken()))]);
-        assert!(
-            failing.is_err(),
-            "so may one that a daemon failed to look at"
-        );
-        let certain = judge(vec![(true, Err(denied())), (true, Ok(last()))]);
-        assert_eq!(certain.ok(), Some(last()));
-        assert!(judge_block(Vec::new()).is_none());
+        let ambiguous = select(vec![(true, Ok(rejected())), (true, Err(timed_out()))]);
+        assert!(ambiguous.is_err_and(|error| error.is_ambiguous()));
+        let clear = select(vec![(true, Err(denied())), (true, Ok(rejected()))]);
+        assert_eq!(clear.ok(), Some(rejected()));
+        let permanent = || Rejected { kind: "INVALID_DIFFICULTY".into(), message: String::new() };
+        let lagging = select(vec![(true, Ok(permanent())), (true, Ok(rejected()))]);
+        assert_eq!(lagging.ok(), Some(rejected()), "it may be taken later");
+        let failing = select(vec![(true, Ok(permanent())), (true, Err(broken()))]);
+        assert!(failing.is_err(), "so may one that a daemon failed to look at");
+        let certain = select(vec![(true, Err(denied())), (true, Ok(permanent()))]);
+        assert_eq!(certain.ok(), Some(permanent()));
+        assert!(select_block_response(Vec::new()).is_none());
     }
 
     #[test]
-    fn a_transaction_is_judged_by_the_trusted_with_the_most_patience() {
-        use SubmitTransactionAnswer::{Accepted, Refused, TryLater};
-        let refused = || Refused {
-            kind: "KIND".into(),
-            message: "text".into(),
-        };
-        let try_later = || TryLater {
-            kind: "KIND".into(),
-            message: "text".into(),
-        };
-        let judge = |given| judge_transaction(replies(given)).expect("there are replies");
-        let lagging = judge(vec![(true, Ok(refused())), (false, Ok(Accepted))]);
-        assert_eq!(lagging.ok(), Some(refused()));
-        let patient = judge(vec![(true, Ok(refused())), (true, Ok(try_later()))]);
-        assert_eq!(patient.ok(), Some(try_later()));
-        let open = judge(vec![(true, Ok(refused())), (true, Err(lost()))]);
-        assert!(open.is_err_and(|error| error.is_ambiguous()));
-        let hanging = judge(vec![(true, Ok(refused())), (false, Err(lost()))]);
-        assert_eq!(hanging.ok(), Some(refused()));
-        let only_others = judge(vec![(true, Err(denied())), (false, Ok(Accepted))]);
+    fn most_conservative_trusted_transaction_response_wins() {
+        use SubmitTransactionResponse::{Accepted, Rejected, TryLater};
+        let rejected = || Rejected { kind: "KIND".into(), message: "text".into() };
+        let try_later = || TryLater { kind: "KIND".into(), message: "text".into() };
+        let select =
+            |responses| select_transaction_response(replies(responses)).expect("there are replies");
+        let lagging = select(vec![(true, Ok(rejected())), (false, Ok(Accepted))]);
+        assert_eq!(lagging.ok(), Some(rejected()));
+        let retry = select(vec![(true, Ok(rejected())), (true, Ok(try_later()))]);
+        assert_eq!(retry.ok(), Some(try_later()));
+        let ambiguous = select(vec![(true, Ok(rejected())), (true, Err(timed_out()))]);
+        assert!(ambiguous.is_err_and(|error| error.is_ambiguous()));
+        let hanging = select(vec![(true, Ok(rejected())), (false, Err(timed_out()))]);
+        assert_eq!(hanging.ok(), Some(rejected()));
+        let only_others = select(vec![(true, Err(denied())), (false, Ok(Accepted))]);
         assert_eq!(only_others.ok(), Some(Accepted));
     }
 }

@@ -1,9 +1,9 @@
-//! A list of daemons that acts as one.
+//! Presents a list of daemons as a single daemon.
 //!
-//! Reads go to the first healthy daemon in configured order, so that consecutive facts come from
-//! the same view of the chain; on failure the next healthy one is asked. Blocks and transactions go
-//! to every daemon that is not on another network, healthy or not: one that lags may still pass
-//! them on.
+//! Reads go to the first healthy daemon in configured order, so that consecutive reads see the same
+//! view of the chain. On failure, the next healthy daemon is tried. Blocks and transactions go to
+//! every daemon that is not on another network, healthy or not, because a lagging daemon may still
+//! relay them.
 
 use std::{collections::VecDeque, sync::Arc, time::Duration};
 
@@ -16,7 +16,7 @@ use crate::{
     broadcast::{self, Recipient},
     daemon::{
         ChainBlock, ChainInfo, ChainReader, Daemon, Execution, MiningDaemon, PayoutDaemon,
-        SubmitBlockAnswer, SubmitTransactionAnswer, SyncStatus, Template,
+        SubmitBlockResponse, SubmitTransactionResponse, SyncStatus, Template,
     },
     error::ChainError,
     hash::Hash,
@@ -26,33 +26,39 @@ use crate::{
 
 mod health;
 mod peers;
+mod tip;
 
-use health::Board;
+use health::HealthTracker;
 pub use health::{DaemonHealth, HealthSettings};
 pub use peers::PeersNeeded;
+pub use tip::TIP_AGE_MAX;
 
-/// Templates whose source is remembered: far more than are mined on at the same time.
+/// Number of templates whose source is remembered, far more than are mined on at once.
 const SOURCES_MAX: usize = 64;
-/// The others are not kept waiting longer for the first daemon, which knows best what is sent.
+/// Maximum time for which the other daemons wait for the first one, which is the most likely to
+/// know the data that a submission depends on.
 const HEAD_START: Duration = Duration::from_millis(100);
 
-/// A list of daemons with health and failover: reads go to the first healthy one (configured order),
-/// blocks and transactions to all of them. Implements [`Daemon`]. A health task per daemon checks
-/// network, height progress and sync; a daemon of another network is never used.
+/// A list of daemons with health checks and failover. Implements [`Daemon`].
+///
+/// Reads go to the first healthy daemon in configured order, and blocks and transactions to all of
+/// them. One task per daemon checks its network, height and sync status. A daemon on another
+/// network is never used.
 pub struct DaemonSet {
     daemons: Vec<Arc<dyn Daemon>>,
-    board: Arc<Board>,
-    /// Which daemon gave the template with this work hash: it surely knows the transactions.
+    board: Arc<HealthTracker>,
+    /// The daemon that provided each template, by work hash. That daemon is sure to know the
+    /// template's transactions.
     sources: Mutex<VecDeque<(Hash, usize)>>,
-    /// Ends the health tasks with the set.
+    /// Aborts the health tasks when the set is dropped.
     _health_tasks: JoinSet<()>,
 }
 
 impl DaemonSet {
-    /// Starts the health tasks (they end when the last handle is dropped). The list must not be
-    /// empty: every call on an empty one fails with [`ChainError::NoHealthyDaemon`].
+    /// Creates the set and starts its health tasks, which end when the last handle is dropped.
     ///
-    /// Calls wait until every daemon was checked once.
+    /// Calls wait until every daemon has been checked once. If the list is empty, every call fails
+    /// with [`ChainError::NoHealthyDaemon`].
     ///
     /// # Panics
     ///
@@ -61,52 +67,51 @@ impl DaemonSet {
         Self::start_with(daemons, network, HealthSettings::on(network))
     }
 
-    /// As [`DaemonSet::start`], with other limits than the usual ones.
+    /// Like [`DaemonSet::start`], but with custom health settings.
     pub fn start_with(
         daemons: Vec<Arc<dyn Daemon>>,
         network: Network,
         settings: HealthSettings,
     ) -> Arc<Self> {
         let names = daemons.iter().map(|daemon| daemon.name()).collect();
-        let board = Arc::new(Board::new(names, settings.behind_max));
+        let board = Arc::new(HealthTracker::new(names, settings.behind_max));
         let mut health_tasks = JoinSet::new();
         for (index, daemon) in daemons.iter().enumerate() {
             let watch = health::watch(board.clone(), index, daemon.clone(), network, settings);
             health_tasks.spawn(watch);
         }
         let sources = Mutex::new(VecDeque::with_capacity(SOURCES_MAX));
-        Arc::new(Self {
-            daemons,
-            board,
-            sources,
-            _health_tasks: health_tasks,
-        })
+        Arc::new(Self { daemons, board, sources, _health_tasks: health_tasks })
     }
 
-    /// The daemons in configured order, as last seen.
+    /// Returns the last observed health of each daemon, in configured order.
     pub fn health(&self) -> Vec<DaemonHealth> {
         self.board.health()
     }
 
-    /// The daemons that are healthy now, in configured order, for decisions that want more than one opinion.
-    pub fn healthy_daemons(&self) -> Vec<Arc<dyn Daemon>> {
-        self.board
-            .healthy()
-            .into_iter()
-            .map(|index| self.daemons[index].clone())
-            .collect()
+    /// Replaces the tips of the other nodes, one for each node. From its next check, a daemon that
+    /// two of them contradict is unhealthy.
+    pub fn set_other_tips(&self, tips: Vec<ChainInfo>) {
+        *self.board.other_tips.lock() = tips;
     }
 
-    /// Asks the healthy daemons one after the other until one answers; tells which one did.
+    /// Returns the currently healthy daemons in configured order, for decisions that need
+    /// confirmation from several daemons.
+    pub fn healthy_daemons(&self) -> Vec<Arc<dyn Daemon>> {
+        self.board.healthy().into_iter().map(|index| self.daemons[index].clone()).collect()
+    }
+
+    /// Tries the healthy daemons in order, and returns the first successful response with that
+    /// daemon's index.
     async fn read<'a, T>(
         &'a self,
-        ask: impl Fn(&'a dyn Daemon) -> BoxFuture<'a, Result<T, ChainError>>,
+        request: impl Fn(&'a dyn Daemon) -> BoxFuture<'a, Result<T, ChainError>>,
     ) -> Result<(usize, T), ChainError> {
         self.board.wait_until_checked().await;
         let mut first_error = None;
         for index in self.board.healthy() {
-            match ask(self.daemons[index].as_ref()).await {
-                Ok(answer) => return Ok((index, answer)),
+            match request(self.daemons[index].as_ref()).await {
+                Ok(response) => return Ok((index, response)),
                 Err(error) => {
                     self.board.note_failure(index, &error);
                     first_error.get_or_insert(error);
@@ -119,10 +124,7 @@ impl DaemonSet {
     async fn read_template(&self, pool: &Address) -> Result<Template, ChainError> {
         let (index, template) = self.read(|daemon| daemon.template(pool)).await?;
         let mut sources = self.sources.lock();
-        if !sources
-            .iter()
-            .any(|(work_hash, _)| *work_hash == template.work_hash)
-        {
+        if !sources.iter().any(|(work_hash, _)| *work_hash == template.work_hash) {
             if sources.len() == SOURCES_MAX {
                 sources.pop_front();
             }
@@ -131,10 +133,11 @@ impl DaemonSet {
         Ok(template)
     }
 
-    /// The daemons that may get a block or transaction, by number, the best one first.
+    /// Returns the indexes of the daemons that may receive a block or transaction, the preferred
+    /// one first.
     fn sending_order(&self, source: Option<usize>) -> Vec<usize> {
         let first = source.or(self.board.healthy().first().copied());
-        let mut order = self.board.on_the_network();
+        let mut order = self.board.on_same_network();
         order.sort_by_key(|index| Some(*index) != first);
         order
     }
@@ -148,7 +151,7 @@ impl DaemonSet {
         indexes.iter().map(recipient).collect()
     }
 
-    async fn send_block(&self, header: &BlockHeader) -> Result<SubmitBlockAnswer, ChainError> {
+    async fn send_block(&self, header: &BlockHeader) -> Result<SubmitBlockResponse, ChainError> {
         let work_hash = header.work_hash();
         let source = self
             .sources
@@ -157,16 +160,18 @@ impl DaemonSet {
             .find(|(known, _)| *known == work_hash)
             .map(|(_, index)| *index);
         let order = self.sending_order(source);
-        let note = |place: usize, error: &ChainError| self.board.note_failure(order[place], error);
+        let note =
+            |position: usize, error: &ChainError| self.board.note_failure(order[position], error);
         broadcast::block(self.as_recipients(&order), HEAD_START, header, note)
             .await
             .unwrap_or_else(|| Err(self.board.no_healthy_daemon()))
     }
 
-    async fn send_transaction(&self, tx: &[u8]) -> Result<SubmitTransactionAnswer, ChainError> {
+    async fn send_transaction(&self, tx: &[u8]) -> Result<SubmitTransactionResponse, ChainError> {
         self.board.wait_until_checked().await;
         let order = self.sending_order(None);
-        let note = |place: usize, error: &ChainError| self.board.note_failure(order[place], error);
+        let note =
+            |position: usize, error: &ChainError| self.board.note_failure(order[position], error);
         broadcast::transaction(self.as_recipients(&order), HEAD_START, tx, note)
             .await
             .unwrap_or_else(|| Err(self.board.no_healthy_daemon()))
@@ -197,11 +202,12 @@ impl MiningDaemon for DaemonSet {
         Box::pin(self.read_template(pool))
     }
 
-    /// Accepted when any daemon accepted. Otherwise an open outcome counts more than a refusal.
+    /// Returns `Accepted` if any daemon accepted. Otherwise an unknown outcome takes precedence
+    /// over a rejection.
     fn submit_block<'a>(
         &'a self,
         header: &'a BlockHeader,
-    ) -> BoxFuture<'a, Result<SubmitBlockAnswer, ChainError>> {
+    ) -> BoxFuture<'a, Result<SubmitBlockResponse, ChainError>> {
         Box::pin(self.send_block(header))
     }
 }
@@ -226,11 +232,12 @@ impl PayoutDaemon for DaemonSet {
         Box::pin(async move { Ok(self.read(|daemon| daemon.stable_nonce(account)).await?.1) })
     }
 
-    /// The answer of the healthy daemons; of several the one that asks for the most patience.
+    /// Returns the response of the healthy daemons. If they differ, the one that gives the most
+    /// reason to keep waiting wins.
     fn submit_transaction<'a>(
         &'a self,
         tx: &'a [u8],
-    ) -> BoxFuture<'a, Result<SubmitTransactionAnswer, ChainError>> {
+    ) -> BoxFuture<'a, Result<SubmitTransactionResponse, ChainError>> {
         Box::pin(self.send_transaction(tx))
     }
 
@@ -242,15 +249,14 @@ impl PayoutDaemon for DaemonSet {
         Box::pin(async move { Ok(self.read(|daemon| daemon.is_pending(tx)).await?.1) })
     }
 
-    fn opinions(&self) -> Vec<Arc<dyn PayoutDaemon>> {
+    fn healthy_members(&self) -> Vec<Arc<dyn PayoutDaemon>> {
         let healthy = self.healthy_daemons().into_iter();
         healthy.map(|daemon| daemon as _).collect()
     }
 
-    fn missing_opinions(&self) -> Vec<(String, String)> {
+    fn unhealthy_members(&self) -> Vec<(String, String)> {
         let all = self.health().into_iter();
-        all.filter_map(|daemon| Some((daemon.name, daemon.problem?)))
-            .collect()
+        all.filter_map(|daemon| Some((daemon.name, daemon.problem?))).collect()
     }
 }
 

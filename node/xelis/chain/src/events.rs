@@ -1,7 +1,7 @@
-//! The daemon's events over WebSocket, used as hints that the chain moved.
+//! Subscribes to the daemon's WebSocket events, as hints that the chain has advanced.
 //!
-//! Events get lost when a connection breaks, and a daemon may be slow to send them. So nothing is
-//! decided by them: they only say when it is worth asking.
+//! Events are lost when a connection breaks, and a daemon may send them late. They are therefore
+//! never authoritative, and only trigger a poll.
 
 use std::{
     sync::{
@@ -25,50 +25,50 @@ use tracing::{debug, info};
 
 use crate::rpc::endpoint::{Endpoint, authority};
 
-/// Events after which there is something new to mine on.
+/// Events that indicate a new block template.
 const EVENTS: [&str; 2] = ["new_block_template", "new_block"];
-/// Far above any event.
+/// Far above the size of any event.
 const MESSAGE_SIZE_MAX: usize = 4 * 1024 * 1024;
 const CONNECT_DEADLINE: Duration = Duration::from_secs(5);
-/// The daemon pings every 5 seconds; so much silence means that the connection is dead.
-const SILENCE_MAX: Duration = Duration::from_secs(20);
+/// The daemon pings every 5 seconds, so a connection that is idle for this long is dead.
+const IDLE_TIMEOUT: Duration = Duration::from_secs(20);
 const RECONNECT_DELAY_MIN: Duration = Duration::from_millis(250);
 const RECONNECT_DELAY_MAX: Duration = Duration::from_secs(10);
 
-/// What the connections tell.
+/// State shared by all event connections.
 #[derive(Default)]
 pub(crate) struct Hints {
-    /// Something may have changed.
+    /// Notified when the chain may have changed.
     pub(crate) changed: Notify,
     connected: AtomicUsize,
 }
 
 impl Hints {
-    /// Whether a change would be noticed without asking for it.
+    /// Returns whether a change would be noticed without polling.
     pub(crate) fn is_any_connected(&self) -> bool {
         self.connected.load(Ordering::Relaxed) > 0
     }
 }
 
-/// Counts a connection for as long as it lives, also when its task is cut off.
-struct Connected<'a>(&'a Hints);
+/// Counts a connection until it is dropped, even if its task is aborted.
+struct ConnectionGuard<'a>(&'a Hints);
 
-impl<'a> Connected<'a> {
+impl<'a> ConnectionGuard<'a> {
     fn new(hints: &'a Hints) -> Self {
         hints.connected.fetch_add(1, Ordering::Relaxed);
-        // What happened before the connection is worth asking for, too.
+        // Trigger a poll for changes that happened before the connection.
         hints.changed.notify_one();
         Self(hints)
     }
 }
 
-impl Drop for Connected<'_> {
+impl Drop for ConnectionGuard<'_> {
     fn drop(&mut self) {
         self.0.connected.fetch_sub(1, Ordering::Relaxed);
     }
 }
 
-/// Follows one daemon's events, connecting again and again.
+/// Follows one daemon's events, reconnecting with backoff.
 pub(crate) async fn follow(endpoint: Endpoint, hints: Arc<Hints>) {
     let (url, mut delay) = (endpoint.websocket_url(), RECONNECT_DELAY_MIN);
     loop {
@@ -81,47 +81,42 @@ pub(crate) async fn follow(endpoint: Endpoint, hints: Arc<Hints>) {
     }
 }
 
-/// Why a connection ended or never was.
+/// The reason why a connection ended or could not be established.
 #[derive(Debug, thiserror::Error)]
 enum EventsError {
     #[error("no connection within {} seconds", CONNECT_DEADLINE.as_secs())]
     ConnectTimedOut,
-    #[error("nothing was received for {} seconds", SILENCE_MAX.as_secs())]
-    Silence,
+    #[error("nothing was received for {} seconds", IDLE_TIMEOUT.as_secs())]
+    IdleTimedOut,
     #[error(transparent)]
     WebSocket(#[from] tungstenite::Error),
 }
 
-trait Wire: AsyncRead + AsyncWrite + Unpin + Send {}
-impl<T: AsyncRead + AsyncWrite + Unpin + Send> Wire for T {}
+trait Transport: AsyncRead + AsyncWrite + Unpin + Send {}
+impl<T: AsyncRead + AsyncWrite + Unpin + Send> Transport for T {}
 
 async fn connect(
     endpoint: &Endpoint,
-) -> Result<WebSocketStream<Box<dyn Wire>>, tungstenite::Error> {
+) -> Result<WebSocketStream<Box<dyn Transport>>, tungstenite::Error> {
     let mut request = endpoint.websocket_url().into_client_request()?;
     let authorization = endpoint.authorization.clone();
     let headers = request.headers_mut();
     headers.extend(authorization.map(|value| (AUTHORIZATION, value)));
     let tcp = TcpStream::connect(authority(&endpoint.url)).await?;
     tcp.set_nodelay(true)?;
-    let wire: Box<dyn Wire> = match endpoint.is_encrypted() {
+    let transport: Box<dyn Transport> = match endpoint.is_encrypted() {
         true => {
             let host = endpoint.url.host_str().unwrap_or_default();
             let name = ServerName::try_from(host.trim_matches(['[', ']']).to_owned());
             let tls = TlsConnector::from(endpoint.tls().map_err(std::io::Error::other)?);
-            Box::new(
-                tls.connect(name.map_err(std::io::Error::other)?, tcp)
-                    .await?,
-            )
+            Box::new(tls.connect(name.map_err(std::io::Error::other)?, tcp).await?)
         }
         false => Box::new(tcp),
     };
     let config = WebSocketConfig::default()
         .max_message_size(Some(MESSAGE_SIZE_MAX))
         .max_frame_size(Some(MESSAGE_SIZE_MAX));
-    Ok(client_async_with_config(request, wire, Some(config))
-        .await?
-        .0)
+    Ok(client_async_with_config(request, transport, Some(config)).await?.0)
 }
 
 async fn listen(
@@ -139,11 +134,11 @@ async fn listen(
         socket.send(Message::text(request.to_string())).await?;
     }
     info!(url = %endpoint.websocket_url(), "subscribed to daemon events");
-    let _connected = Connected::new(hints);
+    let _connected = ConnectionGuard::new(hints);
     loop {
-        // Reading also answers the daemon's pings.
-        let next = time::timeout(SILENCE_MAX, socket.next()).await;
-        match next.map_err(|_| EventsError::Silence)? {
+        // Reading also responds to the daemon's pings.
+        let next = time::timeout(IDLE_TIMEOUT, socket.next()).await;
+        match next.map_err(|_| EventsError::IdleTimedOut)? {
             None => return Ok(()),
             Some(Err(error)) => return Err(error.into()),
             Some(Ok(Message::Close(_))) => return Ok(()),
@@ -158,13 +153,11 @@ async fn listen(
     }
 }
 
-/// Notifications carry the name of their event; answers to the subscriptions do not.
+/// Notifications carry the name of their event; responses to subscription requests do not.
 fn is_event(text: &str) -> bool {
     let message: Result<Value, _> = serde_json::from_str(text);
     message.is_ok_and(|message| {
-        message["result"]["event"]
-            .as_str()
-            .is_some_and(|event| EVENTS.contains(&event))
+        message["result"]["event"].as_str().is_some_and(|event| EVENTS.contains(&event))
     })
 }
 
@@ -173,7 +166,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn recorded_events_are_hints_and_answers_are_not() -> anyhow::Result<()> {
+    fn recorded_events_are_hints_and_responses_are_not() -> anyhow::Result<()> {
         let mut hints = 0;
         for line in include_str!("../testdata/daemon-events.jsonl").lines() {
             let recorded: Value = serde_json::from_str(line)?;
@@ -186,14 +179,7 @@ mod tests {
             hints += usize::from(expected);
         }
         assert!(hints > 10);
-        for text in [
-            "",
-            "{}",
-            "[]",
-            "null",
-            "{\"result\":{\"event\":7}}",
-            "{\"result\":true}",
-        ] {
+        for text in ["", "{}", "[]", "null", "{\"result\":{\"event\":7}}", "{\"result\":true}"] {
             assert!(!is_event(text), "{text}");
         }
         Ok(())

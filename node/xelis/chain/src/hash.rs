@@ -1,4 +1,4 @@
-//! The 32-byte identities of the chain: blocks, transactions and header work.
+//! The chain's 32-byte hashes of blocks, transactions and header work.
 
 use std::{fmt, str::FromStr};
 
@@ -6,12 +6,13 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
 use crate::header::CodecError;
 
-/// 32 bytes shown as lower-case hex: block hash, transaction hash, work hash. Its serde form is the hex string.
+/// A block, transaction or work hash. It is displayed and serialized as lower-case hex.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct Hash(pub [u8; 32]);
 
 impl Hash {
-    /// BLAKE3 of the bytes: how the chain names blocks (of their 112-byte work) and transactions.
+    /// Returns the BLAKE3 hash of `bytes`. The chain uses it to identify blocks (by their 112-byte
+    /// work) and transactions.
     pub fn of(bytes: &[u8]) -> Self {
         Self(*blake3::hash(bytes).as_bytes())
     }
@@ -36,9 +37,7 @@ impl FromStr for Hash {
         let mut bytes = [0; 32];
         match hex::decode_to_slice(text, &mut bytes) {
             Ok(()) => Ok(Self(bytes)),
-            Err(_) => Err(CodecError::InvalidHash {
-                chars: text.chars().count(),
-            }),
+            Err(_) => Err(CodecError::InvalidHash { chars: text.chars().count() }),
         }
     }
 }
@@ -71,14 +70,11 @@ mod tests {
     }
 
     #[test]
-    fn anything_but_64_hex_digits_is_refused() {
+    fn anything_but_64_hex_digits_is_rejected() {
         let long = "0".repeat(65);
-        for text in [
-            "",
-            "af",
-            &long,
-            "zz7625cbafc8199409ca1d785d8024d192c1d9243d3318c2727179d0eda31b37",
-        ] {
+        for text in
+            ["", "af", &long, "zz7625cbafc8199409ca1d785d8024d192c1d9243d3318c2727179d0eda31b37"]
+        {
             assert!(text.parse::<Hash>().is_err(), "{text}");
         }
     }

@@ -1,11 +1,14 @@
-//! JSON-RPC 2.0 over HTTP, as the official daemon and wallet speak it.
+//! JSON-RPC 2.0 over HTTP, as implemented by the official daemon and wallet.
 //!
-//! Every call has a deadline and a limit for its answer, and every failure says whether the
-//! request may have been carried out. The HTTP status is 200 also for errors.
+//! Every call has a deadline and a response size limit, and every error indicates whether the
+//! request may have been executed. RPC errors also have HTTP status 200.
 
 use std::{
-    fmt,
-    sync::atomic::{AtomicU64, Ordering},
+    fmt, io,
+    sync::{
+        Arc,
+        atomic::{AtomicU64, Ordering},
+    },
     time::Duration,
 };
 
@@ -19,24 +22,32 @@ use hyper_util::rt::{TokioExecutor, TokioTimer};
 use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::{Value, json};
 
-use crate::{error::ChainError, network::Network};
+use crate::{BoxFuture, error::ChainError, network::Network};
 
 pub(crate) mod endpoint;
 
 use endpoint::Endpoint;
 
-/// Far above any legitimate answer: the largest is a transaction of 255 transfers, under 1 MiB.
-const ANSWER_SIZE_MAX: usize = 4 * 1024 * 1024;
-/// Characters of a foreign answer that go into errors and logs.
+/// Far above any legitimate response. The largest is a transaction with 255 transfers, under 1 MiB.
+const RESPONSE_SIZE_MAX: usize = 4 * 1024 * 1024;
+/// Maximum number of characters of a response that are included in errors and logs.
 const EXCERPT_CHARS: usize = 200;
-/// Without an answer to the connection attempt by then, the host is taken for dead.
+/// A host that does not accept the connection within this time is considered down.
 const CONNECT_TIMEOUT_MAX: Duration = Duration::from_secs(5);
-/// Shorter than the idle time after which the daemon closes, so that no request meets a closing connection.
+/// Shorter than the daemon's idle timeout, so that no request is sent on a connection that is being
+/// closed.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(4);
-/// What the official software calls an error whose kind got lost on the way.
+/// The official software's error kind for an error whose original kind was lost.
 pub(crate) const UNSPECIFIED: &str = "UNSPECIFIED";
 
-/// User name and password of HTTP Basic authentication. Has no `Debug` on purpose.
+/// Carries a client's requests instead of HTTP, for simulations.
+pub trait RpcTransport: Send + Sync {
+    /// Sends a request to the daemon or wallet at `authority` (host and port), and returns the
+    /// response. [`io::ErrorKind::ConnectionRefused`] means that the request was not sent.
+    fn post(&self, authority: String, request: Value) -> BoxFuture<'_, io::Result<Vec<u8>>>;
+}
+
+/// Credentials for HTTP Basic authentication. Deliberately does not implement `Debug`.
 pub(crate) struct Credentials {
     pub(crate) username: String,
     pub(crate) password: String,
@@ -50,10 +61,11 @@ pub(crate) struct RpcClient {
     endpoint: String,
     timeout: Duration,
     next_id: AtomicU64,
+    pub(crate) transport: Option<Arc<dyn RpcTransport>>,
 }
 
 impl RpcClient {
-    /// `role` is `daemon` or `wallet` and becomes part of every error.
+    /// Creates a client. `role` is `daemon` or `wallet`, and appears in every error.
     pub(crate) fn new(
         role: &str,
         url: &str,
@@ -70,7 +82,7 @@ impl RpcClient {
                         .to_owned(),
                 });
             }
-            target.authorization = Some(endpoint::basic(&username, &password));
+            target.authorization = Some(endpoint::basic_auth(&username, &password));
         }
         let endpoint = format!("{role} {}", endpoint::authority(&target.url));
         let tls = target.tls().map_err(|source| ChainError::ClientSetUp {
@@ -80,32 +92,27 @@ impl RpcClient {
         let mut tcp = HttpConnector::new();
         tcp.enforce_http(false);
         tcp.set_nodelay(true);
-        // Half of the deadline at most, so that a dead host is told apart from a silent one.
+        // At most half of the deadline, to distinguish an unreachable host from an unresponsive
+        // one.
         tcp.set_connect_timeout(Some(CONNECT_TIMEOUT_MAX.min(timeout / 2)));
-        // It knows neither proxies nor redirects, so nothing can send requests elsewhere.
+        // This client supports neither proxies nor redirects, so requests cannot be sent elsewhere.
         let http = Client::builder(TokioExecutor::new())
             .pool_timer(TokioTimer::new())
             .pool_idle_timeout(IDLE_TIMEOUT)
             .build(HttpsConnector::from((tcp, tls)));
-        Ok(Self {
-            http,
-            target,
-            endpoint,
-            timeout,
-            next_id: AtomicU64::new(1),
-        })
+        Ok(Self { http, target, endpoint, timeout, next_id: AtomicU64::new(1), transport: None })
     }
 
     pub(crate) fn endpoint(&self) -> &str {
         &self.endpoint
     }
 
-    /// Host and port.
+    /// Returns the host and port.
     pub(crate) fn authority(&self) -> String {
         endpoint::authority(&self.target.url)
     }
 
-    /// Calls a method and returns its result as it is. `Null` stands for no parameters.
+    /// Calls a method and deserializes its result. Pass `Null` for no parameters.
     pub(crate) async fn call<T: DeserializeOwned>(
         &self,
         method: &'static str,
@@ -114,7 +121,8 @@ impl RpcClient {
         self.read(method, params, |result: T| Ok(result)).await
     }
 
-    /// Calls a method and reads its result with `read`, whose error says what is wrong with it.
+    /// Calls a method and converts its result with `read`, whose error describes why the result is
+    /// invalid.
     pub(crate) async fn read<T: DeserializeOwned, R>(
         &self,
         method: &'static str,
@@ -132,11 +140,11 @@ impl RpcClient {
         let id = self.next_id.fetch_add(1, Ordering::Relaxed);
         let mut body = json!({"jsonrpc": "2.0", "id": id, "method": method});
         if !params.is_null() {
-            // Methods without parameters refuse even an empty object.
+            // Methods without parameters reject even an empty object.
             body["params"] = params;
         }
         let exchange = tokio::time::timeout(self.timeout, self.exchange(method, &body));
-        let (status, answer) = exchange.await.map_err(|_| ChainError::TimedOut {
+        let (status, response) = exchange.await.map_err(|_| ChainError::TimedOut {
             endpoint: self.endpoint.clone(),
             method,
             timeout_ms: u64::try_from(self.timeout.as_millis()).unwrap_or(u64::MAX),
@@ -146,22 +154,22 @@ impl RpcClient {
                 endpoint: self.endpoint.clone(),
                 method,
                 status: status.as_u16(),
-                answer: excerpt(&String::from_utf8_lossy(&answer)),
+                response: excerpt(&String::from_utf8_lossy(&response)),
             });
         }
-        self.unwrap_answer(method, id, &answer)
+        self.parse_envelope(method, id, &response)
     }
 
-    fn unwrap_answer(
+    fn parse_envelope(
         &self,
         method: &'static str,
         id: u64,
-        answer: &[u8],
+        response: &[u8],
     ) -> Result<Value, ChainError> {
         let unexpected =
-            |problem: String| self.unexpected(method, problem, &String::from_utf8_lossy(answer));
+            |problem: String| self.unexpected(method, problem, &String::from_utf8_lossy(response));
         let envelope: Envelope =
-            serde_json::from_slice(answer).map_err(|error| unexpected(error.to_string()))?;
+            serde_json::from_slice(response).map_err(|error| unexpected(error.to_string()))?;
         if let Some(error) = envelope.error {
             return Err(ChainError::Rpc {
                 endpoint: self.endpoint.clone(),
@@ -187,16 +195,19 @@ impl RpcClient {
         method: &'static str,
         body: &Value,
     ) -> Result<(StatusCode, Vec<u8>), ChainError> {
-        let unsent = |source| ChainError::Unreachable {
-            endpoint: self.endpoint.clone(),
-            method,
-            source,
-        };
-        let lost = |source| ChainError::ConnectionLost {
-            endpoint: self.endpoint.clone(),
-            method,
-            source,
-        };
+        let unsent =
+            |source| ChainError::Unreachable { endpoint: self.endpoint.clone(), method, source };
+        let lost =
+            |source| ChainError::ConnectionLost { endpoint: self.endpoint.clone(), method, source };
+        if let Some(transport) = &self.transport {
+            return match transport.post(self.authority(), body.clone()).await {
+                Ok(response) => Ok((StatusCode::OK, response)),
+                Err(error) if error.kind() == io::ErrorKind::ConnectionRefused => {
+                    Err(unsent(error.into()))
+                }
+                Err(error) => Err(lost(error.into())),
+            };
+        }
         let mut request = Request::post(self.target.url.as_str());
         request = request.header(CONTENT_TYPE, "application/json");
         if let Some(authorization) = &self.target.authorization {
@@ -209,28 +220,28 @@ impl RpcClient {
             Err(error) if error.is_connect() => return Err(unsent(error.into())),
             Err(error) => return Err(lost(error.into())),
         };
-        let mut answer = Vec::new();
+        let mut response_body = Vec::new();
         while let Some(frame) = response.frame().await {
             let frame = frame.map_err(|error| lost(error.into()))?;
             let chunk = frame.into_data().unwrap_or_default();
-            if answer.len() + chunk.len() > ANSWER_SIZE_MAX {
-                return Err(ChainError::AnswerTooLarge {
+            if response_body.len() + chunk.len() > RESPONSE_SIZE_MAX {
+                return Err(ChainError::ResponseTooLarge {
                     endpoint: self.endpoint.clone(),
                     method,
-                    limit_bytes: ANSWER_SIZE_MAX,
+                    limit_bytes: RESPONSE_SIZE_MAX,
                 });
             }
-            answer.extend_from_slice(&chunk);
+            response_body.extend_from_slice(&chunk);
         }
-        Ok((response.status(), answer))
+        Ok((response.status(), response_body))
     }
 
-    fn unexpected(&self, method: &'static str, problem: String, answer: &str) -> ChainError {
-        ChainError::UnexpectedAnswer {
+    fn unexpected(&self, method: &'static str, problem: String, response: &str) -> ChainError {
+        ChainError::UnexpectedResponse {
             endpoint: self.endpoint.clone(),
             method,
             problem: excerpt(&problem),
-            answer: excerpt(answer),
+            response: excerpt(response),
         }
     }
 }
@@ -260,13 +271,13 @@ struct RpcError {
     message: String,
 }
 
-/// A network as daemons and wallets name it; older ones begin it with a capital.
+/// Parses a network name from a daemon or wallet. Older versions capitalize it.
 pub(crate) fn read_network(name: String) -> Result<Network, String> {
     let network = name.to_ascii_lowercase().parse::<Network>();
     network.map_err(|unknown| unknown.to_string())
 }
 
-/// Shortens foreign text and defuses its control characters, for errors and logs.
+/// Truncates untrusted text and replaces its control characters, for errors and logs.
 pub(crate) fn excerpt(text: &str) -> String {
     let mut shortened: String = text
         .chars()

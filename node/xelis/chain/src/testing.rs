@@ -1,4 +1,4 @@
-//! Fake endpoints for the tests: recorded answers, and answers that go wrong in every way.
+//! Fake endpoints for tests, which replay recorded responses or inject faults.
 
 #[path = "../../../../tests/shared/clock.rs"]
 pub(crate) mod clock;
@@ -39,17 +39,14 @@ pub(crate) fn pool() -> Address {
     Address::parse(POOL, Network::Devnet).expect("a recorded address")
 }
 
-/// A fixed seed, which `PROPTEST_RNG_SEED` overrides.
+/// Returns a configuration with a fixed seed, which `PROPTEST_RNG_SEED` overrides.
 pub(crate) fn proptest_config() -> Config {
-    Config {
-        rng_seed: RngSeed::Fixed(7),
-        ..Config::default()
-    }
+    Config { rng_seed: RngSeed::Fixed(7), ..Config::default() }
 }
 
-/// Fails unless the text, mostly that of an error, has this part.
+/// Asserts that `text`, usually an error, contains `part`.
 #[track_caller]
-pub(crate) fn assert_says(text: impl ToString, part: &str) {
+pub(crate) fn assert_contains(text: impl ToString, part: &str) {
     let text = text.to_string();
     assert!(text.contains(part), "`{part}` is not in: {text}");
 }
@@ -61,24 +58,22 @@ pub(crate) async fn eventually(what: &str, condition: impl Fn() -> bool) {
             time::sleep(Duration::from_millis(2)).await;
         }
     };
-    soon(what, waiting).await;
+    with_timeout(what, waiting).await;
 }
 
-/// Bounds a future, so that a test fails instead of hanging.
-pub(crate) async fn soon<T>(what: &str, future: impl Future<Output = T>) -> T {
-    time::timeout(DEADLINE, future)
-        .await
-        .unwrap_or_else(|_| panic!("took too long: {what}"))
+/// Applies a timeout to a future, so that a test fails instead of hanging.
+pub(crate) async fn with_timeout<T>(what: &str, future: impl Future<Output = T>) -> T {
+    time::timeout(DEADLINE, future).await.unwrap_or_else(|_| panic!("took too long: {what}"))
 }
 
-/// How a fake endpoint answers.
+/// A fake endpoint's response.
 #[derive(Clone)]
 pub(crate) enum Reply {
-    /// A JSON-RPC answer; the request's id is filled in.
+    /// A JSON-RPC response; the request's ID is filled in.
     Rpc(Value),
-    /// A body as it is.
+    /// An HTTP status and a raw body.
     Raw(u16, Vec<u8>),
-    /// The request is read, and nothing ever comes back.
+    /// The request is read, but no response is sent.
     Never,
 }
 
@@ -93,7 +88,7 @@ impl Reply {
     }
 }
 
-type Answer = dyn Fn(&Value) -> Reply + Send + Sync;
+type Responder = dyn Fn(&Value) -> Reply + Send + Sync;
 
 /// An HTTP server on a free port.
 pub(crate) struct FakeEndpoint {
@@ -103,33 +98,27 @@ pub(crate) struct FakeEndpoint {
 }
 
 struct Shared {
-    answer: Box<Answer>,
+    response: Box<Responder>,
     requests: Mutex<Vec<Value>>,
     authorizations: Mutex<Vec<Option<String>>>,
 }
 
 impl FakeEndpoint {
-    pub(crate) async fn start(answer: impl Fn(&Value) -> Reply + Send + Sync + 'static) -> Self {
+    pub(crate) async fn start(response: impl Fn(&Value) -> Reply + Send + Sync + 'static) -> Self {
         let shared = Arc::new(Shared {
-            answer: Box::new(answer),
+            response: Box::new(response),
             requests: Mutex::default(),
             authorizations: Mutex::default(),
         });
-        let router = Router::new()
-            .route("/json_rpc", post(handle))
-            .with_state(shared.clone());
+        let router = Router::new().route("/json_rpc", post(handle)).with_state(shared.clone());
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a free port");
         let url = format!("http://{}", listener.local_addr().expect("bound"));
         let mut server = JoinSet::new();
         server.spawn(async move { axum::serve(listener, router).await.expect("serves") });
-        Self {
-            url,
-            shared,
-            _server: server,
-        }
+        Self { url, shared, _server: server }
     }
 
-    /// Answers with these exchanges in their order; any other method is an error.
+    /// Starts an endpoint that replays these exchanges in order. Any other method gets an error.
     pub(crate) async fn replaying(exchanges: Vec<Exchange>) -> Self {
         let script = Mutex::new(VecDeque::from(exchanges));
         Self::start(move |request| match script.lock().pop_front() {
@@ -143,7 +132,7 @@ impl FakeEndpoint {
         self.shared.requests.lock().clone()
     }
 
-    /// The methods that were called, in their order.
+    /// Returns the methods that were called, in order.
     pub(crate) fn methods(&self) -> Vec<Value> {
         let requests = self.requests().into_iter();
         requests.map(|request| request["method"].clone()).collect()
@@ -153,7 +142,7 @@ impl FakeEndpoint {
         self.methods().iter().filter(|it| *it == method).count()
     }
 
-    /// Waits until the method was called more than so many times.
+    /// Waits until `method` has been called more than `count` times.
     pub(crate) async fn called_more_than(&self, count: usize, method: &str) {
         eventually(method, || self.count(method) > count).await;
     }
@@ -169,15 +158,14 @@ async fn handle(
     body: Bytes,
 ) -> (StatusCode, Body) {
     let request: Value = serde_json::from_slice(&body).expect("our requests are JSON");
-    let authorization = headers
-        .get("authorization")
-        .map(|value| value.to_str().expect("text").to_owned());
+    let authorization =
+        headers.get("authorization").map(|value| value.to_str().expect("text").to_owned());
     shared.authorizations.lock().push(authorization);
     shared.requests.lock().push(request.clone());
-    let (status, body) = match (shared.answer)(&request) {
-        Reply::Rpc(mut answer) => {
-            answer["id"] = request["id"].clone();
-            (200, answer.to_string().into_bytes())
+    let (status, body) = match (shared.response)(&request) {
+        Reply::Rpc(mut response) => {
+            response["id"] = request["id"].clone();
+            (200, response.to_string().into_bytes())
         }
         Reply::Raw(status, body) => (status, body),
         Reply::Never => future::pending().await,
@@ -185,8 +173,8 @@ async fn handle(
     (StatusCode::from_u16(status).expect("a status"), body.into())
 }
 
-/// A port on which nobody listens, and which nobody else gets while the tests run.
-pub(crate) fn refused_url() -> String {
+/// Returns the URL of a port that refuses connections and stays reserved while the tests run.
+pub(crate) fn unreachable_url() -> String {
     let socket = TcpSocket::new_v4().expect("a socket");
     let any = SocketAddr::from(([127, 0, 0, 1], 0));
     socket.bind(any).expect("a free port");
@@ -194,7 +182,7 @@ pub(crate) fn refused_url() -> String {
     format!("http://{}", bound.local_addr().expect("bound"))
 }
 
-/// One recorded request with its answer.
+/// A recorded request and its response.
 #[derive(Clone, Default, Deserialize)]
 #[serde(default)]
 pub(crate) struct Exchange {
@@ -212,10 +200,7 @@ impl Exchange {
     }
 
     pub(crate) fn param(&self, name: &str) -> String {
-        self.request["params"][name]
-            .as_str()
-            .unwrap_or_default()
-            .to_owned()
+        self.request["params"][name].as_str().unwrap_or_default().to_owned()
     }
 
     pub(crate) fn reply(&self) -> Reply {
@@ -225,13 +210,9 @@ impl Exchange {
         }
     }
 
-    /// An exchange that was not recorded.
-    pub(crate) fn made_up(method: &str, reply: Value) -> Self {
-        Self {
-            request: json!({"method": method}),
-            response: reply,
-            ..Self::default()
-        }
+    /// Creates an exchange that was not recorded.
+    pub(crate) fn synthetic(method: &str, reply: Value) -> Self {
+        Self { request: json!({"method": method}), response: reply, ..Self::default() }
     }
 }
 
@@ -245,37 +226,36 @@ pub(crate) fn recorded() -> Vec<Exchange> {
 }
 
 pub(crate) fn exchanges_in(file: &str) -> impl Iterator<Item = Exchange> {
-    file.lines()
-        .map(|line| serde_json::from_str(line).expect("a recorded exchange"))
+    file.lines().map(|line| serde_json::from_str(line).expect("a recorded exchange"))
 }
 
-/// All recorded calls of a method.
+/// Returns all recorded calls of a method.
 pub(crate) fn recorded_calls(method: &str) -> impl Iterator<Item = Exchange> {
     let all = recorded().into_iter();
     all.filter(move |exchange| exchange.method() == method)
 }
 
-/// The first recorded exchange with this endpoint, method and note.
+/// Returns the first recorded exchange with this endpoint, method and note.
 pub(crate) fn exchange(endpoint: &str, method: &str, note: &str) -> Exchange {
     recorded_calls(method)
         .find(|exchange| exchange.endpoint == endpoint && exchange.note == note)
         .unwrap_or_else(|| panic!("{endpoint} {method} ({note})"))
 }
 
-/// What a fake daemon says, changeable while it runs.
+/// The state of a fake daemon, which can be changed while it runs.
 #[derive(Clone)]
 pub(crate) struct DaemonState {
     pub(crate) network: Network,
     pub(crate) height: u64,
-    /// None: P2P is off.
+    /// `None` if P2P is disabled.
     pub(crate) peers_topoheight: Option<u64>,
-    /// Overrides every answer.
-    pub(crate) trouble: Option<Reply>,
+    /// Overrides every response.
+    pub(crate) fault: Option<Reply>,
     pub(crate) submit: Reply,
     pub(crate) nonce: u64,
 }
 
-/// A daemon whose chain is one block per height.
+/// A fake daemon whose chain has one block per height.
 pub(crate) struct FakeDaemon {
     pub(crate) endpoint: FakeEndpoint,
     pub(crate) state: Arc<Mutex<DaemonState>>,
@@ -287,12 +267,12 @@ impl FakeDaemon {
             network: Network::Devnet,
             height: 100,
             peers_topoheight: None,
-            trouble: None,
+            fault: None,
             submit: Reply::result(json!(true)),
             nonce: 0,
         }));
         let shared = state.clone();
-        let endpoint = FakeEndpoint::start(move |request| shared.lock().answer(request)).await;
+        let endpoint = FakeEndpoint::start(move |request| shared.lock().response(request)).await;
         Self { endpoint, state }
     }
 
@@ -302,9 +282,9 @@ impl FakeDaemon {
 }
 
 impl DaemonState {
-    fn answer(&self, request: &Value) -> Reply {
-        if let Some(trouble) = &self.trouble {
-            return trouble.clone();
+    fn response(&self, request: &Value) -> Reply {
+        if let Some(fault) = &self.fault {
+            return fault.clone();
         }
         let height = self.height;
         match request["method"].as_str().unwrap_or_default() {
@@ -337,11 +317,7 @@ impl DaemonState {
     fn template(&self, request: &Value) -> Reply {
         let text = request["params"]["address"].as_str().unwrap_or_default();
         let Ok(address) = Address::parse(text, self.network) else {
-            return Reply::error(
-                -32602,
-                "INVALID_PARAMS",
-                "Invalid params: Invalid network state",
-            );
+            return Reply::error(-32602, "INVALID_PARAMS", "Invalid params: Invalid network state");
         };
         let header = BlockHeader {
             version: 6,

@@ -1,8 +1,9 @@
-//! The official wallet over JSON-RPC. It only ever builds and signs here; sending is the daemons' part.
+//! A JSON-RPC client for the official wallet. The wallet only builds and signs transactions;
+//! daemons broadcast them.
 
 mod history;
 
-use std::time::Duration;
+use std::{sync::Arc, time::Duration};
 
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -13,11 +14,11 @@ use crate::{
     error::ChainError,
     hash::Hash,
     network::Network,
-    rpc::{Credentials, RpcClient, read_network},
+    rpc::{Credentials, RpcClient, RpcTransport, read_network},
     wallet::{BuiltTransaction, Transfer, Wallet, WalletSpend},
 };
 
-/// The coin itself, as opposed to other assets of the chain.
+/// The asset ID of XEL, as opposed to the chain's other assets.
 const NATIVE_ASSET: Hash = Hash([0; 32]);
 
 /// JSON-RPC over HTTP (Basic authentication) to the official wallet.
@@ -25,17 +26,17 @@ const NATIVE_ASSET: Hash = Hash([0; 32]);
 pub struct WalletClient {
     rpc: RpcClient,
     network: Network,
-    /// What an offline wallet is connected to, in order of preference.
+    /// The daemons to which an offline wallet is reconnected, in order of preference.
     daemon_urls: Vec<String>,
 }
 
 impl WalletClient {
-    /// A client of the wallet at `url`; `timeout` is the deadline of every single request. Building
-    /// for 255 payees takes several seconds, so a minute is a good choice.
+    /// Creates a client for the wallet at `url`; `timeout` applies to each request. Building a
+    /// transaction for 255 payees takes several seconds, so a minute is a good choice.
     ///
     /// # Errors
     ///
-    /// Refuses URLs other than `http://host:port`; `https://` is not supported by this build.
+    /// Fails if the URL is invalid or contains credentials, or if TLS cannot be set up.
     pub fn new(
         url: &str,
         username: &str,
@@ -43,10 +44,8 @@ impl WalletClient {
         network: Network,
         timeout: Duration,
     ) -> Result<Self, ChainError> {
-        let credentials = Credentials {
-            username: username.to_owned(),
-            password: password.to_owned(),
-        };
+        let credentials =
+            Credentials { username: username.to_owned(), password: password.to_owned() };
         Ok(Self {
             rpc: RpcClient::new("wallet", url, Some(credentials), timeout)?,
             network,
@@ -54,8 +53,8 @@ impl WalletClient {
         })
     }
 
-    /// The same client, which reconnects an offline wallet to the first of these daemons that it
-    /// reaches.
+    /// Sets the daemons for reconnecting an offline wallet, which uses the first one that it can
+    /// reach.
     #[must_use]
     pub fn with_daemons(mut self, urls: &[String]) -> Self {
         // The wallet appends the RPC path itself.
@@ -67,18 +66,19 @@ impl WalletClient {
         self
     }
 
+    /// Sends the requests through `transport` instead of HTTP, if there is one.
+    #[must_use]
+    pub fn with_transport(mut self, transport: Option<Arc<dyn RpcTransport>>) -> Self {
+        self.rpc.transport = transport;
+        self
+    }
+
     async fn connect_to_any(&self) -> Result<(), ChainError> {
-        let mut outcome = Err(ChainError::NoHealthyDaemon {
-            problems: Vec::new(),
-        });
+        let mut outcome = Err(ChainError::NoHealthyDaemon { problems: Vec::new() });
         for url in &self.daemon_urls {
             let params = json!({"daemon_address": url, "auto_reconnect": true});
-            outcome = self
-                .rpc
-                .call::<bool>("set_online_mode", params)
-                .await
-                .map(drop);
-            // It rejects the call when it has come online meanwhile.
+            outcome = self.rpc.call::<bool>("set_online_mode", params).await.map(drop);
+            // The wallet rejects the call if it has come online in the meantime.
             if self.is_online().await? {
                 return Ok(());
             }
@@ -87,8 +87,8 @@ impl WalletClient {
     }
 
     async fn read_address(&self) -> Result<String, ChainError> {
-        let asking = self.rpc.read("get_network", Value::Null, read_network);
-        let found = asking.await?;
+        let request = self.rpc.read("get_network", Value::Null, read_network);
+        let found = request.await?;
         if found != self.network {
             return Err(ChainError::WrongNetwork {
                 endpoint: self.rpc.endpoint().to_owned(),
@@ -106,11 +106,7 @@ impl WalletClient {
 
     async fn clear_cache(&self) -> Result<(), ChainError> {
         let read = |done: bool| {
-            if done {
-                Ok(())
-            } else {
-                Err("the cache was not cleared".to_owned())
-            }
+            if done { Ok(()) } else { Err("the cache was not cleared".to_owned()) }
         };
         self.rpc.read("clear_tx_cache", Value::Null, read).await
     }
@@ -122,47 +118,49 @@ impl WalletClient {
         fee_atomic: u64,
     ) -> Result<BuiltTransaction, ChainError> {
         let own_address = self.read_address().await?;
-        // A build that was not sent still counts in the wallet's memory and would spoil the next.
+        // The wallet caches the effects of an unsent transaction, which would invalidate the next
+        // one.
         self.clear_cache().await?;
         let params = json!({
-            "transfers": on_wire(transfers),
+            "transfers": transfers_json(transfers),
             "fee": {"fixed": fee_atomic},
             "fee_limit": fee_atomic,
             "nonce": nonce,
             "broadcast": false,
             "tx_as_hex": true,
         });
-        let read = |answer: BuildAnswer| {
-            let most_atomic = answer.fee_limit.unwrap_or(answer.fee);
-            if (answer.fee, most_atomic) != (fee_atomic, fee_atomic) {
-                let fee = answer.fee;
+        let read = |response: BuildResponse| {
+            let limit_atomic = response.fee_limit.unwrap_or(response.fee);
+            if (response.fee, limit_atomic) != (fee_atomic, fee_atomic) {
+                let fee = response.fee;
                 return Err(format!(
-                    "the fee is {fee} with a limit of {most_atomic}, expected {fee_atomic} (atomic \
+                    "the fee is {fee} with a limit of {limit_atomic}, expected {fee_atomic} (atomic \
                      units)"
                 ));
             }
-            match hex::decode(&answer.tx_as_hex) {
-                Ok(bytes) => Ok((answer, bytes)),
+            match hex::decode(&response.tx_as_hex) {
+                Ok(bytes) => Ok((response, bytes)),
                 Err(error) => Err(format!("tx_as_hex: {error}")),
             }
         };
-        let (answer, bytes) = self.rpc.read("build_transaction", params, read).await?;
-        self.check(&answer, &bytes, &own_address, transfers, nonce)?;
-        let named = |asked: &Transfer| (asked.destination.to_string(), asked.amount_atomic);
+        let (response, bytes) = self.rpc.read("build_transaction", params, read).await?;
+        self.check(&response, &bytes, &own_address, transfers, nonce)?;
+        let to_pair =
+            |requested: &Transfer| (requested.destination.to_string(), requested.amount_atomic);
         Ok(BuiltTransaction {
-            hash: answer.hash,
+            hash: response.hash,
             bytes,
-            source: answer.source,
-            nonce: answer.nonce,
-            fee_atomic: answer.fee,
-            transfers: transfers.iter().map(named).collect(),
-            reference_topoheight: answer.reference.topoheight,
+            source: response.source,
+            nonce: response.nonce,
+            fee_atomic: response.fee,
+            transfers: transfers.iter().map(to_pair).collect(),
+            reference_topoheight: response.reference.topoheight,
         })
     }
 
     fn check(
         &self,
-        answer: &BuildAnswer,
+        response: &BuildResponse,
         bytes: &[u8],
         own_address: &str,
         transfers: &[Transfer],
@@ -170,38 +168,35 @@ impl WalletClient {
     ) -> Result<(), ChainError> {
         let endpoint = || self.rpc.endpoint().to_owned();
         let computed = Hash::of(bytes);
-        if computed != answer.hash {
+        if computed != response.hash {
             return Err(ChainError::BuiltWrongHash {
                 endpoint: endpoint(),
-                claimed: answer.hash,
+                claimed: response.hash,
                 computed,
             });
         }
-        if answer.nonce != nonce {
+        if response.nonce != nonce {
             return Err(ChainError::BuiltWrongNonce {
                 endpoint: endpoint(),
                 expected: nonce,
-                found: answer.nonce,
+                found: response.nonce,
             });
         }
-        if answer.source != own_address {
+        if response.source != own_address {
             return Err(ChainError::BuiltWrongSource {
                 endpoint: endpoint(),
                 expected: own_address.to_owned(),
-                found: crate::rpc::excerpt(&answer.source),
+                found: crate::rpc::excerpt(&response.source),
             });
         }
-        match first_difference(transfers, &answer.data.transfers, self.network) {
+        match first_difference(transfers, &response.data.transfers, self.network) {
             None => Ok(()),
-            Some(problem) => Err(ChainError::BuiltWrongTransfers {
-                endpoint: endpoint(),
-                problem,
-            }),
+            Some(problem) => Err(ChainError::BuiltWrongTransfers { endpoint: endpoint(), problem }),
         }
     }
 }
 
-fn on_wire(transfers: &[Transfer]) -> Vec<Value> {
+fn transfers_json(transfers: &[Transfer]) -> Vec<Value> {
     let one = |transfer: &Transfer| {
         json!({
             "asset": NATIVE_ASSET,
@@ -212,34 +207,29 @@ fn on_wire(transfers: &[Transfer]) -> Vec<Value> {
     transfers.iter().map(one).collect()
 }
 
-/// The wallet keeps the order, and does not repeat the amounts. It splits an integrated address into
-/// the plain one and encrypted data.
+/// Describes the first difference between the requested and the built transfers. The wallet keeps
+/// their order, does not echo the amounts, and splits an integrated address into the plain address
+/// and encrypted data.
 fn first_difference(
-    asked: &[Transfer],
+    requested: &[Transfer],
     built: &[BuiltTransfer],
     network: Network,
 ) -> Option<String> {
-    if asked.len() != built.len() {
-        return Some(format!(
-            "{} transfers instead of {}",
-            built.len(),
-            asked.len()
-        ));
+    if requested.len() != built.len() {
+        return Some(format!("{} transfers instead of {}", built.len(), requested.len()));
     }
-    let pairs = asked.iter().zip(built).enumerate();
-    for (index, (asked, built)) in pairs {
+    let pairs = requested.iter().zip(built).enumerate();
+    for (index, (requested, built)) in pairs {
         let receiver = Address::parse(&built.destination, network).ok();
-        if receiver.as_ref().map(Address::public_key) != Some(asked.destination.public_key()) {
+        if receiver.as_ref().map(Address::public_key) != Some(requested.destination.public_key()) {
             let found = crate::rpc::excerpt(&built.destination);
             return Some(format!(
                 "transfer {index} goes to {found}, not {}",
-                asked.destination
+                requested.destination
             ));
         }
-        if asked.destination.is_integrated() && built.extra_data.is_null() {
-            return Some(format!(
-                "transfer {index} is missing the data of its integrated address"
-            ));
+        if requested.destination.is_integrated() && built.extra_data.is_null() {
+            return Some(format!("transfer {index} is missing the data of its integrated address"));
         }
         if built.asset != NATIVE_ASSET {
             return Some(format!("transfer {index} uses asset {}", built.asset));
@@ -249,13 +239,13 @@ fn first_difference(
 }
 
 #[derive(Deserialize)]
-struct BuildAnswer {
+struct BuildResponse {
     hash: Hash,
     tx_as_hex: String,
     source: String,
     nonce: u64,
     fee: u64,
-    /// Wallets for transactions of the first version give none.
+    /// Absent in wallets that build transactions of the first version.
     fee_limit: Option<u64>,
     reference: Reference,
     data: BuiltData,
@@ -325,7 +315,7 @@ impl Wallet for WalletClient {
         &'a self,
         transfers: &'a [Transfer],
     ) -> BoxFuture<'a, Result<u64, ChainError>> {
-        let params = json!({"transfers": on_wire(transfers)});
+        let params = json!({"transfers": transfers_json(transfers)});
         Box::pin(self.rpc.call("estimate_fees", params))
     }
 

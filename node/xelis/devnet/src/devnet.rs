@@ -1,5 +1,6 @@
-//! The running network: its servers, its background work and how it ends.
+//! The running network: its servers, background tasks and shutdown.
 
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::{io, net::SocketAddr, path::PathBuf, sync::Arc, time::Duration};
 
 use axum::Router;
@@ -24,30 +25,26 @@ use crate::{
     wallet::{self, Wallet},
 };
 
-/// Least time between two writes of the state file.
+/// Minimum interval between writes of the state file.
 const SAVE_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The network cannot be started.
 #[derive(Debug, thiserror::Error)]
 pub enum DevnetError {
-    /// The state file is unusable.
     #[error(transparent)]
     State(#[from] StateFileError),
-    /// A listener cannot be opened.
     #[error("cannot listen on {address}")]
     Listen {
-        /// Where.
         address: SocketAddr,
-        /// The system's reason.
         #[source]
         source: io::Error,
     },
-    /// The configuration asks for no daemon or no wallet.
+    /// The configuration has no daemon or no wallet.
     #[error("a network needs at least one daemon and one wallet")]
     Empty,
 }
 
-/// Everything the servers and the control interface share.
+/// State shared by the servers and the control interface.
 pub(crate) struct Network {
     pub(crate) config: DevnetConfig,
     pub(crate) shared: Arc<View>,
@@ -55,37 +52,41 @@ pub(crate) struct Network {
     pub(crate) daemons: Vec<Hosted<Daemon>>,
     pub(crate) wallets: Vec<Hosted<Wallet>>,
     pub(crate) faults: Arc<Faults>,
-    /// Foreign blocks; none while there are none.
+    /// Settings for automatic foreign blocks, or `None` if they are disabled.
     pub(crate) auto_mining: watch::Sender<Option<AutoMining>>,
     pub(crate) foreign_miner: [u8; 32],
     starts: u64,
-    /// A background save that outlives its aborted task must not replace a newer state.
+    /// Serializes saves, so that a background save that outlives its aborted task cannot overwrite
+    /// a newer state.
     saving: Mutex<()>,
 }
 
-/// How foreign blocks come by themselves.
+/// Settings for producing foreign blocks automatically.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct AutoMining {
-    /// Time between two of them, in milliseconds.
+    /// Interval between blocks.
     pub(crate) every_ms: u64,
-    /// How far their miner's clock is ahead, in milliseconds.
+    /// How far the miner's clock is ahead.
     pub(crate) ahead_ms: u64,
 }
 
-/// A daemon or wallet with its server, which may be stopped for a while.
+/// A daemon or wallet with its server, which can be stopped and restarted.
 pub(crate) struct Hosted<T> {
     pub(crate) service: Arc<T>,
-    router: Router,
+    /// `None` for a network without sockets.
+    router: Option<Router>,
     address: SocketAddr,
+    is_up: AtomicBool,
     server: AsyncMutex<Option<Server>>,
     /// Holds the port while the server is stopped, so that the system assigns it to no other socket.
     reservation: Mutex<Option<TcpSocket>>,
 }
 
-/// A running simulated network; it ends when this is shut down or dropped.
+/// A running simulated network. It stops when it is shut down or dropped.
 pub struct Devnet {
     network: Arc<Network>,
-    control_server: Server,
+    control_address: SocketAddr,
+    _control_server: Option<Server>,
     tasks: Vec<JoinHandle<()>>,
     state_error: Arc<Mutex<Option<StateFileError>>>,
 }
@@ -94,7 +95,8 @@ impl Devnet {
     /// Starts a network.
     ///
     /// # Errors
-    /// When the state file is unusable or a port is taken.
+    ///
+    /// Fails if the state file is unusable or a port is in use.
     pub async fn start(config: DevnetConfig) -> Result<Self, DevnetError> {
         if config.daemons == 0 || config.wallets == 0 {
             return Err(DevnetError::Empty);
@@ -107,13 +109,14 @@ impl Devnet {
         let changed = Arc::new(Notify::new());
         let shared = View::new(chain, Arc::clone(&changed));
         let faults = Arc::new(Faults::default());
-        let (daemons, wallets) = host(&config, &shared, &faults).await?;
+        let (daemons, wallets) = start_services(&config, &shared, &faults).await?;
         let network = Arc::new(Network {
             foreign_miner: wallet_key(&format!("foreign miner {}", config.seed)),
-            auto_mining: watch::Sender::new(config.auto_mine_every_ms.map(|every_ms| AutoMining {
-                every_ms,
-                ahead_ms: config.auto_mine_ahead_ms,
-            })),
+            auto_mining: watch::Sender::new(
+                config
+                    .auto_mine_every_ms
+                    .map(|every_ms| AutoMining { every_ms, ahead_ms: config.auto_mine_ahead_ms }),
+            ),
             config,
             shared,
             changed,
@@ -124,93 +127,82 @@ impl Devnet {
             saving: Mutex::default(),
         });
         let control = Control::new(Arc::clone(&network));
-        let address = SocketAddr::new(
-            network.config.listen.host,
-            network.config.listen.control_port,
-        );
-        let control_server = listen(address, control::router(control)).await?;
+        let address =
+            SocketAddr::new(network.config.listen.host, network.config.listen.control_port);
+        let control_server = match network.config.is_in_process {
+            true => None,
+            false => Some(listen(address, control::router(control)).await?),
+        };
+        let control_address = control_server.as_ref().map_or(address, Server::address);
         let state_error = Arc::new(Mutex::new(None));
         let mut tasks = vec![tokio::spawn(auto_mine(Arc::clone(&network)))];
         if let Some(path) = network.config.state_file.clone() {
-            tasks.push(tokio::spawn(keep_saved(
+            tasks.push(tokio::spawn(save_on_change(
                 Arc::clone(&network),
                 path,
                 Arc::clone(&state_error),
             )));
         }
-        Ok(Self {
-            network,
-            control_server,
-            tasks,
-            state_error,
-        })
+        Ok(Self { network, control_address, _control_server: control_server, tasks, state_error })
     }
 
-    /// The control interface.
     #[must_use]
     pub fn control(&self) -> Control {
         Control::new(Arc::clone(&self.network))
     }
 
-    /// HTTP address of the first daemon, without a path.
+    /// Returns the first daemon's HTTP URL, without a path.
     #[must_use]
     pub fn daemon_url(&self) -> String {
         url("http", self.network.daemons[0].address)
     }
 
-    /// HTTP addresses of all daemons.
+    /// Returns the HTTP URLs of all daemons.
     #[must_use]
     pub fn daemon_urls(&self) -> Vec<String> {
-        self.network
-            .daemons
-            .iter()
-            .map(|daemon| url("http", daemon.address))
-            .collect()
+        self.network.daemons.iter().map(|daemon| url("http", daemon.address)).collect()
     }
 
-    /// WebSocket address of the first daemon, without a path.
+    /// Returns the first daemon's WebSocket URL, without a path.
     #[must_use]
     pub fn daemon_ws_url(&self) -> String {
         url("ws", self.network.daemons[0].address)
     }
 
-    /// WebSocket addresses of all daemons.
+    /// Returns the WebSocket URLs of all daemons.
     #[must_use]
     pub fn daemon_ws_urls(&self) -> Vec<String> {
-        self.network
-            .daemons
-            .iter()
-            .map(|daemon| url("ws", daemon.address))
-            .collect()
+        self.network.daemons.iter().map(|daemon| url("ws", daemon.address)).collect()
     }
 
-    /// HTTP address of the first wallet, without a path.
+    /// Returns the first wallet's HTTP URL, without a path.
     #[must_use]
     pub fn wallet_url(&self) -> String {
         url("http", self.network.wallets[0].address)
     }
 
-    /// HTTP addresses of all wallets.
+    /// Returns the HTTP URLs of all wallets.
     #[must_use]
     pub fn wallet_urls(&self) -> Vec<String> {
         let wallets = self.network.wallets.iter();
         wallets.map(|wallet| url("http", wallet.address)).collect()
     }
 
-    /// HTTP address of the control interface, without a path.
+    /// Returns the control interface's HTTP URL, without a path.
     #[must_use]
     pub fn control_url(&self) -> String {
-        url("http", self.control_server.address())
+        url("http", self.control_address)
     }
 
-    /// Stops every server and writes the state file.
+    /// Stops all servers and writes the state file.
     ///
     /// # Errors
-    /// When the state file could not be written, now or before.
+    ///
+    /// Fails if this write or the last background write of the state file failed.
     pub async fn shutdown(mut self) -> Result<(), StateFileError> {
         for task in self.tasks.drain(..) {
             task.abort();
-            // An aborted task ends with an error that says only that.
+            // Ignore the cancellation error of the aborted task.
             let _ = task.await;
         }
         for daemon in &self.network.daemons {
@@ -247,32 +239,43 @@ impl<T> Hosted<T> {
         service: Arc<T>,
         router: fn(Arc<T>) -> Router,
         address: SocketAddr,
+        config: &DevnetConfig,
     ) -> Result<Self, DevnetError> {
-        let router = router(Arc::clone(&service));
-        let server = listen(address, router.clone()).await?;
+        let router = (!config.is_in_process).then(|| router(Arc::clone(&service)));
+        let server = match &router {
+            Some(router) => Some(listen(address, router.clone()).await?),
+            None => None,
+        };
         Ok(Self {
             service,
             router,
-            address: server.address(),
-            server: AsyncMutex::new(Some(server)),
+            address: server.as_ref().map_or(address, Server::address),
+            is_up: AtomicBool::new(true),
+            server: AsyncMutex::new(server),
             reservation: Mutex::new(None),
         })
     }
 
-    /// Listens again on the port it had.
+    pub(crate) fn is_up(&self) -> bool {
+        self.is_up.load(Ordering::SeqCst)
+    }
+
+    /// Restarts the server on the same port.
     pub(crate) async fn start(&self) -> Result<(), DevnetError> {
         let mut server = self.server.lock().await;
-        if server.is_none() {
+        if let (None, Some(router)) = (&*server, &self.router) {
             *self.reservation.lock() = None;
-            *server = Some(listen(self.address, self.router.clone()).await?);
+            *server = Some(listen(self.address, router.clone()).await?);
         }
+        self.is_up.store(true, Ordering::SeqCst);
         Ok(())
     }
 
     pub(crate) async fn stop(&self) {
+        self.is_up.store(false, Ordering::SeqCst);
         if let Some(server) = self.server.lock().await.take() {
             server.stop().await;
-            // If the port is taken already, the next start reports it.
+            // If the port is already in use, the next start reports it.
             *self.reservation.lock() = reserve(self.address).ok();
         }
     }
@@ -280,7 +283,7 @@ impl<T> Hosted<T> {
 
 type HostedServices = (Vec<Hosted<Daemon>>, Vec<Hosted<Wallet>>);
 
-async fn host(
+async fn start_services(
     config: &DevnetConfig,
     shared: &Arc<View>,
     faults: &Arc<Faults>,
@@ -296,35 +299,27 @@ async fn host(
         let service = Daemon::new(interface(Endpoint::Daemon, index), config, shared.clone());
         let address = nth_address(config, config.listen.daemon_port, index);
         service.set_running(true);
-        daemons.push(Hosted::new(service, daemon::router, address).await?);
+        daemons.push(Hosted::new(service, daemon::router, address, config).await?);
     }
     let mut wallets = Vec::new();
     for index in 0..config.wallets {
         let daemon = Arc::clone(&daemons[index % daemons.len()].service);
-        let all = daemons
-            .iter()
-            .map(|each| (each.address, Arc::clone(&each.service)));
+        let all = daemons.iter().map(|each| (each.address, Arc::clone(&each.service)));
         let interface = interface(Endpoint::Wallet, index);
         let service = Wallet::new(interface, config, daemon, all.collect());
         let address = nth_address(config, config.listen.wallet_port, index);
-        wallets.push(Hosted::new(service, wallet::router, address).await?);
+        wallets.push(Hosted::new(service, wallet::router, address, config).await?);
     }
     Ok((daemons, wallets))
 }
 
 fn nth_address(config: &DevnetConfig, first_port: u16, index: usize) -> SocketAddr {
-    let port = if first_port == 0 {
-        0
-    } else {
-        first_port.saturating_add(index as u16)
-    };
+    let port = if first_port == 0 { 0 } else { first_port.saturating_add(index as u16) };
     SocketAddr::new(config.listen.host, port)
 }
 
 async fn listen(address: SocketAddr, router: Router) -> Result<Server, DevnetError> {
-    Server::start(address, router)
-        .await
-        .map_err(|source| DevnetError::Listen { address, source })
+    Server::start(address, router).await.map_err(|source| DevnetError::Listen { address, source })
 }
 
 /// Binds an address without listening, so that connections to it are refused.
@@ -342,11 +337,11 @@ fn url(scheme: &str, address: SocketAddr) -> String {
     format!("{scheme}://{address}")
 }
 
-/// Produces blocks of a foreign miner at the interval that is set.
+/// Produces foreign blocks at the configured interval.
 async fn auto_mine(network: Arc<Network>) {
-    let mut wanted = network.auto_mining.subscribe();
+    let mut settings = network.auto_mining.subscribe();
     loop {
-        let mining = *wanted.borrow_and_update();
+        let mining = *settings.borrow_and_update();
         let elapsed = async {
             let Some(mining) = mining else {
                 return std::future::pending().await;
@@ -362,12 +357,12 @@ async fn auto_mine(network: Arc<Network>) {
                     tracing::warn!(%error, "cannot produce a foreign block");
                 }
             }
-            changed = wanted.changed() => if changed.is_err() { return },
+            changed = settings.changed() => if changed.is_err() { return },
         }
     }
 }
 
-async fn keep_saved(
+async fn save_on_change(
     network: Arc<Network>,
     path: PathBuf,
     failure: Arc<Mutex<Option<StateFileError>>>,

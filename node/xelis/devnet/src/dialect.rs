@@ -1,7 +1,7 @@
-//! The words in which daemons and wallets answer.
+//! Variations in the wording of daemon and wallet responses.
 //!
-//! What they refuse and when does not depend on them, only what they say. Texts differ between
-//! releases and kinds get lost, so a client must be right whatever it reads here.
+//! The dialect changes only how errors are worded, not which requests fail. Messages differ between
+//! releases and error kinds can be lost, so clients must be correct under every dialect.
 
 use std::{fmt, str::FromStr};
 
@@ -9,42 +9,39 @@ use serde::{Deserialize, Serialize};
 
 use crate::rpc::{DOMAIN, RpcError, UNSPECIFIED};
 
-/// What stands in place of every error text in other words: nothing that a client could look for.
-const OTHER_TEXT: &str = "Declined";
+/// Replaces every error message in the `other-words` dialect. It contains nothing that a client
+/// could match on.
+const OPAQUE_MESSAGE: &str = "Declined";
 
-/// Kinds of the chain and the wallet that keep their names in other words: those that say that what
-/// was asked for is so already.
-const PROMISED_KINDS: [&str; 3] = [
-    "ALREADY_IN_CHAIN",
-    "TX_ALREADY_IN_BLOCKCHAIN",
-    "TX_ALREADY_IN_MEMPOOL",
-];
+/// Chain and wallet error kinds that the `other-words` dialect preserves. They report that the
+/// submitted item is already known.
+const STABLE_KINDS: [&str; 3] =
+    ["ALREADY_IN_CHAIN", "TX_ALREADY_IN_BLOCKCHAIN", "TX_ALREADY_IN_MEMPOOL"];
 
-/// How daemons and wallets word their answers.
+/// The wording of daemon and wallet responses.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub enum Dialect {
-    /// As release 1.23.0.
+    /// Release 1.23.0.
     #[default]
     #[serde(rename = "1.23")]
     V1_23,
-    /// As what was developed after it, in July 2026.
+    /// The development version after 1.23.0, as of July 2026.
     #[serde(rename = "after-1.23")]
     After1_23,
-    /// As that, with every error text replaced, and every kind lost that nobody promised.
+    /// Like `After1_23`, but replaces every error message and drops every error kind that is not
+    /// guaranteed.
     #[serde(rename = "other-words")]
     OtherWords,
 }
 
-/// There is no dialect of this name.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("unknown dialect `{0}`: expected 1.23, after-1.23 or other-words")]
 pub struct UnknownDialect(String);
 
 impl Dialect {
-    /// All of them.
     pub const ALL: [Self; 3] = [Self::V1_23, Self::After1_23, Self::OtherWords];
 
-    /// Its name, as options and the control interface take it.
+    /// Returns the name used in options and the control interface.
     #[must_use]
     pub fn as_str(self) -> &'static str {
         match self {
@@ -54,7 +51,7 @@ impl Dialect {
         }
     }
 
-    /// What daemon and wallet say they are.
+    /// Returns the version that daemons and wallets report.
     pub(crate) fn version(self) -> &'static str {
         match self {
             Self::V1_23 => "1.23.0-8a75b219",
@@ -63,7 +60,7 @@ impl Dialect {
         }
     }
 
-    /// The answer about the executor of a transaction that is not executed.
+    /// Returns the error for an executor lookup of an unexecuted transaction.
     pub(crate) fn not_executed(self) -> RpcError {
         match self {
             Self::V1_23 => RpcError::not_found_on_disk(),
@@ -73,25 +70,17 @@ impl Dialect {
         }
     }
 
-    /// The error as it is told. Its number stays, and so does what JSON-RPC itself names.
-    pub(crate) fn word(self, error: RpcError) -> RpcError {
+    /// Rewords an error for this dialect. The code and JSON-RPC's own error kinds are preserved.
+    pub(crate) fn reword(self, error: RpcError) -> RpcError {
         if self != Self::OtherWords {
             return error;
         }
-        tracing::debug!(
-            kind = error.kind,
-            text = error.message,
-            "error reworded for the dialect"
-        );
-        let is_kept = error.code != DOMAIN || PROMISED_KINDS.contains(&error.kind.as_str());
+        tracing::debug!(kind = error.kind, text = error.message, "error reworded for the dialect");
+        let is_kept = error.code != DOMAIN || STABLE_KINDS.contains(&error.kind.as_str());
         RpcError {
             code: error.code,
-            kind: if is_kept {
-                error.kind
-            } else {
-                UNSPECIFIED.to_owned()
-            },
-            message: OTHER_TEXT.to_owned(),
+            kind: if is_kept { error.kind } else { UNSPECIFIED.to_owned() },
+            message: OPAQUE_MESSAGE.to_owned(),
         }
     }
 }
@@ -106,10 +95,8 @@ impl FromStr for Dialect {
     type Err = UnknownDialect;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
-        let wanted = text.trim().to_lowercase();
-        let found = Self::ALL
-            .into_iter()
-            .find(|dialect| dialect.as_str() == wanted);
+        let name = text.trim().to_lowercase();
+        let found = Self::ALL.into_iter().find(|dialect| dialect.as_str() == name);
         found.ok_or_else(|| UnknownDialect(text.to_owned()))
     }
 }
@@ -119,7 +106,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_are_read_as_they_are_written() {
+    fn dialect_names_round_trip() {
         for dialect in Dialect::ALL {
             assert_eq!(dialect.to_string().parse(), Ok(dialect));
             assert_eq!(serde_json::json!(dialect), dialect.as_str());
@@ -130,16 +117,16 @@ mod tests {
     }
 
     #[test]
-    fn other_words_keep_numbers_and_what_is_promised() {
-        let word = |error| Dialect::OtherWords.word(error);
-        let refused = word(RpcError::named("INVALID_NONCE", "got 0 expected 1"));
-        assert_eq!((refused.code, &*refused.kind), (DOMAIN, UNSPECIFIED));
-        assert_eq!(refused.message, OTHER_TEXT);
-        let known = word(RpcError::named("ALREADY_IN_CHAIN", "Block is in chain"));
+    fn rewording_keeps_error_codes_and_stable_kinds() {
+        let reword = |error| Dialect::OtherWords.reword(error);
+        let rejected = reword(RpcError::named("INVALID_NONCE", "got 0 expected 1"));
+        assert_eq!((rejected.code, &*rejected.kind), (DOMAIN, UNSPECIFIED));
+        assert_eq!(rejected.message, OPAQUE_MESSAGE);
+        let known = reword(RpcError::named("ALREADY_IN_CHAIN", "Block is in chain"));
         assert_eq!(known.kind, "ALREADY_IN_CHAIN");
-        let unknown = word(RpcError::invalid_params("block not found"));
+        let unknown = reword(RpcError::invalid_params("block not found"));
         assert_eq!((unknown.code, &*unknown.kind), (-32_602, "INVALID_PARAMS"));
         let plain = RpcError::named("INVALID_NONCE", "got 0 expected 1");
-        assert_eq!(Dialect::After1_23.word(plain.clone()), plain);
+        assert_eq!(Dialect::After1_23.reword(plain.clone()), plain);
     }
 }

@@ -1,11 +1,11 @@
-//! The pool's own daemon and wallet clients against the simulation.
+//! Tests the pool's daemon and wallet clients against the simulation.
 
 use std::{sync::Arc, time::Duration};
 
 use crate::common::{DEADLINE, config, fund, start, start_with_two_daemons};
 use raftpool_chain::{
-    Address, Daemon, DaemonClient, DaemonSet, Network, SubmitBlockAnswer, SubmitTransactionAnswer,
-    TemplateFeed, Transfer, Wallet, WalletClient,
+    Address, Daemon, DaemonClient, DaemonSet, Network, SubmitBlockResponse,
+    SubmitTransactionResponse, TemplateFeed, Transfer, Wallet, WalletClient,
 };
 use raftpool_devnet::{Devnet, Endpoint, Fault, FaultKind};
 
@@ -14,14 +14,7 @@ fn daemon(url: &str) -> Arc<dyn Daemon> {
 }
 
 fn wallet(devnet: &Devnet) -> WalletClient {
-    WalletClient::new(
-        &devnet.wallet_url(),
-        "wallet",
-        "wallet",
-        Network::Devnet,
-        DEADLINE,
-    )
-    .unwrap()
+    WalletClient::new(&devnet.wallet_url(), "wallet", "wallet", Network::Devnet, DEADLINE).unwrap()
 }
 
 fn address(text: &str) -> Address {
@@ -37,23 +30,13 @@ async fn clients_follow_a_block_and_a_payout() {
     assert_eq!(daemon.nonce(&pool).await.unwrap(), 0);
     let template = daemon.template(&pool).await.unwrap();
     assert_eq!(template.work_hash, template.header.work_hash());
-    let answer = daemon.submit_block(&template.header).await.unwrap();
-    assert_eq!(answer, SubmitBlockAnswer::Accepted);
-    let answer = daemon.submit_block(&template.header).await.unwrap();
-    assert_eq!(answer, SubmitBlockAnswer::AlreadyInChain);
+    let response = daemon.submit_block(&template.header).await.unwrap();
+    assert_eq!(response, SubmitBlockResponse::Accepted);
+    let response = daemon.submit_block(&template.header).await.unwrap();
+    assert_eq!(response, SubmitBlockResponse::AlreadyInChain);
     let hash = template.header.block_hash();
-    let reward = daemon
-        .block(hash)
-        .await
-        .unwrap()
-        .unwrap()
-        .ordered
-        .unwrap()
-        .miner_reward_atomic;
-    assert_eq!(
-        daemon.block(raftpool_chain::Hash([1; 32])).await.unwrap(),
-        None
-    );
+    let reward = daemon.block(hash).await.unwrap().unwrap().ordered.unwrap().miner_reward_atomic;
+    assert_eq!(daemon.block(raftpool_chain::Hash([1; 32])).await.unwrap(), None);
 
     control.produce_blocks(30, None).unwrap();
     let info = daemon.info().await.unwrap();
@@ -63,25 +46,22 @@ async fn clients_follow_a_block_and_a_payout() {
     assert_eq!(wallet.topoheight().await.unwrap(), info.topoheight);
 
     let transfers = vec![Transfer {
-        destination: address(&control.address_of("a")),
+        destination: address(&control.address_from_seed("a")),
         amount_atomic: 1_000,
     }];
     let fee_atomic = wallet.estimate_fee_atomic(&transfers).await.unwrap();
     wallet.clear_transaction_cache().await.unwrap();
     let built = wallet.build(&transfers, 0, fee_atomic).await.unwrap();
     assert_eq!((built.fee_atomic, built.nonce), (fee_atomic, 0));
-    let answer = daemon.submit_transaction(&built.bytes).await.unwrap();
-    assert_eq!(answer, SubmitTransactionAnswer::Accepted);
+    let response = daemon.submit_transaction(&built.bytes).await.unwrap();
+    assert_eq!(response, SubmitTransactionResponse::Accepted);
     assert!(daemon.is_pending(built.hash).await.unwrap());
     assert_eq!(daemon.execution(built.hash).await.unwrap(), None);
     let executing = control.produce_blocks(1, None).unwrap()[0];
     let execution = daemon.execution(built.hash).await.unwrap().unwrap();
-    assert_eq!(
-        (execution.block_hash, execution.topoheight),
-        (executing, 32)
-    );
-    let answer = daemon.submit_transaction(&built.bytes).await.unwrap();
-    assert_eq!(answer, SubmitTransactionAnswer::AlreadyExecuted);
+    assert_eq!((execution.block_hash, execution.topoheight), (executing, 32));
+    let response = daemon.submit_transaction(&built.bytes).await.unwrap();
+    assert_eq!(response, SubmitTransactionResponse::AlreadyExecuted);
     assert_eq!(daemon.nonce(&pool).await.unwrap(), 1);
     assert_eq!(daemon.stable_nonce(&pool).await.unwrap(), 0);
     control.produce_blocks(30, None).unwrap();
@@ -95,7 +75,7 @@ async fn largest_payout_fits_every_limit() {
     fund(&devnet, 40);
     let transfers: Vec<Transfer> = (0..255)
         .map(|index| Transfer {
-            destination: address(&control.address_of(&format!("payee {index}"))),
+            destination: address(&control.address_from_seed(&format!("payee {index}"))),
             amount_atomic: 1_000 + index,
         })
         .collect();
@@ -104,19 +84,19 @@ async fn largest_payout_fits_every_limit() {
     assert_eq!(fee_atomic, 2_095_000 + 255 * 100_000);
     let built = wallet.build(&transfers, 0, fee_atomic).await.unwrap();
     assert_eq!(built.bytes.len(), 83_462);
-    let answer = daemon.submit_transaction(&built.bytes).await.unwrap();
-    assert_eq!(answer, SubmitTransactionAnswer::Accepted);
+    let response = daemon.submit_transaction(&built.bytes).await.unwrap();
+    assert_eq!(response, SubmitTransactionResponse::Accepted);
     control.produce_blocks(1, None).unwrap();
     assert_eq!(control.state().executed[0].payments.len(), 255);
 }
 
 #[tokio::test]
-async fn lost_answer_is_ambiguous_for_the_client() {
+async fn lost_response_is_ambiguous_for_the_client() {
     let devnet = start(config(1)).await;
     let control = devnet.control();
     fund(&devnet, 40);
     let transfers = vec![Transfer {
-        destination: address(&control.address_of("a")),
+        destination: address(&control.address_from_seed("a")),
         amount_atomic: 1_000,
     }];
     let wallet = wallet(&devnet);
@@ -134,7 +114,7 @@ async fn lost_answer_is_ambiguous_for_the_client() {
 }
 
 #[tokio::test]
-async fn templates_are_followed_over_a_failing_daemon() {
+async fn template_feed_survives_daemon_failure() {
     let devnet = start_with_two_daemons().await;
     let control = devnet.control();
     let daemons = devnet.daemon_urls().iter().map(|url| daemon(url)).collect();
@@ -143,15 +123,9 @@ async fn templates_are_followed_over_a_failing_daemon() {
     let poll = Duration::from_millis(200);
     let mut feed = TemplateFeed::start(set, devnet.daemon_ws_urls(), pool, poll);
     let mut wait_for = async |height: u64| {
-        let arrived = feed.wait_for(|newest| {
-            newest
-                .as_ref()
-                .is_some_and(|template| template.height == height)
-        });
-        tokio::time::timeout(DEADLINE, arrived)
-            .await
-            .expect("no template came")
-            .unwrap();
+        let arrived = feed
+            .wait_for(|newest| newest.as_ref().is_some_and(|template| template.height == height));
+        tokio::time::timeout(DEADLINE, arrived).await.expect("no template came").unwrap();
     };
     wait_for(1).await;
     control.produce_blocks(4, None).unwrap();
@@ -162,7 +136,7 @@ async fn templates_are_followed_over_a_failing_daemon() {
 }
 
 #[tokio::test]
-async fn ordered_blocks_of_a_range_are_those_that_each_is_by_itself() {
+async fn block_range_matches_individual_lookups() {
     let devnet = start(config(1)).await;
     let control = devnet.control();
     control.produce_blocks(30, None).unwrap();
@@ -170,18 +144,12 @@ async fn ordered_blocks_of_a_range_are_those_that_each_is_by_itself() {
     let blocks = daemon.ordered_blocks(0, 19).await.unwrap();
     for (topoheight, block) in (0..).zip(&blocks) {
         assert_eq!(block.ordered.unwrap().topoheight, topoheight);
-        assert_eq!(
-            daemon.block(block.hash).await.unwrap().as_ref(),
-            Some(block)
-        );
+        assert_eq!(daemon.block(block.hash).await.unwrap().as_ref(), Some(block));
     }
     assert_eq!(blocks.len(), 20);
     assert_eq!(daemon.ordered_blocks(30, 30).await.unwrap().len(), 1);
     for (first, last) in [(0, 20), (20, 31), (31, 31)] {
-        assert!(
-            daemon.ordered_blocks(first, last).await.is_err(),
-            "{first} to {last}"
-        );
+        assert!(daemon.ordered_blocks(first, last).await.is_err(), "{first} to {last}");
     }
     let info = daemon.info().await.unwrap();
     assert_eq!(info.pruned_topoheight, None);

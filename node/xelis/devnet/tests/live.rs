@@ -1,4 +1,4 @@
-//! Events and getwork, and what survives a restart.
+//! Tests of events, getwork and persistence across restarts.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,42 +7,36 @@ use raftpool_chain::MinerWork;
 use raftpool_devnet::{Devnet, Endpoint, Fault, FaultKind};
 use serde_json::{Value, json};
 
-fn names(value: &Value) -> BTreeSet<String> {
-    value
-        .as_object()
-        .map(|fields| fields.keys().cloned().collect())
-        .unwrap_or_default()
+fn field_names(value: &Value) -> BTreeSet<String> {
+    value.as_object().map(|fields| fields.keys().cloned().collect()).unwrap_or_default()
 }
 
 #[tokio::test]
-async fn subscriptions_are_answered_as_recorded() {
+async fn subscription_responses_match_recording() {
     let devnet = start(config(1)).await;
     let mut socket = events(&devnet, &[]).await;
     devnet.control().produce_blocks(8, None).unwrap();
     let lines = recorded("daemon-events.jsonl");
     let is_early = |line: &&Value| line["t_ms"].as_u64().unwrap() < 1_795_349_196_000;
-    let mut answers = BTreeMap::new();
+    let mut responses = BTreeMap::new();
     for line in lines.iter().filter(is_early) {
         if line["dir"] == "client->server" {
             socket.send(line["msg"].to_string()).await;
         } else if line["dir"] == "server->client" {
-            let answer = socket.next().await.unwrap();
-            answers.insert(
-                answer["id"].as_u64().unwrap(),
-                (answer, line["msg"].clone()),
-            );
+            let response = socket.next().await.unwrap();
+            responses.insert(response["id"].as_u64().unwrap(), (response, line["msg"].clone()));
         }
     }
-    assert_eq!(answers.len(), 13);
-    for (answer, expected) in answers.values() {
+    assert_eq!(responses.len(), 13);
+    for (response, expected) in responses.values() {
         for part in ["/result", "/error/code", "/error/kind", "/error/message"] {
-            assert_eq!(answer.pointer(part), expected.pointer(part), "{answer}");
+            assert_eq!(response.pointer(part), expected.pointer(part), "{response}");
         }
     }
-    let answer = socket.notify("unsubscribe", "new_block").await;
-    assert_eq!(answer["result"], true);
-    let answer = socket.notify("unsubscribe", "new_block").await;
-    assert_eq!(answer["error"]["code"], -1);
+    let response = socket.notify("unsubscribe", "new_block").await;
+    assert_eq!(response["result"], true);
+    let response = socket.notify("unsubscribe", "new_block").await;
+    assert_eq!(response["error"]["code"], -1);
 }
 
 #[tokio::test]
@@ -50,7 +44,7 @@ async fn events_have_the_recorded_fields() {
     let mut expected = BTreeMap::new();
     for line in recorded("daemon-events.jsonl") {
         if let Some(name) = line["msg"]["result"]["event"].as_str() {
-            expected.insert(name.to_owned(), names(&line["msg"]["result"]));
+            expected.insert(name.to_owned(), field_names(&line["msg"]["result"]));
         }
     }
     assert_eq!(expected.len(), 8, "{expected:?}");
@@ -64,13 +58,13 @@ async fn events_have_the_recorded_fields() {
     while !expected.is_empty() {
         let event = socket.next().await.unwrap()["result"].clone();
         if let Some(fields) = expected.remove(event["event"].as_str().unwrap()) {
-            assert_eq!(names(&event), fields, "{event}");
+            assert_eq!(field_names(&event), fields, "{event}");
         }
     }
 }
 
 #[tokio::test]
-async fn reorders_are_told() {
+async fn orphaned_block_emits_event() {
     let devnet = start(config(1)).await;
     devnet.control().produce_blocks(10, None).unwrap();
     let mut socket = events(&devnet, &["block_orphaned"]).await;
@@ -82,7 +76,7 @@ async fn reorders_are_told() {
 }
 
 #[tokio::test]
-async fn socket_calls_suffer_faults_too() {
+async fn faults_apply_to_websocket_calls() {
     let devnet = start(config(1)).await;
     let mut socket = events(&devnet, &[]).await;
     socket.send(request("get_height", Value::Null)).await;
@@ -97,11 +91,11 @@ async fn socket_calls_suffer_faults_too() {
 }
 
 #[tokio::test]
-async fn refused_getwork_goes_as_recorded() {
+async fn getwork_rejections_match_recording() {
     let devnet = start(config(1_000_000_000)).await;
     let pool = devnet.control().wallet_address();
     let mut socket: Option<Socket> = None;
-    let mut refused = None;
+    let mut rejected = None;
     let mut job = Value::Null;
     for line in recorded("getwork-errors.jsonl") {
         let message = &line["msg"];
@@ -112,47 +106,44 @@ async fn refused_getwork_goes_as_recorded() {
                 match tokio_tungstenite::connect_async(&url).await {
                     Ok(_) => socket = Some(Socket::connect(&url).await),
                     Err(tokio_tungstenite::tungstenite::Error::Http(response)) => {
-                        refused = Some(*response);
+                        rejected = Some(*response);
                     }
                     Err(error) => panic!("{error}"),
                 }
             }
             "http" => {
-                let response = refused.take().unwrap();
+                let response = rejected.take().unwrap();
                 assert_eq!(response.status().as_u16(), message["status"]);
                 let body = response.into_body().unwrap_or_default();
                 assert_eq!(String::from_utf8(body).unwrap(), message["body"]);
             }
             "client->server" => {
-                // The recorded works belong to the recorded job: ours stands for them.
+                // The recorded work belongs to the recorded job, so substitute ours.
                 let text = message.to_string();
                 let own = job["new_job"]["miner_work"].as_str().unwrap();
                 let text = replace_work(&text, own);
                 socket.as_mut().unwrap().send(text).await;
             }
             _ => {
-                let answer = socket.as_mut().unwrap().next().await.unwrap();
-                assert_eq!(names(&answer), names(message), "{answer}");
+                let response = socket.as_mut().unwrap().next().await.unwrap();
+                assert_eq!(field_names(&response), field_names(message), "{response}");
                 if message.get("block_rejected").is_some() {
-                    assert_eq!(&answer, message);
+                    assert_eq!(&response, message);
                 } else {
-                    assert_eq!(names(&answer["new_job"]), names(&message["new_job"]));
-                    job = answer;
+                    assert_eq!(field_names(&response["new_job"]), field_names(&message["new_job"]));
+                    job = response;
                 }
             }
         }
     }
-    // The two last messages were no submissions: the connection is still good.
+    // The last two messages were not submissions, and the connection must still be usable.
     let params = json!({ "miner_work": "zz" });
     let mut socket = socket.unwrap();
     socket.send(params.to_string()).await;
-    assert_eq!(
-        socket.next().await.unwrap()["block_rejected"],
-        "Invalid hex"
-    );
+    assert_eq!(socket.next().await.unwrap()["block_rejected"], "Invalid hex");
 }
 
-/// Puts our work, cut to the same length, where a recorded one stands.
+/// Replaces the recorded work in a message with ours, truncated to the same length.
 fn replace_work(text: &str, own: &str) -> String {
     let Ok(mut message) = serde_json::from_str::<Value>(text) else {
         return text.to_owned();
@@ -174,16 +165,11 @@ async fn getwork_miner_finds_a_block_and_gets_the_next_job() {
     let url = format!("{}/getwork/{pool}/rig1", devnet.daemon_ws_url());
     let mut socket = Socket::connect(&url).await;
     let job = socket.next().await.unwrap()["new_job"].clone();
-    assert_eq!(
-        (&job["height"], &job["algorithm"]),
-        (&json!(1), &json!("xel/v3"))
-    );
+    assert_eq!((&job["height"], &job["algorithm"]), (&json!(1), &json!("xel/v3")));
     let bytes = hex::decode(job["miner_work"].as_str().unwrap()).unwrap();
     let work = MinerWork::from_bytes(&bytes.try_into().unwrap());
     let work = solve(work, &job, true);
-    socket
-        .send(json!({ "miner_work": hex::encode(work.to_bytes()) }).to_string())
-        .await;
+    socket.send(json!({ "miner_work": hex::encode(work.to_bytes()) }).to_string()).await;
     assert_eq!(socket.next().await.unwrap(), "block_accepted");
     assert_eq!(socket.next().await.unwrap()["new_job"]["height"], 2);
     assert_eq!(devnet.control().state().top_hash, work.block_hash());
@@ -205,7 +191,7 @@ async fn state_survives_a_restart() {
     }
     control.produce_side_block(None).unwrap();
     let before = control.state();
-    // Which of the two last blocks is the better one is a matter of luck.
+    // Either of the last two blocks can be the best one.
     assert_eq!(before.executed.len() + before.mempool.len(), 2);
     devnet.shutdown().await.unwrap();
 
@@ -229,13 +215,11 @@ async fn state_is_written_while_running() {
             tokio::task::yield_now().await;
         }
     };
-    tokio::time::timeout(DEADLINE, is_written)
-        .await
-        .expect("the state file was not written");
+    tokio::time::timeout(DEADLINE, is_written).await.expect("the state file was not written");
 }
 
 #[tokio::test]
-async fn bad_state_files_are_named() {
+async fn invalid_state_file_is_reported_and_left_unchanged() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("devnet.json");
     let mut settings = config(1);
@@ -244,28 +228,14 @@ async fn bad_state_files_are_named() {
     let good = std::fs::read_to_string(&path).unwrap();
     let cases = [
         (good[..good.len() / 2].to_owned(), "is corrupt"),
-        (
-            good.replacen("\"format\":1", "\"format\":2", 1),
-            "has format 2",
-        ),
+        (good.replacen("\"format\":1", "\"format\":2", 1), "has format 2"),
         (good.replacen("devnet", "mainnet", 1), "cannot be used"),
         ("[]".to_owned(), "is corrupt"),
     ];
     for (content, wanted) in cases {
         std::fs::write(&path, &content).unwrap();
-        let error = Devnet::start(settings.clone())
-            .await
-            .err()
-            .unwrap()
-            .to_string();
-        assert!(
-            error.contains("devnet.json") && error.contains(wanted),
-            "{error}"
-        );
-        assert_eq!(
-            std::fs::read_to_string(&path).unwrap(),
-            content,
-            "the file must be left alone"
-        );
+        let error = Devnet::start(settings.clone()).await.err().unwrap().to_string();
+        assert!(error.contains("devnet.json") && error.contains(wanted), "{error}");
+        assert_eq!(std::fs::read_to_string(&path).unwrap(), content, "the file must be left alone");
     }
 }

@@ -1,7 +1,8 @@
-//! Recorded requests, sent to the simulation: its answers must look like the recorded ones.
+//! Replays recorded requests against the simulation and compares the responses with the recorded
+//! ones.
 //!
-//! Field names, JSON types, error codes and kinds must be the same everywhere. Where the recorded
-//! chain can be rebuilt block by block, numbers, booleans and names must be the same too.
+//! Field names, JSON types, error codes and error kinds must always match. Where the recorded chain
+//! can be rebuilt block by block, numbers, booleans and names must match too.
 
 use std::collections::{BTreeSet, HashMap};
 
@@ -10,7 +11,7 @@ use raftpool_chain::{BlockHeader, MinerWork};
 use raftpool_devnet::{Devnet, Dialect};
 use serde_json::{Value, json};
 
-/// Values that differ from run to run, or that are not simulated.
+/// Fields that vary between runs or are not simulated.
 const RANDOM_FIELDS: [&str; 8] = [
     "average_block_time",
     "block_timestamp",
@@ -22,42 +23,37 @@ const RANDOM_FIELDS: [&str; 8] = [
     "changelog",
 ];
 
-/// Signing texts is no part of the simulation.
+/// Text signing methods, which are not replayed.
 const NOT_SIMULATED: [&str; 2] = ["sign_data", "verify_signed_data"];
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Values {
-    Compared,
-    /// Only what a hash or an address stands for must stay the same.
-    Named,
+enum ValueCheck {
+    Exact,
+    /// Only the mapping of hashes and addresses must be consistent.
+    Identifiers,
     Ignored,
 }
 
 struct Replay {
     devnet: Devnet,
-    values: Values,
-    /// Recorded hashes, addresses, templates and transactions, and what stands for them here.
+    values: ValueCheck,
+    /// Maps recorded hashes, addresses, templates and transactions to their simulated counterparts.
     names: HashMap<String, String>,
-    /// Recorded templates and those given out here instead.
+    /// Recorded templates, paired with their simulated counterparts.
     templates: Vec<(BlockHeader, BlockHeader)>,
 }
 
 impl Replay {
-    async fn new(difficulty: u128, values: Values, dialect: Dialect) -> Self {
+    async fn new(difficulty: u128, values: ValueCheck, dialect: Dialect) -> Self {
         let mut config = config(difficulty);
         config.p2p_peers = None;
         config.dialect = dialect;
         let devnet = start(config).await;
         let names = HashMap::from([(POOL.to_owned(), devnet.control().wallet_address())]);
-        Self {
-            devnet,
-            values,
-            names,
-            templates: Vec::new(),
-        }
+        Self { devnet, values, names, templates: Vec::new() }
     }
 
-    /// Lets the pool mine until the chain is so long.
+    /// Mines blocks to the pool until the chain reaches `topoheight`.
     fn grow_to(&self, topoheight: u64) {
         let control = self.devnet.control();
         let count = topoheight.checked_sub(control.state().topoheight).unwrap();
@@ -66,19 +62,12 @@ impl Replay {
 
     async fn play(&mut self, line: usize, recorded: &Value) {
         let request = &recorded["request"];
-        if NOT_SIMULATED
-            .iter()
-            .any(|method| request["method"] == *method)
-        {
+        if NOT_SIMULATED.iter().any(|method| request["method"] == *method) {
             return;
         }
         let context = format!("line {line} {} ({})", request["method"], recorded["note"]);
         let is_wallet = recorded["endpoint"] == "wallet";
-        let url = if is_wallet {
-            self.devnet.wallet_url()
-        } else {
-            self.devnet.daemon_url()
-        };
+        let url = if is_wallet { self.devnet.wallet_url() } else { self.devnet.daemon_url() };
         let login = (recorded["http_status"] == 200).then_some(("wallet", "wallet"));
         let body = match request["_raw"].as_str() {
             Some(raw) => raw.to_owned(),
@@ -103,17 +92,11 @@ impl Replay {
             Value::Object(fields) if fields.contains_key("_count") => {
                 let pattern = fields["_of"].as_array().unwrap();
                 let count = usize::try_from(fields["_count"].as_u64().unwrap()).unwrap();
-                pattern
-                    .iter()
-                    .cycle()
-                    .take(count)
-                    .map(|item| self.translate(item))
-                    .collect()
+                pattern.iter().cycle().take(count).map(|item| self.translate(item)).collect()
             }
-            Value::Object(fields) => fields
-                .iter()
-                .map(|(name, field)| (name.clone(), self.translate(field)))
-                .collect(),
+            Value::Object(fields) => {
+                fields.iter().map(|(name, field)| (name.clone(), self.translate(field))).collect()
+            }
             other => other.clone(),
         }
     }
@@ -128,13 +111,11 @@ impl Replay {
             bytes[last] ^= 1;
             return hex::encode(bytes);
         }
-        let changed = self
-            .translate_template(text)
-            .or_else(|| self.translate_work(text));
+        let changed = self.translate_template(text).or_else(|| self.translate_work(text));
         changed.unwrap_or_else(|| text.to_owned())
     }
 
-    /// A recorded template may have been changed by its miner: the same change is made to ours.
+    /// Maps a recorded template to ours, applying any changes that its miner made.
     fn translate_template(&self, text: &str) -> Option<String> {
         let header = BlockHeader::decode(&hex::decode(text).ok()?).ok()?;
         let (recorded, ours) = self
@@ -147,7 +128,7 @@ impl Replay {
         Some(hex::encode(ours.encode()))
     }
 
-    /// A recorded work is as old here as the newest template.
+    /// Gives recorded work the timestamp of our newest template.
     fn translate_work(&self, text: &str) -> Option<String> {
         let bytes: [u8; 112] = hex::decode(text).ok()?.try_into().ok()?;
         let mut work = MinerWork::from_bytes(&bytes);
@@ -188,7 +169,7 @@ impl Replay {
             (Value::Number(_), Value::Number(_)) | (Value::Bool(_), Value::Bool(_)) => {
                 let name = path.rsplit('/').next().unwrap_or_default();
                 let is_proof = context.contains("build") && path.contains("proof");
-                if self.values == Values::Compared && !RANDOM_FIELDS.contains(&name) && !is_proof {
+                if self.values == ValueCheck::Exact && !RANDOM_FIELDS.contains(&name) && !is_proof {
                     let is_byte = ["commitment", "handle", "receiver_handle", "sender_handle"]
                         .iter()
                         .any(|part| path.contains(part))
@@ -218,7 +199,7 @@ impl Replay {
         if is_number(expected) {
             assert!(is_number(actual), "{context} at {path}: {actual}");
             assert!(
-                self.values != Values::Compared || expected == actual,
+                self.values != ValueCheck::Exact || expected == actual,
                 "{context} at {path}: {actual}"
             );
             return;
@@ -229,13 +210,10 @@ impl Replay {
         {
             self.templates.push((recorded, ours));
         }
-        if self.values != Values::Ignored
+        if self.values != ValueCheck::Ignored
             && let Some(known) = self.names.get(expected)
         {
-            assert_eq!(
-                known, actual,
-                "{context} at {path}: stood for something else before"
-            );
+            assert_eq!(known, actual, "{context} at {path}: stood for something else before");
         } else if expected.len() >= 60 && expected != "0".repeat(64) && !path.ends_with("template")
         {
             self.names.insert(expected.to_owned(), actual.to_owned());
@@ -243,7 +221,7 @@ impl Replay {
     }
 }
 
-/// Which of several competing blocks is best is a matter of luck: the best one comes first here.
+/// Sorts the best block first, because any of several competing blocks can be the best.
 fn sorted(list: &[Value]) -> Vec<Value> {
     let mut list = list.to_vec();
     list.sort_by_key(|item| item["block_type"] == "Orphaned" || item["block_type"] == "Side");
@@ -251,8 +229,8 @@ fn sorted(list: &[Value]) -> Vec<Value> {
 }
 
 #[tokio::test]
-async fn daemon_answers_as_recorded() {
-    let mut replay = Replay::new(10_000, Values::Compared, Dialect::V1_23).await;
+async fn daemon_responses_match_recording() {
+    let mut replay = Replay::new(10_000, ValueCheck::Exact, Dialect::V1_23).await;
     replay.grow_to(8);
     for (index, line) in recorded("daemon-rpc.jsonl").iter().enumerate() {
         replay.play(index + 1, line).await;
@@ -260,20 +238,11 @@ async fn daemon_answers_as_recorded() {
 }
 
 #[tokio::test]
-async fn payouts_go_as_recorded() {
-    // How long the recorded chain was at each line where it had grown.
-    let lengths = [
-        (1, 44),
-        (26, 45),
-        (34, 71),
-        (68, 72),
-        (74, 71),
-        (77, 72),
-        (78, 73),
-        (82, 101),
-    ];
+async fn payout_responses_match_recording() {
+    // The lines at which the recorded chain's length changed, with its topoheight.
+    let lengths = [(1, 44), (26, 45), (34, 71), (68, 72), (74, 71), (77, 72), (78, 73), (82, 101)];
     let later = [("amount zero", 102), ("ends", 128)];
-    let mut replay = Replay::new(10_000, Values::Compared, Dialect::V1_23).await;
+    let mut replay = Replay::new(10_000, ValueCheck::Exact, Dialect::V1_23).await;
     for (index, line) in recorded("payout.jsonl").iter().enumerate() {
         let number = index + 1;
         if let Some((_, topoheight)) = lengths.iter().find(|(at, _)| *at == number) {
@@ -294,8 +263,8 @@ async fn payouts_go_as_recorded() {
 }
 
 #[tokio::test]
-async fn competing_and_late_blocks_are_seen_as_recorded() {
-    let mut replay = Replay::new(1, Values::Ignored, Dialect::V1_23).await;
+async fn competing_and_late_blocks_match_recording() {
+    let mut replay = Replay::new(1, ValueCheck::Ignored, Dialect::V1_23).await;
     replay.grow_to(129);
     let blocks_before = [
         ("template merging the tips", 0),
@@ -321,16 +290,16 @@ async fn competing_and_late_blocks_are_seen_as_recorded() {
     }
 }
 
-/// A wallet with 25 payments and many more blocks of its own, as far as the recorded one is seen:
-/// of the newest three entries of its history one is a block.
+/// Reproduces the visible part of the recorded wallet's history: 25 payments and many more
+/// coinbases, with one coinbase among the newest three entries.
 async fn pay_25_times(devnet: &Devnet) {
     let control = devnet.control();
     let pool = fund(devnet, 60);
-    let payees = ["a", "b"].map(|seed| control.address_of(seed));
+    let payees = ["a", "b"].map(|seed| control.address_from_seed(seed));
     for nonce in 0..25 {
         let payments = [(payees[0].as_str(), 2_000), (payees[1].as_str(), 1_000)];
         let params = build_params(&payments, nonce);
-        let built = ask(&devnet.wallet_url(), "build_transaction", params).await;
+        let built = call_ok(&devnet.wallet_url(), "build_transaction", params).await;
         submit(devnet, &built).await;
         control.produce_blocks(1, None).unwrap();
         if nonce == 23 || nonce < 20 {
@@ -341,8 +310,8 @@ async fn pay_25_times(devnet: &Devnet) {
 }
 
 #[tokio::test]
-async fn what_came_after_the_release_answers_as_recorded() {
-    let mut replay = Replay::new(1, Values::Named, Dialect::After1_23).await;
+async fn after_1_23_dialect_matches_recording() {
+    let mut replay = Replay::new(1, ValueCheck::Identifiers, Dialect::After1_23).await;
     pay_25_times(&replay.devnet).await;
     let lines = recorded("after-1.23.jsonl");
     let own = replay.devnet.control().wallet_address();
@@ -351,12 +320,13 @@ async fn what_came_after_the_release_answers_as_recorded() {
     for (index, line) in lines.iter().enumerate() {
         let mut line = line.clone();
         if line["request"]["params"]["max_topoheight"].is_u64() {
-            // Recorded one below the third spend, and asked for one below ours.
+            // The recorded value is one below the third spend, so request one below our third
+            // spend.
             let third =
                 replay.names[lines[9]["response"]["result"][2]["hash"].as_str().unwrap()].clone();
             let params = json!({ "hash": third });
             let daemon = replay.devnet.daemon_url();
-            let executor = ask(&daemon, "get_transaction_executor", params).await;
+            let executor = call_ok(&daemon, "get_transaction_executor", params).await;
             let topoheight = executor["block_topoheight"].as_u64().unwrap();
             line["request"]["params"]["max_topoheight"] = json!(topoheight - 1);
         }
@@ -364,12 +334,8 @@ async fn what_came_after_the_release_answers_as_recorded() {
     }
 }
 
-/// Heights of the last template at or below a recorded height, recorded and here.
+/// Returns the recorded and simulated heights of the last template at or below a recorded height.
 fn nearest(templates: &[(BlockHeader, BlockHeader)], height: u64) -> (u64, u64) {
-    let below = templates
-        .iter()
-        .rev()
-        .find(|(recorded, _)| recorded.height <= height)
-        .unwrap();
+    let below = templates.iter().rev().find(|(recorded, _)| recorded.height <= height).unwrap();
     (below.0.height, below.1.height)
 }

@@ -1,4 +1,4 @@
-//! One connection to a pool, from the first byte to its first job.
+//! A connection to a pool, including the handshake up to the first job.
 
 use std::collections::VecDeque;
 use std::io;
@@ -20,14 +20,14 @@ use crate::job::Job;
 use crate::lines::{Line, LineCodec};
 use crate::protocol::{self, AUTHORIZE_ID, Identity, Message, Notification, SUBSCRIBE_ID};
 
-/// A pool that takes no bytes for this long is as good as gone.
+/// A pool that accepts no data for this long is considered dead.
 const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
-/// Senseless lines in a row after which the other side is no pool.
-const SENSELESS_MAX: u32 = 100;
-/// Messages besides the job that a pool may send before it; real ones send a few.
-const EARLY_MAX: usize = 256;
+/// Number of consecutive malformed lines after which the peer is assumed not to be a pool.
+const MALFORMED_LINES_MAX: u32 = 100;
+/// Maximum number of messages buffered before the first job. Real pools send only a few.
+const EARLY_MESSAGES_MAX: usize = 256;
 
-/// Why a connection could not be made, or ended.
+/// The reason why a connection failed or ended.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum ConnectionError {
     #[error("cannot connect: {0}")]
@@ -46,10 +46,12 @@ pub(crate) enum ConnectionError {
     Closed,
     #[error("no data from the pool for {0:?}")]
     Idle(Duration),
+    #[error("the pool has accepted no share for {0:?}")]
+    NotAccepting(Duration),
     #[error("the pool requested a reconnect")]
     Reconnect,
     #[error("subscription rejected: {0}")]
-    SubscriptionRefused(String),
+    SubscriptionRejected(String),
     #[error("the subscription response is missing the extra nonce or public key")]
     SubscriptionUnusable,
     #[error("not authorized: {0}")]
@@ -58,26 +60,27 @@ pub(crate) enum ConnectionError {
     NotStratum,
 }
 
-/// What a line means for the one who reads it, after the connection has taken note.
+/// A message for the connection's owner, produced after the connection has updated its own state.
 #[derive(Debug)]
 pub(crate) enum Incoming {
-    /// There is a newer job.
     Job(Arc<Job>),
-    /// An answer to a share.
-    Answer {
+    /// The response to a submitted share.
+    Response {
         id: u64,
         result: Result<serde_json::Value, String>,
     },
-    /// The pool wants to know whether the miner lives.
-    Ping { id: serde_json::Value },
-    /// Something for people alone.
+    /// A liveness check from the pool.
+    Ping {
+        id: serde_json::Value,
+    },
+    /// An event that is only for display.
     Event(MinerEvent),
 }
 
 /// A connection that is subscribed and authorized, and has a job.
 #[derive(Debug)]
 pub(crate) struct Connection {
-    /// Tells this connection's jobs from those of others.
+    /// Distinguishes this connection's jobs from those of other connections.
     pub(crate) number: u64,
     pub(crate) pool: PoolAddress,
     reader: FramedRead<OwnedReadHalf, LineCodec>,
@@ -86,29 +89,24 @@ pub(crate) struct Connection {
     is_authorized: bool,
     difficulty: Option<Difficulty>,
     notification: Option<Notification>,
-    senseless_in_a_row: u32,
-    /// Read during the handshake and not yet looked at.
+    consecutive_malformed: u32,
+    /// Messages read during the handshake that have not been returned yet.
     early: VecDeque<Incoming>,
 }
 
 impl Connection {
     /// Connects, subscribes, authorizes and waits for the first job.
-    ///
-    /// # Errors
-    /// Why it did not come to that.
     pub(crate) async fn open(
         number: u64,
         pool: &PoolAddress,
         config: &MinerConfig,
     ) -> Result<Self, ConnectionError> {
         let timing = &config.timing;
-        let stream = timeout(
-            timing.connect_timeout,
-            TcpStream::connect((pool.host(), pool.port())),
-        )
-        .await
-        .map_err(|_| ConnectionError::ConnectTimeout(timing.connect_timeout))?
-        .map_err(ConnectionError::Connect)?;
+        let stream =
+            timeout(timing.connect_timeout, TcpStream::connect((pool.host(), pool.port())))
+                .await
+                .map_err(|_| ConnectionError::ConnectTimeout(timing.connect_timeout))?
+                .map_err(ConnectionError::Connect)?;
         stream.set_nodelay(true).map_err(ConnectionError::Connect)?;
         let (reader, writer) = stream.into_split();
         let mut connection = Self {
@@ -120,16 +118,16 @@ impl Connection {
             is_authorized: false,
             difficulty: None,
             notification: None,
-            senseless_in_a_row: 0,
+            consecutive_malformed: 0,
             early: VecDeque::new(),
         };
-        timeout(timing.handshake_timeout, connection.shake_hands(config))
+        timeout(timing.handshake_timeout, connection.handshake(config))
             .await
             .map_err(|_| ConnectionError::HandshakeTimeout(timing.handshake_timeout))??;
         Ok(connection)
     }
 
-    async fn shake_hands(&mut self, config: &MinerConfig) -> Result<(), ConnectionError> {
+    async fn handshake(&mut self, config: &MinerConfig) -> Result<(), ConnectionError> {
         let subscribe = protocol::subscribe(&config.agent);
         let authorize = protocol::authorize(&config.address, &config.worker, &config.password);
         self.send(&(subscribe + &authorize)).await?;
@@ -137,7 +135,7 @@ impl Connection {
         while !(has_job && self.is_authorized) {
             match self.read().await? {
                 Some(Incoming::Ping { id }) => self.send(&protocol::pong(&id)).await?,
-                Some(_) if self.early.len() >= EARLY_MAX => {
+                Some(_) if self.early.len() >= EARLY_MESSAGES_MAX => {
                     return Err(ConnectionError::NotStratum);
                 }
                 Some(incoming) => {
@@ -150,27 +148,28 @@ impl Connection {
         Ok(())
     }
 
-    /// The next thing the pool says. Losing the future loses nothing.
+    /// Returns the next message from the pool. This method is cancel safe.
     ///
     /// # Errors
-    /// When the connection is at its end.
+    ///
+    /// Any error ends the connection.
     pub(crate) async fn next(&mut self) -> Result<Incoming, ConnectionError> {
         loop {
             if let Some(incoming) = self.early.pop_front() {
                 return Ok(incoming);
             }
-            // Reading is the only thing to wait for here: a write that is given up halfway would
-            // leave half a line behind.
+            // Only reads may be awaited here, because a cancelled write would leave a partial line.
             if let Some(incoming) = self.read().await? {
                 return Ok(incoming);
             }
         }
     }
 
-    /// Writes whole lines.
+    /// Writes complete lines.
     ///
     /// # Errors
-    /// When the connection is at its end.
+    ///
+    /// Any error ends the connection.
     pub(crate) async fn send(&mut self, lines: &str) -> Result<(), ConnectionError> {
         timeout(WRITE_TIMEOUT, self.writer.write_all(lines.as_bytes()))
             .await
@@ -178,7 +177,7 @@ impl Connection {
             .map_err(ConnectionError::Write)
     }
 
-    /// Reads one line; nothing when it was for the connection alone.
+    /// Reads one line. Returns `None` if it needs no action from the caller.
     async fn read(&mut self) -> Result<Option<Incoming>, ConnectionError> {
         let line = self.reader.next().await.ok_or(ConnectionError::Closed)?;
         let message = match line.map_err(ConnectionError::Read)? {
@@ -188,27 +187,30 @@ impl Connection {
         };
         match message {
             Ok(message) => {
-                self.senseless_in_a_row = 0;
-                self.note(message)
+                self.consecutive_malformed = 0;
+                self.handle_message(message)
             }
-            Err(_) if self.senseless_in_a_row >= SENSELESS_MAX => Err(ConnectionError::NotStratum),
-            Err(what) => {
-                self.senseless_in_a_row += 1;
-                Ok(Some(Incoming::Event(MinerEvent::Ignored { what })))
+            Err(_) if self.consecutive_malformed >= MALFORMED_LINES_MAX => {
+                Err(ConnectionError::NotStratum)
+            }
+            Err(reason) => {
+                self.consecutive_malformed += 1;
+                Ok(Some(Incoming::Event(MinerEvent::Ignored { reason })))
             }
         }
     }
 
-    /// Takes note of a message; what the reader of the connection must know is returned.
-    fn note(&mut self, message: Message) -> Result<Option<Incoming>, ConnectionError> {
+    /// Applies a message to the connection's state, and returns anything that the caller must
+    /// handle.
+    fn handle_message(&mut self, message: Message) -> Result<Option<Incoming>, ConnectionError> {
         Ok(match message {
-            Message::Answer(SUBSCRIBE_ID, result) => {
-                let result = result.map_err(ConnectionError::SubscriptionRefused)?;
+            Message::Response(SUBSCRIBE_ID, result) => {
+                let result = result.map_err(ConnectionError::SubscriptionRejected)?;
                 let identity = protocol::parse_subscription(&result);
                 self.identity = Some(identity.ok_or(ConnectionError::SubscriptionUnusable)?);
                 None
             }
-            Message::Answer(AUTHORIZE_ID, result) => {
+            Message::Response(AUTHORIZE_ID, result) => {
                 let result = result.map_err(ConnectionError::NotAuthorized)?;
                 if result != serde_json::Value::Bool(true) {
                     return Err(ConnectionError::NotAuthorized(format!(
@@ -218,10 +220,11 @@ impl Connection {
                 self.is_authorized = true;
                 None
             }
-            Message::Answer(id, result) => Some(Incoming::Answer { id, result }),
+            Message::Response(id, result) => Some(Incoming::Response { id, result }),
             Message::SetDifficulty(difficulty) => {
                 let is_first = self.difficulty.replace(difficulty).is_none();
-                // A difficulty counts from the next job on, except that a job needs one.
+                // A new difficulty applies from the next job on. The first one also completes a job
+                // that arrived before it.
                 if is_first { self.job() } else { None }
             }
             Message::Notify(notification) => {
@@ -230,10 +233,7 @@ impl Connection {
             }
             Message::SetExtraNonce(change) => {
                 let key = self.identity.and_then(|identity| identity.pool_key);
-                self.identity = Some(Identity {
-                    pool_key: change.pool_key.or(key),
-                    ..change
-                });
+                self.identity = Some(Identity { pool_key: change.pool_key.or(key), ..change });
                 None
             }
             Message::Ping(id) => Some(Incoming::Ping { id }),
@@ -242,13 +242,13 @@ impl Connection {
             }
             Message::Reconnect => return Err(ConnectionError::Reconnect),
             Message::UnknownMethod(method) => {
-                let what = format!("an unknown message, {method}");
-                Some(Incoming::Event(MinerEvent::Ignored { what }))
+                let reason = format!("an unknown message, {method}");
+                Some(Incoming::Event(MinerEvent::Ignored { reason }))
             }
         })
     }
 
-    /// The newest job, if everything it needs is known.
+    /// Returns the newest job once its notification, difficulty and identity are all known.
     fn job(&self) -> Option<Incoming> {
         let (notification, difficulty) = (self.notification.as_ref()?, self.difficulty?);
         let identity = self.identity?;

@@ -1,26 +1,26 @@
-//! Lines of a pool, of bounded length; what is no text does not end the connection.
+//! A line codec that bounds line length and tolerates invalid UTF-8.
 
 use std::io;
 
 use tokio_util::bytes::BytesMut;
 use tokio_util::codec::Decoder;
 
-/// Longest line of a pool, in bytes.
+/// Maximum length of a line from a pool.
 pub(crate) const LINE_BYTES_MAX: usize = 16 * 1024;
 
-/// One line, without its end.
+/// A line without its terminator.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Line {
-    /// Bytes that are no UTF-8 are replaced.
+    /// Invalid UTF-8 is replaced.
     Text(String),
-    /// Longer than [`LINE_BYTES_MAX`]; it was dropped.
+    /// A line that was dropped for exceeding [`LINE_BYTES_MAX`].
     TooLong,
 }
 
 /// Splits a stream into lines.
 #[derive(Debug, Default)]
 pub(crate) struct LineCodec {
-    /// In the middle of a line that is too long.
+    /// Whether the rest of an overlong line is being discarded.
     is_dropping: bool,
 }
 
@@ -47,7 +47,7 @@ impl Decoder for LineCodec {
         Ok(Some(Line::Text(String::from_utf8_lossy(line).into_owned())))
     }
 
-    /// What is left of a line when the pool closes is no line.
+    /// Discards an unterminated line at the end of the stream.
     fn decode_eof(&mut self, buffer: &mut BytesMut) -> io::Result<Option<Line>> {
         let line = self.decode(buffer)?;
         if line.is_none() {
@@ -80,30 +80,21 @@ mod tests {
     }
 
     #[test]
-    fn lines_come_whole_however_they_are_cut() {
-        assert_eq!(
-            decode(&[b"a", b"b\r\n\nc\nrest"]),
-            [text("ab"), text(""), text("c")]
-        );
+    fn lines_are_reassembled_across_reads() {
+        assert_eq!(decode(&[b"a", b"b\r\n\nc\nrest"]), [text("ab"), text(""), text("c")]);
     }
 
     #[test]
     fn long_lines_are_dropped_and_the_next_is_read() {
         let long = vec![b'x'; LINE_BYTES_MAX + 1];
-        assert_eq!(
-            decode(&[&long, &long, b"x\nnext\n"]),
-            [Line::TooLong, text("next")]
-        );
-        assert_eq!(
-            decode(&[&[&long[..], b"\nnext\n"].concat()]),
-            [Line::TooLong, text("next")]
-        );
+        assert_eq!(decode(&[&long, &long, b"x\nnext\n"]), [Line::TooLong, text("next")]);
+        assert_eq!(decode(&[&[&long[..], b"\nnext\n"].concat()]), [Line::TooLong, text("next")]);
         let longest = vec![b'x'; LINE_BYTES_MAX];
         assert!(matches!(&decode(&[&longest, b"\n"])[..], [Line::Text(_)]));
     }
 
     #[test]
-    fn bytes_that_are_no_text_do_not_matter() {
+    fn invalid_utf8_does_not_affect_next_line() {
         assert_eq!(decode(&[b"\xff\xfe\nok\n"])[1], text("ok"));
     }
 }

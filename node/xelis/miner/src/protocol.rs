@@ -1,42 +1,43 @@
-//! The words of the stratum dialect, from the miner's side.
+//! The miner's side of the stratum protocol.
 //!
-//! What a pool sends is read leniently: ids of any type, errors as objects, arrays or texts, job
-//! ids as texts or numbers. Numbers that cannot be meant (a difficulty of zero) are refused.
+//! Pool messages are parsed leniently: IDs may have any type, errors may be objects, arrays or
+//! strings, and job IDs may be strings or numbers. Impossible values, such as a difficulty of zero,
+//! are rejected.
 
 use raftpool_pow::{Algorithm, Difficulty};
 use serde_json::{Value, json};
 
 use crate::events::Severity;
 
-/// Id of the subscription, which each connection starts with.
+/// Request ID of the subscription, which starts every connection.
 pub(crate) const SUBSCRIBE_ID: u64 = 1;
-/// Id of the authorization.
+/// Request ID of the authorization.
 pub(crate) const AUTHORIZE_ID: u64 = 2;
-/// First id of a share.
+/// Request ID of the first share.
 pub(crate) const FIRST_SUBMIT_ID: u64 = 10;
 
-/// Longest text of a pool that is kept or shown, in characters.
+/// Maximum length of pool text that is stored or displayed.
 const TEXT_MAX_CHARS: usize = 120;
-/// Longest job id, in bytes.
+/// Maximum length of a job ID.
 const JOB_ID_BYTES_MAX: usize = 256;
 
-/// One line of a pool.
+/// A message from a pool.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) enum Message {
-    /// The answer to our request of this id; the error is the pool's words.
-    Answer(u64, Result<Value, String>),
+    /// The response to the request with this ID. An error contains the pool's message.
+    Response(u64, Result<Value, String>),
     SetDifficulty(Difficulty),
     Notify(Notification),
     SetExtraNonce(Identity),
-    /// With its id.
+    /// A ping with its request ID.
     Ping(Value),
     Print(Severity, String),
-    /// The pool asks to go away.
+    /// The pool asks the miner to reconnect.
     Reconnect,
     UnknownMethod(String),
 }
 
-/// A job as it is announced.
+/// The parameters of `mining.notify`.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Notification {
     pub(crate) job_id: String,
@@ -45,33 +46,33 @@ pub(crate) struct Notification {
     pub(crate) algorithm: Algorithm,
 }
 
-/// What makes the works of a connection its own.
+/// The connection-specific parts of a work.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Identity {
     pub(crate) extra_nonce: [u8; 32],
-    /// Absent in a change of the extra nonce that leaves the key as it is.
+    /// `None` in an extra nonce update that keeps the key.
     pub(crate) pool_key: Option<[u8; 32]>,
 }
 
-/// The line that opens a connection.
+/// Encodes the `mining.subscribe` request.
 pub(crate) fn subscribe(agent: &str) -> String {
     let algorithms = [Algorithm::V3, Algorithm::V2, Algorithm::V1].map(Algorithm::name);
     line(&json!({"id": SUBSCRIBE_ID, "method": "mining.subscribe", "params": [agent, algorithms]}))
 }
 
-/// The line that says who earns.
+/// Encodes the `mining.authorize` request.
 pub(crate) fn authorize(address: &str, worker: &str, password: &str) -> String {
     let params = [address, worker, password];
     line(&json!({"id": AUTHORIZE_ID, "method": "mining.authorize", "params": params}))
 }
 
-/// The line that submits a share.
+/// Encodes a `mining.submit` request.
 pub(crate) fn submit(id: u64, worker: &str, job_id: &str, nonce: u64) -> String {
     let params = [worker, job_id, &format!("{nonce:016x}")];
     line(&json!({"id": id, "method": "mining.submit", "params": params}))
 }
 
-/// The answer to a ping.
+/// Encodes the response to a ping.
 pub(crate) fn pong(id: &Value) -> String {
     line(&json!({"id": id, "method": "mining.pong"}))
 }
@@ -80,15 +81,12 @@ fn line(message: &Value) -> String {
     format!("{message}\n")
 }
 
-/// Reads one line.
-///
-/// # Errors
-/// A sentence about what makes no sense.
+/// Parses one line. The error describes the malformed input.
 pub(crate) fn parse(line: &str) -> Result<Message, String> {
     let message: Value = serde_json::from_str(line)
-        .map_err(|_| format!("a line that is not JSON: {}", clean(line)))?;
+        .map_err(|_| format!("a line that is not JSON: {}", sanitize(line)))?;
     let Some(method) = message.get("method").and_then(Value::as_str) else {
-        return parse_answer(&message);
+        return parse_response(&message);
     };
     let params = message.get("params").unwrap_or(&Value::Null);
     match method {
@@ -100,11 +98,12 @@ pub(crate) fn parse(line: &str) -> Result<Message, String> {
         "mining.ping" => Ok(Message::Ping(message["id"].clone())),
         "mining.print" | "client.show_message" => Ok(parse_print(params)),
         "mining.reconnect" | "client.reconnect" => Ok(Message::Reconnect),
-        _ => Ok(Message::UnknownMethod(clean(method))),
+        _ => Ok(Message::UnknownMethod(sanitize(method))),
     }
 }
 
-/// Reads the answer to the subscription: session, extra nonce, its length, key of the pool.
+/// Parses the subscription result, which consists of the session, the extra nonce, its length and
+/// the pool's key.
 pub(crate) fn parse_subscription(result: &Value) -> Option<Identity> {
     parse_identity(&result[1], &result[3]).filter(|identity| identity.pool_key.is_some())
 }
@@ -119,7 +118,7 @@ fn parse_identity(extra_nonce: &Value, pool_key: &Value) -> Option<Identity> {
     })
 }
 
-fn parse_answer(message: &Value) -> Result<Message, String> {
+fn parse_response(message: &Value) -> Result<Message, String> {
     let id = match message.get("id") {
         Some(Value::Number(id)) => id.as_u64(),
         Some(Value::String(id)) => id.parse().ok(),
@@ -128,13 +127,12 @@ fn parse_answer(message: &Value) -> Result<Message, String> {
     let error = &message["error"];
     let error = (!error.is_null()).then(|| error_text(error));
     match (id, error) {
-        (Some(id), Some(error)) => Ok(Message::Answer(id, Err(error))),
-        (Some(id), None) => Ok(Message::Answer(id, Ok(message["result"].clone()))),
+        (Some(id), Some(error)) => Ok(Message::Response(id, Err(error))),
+        (Some(id), None) => Ok(Message::Response(id, Ok(message["result"].clone()))),
         (None, Some(error)) => Ok(Message::Print(Severity::Error, error)),
-        (None, None) => Err(format!(
-            "neither a request nor a response: {}",
-            clean(&message.to_string())
-        )),
+        (None, None) => {
+            Err(format!("neither a request nor a response: {}", sanitize(&message.to_string())))
+        }
     }
 }
 
@@ -144,7 +142,7 @@ fn error_text(error: &Value) -> String {
         Value::Array(parts) => parts.get(1).and_then(Value::as_str),
         _ => error.get("message").and_then(Value::as_str),
     };
-    text.map_or_else(|| clean(&error.to_string()), clean)
+    text.map_or_else(|| sanitize(&error.to_string()), sanitize)
 }
 
 fn parse_difficulty(value: &Value) -> Result<Difficulty, String> {
@@ -160,7 +158,7 @@ fn parse_difficulty(value: &Value) -> Result<Difficulty, String> {
         Value::String(text) => text.parse().ok(),
         _ => None,
     };
-    difficulty.ok_or_else(|| format!("a difficulty of {}", clean(&value.to_string())))
+    difficulty.ok_or_else(|| format!("a difficulty of {}", sanitize(&value.to_string())))
 }
 
 fn parse_notification(params: &Value) -> Result<Notification, String> {
@@ -169,34 +167,22 @@ fn parse_notification(params: &Value) -> Result<Notification, String> {
         Value::Number(id) => id.to_string(),
         _ => return Err("a job without a valid ID".to_owned()),
     };
-    let about = |what: &str| format!("job {} {what}", clean(&job_id));
+    let job_error = |problem: &str| format!("job {} {problem}", sanitize(&job_id));
     let timestamp = params[1].as_str().filter(|digits| digits.len() <= 16);
     let timestamp_ms = timestamp
         .and_then(|digits| u64::from_str_radix(digits, 16).ok())
-        .ok_or_else(|| about("without a hexadecimal timestamp"))?;
+        .ok_or_else(|| job_error("without a hexadecimal timestamp"))?;
     let work_hash =
-        hex_array(&params[2]).ok_or_else(|| about("without a work hash of 64 digits"))?;
-    let algorithm = params[3]
-        .as_str()
-        .ok_or_else(|| about("without an algorithm"))?;
-    let algorithm = algorithm
-        .parse()
-        .map_err(|error| about(&format!("with an {error}")))?;
-    Ok(Notification {
-        job_id,
-        timestamp_ms,
-        work_hash,
-        algorithm,
-    })
+        hex_array(&params[2]).ok_or_else(|| job_error("without a work hash of 64 digits"))?;
+    let algorithm = params[3].as_str().ok_or_else(|| job_error("without an algorithm"))?;
+    let algorithm = algorithm.parse().map_err(|error| job_error(&format!("with an {error}")))?;
+    Ok(Notification { job_id, timestamp_ms, work_hash, algorithm })
 }
 
 fn parse_print(params: &Value) -> Message {
     let (level, text) = match &params[0] {
         Value::String(text) => (0, text.as_str()),
-        level => (
-            level.as_u64().unwrap_or(0),
-            params[1].as_str().unwrap_or_default(),
-        ),
+        level => (level.as_u64().unwrap_or(0), params[1].as_str().unwrap_or_default()),
     };
     let severity = match level {
         1 => Severity::Warning,
@@ -204,7 +190,7 @@ fn parse_print(params: &Value) -> Message {
         3 => Severity::Debug,
         _ => Severity::Info,
     };
-    Message::Print(severity, clean(text))
+    Message::Print(severity, sanitize(text))
 }
 
 fn hex_array(value: &Value) -> Option<[u8; 32]> {
@@ -213,12 +199,10 @@ fn hex_array(value: &Value) -> Option<[u8; 32]> {
     Some(bytes)
 }
 
-/// The beginning of a pool's text without anything that could drive a terminal.
-pub(crate) fn clean(text: &str) -> String {
-    text.chars()
-        .filter(|c| !c.is_control())
-        .take(TEXT_MAX_CHARS)
-        .collect()
+/// Truncates a pool's text and removes control characters, so that it is safe to print to a
+/// terminal.
+pub(crate) fn sanitize(text: &str) -> String {
+    text.chars().filter(|c| !c.is_control()).take(TEXT_MAX_CHARS).collect()
 }
 
 #[cfg(test)]

@@ -1,4 +1,4 @@
-//! Mining over one connection until it ends.
+//! Mines on one connection until it ends.
 
 use std::collections::HashMap;
 use std::future::Future;
@@ -18,10 +18,12 @@ use crate::job::{FoundShare, JobBoard};
 use crate::protocol::{self, FIRST_SUBMIT_ID};
 use crate::stats::{Counters, SAMPLE_INTERVAL};
 
-/// Shares without an answer at one time; a pool that answers none gets no more.
-const UNANSWERED_MAX: usize = 4096;
+/// Maximum number of shares that await a response. A pool that does not respond gets no more.
+const IN_FLIGHT_MAX: usize = 4096;
+/// Number of consecutive rejections that a working pool may send, for example for stale shares.
+const REJECTIONS_MAX: u32 = 2;
 
-/// What the threads, the connection and the caller have in common.
+/// State shared by the threads, the connection and the caller.
 #[derive(Debug)]
 pub(crate) struct Shared {
     pub(crate) config: MinerConfig,
@@ -32,33 +34,37 @@ pub(crate) struct Shared {
 }
 
 impl Shared {
-    pub(crate) fn tell(&self, event: MinerEvent) {
+    pub(crate) fn emit(&self, event: MinerEvent) {
         tracing::debug!(%event, "miner");
-        // Nobody has to listen.
+        // It is not an error if there are no subscribers.
         let _ = self.events.send(event);
     }
 }
 
-/// How mining over a connection ended.
+/// The reason why a session ended.
 pub(crate) enum End {
-    /// The miner shuts down.
+    /// The miner is shutting down.
     Cancelled,
-    /// The connection is gone.
+    /// The connection was lost.
     Lost(ConnectionError),
-    /// A better pool has been reached meanwhile.
-    Better(Box<Connection>),
+    /// A connection to the primary pool has been established.
+    PrimaryRecovered(Box<Connection>),
 }
 
-/// A connection to a better pool that is on its way.
-pub(crate) type Return<'a> = Pin<Box<dyn Future<Output = Box<Connection>> + Send + 'a>>;
+/// A future that resolves to a new connection to the primary pool.
+pub(crate) type PrimaryConnection<'a> = Pin<Box<dyn Future<Output = Box<Connection>> + Send + 'a>>;
 
-/// One connection in use.
+/// A mining session on one connection.
 pub(crate) struct Session<'a> {
     shared: &'a Shared,
     connection: Connection,
-    unanswered: HashMap<u64, Instant>,
+    in_flight: HashMap<u64, Instant>,
     next_id: u64,
     accepted: u64,
+    /// When the first share since the last accepted one was sent.
+    unaccepted_since: Option<Instant>,
+    /// Rejections since the last accepted share.
+    rejections: u32,
 }
 
 impl<'a> Session<'a> {
@@ -66,30 +72,30 @@ impl<'a> Session<'a> {
         Self {
             shared,
             connection,
-            unanswered: HashMap::new(),
+            in_flight: HashMap::new(),
             next_id: FIRST_SUBMIT_ID,
             accepted: 0,
+            unaccepted_since: None,
+            rejections: 0,
         }
     }
 
-    /// Mines until the end; the second value tells whether the pool credited anything.
+    /// Mines until the session ends. Also returns whether the pool accepted any share.
     pub(crate) async fn run(
         mut self,
         shares: &mut mpsc::Receiver<FoundShare>,
-        better: Return<'_>,
+        primary: PrimaryConnection<'_>,
     ) -> (End, bool) {
-        let end = self.mine(shares, better).await.unwrap_or_else(End::Lost);
+        let end = self.mine(shares, primary).await.unwrap_or_else(End::Lost);
         self.shared.board.publish(None);
-        self.shared
-            .counters
-            .count_lost(self.unanswered.len() as u64);
+        self.shared.counters.count_lost(self.in_flight.len() as u64);
         (end, self.accepted > 0)
     }
 
     async fn mine(
         &mut self,
         shares: &mut mpsc::Receiver<FoundShare>,
-        mut better: Return<'_>,
+        mut primary: PrimaryConnection<'_>,
     ) -> Result<End, ConnectionError> {
         let shared = self.shared;
         let idle_timeout = shared.config.timing.idle_timeout;
@@ -105,21 +111,39 @@ impl<'a> Session<'a> {
                     idle_deadline = TimerInstant::now() + idle_timeout;
                     self.handle(incoming?).await?;
                 }
-                Some(share) = shares.recv(), if self.unanswered.len() < UNANSWERED_MAX => {
+                Some(share) = shares.recv(), if self.in_flight.len() < IN_FLIGHT_MAX => {
                     self.submit(share).await?;
                 }
-                connection = &mut better => {
-                    // What this pool owes is worth a moment, but not the better connection.
+                connection = &mut primary => {
+                    // Wait briefly for outstanding responses, but do not let an error discard the
+                    // new connection.
                     let _ = self.drain(shares).await;
-                    return Ok(End::Better(connection));
+                    return Ok(End::PrimaryRecovered(connection));
                 }
-                _ = sampler.tick() => shared.counters.sample(Instant::now()),
+                _ = sampler.tick() => {
+                    shared.counters.sample(Instant::now());
+                    self.check_acceptance()?;
+                }
                 () = sleep_until(idle_deadline) => return Err(ConnectionError::Idle(idle_timeout)),
             }
         }
     }
 
-    /// Sends the last shares, and waits a little for the answers.
+    /// Fails if the pool wastes the miner's work and there is another pool to try. A node of version
+    /// 0.3.0 keeps sending jobs although it cannot store shares.
+    fn check_acceptance(&self) -> Result<(), ConnectionError> {
+        let config = &self.shared.config;
+        let timeout = config.timing.accept_timeout;
+        let is_overdue = |sent: &Instant| sent.elapsed() >= timeout;
+        let is_wasted = self.unaccepted_since.as_ref().is_some_and(is_overdue)
+            && (self.rejections > REJECTIONS_MAX || self.in_flight.values().any(is_overdue));
+        match is_wasted && config.pools.len() > 1 {
+            true => Err(ConnectionError::NotAccepting(timeout)),
+            false => Ok(()),
+        }
+    }
+
+    /// Submits the remaining shares and waits briefly for the responses.
     async fn drain(
         &mut self,
         shares: &mut mpsc::Receiver<FoundShare>,
@@ -129,7 +153,7 @@ impl<'a> Session<'a> {
             self.submit(share).await?;
         }
         let deadline = TimerInstant::now() + self.shared.config.timing.drain_timeout;
-        while !self.unanswered.is_empty() {
+        while !self.in_flight.is_empty() {
             tokio::select! {
                 incoming = self.connection.next() => self.handle(incoming?).await?,
                 () = sleep_until(deadline) => break,
@@ -145,8 +169,10 @@ impl<'a> Session<'a> {
         }
         let id = self.next_id;
         self.next_id += 1;
-        // Noted first: if sending fails the share counts as lost.
-        self.unanswered.insert(id, Instant::now());
+        // Insert before sending, so that the share counts as lost if sending fails.
+        let now = Instant::now();
+        self.in_flight.insert(id, now);
+        self.unaccepted_since.get_or_insert(now);
         let worker = &self.shared.config.worker;
         let line = protocol::submit(id, worker, &share.job.job_id, share.nonce);
         self.connection.send(&line).await
@@ -156,38 +182,41 @@ impl<'a> Session<'a> {
         let shared = self.shared;
         match incoming {
             Incoming::Job(job) => {
-                shared.counters.note_job(job.algorithm, job.difficulty);
-                shared.tell(MinerEvent::NewJob {
+                shared.counters.record_job(job.algorithm, job.difficulty);
+                shared.emit(MinerEvent::NewJob {
                     job_id: job.job_id.clone(),
                     algorithm: job.algorithm,
                     difficulty: job.difficulty,
                 });
                 shared.board.publish(Some(job));
             }
-            Incoming::Answer { id, result } => self.handle_answer(id, result),
+            Incoming::Response { id, result } => self.handle_response(id, result),
             Incoming::Ping { id } => self.connection.send(&protocol::pong(&id)).await?,
-            Incoming::Event(event) => shared.tell(event),
+            Incoming::Event(event) => shared.emit(event),
         }
         Ok(())
     }
 
-    fn handle_answer(&mut self, id: u64, result: Result<Value, String>) {
-        let Some(sent) = self.unanswered.remove(&id) else {
-            return self.shared.tell(MinerEvent::Ignored {
-                what: format!("a response to unknown request {id}"),
+    fn handle_response(&mut self, id: u64, result: Result<Value, String>) {
+        let Some(sent) = self.in_flight.remove(&id) else {
+            return self.shared.emit(MinerEvent::Ignored {
+                reason: format!("a response to unknown request {id}"),
             });
         };
         let reason = match result {
             Ok(Value::Bool(true)) => {
                 self.accepted += 1;
+                self.rejections = 0;
+                self.unaccepted_since = (!self.in_flight.is_empty()).then(Instant::now);
                 self.shared.counters.count_accepted();
                 let latency_ms = sent.elapsed().as_millis() as u64;
-                return self.shared.tell(MinerEvent::ShareAccepted { latency_ms });
+                return self.shared.emit(MinerEvent::ShareAccepted { latency_ms });
             }
             Ok(_) => "no reason given".to_owned(),
             Err(reason) => reason,
         };
+        self.rejections = self.rejections.saturating_add(1);
         self.shared.counters.count_rejected(&reason);
-        self.shared.tell(MinerEvent::ShareRejected { reason });
+        self.shared.emit(MinerEvent::ShareRejected { reason });
     }
 }

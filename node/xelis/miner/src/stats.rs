@@ -1,4 +1,4 @@
-//! Counters of a miner, and the line that shows them.
+//! A miner's counters and status line.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -9,51 +9,48 @@ use raftpool_pow::{Algorithm, Difficulty};
 
 use crate::config::PoolAddress;
 
-/// Time over which the hash rate is taken.
+/// Window over which the hashrate is averaged.
 const RATE_WINDOW: Duration = Duration::from_secs(10);
-/// How often the hash count is noted for the rate.
+/// Interval between samples of the hash count.
 pub(crate) const SAMPLE_INTERVAL: Duration = Duration::from_millis(500);
-/// Different reasons that are counted apart; a pool that invents more shares one entry.
+/// Maximum number of distinct rejection reasons. Further ones share one entry.
 const REASONS_MAX: usize = 32;
 const OTHER_REASONS: &str = "other reasons";
 
-/// What a miner did since its start. Reconnecting resets nothing.
+/// A miner's statistics since its start. Reconnecting does not reset them.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct MinerStats {
-    /// Hashes computed.
     pub hashes: u64,
     /// Hashes per second over the last ten seconds.
     pub hashrate: f64,
-    /// Shares the pool credited.
     pub accepted: u64,
-    /// Shares the pool refused, by its words.
+    /// Rejected shares, by the pool's message.
     pub rejected: BTreeMap<String, u64>,
-    /// Shares found that no pool answered: the connection ended, or the pool was too slow.
+    /// Shares that got no response, because the connection ended or the pool was too slow.
     pub lost: u64,
     /// Expected hashes per share of the newest job.
     pub difficulty: Option<Difficulty>,
-    /// What the newest job hashes.
+    /// Algorithm of the newest job.
     pub algorithm: Option<Algorithm>,
-    /// The pool that is mined at, or was last tried.
+    /// The current pool, or the last one tried.
     pub pool: Option<PoolAddress>,
-    /// Whether the pool accepted the miner and the connection lives.
+    /// Whether the miner has a live, authorized connection.
     pub connected: bool,
-    /// Why a connection last failed or ended.
+    /// The reason for the last connection failure or disconnect.
     pub last_error: Option<String>,
 }
 
 impl MinerStats {
-    /// Shares refused, whatever the reason.
     pub fn rejected_total(&self) -> u64 {
         self.rejected.values().sum()
     }
 }
 
-/// One line that shows how mining goes, without a line end.
+/// Formats the statistics as one line, without a trailing newline.
 pub fn status_line(stats: &MinerStats) -> String {
     let mut line = format!(
         "{}, {} accepted, {} rejected",
-        rate_text(stats.hashrate),
+        format_hashrate(stats.hashrate),
         stats.accepted,
         stats.rejected_total()
     );
@@ -76,7 +73,7 @@ pub fn status_line(stats: &MinerStats) -> String {
     line
 }
 
-fn rate_text(hashes_per_second: f64) -> String {
+fn format_hashrate(hashes_per_second: f64) -> String {
     match hashes_per_second {
         rate if rate >= 1e6 => format!("{:.2} MH/s", rate / 1e6),
         rate if rate >= 1e3 => format!("{:.2} kH/s", rate / 1e3),
@@ -89,9 +86,9 @@ fn rate_text(hashes_per_second: f64) -> String {
 pub(crate) struct Counters {
     hashes: AtomicU64,
     lost: AtomicU64,
-    /// All but what the threads count.
-    book: Mutex<MinerStats>,
-    /// Hash counts of the recent past, oldest first.
+    /// All statistics except those that the hashing threads update.
+    state: Mutex<MinerStats>,
+    /// Recent hash counts, oldest first.
     samples: Mutex<VecDeque<(Instant, u64)>>,
 }
 
@@ -100,7 +97,7 @@ impl Counters {
         Self {
             hashes: AtomicU64::new(0),
             lost: AtomicU64::new(0),
-            book: Mutex::default(),
+            state: Mutex::default(),
             samples: Mutex::new(VecDeque::from([(Instant::now(), 0)])),
         }
     }
@@ -114,54 +111,47 @@ impl Counters {
     }
 
     pub(crate) fn count_accepted(&self) {
-        self.book.lock().accepted += 1;
+        self.state.lock().accepted += 1;
     }
 
     pub(crate) fn count_rejected(&self, reason: &str) {
-        let rejected = &mut self.book.lock().rejected;
+        let rejected = &mut self.state.lock().rejected;
         let is_new = !rejected.contains_key(reason);
-        let reason = if is_new && rejected.len() >= REASONS_MAX {
-            OTHER_REASONS
-        } else {
-            reason
-        };
+        let reason = if is_new && rejected.len() >= REASONS_MAX { OTHER_REASONS } else { reason };
         *rejected.entry(reason.to_owned()).or_default() += 1;
     }
 
-    pub(crate) fn note_job(&self, algorithm: Algorithm, difficulty: Difficulty) {
-        let mut book = self.book.lock();
-        book.algorithm = Some(algorithm);
-        book.difficulty = Some(difficulty);
+    pub(crate) fn record_job(&self, algorithm: Algorithm, difficulty: Difficulty) {
+        let mut state = self.state.lock();
+        state.algorithm = Some(algorithm);
+        state.difficulty = Some(difficulty);
     }
 
-    pub(crate) fn note_connecting(&self, pool: &PoolAddress) {
-        self.book.lock().pool = Some(pool.clone());
+    pub(crate) fn record_connecting(&self, pool: &PoolAddress) {
+        self.state.lock().pool = Some(pool.clone());
     }
 
-    pub(crate) fn note_connected(&self, pool: &PoolAddress) {
-        let mut book = self.book.lock();
-        book.pool = Some(pool.clone());
-        book.connected = true;
+    pub(crate) fn record_connected(&self, pool: &PoolAddress) {
+        let mut state = self.state.lock();
+        state.pool = Some(pool.clone());
+        state.connected = true;
     }
 
-    pub(crate) fn note_disconnected(&self, reason: Option<&str>) {
-        let mut book = self.book.lock();
-        book.connected = false;
+    pub(crate) fn record_disconnected(&self, reason: Option<&str>) {
+        let mut state = self.state.lock();
+        state.connected = false;
         if let Some(reason) = reason {
-            book.last_error = Some(reason.to_owned());
+            state.last_error = Some(reason.to_owned());
         }
     }
 
-    /// Notes the hash count for the rate; to be called every [`SAMPLE_INTERVAL`].
+    /// Samples the hash count. Must be called every [`SAMPLE_INTERVAL`].
     pub(crate) fn sample(&self, now: Instant) {
         let hashes = self.hashes.load(Ordering::Relaxed);
         let mut samples = self.samples.lock();
         samples.push_back((now, hashes));
-        // One sample at or beyond the window stays, to measure from.
-        while samples
-            .get(1)
-            .is_some_and(|(time, _)| now.duration_since(*time) >= RATE_WINDOW)
-        {
+        // Keep one sample at or before the start of the window as the baseline.
+        while samples.get(1).is_some_and(|(time, _)| now.duration_since(*time) >= RATE_WINDOW) {
             samples.pop_front();
         }
     }
@@ -170,17 +160,13 @@ impl Counters {
         let hashes = self.hashes.load(Ordering::Relaxed);
         let hashrate = self.samples.lock().front().map_or(0.0, |(since, before)| {
             let seconds = now.saturating_duration_since(*since).as_secs_f64();
-            if seconds > 0.0 {
-                hashes.saturating_sub(*before) as f64 / seconds
-            } else {
-                0.0
-            }
+            if seconds > 0.0 { hashes.saturating_sub(*before) as f64 / seconds } else { 0.0 }
         });
         MinerStats {
             hashes,
             hashrate,
             lost: self.lost.load(Ordering::Relaxed),
-            ..self.book.lock().clone()
+            ..self.state.lock().clone()
         }
     }
 }
@@ -190,7 +176,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_rate_is_that_of_the_last_ten_seconds() {
+    fn hashrate_covers_last_ten_seconds() {
         let counters = Counters::new();
         let start = Instant::now();
         let at = |millis: u64| start + Duration::from_millis(millis);
@@ -202,15 +188,11 @@ mod tests {
         }
         let stats = counters.stats(at(30_000));
         assert_eq!(stats.hashes, 30 * 100 + 30 * 10);
-        assert!(
-            (19.0..=21.0).contains(&stats.hashrate),
-            "{}",
-            stats.hashrate
-        );
+        assert!((19.0..=21.0).contains(&stats.hashrate), "{}", stats.hashrate);
     }
 
     #[test]
-    fn invented_reasons_are_bounded() {
+    fn distinct_rejection_reasons_are_bounded() {
         let counters = Counters::new();
         for number in 0..1000 {
             counters.count_rejected(&format!("reason {number}"));
@@ -221,20 +203,16 @@ mod tests {
     }
 
     #[test]
-    fn the_status_line_tells_the_state() {
+    fn status_line_reflects_state() {
         let counters = Counters::new();
-        let line = || {
-            status_line(&MinerStats {
-                hashrate: 1234.5,
-                ..counters.stats(Instant::now())
-            })
-        };
+        let line =
+            || status_line(&MinerStats { hashrate: 1234.5, ..counters.stats(Instant::now()) });
         assert_eq!(line(), "1.23 kH/s, 0 accepted, 0 rejected, no pool yet");
         let pool: PoolAddress = "pool:1".parse().unwrap();
-        counters.note_connecting(&pool);
+        counters.record_connecting(&pool);
         assert!(line().ends_with("connecting to pool:1"), "{}", line());
-        counters.note_connected(&pool);
-        counters.note_job(Algorithm::V3, Difficulty::from_u64(500).unwrap());
+        counters.record_connected(&pool);
+        counters.record_job(Algorithm::V3, Difficulty::from_u64(500).unwrap());
         counters.count_accepted();
         counters.count_rejected("stale");
         counters.count_lost(2);
@@ -242,11 +220,7 @@ mod tests {
             line(),
             "1.23 kH/s, 1 accepted, 1 rejected (stale), 2 lost, xel/v3 difficulty 500, pool:1"
         );
-        counters.note_disconnected(Some("connection refused"));
-        assert!(
-            line().ends_with("not connected to pool:1: connection refused"),
-            "{}",
-            line()
-        );
+        counters.record_disconnected(Some("connection refused"));
+        assert!(line().ends_with("not connected to pool:1: connection refused"), "{}", line());
     }
 }

@@ -1,23 +1,34 @@
-//! Emulated miners against a pool that is a script: what is measured, and from when.
+//! Tests the load generator's measurements against a scripted pool.
 
 use std::future::pending;
 use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
-use raftpool_miner::load::{Kind, Load, LoadConfig, LoadReport, Rate};
+use raftpool_miner::load::{LoadConfig, LoadReport, LoadTest, Rate, ShareKind};
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::net::TcpListener;
 use tokio::sync::watch;
 
-use crate::pool::{in_time, reserved_address};
+use crate::pool::{reserved_address, with_timeout};
 
-/// How long the script's pool stands still.
+/// How long the scripted pool stalls.
 const STALL: Duration = Duration::from_secs(1);
 
-/// A pool of one connection at a time that begins with these lines, and takes `first_after` for
-/// the answer to the first share. It accepts every share, except that it has closed before it
-/// answers the one of number `closes_at`. Returns its address and the number of shares received.
-async fn pool(first_after: Duration, closes_at: Option<u64>) -> (SocketAddr, watch::Receiver<u64>) {
+/// Starts a pool that serves one connection at a time, and returns its address and its count of
+/// received shares.
+///
+/// It delays the response to the first share by `first_delay`. It accepts every share except number
+/// `closes_at`, for which it closes the connection instead.
+async fn pool(first_delay: Duration, closes_at: Option<u64>) -> (SocketAddr, watch::Receiver<u64>) {
+    pool_responding("true", first_delay, closes_at).await
+}
+
+/// Like [`pool`], but responds to shares with `result`.
+async fn pool_responding(
+    result: &'static str,
+    first_delay: Duration,
+    closes_at: Option<u64>,
+) -> (SocketAddr, watch::Receiver<u64>) {
     let (received, count) = watch::channel(0);
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
@@ -30,7 +41,7 @@ async fn pool(first_after: Duration, closes_at: Option<u64>) -> (SocketAddr, wat
             while stream.read_line(&mut line).await.is_ok_and(|read| read > 0) {
                 let request: serde_json::Value = serde_json::from_str(&line).unwrap();
                 line.clear();
-                let answer = match request["method"].as_str() {
+                let response = match request["method"].as_str() {
                     Some("mining.subscribe") => {
                         let key = "ab".repeat(32);
                         format!("{{\"id\":1,\"result\":[\"s\",\"{key}\",32,\"{key}\"]}}\n")
@@ -46,22 +57,22 @@ async fn pool(first_after: Duration, closes_at: Option<u64>) -> (SocketAddr, wat
                         shares += 1;
                         received.send_replace(shares);
                         if shares == 1 {
-                            tokio::time::sleep(first_after).await;
+                            tokio::time::sleep(first_delay).await;
                         }
                         if Some(shares) == closes_at {
                             break;
                         }
-                        format!("{{\"id\":{},\"result\":true}}\n", request["id"])
+                        format!("{{\"id\":{},\"result\":{result}}}\n", request["id"])
                     }
                 };
-                stream.write_all(answer.as_bytes()).await.unwrap();
+                stream.write_all(response.as_bytes()).await.unwrap();
             }
         }
     });
     (address, count)
 }
 
-/// Runs a load until the pool has received this many shares.
+/// Runs a load test until the pool has received `shares` shares.
 async fn load(
     (pool, mut received): (SocketAddr, watch::Receiver<u64>),
     shares: u64,
@@ -73,11 +84,11 @@ async fn load(
     let stop = async {
         received.wait_for(|count| *count >= shares).await.unwrap();
     };
-    in_time(Load::start(config).unwrap().run(stop)).await
+    with_timeout(LoadTest::start(config).unwrap().run(stop)).await
 }
 
 #[tokio::test]
-async fn every_share_that_had_to_wait_for_a_pool_that_stood_still_counts_with_its_wait() {
+async fn latency_includes_time_queued_behind_stalled_pool() {
     let started = Instant::now();
     let report = load(pool(STALL, None).await, 200, |config| {
         config.rate = Rate::PerSecond(100.0);
@@ -85,30 +96,30 @@ async fn every_share_that_had_to_wait_for_a_pool_that_stood_still_counts_with_it
     })
     .await;
     // A slow machine only raises the times and counts that are compared here.
-    let took = started.elapsed();
-    assert!(took >= Duration::from_millis(1_500), "too fast: {report}");
+    let elapsed = started.elapsed();
+    assert!(elapsed >= Duration::from_millis(1_500), "too fast: {report}");
     let accepted = report.accepted();
     assert!(accepted >= 200, "{report}");
     assert_eq!(report.latency.count, accepted);
-    // About a hundred were due meanwhile. A load that waits for answers before it sends again
-    // would have seen one slow share, and a tenth of them would not be slow.
+    // About 100 shares were due during the stall. A closed-loop generator would have seen only one
+    // slow share, which would not affect p90.
     assert!(report.latency.p90_ms > 250.0, "{report}");
     assert!(report.latency.max_ms >= 900.0, "{report}");
-    // It was the pool that kept them back, and the load does not take the blame.
+    // The delay is attributed to the pool, not to generator lag.
     let held_back = accepted - report.own.lag.count;
     assert!(held_back >= 70, "{report}");
 }
 
 #[tokio::test]
-async fn a_share_whose_connection_ends_is_unanswered_and_its_miner_comes_back() {
+async fn disconnect_leaves_shares_unanswered_and_miner_reconnects() {
     let report = load(pool(Duration::ZERO, Some(20)).await, 40, |config| {
         config.rate = Rate::Saturate;
         config.in_flight_max = 4;
     })
     .await;
-    let valid = report.shares[&Kind::Valid];
+    let valid = report.shares[&ShareKind::Valid];
     assert_eq!(valid.sent, valid.accepted + valid.unanswered, "{report}");
-    // Those sent behind the one that was not answered have no answer either.
+    // The shares sent after the unanswered one get no response either.
     assert!((1..=4).contains(&valid.unanswered), "{report}");
     assert_eq!(report.reconnects.count, 1, "{report}");
     assert_eq!((report.connected, report.connected_at_end), (1, 1));
@@ -116,14 +127,27 @@ async fn a_share_whose_connection_ends_is_unanswered_and_its_miner_comes_back() 
 }
 
 #[tokio::test]
-async fn a_pool_that_is_not_there_is_reported_and_does_not_hang() {
+async fn unreachable_pool_is_reported_without_hanging() {
     let mut config = LoadConfig::new(vec![reserved_address()], "xet:abc".into());
     config.rate = Rate::PerSecond(100.0);
     config.connections = 5;
     config.duration = Duration::from_millis(200);
-    let report = in_time(Load::start(config).unwrap().run(pending())).await;
+    let report = with_timeout(LoadTest::start(config).unwrap().run(pending())).await;
     assert_eq!(report.connected, 0);
     let (reason, count) = report.connect_failures.first_key_value().unwrap();
     assert!(reason.contains("connect: connection refused"), "{reason}");
     assert!(*count >= 5 && !report.warnings.is_empty(), "{report}");
+}
+
+#[tokio::test]
+async fn only_a_true_result_counts_as_accepted() {
+    for result in ["false", "null"] {
+        let report = load(pool_responding(result, Duration::ZERO, None).await, 10, |config| {
+            config.rate = Rate::Saturate;
+            config.in_flight_max = 1;
+        })
+        .await;
+        assert_eq!(report.accepted(), 0, "{report}");
+        assert!(report.to_string().contains("no reason given"), "{report}");
+    }
 }

@@ -5,14 +5,13 @@ use raftpool_chain::{Address, Network};
 use raftpool_coin::Addresses;
 use raftpool_ledger::text::is_hidden;
 
-/// The addresses of one XELIS network.
+/// Validates the addresses of one XELIS network.
 #[derive(Debug, Clone, Copy)]
 pub struct XelisAddresses {
     network: Network,
 }
 
 impl XelisAddresses {
-    /// The addresses of `network`.
     pub fn new(network: Network) -> Self {
         Self { network }
     }
@@ -38,7 +37,7 @@ impl Addresses for XelisAddresses {
         }
     }
 
-    fn check_signature_form(&self, signature: &str) -> Result<(), String> {
+    fn check_signature_format(&self, signature: &str) -> Result<(), String> {
         parse_signature(signature).map(drop)
     }
 
@@ -57,12 +56,12 @@ fn parse_signature(text: &str) -> Result<[u8; SIGNATURE_BYTES], String> {
     Ok(bytes)
 }
 
-/// A plain or integrated address, or the message for whoever entered the text.
+/// Parses a plain or integrated address. The error is a message for the user.
 pub(crate) fn parse_payee(text: &str, network: Network) -> Result<Address, String> {
     Address::parse_payee(text, network).map_err(|error| error.to_string())
 }
 
-/// Whether a text begins like an address, on whichever network.
+/// Returns whether `text` starts with the address prefix of any network.
 pub(crate) fn begins_like_address(text: &str) -> bool {
     let prefix = text.get(..4).unwrap_or_default();
     let mut prefixes = ["xel:", "xet:"].iter();
@@ -74,7 +73,7 @@ mod tests {
     use super::*;
 
     const ADDRESS: &str = "xet:hth3pjc4p7dppz7l7y6de6t02j37wy9frfc9yh603lh3v6hdhg8qq485q07";
-    /// Of the text "raftpool".
+    /// Signature of the text "raftpool".
     const SIGNATURE: &str = "078118e2d8291ff6978af79919c705c37e88fa775e1793fe517170655c53a005\
                              f1a88062968a7ca86ede551a5c388fd9f106a78c1dacf45375330c3c4ecff508";
 
@@ -85,14 +84,12 @@ mod tests {
                     qqyvyjljx";
         let key = *parse_payee(ADDRESS, Network::Devnet).unwrap().public_key();
         let integrated = Address::with_data(key, vec![0, 2, 7], Network::Devnet).unwrap();
-        for (address, word) in [
-            (wide, "128-bit"),
-            (ADDRESS, "own wallet"),
-            (integrated.as_str(), "own wallet"),
-        ] {
+        for (address, expected) in
+            [(wide, "128-bit"), (ADDRESS, "own wallet"), (integrated.as_str(), "own wallet")]
+        {
             assert_eq!(addresses.canonical(address).as_deref(), Ok(address));
             let error = addresses.check_payee(address, ADDRESS).unwrap_err();
-            assert!(error.contains(word), "{error}");
+            assert!(error.contains(expected), "{error}");
         }
         let other = *parse_payee(wide, Network::Devnet).unwrap().public_key();
         let other = Address::from_key(other, Network::Devnet).unwrap();
@@ -105,11 +102,7 @@ mod tests {
         let addresses = XelisAddresses::new(Network::Devnet);
         let pasted = format!(" \u{200b}{ADDRESS}\n");
         assert_eq!(addresses.canonical(&pasted).as_deref(), Ok(ADDRESS));
-        assert!(
-            XelisAddresses::new(Network::Mainnet)
-                .canonical(ADDRESS)
-                .is_err()
-        );
+        assert!(XelisAddresses::new(Network::Mainnet).canonical(ADDRESS).is_err());
 
         let check = |text, signature: &str| addresses.check_signature(ADDRESS, text, signature);
         let pasted = format!(" {}\n", SIGNATURE.to_uppercase());

@@ -1,12 +1,12 @@
-//! A found block on its way to the network.
+//! Submits found blocks to the network.
 //!
-//! It is sent again for as long as the chain could still take it: a daemon may lag, restart or fail.
-//! Daemons know blocks by their hash, so sending one twice changes nothing.
+//! A block is resubmitted for as long as the chain could still accept it, because a daemon may lag,
+//! restart or fail. Daemons identify blocks by hash, so resubmission is idempotent.
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use raftpool_chain::{BlockHeader, ChainError, Hash, MiningDaemon, SubmitBlockAnswer};
+use raftpool_chain::{BlockHeader, ChainError, Hash, MiningDaemon, SubmitBlockResponse};
 use raftpool_coin::CountSubmission;
 use tokio::time::Instant;
 
@@ -16,29 +16,27 @@ use super::work::Work;
 /// Operators filter the whole mining server by the name `raftpool_stratum`.
 const LOG_TARGET: &str = "raftpool_stratum::xelis::block";
 
-/// Time between two submissions of a block that nobody took yet.
+/// Initial delay between submission attempts.
 const BACKOFF_FIRST: Duration = Duration::from_millis(100);
 const BACKOFF_MAX: Duration = Duration::from_secs(2);
-/// Without a daemon nobody can tell whether the chain would still take a block. It grows out of
-/// reach within minutes, unless it stands still because its only daemon is away.
-const SUBMITTING_MAX: Duration = Duration::from_secs(15 * 60);
+/// Bounds the retries if no daemon can report whether the chain would still accept the block. A
+/// block normally falls below the stable height within minutes, unless the chain has stalled
+/// because its only daemon is down.
+const SUBMIT_TIMEOUT: Duration = Duration::from_secs(15 * 60);
 
-/// The name of a refusal that is the block's last one.
-const REFUSED: &str = "refused";
+/// Metric label of a permanent rejection.
+const REJECTED: &str = "refused";
 
-/// A block that somebody found.
+/// A found block.
 pub(crate) struct Block {
     pub(crate) hash: Hash,
     header: BlockHeader,
 }
 
 impl Block {
-    /// The block that `work` is the proof of.
+    /// Creates the block that `work` solves.
     pub(crate) fn new(job: &Job, work: &Work) -> Self {
-        Self {
-            hash: work.0.block_hash(),
-            header: job.template.header.with_work(&work.0),
-        }
+        Self { hash: work.0.block_hash(), header: job.template.header.with_work(&work.0) }
     }
 }
 
@@ -49,29 +47,29 @@ pub(crate) struct BlockSubmitter {
 }
 
 impl BlockSubmitter {
-    /// Sends a block until the network has it, or never will.
+    /// Submits a block until the network accepts it or no longer can.
     pub(crate) async fn submit(&self, block: Block) {
         let Block { hash, header } = block;
-        let begun = Instant::now();
+        let started = Instant::now();
         let mut backoff = BACKOFF_FIRST;
         let mut reason = String::new();
         for attempt in 1_u32.. {
-            let answer = self.daemons.submit_block(&header).await;
-            let result = result_of(&answer);
+            let response = self.daemons.submit_block(&header).await;
+            let result = metric_label(&response);
             (self.count)(result);
-            let has_spoken = answer.is_ok();
-            match answer {
-                Ok(SubmitBlockAnswer::Accepted | SubmitBlockAnswer::AlreadyInChain) => {
+            let has_responded = response.is_ok();
+            match response {
+                Ok(SubmitBlockResponse::Accepted | SubmitBlockResponse::AlreadyInChain) => {
                     tracing::info!(target: LOG_TARGET, block = %hash, attempt, result, "block accepted by the network");
                     return;
                 }
-                Ok(SubmitBlockAnswer::Refused { kind, message }) => {
-                    if result == REFUSED {
+                Ok(SubmitBlockResponse::Rejected { kind, message }) => {
+                    if result == REJECTED {
                         tracing::warn!(target: LOG_TARGET, block = %hash, attempt, kind, message, "block rejected by \
                             the daemons");
                         return;
                     }
-                    // Once for each reason: lines that repeat every second hide others.
+                    // Log only when the reason changes, so that repeated lines do not hide others.
                     if std::mem::replace(&mut reason, kind.clone()) != kind {
                         tracing::warn!(target: LOG_TARGET, block = %hash, attempt, kind, message, "block temporarily \
                             rejected; retrying");
@@ -85,8 +83,8 @@ impl BlockSubmitter {
                     }
                 }
             }
-            let is_too_late = has_spoken && self.is_out_of_reach(&header).await;
-            if is_too_late || begun.elapsed() > SUBMITTING_MAX {
+            let is_too_late = has_responded && self.is_below_stable_height(&header).await;
+            if is_too_late || started.elapsed() > SUBMIT_TIMEOUT {
                 break;
             }
             tokio::time::sleep(backoff).await;
@@ -96,21 +94,21 @@ impl BlockSubmitter {
         tracing::error!(target: LOG_TARGET, block = %hash, reason, "gave up submitting a block");
     }
 
-    /// Whether the chain has become stable above the block, after which it takes it no more. A
-    /// daemon that does not answer says nothing about it.
-    async fn is_out_of_reach(&self, header: &BlockHeader) -> bool {
+    /// Returns whether the stable height has passed the block, after which the chain no longer
+    /// accepts it. Returns `false` if no daemon responds.
+    async fn is_below_stable_height(&self, header: &BlockHeader) -> bool {
         let info = self.daemons.info().await;
         info.is_ok_and(|info| info.stable_height > header.height)
     }
 }
 
-/// How a submission ended, for the metrics.
-fn result_of(answer: &Result<SubmitBlockAnswer, ChainError>) -> &'static str {
-    match answer {
-        Ok(SubmitBlockAnswer::Accepted) => "accepted",
-        Ok(SubmitBlockAnswer::AlreadyInChain) => "already_in_chain",
-        Ok(refused) if refused.may_be_taken_later() => "refused_for_now",
-        Ok(_) => REFUSED,
+/// Returns the metric label for a submission's result.
+fn metric_label(response: &Result<SubmitBlockResponse, ChainError>) -> &'static str {
+    match response {
+        Ok(SubmitBlockResponse::Accepted) => "accepted",
+        Ok(SubmitBlockResponse::AlreadyInChain) => "already_in_chain",
+        Ok(rejection) if rejection.is_retryable() => "refused_for_now",
+        Ok(_) => REJECTED,
         Err(_) => "failed",
     }
 }

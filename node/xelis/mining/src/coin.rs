@@ -1,4 +1,4 @@
-//! XELIS as the mining server sees it.
+//! The XELIS implementation of the mining server's coin traits.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -8,7 +8,7 @@ use raftpool_chain::{Address, MiningDaemon, Network, Template};
 use raftpool_coin::{Addresses, CountSubmission, FoundBlock, HashError, Mining, Payees};
 use raftpool_ledger::version::CORRECTIONS_VERSION;
 use raftpool_stratum::{
-    Coin, Handler, NodeIdentity, Protocol, StratumConfig, StratumError, StratumParts, StratumServer,
+    Coin, Handler, NodeIdentity, Protocol, StratumConfig, StratumDeps, StratumError, StratumServer,
 };
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
@@ -17,71 +17,67 @@ use crate::address::{XelisAddresses, parse_payee};
 use crate::block::{Block, BlockSubmitter};
 use crate::extra_nonce::ExtraNonces;
 use crate::jobs::{Job, JobBoard};
-use crate::templates::{self, Pace};
+use crate::templates::{self, JobIntervals};
 use crate::work::{self, Hasher, Work};
 use crate::{listeners, parents};
 
 const NO_DAEMON: &str =
     "stale share: the pool has lost contact with its daemons, and its latest job is too old";
 
-/// The server as the XELIS protocols see it.
+/// The server context for the XELIS protocols.
 pub(crate) type Context = raftpool_stratum::Context<Xelis>;
 
-/// What a mining server needs for XELIS.
-pub struct XelisParts {
-    /// Where found blocks go; its `submit_block` reaches every daemon.
+/// The XELIS-specific dependencies of a mining server.
+pub struct XelisDeps {
+    /// Receives found blocks. Its `submit_block` sends to every daemon.
     pub daemons: Arc<dyn MiningDaemon>,
-    /// The newest template; `None` until there is one.
+    /// The newest template, or `None` until the first one arrives.
     pub templates: watch::Receiver<Option<Arc<Template>>>,
-    /// Random; keys the MAC in extra nonces.
+    /// Random key for the MAC in extra nonces.
     pub extra_nonce_key: [u8; 32],
-    /// The address blocks pay to.
+    /// The address that receives block rewards.
     pub pool_address: Address,
-    /// The network miners' addresses must belong to.
+    /// The network to which miners' addresses must belong.
     pub network: Network,
 }
 
-/// Starts the mining server for XELIS. Must be called within a tokio runtime.
+/// Starts the mining server for XELIS. Must be called within a Tokio runtime.
 ///
 /// # Errors
-/// As [`StratumServer::start`], and when the node's ID does not fit into an extra nonce.
+///
+/// Fails like [`StratumServer::start`], or if the node's ID does not fit into an extra nonce.
 pub async fn start(
     config: StratumConfig,
-    parts: StratumParts,
-    xelis: XelisParts,
+    deps: StratumDeps,
+    xelis: XelisDeps,
 ) -> Result<StratumServer, StratumError> {
-    let coin = Xelis::new(&config, parts.identity, xelis)?;
-    StratumServer::start(config, parts, Arc::new(coin)).await
+    let coin = Xelis::new(&config, deps.identity, xelis)?;
+    StratumServer::start(config, deps, Arc::new(coin)).await
 }
 
-/// The coin.
 pub(crate) struct Xelis {
     pub(crate) jobs: Arc<JobBoard>,
     pub(crate) extra_nonces: ExtraNonces,
     daemons: Arc<dyn MiningDaemon>,
     templates: watch::Receiver<Option<Arc<Template>>>,
     network: Network,
-    pace: Pace,
+    pace: JobIntervals,
 }
 
 impl Xelis {
     fn new(
         config: &StratumConfig,
         identity: NodeIdentity,
-        parts: XelisParts,
+        deps: XelisDeps,
     ) -> Result<Self, StratumError> {
-        let miner_key = *parts.pool_address.public_key();
+        let miner_key = *deps.pool_address.public_key();
         Ok(Self {
             jobs: Arc::new(JobBoard::new(identity.tag(), miner_key)),
-            extra_nonces: ExtraNonces::new(
-                parts.extra_nonce_key,
-                identity.node_id,
-                identity.epoch,
-            )?,
-            daemons: parts.daemons,
-            templates: parts.templates,
-            network: parts.network,
-            pace: Pace {
+            extra_nonces: ExtraNonces::new(deps.extra_nonce_key, identity.node_id, identity.epoch)?,
+            daemons: deps.daemons,
+            templates: deps.templates,
+            network: deps.network,
+            pace: JobIntervals {
                 refresh: Duration::from_millis(config.job_refresh_ms),
                 same_tips: Duration::from_millis(config.same_tips_interval_ms),
             },
@@ -121,8 +117,8 @@ impl Mining for Xelis {
         self.jobs.heights_late(job)
     }
 
-    fn withdrawal(&self, _: &Job) -> Option<&'static str> {
-        self.jobs.is_forsaken().then_some(NO_DAEMON)
+    fn withdrawal_reason(&self, _: &Job) -> Option<&'static str> {
+        self.jobs.is_feed_stalled().then_some(NO_DAEMON)
     }
 
     fn fingerprint(work: &Work) -> u128 {
@@ -171,9 +167,9 @@ impl Coin for Xelis {
     fn run(&self, stop: CancellationToken) -> BoxFuture<'static, ()> {
         let (jobs, templates) = (self.jobs.clone(), self.templates.clone());
         let publish = templates::follow(jobs.clone(), templates, self.pace, stop.clone());
-        let ask = parents::follow(jobs, self.daemons.clone(), stop);
+        let query_parents = parents::follow(jobs, self.daemons.clone(), stop);
         Box::pin(async {
-            tokio::join!(publish, ask);
+            tokio::join!(publish, query_parents);
         })
     }
 
@@ -185,33 +181,30 @@ impl Coin for Xelis {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::jobs::SILENCE_MAX;
+    use crate::jobs::TEMPLATE_TIMEOUT;
     use crate::testing;
 
     fn xelis() -> Xelis {
-        let identity = NodeIdentity {
-            node_id: 1,
-            epoch: 1,
-        };
-        Xelis::new(&StratumConfig::new(Vec::new()), identity, testing::parts()).unwrap()
+        let identity = NodeIdentity { node_id: 1, epoch: 1 };
+        Xelis::new(&StratumConfig::new(Vec::new()), identity, testing::deps()).unwrap()
     }
 
     #[tokio::test(start_paused = true)]
-    async fn work_on_a_job_that_no_daemon_renews_is_not_paid_for_ever() {
+    async fn job_is_withdrawn_when_templates_stop_arriving() {
         let xelis = xelis();
         let job = testing::job(&xelis.jobs);
-        xelis.jobs.note_template();
-        assert_eq!(xelis.withdrawal(&job), None);
-        tokio::time::advance(SILENCE_MAX + Duration::from_secs(1)).await;
-        assert_eq!(xelis.withdrawal(&job), Some(NO_DAEMON));
+        xelis.jobs.record_template();
+        assert_eq!(xelis.withdrawal_reason(&job), None);
+        tokio::time::advance(TEMPLATE_TIMEOUT + Duration::from_secs(1)).await;
+        assert_eq!(xelis.withdrawal_reason(&job), Some(NO_DAEMON));
     }
 
     #[tokio::test]
-    async fn a_work_is_hashed_with_the_algorithm_of_its_job() {
+    async fn work_is_hashed_with_the_algorithm_of_its_job() {
         let xelis = xelis();
         let work = Work::from_hex(&"00".repeat(112)).unwrap();
         let hash = Xelis::hash(&mut xelis.new_hasher(), &testing::job(&xelis.jobs), &work);
-        // The official vector of 112 zero bytes.
+        // The official test vector for 112 zero bytes.
         let zeros = "69ac67285efd5ca22afc05c4ecee5bda169de4e9ef08fa39d4a6798494cd67a3";
         assert_eq!(hex::encode(hash.unwrap()), zeros);
     }

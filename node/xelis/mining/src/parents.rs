@@ -1,8 +1,10 @@
-//! When the parents of the jobs were made: the chain takes no block that is older than its parents.
+//! Tracks the timestamps of each job's parents, because the chain rejects a block that is older
+//! than its parents.
 //!
-//! A template does not say it. Its own time is that of the daemon's clock, which may be up to two
-//! seconds behind the one of whoever found the newest parent; a block with that time would be
-//! refused. So a daemon is asked for the parents of each new template, and jobs are never earlier.
+//! Templates do not include these timestamps. A template carries the daemon's time, which may be up
+//! to two seconds behind the clock of the latest parent's miner, and a block with that time would
+//! be rejected. The parents of each new template are therefore fetched from a daemon, and jobs are
+//! never timestamped earlier.
 
 use std::future::{self, Future};
 use std::sync::Arc;
@@ -17,161 +19,162 @@ use tokio_util::sync::CancellationToken;
 
 use super::jobs::JobBoard;
 
-/// Operators filter the whole mining server by the name `raftpool_stratum`.
+/// Lets operators filter all mining server logs by `raftpool_stratum`.
 const LOG_TARGET: &str = "raftpool_stratum::xelis::parents";
 
-/// A daemon tells in a millisecond or two. Miners do not wait longer for a new job, which is
-/// corrected when the answer comes after all.
-const TOLD_WITHIN: Duration = Duration::from_millis(100);
-/// A daemon that lags behind the one of the template may know the parents a moment later.
-const TRIES_MAX: u32 = 10;
-const RETRY_PAUSE: Duration = Duration::from_secs(1);
-/// Questions under way at once; when there are more, the older ones are given up.
-const QUESTIONS_MAX: usize = 8;
+/// Maximum time that a new job waits for its parents' timestamps. A daemon normally responds within
+/// a millisecond or two. After a late response, the job is reissued if necessary.
+const RESPONSE_TIMEOUT: Duration = Duration::from_millis(100);
+/// A daemon that lags behind the template's daemon may receive the parents a moment later.
+const ATTEMPTS_MAX: u32 = 10;
+const RETRY_DELAY: Duration = Duration::from_secs(1);
+/// Maximum number of concurrent requests. Beyond it, the older ones are cancelled.
+const REQUESTS_MAX: usize = 8;
 
-/// The parents that some jobs have in common.
+/// The parent blocks shared by one or more jobs.
 pub(crate) struct Parents {
     tips: Vec<Hash>,
-    latest: watch::Sender<Latest>,
-    /// The earliest time of a template on them.
+    latest: watch::Sender<LatestTimestamp>,
+    /// The earliest timestamp of any template on these parents.
     template_ms: AtomicU64,
 }
 
-/// When the latest of them was made, in milliseconds since the Unix epoch.
+/// The timestamp of the latest parent, in milliseconds since the Unix epoch.
 #[derive(Debug, Clone, Copy)]
-enum Latest {
-    /// Nobody has answered yet.
-    Asked,
-    /// No daemon knew it when it was asked last.
-    Untold,
-    At(u64),
+enum LatestTimestamp {
+    /// No daemon has responded yet.
+    Pending,
+    /// No daemon returned it on the last attempt.
+    Unavailable,
+    Known(u64),
 }
 
 impl Parents {
     pub(crate) fn new(tips: Vec<Hash>) -> Self {
         Self {
             tips,
-            latest: watch::Sender::new(Latest::Asked),
+            latest: watch::Sender::new(LatestTimestamp::Pending),
             template_ms: AtomicU64::new(u64::MAX),
         }
     }
 
-    pub(crate) fn are(&self, tips: &[Hash]) -> bool {
+    pub(crate) fn has_tips(&self, tips: &[Hash]) -> bool {
         self.tips == tips
     }
 
-    /// When the latest of them was made, if a daemon has told.
+    /// Returns the timestamp of the latest parent, if known.
     pub(crate) fn latest_ms(&self) -> Option<u64> {
         match *self.latest.borrow() {
-            Latest::At(latest_ms) => Some(latest_ms),
-            Latest::Asked | Latest::Untold => None,
+            LatestTimestamp::Known(latest_ms) => Some(latest_ms),
+            LatestTimestamp::Pending | LatestTimestamp::Unavailable => None,
         }
     }
 
-    pub(crate) fn note_latest(&self, latest_ms: u64) {
-        self.latest.send_replace(Latest::At(latest_ms));
+    pub(crate) fn set_latest(&self, latest_ms: u64) {
+        self.latest.send_replace(LatestTimestamp::Known(latest_ms));
     }
 
-    pub(crate) fn note_template(&self, timestamp_ms: u64) {
+    pub(crate) fn record_template(&self, timestamp_ms: u64) {
         self.template_ms.fetch_min(timestamp_ms, Ordering::Relaxed);
     }
 
-    /// The earliest time of a block on them, as far as it is known: as long as no daemon has told,
-    /// that of the first template.
+    /// Returns the earliest valid block timestamp: the latest parent's if known, otherwise the
+    /// earliest template's.
     pub(crate) fn earliest_ms(&self) -> u64 {
         let template_ms = || self.template_ms.load(Ordering::Relaxed);
         self.latest_ms().unwrap_or_else(template_ms)
     }
 
-    /// Waits for the first answer, but not for long.
-    pub(crate) async fn told(&self) {
+    /// Waits up to `RESPONSE_TIMEOUT` for the first response.
+    pub(crate) async fn wait_for_response(&self) {
         let mut latest = self.latest.subscribe();
-        let is_answered = |latest: &Latest| !matches!(latest, Latest::Asked);
-        // Without an answer the job goes out as the template is.
-        let _ = time::timeout(TOLD_WITHIN, latest.wait_for(is_answered)).await;
+        let has_response = |latest: &LatestTimestamp| !matches!(latest, LatestTimestamp::Pending);
+        // On timeout, the job is published with the template's timestamp.
+        let _ = time::timeout(RESPONSE_TIMEOUT, latest.wait_for(has_response)).await;
     }
 
-    /// Ends when it becomes known that a block of this time is older than its parents.
-    pub(crate) async fn are_later_than(&self, timestamp_ms: u64) {
+    /// Completes when a parent is known to be later than `timestamp_ms`.
+    pub(crate) async fn wait_until_later_than(&self, timestamp_ms: u64) {
         let mut latest = self.latest.subscribe();
-        let is_later =
-            |latest: &Latest| matches!(latest, Latest::At(latest_ms) if *latest_ms > timestamp_ms);
+        let is_later = |latest: &LatestTimestamp| matches!(latest, LatestTimestamp::Known(latest_ms) if *latest_ms > timestamp_ms);
         if latest.wait_for(is_later).await.is_err() {
-            // Never: the sender is ours.
+            // Unreachable, because `self` owns the sender.
             future::pending().await
         }
     }
 }
 
 impl JobBoard {
-    /// The parents of each new template, for whoever can tell when they were made.
-    pub(crate) fn wanted_parents(&self) -> watch::Receiver<Option<Arc<Parents>>> {
+    /// Subscribes to the parents of each new template. The subscriber is expected to fetch their
+    /// timestamps.
+    pub(crate) fn subscribe_parents(&self) -> watch::Receiver<Option<Arc<Parents>>> {
         self.parents.subscribe()
     }
 
     pub(crate) fn parents_of(&self, template: &Template) -> Arc<Parents> {
         let tips = &template.header.tips;
         let newest = self.parents.borrow().clone();
-        if let Some(newest) = newest.filter(|newest| newest.are(tips)) {
+        if let Some(newest) = newest.filter(|newest| newest.has_tips(tips)) {
             return newest;
         }
         let known = self.known.read();
         let mut jobs = known.jobs.iter().rev();
-        let sibling = jobs.find(|job| job.parents.are(tips));
+        let sibling = jobs.find(|job| job.parents.has_tips(tips));
         let parents = sibling.map(|job| job.parents.clone());
         let parents = parents.unwrap_or_else(|| Arc::new(Parents::new(tips.clone())));
         self.parents.send_replace(Some(parents.clone()));
         parents
     }
 
-    /// Waits a moment for whoever finds out when a template's parents were made.
-    pub(crate) async fn learn_parents(&self, template: &Template) {
+    /// Waits briefly for the timestamps of a template's parents, if a subscriber is fetching them.
+    pub(crate) async fn wait_for_parents(&self, template: &Template) {
         let parents = self.parents_of(template);
         if self.parents.receiver_count() > 0 {
-            parents.told().await;
+            parents.wait_for_response().await;
         }
     }
 }
 
-/// Asks for the parents of new jobs until it is cancelled. Whoever publishes jobs waits for the
-/// answers from now on.
+/// Returns a task that fetches the parents of new jobs until cancelled.
+///
+/// Subscribes immediately, so jobs published after this call wait for the responses.
 pub(crate) fn follow(
     board: Arc<JobBoard>,
     daemons: Arc<dyn MiningDaemon>,
     stop: CancellationToken,
 ) -> impl Future<Output = ()> + Send + use<> {
-    let mut wanted = board.wanted_parents();
+    let mut parents_rx = board.subscribe_parents();
     async move {
-        let mut questions = JoinSet::new();
+        let mut requests = JoinSet::new();
         loop {
-            let parents = wanted.borrow_and_update().clone();
+            let parents = parents_rx.borrow_and_update().clone();
             if let Some(parents) = parents.filter(|parents| parents.latest_ms().is_none()) {
-                if questions.len() >= QUESTIONS_MAX {
-                    questions.shutdown().await;
+                if requests.len() >= REQUESTS_MAX {
+                    requests.shutdown().await;
                 }
-                questions.spawn(ask(parents, daemons.clone()));
+                requests.spawn(fetch_timestamp(parents, daemons.clone()));
             }
             loop {
                 tokio::select! {
                     () = stop.cancelled() => return,
-                    changed = wanted.changed() => match changed {
+                    changed = parents_rx.changed() => match changed {
                         Ok(()) => break,
                         Err(_) => return,
                     },
-                    Some(_) = questions.join_next() => {}
+                    Some(_) = requests.join_next() => {}
                 }
             }
         }
     }
 }
 
-async fn ask(parents: Arc<Parents>, daemons: Arc<dyn MiningDaemon>) {
-    for _ in 0..TRIES_MAX {
+async fn fetch_timestamp(parents: Arc<Parents>, daemons: Arc<dyn MiningDaemon>) {
+    for _ in 0..ATTEMPTS_MAX {
         match latest_of(&parents.tips, &*daemons).await {
-            Some(latest_ms) => return parents.note_latest(latest_ms),
-            None => parents.latest.send_replace(Latest::Untold),
+            Some(latest_ms) => return parents.set_latest(latest_ms),
+            None => parents.latest.send_replace(LatestTimestamp::Unavailable),
         };
-        time::sleep(RETRY_PAUSE).await;
+        time::sleep(RETRY_DELAY).await;
     }
 }
 
@@ -180,11 +183,8 @@ async fn latest_of(tips: &[Hash], daemons: &dyn MiningDaemon) -> Option<u64> {
     for tip in tips {
         match daemons.block(*tip).await {
             Ok(Some(block)) => latest_ms = latest_ms.max(Some(block.timestamp_ms)),
-            answer => {
-                let error = answer
-                    .as_ref()
-                    .err()
-                    .map(|error| error as &dyn std::error::Error);
+            response => {
+                let error = response.as_ref().err().map(|error| error as &dyn std::error::Error);
                 tracing::debug!(target: LOG_TARGET, %tip, error, "no daemon returned the timestamp of a tip");
                 return None;
             }

@@ -1,5 +1,5 @@
-//! Templates become jobs: at once when the chain has moved on, and after some time when only the
-//! transactions or the time are others.
+//! Turns templates into jobs: immediately when the chain advances, and after a delay when only the
+//! transactions or the time have changed.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,54 +11,55 @@ use tokio_util::sync::CancellationToken;
 
 use super::jobs::{Job, JobBoard, milliseconds};
 
-/// Operators filter the whole mining server by the name `raftpool_stratum`.
+/// Lets operators filter all mining server logs by `raftpool_stratum`.
 const LOG_TARGET: &str = "raftpool_stratum::xelis::templates";
 
-/// Times of [`follow`].
+/// Timing parameters of [`follow`].
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Pace {
-    /// A job of this age is sent again with a fresh timestamp.
+pub(crate) struct JobIntervals {
+    /// The age at which a job is reissued with a fresh timestamp.
     pub(crate) refresh: Duration,
-    /// Earliest time between two jobs on the same tips.
+    /// Minimum interval between two jobs on the same tips.
     pub(crate) same_tips: Duration,
 }
 
-/// Turns templates into jobs until it is cancelled. A template on new tips becomes a job at once;
-/// one that only has other transactions waits until the present job has some age, because each
-/// job makes every miner start over.
+/// Turns templates into jobs until cancelled.
+///
+/// A template on new tips is published immediately. One that differs only in its transactions waits
+/// until the current job reaches a minimum age, because every new job restarts all miners.
 pub(crate) async fn follow(
     board: Arc<JobBoard>,
     mut templates: watch::Receiver<Option<Arc<Template>>>,
-    pace: Pace,
+    intervals: JobIntervals,
     stop: CancellationToken,
 ) {
-    let mut current: Option<Current> = None;
-    let (mut is_feed_open, mut is_news) = (true, true);
+    let mut current: Option<CurrentJob> = None;
+    let (mut is_feed_open, mut has_update) = (true, true);
     loop {
         let newest = templates.borrow_and_update().clone();
         if let Some(template) = newest {
-            if std::mem::take(&mut is_news) {
-                board.note_template();
+            if std::mem::take(&mut has_update) {
+                board.record_template();
             }
             match &mut current {
                 Some(current) if !current.is_urgent(&template) => current.consider(template),
                 _ => {
-                    board.learn_parents(&template).await;
-                    current = Some(Current::publish(&board, template));
+                    board.wait_for_parents(&template).await;
+                    current = Some(CurrentJob::publish(&board, template));
                 }
             }
         }
-        let due = current.as_ref().map(|current| current.due(pace));
+        let due = current.as_ref().map(|current| current.due(intervals));
         tokio::select! {
             () = stop.cancelled() => return,
             changed = templates.changed(), if is_feed_open => {
                 is_feed_open = changed.is_ok();
-                is_news = is_feed_open;
+                has_update = is_feed_open;
             }
             () = sleep_until(due) => {
                 current = current.map(|current| current.republish(&board));
             }
-            () = is_too_early(current.as_ref()) => {
+            () = wait_until_too_early(current.as_ref()) => {
                 tracing::info!(target: LOG_TARGET, "job timestamp was earlier than its latest parent; reissuing the \
                     job");
                 current = current.map(|current| current.republish(&board));
@@ -74,23 +75,23 @@ async fn sleep_until(due: Option<Instant>) {
     }
 }
 
-async fn is_too_early(current: Option<&Current>) {
+async fn wait_until_too_early(current: Option<&CurrentJob>) {
     match current {
-        Some(Current { job, .. }) => job.parents.are_later_than(job.timestamp_ms).await,
+        Some(CurrentJob { job, .. }) => job.parents.wait_until_later_than(job.timestamp_ms).await,
         None => std::future::pending().await,
     }
 }
 
-/// The template miners work on, and the one that waits to replace it.
-struct Current {
+/// The template being mined, and its pending replacement.
+struct CurrentJob {
     job: Arc<Job>,
     template: Arc<Template>,
     received: Instant,
     published: Instant,
-    waiting: Option<(Arc<Template>, Instant)>,
+    pending: Option<(Arc<Template>, Instant)>,
 }
 
-impl Current {
+impl CurrentJob {
     fn publish(board: &JobBoard, template: Arc<Template>) -> Self {
         let now = Instant::now();
         Self {
@@ -98,40 +99,39 @@ impl Current {
             template,
             received: now,
             published: now,
-            waiting: None,
+            pending: None,
         }
     }
 
     fn is_urgent(&self, template: &Template) -> bool {
-        let present = &self.template;
-        template.header.tips != present.header.tips
-            || template.height != present.height
-            || template.algorithm != present.algorithm
-            || template.difficulty != present.difficulty
+        let current = &self.template;
+        template.header.tips != current.header.tips
+            || template.height != current.height
+            || template.algorithm != current.algorithm
+            || template.difficulty != current.difficulty
     }
 
     fn consider(&mut self, template: Arc<Template>) {
-        let newest = self
-            .waiting
-            .as_ref()
-            .map_or(&self.template, |(waiting, _)| waiting);
+        let newest = self.pending.as_ref().map_or(&self.template, |(pending, _)| pending);
         if newest.work_hash != template.work_hash {
-            self.waiting = Some((template, Instant::now()));
+            self.pending = Some((template, Instant::now()));
         }
     }
 
-    fn due(&self, pace: Pace) -> Instant {
-        match self.waiting {
-            Some(_) => self.published + pace.same_tips,
-            None => self.published + pace.refresh,
+    fn due(&self, intervals: JobIntervals) -> Instant {
+        match self.pending {
+            Some(_) => self.published + intervals.same_tips,
+            None => self.published + intervals.refresh,
         }
     }
 
-    /// The daemon's clock decides which timestamps are valid, so the time that passed is added to
-    /// its timestamp instead of asking this machine's clock.
+    /// Publishes a new job for the pending or current template.
+    ///
+    /// The daemon's clock determines which timestamps are valid, so the elapsed time is added to
+    /// the template's timestamp instead of reading the local clock.
     fn republish(mut self, board: &JobBoard) -> Self {
         let now = Instant::now();
-        if let Some((template, received)) = self.waiting.take() {
+        if let Some((template, received)) = self.pending.take() {
             (self.template, self.received) = (template, received);
         }
         let age_ms = milliseconds(now - self.received);

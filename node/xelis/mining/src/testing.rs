@@ -1,4 +1,4 @@
-//! A network without daemons, and a job that no daemon gave.
+//! Unit test fixtures that need no daemon.
 
 use std::sync::Arc;
 
@@ -6,17 +6,17 @@ use raftpool_chain::{Address, BlockHeader, DaemonSet, Hash, Network, Template};
 use raftpool_ledger::Clock;
 use raftpool_ledger::testing::MemoryCluster;
 use raftpool_pow::{Algorithm, Difficulty};
-use raftpool_stratum::{NodeIdentity, StratumConfig, StratumParts, StratumServer};
+use raftpool_stratum::{Availability, NodeIdentity, StratumConfig, StratumDeps, StratumServer};
 use tokio::sync::watch;
 
-use crate::XelisParts;
+use crate::XelisDeps;
 use crate::jobs::{Job, JobBoard};
 
 const POOL: &str = "xet:pg6nn3q3fqqaw0h7p689ul4a0tz9z76kkj6ys2umexs08flsrvmsqg4eea0";
 
-/// No daemon and no template.
-pub(crate) fn parts() -> XelisParts {
-    XelisParts {
+/// Returns dependencies with no daemon and no template.
+pub(crate) fn deps() -> XelisDeps {
+    XelisDeps {
         daemons: DaemonSet::start(Vec::new(), Network::Devnet),
         templates: watch::Sender::new(None).subscribe(),
         extra_nonce_key: [9; 32],
@@ -33,22 +33,21 @@ impl Clock for StoppedClock {
     }
 }
 
-/// A server over an empty ledger.
+/// Starts a server with an empty ledger.
 pub(crate) async fn server() -> StratumServer {
-    let server_parts = StratumParts {
+    let server_deps = StratumDeps {
         cluster: Arc::new(MemoryCluster::new()),
         clock: Arc::new(StoppedClock),
         registry: prometheus::Registry::new(),
-        identity: NodeIdentity {
-            node_id: 1,
-            epoch: 1,
-        },
+        identity: NodeIdentity { node_id: 1, epoch: 1 },
+        availability: Availability::always(),
     };
     let config = StratumConfig::new(vec![([127, 0, 0, 1], 0).into()]);
-    crate::start(config, server_parts, parts()).await.unwrap()
+    crate::start(config, server_deps, deps()).await.unwrap()
 }
 
-/// A template with so many transactions, on a tip that all of its height have.
+/// Creates a template with the given number of transactions. Templates of the same height share
+/// their tip.
 pub(crate) fn template(height: u64, timestamp_ms: u64, transactions: u8) -> Arc<Template> {
     let header = BlockHeader {
         version: 6,
@@ -71,7 +70,6 @@ pub(crate) fn template(height: u64, timestamp_ms: u64, transactions: u8) -> Arc<
     })
 }
 
-/// Publishes a job.
 pub(crate) fn job(jobs: &JobBoard) -> Arc<Job> {
     jobs.publish(template(1, 1, 0), 1)
 }

@@ -1,13 +1,14 @@
-//! The rules of XELIS for payouts, and the pool's account on its daemons.
+//! XELIS payout rules, and access to the pool's account through the daemons.
 
 use std::sync::Arc;
 
 use raftpool_chain::{
     Address, BoxFuture, EXTRA_DATA_BYTES_MAX, Network, PayoutDaemon, PeersNeeded,
-    SubmitTransactionAnswer,
+    SubmitTransactionResponse,
 };
 use raftpool_coin::payout::{
-    Answer, Attribution, Daemon, DaemonError, NonceSource, PayoutChain, Slots, SpentTo, SyncStatus,
+    Attribution, Daemon, DaemonError, NonceSource, PayoutChain, Slots, SpentTo, SubmitStatus,
+    SyncStatus,
 };
 use raftpool_ledger::StateError;
 use raftpool_ledger::coin::CoinParams;
@@ -17,13 +18,15 @@ use crate::daemon::adapt;
 use crate::errors::daemon_error;
 use crate::integrated;
 
-/// Most fees that are believed when one daemon says so and no other one agrees: 50 XEL, ten calls of
-/// contracts that use all the gas they may. Transfers hardly count: a full one (255 payees, 84 KiB)
-/// costs its miner 0.02 XEL, and 0.28 XEL if all its payees are new. Without a bound one wrong daemon
-/// could make the pool owe more than it has; above it an operator can confirm the block.
-const FEES_OF_ONE_DAEMON_MAX_ATOMIC: u64 = 10 * CALL_GAS_MAX_ATOMIC;
+/// Maximum block fees accepted from a single daemon without confirmation by another: 50 XEL, or ten
+/// contract calls at the gas limit.
+///
+/// Transfers add little: a full one (255 payees, 84 KiB) costs 0.02 XEL, or 0.28 XEL if all payees
+/// are new. Without this limit, one faulty daemon could make the pool owe more than it has. An
+/// operator can confirm a block above the limit.
+const UNVERIFIED_FEES_MAX_ATOMIC: u64 = 10 * CALL_GAS_MAX_ATOMIC;
 
-/// Most gas that one call of a contract may use (`MAX_GAS_USAGE_PER_TX` of the daemon): 5 XEL.
+/// Maximum gas for one contract call (the daemon's `MAX_GAS_USAGE_PER_TX`): 5 XEL.
 const CALL_GAS_MAX_ATOMIC: u64 = 500_000_000;
 
 pub(crate) struct XelisChain {
@@ -61,7 +64,7 @@ impl PayoutChain for XelisChain {
     }
 
     fn unverified_fees_max_atomic(&self) -> u64 {
-        FEES_OF_ONE_DAEMON_MAX_ATOMIC
+        UNVERIFIED_FEES_MAX_ATOMIC
     }
 
     fn slots(&self) -> Slots<'_> {
@@ -72,12 +75,12 @@ impl PayoutChain for XelisChain {
         adapt(self.daemons.clone())
     }
 
-    fn opinions(&self) -> Vec<Arc<dyn Daemon>> {
-        self.daemons.opinions().into_iter().map(adapt).collect()
+    fn trusted_daemons(&self) -> Vec<Arc<dyn Daemon>> {
+        self.daemons.healthy_members().into_iter().map(adapt).collect()
     }
 
-    fn missing_opinions(&self) -> Vec<(String, String)> {
-        self.daemons.missing_opinions()
+    fn untrusted_daemons(&self) -> Vec<(String, String)> {
+        self.daemons.unhealthy_members()
     }
 
     fn sync_status(&self) -> BoxFuture<'_, Result<SyncStatus, DaemonError>> {
@@ -91,14 +94,13 @@ impl PayoutChain for XelisChain {
         })
     }
 
-    fn submit<'a>(&'a self, tx: &'a [u8]) -> BoxFuture<'a, Result<(Answer, String), DaemonError>> {
+    fn submit<'a>(
+        &'a self,
+        tx: &'a [u8],
+    ) -> BoxFuture<'a, Result<(SubmitStatus, String), DaemonError>> {
         Box::pin(async move {
-            let answer = self
-                .daemons
-                .submit_transaction(tx)
-                .await
-                .map_err(daemon_error)?;
-            Ok((meaning(&answer), describe(&answer)))
+            let response = self.daemons.submit_transaction(tx).await.map_err(daemon_error)?;
+            Ok((classify(&response), describe(&response)))
         })
     }
 
@@ -108,8 +110,8 @@ impl PayoutChain for XelisChain {
         checked.map_err(|error| error.to_string())
     }
 
-    /// The data of integrated addresses is limited per transaction.
-    fn fitting_into_transaction(&self, payees: &[(String, u64)]) -> usize {
+    /// The total data size of integrated addresses is limited per transaction.
+    fn payees_per_transaction(&self, payees: &[(String, u64)]) -> usize {
         let mut bytes = 0;
         let fits = |(address, _): &&(String, u64)| {
             let address = Address::parse_payee(address, self.network);
@@ -135,41 +137,33 @@ impl PayoutChain for XelisChain {
 impl NonceSource for XelisChain {
     fn stable_nonce(&self) -> BoxFuture<'_, Result<u64, DaemonError>> {
         Box::pin(async move {
-            self.daemons
-                .stable_nonce(&self.pool_address)
-                .await
-                .map_err(daemon_error)
+            self.daemons.stable_nonce(&self.pool_address).await.map_err(daemon_error)
         })
     }
 
     fn nonce(&self) -> BoxFuture<'_, Result<u64, DaemonError>> {
-        Box::pin(async move {
-            self.daemons
-                .nonce(&self.pool_address)
-                .await
-                .map_err(daemon_error)
-        })
+        Box::pin(async move { self.daemons.nonce(&self.pool_address).await.map_err(daemon_error) })
     }
 }
 
-fn meaning(answer: &SubmitTransactionAnswer) -> Answer {
-    use SubmitTransactionAnswer as A;
-    match answer {
-        A::Accepted | A::AlreadyPending | A::AlreadyExecuted => Answer::Taken,
-        A::NonceConflict { .. } => Answer::SlotContested,
-        A::TryLater { .. } => Answer::TryLater,
-        A::Refused { .. } => Answer::Refused,
+fn classify(response: &SubmitTransactionResponse) -> SubmitStatus {
+    use SubmitTransactionResponse as A;
+    match response {
+        A::Accepted | A::AlreadyPending | A::AlreadyExecuted => SubmitStatus::Accepted,
+        A::NonceConflict { .. } => SubmitStatus::SlotContested,
+        A::TryLater { .. } => SubmitStatus::TryLater,
+        A::Rejected { .. } => SubmitStatus::Rejected,
     }
 }
 
-fn describe(answer: &SubmitTransactionAnswer) -> String {
-    use SubmitTransactionAnswer as A;
-    match answer {
+fn describe(response: &SubmitTransactionResponse) -> String {
+    use SubmitTransactionResponse as A;
+    match response {
         A::Accepted => "accepted".into(),
         A::AlreadyPending => "already pending".into(),
         A::AlreadyExecuted => "already executed".into(),
         A::NonceConflict { kind, message } => format!("nonce conflict: {message} ({kind})"),
         A::TryLater { kind, message } => format!("try later: {message} ({kind})"),
-        A::Refused { kind, message } => format!("rejected: {message} ({kind})"),
+        A::Rejected { kind, message } => format!("rejected: {message} ({kind})"),
     }
 }

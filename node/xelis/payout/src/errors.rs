@@ -1,33 +1,33 @@
-//! Why a call failed, and who can do something about it.
+//! Classifies wallet and daemon errors for the payout service.
 //!
-//! The kind never excludes a payee by itself; it decides how soon and with which amounts the payout
-//! service probes the payees.
+//! An error kind never excludes a payee by itself. It determines how soon, and with which amounts,
+//! the service probes the payees.
 
 use raftpool_chain::ChainError;
 use raftpool_coin::payout::{DaemonError, WalletError, WalletErrorKind};
 
-/// Kinds of refusals that are about whom a transaction pays.
-const ABOUT_PAYEES: [&str; 4] = [
+/// RPC error kinds that are caused by a transaction's recipients.
+const PAYEE_ERROR_KINDS: [&str; 4] = [
     "SENDER_IS_RECEIVER",
     "INVALID_NETWORK",
     "INVALID_ADDRESS_PARAMS",
     "EXTRA_DATA_AND_INTEGRATED_ADDRESS",
 ];
 
-/// HTTP's responses to a wrong user name or password.
-const DENIALS: [u16; 2] = [401, 403];
+/// HTTP statuses for a wrong user name or password.
+const AUTH_FAILURE_STATUSES: [u16; 2] = [401, 403];
 
 pub(crate) fn wallet_error(error: ChainError) -> WalletError {
     let message = error.with_causes();
     let kind = match error {
-        ChainError::Rpc { kind, .. } if ABOUT_PAYEES.contains(&kind.as_str()) => {
+        ChainError::Rpc { kind, .. } if PAYEE_ERROR_KINDS.contains(&kind.as_str()) => {
             WalletErrorKind::Payee
         }
         ChainError::TimedOut { .. } | ChainError::ConnectionLost { .. } => WalletErrorKind::TooSlow,
         ChainError::Unreachable { .. }
         | ChainError::WrongNetwork { .. }
         | ChainError::NoHealthyDaemon { .. } => WalletErrorKind::Unreachable,
-        ChainError::HttpStatus { status, .. } if DENIALS.contains(&status) => {
+        ChainError::HttpStatus { status, .. } if AUTH_FAILURE_STATUSES.contains(&status) => {
             WalletErrorKind::Denied(status)
         }
         _ => WalletErrorKind::Other,

@@ -1,4 +1,5 @@
-//! A XELIS wallet, as the payout service uses it. What it builds is checked against the payout.
+//! Adapts a XELIS wallet to the payout service, and validates each built transaction against its
+//! payout.
 
 use std::sync::Arc;
 
@@ -19,22 +20,15 @@ pub(crate) struct XelisWallet {
 
 impl XelisWallet {
     fn transfer(&self, address: &str, amount_atomic: u64) -> Result<Transfer, WalletError> {
-        let destination =
-            Address::parse_payee(address, self.network).map_err(|error| WalletError {
-                kind: WalletErrorKind::Payee,
-                message: format!("{address}: {error}"),
-            })?;
-        Ok(Transfer {
-            destination,
-            amount_atomic,
-        })
+        let destination = Address::parse_payee(address, self.network).map_err(|error| {
+            WalletError { kind: WalletErrorKind::Payee, message: format!("{address}: {error}") }
+        })?;
+        Ok(Transfer { destination, amount_atomic })
     }
 
     fn transfers(&self, payout: &Payout) -> Result<Vec<Transfer>, WalletError> {
         let payees = payout.payees.iter();
-        payees
-            .map(|payee| self.transfer(&payee.address, payee.transfer_atomic))
-            .collect()
+        payees.map(|payee| self.transfer(&payee.address, payee.transfer_atomic)).collect()
     }
 }
 
@@ -72,18 +66,13 @@ impl Wallet for XelisWallet {
     }
 
     fn forget_unsent(&self) -> BoxFuture<'_, Result<(), WalletError>> {
-        Box::pin(async move {
-            self.wallet
-                .clear_transaction_cache()
-                .await
-                .map_err(wallet_error)
-        })
+        Box::pin(async move { self.wallet.clear_transaction_cache().await.map_err(wallet_error) })
     }
 
     fn spends(&self, from: u64) -> BoxFuture<'_, Result<Vec<WalletSpend>, WalletError>> {
         Box::pin(async move {
             let spends = self.wallet.spends(from).await.map_err(wallet_error)?;
-            Ok(spends.into_iter().map(convert).collect())
+            Ok(spends.into_iter().map(convert_spend).collect())
         })
     }
 
@@ -93,14 +82,9 @@ impl Wallet for XelisWallet {
         _inputs: &'a [Input],
     ) -> BoxFuture<'a, Result<u64, WalletError>> {
         Box::pin(async move {
-            let transfers = transfers
-                .iter()
-                .map(|(to, amount)| self.transfer(to, *amount));
+            let transfers = transfers.iter().map(|(to, amount)| self.transfer(to, *amount));
             let transfers = transfers.collect::<Result<Vec<_>, _>>()?;
-            self.wallet
-                .estimate_fee_atomic(&transfers)
-                .await
-                .map_err(wallet_error)
+            self.wallet.estimate_fee_atomic(&transfers).await.map_err(wallet_error)
         })
     }
 
@@ -123,12 +107,9 @@ impl Wallet for XelisWallet {
     ) -> BoxFuture<'a, Result<SignedTransaction, WalletError>> {
         Box::pin(async move {
             let transfers = self.transfers(payout)?;
-            let built = self
-                .wallet
-                .build(&transfers, payout.nonce, fee_atomic)
-                .await;
+            let built = self.wallet.build(&transfers, payout.nonce, fee_atomic).await;
             let built = built.map_err(wallet_error)?;
-            check(&built, payout, fee_atomic, self.pool_address.as_str())
+            validate_transaction(&built, payout, fee_atomic, self.pool_address.as_str())
                 .map_err(WalletError::other)?;
             Ok(SignedTransaction {
                 tx_hash: built.hash.0,
@@ -142,7 +123,7 @@ impl Wallet for XelisWallet {
     }
 }
 
-fn convert(spend: raftpool_chain::WalletSpend) -> WalletSpend {
+fn convert_spend(spend: raftpool_chain::WalletSpend) -> WalletSpend {
     let amounts = spend.transfers.iter().map(|to| to.amount_atomic);
     let amount_atomic = amounts.fold(0, u64::saturating_add);
     let transfers = spend.transfers.into_iter().map(|to| SpentTo {
@@ -162,9 +143,9 @@ fn convert(spend: raftpool_chain::WalletSpend) -> WalletSpend {
     }
 }
 
-/// Everything the wallet built must be what the row says; it is looked at before it is stored,
-/// and what is stored is all that is ever sent.
-fn check(
+/// Checks that a built transaction matches the payout record. This runs before the transaction is
+/// stored, and only stored transactions are ever sent.
+fn validate_transaction(
     built: &BuiltTransaction,
     payout: &Payout,
     fee_atomic: u64,
@@ -177,20 +158,14 @@ fn check(
         return Err(format!("the built transaction pays from {}", built.source));
     }
     if built.nonce != payout.nonce {
-        return Err(format!(
-            "built with nonce {} instead of {}",
-            built.nonce, payout.nonce
-        ));
+        return Err(format!("built with nonce {} instead of {}", built.nonce, payout.nonce));
     }
-    let mut wanted: Vec<(String, u64)> = payout
-        .payees
-        .iter()
-        .map(|p| (p.address.clone(), p.transfer_atomic))
-        .collect();
+    let mut expected: Vec<(String, u64)> =
+        payout.payees.iter().map(|p| (p.address.clone(), p.transfer_atomic)).collect();
     let mut found = built.transfers.clone();
-    wanted.sort();
+    expected.sort();
     found.sort();
-    if wanted != found {
+    if expected != found {
         return Err("the built transaction has different payees or amounts".into());
     }
     if built.fee_atomic != fee_atomic {

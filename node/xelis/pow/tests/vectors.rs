@@ -1,9 +1,9 @@
-//! Published and recorded hashes.
+//! Tests against published vectors and recorded solutions.
 
 use raftpool_pow::{Algorithm, Difficulty, Hasher, WORK_SIZE};
 use serde_json::Value;
 
-/// The hashers under test, each with its name for messages.
+/// Returns the hashers under test, each with a name for failure messages.
 fn hashers() -> Vec<(&'static str, Hasher)> {
     vec![("fast", Hasher::new()), ("portable", Hasher::portable())]
 }
@@ -24,9 +24,8 @@ fn hashes_match_the_vectors() {
     for (kind, mut hasher) in hashers() {
         for vector in vectors {
             let algorithm: Algorithm = vector["algorithm"].as_str().unwrap().parse().unwrap();
-            let hash = hasher
-                .hash(algorithm, &work(vector["input_hex"].as_str().unwrap()))
-                .unwrap();
+            let hash =
+                hasher.hash(algorithm, &work(vector["input_hex"].as_str().unwrap())).unwrap();
             assert_eq!(
                 hex::encode(hash),
                 vector["hash_hex"].as_str().unwrap(),
@@ -37,7 +36,8 @@ fn hashes_match_the_vectors() {
     }
 }
 
-/// The published hash of version 1 is over 200 zero bytes, which is what a work of zeros becomes.
+/// The published version 1 vector hashes 200 zero bytes, which equals an all-zero work after
+/// padding.
 #[test]
 fn version_1_matches_the_published_hash_of_zeros() {
     for (kind, mut hasher) in hashers() {
@@ -55,10 +55,8 @@ fn version_1_matches_the_published_hash_of_zeros() {
 #[test]
 fn recorded_solutions_meet_their_jobs_targets() {
     let recording = include_str!("../testdata/getwork-official-miner.jsonl");
-    let messages: Vec<Value> = recording
-        .lines()
-        .map(|line| serde_json::from_str(line).unwrap())
-        .collect();
+    let messages: Vec<Value> =
+        recording.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
     for (kind, mut hasher) in hashers() {
         let mut solved = 0;
         let mut job = &Value::Null;
@@ -74,20 +72,15 @@ fn recorded_solutions_meet_their_jobs_targets() {
             }
             let algorithm: Algorithm = job["algorithm"].as_str().unwrap().parse().unwrap();
             let difficulty: Difficulty = job["difficulty"].as_str().unwrap().parse().unwrap();
-            let hash = hasher
-                .hash(algorithm, &work(solution.as_str().unwrap()))
-                .unwrap();
+            let hash = hasher.hash(algorithm, &work(solution.as_str().unwrap())).unwrap();
             assert!(
                 difficulty.target().is_met_by(&hash),
                 "{kind}: {} at {difficulty} misses its target",
                 hex::encode(hash)
             );
-            assert!(Difficulty::of_hash(&hash) >= difficulty);
+            assert!(Difficulty::from_hash(&hash) >= difficulty);
             solved += 1;
         }
-        assert!(
-            solved > 3,
-            "the recording holds solutions, {solved} were seen"
-        );
+        assert!(solved > 3, "the recording holds solutions, {solved} were seen");
     }
 }

@@ -1,4 +1,5 @@
-//! gRPC between nodes as raw bytes, so that no generated code of this version touches a message.
+//! A gRPC client and server that handle peer messages as raw bytes, so that no generated code of
+//! the current version touches them.
 
 use std::collections::BTreeMap;
 use std::convert::Infallible;
@@ -28,7 +29,7 @@ use tokio_rustls::{TlsAcceptor, TlsConnector};
 
 use super::schema::SERVICE;
 
-/// Recorded headers and snapshots contain it, so recording and replay must agree on it.
+/// Appears in recorded headers and snapshots, so recording and replay must use the same value.
 const CLUSTER_ID: [u8; 16] = [0xc0; 16];
 
 /// gRPC status codes.
@@ -72,11 +73,11 @@ pub fn unavailable(reason: impl ToString) -> Reply {
     Err((UNAVAILABLE, reason.to_string()))
 }
 
-/// The certificates of nodes 1 to 4, with which a test can take the place of any of them.
+/// The certificates of nodes 1 to 4, with which a test can act as any of them.
 #[derive(Clone)]
 pub struct Certificates {
     root: PathBuf,
-    /// By destination and sender.
+    /// Open connections by destination and sender.
     connections: Arc<Mutex<BTreeMap<(SocketAddr, u64), Connection>>>,
 }
 
@@ -85,10 +86,7 @@ type Connection = SendRequest<Full<Bytes>>;
 impl Certificates {
     pub fn issue(root: &Path) -> Result<Self> {
         let authority = CertificateAuthority::create(&root.join("ca"), CLUSTER_ID, now_ms())?;
-        let certificates = Self {
-            root: root.to_owned(),
-            connections: Arc::default(),
-        };
+        let certificates = Self { root: root.to_owned(), connections: Arc::default() };
         for id in 1..=4 {
             let directory = certificates.node_directory(id).join("certificates");
             std::fs::create_dir_all(&directory)?;
@@ -122,10 +120,7 @@ impl Certificates {
             .with_root_certificates(roots)
             .with_client_auth_cert(chain, key)?;
         config.alpn_protocols = vec![b"h2".to_vec()];
-        let name = PeerName {
-            cluster_id: CLUSTER_ID,
-            node_id: call.to,
-        };
+        let name = PeerName { cluster_id: CLUSTER_ID, node_id: call.to };
         let stream = TcpStream::connect(address).await?;
         stream.set_nodelay(true)?;
         let stream = TlsConnector::from(Arc::new(config))
@@ -155,9 +150,7 @@ impl Certificates {
         let trailers = body.trailers().unwrap_or(&head.headers);
         let text = |name| trailers.get(name).and_then(|value| value.to_str().ok());
         match text("grpc-status").context("no status")?.parse::<u32>()? {
-            OK => Ok(Ok(unframe(&body.to_bytes())?
-                .pop()
-                .context("no response")?)),
+            OK => Ok(Ok(unframe(&body.to_bytes())?.pop().context("no response")?)),
             code => Ok(Err((code, text("grpc-message").unwrap_or("").to_owned()))),
         }
     }
@@ -187,7 +180,7 @@ impl Certificates {
                     let handler = handler.clone();
                     async move {
                         let call = receive(id, request).await?;
-                        // In a task, so that a call is completed when its sender gives up.
+                        // Spawned so that the call completes even if its sender cancels it.
                         let reply = tokio::spawn(handler(call));
                         respond(reply.await?)
                     }
@@ -242,7 +235,7 @@ fn respond(
     Ok(response.body(body)?)
 }
 
-/// Each message follows a compression flag and its length.
+/// Prefixes each message with a compression flag and its length.
 fn frame(messages: &[Encoded]) -> Result<Bytes> {
     let mut body = Vec::new();
     for Encoded(message) in messages {

@@ -11,12 +11,12 @@ use std::sync::Arc;
 
 use anyhow::{Context, Result, ensure};
 use raftpool_tests::cluster::free_address;
-use raftpool_tests::command::holds;
+use raftpool_tests::command::ensure_contains;
 use raftpool_tests::devnet::SimulatedNetwork;
 use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::{DEADLINE, MINERS, PoolOptions};
-use raftpool_tests::upgrade::tell_with;
+use raftpool_tests::upgrade::run_cli_with;
 use raftpool_tests::wait;
 use tokio::sync::Mutex;
 
@@ -112,7 +112,7 @@ impl Recorder {
             let consensus = consensus.clone();
             async move {
                 // One at a time, so that the recorded order is the order of processing.
-                let _turn = match CONSENSUS.contains(&call.method.as_str()) {
+                let _guard = match CONSENSUS.contains(&call.method.as_str()) {
                     true => Some(consensus.lock().await),
                     false => None,
                 };
@@ -128,12 +128,12 @@ impl Recorder {
         self.certificates.serve(id, handler).await
     }
 
-    /// Runs a command of the released CLI until the cluster is ready for it.
+    /// Retries a command of the released CLI until it succeeds.
     async fn run(&self, node: &Node, command: &str) -> Result<String> {
         wait::until(command, DEADLINE, || async {
             let config = node.process.config_file();
-            match tell_with(&self.program, command, &config) {
-                // Its exit code is the cluster's health, and most nodes lack a daemon.
+            match run_cli_with(&self.program, command, &config) {
+                // The exit code reflects the cluster's health, and most nodes have no daemon.
                 Err(error) if command == "cluster status" => Ok(Some(error.to_string())),
                 printed => printed.map(Some),
             }
@@ -141,8 +141,8 @@ impl Recorder {
         .await
     }
 
-    /// Has a follower propose what 0.1.0 tells apart: accepted and rejected shares, a settings
-    /// change, a rejected command and another success.
+    /// Has a follower propose a command for each outcome that 0.1.0 distinguishes: accepted and
+    /// rejected shares, a settings change, a rejected command and any other success.
     async fn forward_commands(&self, node: &Node) -> Result<()> {
         let mut paid = connect(node, "paid", "d=1").await?;
         let mut unpaid = connect(node, "unpaid", "d=1;scheme=solo").await?;
@@ -153,25 +153,23 @@ impl Recorder {
         self.run(node, "pool apply --yes").await?;
         submit(&mut paid, 2).await?;
         unpaid.submit_fresh(1).await?;
-        unpaid.read_answers().await?;
-        holds(&unpaid.refused.concat(), "scheme solo is not offered")?;
+        unpaid.read_responses().await?;
+        ensure_contains(&unpaid.rejected.concat(), "scheme solo is not offered")?;
         let revoke = format!("token revoke {} 00112233445566ff", MINERS[0]);
-        let rejection = tell_with(&self.program, &revoke, &config).err();
-        holds(&rejection.context("revoked")?.to_string(), "has no token")?;
+        let rejection = run_cli_with(&self.program, &revoke, &config).err();
+        ensure_contains(&rejection.context("revoked")?.to_string(), "has no token")?;
         let pause = format!("payout pause --reason={PAUSE_REASON}");
         self.run(node, &pause).await?;
         self.run(node, "cluster status").await?;
         self.run(node, "cluster remove 3 --force").await.map(drop)
     }
 
-    /// The exchanges since the last call, without the repetitions of heartbeats and polling.
+    /// Returns the exchanges since the last call, without repeated heartbeats and polls.
     async fn take(&self, schema: &Schema) -> Result<Vec<Exchange>> {
         let exchanges = std::mem::take(&mut *self.exchanges.lock().await);
         let (mut seen, mut kept) = (BTreeSet::new(), Vec::new());
         for exchange in exchanges {
-            let Call {
-                method, from, to, ..
-            } = &exchange.call;
+            let Call { method, from, to, .. } = &exchange.call;
             let key = match method.as_str() {
                 "Status" => {
                     let status = exchange.decode_response(schema)?;
@@ -190,11 +188,10 @@ impl Recorder {
 }
 
 async fn connect(node: &Node, worker: &str, password: &str) -> Result<ScriptedMiner> {
-    let stratum = wait::until("miners are served", DEADLINE, || async {
-        Ok(node.process.stratum())
-    })
-    .await
-    .with_context(|| node.process.log())?;
+    let stratum =
+        wait::until("miners are served", DEADLINE, || async { Ok(node.process.stratum()) })
+            .await
+            .with_context(|| node.process.log())?;
     ScriptedMiner::connect(stratum, MINERS[0], worker, password).await
 }
 
@@ -202,8 +199,8 @@ async fn connect(node: &Node, worker: &str, password: &str) -> Result<ScriptedMi
 async fn submit(miner: &mut ScriptedMiner, count: u64) -> Result<()> {
     for _ in 0..count {
         miner.submit_fresh(1).await?;
-        miner.read_answers().await?;
+        miner.read_responses().await?;
     }
-    ensure!(miner.refused.is_empty(), "{:?}", miner.refused);
+    ensure!(miner.rejected.is_empty(), "{:?}", miner.rejected);
     Ok(())
 }

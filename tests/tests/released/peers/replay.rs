@@ -1,5 +1,5 @@
-//! A current node in a recorded cluster: the test sends it the recorded requests, and serves its own
-//! requests with recorded responses.
+//! Runs a current node in a recorded cluster. The test sends it the recorded requests, and serves
+//! its requests with recorded responses.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -9,7 +9,7 @@ use std::sync::{Arc, Mutex};
 use anyhow::{Context, Result, anyhow, ensure};
 use openraft::EntryPayload;
 use prost::Message;
-use protox::prost_reflect::{DynamicMessage, Value};
+use protox::prost_reflect::{DynamicMessage, ReflectMessage, Value};
 use raftpool::system::now_ms;
 use raftpool_proto::node::node_response::Response;
 use raftpool_proto::node::{ClockResponse, NodeResponse};
@@ -22,13 +22,13 @@ use super::grpc::{Call, Certificates, Encoded, Reply};
 use super::schema::{NODE_REQUEST, Schema, bytes, field, mismatch, number, variant};
 use super::{CONSENSUS, Exchange};
 
-/// The released nodes, as far as a recording can stand in for them.
+/// Emulates the released nodes from a recording.
 pub struct RecordedPeers {
     pub schema: Schema,
     pub exchanges: Vec<Exchange>,
-    /// The number of exchanges that are in the past.
+    /// The number of exchanges replayed so far.
     position: AtomicUsize,
-    /// What the current node has sent.
+    /// The calls received from the current node.
     pub received: Mutex<Vec<Call>>,
 }
 
@@ -53,10 +53,10 @@ impl RecordedPeers {
     }
 
     fn respond(&self, call: &Call) -> Result<Encoded> {
-        let is_like = |exchange: &&Exchange| {
+        let is_same_rpc = |exchange: &&Exchange| {
             exchange.call.to == call.to && exchange.call.method == call.method
         };
-        let mut all = self.exchanges.iter().filter(is_like);
+        let mut all = self.exchanges.iter().filter(is_same_rpc);
         let found = match call.method.as_str() {
             "Vote" => all.find(|exchange| exchange.call.from == call.from),
             "AppendEntries" => all.find(|exchange| {
@@ -65,7 +65,7 @@ impl RecordedPeers {
             }),
             "Status" => {
                 let past = &self.exchanges[..self.position.load(Ordering::SeqCst)];
-                past.iter().rfind(is_like).or_else(|| all.next())
+                past.iter().rfind(is_same_rpc).or_else(|| all.next())
             }
             "Ask" => {
                 let request = bytes(&call.decode(&self.schema)?, "request")?;
@@ -83,7 +83,8 @@ impl RecordedPeers {
         Ok(found.context("not recorded")?.response.clone())
     }
 
-    /// With the recorded time, the majority would convince the node that its clock is wrong.
+    /// Returns a clock response with the current time. Given the recorded time, the node would
+    /// conclude from the majority that its own clock is wrong.
     fn current_time(&self) -> Result<Encoded> {
         let response = Some(Response::Clock(ClockResponse { wall_ms: now_ms() }));
         let response = NodeResponse { response }.encode_to_vec();
@@ -93,18 +94,18 @@ impl RecordedPeers {
     }
 }
 
-/// The current node.
+/// The current node under test.
 pub struct Replay {
     pub id: u64,
     pub node: NodeProcess,
     pub peers: Arc<RecordedPeers>,
     pub certificates: Certificates,
-    /// Where each node listens in this run.
+    /// The listen address of each node in this run.
     pub addresses: BTreeMap<u64, SocketAddr>,
 }
 
 impl Replay {
-    /// The recorded exchanges with this node, with their positions.
+    /// Returns the recorded exchanges addressed to this node, with their positions.
     pub fn exchanges(&self) -> impl Iterator<Item = (usize, &Exchange)> {
         let all = self.peers.exchanges.iter().enumerate();
         all.filter(|(_, exchange)| exchange.call.to == self.id)
@@ -120,14 +121,17 @@ impl Replay {
         let reply = self.try_send(call).await?;
         let response = reply.map_err(|status| anyhow!("{}: {status:?}", call.method))?;
         let output = self.peers.schema.method(&call.method)?.output();
-        Ok(DynamicMessage::decode(output, response.0.as_slice())?)
+        let mut response = DynamicMessage::decode(output, response.0.as_slice())?;
+        // The release ignores newer fields. Taking them leaves markers that affect equality.
+        response.take_unknown_fields().for_each(drop);
+        Ok(DynamicMessage::decode(response.descriptor(), response.encode_to_vec().as_slice())?)
     }
 
     /// Replays the exchange at a position, and returns the recorded and the current response.
     pub async fn replay(&self, position: usize) -> Result<(DynamicMessage, DynamicMessage)> {
         self.peers.position.fetch_max(position, Ordering::SeqCst);
         let exchange = &self.peers.exchanges[position];
-        let response = self.send(&self.readdress(&exchange.call)?).await?;
+        let response = self.send(&self.rewrite_addresses(&exchange.call)?).await?;
         Ok((exchange.decode_response(&self.peers.schema)?, response))
     }
 
@@ -157,10 +161,7 @@ impl Replay {
         wait::until("the node has the recorded digest", DEADLINE, || async {
             let status = self.status().await?;
             let own = (number(&status, "digest_index")?, bytes(&status, "digest")?);
-            ensure!(
-                (own.0, &own.1) == (index, &digest),
-                "{own:?}, not at {index}"
-            );
+            ensure!((own.0, &own.1) == (index, &digest), "{own:?}, not at {index}");
             Ok(Some(()))
         })
         .await
@@ -172,8 +173,9 @@ impl Replay {
         self.send(call.context("no status request")?).await
     }
 
-    /// Replaces the addresses in membership entries: the recorded ports may be anybody's now.
-    fn readdress(&self, call: &Call) -> Result<Call> {
+    /// Rewrites the addresses in membership entries, because the recorded ports may now belong to
+    /// other processes.
+    fn rewrite_addresses(&self, call: &Call) -> Result<Call> {
         if call.method != "AppendEntries" {
             return Ok(call.clone());
         }
@@ -196,9 +198,6 @@ impl Replay {
             *bytes = Value::Bytes(encode_entry(&entry).into());
         }
         request.try_set_field_by_name("entries", entries)?;
-        Ok(Call {
-            request: vec![Encoded(request.encode_to_vec())],
-            ..call.clone()
-        })
+        Ok(Call { request: vec![Encoded(request.encode_to_vec())], ..call.clone() })
     }
 }

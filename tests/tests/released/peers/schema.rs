@@ -1,4 +1,4 @@
-//! A release's protobuf descriptors: they show a message as that release reads it.
+//! A release's protobuf descriptors, used to decode messages as that release would.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -18,7 +18,7 @@ pub const SERVICE: &str = "raftpool.peer.v1.Peer";
 pub const COMMAND: &str = "raftpool.command.v1.Command";
 pub const NODE_REQUEST: &str = "raftpool.node.v1.NodeRequest";
 pub const NODE_RESPONSE: &str = "raftpool.node.v1.NodeResponse";
-/// Current nodes write it for 0.1.0 and never read it.
+/// Current nodes write this message for 0.1.0 and never read it.
 const OUTCOME: &str = "raftpool.peer.v1.Outcome";
 const FIXTURE: &str = "peer-schema.pb";
 
@@ -27,7 +27,7 @@ pub struct Schema(DescriptorPool);
 
 impl Schema {
     pub fn of(release: Release) -> Result<Self> {
-        let bytes = match release.is_to_be_recorded(FIXTURE) {
+        let bytes = match release.needs_recording(FIXTURE) {
             true => record(release)?,
             false => release.read_fixture(FIXTURE)?,
         };
@@ -55,16 +55,12 @@ impl Schema {
     }
 }
 
-/// The value at a dotted path of field names, with defaults for fields that are not set.
+/// Returns the value at a dotted path of field names, with defaults for unset fields.
 pub fn field(message: &DynamicMessage, path: &str) -> Result<Value> {
     let mut value = Value::Message(message.clone());
     for name in path.split('.') {
-        let inner = value
-            .as_message()
-            .and_then(|message| message.get_field_by_name(name));
-        value = inner
-            .with_context(|| format!("there is no field {path}"))?
-            .into_owned();
+        let inner = value.as_message().and_then(|message| message.get_field_by_name(name));
+        value = inner.with_context(|| format!("there is no field {path}"))?.into_owned();
     }
     Ok(value)
 }
@@ -78,7 +74,7 @@ pub fn bytes(message: &DynamicMessage, path: &str) -> Result<Vec<u8>> {
     Ok(value.as_bytes().context("not bytes")?.to_vec())
 }
 
-/// The selected fields of nested `oneof`s, such as `daemon.template`.
+/// Returns the path of the selected fields in nested `oneof`s, such as `daemon.template`.
 pub fn variant(message: &DynamicMessage) -> String {
     let mut fields = message.fields();
     let selected = fields.find(|(field, _)| {
@@ -94,7 +90,7 @@ pub fn variant(message: &DynamicMessage) -> String {
     }
 }
 
-/// The fields that are set. A message's own `Debug` output is mostly its descriptor.
+/// Formats the fields that are set. The `Debug` output of a message is mostly its descriptor.
 pub fn describe(message: &DynamicMessage) -> String {
     fn text(value: &Value) -> String {
         match value {
@@ -112,20 +108,21 @@ pub fn mismatch(expected: &DynamicMessage, actual: &DynamicMessage) -> String {
     format!("expected {}, got {}", describe(expected), describe(actual))
 }
 
-/// Whether a field was skipped during decoding, at any depth.
+/// Returns whether decoding skipped a field, at any depth.
 pub fn has_unknown_fields(message: &DynamicMessage) -> bool {
-    fn is_in(value: &Value) -> bool {
+    fn has_unknown(value: &Value) -> bool {
         match value {
             Value::Message(message) => has_unknown_fields(message),
-            Value::List(values) => values.iter().any(is_in),
-            Value::Map(values) => values.values().any(is_in),
+            Value::List(values) => values.iter().any(has_unknown),
+            Value::Map(values) => values.values().any(has_unknown),
             _ => false,
         }
     }
-    message.unknown_fields().next().is_some() || message.fields().any(|(_, value)| is_in(value))
+    message.unknown_fields().next().is_some()
+        || message.fields().any(|(_, value)| has_unknown(value))
 }
 
-/// The name of an enumerated field's value.
+/// Returns the name of an enum field's value.
 pub fn enum_name(message: &DynamicMessage, name: &str) -> Result<String> {
     let field = message.descriptor().get_field_by_name(name);
     let field = field.with_context(|| format!("there is no field {name}"))?;
@@ -146,9 +143,7 @@ fn compile(root: &Path) -> Result<Vec<u8>> {
 fn record(release: Release) -> Result<Vec<u8>> {
     let mut git = Command::new("git");
     git.current_dir(repository());
-    let output = git
-        .args(["archive", release.commit()?, "proto/proto"])
-        .output()?;
+    let output = git.args(["archive", release.commit()?, "proto/proto"]).output()?;
     ensure!(output.status.success(), "{output:?}");
     let directory = tempfile::tempdir()?;
     tar::Archive::new(output.stdout.as_slice()).unpack(directory.path())?;
@@ -157,7 +152,8 @@ fn record(release: Release) -> Result<Vec<u8>> {
     Ok(descriptors)
 }
 
-/// Finds what a reader loses of a writer's messages. Names are not on the wire, so they may change.
+/// Finds the fields of a writer's messages that a reader would lose. Names are not on the wire, so
+/// they may change.
 #[derive(Default)]
 struct Comparison {
     visited: BTreeSet<(String, String)>,
@@ -211,7 +207,7 @@ pub fn check_every_released_field_is_read(release: Release) -> Result<()> {
         comparison.compare(&old.input(), &new.input());
         comparison.compare(&old.output(), &new.output());
     }
-    // These travel in `bytes` fields.
+    // These messages are nested in `bytes` fields.
     for name in [COMMAND, NODE_REQUEST, NODE_RESPONSE] {
         comparison.compare(&released.message(name)?, &current.message(name)?);
     }

@@ -3,7 +3,7 @@ import { afterEach, expect, test, vi } from "vitest";
 import { sessionOf } from "@/api/session";
 import { errors } from "@/lib/messages/errors";
 import { OF_OWNED, OWNED, SECRET, settingsOf, showOwned } from "@/testing/owner";
-import { type Answers, problem, renderPage, serve } from "@/testing/render";
+import { type MockResponses, problem, renderPage, serve } from "@/testing/render";
 import SettingsTab from "./tab";
 
 const TEXT = "Raftpool demo: I own the address xel:vs3mf… until 12:03, number 1a2b";
@@ -14,11 +14,11 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-function visit(answers: Answers = {}) {
+function visit(responses: MockResponses = {}) {
   // The page shows the minutes that are left.
   vi.useFakeTimers({ toFake: ["Date"] });
   const expires_at_ms = Date.now() + 10 * MINUTE_MS;
-  const asked = serve({
+  const requests = serve({
     "/api/v1/": 404,
     [`POST ${OF_OWNED}/challenge`]: { text: TEXT, expires_at_ms, index: 3 },
     [`POST ${OF_OWNED}/session`]: {
@@ -27,13 +27,13 @@ function visit(answers: Answers = {}) {
       index: 4,
     },
     [`GET ${OF_OWNED}/settings`]: settingsOf(),
-    ...answers,
+    ...responses,
   });
   renderPage(<SettingsTab address={OWNED} />);
-  return asked;
+  return requests;
 }
 
-async function askAndPaste(signature: string) {
+async function requestAndPaste(signature: string) {
   fireEvent.click(await screen.findByRole("button", { name: "Get message to sign" }));
   const field = await screen.findByLabelText("Signature");
   fireEvent.change(field, { target: { value: signature } });
@@ -41,24 +41,24 @@ async function askAndPaste(signature: string) {
   return field;
 }
 
-test("a signed text opens the settings, with the session in the header and nowhere else", async () => {
-  const asked = visit();
+test("a signed message opens the settings, and the session is sent only in the header", async () => {
+  const requests = visit();
   expect(await screen.findByText("Do you own this address?")).toBeTruthy();
-  expect(asked.filter(({ path }) => path.endsWith("/settings"))).toEqual([]);
-  await askAndPaste(`{"id":1,"result":"${SIGNATURE}"}`);
+  expect(requests.filter(({ path }) => path.endsWith("/settings"))).toEqual([]);
+  await requestAndPaste(`{"id":1,"result":"${SIGNATURE}"}`);
   expect(await screen.findByText("Minimum payout")).toBeTruthy();
-  const proof = asked.find(({ path }) => path.endsWith("/session"));
+  const proof = requests.find(({ path }) => path.endsWith("/session"));
   expect(proof).toMatchObject({ method: "POST", body: { text: TEXT, signature: SIGNATURE } });
-  const read = asked.find(({ path }) => path.endsWith("/settings"));
+  const read = requests.find(({ path }) => path.endsWith("/settings"));
   expect(read?.authorization).toBe(`Bearer ${SECRET}`);
   const ofOwner = [`${OF_OWNED}/settings`, `${OF_OWNED}/referral`];
-  const elsewhere = asked.filter((one) => !ofOwner.includes(one.path));
+  const elsewhere = requests.filter((one) => !ofOwner.includes(one.path));
   expect(elsewhere.filter(({ authorization }) => authorization !== null)).toEqual([]);
-  expect(JSON.stringify(asked.map(({ path, body }) => [path, body]))).not.toContain(SECRET);
+  expect(JSON.stringify(requests.map(({ path, body }) => [path, body]))).not.toContain(SECRET);
   expect(JSON.stringify(localStorage)).not.toContain(SECRET);
 });
 
-test("the text and the command that signs it are there to be copied", async () => {
+test("the message and the signing command can be copied", async () => {
   visit();
   fireEvent.click(await screen.findByRole("button", { name: "Get message to sign" }));
   expect(await screen.findByText(TEXT)).toBeTruthy();
@@ -73,17 +73,17 @@ test.each([
   ["", "Paste the signature first."],
   ["nonsense", "A signature can contain only the characters 0–9 and a–f."],
   ["abc", "A signature must have 128 hex digits. This one has 3."],
-])("a signature of “%s” is refused before anything is sent", async (typed, words) => {
-  const asked = visit();
-  const field = await askAndPaste(typed);
-  expect((await screen.findByRole("alert")).textContent).toBe(words);
+])("a signature of “%s” is rejected before anything is sent", async (typed, messages) => {
+  const requests = visit();
+  const field = await requestAndPaste(typed);
+  expect((await screen.findByRole("alert")).textContent).toBe(messages);
   expect(field.getAttribute("aria-invalid")).toBe("true");
-  expect(asked.filter(({ path }) => path.endsWith("/session"))).toEqual([]);
+  expect(requests.filter(({ path }) => path.endsWith("/session"))).toEqual([]);
 });
 
 test("a signature of another wallet is rejected, and opens nothing", async () => {
   visit({ [`POST ${OF_OWNED}/session`]: problem(401, "signature_wrong", "not of this address") });
-  await askAndPaste(SIGNATURE);
+  await requestAndPaste(SIGNATURE);
   expect((await screen.findByRole("alert")).textContent).toContain(errors.codes.signature_wrong);
   expect(sessionOf(OWNED)).toBeNull();
 });
@@ -94,14 +94,14 @@ test("a failed request for a message to sign is explained", async () => {
   expect((await screen.findByRole("alert")).textContent).toContain(errors.codes.not_found);
 });
 
-test("when the answer to the proof is lost, a new text is asked for", async () => {
+test("a new message is requested when the response to the proof is lost", async () => {
   visit({ [`POST ${OF_OWNED}/session`]: () => Promise.reject(new TypeError("connection lost")) });
-  await askAndPaste(SIGNATURE);
+  await requestAndPaste(SIGNATURE);
   expect((await screen.findByRole("alert")).textContent).toContain("Get a new message");
   expect(screen.getByRole("button", { name: "Get new message" })).toBeTruthy();
 });
 
-test("the session lives through a reload of the tab, and is forgotten when its owner ends it", async () => {
+test("the session survives a reload, and is cleared when its owner ends it", async () => {
   const { changes } = showOwned({
     answers: { [`DELETE ${OF_OWNED}/session`]: new Response(null, { status: 204 }) },
   });
@@ -114,7 +114,7 @@ test("the session lives through a reload of the tab, and is forgotten when its o
   expect(changes()[0]).toMatchObject({ method: "DELETE", authorization: `Bearer ${SECRET}` });
 });
 
-test("a session that a node does not know is forgotten, with everything it had shown", async () => {
+test("a session that the node rejects is cleared with all its data", async () => {
   const { queryClient } = showOwned({
     answers: { [`PATCH ${OF_OWNED}/settings`]: problem(401, "session_required", "over") },
   });
@@ -125,7 +125,7 @@ test("a session that a node does not know is forgotten, with everything it had s
   expect(sessionStorage.getItem(`raftpool.session.${OWNED}`)).toBeNull();
 });
 
-test("a session ends by itself, with a word before to those who do not look", async () => {
+test("a session expires, after a warning for screen readers", async () => {
   vi.useFakeTimers({ shouldAdvanceTime: true });
   const { heading } = showOwned({ left_ms: 90_000 });
   await heading();
@@ -137,18 +137,18 @@ test("a session ends by itself, with a word before to those who do not look", as
   expect(sessionOf(OWNED)).toBeNull();
 });
 
-test("whoever signs can end all other sessions with it", async () => {
-  const asked = visit();
+test("signing in can end all other sessions", async () => {
+  const requests = visit();
   fireEvent.click(await screen.findByRole("button", { name: "Get message to sign" }));
   fireEvent.click(await screen.findByLabelText("End all other sessions for this address"));
   fireEvent.change(screen.getByLabelText("Signature"), { target: { value: SIGNATURE } });
   fireEvent.click(screen.getByRole("button", { name: "Open settings" }));
   expect(await screen.findByText("Minimum payout")).toBeTruthy();
-  const proof = asked.find(({ path }) => path.endsWith("/session"));
+  const proof = requests.find(({ path }) => path.endsWith("/session"));
   expect(proof?.body).toEqual({ text: TEXT, signature: SIGNATURE, end_others: true });
 });
 
-test("all sessions are over only when the pool has said so", async () => {
+test("ending all sessions waits for the pool's confirmation", async () => {
   let isDone = false;
   const { changes } = showOwned({
     answers: {

@@ -5,7 +5,7 @@ import { endSession } from "@/api/session";
 import { poolNow } from "@/lib/clock";
 import { errors } from "@/lib/messages/errors";
 import { OF_OWNED, OWNED, sectionOf, settingsOf, showOwned } from "@/testing/owner";
-import { type Asked, problem } from "@/testing/render";
+import { problem, type RecordedRequest } from "@/testing/render";
 
 const MADE = "rpt_Ab3dEf6hIj9kLm2nOp5qRs8tUv1w";
 
@@ -22,7 +22,7 @@ const token = (change: Partial<OwnToken> = {}): OwnToken => ({
 
 const section = () => sectionOf("Tokens");
 
-async function make(fields: Record<string, string>) {
+async function create(fields: Record<string, string>) {
   const tokens = await section();
   for (const [label, value] of Object.entries(fields)) {
     fireEvent.change(tokens.getByLabelText(label), { target: { value } });
@@ -31,25 +31,25 @@ async function make(fields: Record<string, string>) {
   return tokens;
 }
 
-/** A node that makes tokens. */
+/** A mock node that creates tokens. */
 function shown() {
   const view = showOwned({
     answers: {
-      [`POST ${OF_OWNED}/tokens`]: ({ body }: Asked) => {
-        const made = token({ ...(body as NewToken), ending: MADE.slice(-4) });
-        view.kept.settings = { ...view.kept.settings, tokens: [made] };
-        return { token: MADE, id: made.id, index: 8 };
+      [`POST ${OF_OWNED}/tokens`]: ({ body }: RecordedRequest) => {
+        const created = token({ ...(body as NewToken), ending: MADE.slice(-4) });
+        view.kept.settings = { ...view.kept.settings, tokens: [created] };
+        return { token: MADE, id: created.id, index: 8 };
       },
     },
   });
   return view;
 }
 
-test("a token that is made is shown once, as a password and for the official miner", async () => {
+test("a new token is shown once, as a password and for the official miner", async () => {
   const { changes } = shown();
   const tokens = await section();
   expect(tokens.getByText("No tokens yet")).toBeTruthy();
-  await make({ "Token name": " garage ", "Restrict to worker": "rig1" });
+  await create({ "Token name": " garage ", "Restrict to worker": "rig1" });
   const dialog = within(await screen.findByRole("dialog"));
   expect(dialog.getByText(MADE)).toBeTruthy();
   expect(dialog.getByText(`"rig1?token=${MADE}"`)).toBeTruthy();
@@ -65,20 +65,20 @@ test("a token that is made is shown once, as a password and for the official min
 
 test("a token outlives the session on the page until it is copied", async () => {
   shown();
-  await make({ "Token name": "garage" });
+  await create({ "Token name": "garage" });
   await screen.findByText(MADE);
   endSession(OWNED, "expired");
   await screen.findByText("Your session has expired. Sign again to continue.");
   expect(screen.getByText(MADE)).toBeTruthy();
 });
 
-test("a token with an end is asked for with its time", async () => {
+test("a token is requested with its expiry", async () => {
   const { changes } = shown();
   const before_ms = poolNow();
-  await make({ Expiry: "month" });
+  await create({ Expiry: "month" });
   await waitFor(() => expect(changes()).toHaveLength(1));
-  const asked = changes()[0]?.body as NewToken | undefined;
-  const start_ms = (asked?.expires_at_ms ?? 0) - 30 * 86_400_000;
+  const sent = changes()[0]?.body as NewToken | undefined;
+  const start_ms = (sent?.expires_at_ms ?? 0) - 30 * 86_400_000;
   expect(start_ms).toBeGreaterThanOrEqual(before_ms);
   expect(start_ms).toBeLessThanOrEqual(poolNow());
 });
@@ -86,14 +86,14 @@ test("a token with an end is asked for with its time", async () => {
 test.each([
   ["Token name", "ä".repeat(33), "Too long: 66 bytes (maximum 64)."],
   ["Restrict to worker", "rig 1", "Use up to 32 letters, digits or the characters - _ . : @"],
-])("a token with a bad “%s” is not sent", async (label, value, words) => {
+])("a token with a bad “%s” is not sent", async (label, value, messages) => {
   const { changes } = shown();
-  const tokens = await make({ [label]: value });
-  expect(tokens.getByRole("alert").textContent).toBe(words);
+  const tokens = await create({ [label]: value });
+  expect(tokens.getByRole("alert").textContent).toBe(messages);
   expect(changes()).toEqual([]);
 });
 
-test("a token is revoked after a question, and nothing happens before", async () => {
+test("a token is revoked only after confirmation", async () => {
   const view = showOwned({
     settings: settingsOf({ tokens: [token()] }),
     answers: {
@@ -115,31 +115,31 @@ test("a token is revoked after a question, and nothing happens before", async ()
   ]);
 });
 
-test("a token that may have been made says what to do about it", async () => {
+test("an unknown outcome of creating a token explains what to do", async () => {
   showOwned({
     answers: { [`POST ${OF_OWNED}/tokens`]: problem(503, "outcome_unknown", "no answer in time") },
   });
-  const tokens = await make({ "Token name": "garage" });
+  const tokens = await create({ "Token name": "garage" });
   expect(await tokens.findByText(/If a new token appears in the list, revoke it/)).toBeTruthy();
 });
 
-test("a refused token says why, and what was typed stays", async () => {
+test("a rejected token shows the reason and keeps the input", async () => {
   showOwned({
     answers: { [`POST ${OF_OWNED}/tokens`]: problem(409, "refused", "32 tokens at most") },
   });
-  const tokens = await make({ "Token name": "garage" });
+  const tokens = await create({ "Token name": "garage" });
   expect((await tokens.findByRole("alert")).textContent).toContain(errors.codes.refused);
   expect(tokens.getByLabelText("Token name")).toHaveProperty("value", "garage");
 });
 
-test("an expired token is told as such, and does not count as one", async () => {
+test("an expired token is marked and not counted", async () => {
   showOwned({ settings: settingsOf({ tokens: [token({ expires_at_ms: poolNow() - 1 })] }) });
   const tokens = await section();
   expect(tokens.getByText("Expired")).toBeTruthy();
   expect(screen.getByText(/You have no valid token/)).toBeTruthy();
 });
 
-test("a token that a restored backup has brought back says so", async () => {
+test("a token restored from a backup is marked", async () => {
   const back = token({ id: "11", label: "old rig", is_restored: true });
   showOwned({ settings: settingsOf({ tokens: [token(), back] }) });
   const tokens = await section();

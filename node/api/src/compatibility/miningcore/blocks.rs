@@ -1,4 +1,4 @@
-//! The blocks of the pool, or those that one miner found.
+//! Lists the blocks of the pool or of one miner.
 
 use raftpool_ledger::StateError;
 use raftpool_ledger::coin::Currency;
@@ -12,8 +12,8 @@ use crate::compatibility::paging::Pager;
 use crate::compatibility::privacy::is_listed;
 use crate::compatibility::values::{Reply, coins, iso_time, link, number};
 use crate::dto::block::amount_of;
-use crate::dto::names::BlockState;
-use crate::facts::NodeFacts;
+use crate::dto::enums::BlockState;
+use crate::node_info::NodeInfo;
 use crate::number::blocks_of_work;
 
 const STATES: [(&str, BlockState); 3] = [
@@ -22,15 +22,15 @@ const STATES: [(&str, BlockState); 3] = [
     ("orphaned", BlockState::Orphaned),
 ];
 
-/// A pending block must not look confirmed while the pool has yet to settle it.
+/// A pending block must not appear confirmed before the pool has settled it.
 const PENDING_PROGRESS_MAX: f64 = 0.99;
 
-/// What all rows of a response share.
+/// Data shared by all rows of a response.
 struct Context<'a> {
     pool_id: &'a str,
     currency: Currency,
     explorer_url: Option<&'a str>,
-    node: NodeFacts,
+    node: NodeInfo,
 }
 
 pub(super) async fn blocks(Routed(app, request): Routed) -> Reply {
@@ -44,7 +44,7 @@ pub(super) async fn blocks(Routed(app, request): Routed) -> Reply {
             node,
         };
         let finder = match request.scope(view)? {
-            Scope::Nobody => return Ok(pager.finish()),
+            Scope::Unknown => return Ok(pager.finish()),
             Scope::Pool if states.is_empty() => return all_blocks(view, &context, pager),
             Scope::Pool => None,
             Scope::Miner(address) => Some(address),
@@ -62,7 +62,8 @@ pub(super) async fn blocks(Routed(app, request): Routed) -> Reply {
     .await
 }
 
-/// Blocks are numbered without gaps, so every page of the unfiltered list costs one seek.
+/// Returns a page of the unfiltered list. Blocks are numbered without gaps, so any page costs one
+/// seek.
 fn all_blocks(
     view: &LedgerView<'_>,
     context: &Context<'_>,
@@ -105,12 +106,7 @@ impl Context<'_> {
     }
 
     fn progress(&self, block: &view::Block) -> f64 {
-        let chain_height = self
-            .node
-            .daemons
-            .iter()
-            .filter_map(|daemon| daemon.height)
-            .max();
+        let chain_height = self.node.daemons.iter().filter_map(|daemon| daemon.height).max();
         let depth = chain_height.unwrap_or(0).saturating_sub(block.height);
         (depth as f64 / self.node.stability_heights.max(1) as f64).min(PENDING_PROGRESS_MAX)
     }

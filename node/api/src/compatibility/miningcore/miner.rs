@@ -1,4 +1,4 @@
-//! One miner: balance, worker hashrates and payout threshold.
+//! Miner endpoints: balance, worker hashrates and payout threshold.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -12,7 +12,7 @@ use super::request::{Routed, Scope};
 use crate::compatibility::charts::{Chart, DAY_MS, HOUR_MS};
 use crate::compatibility::history::{BLOCKS_SCANNED_MAX, Payment, scan_blocks, scan_payments};
 use crate::compatibility::overview::{read, unpaid_atomic};
-use crate::compatibility::values::{Reply, coins, iso_time, link, respond};
+use crate::compatibility::values::{Reply, coins, iso_time, link, number, respond};
 use crate::dto::page::ROWS_MAX;
 use crate::dto::worker::OfflineAfter;
 
@@ -23,35 +23,35 @@ const MODES: [(&str, (Step, u64)); 3] = [
     ("Month", (Step::Day, 30 * DAY_MS)),
 ];
 
-/// The most workers whose series one request reads, as on a page of `/api/v1`.
+/// Maximum number of worker series that one request reads, as on a page of `/api/v1`.
 const CHARTED_WORKERS_MAX: usize = ROWS_MAX;
 
 pub(super) async fn summary(Routed(app, request): Routed) -> Reply {
     let (step, range_ms) = request.choice("perfMode", MODES)?;
     let (about, offline) = (app.about.clone(), app.offline_after());
+    let difficulty = app.live.node().template.and_then(|it| number(&it.network_difficulty));
     read(&app, move |view, now_ms| {
         let miner = match request.scope(view)? {
             Scope::Miner(address) => view.miner(address)?,
-            Scope::Pool | Scope::Nobody => None,
+            Scope::Pool | Scope::Unknown => None,
         };
         let Some(miner) = miner else {
             return Ok(json!({
-                "pendingBalance": 0, "totalPaid": 0, "todayPaid": 0, "performanceSamples": [],
-                "totalConfirmedBlocks": 0, "totalPendingBlocks": 0,
+                "pendingShares": 0, "pendingBalance": 0, "totalPaid": 0, "todayPaid": 0,
+                "performanceSamples": [], "totalConfirmedBlocks": 0, "totalPendingBlocks": 0,
             }));
         };
         let address = miner.address.as_str();
-        let workers = fastest_first(view, address)?;
+        let workers = workers_by_hashrate(view, address)?;
         let (last_payment, today_atomic) = recent_payments(view, address, now_ms)?;
         let explorer = about.explorer_transaction_url.as_deref();
         let last_link = |last: &Payment| link(explorer, "{hash}", &last.transaction.to_string());
         let maturing = view.blocks_maturing()?;
-        let chart = Chart {
-            step,
-            range_ms,
-            now_ms,
-        };
+        let chart = Chart { step, range_ms, now_ms };
+        // Miningcore sums the difficulty of the shares that can still earn a reward.
+        let window_blocks = miner.window_score as f64 / 2_f64.powi(64);
         Ok(json!({
+            "pendingShares": (window_blocks * difficulty.unwrap_or_default()).round(),
             "pendingBalance": coins(request.currency, unpaid_atomic(&miner)),
             "totalPaid": coins(request.currency, miner.paid_atomic),
             "todayPaid": coins(request.currency, today_atomic),
@@ -72,12 +72,8 @@ pub(super) async fn performance(Routed(app, request): Routed) -> Reply {
         let Scope::Miner(address) = request.scope(view)? else {
             return Ok(json!([]));
         };
-        let chart = Chart {
-            step,
-            range_ms,
-            now_ms,
-        };
-        samples(view, address, &fastest_first(view, address)?, chart)
+        let chart = Chart { step, range_ms, now_ms };
+        samples(view, address, &workers_by_hashrate(view, address)?, chart)
     })
     .await
 }
@@ -87,18 +83,18 @@ pub(super) async fn settings(Routed(app, request): Routed) -> Reply {
         let Scope::Miner(address) = request.scope(view)? else {
             return Ok(None);
         };
-        let threshold = coins(request.currency, view.terms(address)?.threshold_atomic);
+        let threshold = coins(request.currency, view.miner_settings(address)?.threshold_atomic);
         Ok(Some(json!({ "paymentThreshold": threshold })))
     });
-    respond(
-        found
-            .await?
-            .or_not_found(|| "no settings for this address".into())?,
-    )
+    respond(found.await?.or_not_found(|| "no settings for this address".into())?)
 }
 
-/// The ledger bounds the number of workers per miner.
-fn fastest_first(view: &LedgerView<'_>, address: &str) -> Result<Vec<view::Worker>, StateError> {
+/// Returns all of a miner's workers, highest hashrate first. The ledger limits the number of
+/// workers per miner.
+fn workers_by_hashrate(
+    view: &LedgerView<'_>,
+    address: &str,
+) -> Result<Vec<view::Worker>, StateError> {
     let mut workers = view.workers(address, None, usize::MAX)?;
     workers.sort_by_key(|worker| Reverse((worker.hashrate, worker.last_share_ms)));
     Ok(workers)
@@ -114,17 +110,18 @@ fn current_sample(
 ) -> Result<Option<Value>, StateError> {
     let recent = Chart::recent(now_ms);
     let mut rates = Map::new();
-    for worker in workers
-        .iter()
-        .filter(|worker| offline.is_active(worker.last_share_ms, now_ms))
-    {
+    for worker in workers.iter().filter(|worker| offline.is_active(worker.last_share_ms, now_ms)) {
         let spans = match rates.len() < CHARTED_WORKERS_MAX {
             true => view.worker_series(&miner.address, &worker.name, recent.query())?,
             false => None,
         };
+        let estimate = match worker.difficulty {
+            0 => 0.0,
+            difficulty => worker.hashrate as f64 / difficulty as f64,
+        };
         let rate = json!({
             "hashrate": worker.hashrate,
-            "sharesPerSecond": spans.map(|spans| recent.shares_per_second(&spans)),
+            "sharesPerSecond": spans.map_or(estimate, |spans| recent.shares_per_second(&spans)),
         });
         rates.insert(worker.name.clone(), rate);
     }
@@ -145,23 +142,17 @@ fn samples(
                 "hashrate": point.hashrate,
                 "sharesPerSecond": point.shares_per_second,
             });
-            by_time
-                .entry(point.start_ms)
-                .or_default()
-                .insert(worker.name.clone(), rate);
+            by_time.entry(point.start_ms).or_default().insert(worker.name.clone(), rate);
         }
     }
-    Ok(by_time
-        .into_iter()
-        .map(|(time_ms, rates)| sample(time_ms, rates))
-        .collect())
+    Ok(by_time.into_iter().map(|(time_ms, rates)| sample(time_ms, rates)).collect())
 }
 
 fn sample(time_ms: u64, rates: Map<String, Value>) -> Value {
     json!({ "created": iso_time(time_ms), "workers": rates })
 }
 
-/// The newest payment, and the sum of those of the current UTC day.
+/// Returns the latest payment and the total paid on the current UTC day.
 fn recent_payments(
     view: &LedgerView<'_>,
     address: &str,
@@ -179,7 +170,8 @@ fn recent_payments(
     Ok((newest, today_atomic))
 }
 
-/// The ledger has no count per miner, so it is unknown once there are more blocks than one scan covers.
+/// Counts a miner's settled blocks. The ledger has no per-miner count, so this returns `None` once
+/// there are more blocks than one scan covers.
 fn settled_blocks(view: &LedgerView<'_>, address: &str) -> Result<Option<u64>, StateError> {
     if view.totals()?.blocks > BLOCKS_SCANNED_MAX as u64 {
         return Ok(None);

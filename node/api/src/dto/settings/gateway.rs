@@ -1,4 +1,4 @@
-//! The terms of the payment gateways, as operators write them.
+//! The `[settings.gateway]` configuration section.
 
 use raftpool_ledger::command::{GatewaySettings, Provider};
 use schemars::JsonSchema;
@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::values::Input::{Money, Number, SomeOf, Text};
 use super::values::{Choice, SettingField, several};
-use crate::typed::trimmed;
+use crate::input::trimmed;
 
 /// `[settings.gateway]`
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
@@ -45,7 +45,7 @@ impl Default for GatewaySection {
 }
 
 impl From<GatewaySection> for Option<Box<GatewaySettings>> {
-    /// The defaults are stored as nothing, so that they do not require a finalized upgrade.
+    /// The defaults are stored as `None`, so that they do not require a finalized upgrade.
     fn from(section: GatewaySection) -> Self {
         let mut providers: Vec<i32> = section.providers.into_iter().map(i32::from).collect();
         providers.sort_unstable();
@@ -67,8 +67,8 @@ impl From<GatewaySection> for Option<Box<GatewaySettings>> {
 }
 
 impl From<Option<Box<GatewaySettings>>> for GatewaySection {
-    fn from(held: Option<Box<GatewaySettings>>) -> Self {
-        let terms = held.map_or_else(default_terms, |terms| *terms);
+    fn from(stored: Option<Box<GatewaySettings>>) -> Self {
+        let terms = stored.map_or_else(default_terms, |terms| *terms);
         let providers = terms.providers().map(Choice).collect();
         Self {
             providers,
@@ -85,7 +85,8 @@ impl From<Option<Box<GatewaySettings>>> for GatewaySection {
     }
 }
 
-/// The panel's inputs for the section. A dot in a key separates the section from its field.
+/// Returns the panel's form fields for the section. A dot in a key separates the section from its
+/// field.
 #[rustfmt::skip]
 pub(super) fn fields(group: &'static str) -> Vec<SettingField> {
     const PROVIDERS: &[(&str, &str)] = &[("paypal", "PayPal"), ("stripe", "Stripe")];

@@ -1,4 +1,4 @@
-//! Addresses, signatures and the coin's definition.
+//! Tests for addresses, signatures and the coin definition.
 
 use curve25519_dalek::{EdwardsPoint, Scalar};
 use raftpool_coin::Addresses;
@@ -11,10 +11,7 @@ use crate::{Address, AddressError, AddressKind, MoneroAddresses, Network, Signat
 use crate::{regtest, verify_signature};
 
 fn text(name: &str) -> String {
-    recorded(name)["request"]["params"]["address"]
-        .as_str()
-        .unwrap()
-        .to_owned()
+    recorded(name)["request"]["params"]["address"].as_str().unwrap().to_owned()
 }
 
 fn encoded(prefix: u8, spend: &[u8], view: &[u8]) -> String {
@@ -23,7 +20,7 @@ fn encoded(prefix: u8, spend: &[u8], view: &[u8]) -> String {
 }
 
 #[test]
-fn all_kinds_are_payees() {
+fn all_address_kinds_are_valid_payees() {
     let addresses = MoneroAddresses::new(Network::Regtest);
     for (name, kind) in [
         ("10/7", AddressKind::Standard),
@@ -31,17 +28,14 @@ fn all_kinds_are_payees() {
         ("10/9", AddressKind::Integrated),
     ] {
         let text = text(name);
-        assert_eq!(
-            Address::parse(&text, Network::Mainnet).unwrap().kind(),
-            kind
-        );
+        assert_eq!(Address::parse(&text, Network::Mainnet).unwrap().kind(), kind);
         let expected = Ok(text.clone());
         assert_eq!(addresses.canonical(&format!(" monero:{text}\n")), expected);
     }
 }
 
 #[test]
-fn errors_name_the_cause() {
+fn address_errors_identify_the_cause() {
     let good = regtest::address(1);
     let (text, spend, view) = (good.as_str(), &good.spend_key, &good.view_key);
     let other = if &text[50..51] == "2" { '3' } else { '2' };
@@ -51,19 +45,10 @@ fn errors_name_the_cause() {
         (String::new(), AddressError::Length(0)),
         (text[..94].to_owned(), AddressError::Length(94)),
         (format!("{}é", &text[..94]), AddressError::Character('é')),
-        (
-            format!("{}{other}{}", &text[..50], &text[51..]),
-            AddressError::Checksum,
-        ),
+        (format!("{}{other}{}", &text[..50], &text[51..]), AddressError::Checksum),
         ("XEL:abc".to_owned(), AddressError::OtherCoin("a XELIS")),
-        (
-            encoded(7, spend, view),
-            AddressError::OtherCoin("another coin's"),
-        ),
-        (
-            encoded(24, spend, view),
-            AddressError::WrongNetwork { found, expected },
-        ),
+        (encoded(7, spend, view), AddressError::OtherCoin("another coin's")),
+        (encoded(24, spend, view), AddressError::WrongNetwork { found, expected }),
         (encoded(19, spend, view), AddressError::Length(95)),
         (encoded(18, &identity, view), AddressError::InvalidKey),
         (encoded(18, spend, &[0; 32]), AddressError::InvalidKey),
@@ -91,15 +76,9 @@ fn only_the_spend_key_proves_ownership() {
         }
         let mismatch = Err(SignatureError::Mismatch);
         assert_eq!(verify_signature(&address, b"other", signature), mismatch);
-        assert_eq!(
-            verify_signature(&regtest::address(1), message, signature),
-            mismatch
-        );
+        assert_eq!(verify_signature(&regtest::address(1), message, signature), mismatch);
         let malformed = Err(SignatureError::Malformed);
-        assert_eq!(
-            verify_signature(&address, message, &signature[..92]),
-            malformed
-        );
+        assert_eq!(verify_signature(&address, message, &signature[..92]), malformed);
     }
     let params = &recorded("14/18")["request"]["params"];
     let field = |name: &str| params[name].as_str().unwrap();
@@ -108,7 +87,8 @@ fn only_the_spend_key_proves_ownership() {
     assert_eq!(result, Ok(()));
 }
 
-/// No current wallet creates them, so the test follows `crypto::generate_signature`.
+/// No current wallet creates version 1 signatures, so the test mirrors
+/// `crypto::generate_signature`.
 #[test]
 fn version_1_signs_the_plain_hash() {
     let (secret, nonce) = (Scalar::from(7_u8), Scalar::from(11_u8));
@@ -119,19 +99,13 @@ fn version_1_signs_the_plain_hash() {
     let c = Scalar::from_bytes_mod_order(challenge);
     let bytes = [c.to_bytes(), (nonce - c * secret).to_bytes()].concat();
     let body = base58_monero::encode(&bytes).unwrap();
-    assert_eq!(
-        verify_signature(&address, b"text", &format!("SigV1{body}")),
-        Ok(())
-    );
+    assert_eq!(verify_signature(&address, b"text", &format!("SigV1{body}")), Ok(()));
     assert!(verify_signature(&address, b"text", &format!("SigV2{body}")).is_err());
 }
 
 #[test]
-fn the_coin_survives_the_ledger() {
+fn coin_definition_round_trips() {
     let coin = crate::coin();
-    assert_eq!(
-        coin.params.currency.amount(600_000_000_000_u64).to_string(),
-        "0.6 XMR"
-    );
+    assert_eq!(coin.params.currency.amount(600_000_000_000_u64).to_string(), "0.6 XMR");
     assert_eq!(Coin::from_definition(&coin.to_definition()), Some(coin));
 }

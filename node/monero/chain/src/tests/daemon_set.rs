@@ -1,10 +1,10 @@
-//! Health, order and broadcasts of a set of daemons.
+//! Tests for health checks, query order and broadcasts in a daemon set.
 
 use std::sync::Arc;
 
 use serde_json::{Value, json};
 
-use super::{Script, response};
+use super::{ScriptedTransport, response};
 use crate::daemon::SendOutcome;
 use crate::daemon_set::Health;
 use crate::{Daemon, DaemonSet, Failure, Hash, Network, TransportError};
@@ -20,7 +20,7 @@ fn info(changes: Value) -> Value {
     info
 }
 
-async fn polled(scripts: &[Arc<Script>]) -> DaemonSet {
+async fn polled(scripts: &[Arc<ScriptedTransport>]) -> DaemonSet {
     let daemons = scripts.iter().map(|script| Daemon::new(script.clone()));
     let set = DaemonSet::new(Network::Mainnet, daemons.collect());
     assert!(set.healthy().is_empty());
@@ -36,29 +36,16 @@ async fn queries_go_to_healthy_members_by_height_and_preference() {
         ("alone", json!({"outgoing_connections_count": 0})),
         ("lagging", json!({"height": 97})),
         ("behind", json!({"height": 99})),
-        (
-            "restricted",
-            json!({"outgoing_connections_count": 0, "restricted": true}),
-        ),
+        ("restricted", json!({"outgoing_connections_count": 0, "restricted": true})),
         ("good", json!({})),
     ]
-    .map(|(name, changes)| Script::new(name, [info(changes)]));
+    .map(|(name, changes)| ScriptedTransport::new(name, [info(changes)]));
     let set = polled(&scripts).await;
-    let health = || {
-        set.statuses()
-            .into_iter()
-            .map(|member| member.health)
-            .collect::<Vec<_>>()
-    };
+    let health = || set.statuses().into_iter().map(|member| member.health).collect::<Vec<_>>();
     let foreign = Health::WrongNetwork(Network::Stagenet);
     assert_eq!(
         health()[..4],
-        [
-            foreign,
-            Health::NotSynchronized,
-            Health::NoPeers,
-            Health::Lagging(3)
-        ]
+        [foreign, Health::NotSynchronized, Health::NoPeers, Health::Lagging(3)]
     );
     let healthy = set.healthy();
     let names: Vec<_> = healthy.iter().map(|(daemon, _)| daemon.name()).collect();
@@ -71,22 +58,19 @@ async fn queries_go_to_healthy_members_by_height_and_preference() {
     let changes = set.subscribe();
     set.set_members(vec![
         Daemon::new(scripts[3].clone()),
-        Daemon::new(Script::new("new", [])),
+        Daemon::new(ScriptedTransport::new("new", [])),
     ]);
     assert!(changes.has_changed().unwrap());
     assert_eq!(health(), [Health::Healthy, Health::Unchecked]);
     set.poll().await;
-    assert!(matches!(
-        set.query(fees).await.unwrap_err().failure,
-        Failure::Unhealthy(_)
-    ));
+    assert!(matches!(set.query(fees).await.unwrap_err().failure, Failure::Unhealthy(_)));
 }
 
 /// A payout must not be abandoned while any daemon may have its transaction.
 #[tokio::test]
-async fn an_unknown_outcome_beats_a_rejection() {
+async fn unknown_outcome_takes_precedence_over_rejection() {
     let scripts = [("a", 100), ("b", 100), ("lagging", 50)]
-        .map(|(name, height)| Script::new(name, [info(json!({"height": height}))]));
+        .map(|(name, height)| ScriptedTransport::new(name, [info(json!({"height": height}))]));
     let set = polled(&scripts).await;
     let send = async |results: [&str; 3]| {
         for (script, result) in scripts.iter().zip(results) {
@@ -100,23 +84,17 @@ async fn an_unknown_outcome_beats_a_rejection() {
         outcome.map_err(|error| error.may_have_executed())
     };
     assert_eq!(send(["16/9", "lost", "down"]).await, Err(true));
-    assert_eq!(
-        send(["16/9", "lost", "12/3"]).await,
-        Ok(SendOutcome::Accepted)
-    );
-    assert_eq!(
-        send(["down", "12/14", "down"]).await,
-        Ok(SendOutcome::DoubleSpend)
-    );
+    assert_eq!(send(["16/9", "lost", "12/3"]).await, Ok(SendOutcome::Accepted));
+    assert_eq!(send(["down", "12/14", "down"]).await, Ok(SendOutcome::DoubleSpend));
     assert_eq!(send(["down", "06/4", "16/9"]).await, Err(false));
 }
 
 #[tokio::test]
-async fn a_restricted_daemon_does_not_keep_the_others_from_flushing_a_transaction() {
+async fn flush_continues_past_restricted_daemon() {
     let denied = json!({"error": {"code": -32601, "message": "Method not found"}});
     let flushed = json!({"result": {"status": "OK"}});
     let scripts = [("restricted", denied), ("open", flushed)]
-        .map(|(name, response)| Script::new(name, [info(json!({})), response]));
+        .map(|(name, response)| ScriptedTransport::new(name, [info(json!({})), response]));
     let set = polled(&scripts).await;
     let error = set.flush_transaction(Hash([7; 32])).await.unwrap_err();
     assert_eq!(error.endpoint, "daemon restricted");

@@ -1,4 +1,4 @@
-//! Templates and difficulties.
+//! Tests for templates and difficulty.
 
 use monero::consensus::{deserialize, serialize};
 
@@ -19,7 +19,7 @@ fn with_block(block: &monero::Block) -> RawTemplate {
 }
 
 #[test]
-fn a_block_has_the_id_that_the_daemon_gave_it() {
+fn block_id_matches_daemon() {
     let submitted =
         hex::decode(recorded("03/1")["request"]["params"][0].as_str().unwrap()).unwrap();
     let (mut blank, offset) = (submitted.clone(), raw("02/2").reserved_offset);
@@ -29,10 +29,7 @@ fn a_block_has_the_id_that_the_daemon_gave_it() {
     let template = BlockTemplate::new(&with_block(&deserialize(&blank).unwrap())).unwrap();
     let block = template.block(&extra_nonce, submitted[39..43].try_into().unwrap());
     assert_eq!((template.nonce_offset(), &block.blob), (39, &submitted));
-    assert_eq!(
-        response("03/2")["result"]["block_header"]["hash"],
-        block.id.to_string()
-    );
+    assert_eq!(response("03/2")["result"]["block_header"]["hash"], block.id.to_string());
 }
 
 #[test]
@@ -45,10 +42,7 @@ fn work_matches_a_full_encoding_for_any_number_of_transactions() {
         let (extra_nonce, nonce) = ([count; EXTRA_NONCE_BYTES], [1, 2, 3, count]);
         let solved = template.block(&extra_nonce, nonce);
         let full: monero::Block = deserialize(&solved.blob).unwrap();
-        assert_eq!(
-            template.work(&extra_nonce).hashing_blob(nonce),
-            full.serialize_hashable()
-        );
+        assert_eq!(template.work(&extra_nonce).hashing_blob(nonce), full.serialize_hashable());
         assert_eq!(solved.id.0, full.id().0);
         block.tx_hashes.push(monero::Hash([count; 32]));
     }
@@ -84,8 +78,8 @@ fn hashes_are_little_endian_and_the_limit_is_exact() {
     below[..20].fill(0xff);
     at[20] = 1;
     assert!(difficulty(1 << 96).is_met_by(&below) && !difficulty(1 << 96).is_met_by(&at));
-    assert_eq!(Difficulty::of_hash(&at), difficulty((1 << 96) - 1));
-    assert_eq!(Difficulty::of_hash(&[0; 32]), difficulty(u128::MAX));
+    assert_eq!(Difficulty::from_hash(&at), difficulty((1 << 96) - 1));
+    assert_eq!(Difficulty::from_hash(&[0; 32]), difficulty(u128::MAX));
     assert!(Difficulty::MIN.is_met_by(&[0xff; 32]));
     assert_eq!(hex::encode(difficulty(256).target()), "ffffffffffffff00");
 }

@@ -10,9 +10,7 @@ use url::Url;
 /// The user name and password of `--rpc-login`.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Login {
-    /// The user name.
     pub username: String,
-    /// The password.
     pub password: String,
 }
 
@@ -22,26 +20,26 @@ impl fmt::Debug for Login {
     }
 }
 
-/// A URL or login that cannot be used. The message does not repeat the URL, which may contain a password.
+/// An invalid URL or login. The message omits the URL, which may contain a password.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("invalid daemon or wallet URL: {0}")]
 pub struct InvalidEndpoint(String);
 
-/// Where requests go.
+/// A parsed daemon or wallet URL with its credentials.
 pub(super) struct Endpoint {
     /// Host and port.
     pub(super) authority: String,
-    /// What a reverse proxy needs before each path; usually empty.
+    /// Path prefix required by a reverse proxy; usually empty.
     pub(super) base_path: String,
     pub(super) tls: Option<(TlsConnector, ServerName<'static>)>,
     pub(super) login: Option<Login>,
 }
 
 impl Endpoint {
-    pub(super) fn parse(given: &str, login: Option<Login>) -> Result<Self, InvalidEndpoint> {
+    pub(super) fn parse(raw_url: &str, login: Option<Login>) -> Result<Self, InvalidEndpoint> {
         let invalid = |problem: &str| InvalidEndpoint(problem.to_owned());
         let malformed = || invalid("expected http://host:port or https://host:port");
-        let url = Url::parse(given.trim()).map_err(|_| malformed())?;
+        let url = Url::parse(raw_url.trim()).map_err(|_| malformed())?;
         let (Some(host), Some(port), "http" | "https") =
             (url.host_str(), url.port_or_known_default(), url.scheme())
         else {
@@ -60,13 +58,8 @@ impl Endpoint {
         }
         let login = login.or(in_url);
         let needs_quoting = |c: char| c.is_control() || c == '"' || c == '\\';
-        if login
-            .iter()
-            .any(|login| login.username.contains(needs_quoting))
-        {
-            return Err(invalid(
-                "the user name must not contain quotes or backslashes",
-            ));
+        if login.iter().any(|login| login.username.contains(needs_quoting)) {
+            return Err(invalid("the user name must not contain quotes or backslashes"));
         }
         let path = url.path().trim_end_matches('/');
         Ok(Self {
@@ -78,7 +71,8 @@ impl Endpoint {
     }
 }
 
-/// Trusts the system's certificate authorities, or those of `SSL_CERT_FILE`.
+/// Creates a TLS connector that trusts the system's certificate authorities, or those in
+/// `SSL_CERT_FILE`.
 fn tls(host: &str) -> Result<(TlsConnector, ServerName<'static>), InvalidEndpoint> {
     let name = ServerName::try_from(host.trim_matches(['[', ']']).to_owned())
         .map_err(|error| InvalidEndpoint(error.to_string()))?;

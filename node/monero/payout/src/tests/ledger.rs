@@ -1,4 +1,4 @@
-//! A ledger with Monero, and a clock that only the test moves.
+//! An in-memory Monero ledger with a manually advanced clock.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
@@ -60,11 +60,7 @@ impl Ledger {
             reason: "test".into(),
         };
         for body in [
-            Body::FinalizeVersion(FinalizeVersion {
-                version,
-                reason: "test".into(),
-                term: 1,
-            }),
+            Body::FinalizeVersion(FinalizeVersion { version, reason: "test".into(), term: 1 }),
             change_settings(sample_settings()),
             Body::AddCoin(add),
         ] {
@@ -75,33 +71,29 @@ impl Ledger {
         Arc::new(ledger)
     }
 
-    /// What a restore creates from a backup of the present state.
+    /// Returns the ledger that would result from restoring a backup of the current state.
     pub(super) fn restored(&self) -> Arc<Self> {
         let restored = Self {
             memory: Arc::new(MemoryCluster::with_state(self.memory.state())),
             now_ms: self.now_ms().into(),
             credits: self.credits.load(Relaxed).into(),
         };
-        restored.done(Body::BeginAnew(BeginAnew {
-            version: COMMAND_VERSION,
-            reason: "test".into(),
-        }));
+        restored
+            .commit(Body::BeginAnew(BeginAnew { version: COMMAND_VERSION, reason: "test".into() }));
         Arc::new(restored)
     }
 
     pub(super) fn cluster(&self) -> Arc<dyn Cluster> {
-        CoinCluster::of(self.memory.clone(), coin().params.id)
+        CoinCluster::wrap(self.memory.clone(), coin().params.id)
     }
 
-    pub(super) fn done(&self, body: Body) {
+    pub(super) fn commit(&self, body: Body) {
         assert_eq!(self.propose(body), Outcome::Done);
     }
 
     fn propose(&self, body: Body) -> Outcome {
-        let command = Command {
-            coin: coin().params.id.field(),
-            ..compose("test", self.now_ms(), body)
-        };
+        let command =
+            Command { coin: coin().params.id.field(), ..compose("test", self.now_ms(), body) };
         self.memory.propose_now(command).unwrap().outcome
     }
 
@@ -112,40 +104,41 @@ impl Ledger {
         read(&*self.cluster(), |state| query(&LedgerView::new(state))).unwrap()
     }
 
-    pub(super) fn open(&self) -> Vec<Payout> {
+    pub(super) fn open_payouts(&self) -> Vec<Payout> {
         self.view(|view| view.open_payouts())
     }
 
-    /// Records a block that a solo miner has found.
+    /// Records a block found by a solo miner.
     pub(super) fn record(&self, hash: [u8; 32], height: u64, miner: &Address) {
         let share = Share {
             scheme: Scheme::Solo.into(),
             height,
             ..sample_share(miner.as_str(), 1_000, 10)
         };
-        self.done(record_block(hash, height, share));
+        self.commit(record_block(hash, height, share));
     }
 
-    /// Records a block with equal shares of more miners than one command credits, and returns them.
+    /// Records a block shared equally by more miners than one command can credit, and returns the
+    /// miners.
     pub(super) fn record_shared(&self, hash: [u8; 32], height: u64) -> Vec<String> {
         let miners = Vec::from_iter((0..=MINERS_PER_STEP).map(|number| format!("miner{number}")));
         let share = |miner: &String| sample_share(miner, 1, 1_000_000);
         let outcome = self.propose(credit_shares(1, miners[1..].iter().map(share).collect()));
         assert!(!matches!(outcome, Outcome::Rejected(_)), "{outcome:?}");
-        self.done(record_block(hash, height, share(&miners[0])));
+        self.commit(record_block(hash, height, share(&miners[0])));
         miners
     }
 
-    /// Adds to a balance by a block that is settled at once, and is on no chain.
+    /// Credits a balance through an immediately settled block that is not on any chain.
     pub(super) fn credit(&self, miner: &Address, amount_atomic: u64) {
         let mut hash = [0xff; 32];
         hash[..8].copy_from_slice(&self.credits.fetch_add(1, Relaxed).to_be_bytes());
         self.record(hash, 1, miner);
-        self.done(settle_block(hash, amount_atomic, 1));
+        self.commit(settle_block(hash, amount_atomic, 1));
     }
 
     pub(super) fn pause(&self, paused: bool) {
-        self.done(Body::PausePayouts(PausePayouts {
+        self.commit(Body::PausePayouts(PausePayouts {
             paused,
             reason: "test".into(),
             ..PausePayouts::default()
@@ -153,7 +146,7 @@ impl Ledger {
     }
 
     pub(super) fn hold(&self, miner: &Address, is_held: bool) {
-        self.done(Body::HoldAddress(HoldAddress {
+        self.commit(Body::HoldAddress(HoldAddress {
             miner: miner.to_string(),
             is_held,
             reason: "test".into(),
@@ -163,19 +156,18 @@ impl Ledger {
     pub(super) fn change_settings(&self, change: impl FnOnce(&mut Settings)) {
         let mut settings = self.view(|view| view.settings()).unwrap();
         change(&mut settings);
-        self.done(change_settings(settings));
+        self.commit(change_settings(settings));
     }
 
     pub(super) fn begin_next_round(&self) {
         self.now_ms.fetch_add(INTERVAL_MS, Relaxed);
     }
 
-    /// Node 1 leads in a new term, which is returned.
+    /// Makes node 1 the leader of a new term and returns the term.
     pub(super) fn elect(&self) -> u64 {
         let leadership = self.memory.leadership();
         let term = leadership.term + 1;
-        self.memory
-            .set_leadership(Leadership { term, ..leadership });
+        self.memory.set_leadership(Leadership { term, ..leadership });
         term
     }
 }

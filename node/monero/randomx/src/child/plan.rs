@@ -1,4 +1,4 @@
-//! Decides which dataset to build or release, from the mode and the available memory.
+//! Decides which dataset to build or release, based on the mode and the available memory.
 //!
 //! If two datasets fit, the next seed's is built in advance. If only one fits, it stays with the
 //! current seed until the seed changes, and the hasher then uses light mode while it rebuilds.
@@ -10,13 +10,14 @@ use crate::engine::Pages;
 use crate::memory::{CACHE_BYTES, DATASET_BYTES, MIB, Memory};
 use crate::seeds::Role;
 
-/// Memory that a new dataset must leave for the node and other processes.
+/// Memory that must remain available to the node and other processes after building a dataset.
 const HEADROOM_BYTES: u64 = 512 * MIB;
-/// Below this, a dataset is released. It is less than the headroom, so none is rebuilt at once.
+/// A dataset is released when available memory falls below this. It is less than the headroom, so
+/// the dataset is not rebuilt immediately.
 const PRESSURE_BYTES: u64 = 256 * MIB;
-/// One for each role.
+/// One cache per seed role.
 const CACHES_MAX: u64 = 3;
-/// How long the previous seed keeps its dataset, as daemons may briefly disagree on the seed.
+/// How long the previous seed keeps its dataset, because daemons may briefly disagree on the seed.
 const PREVIOUS_DATASET_LIFETIME: Duration = Duration::from_secs(60);
 
 /// The state of one seed.
@@ -35,16 +36,14 @@ pub(super) enum Step {
     Release(usize),
 }
 
-/// `slots` are in order of priority.
+/// Returns the next action, if any. `slots` must be in priority order.
 pub(super) fn next_step(
     mode: Mode,
     slots: &[Slot],
     memory: Memory,
     can_build: bool,
 ) -> Option<Step> {
-    let is_low = memory
-        .available_bytes
-        .is_some_and(|bytes| bytes < PRESSURE_BYTES);
+    let is_low = memory.available_bytes.is_some_and(|bytes| bytes < PRESSURE_BYTES);
     let surplus = slots.iter().rposition(|slot| {
         let is_expired =
             slot.role == Role::Previous && slot.time_in_role >= PREVIOUS_DATASET_LIFETIME;
@@ -76,7 +75,7 @@ pub(super) fn next_step(
     }
 }
 
-/// `None` if another dataset does not fit.
+/// Returns the page type for another dataset, or `None` if it does not fit.
 fn pages_for_dataset(slots: &[Slot], memory: Memory) -> Option<Pages> {
     if memory.huge_bytes >= DATASET_BYTES {
         return Some(Pages::Huge);
@@ -96,26 +95,15 @@ mod tests {
     use crate::seeds::Role::{Current, Next, Previous};
 
     fn light(role: Role) -> Slot {
-        Slot {
-            role,
-            time_in_role: Duration::ZERO,
-            has_cache: true,
-            dataset: None,
-        }
+        Slot { role, time_in_role: Duration::ZERO, has_cache: true, dataset: None }
     }
 
     fn fast(role: Role) -> Slot {
-        Slot {
-            dataset: Some(Normal),
-            ..light(role)
-        }
+        Slot { dataset: Some(Normal), ..light(role) }
     }
 
     fn step(mode: Mode, slots: &[Slot], available_mib: u64) -> Option<Step> {
-        let memory = Memory {
-            available_bytes: Some(available_mib * MIB),
-            huge_bytes: 0,
-        };
+        let memory = Memory { available_bytes: Some(available_mib * MIB), huge_bytes: 0 };
         next_step(mode, slots, memory, true)
     }
 
@@ -128,56 +116,35 @@ mod tests {
         assert_eq!(step(Light, &slots, 64_000), None);
 
         assert_eq!(next_step(Auto, &slots, Memory::default(), true), None);
-        let huge = Memory {
-            available_bytes: Some(500 * MIB),
-            huge_bytes: DATASET_BYTES,
-        };
+        let huge = Memory { available_bytes: Some(500 * MIB), huge_bytes: DATASET_BYTES };
         assert_eq!(next_step(Auto, &slots, huge, true), Some(Build(0, Huge)));
         assert_eq!(next_step(Auto, &slots, huge, false), None);
-        let without_cache = [
-            Slot {
-                has_cache: false,
-                ..light(Current)
-            },
-            light(Next),
-        ];
+        let without_cache = [Slot { has_cache: false, ..light(Current) }, light(Next)];
         assert_eq!(step(Auto, &without_cache, 64_000), None);
     }
 
     #[test]
-    fn with_room_for_two_datasets_the_next_is_built_in_advance() {
-        assert_eq!(
-            step(Auto, &[fast(Current), light(Next)], 3000),
-            Some(Build(1, Normal))
-        );
+    fn next_dataset_is_prebuilt_if_two_fit() {
+        assert_eq!(step(Auto, &[fast(Current), light(Next)], 3000), Some(Build(1, Normal)));
         assert_eq!(step(Auto, &[fast(Current), fast(Previous)], 900), None);
-        let expired = Slot {
-            time_in_role: PREVIOUS_DATASET_LIFETIME,
-            ..fast(Previous)
-        };
+        let expired = Slot { time_in_role: PREVIOUS_DATASET_LIFETIME, ..fast(Previous) };
         assert_eq!(step(Auto, &[fast(Current), expired], 900), Some(Release(1)));
         assert_eq!(step(Auto, &[fast(Current), light(Previous)], 64_000), None);
     }
 
     #[test]
-    fn with_room_for_one_dataset_it_is_replaced_at_the_seed_change() {
+    fn dataset_is_replaced_at_seed_change_if_only_one_fits() {
         for mode in [Auto, Fast] {
             assert_eq!(step(mode, &[fast(Current), light(Next)], 800), None);
-            assert_eq!(
-                step(mode, &[light(Current), fast(Previous)], 800),
-                Some(Release(1))
-            );
+            assert_eq!(step(mode, &[light(Current), fast(Previous)], 800), Some(Release(1)));
             let released = [light(Current), light(Previous)];
             assert_eq!(step(mode, &released, 2880), Some(Build(0, Normal)));
         }
     }
 
     #[test]
-    fn memory_pressure_releases_the_least_important_dataset_without_rebuilding_it() {
-        assert_eq!(
-            step(Fast, &[fast(Current), fast(Next)], 255),
-            Some(Release(1))
-        );
+    fn memory_pressure_releases_lowest_priority_dataset() {
+        assert_eq!(step(Fast, &[fast(Current), fast(Next)], 255), Some(Release(1)));
         assert_eq!(step(Fast, &[fast(Current)], 255), None);
         assert_eq!(step(Auto, &[fast(Current)], 256), None);
         assert_eq!(step(Auto, &[fast(Current)], 255), Some(Release(0)));

@@ -8,17 +8,17 @@ use super::plan::{self, Slot, Step};
 use super::{Event, ServeError, spawn};
 use crate::engine::{self, Engine, EngineError, Pages};
 use crate::memory::{self, Memory};
-use crate::protocol::{Report, describe};
+use crate::protocol::{Report, format_error_chain};
 use crate::seeds::{Role, Seeds};
 use crate::{Mode, Seed};
 
-/// Below hashing, but not the minimum: a saturated light mode must not starve the build that
-/// would relieve it.
+/// Lower priority than hashing, but not the lowest: a saturated light mode must not starve the
+/// build that would relieve it.
 const DATASET_NICE: i32 = 10;
 const DATASET_RETRY_DELAY: Duration = Duration::from_secs(600);
 
 /// The result of a background thread.
-pub(super) enum Built {
+pub(super) enum BuildResult {
     SelfTest(Result<(), EngineError>),
     Cache(Seed, Result<Engine, EngineError>),
     Dataset(Seed, Pages, Result<Engine, EngineError>),
@@ -51,7 +51,7 @@ impl Store {
     pub(super) fn start(mode: Mode, events: SyncSender<Event>) -> Result<Self, ServeError> {
         let is_jit = engine::is_jit_usable();
         spawn("self-test", &events, move || {
-            Event::Built(Built::SelfTest(engine::self_test(is_jit)))
+            Event::Built(BuildResult::SelfTest(engine::self_test(is_jit)))
         })?;
         Ok(Self {
             mode,
@@ -66,7 +66,7 @@ impl Store {
         })
     }
 
-    /// Keeps what has been built for these seeds, and drops everything else.
+    /// Keeps the caches and datasets of these seeds and drops all others.
     pub(super) fn set_seeds(&mut self, seeds: &Seeds) {
         let old_entries = std::mem::take(&mut self.entries);
         for (role, seed) in seeds.iter() {
@@ -82,22 +82,22 @@ impl Store {
         }
     }
 
-    /// Stores a result, unless its seed was dropped in the meantime. Only a failed dataset is not
-    /// fatal, because light mode still works.
-    pub(super) fn finish(&mut self, built: Built) -> Result<(), EngineError> {
+    /// Stores a result, unless its seed was dropped in the meantime. Every failure is fatal except
+    /// that of a dataset, because light mode still works without one.
+    pub(super) fn finish(&mut self, built: BuildResult) -> Result<(), EngineError> {
         match built {
-            Built::SelfTest(result) => {
+            BuildResult::SelfTest(result) => {
                 result?;
                 self.is_self_tested = true;
             }
-            Built::Cache(seed, result) => {
+            BuildResult::Cache(seed, result) => {
                 self.is_building_cache = false;
                 let engine = result?;
                 if let Some(entry) = self.entry(&seed) {
                     entry.light = Some(Arc::new(engine));
                 }
             }
-            Built::Dataset(seed, pages, result) => {
+            BuildResult::Dataset(seed, pages, result) => {
                 self.is_building_dataset = false;
                 self.dataset_failure = None;
                 match (result, self.entry(&seed)) {
@@ -105,7 +105,7 @@ impl Store {
                     (Ok(_), None) => {}
                     (Err(_), _) if pages == Pages::Huge => self.have_huge_pages_failed = true,
                     (Err(error), _) => {
-                        self.dataset_failure = Some((Instant::now(), describe(&error)))
+                        self.dataset_failure = Some((Instant::now(), format_error_chain(&error)))
                     }
                 }
             }
@@ -135,37 +135,25 @@ impl Store {
         Ok(())
     }
 
-    /// The fastest engine of each seed that is ready.
+    /// Returns the fastest engine of each ready seed.
     pub(super) fn engines(&self) -> Vec<(Seed, Arc<Engine>)> {
         let ready = |entry: &Entry| Some((entry.seed, Arc::clone(entry.fastest()?)));
         self.entries.iter().filter_map(ready).collect()
     }
 
     pub(super) fn report(&self) -> Report {
-        let current = self
-            .entries
-            .iter()
-            .find(|entry| entry.role == Role::Current);
-        let pages = current
-            .and_then(Entry::fastest)
-            .map(|engine| engine.pages());
+        let current = self.entries.iter().find(|entry| entry.role == Role::Current);
+        let pages = current.and_then(Entry::fastest).map(|engine| engine.pages());
         Report {
             process_id: std::process::id(),
             is_self_tested: self.is_self_tested,
             is_jit: self.is_jit,
-            ready_seeds: self
-                .engines()
-                .iter()
-                .map(|(seed, _)| seed.to_vec())
-                .collect(),
+            ready_seeds: self.engines().iter().map(|(seed, _)| seed.to_vec()).collect(),
             is_fast: current.is_some_and(|entry| entry.fast.is_some()),
             is_building_dataset: self.is_building_dataset,
             has_huge_pages: pages == Some(Pages::Huge),
             resident_bytes: memory::resident_bytes(),
-            dataset_error: self
-                .dataset_failure
-                .as_ref()
-                .map(|(_, error)| error.clone()),
+            dataset_error: self.dataset_failure.as_ref().map(|(_, error)| error.clone()),
         }
     }
 
@@ -181,7 +169,7 @@ impl Store {
         let (seed, is_jit) = (entry.seed, self.is_jit);
         self.is_building_cache = true;
         spawn("cache", &self.events, move || {
-            Event::Built(Built::Cache(seed, Engine::light(&seed, is_jit, pages)))
+            Event::Built(BuildResult::Cache(seed, Engine::light(&seed, is_jit, pages)))
         })
     }
 
@@ -192,9 +180,9 @@ impl Store {
         };
         self.is_building_dataset = true;
         spawn("dataset", &self.events, move || {
-            // On Linux this affects only the calling thread. The build also works without it.
+            // On Linux this affects only the calling thread. A failure is harmless.
             let _ = rustix::process::setpriority_process(None, DATASET_NICE);
-            Event::Built(Built::Dataset(seed, pages, light.to_fast(pages)))
+            Event::Built(BuildResult::Dataset(seed, pages, light.to_fast(pages)))
         })
     }
 }

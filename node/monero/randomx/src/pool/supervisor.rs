@@ -10,7 +10,8 @@ use std::time::{Duration, Instant};
 
 use super::{HashError, Launcher, Shared};
 use crate::protocol::{
-    REPORT_INTERVAL, Report, RequestKind, ResponseKind, SeedList, Start, VERSION, describe,
+    REPORT_INTERVAL, Report, RequestKind, ResponseKind, SeedList, Start, VERSION,
+    format_error_chain,
 };
 use crate::{Hash, Mode};
 
@@ -21,7 +22,7 @@ const STABLE_AFTER: Duration = Duration::from_secs(60);
 /// The socket has room for all pending requests, so a write blocks only if the hasher is stuck.
 const WRITE_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// Why a hasher is being replaced.
+/// The reason a hasher is being replaced.
 #[derive(Debug, thiserror::Error)]
 enum Failure {
     #[error("cannot start the hasher")]
@@ -62,17 +63,9 @@ pub(super) fn run(shared: &Shared, mut launcher: Launcher) {
             Err(error) => (Failure::Launch(error), None),
         };
         let (was_up, has_timed_out) = disconnect(shared);
-        let failure = if has_timed_out {
-            Failure::Hung
-        } else {
-            failure
-        };
+        let failure = if has_timed_out { Failure::Hung } else { failure };
         let error = reap(child, &failure);
-        failed_starts = if was_up {
-            0
-        } else {
-            failed_starts.wrapping_add(1)
-        };
+        failed_starts = if was_up { 0 } else { failed_starts.wrapping_add(1) };
         if started.elapsed() >= STABLE_AFTER {
             delay = RESTART_DELAY_MIN;
         }
@@ -82,9 +75,7 @@ pub(super) fn run(shared: &Shared, mut launcher: Launcher) {
             tracing::warn!(%error, ?delay, "the RandomX hasher failed; restarting it");
         }
         state.last_error = Some(error);
-        shared
-            .changed
-            .wait_while_for(&mut state, |state| !state.is_stopping, delay);
+        shared.changed.wait_while_for(&mut state, |state| !state.is_stopping, delay);
         if state.is_stopping {
             return;
         }
@@ -137,7 +128,7 @@ fn communicate(shared: &Shared, socket: &Arc<UnixStream>) -> Result<Infallible, 
 fn disconnect(shared: &Shared) -> (bool, bool) {
     let mut state = shared.state.lock();
     if let Some(socket) = state.socket.take() {
-        // This also makes a hasher service exit, which the node cannot kill.
+        // This also terminates a hasher service, which the node cannot kill.
         let _ = socket.shutdown(Shutdown::Both);
     }
     let old = std::mem::take(&mut state.report);
@@ -146,7 +137,8 @@ fn disconnect(shared: &Shared) -> (bool, bool) {
     (old.is_self_tested, std::mem::take(&mut state.has_timed_out))
 }
 
-/// Kills the child, so that its memory is free before the next one starts, and describes the failure.
+/// Kills the child, so that its memory is freed before the next one starts, and returns a
+/// description of the failure.
 fn reap(child: Option<Child>, failure: &Failure) -> String {
     let exit = child.and_then(|mut child| {
         let _ = child.kill();
@@ -154,7 +146,7 @@ fn reap(child: Option<Child>, failure: &Failure) -> String {
     });
     match (failure, exit) {
         (Failure::Exited, Some(exit)) => format!("{failure} ({exit})"),
-        _ => describe(failure),
+        _ => format_error_chain(failure),
     }
 }
 
@@ -168,11 +160,7 @@ fn replace_report(shared: &Shared, report: Report) -> Report {
 
 fn log_changes(mode: Mode, old: &Report, new: &Report) {
     if new.is_self_tested && !old.is_self_tested {
-        tracing::info!(
-            process_id = new.process_id,
-            ?mode,
-            "the RandomX hasher started"
-        );
+        tracing::info!(process_id = new.process_id, ?mode, "the RandomX hasher started");
         if !new.is_jit {
             tracing::warn!(
                 "the RandomX hasher cannot run generated code and uses the interpreter, which is \

@@ -1,4 +1,4 @@
-//! Orders against an in-process CA that fixes when a validation ends.
+//! Tests orders against an in-process CA that controls when validation finishes.
 
 use std::pin::Pin;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -15,7 +15,7 @@ const NAME: &str = "pool.example";
 const FAILED_VALIDATION: &str = "domain validation failed: pool.example: API error: connection \
                                  refused (urn:ietf:params:acme:error:connection)";
 
-/// What the CA does with the request to validate a challenge.
+/// How the CA handles a request to validate a challenge.
 #[derive(Clone, Copy, PartialEq)]
 enum Validation {
     FailsAfterResponse,
@@ -75,7 +75,8 @@ fn challenge(has_failed: bool) -> Value {
         "error": has_failed.then(problem)})
 }
 
-/// The same for a rejected request and a failed validation, so that its text cannot decide.
+/// Returns the same problem for a rejected request and a failed validation, so that its text cannot
+/// distinguish them.
 fn problem() -> Value {
     json!({"type": "urn:ietf:params:acme:error:connection", "detail": "connection refused"})
 }
@@ -83,15 +84,9 @@ fn problem() -> Value {
 async fn new_order(validation: Validation) -> (AcmeSection, Order) {
     let section = json!({"names": [NAME], "agrees_to_terms": true});
     let section: AcmeSection = serde_json::from_value(section).unwrap();
-    let ca = FakeCa {
-        validation,
-        has_failed: AtomicBool::new(false),
-    };
-    let new_account = NewAccount {
-        contact: &[],
-        terms_of_service_agreed: true,
-        only_return_existing: false,
-    };
+    let ca = FakeCa { validation, has_failed: AtomicBool::new(false) };
+    let new_account =
+        NewAccount { contact: &[], terms_of_service_agreed: true, only_return_existing: false };
     let builder = Account::builder_with_http(Box::new(ca));
     let created = builder.create(&new_account, format!("{CA}/directory"), None);
     let (account, _) = created.await.unwrap();
@@ -105,13 +100,13 @@ async fn error_of(validation: Validation) -> String {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_validation_that_fails_after_the_response_is_reported_with_its_name_and_cause() {
+async fn validation_failure_after_response_reports_name_and_cause() {
     let error = error_of(Validation::FailsAfterResponse).await;
     assert_eq!(error, FAILED_VALIDATION);
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_validation_that_fails_before_the_response_is_reported_with_its_name_and_cause() {
+async fn validation_failure_before_response_reports_name_and_cause() {
     let error = error_of(Validation::FailsBeforeResponse).await;
     assert_eq!(error, FAILED_VALIDATION);
 }

@@ -1,13 +1,13 @@
-//! Miningcore: the mean of the last ten gaps against a band of 30 %, at most one decision in 90
-//! seconds, all gaps forgotten with a change, and a timer for workers that are silent. Settings
-//! as in its example configurations, clock in whole seconds.
+//! Miningcore's rule: compares the mean of the last ten share intervals with a 30 % band, decides
+//! at most once in 90 seconds, clears the history on a change, and has a timer for idle workers.
+//! Uses the settings of its example configurations and a clock in whole seconds.
 
 use super::super::simulation::Rule;
 
 const RETARGET_S: f64 = 90.0;
 const BAND: f64 = 0.3;
 const GAPS: usize = 10;
-/// How often silent workers are looked for.
+/// Interval for checking for idle workers.
 const SWEEP_S: f64 = 10.0;
 
 pub(crate) struct Miningcore {
@@ -20,13 +20,7 @@ pub(crate) struct Miningcore {
 
 impl Miningcore {
     pub(crate) fn new(target_s: f64, difficulty: f64) -> Self {
-        Self {
-            target_s,
-            difficulty,
-            gaps_s: Vec::new(),
-            last_s: None,
-            last_change_s: 0.0,
-        }
+        Self { target_s, difficulty, gaps_s: Vec::new(), last_s: None, last_change_s: 0.0 }
     }
 
     fn mean_with(&self, gap_s: f64) -> f64 {
@@ -34,7 +28,8 @@ impl Miningcore {
     }
 
     fn change(&mut self, mean_s: f64, now_s: f64) {
-        // Shares within one second have a mean gap of nothing, hence an endless difficulty there.
+        // Shares within one second have a mean interval of 0, which gives an infinite difficulty in
+        // the original.
         self.difficulty *= self.target_s / mean_s.max(0.01);
         self.difficulty = self.difficulty.max(1.0);
         self.last_change_s = now_s;
@@ -66,16 +61,16 @@ impl Rule for Miningcore {
         }
     }
 
-    fn look(&mut self, now_s: f64) {
+    fn tick(&mut self, now_s: f64) {
         let now_s = now_s.floor();
-        let silent_s = now_s - self.last_s.unwrap_or(0.0);
-        if silent_s + 1.0 >= RETARGET_S {
+        let idle_s = now_s - self.last_s.unwrap_or(0.0);
+        if idle_s + 1.0 >= RETARGET_S {
             self.last_s = Some(now_s);
-            self.change(self.mean_with(silent_s), now_s);
+            self.change(self.mean_with(idle_s), now_s);
         }
     }
 
-    fn next_look_s(&self, now_s: f64) -> f64 {
+    fn next_tick_s(&self, now_s: f64) -> f64 {
         now_s + SWEEP_S
     }
 }

@@ -11,13 +11,10 @@ mod ours;
 #[path = "../../../benches/vardiff/simulation.rs"]
 mod simulation;
 
-const AIM: Aim = Aim {
-    interval_ms: 5_000,
-    minimum: 10,
-    maximum: 1_000_000_000,
-};
+const TARGET: VardiffTarget =
+    VardiffTarget { interval_ms: 5_000, minimum: 10, maximum: 1_000_000_000 };
 
-/// A worker of 1,000 hashes per second, whose ideal difficulty hence is 5,000.
+/// Creates a worker with 1,000 hashes per second, whose ideal difficulty is 5,000.
 fn worker(seed: u64, start: u64) -> Worker<Ours> {
     println!("seed {seed}");
     Worker::new(Ours::new(5.0, start as f64), 1_000.0, seed)
@@ -28,15 +25,15 @@ fn run(worker: &mut Worker<Ours>, hashes_per_s: f64, time_s: u32) {
     worker.run_until(worker.now_s + f64::from(time_s));
 }
 
-/// A session that has just been sent its first job.
+/// Creates a session that has just been sent its first job.
 fn started(difficulty: u64) -> (Vardiff, Instant) {
     let now = Instant::now();
-    let mut vardiff = Vardiff::new(AIM, difficulty, false, now);
+    let mut vardiff = Vardiff::new(TARGET, difficulty, false, now);
     vardiff.applied(now);
     (vardiff, now)
 }
 
-/// A session with a difficulty of 1,000 that one share in five seconds has spoken for.
+/// Creates a session that has settled at difficulty 1,000, with one share every five seconds.
 fn settled() -> (Vardiff, Instant) {
     let (mut vardiff, mut now) = started(1_000);
     for _ in 0..200 {
@@ -48,17 +45,17 @@ fn settled() -> (Vardiff, Instant) {
     (vardiff, now)
 }
 
-/// The rule can be made worse by a small change without any other test noticing. The bounds
-/// leave room for luck; `cargo bench --bench vardiff` shows the figures themselves.
+/// A small change can degrade the algorithm without failing any other test. The bounds allow for
+/// randomness; `cargo bench --bench vardiff` prints the actual figures.
 #[test]
-fn the_simulation_gives_the_figures_the_constants_were_chosen_for() {
+fn simulation_results_stay_within_the_tuned_bounds() {
     for target_s in [5.0, 10.0, 30.0] {
         let figures = Figures::measure(Ours::new, target_s, 7, 30);
         println!("target {target_s} s: {figures:?}");
         assert!(figures.changes_per_hour < 1.0);
         assert!((0.93..1.07).contains(&figures.gap));
         assert!(figures.deviation < 0.25);
-        // What comes before the first job after the start is nothing the rule could do about.
+        // The algorithm cannot affect the shares that arrive before the next job.
         let first_job = 1_000.0 / target_s * JOB_S / 2.0;
         assert!(figures.ramp_shares < 1.25 * first_job + 40.0);
         assert!(figures.recovery_s < 13.0 * target_s);
@@ -72,36 +69,26 @@ fn a_steady_worker_keeps_its_difficulty() {
     for seed in 1..=20 {
         let mut worker = worker(seed, 5_000);
         run(&mut worker, 1_000.0, 4 * 3_600);
-        assert!(
-            worker.changes <= 8,
-            "{} changes in four hours",
-            worker.changes
-        );
+        assert!(worker.changes <= 8, "{} changes in four hours", worker.changes);
         let mean_gap_s = f64::from(4 * 3_600) / worker.shares as f64;
-        assert!(
-            (3.5..7.0).contains(&mean_gap_s),
-            "{mean_gap_s} s between shares"
-        );
+        assert!((3.5..7.0).contains(&mean_gap_s), "{mean_gap_s} s between shares");
     }
 }
 
 #[test]
-fn a_start_that_is_far_off_is_corrected_both_ways() {
+fn bad_starting_difficulty_is_corrected_in_both_directions() {
     for seed in 1..=20 {
         for start in [10, 500_000] {
             let mut worker = worker(seed, start);
             run(&mut worker, 1_000.0, 300);
             let difficulty = worker.difficulty;
-            assert!(
-                (1_000.0..25_000.0).contains(&difficulty),
-                "from {start} to {difficulty}"
-            );
+            assert!((1_000.0..25_000.0).contains(&difficulty), "from {start} to {difficulty}");
         }
     }
 }
 
 #[test]
-fn a_faster_and_a_slower_worker_are_followed() {
+fn difficulty_follows_hashrate_changes() {
     for seed in 1..=20 {
         let mut worker = worker(seed, 5_000);
         run(&mut worker, 1_000.0, 1_800);
@@ -115,7 +102,7 @@ fn a_faster_and_a_slower_worker_are_followed() {
 }
 
 #[test]
-fn a_settled_worker_that_falls_silent_is_lowered_within_a_minute_and_not_at_once() {
+fn settled_idle_worker_is_lowered_after_about_a_minute() {
     let (mut vardiff, now) = settled();
     assert!(!vardiff.tick(now + Duration::from_secs(40)));
     assert!(vardiff.tick(now + Duration::from_secs(55)));
@@ -123,7 +110,7 @@ fn a_settled_worker_that_falls_silent_is_lowered_within_a_minute_and_not_at_once
 }
 
 #[test]
-fn shares_that_were_held_up_and_come_at_once_are_no_rise() {
+fn burst_of_delayed_shares_does_not_raise_difficulty() {
     let (mut vardiff, mut now) = settled();
     now += Duration::from_secs(30);
     for _ in 0..6 {
@@ -138,7 +125,7 @@ fn shares_that_were_held_up_and_come_at_once_are_no_rise() {
 }
 
 #[test]
-fn jobs_that_must_be_easier_than_wanted_say_the_same_about_the_worker() {
+fn easier_jobs_give_the_same_hashrate_estimate() {
     let (mut vardiff, mut now) = settled();
     for _ in 0..100 {
         vardiff.applied(now);
@@ -151,7 +138,7 @@ fn jobs_that_must_be_easier_than_wanted_say_the_same_about_the_worker() {
 }
 
 #[test]
-fn easy_shares_that_come_after_a_rise_do_not_raise_again() {
+fn late_easy_shares_do_not_cause_a_second_rise() {
     let (mut vardiff, mut now) = started(100);
     let mut send = |vardiff: &mut Vardiff, count| {
         for _ in 0..count {
@@ -163,31 +150,28 @@ fn easy_shares_that_come_after_a_rise_do_not_raise_again() {
     };
     let risen = send(&mut vardiff, 50);
     assert!((2_000..=6_400).contains(&risen), "{risen}");
-    // A miner that takes ten seconds to look at its new job.
+    // The miner takes ten seconds to switch to its new job.
     let later = send(&mut vardiff, 128);
     assert!((2_000..10_000).contains(&later), "{later}");
 }
 
 #[test]
-fn a_share_of_a_much_harder_job_is_one_share() {
+fn share_for_a_much_harder_job_counts_as_one() {
     let (mut vardiff, mut now) = settled();
-    while vardiff.difficulty() > AIM.minimum {
+    while vardiff.difficulty() > TARGET.minimum {
         now += Duration::from_secs(5);
         vardiff.tick(now);
         vardiff.applied(now);
     }
     vardiff.record(1_000, now);
-    assert_eq!(vardiff.difficulty(), AIM.minimum);
+    assert_eq!(vardiff.difficulty(), TARGET.minimum);
 }
 
 #[test]
-fn a_silent_worker_is_lowered_to_the_minimum_and_no_further() {
+fn idle_worker_is_lowered_to_the_minimum() {
     let mut now = Instant::now();
-    let mut vardiff = Vardiff::new(AIM, 100_000, false, now);
-    assert!(
-        !vardiff.tick(now + Duration::from_secs(3_600)),
-        "no job was sent yet"
-    );
+    let mut vardiff = Vardiff::new(TARGET, 100_000, false, now);
+    assert!(!vardiff.tick(now + Duration::from_secs(3_600)), "no job was sent yet");
     vardiff.applied(now);
     assert!(!vardiff.tick(now + Duration::from_secs(20)));
     for _ in 0..100 {
@@ -195,19 +179,19 @@ fn a_silent_worker_is_lowered_to_the_minimum_and_no_further() {
         vardiff.tick(now);
         vardiff.applied(now);
     }
-    assert_eq!(vardiff.difficulty(), AIM.minimum);
+    assert_eq!(vardiff.difficulty(), TARGET.minimum);
 }
 
 #[test]
 fn a_fixed_difficulty_never_moves_but_is_bounded() {
     let now = Instant::now();
-    let mut vardiff = Vardiff::new(AIM, 1, true, now);
+    let mut vardiff = Vardiff::new(TARGET, 1, true, now);
     vardiff.applied(now);
     for _ in 0..1_000 {
         vardiff.record(10, now);
     }
     assert!(!vardiff.tick(now + Duration::from_secs(3_600)));
-    assert_eq!(vardiff.difficulty(), AIM.minimum);
+    assert_eq!(vardiff.difficulty(), TARGET.minimum);
 }
 
 #[test]
@@ -220,20 +204,16 @@ fn a_change_of_load_outdates_the_job_until_the_next_one() {
 }
 
 #[test]
-fn nothing_more_is_decided_until_a_change_was_sent() {
+fn no_further_change_until_the_last_one_is_sent() {
     let (mut vardiff, now) = started(100);
     for step in 1..=50 {
         vardiff.record(100, now + Duration::from_millis(step));
     }
-    assert_eq!(
-        vardiff.difficulty(),
-        6_400,
-        "one bounded step, however many shares came"
-    );
+    assert_eq!(vardiff.difficulty(), 6_400, "one bounded step, however many shares came");
 }
 
 #[test]
-fn shares_the_pool_did_not_look_at_are_not_silence() {
+fn unprocessed_shares_do_not_lower_difficulty() {
     let (mut vardiff, mut now) = started(100_000);
     for _ in 0..100 {
         now += Duration::from_secs(10);
@@ -241,7 +221,7 @@ fn shares_the_pool_did_not_look_at_are_not_silence() {
         vardiff.hold(now);
         assert!(!vardiff.tick(now));
     }
-    // Nor do they make a long gap of the share that is looked at again.
+    // They also do not count as a long gap before the next processed share.
     vardiff.record(100_000, now + Duration::from_secs(1));
     assert_eq!(vardiff.difficulty(), 100_000);
 }

@@ -1,26 +1,36 @@
-//! Which daemons of a list can be trusted now.
+//! Health checks for the daemons of a set.
 
 use std::{sync::Arc, time::Duration};
 
+use parking_lot::Mutex;
 use tokio::{sync::watch, time};
 use tracing::{info, warn};
 
-use super::peers::{Company, PeersNeeded};
-use crate::{daemon::Daemon, error::ChainError, network::Network};
+use super::peers::{PeerMonitor, PeersNeeded};
+use super::tip::{self, TipMonitor};
+use crate::{
+    daemon::{ChainInfo, Daemon},
+    error::ChainError,
+    network::Network,
+};
 
 /// Limits of the health checks.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy)]
 pub struct HealthSettings {
     /// Time between two checks of a daemon.
     pub interval: Duration,
-    /// A check that takes longer fails.
+    /// Timeout of one check.
     pub deadline: Duration,
-    /// How many topoheights a daemon may be behind the best of the list, and behind its peers.
+    /// Maximum number of topoheights by which a daemon may lag the best daemon of the set, its own
+    /// peers, or the other nodes' daemons.
     pub behind_max: u64,
-    /// Whether a daemon that stays without peers is taken for cut off.
+    /// Whether a daemon without peers is considered isolated.
     pub peers_needed: PeersNeeded,
-    /// How long it may be without them.
-    pub alone_max: Duration,
+    /// How long a daemon may be without the required peers.
+    pub isolation_grace: Duration,
+    /// The clock against which a daemon's newest block is dated, if peers are always needed.
+    /// Elsewhere the pool may be the only miner, and releasing its miners would halt the chain.
+    pub now_ms: Option<fn() -> u64>,
 }
 
 impl Default for HealthSettings {
@@ -32,45 +42,45 @@ impl Default for HealthSettings {
             // less than the 24 heights until a block is stable.
             behind_max: 8,
             peers_needed: PeersNeeded::Never,
-            // Peers come and go, and a daemon that was restarted needs a moment to find some.
-            alone_max: Duration::from_secs(30),
+            // Peers come and go, and a restarted daemon needs a moment to find some.
+            isolation_grace: Duration::from_secs(30),
+            now_ms: None,
         }
     }
 }
 
 impl HealthSettings {
-    /// The usual limits on a network.
+    /// Returns the default settings for a network.
     pub fn on(network: Network) -> Self {
-        Self {
-            peers_needed: PeersNeeded::on(network),
-            ..Self::default()
-        }
+        Self { peers_needed: PeersNeeded::on(network), ..Self::default() }
     }
 }
 
-/// One daemon of a list as last seen.
+/// The last observed health of one daemon.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct DaemonHealth {
     /// Host and port.
     pub name: String,
-    /// Whether reads may go there.
+    /// Whether the daemon is used for reads.
     pub healthy: bool,
-    /// Height it reported, None while it does not answer.
+    /// The reported height; `None` while the daemon does not respond.
     pub height: Option<u64>,
-    /// What is wrong with it, None when healthy.
+    /// `None` if the daemon is healthy.
     pub problem: Option<String>,
 }
 
-/// What the last check of a daemon saw.
+/// The result of a daemon's last check.
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Observation {
     Unchecked,
-    Answering {
+    Responding {
         height: u64,
         topoheight: u64,
         peers_topoheight: Option<u64>,
-        /// It has been without the peers it needs for too long.
-        is_cut_off: bool,
+        /// Whether the daemon has been without the required peers for too long.
+        is_isolated: bool,
+        /// Why the clock or the other nodes contradict the daemon's newest block.
+        tip_problem: Option<String>,
     },
     OnWrongNetwork {
         problem: String,
@@ -81,42 +91,35 @@ enum Observation {
 }
 
 /// The last observation of every daemon, shared by the checks and the calls.
-pub(super) struct Board {
+pub(super) struct HealthTracker {
     names: Vec<String>,
     behind_max: u64,
     observations: watch::Sender<Vec<Observation>>,
+    /// The latest tip of each other node that responds.
+    pub(super) other_tips: Mutex<Vec<ChainInfo>>,
 }
 
-impl Board {
+impl HealthTracker {
     pub(super) fn new(names: Vec<String>, behind_max: u64) -> Self {
         let observations = watch::Sender::new(vec![Observation::Unchecked; names.len()]);
-        Self {
-            names,
-            behind_max,
-            observations,
-        }
+        Self { names, behind_max, observations, other_tips: Mutex::default() }
     }
 
-    /// Ends after the first round of checks, whose deadline bounds it.
+    /// Waits for the first round of checks, which is bounded by the check deadline.
     pub(super) async fn wait_until_checked(&self) {
         let mut observations = self.observations.subscribe();
-        // Fails only when the sender is gone, which `self` owns.
-        let _ = observations
-            .wait_for(|all| !all.contains(&Observation::Unchecked))
-            .await;
+        // Cannot fail, because `self` owns the sender.
+        let _ = observations.wait_for(|all| !all.contains(&Observation::Unchecked)).await;
     }
 
     pub(super) fn healthy(&self) -> Vec<usize> {
-        let problems = judge(&self.observations.borrow(), self.behind_max);
+        let problems = evaluate(&self.observations.borrow(), self.behind_max);
         let indexed = problems.iter().enumerate();
-        indexed
-            .filter(|(_, problem)| problem.is_none())
-            .map(|(index, _)| index)
-            .collect()
+        indexed.filter(|(_, problem)| problem.is_none()).map(|(index, _)| index).collect()
     }
 
-    /// All but those known to be on another network.
-    pub(super) fn on_the_network(&self) -> Vec<usize> {
+    /// Returns the indexes of all daemons except those known to be on another network.
+    pub(super) fn on_same_network(&self) -> Vec<usize> {
         let observations = self.observations.borrow();
         let usable =
             |index: &usize| !matches!(observations[*index], Observation::OnWrongNetwork { .. });
@@ -125,13 +128,13 @@ impl Board {
 
     pub(super) fn health(&self) -> Vec<DaemonHealth> {
         let observations = self.observations.borrow().clone();
-        let problems = judge(&observations, self.behind_max);
+        let problems = evaluate(&observations, self.behind_max);
         let seen = self.names.iter().zip(observations).zip(problems);
         seen.map(|((name, observation), problem)| DaemonHealth {
             name: name.clone(),
             healthy: problem.is_none(),
             height: match observation {
-                Observation::Answering { height, .. } => Some(height),
+                Observation::Responding { height, .. } => Some(height),
                 _ => None,
             },
             problem,
@@ -146,29 +149,28 @@ impl Board {
                 .map(|health| {
                     (
                         health.name,
-                        health
-                            .problem
-                            .unwrap_or_else(|| "its last request failed".into()),
+                        health.problem.unwrap_or_else(|| "its last request failed".into()),
                     )
                 })
                 .collect(),
         }
     }
 
-    /// A call failed between two checks. What the daemon refused says nothing about its health.
+    /// Records a call that failed between two checks. An RPC error does not affect the daemon's
+    /// health.
     pub(super) fn note_failure(&self, index: usize, error: &ChainError) {
         match error {
             ChainError::Rpc { .. } | ChainError::NoHealthyDaemon { .. } => {}
-            error => self.record(index, Observation::of_failure(error)),
+            error => self.record(index, Observation::from_error(error)),
         }
     }
 
     fn record(&self, index: usize, observation: Observation) {
         self.observations.send_modify(|observations| {
-            let before = judge(observations, self.behind_max);
+            let before = evaluate(observations, self.behind_max);
             let first_time = observations[index] == Observation::Unchecked;
             observations[index] = observation;
-            let after = judge(observations, self.behind_max);
+            let after = evaluate(observations, self.behind_max);
             for (daemon, (before, after)) in before.iter().zip(&after).enumerate() {
                 if before.is_none() != after.is_none() || (first_time && daemon == index) {
                     self.log(daemon, after.as_deref());
@@ -188,7 +190,7 @@ impl Board {
 }
 
 impl Observation {
-    fn of_failure(error: &ChainError) -> Self {
+    fn from_error(error: &ChainError) -> Self {
         let problem = error.with_causes();
         match error {
             ChainError::WrongNetwork { .. } => Self::OnWrongNetwork { problem },
@@ -197,55 +199,57 @@ impl Observation {
     }
 }
 
-/// Each daemon's problem, None for the healthy ones.
-fn judge(observations: &[Observation], behind_max: u64) -> Vec<Option<String>> {
-    let topoheights = observations
-        .iter()
-        .filter_map(|observation| match observation {
-            Observation::Answering { topoheight, .. } => Some(*topoheight),
-            _ => None,
-        });
+/// Returns each daemon's problem, or `None` if it is healthy.
+fn evaluate(observations: &[Observation], behind_max: u64) -> Vec<Option<String>> {
+    let topoheights = observations.iter().filter_map(|observation| match observation {
+        Observation::Responding { topoheight, tip_problem: None, .. } => Some(*topoheight),
+        _ => None,
+    });
     let best = topoheights.max().unwrap_or(0);
     let problem = |observation: &Observation| match observation {
         Observation::Unchecked => Some("not checked yet".to_owned()),
         Observation::OnWrongNetwork { problem } | Observation::Failing { problem } => {
             Some(problem.clone())
         }
-        Observation::Answering { topoheight, .. } if best - topoheight > behind_max => Some(
-            format!("it is at topoheight {topoheight}, but another configured daemon is at {best}"),
-        ),
-        Observation::Answering {
-            topoheight,
-            peers_topoheight: Some(peers),
-            ..
-        } if peers.saturating_sub(*topoheight) > behind_max => Some(format!(
-            "it is still syncing: it is at topoheight {topoheight}, and its peers are at {peers}"
-        )),
-        Observation::Answering {
-            is_cut_off: true, ..
-        } => Some(
+        Observation::Responding { topoheight, .. }
+            if best.saturating_sub(*topoheight) > behind_max =>
+        {
+            Some(format!(
+                "it is at topoheight {topoheight}, but another configured daemon is at {best}"
+            ))
+        }
+        Observation::Responding { topoheight, peers_topoheight: Some(peers), .. }
+            if peers.saturating_sub(*topoheight) > behind_max =>
+        {
+            Some(format!(
+                "it is still syncing: it is at topoheight {topoheight}, and its peers are at {peers}"
+            ))
+        }
+        Observation::Responding { is_isolated: true, .. } => Some(
             "it has no peers: it may be isolated, or running an outdated version on a dead chain"
                 .to_owned(),
         ),
-        Observation::Answering { .. } => None,
+        Observation::Responding { tip_problem, .. } => tip_problem.clone(),
     };
     observations.iter().map(problem).collect()
 }
 
-/// Checks one daemon again and again.
+/// Checks one daemon periodically.
 pub(super) async fn watch(
-    board: Arc<Board>,
+    board: Arc<HealthTracker>,
     index: usize,
     daemon: Arc<dyn Daemon>,
     network: Network,
     settings: HealthSettings,
 ) {
-    let mut company = Company::new(settings.peers_needed, settings.alone_max);
+    let mut peer_monitor = PeerMonitor::new(settings.peers_needed, settings.isolation_grace);
+    let clock = settings.now_ms.filter(|_| settings.peers_needed == PeersNeeded::Always);
+    let mut tip_monitor = clock.map(TipMonitor::new);
     loop {
-        let checking = check(&*daemon, network, &mut company);
+        let checking = check(&board, &*daemon, network, &mut peer_monitor, tip_monitor.as_mut());
         let observation = match time::timeout(settings.deadline, checking).await {
             Ok(Ok(observation)) => observation,
-            Ok(Err(error)) => Observation::of_failure(&error),
+            Ok(Err(error)) => Observation::from_error(&error),
             Err(_) => Observation::Failing {
                 problem: format!(
                     "it did not pass the health check within {} ms",
@@ -259,10 +263,13 @@ pub(super) async fn watch(
 }
 
 async fn check(
+    board: &HealthTracker,
     daemon: &dyn Daemon,
     network: Network,
-    company: &mut Company,
+    peer_monitor: &mut PeerMonitor,
+    tip_monitor: Option<&mut TipMonitor>,
 ) -> Result<Observation, ChainError> {
+    let other_tips = board.other_tips.lock().clone();
     let info = daemon.info().await?;
     if info.network != network {
         return Err(ChainError::WrongNetwork {
@@ -271,17 +278,18 @@ async fn check(
             found: info.network,
         });
     }
-    let (peers_topoheight, is_cut_off) = match daemon.sync_status().await {
-        Ok(status) => (status.best_topoheight, company.is_cut_off(&status)),
-        // A daemon may keep this method to itself; then the rest of the list is the measure.
+    let (peers_topoheight, is_isolated) = match daemon.sync_status().await {
+        Ok(status) => (status.best_topoheight, peer_monitor.is_isolated(&status)),
+        // The daemon may have disabled this method. It is then compared only with the rest of the
+        // set.
         Err(ChainError::Rpc { .. }) => (None, false),
         Err(error) => return Err(error),
     };
+    let stuck = match tip_monitor {
+        Some(monitor) => monitor.check(daemon, info.top_block_hash).await,
+        None => None,
+    };
+    let tip_problem = tip::compare(daemon, &info, &other_tips, board.behind_max).await.or(stuck);
     let (height, topoheight) = (info.height, info.topoheight);
-    Ok(Observation::Answering {
-        height,
-        topoheight,
-        peers_topoheight,
-        is_cut_off,
-    })
+    Ok(Observation::Responding { height, topoheight, peers_topoheight, is_isolated, tip_problem })
 }

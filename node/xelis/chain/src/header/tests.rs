@@ -43,7 +43,7 @@ fn vectors_give_their_work_and_block_hashes() -> anyhow::Result<()> {
 }
 
 #[test]
-fn miner_works_given_by_the_daemon_belong_to_the_templates_sent() -> anyhow::Result<()> {
+fn miner_work_matches_the_daemons_for_recorded_templates() -> anyhow::Result<()> {
     let mut compared = 0;
     for exchange in exchanges_in(include_str!("../../testdata/daemon-rpc.jsonl")) {
         let (Some(template), Some(work)) = (
@@ -61,7 +61,7 @@ fn miner_works_given_by_the_daemon_belong_to_the_templates_sent() -> anyhow::Res
 }
 
 #[test]
-fn hashes_of_blocks_submitted_to_the_daemon_are_the_daemons_hashes() -> anyhow::Result<()> {
+fn block_hashes_match_the_daemons_for_submitted_blocks() -> anyhow::Result<()> {
     let mut submitted = Vec::new();
     let mut seen = 0;
     for exchange in exchanges_in(include_str!("../../testdata/dag.jsonl")) {
@@ -73,51 +73,30 @@ fn hashes_of_blocks_submitted_to_the_daemon_are_the_daemons_hashes() -> anyhow::
             seen += usize::from(submitted.contains(&block["hash"]));
         }
     }
-    assert!(
-        seen >= 3,
-        "only {seen} of the submitted blocks were recognised"
-    );
+    assert!(seen >= 3, "only {seen} of the submitted blocks were recognised");
     Ok(())
 }
 
 #[test]
-fn broken_headers_are_refused_by_name() {
+fn malformed_headers_yield_specific_errors() {
     let header = example();
     let bytes = header.encode();
     let decode = |bytes: &[u8]| BlockHeader::decode(bytes).expect_err("refused");
     for (field, length) in [("version", 0), ("miner key", bytes.len() - 1)] {
-        let truncated = CodecError::Truncated {
-            field,
-            bytes: length,
-        };
+        let truncated = CodecError::Truncated { field, bytes: length };
         assert_eq!(decode(&bytes[..length]), truncated);
     }
-    assert_eq!(
-        decode(&[bytes.as_slice(), &[0]].concat()),
-        CodecError::TrailingBytes { bytes: 1 }
-    );
+    assert_eq!(decode(&[bytes.as_slice(), &[0]].concat()), CodecError::TrailingBytes { bytes: 1 });
     let tips = (1..=4).map(|byte| Hash([byte; 32])).collect();
-    let too_many = BlockHeader {
-        tips,
-        ..header.clone()
-    };
-    assert_eq!(
-        decode(&too_many.encode()),
-        CodecError::TooManyTips {
-            count: 4,
-            max: TIPS_MAX
-        }
-    );
+    let too_many = BlockHeader { tips, ..header.clone() };
+    assert_eq!(decode(&too_many.encode()), CodecError::TooManyTips { count: 4, max: TIPS_MAX });
     let tip = Hash([9; 32]);
-    let repeated = BlockHeader {
-        tips: vec![tip, Hash([1; 32]), tip],
-        ..header
-    };
+    let repeated = BlockHeader { tips: vec![tip, Hash([1; 32]), tip], ..header };
     assert_eq!(decode(&repeated.encode()), CodecError::RepeatedTip { tip });
 }
 
 #[test]
-fn work_changes_only_what_a_miner_may_change() {
+fn with_work_changes_only_miner_controlled_fields() {
     let header = example();
     let work = MinerWork {
         work_hash: header.work_hash().0,
@@ -177,14 +156,14 @@ proptest! {
     }
 
     #[test]
-    fn random_bytes_are_refused_or_encode_back(bytes in vec(any::<u8>(), 0..400)) {
+    fn random_bytes_are_rejected_or_round_trip(bytes in vec(any::<u8>(), 0..400)) {
         if let Ok(header) = BlockHeader::decode(&bytes) {
             prop_assert_eq!(header.encode(), bytes);
         }
     }
 
     #[test]
-    fn damaged_headers_are_refused_or_encode_back(
+    fn corrupted_headers_are_rejected_or_round_trip(
         header in any_header(), index in any::<prop::sample::Index>(), byte in any::<u8>(), cut in 0_usize..40,
     ) {
         let mut bytes = header.encode();

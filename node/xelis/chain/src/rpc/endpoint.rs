@@ -13,23 +13,24 @@ use crate::error::ChainError;
 /// Path of JSON-RPC on daemon and wallet, over HTTP and WebSocket alike.
 const RPC_PATH: &str = "json_rpc";
 
-/// Where requests go.
+/// The parsed URL of a daemon or wallet.
 #[derive(Clone)]
 pub(crate) struct Endpoint {
-    /// Of `http` or `https`, without credentials.
+    /// An `http` or `https` URL without credentials.
     pub(crate) url: Url,
-    /// The header for the credentials that the given URL had.
+    /// The `Authorization` header for the credentials in the original URL.
     pub(crate) authorization: Option<HeaderValue>,
 }
 
 impl Endpoint {
-    /// Takes `ws://` and `wss://` as well, which is how daemons' addresses are often published.
-    pub(crate) fn parse(given: &str) -> Result<Self, ChainError> {
+    /// Parses a URL. Also accepts `ws://` and `wss://`, the form in which daemon addresses are
+    /// often published.
+    pub(crate) fn parse(input: &str) -> Result<Self, ChainError> {
         let invalid = |problem: &str| ChainError::InvalidUrl {
-            url: without_credentials(given),
+            url: without_credentials(input),
             problem: problem.to_owned(),
         };
-        let mut url = Url::parse(given)
+        let mut url = Url::parse(input)
             .map_err(|error| invalid(&format!("{error}; expected http://host:port")))?;
         let scheme = match url.scheme() {
             "http" | "ws" => "http",
@@ -42,7 +43,8 @@ impl Endpoint {
         let decoded = |text| percent_decode_str(text).decode_utf8_lossy().into_owned();
         let (user, password) = (decoded(url.username()), url.password().map(decoded));
         let has_credentials = !user.is_empty() || password.is_some();
-        let authorization = has_credentials.then(|| basic(&user, &password.unwrap_or_default()));
+        let authorization =
+            has_credentials.then(|| basic_auth(&user, &password.unwrap_or_default()));
         url.set_scheme(scheme)
             .and_then(|()| url.set_username(""))
             .and_then(|()| url.set_password(None))
@@ -58,13 +60,13 @@ impl Endpoint {
         self.url.scheme() == "https"
     }
 
-    /// The URL of the daemon's events.
+    /// Returns the URL for the daemon's events.
     pub(crate) fn websocket_url(&self) -> String {
         self.url.as_str().replacen("http", "ws", 1)
     }
 
-    /// Trusts the system's authorities, or those of `SSL_CERT_FILE`. They are read once, and only for an
-    /// endpoint that needs them.
+    /// Returns a TLS configuration that trusts the system's root certificates, or those in
+    /// `SSL_CERT_FILE`. They are loaded once, and only for an encrypted endpoint.
     pub(crate) fn tls(&self) -> Result<Arc<ClientConfig>, rustls::Error> {
         static SYSTEM: OnceLock<Arc<RootCertStore>> = OnceLock::new();
         let load = || {
@@ -80,21 +82,19 @@ impl Endpoint {
         let provider = Arc::new(rustls::crypto::ring::default_provider());
         let builder = ClientConfig::builder_with_provider(provider);
         let builder = builder.with_safe_default_protocol_versions()?;
-        Ok(Arc::new(
-            builder.with_root_certificates(roots).with_no_client_auth(),
-        ))
+        Ok(Arc::new(builder.with_root_certificates(roots).with_no_client_auth()))
     }
 }
 
-/// The header of HTTP Basic authentication.
-pub(crate) fn basic(user: &str, password: &str) -> HeaderValue {
+/// Returns the header value for HTTP Basic authentication.
+pub(crate) fn basic_auth(user: &str, password: &str) -> HeaderValue {
     let encoded = BASE64_STANDARD.encode(format!("{user}:{password}"));
     let mut value = HeaderValue::try_from(format!("Basic {encoded}")).expect("base64 is ASCII");
     value.set_sensitive(true);
     value
 }
 
-/// Host and port.
+/// Returns the host and port.
 pub(crate) fn authority(url: &Url) -> String {
     let host = url.host_str().unwrap_or_default();
     match url.port_or_known_default() {
@@ -103,7 +103,7 @@ pub(crate) fn authority(url: &Url) -> String {
     }
 }
 
-/// A URL as it may be shown.
+/// Redacts the credentials in a URL for display.
 pub fn without_credentials(url: &str) -> String {
     match url.rsplit_once('@') {
         None => url.to_owned(),
@@ -120,31 +120,15 @@ mod tests {
 
     #[test]
     fn urls_get_the_rpc_path() -> anyhow::Result<()> {
-        for (given, full, authority_text) in [
-            (
-                "http://127.0.0.1:8080",
-                "http://127.0.0.1:8080/json_rpc",
-                "127.0.0.1:8080",
-            ),
-            (
-                "http://node.example/",
-                "http://node.example/json_rpc",
-                "node.example:80",
-            ),
-            (
-                "http://[::1]:1/json_rpc",
-                "http://[::1]:1/json_rpc",
-                "[::1]:1",
-            ),
-            (
-                "http://node:2/xelis/",
-                "http://node:2/xelis/json_rpc",
-                "node:2",
-            ),
+        for (input, full, authority_text) in [
+            ("http://127.0.0.1:8080", "http://127.0.0.1:8080/json_rpc", "127.0.0.1:8080"),
+            ("http://node.example/", "http://node.example/json_rpc", "node.example:80"),
+            ("http://[::1]:1/json_rpc", "http://[::1]:1/json_rpc", "[::1]:1"),
+            ("http://node:2/xelis/", "http://node:2/xelis/json_rpc", "node:2"),
             ("ws://node:2/json_rpc", "http://node:2/json_rpc", "node:2"),
             ("wss://node", "https://node/json_rpc", "node:443"),
         ] {
-            let endpoint = Endpoint::parse(given)?;
+            let endpoint = Endpoint::parse(input)?;
             assert_eq!(endpoint.url.as_str(), full);
             assert_eq!(authority(&endpoint.url), authority_text);
             assert_eq!(endpoint.websocket_url(), full.replacen("http", "ws", 1));
@@ -163,7 +147,7 @@ mod tests {
     }
 
     #[test]
-    fn unusable_urls_are_refused_without_repeating_passwords() {
+    fn invalid_urls_are_rejected_without_leaking_passwords() {
         for url in [
             "",
             "127.0.0.1:8080",
@@ -176,10 +160,7 @@ mod tests {
             "pool:secret@node:8080",
         ] {
             let error = Endpoint::parse(url).map(drop).expect_err(url);
-            assert!(
-                !format!("{error} {error:?}").contains("secret"),
-                "{error:?}"
-            );
+            assert!(!format!("{error} {error:?}").contains("secret"), "{error:?}");
         }
     }
 }

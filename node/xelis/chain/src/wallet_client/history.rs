@@ -1,8 +1,8 @@
-//! The wallet's history, a page at a time.
+//! Reads the wallet's history in pages.
 //!
-//! Pages go by topoheight. The wallet counts what it shall skip before it leaves out what is not
-//! asked for, and a mining wallet has an entry for every block it found: whoever skips as many
-//! entries as it has got misses most of the others.
+//! Pages are selected by topoheight rather than by offset. The wallet applies the offset before its
+//! filter, and a mining wallet has an entry for every block that it found, so an offset equal to
+//! the number of entries received would miss most of the others.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,37 +13,38 @@ use super::{NATIVE_ASSET, WalletClient};
 use crate::{
     error::ChainError,
     hash::Hash,
-    wallet::{SpentTo, WalletSpend},
+    wallet::{SpentTransfer, WalletSpend},
 };
 
-/// Entries asked for at once: one of 255 payees has some 60 KB, and more when its transfers carry
-/// data.
-const PAGE: usize = 20;
+/// Number of entries per request. An entry with 255 payees is about 60 KB, or more if its transfers
+/// carry data.
+const PAGE_SIZE: usize = 20;
 
 impl WalletClient {
-    /// Reads until nothing new comes, or an earlier nonce than is asked for. A page may be shorter
-    /// than asked for and have a successor, if a wallet has a bound of its own; one that knows no
-    /// topoheights is asked for more and more at once.
+    /// Reads pages until there are no new entries, or a nonce below `from_nonce` is reached.
+    ///
+    /// A short page may have a successor if the wallet has its own limit. If the wallet ignores the
+    /// topoheight filter, the page size is increased instead.
     pub(super) async fn read_spends(
         &self,
         from_nonce: u64,
     ) -> Result<Vec<WalletSpend>, ChainError> {
         let (mut spends, mut known) = (Vec::new(), BTreeSet::new());
-        let (mut limit, mut is_growing, mut last_topoheight) = (PAGE, false, None);
+        let (mut limit, mut is_growing, mut last_topoheight) = (PAGE_SIZE, false, None);
         loop {
             let page = match self.read_page(limit, last_topoheight).await {
-                Err(ChainError::AnswerTooLarge { .. }) if limit > 1 && !is_growing => {
+                Err(ChainError::ResponseTooLarge { .. }) if limit > 1 && !is_growing => {
                     limit /= 2;
                     continue;
                 }
                 page => page?,
             };
-            let told = page.len();
+            let received = page.len();
             let lowest = page.iter().map(|entry| entry.topoheight).min();
             let new = page.into_iter().filter(|entry| known.insert(entry.hash));
             let new: Vec<HistoryEntry> = new.collect();
             is_growing = new.is_empty();
-            if is_growing && told < limit {
+            if is_growing && received < limit {
                 return Ok(spends);
             }
             if is_growing {
@@ -52,7 +53,7 @@ impl WalletClient {
             }
             last_topoheight = lowest;
             spends.extend(new.into_iter().filter_map(|entry| entry.spend));
-            // Of the lowest topoheight there may be more.
+            // The next page may have more entries at the lowest topoheight.
             let is_earlier =
                 |spend: &WalletSpend| spend.nonce < from_nonce && Some(spend.topoheight) > lowest;
             if spends.iter().any(is_earlier) {
@@ -71,7 +72,8 @@ impl WalletClient {
             "accept_outgoing": true,
             "accept_coinbase": false,
             "accept_burn": true,
-            // The wallet's own blobs use a nonce, and cannot be listed without those it received.
+            // The wallet's own blobs consume a nonce, and cannot be listed without the received
+            // ones.
             "accept_blob": true,
             "limit": limit,
         });
@@ -84,7 +86,7 @@ impl WalletClient {
     }
 }
 
-/// An entry, and the spend that it is, if it is one.
+/// A history entry, with its spend if it is outgoing.
 struct HistoryEntry {
     hash: Hash,
     topoheight: u64,
@@ -95,7 +97,7 @@ struct HistoryEntry {
 struct RawEntry {
     hash: Hash,
     topoheight: u64,
-    /// Among others one field named after what the entry is.
+    /// Includes one field that is named after the entry's type.
     #[serde(flatten)]
     rest: BTreeMap<String, Value>,
 }
@@ -119,14 +121,11 @@ struct OutgoingTransfer {
 
 impl HistoryEntry {
     fn read(entry: RawEntry) -> Result<Self, String> {
-        let RawEntry {
-            hash,
-            topoheight,
-            mut rest,
-        } = entry;
+        let RawEntry { hash, topoheight, mut rest } = entry;
         let spend = match rest.remove("outgoing") {
-            Some(outgoing) => Some(transfers_of(hash, topoheight, &outgoing)?),
-            // What has a nonce was sent by the wallet; all else came to it, whatever was asked for.
+            Some(outgoing) => Some(parse_outgoing(hash, topoheight, &outgoing)?),
+            // Only entries with a nonce were sent by the wallet. Incoming entries may be returned
+            // despite the filter.
             None => rest.into_iter().find_map(|(name, content)| {
                 Some(WalletSpend {
                     hash,
@@ -138,31 +137,25 @@ impl HistoryEntry {
                 })
             }),
         };
-        Ok(Self {
-            hash,
-            topoheight,
-            spend,
-        })
+        Ok(Self { hash, topoheight, spend })
     }
 }
 
-fn transfers_of(hash: Hash, topoheight: u64, outgoing: &Value) -> Result<WalletSpend, String> {
-    let Outgoing {
-        transfers,
-        fee,
-        nonce,
-    } = Outgoing::deserialize(outgoing).map_err(|error| format!("{hash}: {error}"))?;
-    let of_coin = transfers.into_iter();
-    let of_coin = of_coin.filter(|transfer| transfer.asset == NATIVE_ASSET);
+fn parse_outgoing(hash: Hash, topoheight: u64, outgoing: &Value) -> Result<WalletSpend, String> {
+    let Outgoing { transfers, fee, nonce } =
+        Outgoing::deserialize(outgoing).map_err(|error| format!("{hash}: {error}"))?;
+    let native = transfers.into_iter();
+    let native = native.filter(|transfer| transfer.asset == NATIVE_ASSET);
     Ok(WalletSpend {
         hash,
         nonce,
         fee_atomic: fee,
         topoheight,
-        transfers: of_coin
-            .map(|transfer| SpentTo {
+        transfers: native
+            .map(|transfer| SpentTransfer {
                 address: transfer.destination,
-                // Data that could not be decrypted is null, and must not pass for a plain transfer.
+                // Data that could not be decrypted is null, and must not be mistaken for a plain
+                // transfer.
                 data: (!transfer.extra_data.is_null()).then(|| transfer.extra_data["data"].clone()),
                 amount_atomic: transfer.amount,
             })
@@ -178,7 +171,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn data_that_cannot_be_decrypted_does_not_pass_for_a_plain_transfer() {
+    fn undecryptable_data_is_not_treated_as_a_plain_transfer() {
         let shown = [
             json!(null),
             json!({"data": 7, "flag": "private"}),
@@ -188,7 +181,7 @@ mod tests {
             json!({"destination": "a", "asset": NATIVE_ASSET, "amount": 1, "extra_data": extra_data})
         });
         let outgoing = json!({"transfers": transfers, "fee": 1, "nonce": 0});
-        let spend = transfers_of(Hash([0; 32]), 1, &outgoing).unwrap();
+        let spend = parse_outgoing(Hash([0; 32]), 1, &outgoing).unwrap();
         let data = Vec::from_iter(spend.transfers.into_iter().map(|it| it.data));
         assert_eq!(data, [None, Some(json!(7)), Some(Value::Null)]);
     }

@@ -1,5 +1,7 @@
 use super::*;
-use crate::testing::{Exchange, FakeEndpoint, POOL, Reply, assert_says, exchange, recorded_calls};
+use crate::testing::{
+    Exchange, FakeEndpoint, POOL, Reply, assert_contains, exchange, recorded_calls,
+};
 
 const TIMEOUT: Duration = Duration::from_secs(10);
 const FIRST_PAYOUT: &str = "payout 1: build, no broadcast";
@@ -18,14 +20,9 @@ fn any(method: &str) -> Exchange {
     exchange("wallet", method, "")
 }
 
-/// What happens before building, then this answer.
-fn before(build: Exchange) -> Vec<Exchange> {
-    vec![
-        any("get_network"),
-        any("get_address"),
-        any("clear_tx_cache"),
-        build,
-    ]
+/// Returns the exchanges that precede a build, followed by `build`.
+fn build_script(build: Exchange) -> Vec<Exchange> {
+    vec![any("get_network"), any("get_address"), any("clear_tx_cache"), build]
 }
 
 fn transfers(recorded: &Exchange) -> Vec<Transfer> {
@@ -38,19 +35,15 @@ fn transfers(recorded: &Exchange) -> Vec<Transfer> {
 }
 
 fn nonce(recorded: &Exchange) -> u64 {
-    recorded.request["params"]["nonce"]
-        .as_u64()
-        .unwrap_or_default()
+    recorded.request["params"]["nonce"].as_u64().unwrap_or_default()
 }
 
 fn fee(recorded: &Exchange) -> u64 {
-    recorded.response["result"]["fee"]
-        .as_u64()
-        .unwrap_or_default()
+    recorded.response["result"]["fee"].as_u64().unwrap_or_default()
 }
 
 #[tokio::test]
-async fn recorded_facts_are_read_with_authentication() -> anyhow::Result<()> {
+async fn recorded_wallet_state_is_read_with_authentication() -> anyhow::Result<()> {
     let script = vec![
         any("get_network"),
         any("get_address"),
@@ -65,24 +58,15 @@ async fn recorded_facts_are_read_with_authentication() -> anyhow::Result<()> {
     assert_eq!(client.topoheight().await?, 44);
     assert_eq!(client.balance_atomic().await?, 1_930_235_666);
     client.clear_transaction_cache().await?;
-    assert!(
-        endpoint
-            .authorizations()
-            .iter()
-            .all(|header| header.as_deref() == Some("Basic dTpw"))
-    );
+    assert!(endpoint.authorizations().iter().all(|header| header.as_deref() == Some("Basic dTpw")));
     assert_eq!(endpoint.requests()[0].get("params"), None);
-    assert_eq!(
-        endpoint.requests()[4]["params"],
-        json!({"asset": "0".repeat(64)})
-    );
+    assert_eq!(endpoint.requests()[4]["params"], json!({"asset": "0".repeat(64)}));
     assert!(!format!("{client:?}").contains("\"p\""));
     Ok(())
 }
 
 #[tokio::test]
-async fn an_older_wallet_that_writes_its_network_with_a_capital_is_understood() -> anyhow::Result<()>
-{
+async fn capitalized_network_name_of_older_wallet_is_accepted() -> anyhow::Result<()> {
     let mut network = any("get_network");
     network.response["result"] = json!("Devnet");
     let (_endpoint, client) = replay(vec![network, any("get_address")]).await;
@@ -91,34 +75,34 @@ async fn an_older_wallet_that_writes_its_network_with_a_capital_is_understood() 
 }
 
 #[tokio::test]
-async fn the_recorded_history_says_which_nonce_paid_whom() -> anyhow::Result<()> {
-    let end = Exchange::made_up("list_transactions", json!({"jsonrpc": "2.0", "result": []}));
+async fn recorded_history_yields_nonce_fee_and_amount() -> anyhow::Result<()> {
+    let end = Exchange::synthetic("list_transactions", json!({"jsonrpc": "2.0", "result": []}));
     let (_endpoint, client) = replay(vec![any("list_transactions"), end]).await;
     let spends = client.spends(0).await?;
-    let facts = |spend: &WalletSpend| {
+    let summary = |spend: &WalletSpend| {
         let amount = spend.transfers[0].amount_atomic;
         (spend.nonce, spend.fee_atomic, amount)
     };
-    assert_eq!(facts(&spends[0]), (1, 125_000, 1_000_000));
-    assert_eq!(facts(&spends[1]), (0, 230_000, 100_000_000));
+    assert_eq!(summary(&spends[0]), (1, 125_000, 1_000_000));
+    assert_eq!(summary(&spends[1]), (0, 230_000, 100_000_000));
     assert_eq!(spends[0].topoheight, 46);
     Ok(())
 }
 
-/// How a wallet with a history answers.
+/// How a fake wallet pages through its history.
 #[derive(Debug, Clone, Copy, PartialEq)]
-enum Habit {
-    /// As the official one: what is skipped is counted before anything is left out.
+enum WalletBehavior {
+    /// Applies `skip` before filtering by kind, like the official wallet.
     Official,
-    /// It gives no more than seven entries, whatever is asked for.
+    /// Returns at most seven entries, regardless of the requested limit.
     Bounded,
-    /// It knows no topoheights, and gives its newest entries.
+    /// Ignores topoheight filters and returns its newest entries.
     Old,
-    /// It leaves out nothing that was not asked for.
-    Sloppy,
+    /// Ignores the filters by kind.
+    Unfiltered,
 }
 
-/// The kind of an entry, and what asks for it.
+/// Entry kinds and the request parameters that select them.
 const KINDS: [(&str, &str); 4] = [
     ("outgoing", "accept_outgoing"),
     ("coinbase", "accept_coinbase"),
@@ -126,69 +110,60 @@ const KINDS: [(&str, &str); 4] = [
     ("incoming_blob", "accept_blob"),
 ];
 
-/// A history with `coinbases` entries of blocks between two spends, and a stranger's blobs.
+/// Creates a history with `coinbases` coinbase entries and one incoming blob before each spend.
 fn entries(spends: u64, coinbases: u64) -> Vec<Value> {
     let mut topoheight = 0;
     let mut entries = Vec::new();
     let mut add = |kind: &str, content: Value| {
         topoheight += 1;
-        entries.push(
-            json!({"hash": format!("{topoheight:064x}"), "topoheight": topoheight,
-            "timestamp": 0, kind: content}),
-        );
+        entries.push(json!({"hash": format!("{topoheight:064x}"), "topoheight": topoheight,
+            "timestamp": 0, kind: content}));
     };
     for nonce in 0..spends {
         for _ in 0..coinbases {
             add("coinbase", json!({"reward": 1}));
         }
-        add(
-            "incoming_blob",
-            json!({"from": POOL, "destinations": [], "data": null}),
-        );
+        add("incoming_blob", json!({"from": POOL, "destinations": [], "data": null}));
         match nonce % 5 {
-            4 => add(
-                "burn",
-                json!({"asset": NATIVE_ASSET, "amount": 1, "fee": 1, "nonce": nonce}),
-            ),
-            _ => add(
-                "outgoing",
-                json!({"transfers": [], "fee": 1, "nonce": nonce}),
-            ),
+            4 => add("burn", json!({"asset": NATIVE_ASSET, "amount": 1, "fee": 1, "nonce": nonce})),
+            _ => add("outgoing", json!({"transfers": [], "fee": 1, "nonce": nonce})),
         }
     }
     entries.reverse();
     entries
 }
 
-fn list(entries: &[Value], params: &Value, habit: Habit) -> Value {
+fn list(entries: &[Value], params: &Value, behavior: WalletBehavior) -> Value {
     let number = |name: &str| params[name].as_u64();
-    let last = number("max_topoheight").filter(|_| habit != Habit::Old);
-    let is_asked_for = |entry: &&Value| {
+    let last = number("max_topoheight").filter(|_| behavior != WalletBehavior::Old);
+    let is_requested = |entry: &&Value| {
         let kind = KINDS.iter().find(|(kind, _)| !entry[kind].is_null());
         let accept = kind.map(|(_, accept)| &params[accept]);
-        habit == Habit::Sloppy || accept.is_none_or(|accept| *accept != json!(false))
+        behavior == WalletBehavior::Unfiltered
+            || accept.is_none_or(|accept| *accept != json!(false))
     };
-    let bound = if habit == Habit::Bounded { 7 } else { u64::MAX };
+    let bound = if behavior == WalletBehavior::Bounded { 7 } else { u64::MAX };
     let limit = number("limit").unwrap_or(u64::MAX).min(bound);
     entries
         .iter()
         .filter(|entry| last.is_none_or(|last| entry["topoheight"].as_u64() <= Some(last)))
         .skip(number("skip").unwrap_or(0) as usize)
-        .filter(is_asked_for)
+        .filter(is_requested)
         .take(limit as usize)
         .cloned()
         .collect()
 }
 
-/// The nonces that are read of such a history, and in how many requests.
+/// Returns the nonces read from a generated history, and the number of requests sent.
 async fn read_nonces(
-    habit: Habit,
+    behavior: WalletBehavior,
     (spends, coinbases): (u64, u64),
     from_nonce: u64,
 ) -> anyhow::Result<(Vec<u64>, usize)> {
     let entries = entries(spends, coinbases);
-    let answer = move |request: &Value| Reply::result(list(&entries, &request["params"], habit));
-    let endpoint = FakeEndpoint::start(answer).await;
+    let respond =
+        move |request: &Value| Reply::result(list(&entries, &request["params"], behavior));
+    let endpoint = FakeEndpoint::start(respond).await;
     let client = client(&endpoint);
     let spends = client.spends(from_nonce).await?;
     let nonces = spends.iter().map(|spend| spend.nonce).collect();
@@ -196,39 +171,40 @@ async fn read_nonces(
 }
 
 #[tokio::test]
-async fn every_spend_of_a_mining_wallet_is_read_whatever_the_wallet_makes_of_a_page()
--> anyhow::Result<()> {
-    for habit in [Habit::Official, Habit::Bounded, Habit::Old, Habit::Sloppy] {
+async fn all_spends_are_read_under_every_pagination_behavior() -> anyhow::Result<()> {
+    for behavior in [
+        WalletBehavior::Official,
+        WalletBehavior::Bounded,
+        WalletBehavior::Old,
+        WalletBehavior::Unfiltered,
+    ] {
         for (spends, coinbases) in [(0, 0), (1, 0), (20, 0), (250, 0), (120, 20)] {
-            let wanted: Vec<u64> = (0..spends).rev().collect();
-            let (nonces, _) = read_nonces(habit, (spends, coinbases), 0).await?;
-            assert_eq!(nonces, wanted, "{habit:?}, {coinbases} coinbases between");
+            let expected: Vec<u64> = (0..spends).rev().collect();
+            let (nonces, _) = read_nonces(behavior, (spends, coinbases), 0).await?;
+            assert_eq!(nonces, expected, "{behavior:?}, {coinbases} coinbases between");
         }
     }
     Ok(())
 }
 
 #[tokio::test]
-async fn a_long_history_is_read_only_back_to_the_nonce_that_is_asked_for() -> anyhow::Result<()> {
-    let (nonces, requests) = read_nonces(Habit::Official, (250, 3), 240).await?;
-    assert_eq!(
-        nonces[..10],
-        [249, 248, 247, 246, 245, 244, 243, 242, 241, 240]
-    );
-    // Half of each page is blobs that the wallet has received.
+async fn history_is_read_only_back_to_requested_nonce() -> anyhow::Result<()> {
+    let (nonces, requests) = read_nonces(WalletBehavior::Official, (250, 3), 240).await?;
+    assert_eq!(nonces[..10], [249, 248, 247, 246, 245, 244, 243, 242, 241, 240]);
+    // Incoming blobs fill half of each page.
     assert_eq!(requests, 2);
     Ok(())
 }
 
 #[tokio::test]
-async fn a_page_that_is_too_large_is_asked_for_in_parts() -> anyhow::Result<()> {
+async fn oversized_page_is_requested_in_parts() -> anyhow::Result<()> {
     let entries = entries(30, 0);
     let endpoint = FakeEndpoint::start(move |request| {
         let params = &request["params"];
         match params["limit"].as_u64() {
-            // What transfers carry may be of any length.
+            // Transfers may carry extra data of any length.
             Some(6..) => Reply::Raw(200, vec![b' '; 5 * 1024 * 1024]),
-            _ => Reply::result(list(&entries, params, Habit::Official)),
+            _ => Reply::result(list(&entries, params, WalletBehavior::Official)),
         }
     })
     .await;
@@ -238,18 +214,15 @@ async fn a_page_that_is_too_large_is_asked_for_in_parts() -> anyhow::Result<()> 
 }
 
 #[tokio::test]
-async fn what_used_a_nonce_without_paying_anybody_is_told_by_its_name() -> anyhow::Result<()> {
+async fn non_transfer_spend_is_reported_with_its_kind() -> anyhow::Result<()> {
     let entries = entries(5, 0);
-    let answer =
-        move |request: &Value| Reply::result(list(&entries, &request["params"], Habit::Official));
-    let endpoint = FakeEndpoint::start(answer).await;
+    let respond = move |request: &Value| {
+        Reply::result(list(&entries, &request["params"], WalletBehavior::Official))
+    };
+    let endpoint = FakeEndpoint::start(respond).await;
     let client = client(&endpoint);
-    let uses: Vec<Option<String>> = client
-        .spends(3)
-        .await?
-        .into_iter()
-        .map(|s| s.other_use)
-        .collect();
+    let uses: Vec<Option<String>> =
+        client.spends(3).await?.into_iter().map(|s| s.other_use).collect();
     assert_eq!(uses[..2], [Some("burn".to_owned()), None]);
     Ok(())
 }
@@ -258,10 +231,7 @@ async fn what_used_a_nonce_without_paying_anybody_is_told_by_its_name() -> anyho
 async fn recorded_fee_estimate_is_read() -> anyhow::Result<()> {
     let recorded = any("estimate_fees");
     let (endpoint, client) = replay(vec![recorded.clone()]).await;
-    assert_eq!(
-        client.estimate_fee_atomic(&transfers(&recorded)).await?,
-        230_000
-    );
+    assert_eq!(client.estimate_fee_atomic(&transfers(&recorded)).await?, 230_000);
     assert_eq!(endpoint.requests()[0]["params"], recorded.request["params"]);
     Ok(())
 }
@@ -273,38 +243,30 @@ async fn every_recorded_build_passes_the_checks() -> anyhow::Result<()> {
         if !recorded.response["result"]["tx_as_hex"].is_string() {
             continue;
         }
-        let asked = transfers(&recorded);
-        let (endpoint, client) = replay(before(recorded.clone())).await;
-        let transaction = client
-            .build(&asked, nonce(&recorded), fee(&recorded))
-            .await?;
+        let requested = transfers(&recorded);
+        let (endpoint, client) = replay(build_script(recorded.clone())).await;
+        let transaction = client.build(&requested, nonce(&recorded), fee(&recorded)).await?;
         let result = &recorded.response["result"];
         assert_eq!(transaction.hash.to_string(), result["hash"]);
         assert_eq!(transaction.bytes.len(), result["size"]);
         assert_eq!(transaction.source, POOL);
         assert_eq!(transaction.fee_atomic, result["fee"]);
-        assert_eq!(
-            transaction.reference_topoheight,
-            result["reference"]["topoheight"]
-        );
-        let expected: Vec<(String, u64)> = asked
+        assert_eq!(transaction.reference_topoheight, result["reference"]["topoheight"]);
+        let expected: Vec<(String, u64)> = requested
             .iter()
             .map(|transfer| (transfer.destination.to_string(), transfer.amount_atomic))
             .collect();
         assert_eq!(transaction.transfers, expected);
         let sent = &endpoint.requests()[3]["params"];
-        assert_eq!(
-            (&sent["broadcast"], &sent["tx_as_hex"]),
-            (&json!(false), &json!(true))
-        );
+        assert_eq!((&sent["broadcast"], &sent["tx_as_hex"]), (&json!(false), &json!(true)));
         assert_eq!(sent["nonce"], json!(nonce(&recorded)));
         assert_eq!(sent["transfers"], recorded.request["params"]["transfers"]);
-        // The chain may take no more than that either.
+        // The fee limit must equal the fee, so that the chain cannot charge more.
         let exactly = fee(&recorded);
         assert_eq!(sent["fee"], json!({"fixed": exactly}));
         assert_eq!(sent["fee_limit"], json!(exactly));
         built += 1;
-        largest = largest.max(asked.len());
+        largest = largest.max(requested.len());
     }
     assert!(built >= 10);
     assert_eq!(largest, 255);
@@ -314,28 +276,22 @@ async fn every_recorded_build_passes_the_checks() -> anyhow::Result<()> {
 #[tokio::test]
 async fn the_cache_is_cleared_before_every_build() -> anyhow::Result<()> {
     let recorded = exchange("wallet", "build_transaction", FIRST_PAYOUT);
-    let (endpoint, client) = replay(before(recorded.clone())).await;
-    client
-        .build(&transfers(&recorded), 0, fee(&recorded))
-        .await?;
+    let (endpoint, client) = replay(build_script(recorded.clone())).await;
+    client.build(&transfers(&recorded), 0, fee(&recorded)).await?;
     assert_eq!(
         endpoint.methods(),
-        [
-            "get_network",
-            "get_address",
-            "clear_tx_cache",
-            "build_transaction"
-        ]
+        ["get_network", "get_address", "clear_tx_cache", "build_transaction"]
     );
     Ok(())
 }
 
 #[tokio::test]
-async fn a_build_that_differs_from_the_order_is_refused() {
+async fn build_that_differs_from_request_is_rejected() {
     let good = exchange("wallet", "build_transaction", FIRST_PAYOUT);
-    let asked = transfers(&good);
+    let requested = transfers(&good);
     let other = "xet:qrazsuyu44la5vfn3pwy35z8ke6yzuwjc9605rndvu6q0d5wcqtsqzu9wca";
-    let (hash, payees, unexpected) = ("BuiltWrongHash", "BuiltWrongTransfers", "UnexpectedAnswer");
+    let (hash, payees, unexpected) =
+        ("BuiltWrongHash", "BuiltWrongTransfers", "UnexpectedResponse");
     for (field, value, expected) in [
         ("/hash", json!("1".repeat(64)), hash),
         ("/tx_as_hex", json!("00"), hash),
@@ -348,56 +304,49 @@ async fn a_build_that_differs_from_the_order_is_refused() {
         ("/data/transfers/0/asset", json!("1".repeat(64)), payees),
         ("/data", json!({"burn": {}}), unexpected),
         ("/fee", json!(1), unexpected),
-        // A full block would take more than the books know of.
+        // With full blocks, the chain would charge more than the ledger has recorded.
         ("/fee_limit", json!(u64::MAX), unexpected),
     ] {
         let mut exchange = good.clone();
         *exchange.response["result"].pointer_mut(field).expect(field) = value;
-        let (_endpoint, client) = replay(before(exchange)).await;
-        let error = client
-            .build(&asked, 0, fee(&good))
-            .await
-            .expect_err(expected);
+        let (_endpoint, client) = replay(build_script(exchange)).await;
+        let error = client.build(&requested, 0, fee(&good)).await.expect_err(expected);
         assert!(format!("{error:?}").starts_with(expected), "{error:?}");
-        assert_says(&error, "wallet 127.0.0.1:");
+        assert_contains(&error, "wallet 127.0.0.1:");
     }
 }
 
 #[tokio::test]
-async fn recorded_refusals_to_build_say_why() {
+async fn recorded_build_errors_include_their_kind() {
     let mut seen = 0;
     for recorded in recorded_calls("build_transaction") {
         if !recorded.response["error"].is_object() {
             continue;
         }
-        let (_endpoint, client) = replay(before(recorded.clone())).await;
+        let (_endpoint, client) = replay(build_script(recorded.clone())).await;
         let error = client.build(&[], 2, 1).await.expect_err("refused");
         assert!(!error.is_ambiguous());
-        let kind = recorded.response["error"]["kind"]
-            .as_str()
-            .unwrap_or_default();
-        assert_says(&error, kind);
+        let kind = recorded.response["error"]["kind"].as_str().unwrap_or_default();
+        assert_contains(&error, kind);
         seen += 1;
     }
     assert!(seen >= 5);
 }
 
 #[tokio::test]
-async fn missing_credentials_and_another_network_are_named() -> anyhow::Result<()> {
+async fn bad_credentials_and_wrong_network_are_reported() -> anyhow::Result<()> {
     let denied = exchange("wallet", "get_address", "no credentials");
     let endpoint = FakeEndpoint::start(move |_| Reply::Raw(denied.status, Vec::new())).await;
     let client = WalletClient::new(&endpoint.url, "u", "wrong", Network::Devnet, TIMEOUT)?;
     let error = client.address().await.expect_err("401");
-    assert_says(&error, "401");
+    assert_contains(&error, "401");
     assert!(!error.is_ambiguous());
 
-    let (endpoint, _) = replay(before(any("get_balance"))).await;
+    let (endpoint, _) = replay(build_script(any("get_balance"))).await;
     let client = WalletClient::new(&endpoint.url, "u", "p", Network::Testnet, TIMEOUT)?;
     let error = client.build(&[], 0, 1).await.expect_err("another network");
     assert!(
-        error
-            .to_string()
-            .ends_with("is on devnet, but the pool is configured for testnet"),
+        error.to_string().ends_with("is on devnet, but the pool is configured for testnet"),
         "{error}"
     );
     assert_eq!(endpoint.count("build_transaction"), 0);

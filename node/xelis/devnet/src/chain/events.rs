@@ -1,11 +1,11 @@
-//! What the daemon tells its subscribers.
+//! Events that the daemon sends to subscribers.
 
 use serde_json::{Value, json};
 
 use super::{Chain, Hash};
 use crate::transaction::Transaction;
 
-/// Every event name the official daemon knows, in its order; not all of them happen here.
+/// All event names of the official daemon, in its order. The simulation emits only some of them.
 pub const EVENT_NAMES: [&str; 20] = [
     "new_topo_height",
     "new_block",
@@ -29,17 +29,16 @@ pub const EVENT_NAMES: [&str; 20] = [
     "new_block_template",
 ];
 
-/// One event.
 #[derive(Debug, Clone)]
 pub struct Event {
     /// Name to subscribe to.
     pub name: &'static str,
-    /// The notification's `result`: the fields and the name.
+    /// The notification's `result`, which contains the event's fields and name.
     pub body: Value,
 }
 
-/// The figures whose changes are told.
-pub(super) struct Marks {
+/// A snapshot of the chain's head, compared before and after a change to derive events.
+pub(super) struct ChainHead {
     height: u64,
     topoheight: u64,
     top: Hash,
@@ -48,8 +47,8 @@ pub(super) struct Marks {
 }
 
 impl Chain {
-    pub(super) fn marks(&self) -> Marks {
-        Marks {
+    pub(super) fn head(&self) -> ChainHead {
+        ChainHead {
             height: self.height(),
             topoheight: self.topoheight(),
             top: self.top_hash(),
@@ -58,38 +57,35 @@ impl Chain {
         }
     }
 
-    pub(super) fn tell(&mut self, name: &'static str, mut body: Value) {
+    pub(super) fn emit(&mut self, name: &'static str, mut body: Value) {
         body["event"] = json!(name);
         self.events.push(Event { name, body });
     }
 
-    pub(super) fn tell_new_block(&mut self, hash: &Hash) {
+    pub(super) fn emit_new_block(&mut self, hash: &Hash) {
         let Some(mut fields) = self.block_json(hash, false) else {
             return;
         };
         fields["transactions"] = json!([]);
-        self.tell("new_block", fields);
+        self.emit("new_block", fields);
     }
 
-    /// Tells subscribers that what to mine on has changed.
-    pub fn tell_new_template(&mut self) {
+    /// Notifies subscribers that the block template has changed.
+    pub fn emit_new_template(&mut self) {
         let work = self.next_work(super::DEV_KEY);
-        self.tell("new_block_template", work.to_json());
+        self.emit("new_block_template", work.to_json());
     }
 
-    pub(super) fn tell_changes_since(&mut self, before: &Marks) {
-        let now = self.marks();
+    pub(super) fn emit_changes_since(&mut self, before: &ChainHead) {
+        let now = self.head();
         if now.topoheight != before.topoheight
             || now.top != before.top
             || now.height != before.height
         {
-            self.tell(
-                "new_topo_height",
-                json!({ "new_topoheight": now.topoheight }),
-            );
+            self.emit("new_topo_height", json!({ "new_topoheight": now.topoheight }));
         }
         if now.stable_height != before.stable_height {
-            self.tell(
+            self.emit(
                 "stable_height_changed",
                 json!({
                     "new_stable_height": now.stable_height,
@@ -98,7 +94,7 @@ impl Chain {
             );
         }
         if now.stable_topoheight != before.stable_topoheight {
-            self.tell(
+            self.emit(
                 "stable_topo_height_changed",
                 json!({
                     "new_stable_topoheight": now.stable_topoheight,
@@ -108,7 +104,7 @@ impl Chain {
         }
     }
 
-    pub(super) fn tell_added_to_mempool(&mut self, transaction: &Transaction, first_seen_s: u64) {
+    pub(super) fn emit_added_to_mempool(&mut self, transaction: &Transaction, first_seen_s: u64) {
         let size = transaction.bytes.len();
         let kib = (size as u64).div_ceil(1_024);
         let fields = json!({
@@ -119,6 +115,6 @@ impl Chain {
             "size": size,
             "source": crate::transaction::address_text(&transaction.draft.source, self.rules.network),
         });
-        self.tell("transaction_added_in_mempool", fields);
+        self.emit("transaction_added_in_mempool", fields);
     }
 }

@@ -1,4 +1,4 @@
-//! What the next block looks like: its tips, its difficulty, its transactions.
+//! Block templates: selection of tips, difficulty and transactions.
 
 use raftpool_chain::{BlockHeader, Hash};
 use rand::RngCore;
@@ -7,28 +7,25 @@ use serde_json::{Value, json};
 use super::{Chain, MAX_TIPS};
 use crate::config::DifficultyRule;
 
-/// A tip must have more than this share of the best tip's difficulty, in percent.
+/// A tip's difficulty must exceed this percentage of the best tip's difficulty.
 pub(super) const TIP_DIFFICULTY_PERCENT: u128 = 91;
-/// Blocks the retarget looks back.
+/// Number of blocks in the difficulty adjustment window.
 const RETARGET_BLOCKS: u64 = 20;
-/// Most bytes of transactions in one block.
+/// Maximum total size of a block's transactions.
 const BLOCK_TRANSACTION_BYTES: usize = 1_200_000;
 
-/// Something to mine on.
+/// A block template.
 #[derive(Debug, Clone)]
 pub struct Work {
-    /// The header to solve.
     pub header: BlockHeader,
-    /// Difficulty to meet.
     pub difficulty: u128,
-    /// Proof of work to use.
     pub algorithm: raftpool_pow::Algorithm,
-    /// Topoheight of the chain when it was made.
+    /// Topoheight of the chain when the template was created.
     pub topoheight: u64,
 }
 
 impl Work {
-    /// The fields of `get_block_template`.
+    /// Returns the fields of `get_block_template`.
     #[must_use]
     pub fn to_json(&self) -> Value {
         json!({
@@ -40,7 +37,7 @@ impl Work {
         })
     }
 
-    /// The fields of `get_miner_work` and of a getwork job.
+    /// Returns the fields of `get_miner_work` and of a getwork job.
     #[must_use]
     pub fn to_miner_json(&self) -> Value {
         json!({
@@ -54,25 +51,22 @@ impl Work {
 }
 
 impl Chain {
-    /// A template on the best tips with the waiting transactions.
+    /// Creates a template on the best tips with the pending transactions.
     ///
-    /// Only whoever asks first after a block gets a time that is at least that of the tips. To all
-    /// others the daemon tells what its clock says, also when a block came from a faster one.
+    /// Only the first template after a block has its timestamp raised to that of the tips. Later
+    /// ones use the daemon's clock, even if a tip came from a miner whose clock is ahead.
     pub fn next_work(&mut self, miner_key: [u8; 32]) -> Work {
         let tips = self.mergeable_tips();
-        let transactions = if self.execution_is_stalled {
-            Vec::new()
-        } else {
-            self.transactions_to_carry()
-        };
+        let transactions =
+            if self.execution_is_stalled { Vec::new() } else { self.select_transactions() };
         let mut work = self.work_on(tips, transactions, miner_key);
-        if std::mem::replace(&mut self.has_given_template, true) {
+        if std::mem::replace(&mut self.has_served_template, true) {
             work.header.timestamp_ms = self.now_ms();
         }
         work
     }
 
-    /// A template on given tips; they must be known.
+    /// Creates a template on the given tips, which must be known.
     pub(super) fn work_on(
         &mut self,
         mut tips: Vec<Hash>,
@@ -96,7 +90,7 @@ impl Chain {
         self.work_of(header)
     }
 
-    /// A header with what it has to meet.
+    /// Wraps a header in a template with the difficulty that it must meet.
     pub fn work_of(&self, header: BlockHeader) -> Work {
         Work {
             difficulty: self.difficulty_on(&header.tips),
@@ -106,13 +100,13 @@ impl Chain {
         }
     }
 
-    /// Height of a block on these tips.
+    /// Returns the height of a block built on `tips`.
     pub(super) fn height_on(&self, tips: &[Hash]) -> u64 {
         let highest = tips.iter().map(|tip| self.height_of(tip)).max();
         highest.map_or(0, |height| height + 1)
     }
 
-    /// Difficulty of a block on these tips.
+    /// Returns the difficulty of a block built on `tips`.
     #[must_use]
     pub fn difficulty_on(&self, tips: &[Hash]) -> u128 {
         match self.rules.difficulty {
@@ -123,19 +117,18 @@ impl Chain {
         }
     }
 
-    /// Difficulty of the next block.
     #[must_use]
     pub fn next_difficulty(&self) -> u128 {
         self.difficulty_on(&self.mergeable_tips())
     }
 
-    /// Milliseconds per block over the last blocks of the order.
+    /// Returns the average block time over the most recent ordered blocks.
     #[must_use]
     pub fn average_block_time_ms(&self) -> u64 {
         let count = self.topoheight().min(50);
         let timestamp_ms = |topoheight: u64| {
-            self.placed(topoheight)
-                .and_then(|placed| self.block(&placed.hash))
+            self.ordered(topoheight)
+                .and_then(|ordered| self.block(&ordered.hash))
                 .map_or(0, |block| block.header.timestamp_ms)
         };
         let elapsed_ms =
@@ -143,7 +136,6 @@ impl Chain {
         elapsed_ms.checked_div(count).unwrap_or(0)
     }
 
-    /// The newest timestamp among blocks.
     pub(super) fn newest_timestamp_ms(&self, hashes: &[Hash]) -> u64 {
         hashes
             .iter()
@@ -153,7 +145,7 @@ impl Chain {
             .unwrap_or(0)
     }
 
-    /// The best tip and up to two others near it.
+    /// Returns the best tip and up to two others that are close enough to merge.
     pub(super) fn mergeable_tips(&self) -> Vec<Hash> {
         let mut tips = self.usable_tips();
         let Some(best) = tips.first().and_then(|tip| self.blocks.get(tip)) else {
@@ -171,16 +163,16 @@ impl Chain {
         tips
     }
 
-    fn transactions_to_carry(&self) -> Vec<Hash> {
-        let mut carried = Vec::new();
+    fn select_transactions(&self) -> Vec<Hash> {
+        let mut selected = Vec::new();
         let mut bytes = 0;
         let mut expected: Option<([u8; 32], u64)> = None;
         let per_kib_atomic = self.next_base_fee_atomic();
-        for waiting in self.mempool.iter() {
-            let draft = &waiting.transaction.draft;
-            // Left out when blocks are full, and so are those that follow it.
-            if self.minimum_fee_atomic(&waiting.transaction, per_kib_atomic)
-                > draft.fee_limit_atomic
+        for entry in self.mempool.iter() {
+            let draft = &entry.transaction.draft;
+            // Skip a transaction that cannot pay the base fee. This also excludes the account's
+            // later nonces.
+            if self.minimum_fee_atomic(&entry.transaction, per_kib_atomic) > draft.fee_limit_atomic
             {
                 continue;
             }
@@ -188,13 +180,13 @@ impl Chain {
                 Some((source, next)) if source == draft.source => next,
                 _ => self.accounts.next_nonce(&draft.source),
             };
-            bytes += waiting.transaction.bytes.len();
+            bytes += entry.transaction.bytes.len();
             if draft.nonce == next && bytes <= BLOCK_TRANSACTION_BYTES {
-                carried.push(waiting.transaction.hash);
+                selected.push(entry.transaction.hash);
                 expected = Some((draft.source, next + 1));
             }
         }
-        carried
+        selected
     }
 
     fn retargeted(&self, tips: &[Hash], start: u128) -> u128 {
@@ -215,25 +207,19 @@ impl Chain {
             oldest = parent;
             count += 1;
         }
-        let elapsed_ms = best
-            .header
-            .timestamp_ms
-            .saturating_sub(oldest.header.timestamp_ms);
+        let elapsed_ms = best.header.timestamp_ms.saturating_sub(oldest.header.timestamp_ms);
         let work = best.cumulative_difficulty - oldest.cumulative_difficulty;
         if count == 0 {
             return best.difficulty;
         }
-        let wanted =
+        let target =
             work.saturating_mul(self.rules.block_time_ms.into()) / u128::from(elapsed_ms.max(1));
         let step = (best.difficulty / 10).max(1);
-        wanted.clamp(
-            best.difficulty - step.min(best.difficulty - 1),
-            best.difficulty + step,
-        )
+        target.clamp(best.difficulty - step.min(best.difficulty - 1), best.difficulty + step)
     }
 }
 
-/// Whether a tip's difficulty is near enough to the best one's to be merged with it.
+/// Returns whether a tip's difficulty is close enough to the best tip's for the two to be merged.
 pub(super) fn is_near(difficulty: u128, best: u128) -> bool {
     difficulty.saturating_mul(100) > best.saturating_mul(TIP_DIFFICULTY_PERCENT)
 }

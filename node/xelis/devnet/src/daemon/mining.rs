@@ -1,10 +1,10 @@
-//! Methods for miners: templates, works, submitted blocks.
+//! RPC methods for mining: templates, miner work and block submission.
 
 use raftpool_chain::{BlockHeader, MinerWork};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::{Called, Daemon};
+use super::{Daemon, DispatchResult};
 use crate::{
     chain::Chain,
     rpc::{Params, RpcError, read_address, read_hex},
@@ -35,7 +35,12 @@ struct RewindParams {
 }
 
 impl Daemon {
-    pub(super) fn call_mining(&self, chain: &mut Chain, method: &str, params: &Params) -> Called {
+    pub(super) fn call_mining(
+        &self,
+        chain: &mut Chain,
+        method: &str,
+        params: &Params,
+    ) -> DispatchResult {
         Ok(Some(match method {
             "get_block_template" => {
                 let TemplateParams { address } = params.read()?;
@@ -77,8 +82,7 @@ fn read_template(text: &str) -> Result<BlockHeader, RpcError> {
 
 fn read_work(text: &str) -> Result<MinerWork, RpcError> {
     let bytes = read_hex(text)?;
-    let bytes: [u8; 112] = bytes
-        .try_into()
-        .map_err(|_| RpcError::unspecified("Invalid miner work: Invalid size"))?;
+    let bytes: [u8; 112] =
+        bytes.try_into().map_err(|_| RpcError::unspecified("Invalid miner work: Invalid size"))?;
     Ok(MinerWork::from_bytes(&bytes))
 }

@@ -1,4 +1,4 @@
-//! Answers over HTTP.
+//! JSON-RPC over HTTP.
 
 use axum::{
     http::{StatusCode, header},
@@ -8,24 +8,22 @@ use axum::{
 use super::{Outcome, Service, process};
 use crate::net::Connection;
 
-/// Carries out the request in an HTTP body.
-pub(crate) async fn answer_http<S: Service>(
+/// Executes the request in an HTTP body.
+pub(crate) async fn handle_http<S: Service>(
     service: &S,
     connection: &Connection,
     body: &[u8],
 ) -> Response {
     match process(service, body).await {
-        Outcome::Answer(None) => StatusCode::OK.into_response(),
-        Outcome::Answer(Some(answer)) => (
-            [(header::CONTENT_TYPE, "application/json")],
-            answer.to_string(),
-        )
-            .into_response(),
+        Outcome::Respond(None) => StatusCode::OK.into_response(),
+        Outcome::Respond(Some(response)) => {
+            ([(header::CONTENT_TYPE, "application/json")], response.to_string()).into_response()
+        }
         Outcome::Http500 => StatusCode::INTERNAL_SERVER_ERROR.into_response(),
-        Outcome::Broken => {
-            connection.break_off();
+        Outcome::Disconnect => {
+            connection.abort();
             std::future::pending().await
         }
-        Outcome::Silent => std::future::pending().await,
+        Outcome::Hang => std::future::pending().await,
     }
 }

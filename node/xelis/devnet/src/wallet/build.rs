@@ -23,7 +23,7 @@ struct BuildParams {
     fee_limit: Option<u64>,
     #[serde(default)]
     nonce: Option<u64>,
-    #[serde(default = "yes")]
+    #[serde(default = "default_true")]
     broadcast: bool,
     #[serde(default)]
     tx_as_hex: bool,
@@ -75,7 +75,7 @@ impl Default for FeeParams {
     }
 }
 
-fn yes() -> bool {
+fn default_true() -> bool {
     true
 }
 
@@ -99,20 +99,21 @@ impl Wallet {
             return Err(RpcError::named("ENCRYPTED_EXTRA_DATA_TOO_LARGE", message));
         }
         if !self.is_online() {
-            // It asks its daemon for the stable block, and hides what became of that.
+            // The official wallet queries its daemon for the stable block and hides the cause of
+            // the failure.
             return Err(RpcError::unspecified("Connection to the daemon is lost"));
         }
         let transaction = self.with_chain(|chain| self.build(chain, &params, payments))?;
         if params.broadcast {
-            // A failed broadcast is undone in the wallet's memory, whatever the daemon did.
+            // A failed broadcast clears the wallet's cache, regardless of what the daemon did.
             let sent = self.with_chain(|chain| chain.submit_transaction(transaction.clone()));
             sent.inspect_err(|_| self.clear_cache())?;
         }
-        let mut answer = transaction.to_json(self.network);
+        let mut response = transaction.to_json(self.network);
         if params.tx_as_hex {
-            answer["tx_as_hex"] = json!(hex::encode(&transaction.bytes));
+            response["tx_as_hex"] = json!(hex::encode(&transaction.bytes));
         }
-        Ok(answer)
+        Ok(response)
     }
 
     /// The official wallet panics in `build_transaction` when it serializes a 128-bit number.
@@ -137,11 +138,11 @@ impl Wallet {
             let message = format!("Fee limit {fee_limit_atomic} is below the fee {fee_atomic}");
             return Err(RpcError::named("INVALID_FEE_LIMIT", message));
         }
-        let cached = self.believed(chain);
+        let cached = self.current_cache(chain);
         let reference_topoheight = chain.stable_topoheight();
         let reference_hash = chain
-            .placed(reference_topoheight)
-            .map(|placed| placed.hash)
+            .ordered(reference_topoheight)
+            .map(|ordered| ordered.hash)
             .ok_or_else(|| RpcError::internal("the chain has no stable block"))?;
         let draft = Draft {
             purpose: Purpose::Transfers,
@@ -165,15 +166,12 @@ impl Wallet {
                 format!("Proof generation error: {reason}: {reason}"),
             ));
         };
-        *self.cache.lock() = Some(Cache {
-            next_nonce: draft.nonce + 1,
-            balance_atomic,
-        });
+        *self.cache.lock() = Some(Cache { next_nonce: draft.nonce + 1, balance_atomic });
         Ok(Transaction::build(draft, chain.random()))
     }
 
-    /// Balance of the reference, less what was spent since. The official wallet never looks at the
-    /// mempool.
+    /// Returns the balance at the reference block, reduced by later spends. The official wallet
+    /// ignores the mempool.
     fn stable_balance(&self, chain: &Chain) -> u64 {
         let accounts = chain.accounts();
         let stable = accounts.balance_at(&self.key, chain.stable_topoheight());
@@ -204,10 +202,7 @@ impl Wallet {
             let message = "Address is not on the same network as us";
             return Err(RpcError::named("INVALID_NETWORK", message));
         }
-        if let Some(transfer) = transfers
-            .iter()
-            .find(|transfer| transfer.asset != NATIVE_ASSET)
-        {
+        if let Some(transfer) = transfers.iter().find(|transfer| transfer.asset != NATIVE_ASSET) {
             let message = format!("No balance for asset {}", transfer.asset);
             return Err(RpcError::named("BALANCE_NOT_FOUND", message));
         }
@@ -215,7 +210,7 @@ impl Wallet {
     }
 }
 
-/// An address of any network, and whether it is of this one.
+/// Parses an address on any network, and returns whether it belongs to `network`.
 fn read_any_address(text: &str, network: Network) -> Result<(Address, bool), RpcError> {
     match Address::parse_payee(text, network) {
         Ok(address) => Ok((address, true)),
@@ -241,15 +236,15 @@ fn fee_atomic(
         FeeParams::Fixed(fee_atomic) => return *fee_atomic,
         FeeParams::Extra(extra) => extra,
     };
-    // An account that exists only above the stable height may vanish again.
+    // An account that exists only above the stable height may still be rolled back.
     let stable = chain.stable_topoheight();
     let new_accounts = chain.accounts().count_new(payments, stable);
     let size = fees::transaction_bytes(payments.len()) + extra_data_bytes(payments);
-    let asked = chain.next_base_fee_atomic();
+    let network_fee = chain.next_base_fee_atomic();
     let per_kib = match base_fee {
-        BaseFeeParams::None => asked,
+        BaseFeeParams::None => network_fee,
         BaseFeeParams::Fixed(per_kib) => *per_kib,
-        BaseFeeParams::Cap(cap) => asked.min(*cap),
+        BaseFeeParams::Cap(cap) => network_fee.min(*cap),
     };
     let plain = fees::minimum_fee_atomic(size, payments.len(), new_accounts, per_kib);
     match extra {

@@ -1,4 +1,4 @@
-//! What a load has found, for programs and for people.
+//! The results of a load test, in serializable and human-readable form.
 
 mod text;
 
@@ -8,39 +8,34 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use super::config::{LoadConfig, Rate};
-use super::cost::Cost;
-use super::share::{Kind, Verdict};
-use super::tally::{Tally, Times};
+use super::resource_usage::ResourceUsage;
+use super::share::{ShareKind, ShareResult};
+use super::tally::{DurationHistogram, Tally};
 
-/// Part of its cores beyond which the load may have been what was slow.
-const BUSY_CORES: f64 = 0.85;
-/// Own delay beyond which latencies are more the load's than the pool's, if it is also a good part
-/// of them.
+/// Fraction of its cores above which the generator may have been the bottleneck.
+const BUSY_CORES_FRACTION: f64 = 0.85;
+/// Generator lag above which latencies reflect the generator rather than the pool, if it also
+/// exceeds [`LAG_FRACTION_MAX`].
 const LAG_MS_MAX: f64 = 5.0;
-/// Part of the latency that own delay may be.
-const LAG_PART_MAX: f64 = 0.25;
-/// Jobs reported one by one.
+/// Maximum fraction of the latency that generator lag may account for.
+const LAG_FRACTION_MAX: f64 = 0.25;
+/// Maximum number of jobs reported individually.
 const JOBS_MAX: usize = 64;
 
-/// Times in milliseconds.
+/// Quantiles of a duration, in milliseconds.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
 pub struct Quantiles {
-    /// How many there were; all others are 0 when this is.
+    /// Number of samples. If it is 0, all other fields are 0.
     pub count: u64,
-    /// Half of them were at most this.
     pub p50_ms: f64,
-    /// 90 percent.
     pub p90_ms: f64,
-    /// 99 percent.
     pub p99_ms: f64,
-    /// 99.9 percent.
     pub p999_ms: f64,
-    /// The longest.
     pub max_ms: f64,
 }
 
 impl Quantiles {
-    pub(super) fn of(Times(histogram): &Times) -> Self {
+    pub(super) fn of(DurationHistogram(histogram): &DurationHistogram) -> Self {
         let at = |quantile| histogram.value_at_quantile(quantile) as f64 / 1_000.0;
         Self {
             count: histogram.len(),
@@ -53,150 +48,142 @@ impl Quantiles {
     }
 }
 
-/// What became of the shares of one kind.
+/// Outcomes of the shares of one kind.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KindReport {
-    /// Sent.
     pub sent: u64,
-    /// Answered "accepted".
     pub accepted: u64,
-    /// Refused.
     pub refused: u64,
-    /// Of both, those that are not what such a share should be told.
+    /// Accepted or rejected shares whose response was wrong for their kind.
     pub unexpected: u64,
-    /// Sent, but the connection or the load ended before the answer came.
+    /// Shares that had no response when the connection or the test ended.
     pub unanswered: u64,
 }
 
 /// The work of valid shares, in expected hashes.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WorkReport {
-    /// Accepted.
     pub accepted: u64,
-    /// Rejected, or never answered.
+    /// Work that was rejected or got no response.
     pub lost: u64,
 }
 
-/// One reason of refusals.
+/// The rejections with one reason.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct RefusalReport {
-    /// What kind of share was refused.
-    pub kind: Kind,
-    /// The error code; getwork has none.
+pub struct RejectionReport {
+    /// The kind of the rejected shares.
+    pub kind: ShareKind,
+    /// The error code. Getwork has none.
     pub code: Option<i64>,
-    /// The pool's words, with every number replaced by `#`.
+    /// The pool's message, with every number replaced by `#`.
     pub words: String,
-    /// How often.
     pub count: u64,
-    /// Whether such a share should be refused like this.
+    /// Whether this rejection is correct for this kind of share.
     pub is_expected: bool,
 }
 
-/// How one job spread.
+/// The fan-out of one job.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct JobReport {
-    /// Address of the pool it came from.
+    /// Address of the pool that sent the job.
     pub pool: String,
-    /// Counts the jobs of that pool, from 1.
+    /// Sequence number within that pool, starting at 1.
     pub number: u64,
-    /// Miners that got it and had a job before.
+    /// Number of miners that received the job after an earlier one.
     pub miners: u64,
-    /// Time from the first miner's to each other's.
+    /// Delay of each receipt after the first.
     pub delay: Quantiles,
 }
 
-/// How jobs spread: medians over the jobs that at least half of a pool's miners got.
+/// Job fan-out, as medians over the jobs that reached at least half of a pool's miners.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
 pub struct FanOutReport {
-    /// Jobs.
+    /// Number of such jobs.
     pub jobs: u64,
-    /// Time from the first miner's to that of half of them.
+    /// Time from the first receipt until half of the miners had the job.
     pub p50_ms: f64,
-    /// To that of 99 percent.
+    /// Time from the first receipt until 99% of the miners had the job.
     pub p99_ms: f64,
-    /// To the last one's.
+    /// Time from the first receipt to the last.
     pub last_ms: f64,
-    /// The longest time to a last one's.
+    /// Maximum time from the first receipt to the last, over all jobs.
     pub worst_last_ms: f64,
 }
 
-/// What the load itself has cost, on the machine that made it.
+/// The load generator's own resource usage.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
-pub struct OwnReport {
-    /// Processor time from start to end, user and system.
+pub struct GeneratorReport {
+    /// User and system CPU time over the whole test.
     pub cpu_s: f64,
-    /// Cores it used on average while shares were sent.
+    /// Average number of cores used while sending shares.
     pub cores_used: f64,
-    /// Cores it could use.
+    /// Number of available cores.
     pub cores: u64,
-    /// Time its threads could have run but had no core, while shares were sent.
+    /// Time that threads spent waiting for a core while sending shares.
     pub waited_for_core_s: f64,
-    /// Memory of one emulated miner, when all were connected.
+    /// Memory per emulated miner once all were connected.
     pub memory_per_connection_bytes: u64,
     /// Memory of the process at the end.
     pub memory_bytes: u64,
-    /// How late shares were sent that nothing but this process kept back.
+    /// Delay in sending shares that was caused only by the generator.
     pub lag: Quantiles,
-    /// Whether the load, and not the pool, may have been the limit.
+    /// Whether the generator, rather than the pool, may have been the bottleneck.
     pub is_bottleneck: bool,
 }
 
-/// What a load has found.
+/// The results of a load test.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct LoadReport {
-    /// Emulated miners.
+    /// Number of emulated miners.
     pub connections: u64,
-    /// Those that were connected when shares began to be sent.
+    /// Miners connected when share submission started.
     pub connected: u64,
-    /// Those that were connected at the end.
+    /// Miners connected at the end.
     pub connected_at_end: u64,
-    /// Time until every miner had connected or failed to, once.
+    /// Time until every miner had completed its first connection attempt.
     pub connecting_s: f64,
-    /// From when a connection was due to its first job.
+    /// Time from a connection's scheduled start to its first job.
     pub connects: Quantiles,
-    /// As `connects`, of miners that had been connected before.
+    /// Like `connects`, for miners that had been connected before.
     pub reconnects: Quantiles,
-    /// Why connections did not come about, and how often.
+    /// Failed connection attempts by reason.
     pub connect_failures: BTreeMap<String, u64>,
-    /// Why connections ended before the load did, and how often.
+    /// Connections lost during the test, by reason.
     pub disconnects: BTreeMap<String, u64>,
-    /// How long shares were sent.
+    /// Duration of share submission.
     pub measured_s: f64,
-    /// Shares a second that were asked for; none when idle, and when as fast as possible.
+    /// Target shares per second. `None` unless a fixed rate was configured.
     pub asked_per_second: Option<f64>,
-    /// Accepted shares a second.
     pub accepted_per_second: f64,
-    /// Shares by kind.
-    pub shares: BTreeMap<Kind, KindReport>,
+    pub shares: BTreeMap<ShareKind, KindReport>,
     /// Work in each second since the first miner began to connect.
     #[serde(default)]
     pub work_by_second: Vec<WorkReport>,
-    /// Why shares were refused.
-    pub refusals: Vec<RefusalReport>,
-    /// Shares that were due and never sent, because too many had no answer.
+    /// Rejected shares by reason.
+    pub refusals: Vec<RejectionReport>,
+    /// Shares that were due but never sent, because too many were in flight.
     pub overdue: u64,
-    /// From when an accepted share was due to its answer.
+    /// Time from an accepted share's scheduled submission to its response.
     pub latency: Quantiles,
-    /// From when a refused share was due to its answer.
+    /// Time from a rejected share's scheduled submission to its response.
     pub refusal_latency: Quantiles,
-    /// How jobs spread.
     pub fan_out: FanOutReport,
-    /// The newest of these jobs, one by one.
+    /// The most recent jobs.
     pub jobs: Vec<JobReport>,
-    /// Messages of the pool a second, over the whole time.
+    /// Messages received per second, over the whole test.
     pub messages_in_per_second: f64,
-    /// Shares sent a second, over the whole time.
+    /// Shares sent per second, over the whole test.
     pub messages_out_per_second: f64,
-    /// Jobs that came, over all miners.
+    /// Total jobs received by all miners.
     pub jobs_received: u64,
-    /// What the load itself has cost.
-    pub own: OwnReport,
-    /// What makes the figures doubtful.
+    /// The generator's own resource usage.
+    pub own: GeneratorReport,
+    /// Conditions that make the results unreliable.
     pub warnings: Vec<String>,
 }
 
-/// What a report is made of.
-pub(super) struct Measured<'a> {
+/// The raw data from which a report is computed.
+pub(super) struct Measurements<'a> {
     pub(super) config: &'a LoadConfig,
     pub(super) tally: Tally,
     pub(super) jobs: Vec<JobReport>,
@@ -204,14 +191,14 @@ pub(super) struct Measured<'a> {
     pub(super) measured: Duration,
     pub(super) connected: usize,
     pub(super) connected_at_end: usize,
-    /// Before, when shares began, and at the end.
-    pub(super) costs: [Cost; 3],
+    /// Resource usage before connecting, when share submission started, and at the end.
+    pub(super) costs: [ResourceUsage; 3],
     pub(super) cores: usize,
 }
 
 impl LoadReport {
-    pub(super) fn new(measured: Measured<'_>) -> Self {
-        let Measured { config, tally, .. } = &measured;
+    pub(super) fn new(measured: Measurements<'_>) -> Self {
+        let Measurements { config, tally, .. } = &measured;
         let seconds = measured.measured.as_secs_f64();
         let whole = seconds + measured.connecting.as_secs_f64();
         let shares = kinds(tally);
@@ -232,17 +219,17 @@ impl LoadReport {
                 Rate::PerSecond(rate) => Some(rate),
                 Rate::Idle | Rate::Hashrate(_) | Rate::Saturate => None,
             },
-            accepted_per_second: per(accepted, seconds),
+            accepted_per_second: rate_per_second(accepted, seconds),
             shares,
             work_by_second: tally.work.clone(),
-            refusals: refusals(tally),
+            refusals: rejections(tally),
             overdue: tally.overdue,
             latency,
-            refusal_latency: Quantiles::of(&tally.refused),
+            refusal_latency: Quantiles::of(&tally.rejected),
             fan_out: fan_out(&measured.jobs, config),
             jobs: measured.jobs[measured.jobs.len().saturating_sub(JOBS_MAX)..].to_vec(),
-            messages_in_per_second: per(tally.messages_in, whole),
-            messages_out_per_second: per(tally.messages_out, whole),
+            messages_in_per_second: rate_per_second(tally.messages_in, whole),
+            messages_out_per_second: rate_per_second(tally.messages_out, whole),
             jobs_received: tally.jobs_in,
             own,
             warnings: Vec::new(),
@@ -251,83 +238,78 @@ impl LoadReport {
         report
     }
 
-    /// Accepted shares of all kinds.
+    /// Returns the number of accepted shares of all kinds.
     pub fn accepted(&self) -> u64 {
         self.shares.values().map(|kind| kind.accepted).sum()
     }
 
-    /// The percentage of the work in these seconds that was lost; `None` when there was none.
+    /// Returns the percentage of work lost in these seconds, or `None` if there was no work.
     pub fn lost_percent(&self, seconds: std::ops::Range<usize>) -> Option<f64> {
-        let work = || {
-            self.work_by_second
-                .iter()
-                .take(seconds.end)
-                .skip(seconds.start)
-        };
+        let work = || self.work_by_second.iter().take(seconds.end).skip(seconds.start);
         let lost: f64 = work().map(|work| work.lost as f64).sum();
         let all = lost + work().map(|work| work.accepted as f64).sum::<f64>();
         (all > 0.0).then(|| 100.0 * lost / all)
     }
 
-    /// Shares without an answer, of all kinds.
+    /// Returns the number of shares of all kinds that got no response.
     pub fn unanswered(&self) -> u64 {
         self.shares.values().map(|kind| kind.unanswered).sum()
     }
 
-    /// Answers that were not what the share should be told.
+    /// Returns the number of responses that were wrong for the share's kind.
     pub fn unexpected(&self) -> u64 {
         self.shares.values().map(|kind| kind.unexpected).sum()
     }
 }
 
-fn per(count: u64, seconds: f64) -> f64 {
+fn rate_per_second(count: u64, seconds: f64) -> f64 {
     count as f64 / seconds.max(0.001)
 }
 
-fn kinds(tally: &Tally) -> BTreeMap<Kind, KindReport> {
-    let mut kinds: BTreeMap<Kind, KindReport> = BTreeMap::new();
+fn kinds(tally: &Tally) -> BTreeMap<ShareKind, KindReport> {
+    let mut kinds: BTreeMap<ShareKind, KindReport> = BTreeMap::new();
     for (kind, count) in &tally.sent {
         kinds.entry(*kind).or_default().sent = *count;
     }
     for (kind, count) in &tally.unanswered {
         kinds.entry(*kind).or_default().unanswered = *count;
     }
-    for ((kind, verdict), count) in &tally.verdicts {
+    for ((kind, result), count) in &tally.results {
         let report = kinds.entry(*kind).or_default();
-        match verdict {
-            Verdict::Accepted => report.accepted += count,
-            Verdict::Refused { .. } => report.refused += count,
+        match result {
+            ShareResult::Accepted => report.accepted += count,
+            ShareResult::Rejected { .. } => report.refused += count,
         }
-        if !verdict.is_expected_of(*kind) {
+        if !result.is_expected_for(*kind) {
             report.unexpected += count;
         }
     }
     kinds
 }
 
-fn refusals(tally: &Tally) -> Vec<RefusalReport> {
-    let all = tally.verdicts.iter();
-    let refusal = |((kind, verdict), count): (&(Kind, Verdict), &u64)| match verdict {
-        Verdict::Accepted => None,
-        Verdict::Refused { code, words } => Some(RefusalReport {
+fn rejections(tally: &Tally) -> Vec<RejectionReport> {
+    let all = tally.results.iter();
+    let rejection = |((kind, result), count): (&(ShareKind, ShareResult), &u64)| match result {
+        ShareResult::Accepted => None,
+        ShareResult::Rejected { code, message } => Some(RejectionReport {
             kind: *kind,
             code: *code,
-            words: words.clone(),
+            words: message.clone(),
             count: *count,
-            is_expected: verdict.is_expected_of(*kind),
+            is_expected: result.is_expected_for(*kind),
         }),
     };
-    all.filter_map(refusal).collect()
+    all.filter_map(rejection).collect()
 }
 
 fn fan_out(jobs: &[JobReport], config: &LoadConfig) -> FanOutReport {
     let half = config.connections.div_ceil(2 * config.pools.len()) as u64;
-    // The first miner's own time is among them, and it is one of those that had a job before.
+    // The count includes the first recipient, which also had an earlier job.
     let whole: Vec<&JobReport> = jobs.iter().filter(|job| job.miners >= half).collect();
-    let median = |figure: fn(&Quantiles) -> f64| {
-        let mut figures: Vec<f64> = whole.iter().map(|job| figure(&job.delay)).collect();
-        figures.sort_by(f64::total_cmp);
-        figures.get(figures.len() / 2).copied().unwrap_or(0.0)
+    let median = |metric: fn(&Quantiles) -> f64| {
+        let mut values: Vec<f64> = whole.iter().map(|job| metric(&job.delay)).collect();
+        values.sort_by(f64::total_cmp);
+        values.get(values.len() / 2).copied().unwrap_or(0.0)
     };
     let lasts = whole.iter().map(|job| job.delay.max_ms);
     FanOutReport {
@@ -339,14 +321,14 @@ fn fan_out(jobs: &[JobReport], config: &LoadConfig) -> FanOutReport {
     }
 }
 
-fn own(measured: &Measured<'_>, latency: &Quantiles) -> OwnReport {
+fn own(measured: &Measurements<'_>, latency: &Quantiles) -> GeneratorReport {
     let [before, begun, end] = measured.costs;
     let seconds = measured.measured.as_secs_f64().max(0.001);
     let cores_used = end.cpu.saturating_sub(begun.cpu).as_secs_f64() / seconds;
     let grown = begun.resident_bytes.saturating_sub(before.resident_bytes);
     let lag = Quantiles::of(&measured.tally.lag);
-    let is_late = lag.p99_ms > LAG_MS_MAX && lag.p99_ms > LAG_PART_MAX * latency.p99_ms;
-    OwnReport {
+    let is_late = lag.p99_ms > LAG_MS_MAX && lag.p99_ms > LAG_FRACTION_MAX * latency.p99_ms;
+    GeneratorReport {
         cpu_s: end.cpu.saturating_sub(before.cpu).as_secs_f64(),
         cores_used,
         cores: measured.cores as u64,
@@ -354,7 +336,7 @@ fn own(measured: &Measured<'_>, latency: &Quantiles) -> OwnReport {
         memory_per_connection_bytes: grown / (measured.connected as u64).max(1),
         memory_bytes: end.resident_bytes,
         lag,
-        is_bottleneck: is_late || cores_used > BUSY_CORES * measured.cores as f64,
+        is_bottleneck: is_late || cores_used > BUSY_CORES_FRACTION * measured.cores as f64,
     }
 }
 

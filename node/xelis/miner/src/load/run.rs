@@ -1,4 +1,4 @@
-//! A load from its first connection to its report.
+//! Runs a load test from the first connection to the report.
 
 use std::future::Future;
 use std::pin::pin;
@@ -13,31 +13,31 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 use tokio_util::task::TaskTracker;
 
 use super::config::{LoadConfig, LoadError};
-use super::cost::Cost;
+use super::connect_limiter::ConnectLimiter;
 use super::jobs::Jobs;
-use super::miner::Emulated;
-use super::pace::Pace;
-use super::report::{LoadReport, Measured};
+use super::miner::EmulatedMiner;
+use super::report::{LoadReport, Measurements};
+use super::resource_usage::ResourceUsage;
 use super::tally::Tally;
 use super::tls::Tls;
 
-/// Tallies; more than threads, so that two rarely wait for each other.
-const TALLIES: usize = 8;
-/// How much longer than its miners a load waits for their end.
+/// Number of tally shards. It exceeds the number of threads, to keep contention low.
+const TALLY_SHARDS: usize = 8;
+/// Time to wait for the miners to exit, in addition to their drain timeout.
 const GRACE: Duration = Duration::from_secs(5);
 
-/// What all emulated miners share.
+/// State shared by all emulated miners.
 pub(super) struct Shared {
     pub(super) config: LoadConfig,
     pub(super) started: Instant,
     pub(super) tls: Option<Tls>,
-    pub(super) pace: Pace,
-    /// By pool.
+    pub(super) connect_limiter: ConnectLimiter,
+    /// Indexed by pool.
     pub(super) jobs: Vec<Arc<Jobs>>,
     tallies: Vec<Mutex<Tally>>,
-    /// From now on shares are sent.
+    /// Cancelled when share submission starts.
     pub(super) begin: CancellationToken,
-    /// From now on nothing is sent.
+    /// Cancelled when share submission ends.
     pub(super) stop: CancellationToken,
     pub(super) connected: AtomicUsize,
     tried: AtomicUsize,
@@ -45,47 +45,44 @@ pub(super) struct Shared {
 }
 
 impl Shared {
-    /// Where the miner of this number counts.
+    /// Locks the tally shard of miner `number`.
     pub(super) fn tally(&self, number: usize) -> MutexGuard<'_, Tally> {
-        self.tallies[number % TALLIES].lock()
+        self.tallies[number % TALLY_SHARDS].lock()
     }
 
-    /// Notes that one more miner has tried to connect for the first time.
-    pub(super) fn has_tried(&self) {
+    /// Records that a miner has completed its first connection attempt.
+    pub(super) fn record_first_attempt(&self) {
         if 1 + self.tried.fetch_add(1, Ordering::AcqRel) == self.config.connections {
             self.all_tried.notify_one();
         }
     }
 
-    /// Until when answers are awaited from now on.
-    pub(super) fn drain_until(&self) -> Instant {
+    /// Returns the deadline for outstanding responses if draining starts now.
+    pub(super) fn drain_deadline(&self) -> Instant {
         Instant::now() + self.config.drain_timeout
     }
 }
 
-/// A load that runs.
-pub struct Load {
+/// A running load test.
+pub struct LoadTest {
     shared: Arc<Shared>,
     tasks: TaskTracker,
-    before: Cost,
-    /// A load that is dropped must not go on unseen.
+    before: ResourceUsage,
+    /// Stops the miners when the test is dropped.
     _on_drop: DropGuard,
 }
 
-impl Load {
-    /// Begins to connect. Must be called within a tokio runtime.
-    ///
-    /// # Errors
-    /// When the configuration cannot work.
+impl LoadTest {
+    /// Validates the configuration and starts connecting. Must be called within a Tokio runtime.
     pub fn start(config: LoadConfig) -> Result<Self, LoadError> {
         config.check()?;
         let tls = config.tls.as_ref().map(|tls| tls.open()).transpose();
         let stop = CancellationToken::new();
         let shared = Arc::new(Shared {
             tls: tls.map_err(LoadError::Tls)?,
-            pace: Pace::new(config.connects_per_second, config.connecting_max),
+            connect_limiter: ConnectLimiter::new(config.connects_per_second, config.connecting_max),
             jobs: config.pools.iter().map(|_| Arc::default()).collect(),
-            tallies: (0..TALLIES).map(|_| Mutex::default()).collect(),
+            tallies: (0..TALLY_SHARDS).map(|_| Mutex::default()).collect(),
             begin: CancellationToken::new(),
             stop: stop.clone(),
             connected: AtomicUsize::new(0),
@@ -94,31 +91,26 @@ impl Load {
             started: Instant::now(),
             config,
         });
-        let (tasks, before) = (TaskTracker::new(), Cost::now());
+        let (tasks, before) = (TaskTracker::new(), ResourceUsage::now());
         for number in 0..shared.config.connections {
-            tasks.spawn(Emulated::new(shared.clone(), number).run());
+            tasks.spawn(EmulatedMiner::new(shared.clone(), number).run());
         }
-        Ok(Self {
-            shared,
-            tasks,
-            before,
-            _on_drop: stop.drop_guard(),
-        })
+        Ok(Self { shared, tasks, before, _on_drop: stop.drop_guard() })
     }
 
-    /// How many miners are connected at present, with their first job.
+    /// Returns the number of miners that are connected and have a job.
     pub fn connected(&self) -> usize {
         self.shared.connected.load(Ordering::Relaxed)
     }
 
-    /// Waits until every miner has connected or failed to, once.
+    /// Waits until every miner has completed its first connection attempt.
     pub async fn all_tried(&self) {
         if self.shared.tried.load(Ordering::Acquire) < self.shared.config.connections {
             self.shared.all_tried.notified().await;
         }
     }
 
-    /// Sends shares for the configured time, or until `stop`, and reports.
+    /// Sends shares for the configured duration or until `stop` completes, and returns the report.
     pub async fn run(self, stop: impl Future<Output = ()>) -> LoadReport {
         let shared = &self.shared;
         let mut stop = pin!(stop);
@@ -127,29 +119,27 @@ impl Load {
             () = self.all_tried() => false,
         };
         let connecting = shared.started.elapsed();
-        let (connected, at_begin) = (self.connected(), Cost::now());
+        let (connected, at_begin) = (self.connected(), ResourceUsage::now());
         let begun = Instant::now();
         shared.begin.cancel();
         if !is_stopped {
             let _ = timeout(shared.config.duration, stop).await;
         }
-        let (measured, at_end) = (begun.elapsed(), Cost::now());
+        let (measured, at_end) = (begun.elapsed(), ResourceUsage::now());
         let connected_at_end = self.connected();
         shared.stop.cancel();
         self.tasks.close();
-        // Each of them gives up by itself; this only keeps a mistake from lasting for ever.
+        // Each miner times out on its own. This timeout only keeps a bug from causing a hang.
         let _ = timeout(shared.config.drain_timeout + GRACE, self.tasks.wait()).await;
         let mut tally = Tally::default();
         for part in &shared.tallies {
-            tally.add(&part.lock());
+            tally.merge(&part.lock());
         }
         let pools = shared.config.pools.iter().zip(&shared.jobs);
-        LoadReport::new(Measured {
+        LoadReport::new(Measurements {
             config: &shared.config,
             tally,
-            jobs: pools
-                .flat_map(|(pool, jobs)| jobs.reports(&pool.to_string()))
-                .collect(),
+            jobs: pools.flat_map(|(pool, jobs)| jobs.reports(&pool.to_string())).collect(),
             connecting,
             measured,
             connected,

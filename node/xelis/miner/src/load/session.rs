@@ -1,5 +1,5 @@
-//! What one emulated miner knows while it is connected: its jobs, its shares without an answer,
-//! and what it sends next. No I/O, whatever it speaks.
+//! The state of an emulated miner's connection: its jobs, in-flight shares and outgoing messages.
+//! It does no I/O and serves both protocols.
 
 use std::collections::VecDeque;
 use std::io::Write as _;
@@ -7,18 +7,18 @@ use std::sync::Arc;
 
 use tokio::time::Instant;
 
-use super::chance::Chance;
 use super::config::LoadProtocol;
 use super::jobs::Job;
+use super::rng::SplitMix64;
 use super::run::Shared;
-use super::share::{Kind, Verdict};
+use super::share::{ShareKind, ShareResult};
 use super::tally::Tally;
-use super::wire::Lost;
+use super::transport::DisconnectReason;
 
-/// Digits of the nonce in a work of the getwork dialect: bytes 40 to 47.
+/// Hex digits of the nonce in a getwork work (bytes 40 to 47).
 const NONCE_DIGITS: std::ops::Range<usize> = 80..96;
 
-/// What a share can be made of: a job, and in getwork the work that only this miner has, in hex.
+/// A job and, in getwork, this miner's own work in hex.
 #[derive(Clone)]
 struct Work {
     job: Arc<Job>,
@@ -26,36 +26,37 @@ struct Work {
     difficulty: u64,
 }
 
-/// A share without an answer.
-struct Open {
+/// A share that awaits its response.
+struct InFlightShare {
     id: u64,
     due: Instant,
-    kind: Kind,
+    kind: ShareKind,
     difficulty: u64,
 }
 
 /// One connection of an emulated miner.
 pub(super) struct Session {
     shared: Arc<Shared>,
-    /// Which of the miners it is, and which of the pools it is connected to.
+    /// The miner's index. `pool` is the index of its pool.
     number: usize,
     pub(super) pool: usize,
-    /// All its shares are below their difficulty.
+    /// Whether all of this miner's shares are below their difficulty.
     is_low: bool,
     pub(super) is_authorized: bool,
-    /// Holds from the next job on.
+    /// Applies from the next job on.
     pub(super) next_difficulty: u64,
     newest: Option<Work>,
-    /// Oldest first, from the one that a stale share is for; empty without stale shares.
+    /// Recent jobs, oldest first, starting with the one used for stale shares. Empty if the miner
+    /// sends no stale shares.
     older: VecDeque<Work>,
-    /// The last valid share, for sending it again.
+    /// The last valid share, used for duplicates.
     last: Option<(Work, u64)>,
-    open: Vec<Open>,
+    in_flight: Vec<InFlightShare>,
     next_id: u64,
     next_nonce: u64,
-    /// What the pool said last that was no answer: often why it closes.
-    pub(super) last_words: Option<String>,
-    /// To be written: answers to pings.
+    /// The pool's last informational message, which often explains a disconnect.
+    pub(super) last_pool_message: Option<String>,
+    /// Responses to pings that have not been written yet.
     pub(super) replies: Vec<u8>,
     messages_in: u64,
     jobs_in: u64,
@@ -73,10 +74,10 @@ impl Session {
             newest: None,
             older: VecDeque::new(),
             last: None,
-            open: Vec::new(),
+            in_flight: Vec::new(),
             next_id: 10,
             next_nonce: nonce,
-            last_words: None,
+            last_pool_message: None,
             replies: Vec::new(),
             messages_in: 0,
             jobs_in: 0,
@@ -87,43 +88,39 @@ impl Session {
         &self.shared
     }
 
-    /// Authorized, with a job.
+    /// Returns whether the miner is authorized and has a job.
     pub(super) fn is_ready(&self) -> bool {
         self.is_authorized && self.newest.is_some()
     }
 
-    /// Of its newest job.
+    /// Returns the difficulty of the newest job.
     pub(super) fn difficulty(&self) -> u64 {
         self.newest.as_ref().map_or(1, |work| work.difficulty)
     }
 
-    /// Shares without an answer.
-    pub(super) fn open(&self) -> usize {
-        self.open.len()
+    /// Returns the number of shares that await a response.
+    pub(super) fn in_flight(&self) -> usize {
+        self.in_flight.len()
     }
 
-    /// Counts a message of the pool.
-    pub(super) fn heard(&mut self) {
+    /// Counts a message from the pool.
+    pub(super) fn count_message(&mut self) {
         self.messages_in += 1;
     }
 
-    /// The pool has sent a job; in getwork with this miner's own work, in hex.
+    /// Records a job from the pool. In getwork, `hex` is this miner's own work.
     pub(super) fn job(&mut self, job: Arc<Job>, hex: Option<&str>, at: Instant) {
         self.jobs_in += 1;
         let before = self.newest.as_ref().map(|work| work.job.number);
         if before.is_some_and(|before| before < job.number) {
-            job.arrived(at);
+            job.record_arrival(at);
         }
-        let work = Work {
-            job,
-            hex: hex.map(Into::into),
-            difficulty: self.next_difficulty.max(1),
-        };
+        let work = Work { job, hex: hex.map(Into::into), difficulty: self.next_difficulty.max(1) };
         if self.shared.config.mix.stale > 0.0 && !self.is_low {
             let age = self.shared.config.stale_age_jobs;
             let oldest = work.job.number.saturating_sub(age);
             self.older.push_back(work.clone());
-            // What follows the one that is old enough is kept until it is so itself.
+            // Keep the newest job that is old enough, and all later ones.
             while self.older.len() > 1 && self.older[1].job.number <= oldest {
                 self.older.pop_front();
             }
@@ -131,52 +128,53 @@ impl Session {
         self.newest = Some(work);
     }
 
-    /// The pool has answered the share of this id; in getwork, which has none, the oldest.
-    pub(super) fn answer(&mut self, id: Option<u64>, verdict: Verdict, at: Instant) {
+    /// Records the response to share `id`. Getwork has no IDs, so there it applies to the oldest
+    /// share.
+    pub(super) fn record_response(&mut self, id: Option<u64>, result: ShareResult, at: Instant) {
         let index = match id {
-            Some(id) => self.open.iter().position(|open| open.id == id),
-            None => (!self.open.is_empty()).then_some(0),
+            Some(id) => self.in_flight.iter().position(|in_flight| in_flight.id == id),
+            None => (!self.in_flight.is_empty()).then_some(0),
         };
         let Some(index) = index else { return };
-        let open = self.open.remove(index);
-        let took = at.saturating_duration_since(open.due);
+        let in_flight = self.in_flight.remove(index);
+        let latency = at.saturating_duration_since(in_flight.due);
         let mut tally = self.shared.tally(self.number);
-        self.count_work(&mut tally, &open, verdict == Verdict::Accepted);
-        tally.answered(open.kind, verdict, took);
+        self.count_work(&mut tally, &in_flight, result == ShareResult::Accepted);
+        tally.record_response(in_flight.kind, result, latency);
     }
 
-    fn count_work(&self, tally: &mut Tally, share: &Open, is_accepted: bool) {
-        if share.kind == Kind::Valid {
+    fn count_work(&self, tally: &mut Tally, share: &InFlightShare, is_accepted: bool) {
+        if share.kind == ShareKind::Valid {
             let second = (share.due - self.shared.started).as_secs();
             tally.count_work(second, share.difficulty, is_accepted);
         }
     }
 
-    /// Makes the share that was due at `due`, as the message to be sent.
-    pub(super) fn share(&mut self, due: Instant, chance: &mut Chance) -> Option<Vec<u8>> {
-        let kind = self.choose(chance);
+    /// Creates the share that was scheduled for `due` and returns its message.
+    pub(super) fn share(&mut self, due: Instant, rng: &mut SplitMix64) -> Option<Vec<u8>> {
+        let kind = self.choose_kind(rng);
         self.next_id += 1;
         self.next_nonce = self.next_nonce.wrapping_add(1);
         let nonce = self.next_nonce;
         let newest = self.newest.as_ref()?;
         let message = match kind {
-            Kind::Valid | Kind::Low => {
+            ShareKind::Valid | ShareKind::Low => {
                 let message = self.message(Some(newest), nonce);
                 self.last = Some((newest.clone(), nonce));
                 message
             }
-            Kind::Duplicate => {
+            ShareKind::Duplicate => {
                 let (work, nonce) = self.last.as_ref()?;
                 self.message(Some(work), *nonce)
             }
-            Kind::Stale => {
+            ShareKind::Stale => {
                 let age = self.shared.config.stale_age_jobs;
                 let is_old = |work: &&Work| work.job.number + age <= newest.job.number;
                 self.message(self.older.front().filter(is_old), nonce)
             }
-            Kind::Malformed => self.malformed(nonce),
+            ShareKind::Malformed => self.malformed(nonce),
         };
-        self.open.push(Open {
+        self.in_flight.push(InFlightShare {
             id: self.next_id,
             due,
             kind,
@@ -188,55 +186,55 @@ impl Session {
         Some(message)
     }
 
-    /// Notes how late this process was with a share that nothing else kept back.
-    pub(super) fn note_lag(&self, due: Instant) {
+    /// Records the lag of a share that only the generator delayed.
+    pub(super) fn record_lag(&self, due: Instant) {
         self.shared.tally(self.number).lag.record(due.elapsed());
     }
 
-    /// Counts what was left over when the connection ended.
+    /// Flushes the counters and counts in-flight shares as unanswered when the connection ends.
     pub(super) fn end(&mut self) {
         let mut tally = self.shared.tally(self.number);
         tally.messages_in += std::mem::take(&mut self.messages_in);
         tally.jobs_in += std::mem::take(&mut self.jobs_in);
-        for open in std::mem::take(&mut self.open) {
-            self.count_work(&mut tally, &open, false);
-            *tally.unanswered.entry(open.kind).or_default() += 1;
+        for in_flight in std::mem::take(&mut self.in_flight) {
+            self.count_work(&mut tally, &in_flight, false);
+            *tally.unanswered.entry(in_flight.kind).or_default() += 1;
         }
     }
 
-    /// The reason to give for a connection that ended like this.
-    pub(super) fn reason(&self, lost: Lost) -> String {
-        match &self.last_words {
-            Some(words) => format!("{} (pool message: {words})", lost.0),
+    /// Formats the reason for a disconnect, including the pool's last message.
+    pub(super) fn reason(&self, lost: DisconnectReason) -> String {
+        match &self.last_pool_message {
+            Some(message) => format!("{} (pool message: {message})", lost.0),
             None => lost.0,
         }
     }
 
-    fn choose(&self, chance: &mut Chance) -> Kind {
+    fn choose_kind(&self, rng: &mut SplitMix64) -> ShareKind {
         if self.is_low {
-            return Kind::Low;
+            return ShareKind::Low;
         }
         let mix = self.shared.config.mix;
-        // Of the shares of those that send no low ones.
-        let mut at = chance.part() * (100.0 - mix.low);
+        // Scale to the shares of the miners that send no low-difficulty ones.
+        let mut at = rng.next_f64() * (100.0 - mix.low);
         for (kind, part) in [
-            (Kind::Stale, mix.stale),
-            (Kind::Duplicate, mix.duplicate),
-            (Kind::Malformed, mix.malformed),
+            (ShareKind::Stale, mix.stale),
+            (ShareKind::Duplicate, mix.duplicate),
+            (ShareKind::Malformed, mix.malformed),
         ] {
             if at < part {
                 let has_sent = self.last.is_some();
                 return match kind {
-                    Kind::Duplicate if !has_sent => Kind::Valid,
+                    ShareKind::Duplicate if !has_sent => ShareKind::Valid,
                     kind => kind,
                 };
             }
             at -= part;
         }
-        Kind::Valid
+        ShareKind::Valid
     }
 
-    /// A share for a work, or for a job that never was.
+    /// Encodes a share for `work`, or for a nonexistent job if it is `None`.
     fn message(&self, work: Option<&Work>, nonce: u64) -> Vec<u8> {
         match self.shared.config.protocol {
             LoadProtocol::Stratum => {
@@ -245,9 +243,7 @@ impl Session {
             }
             LoadProtocol::Getwork => {
                 let known = work.or(self.newest.as_ref());
-                let hex = known
-                    .and_then(|work| work.hex.as_deref())
-                    .unwrap_or_default();
+                let hex = known.and_then(|work| work.hex.as_deref()).unwrap_or_default();
                 let mut hex = hex.as_bytes().to_vec();
                 if let Some(digits) = hex.get_mut(NONCE_DIGITS) {
                     digits.copy_from_slice(format!("{nonce:016x}").as_bytes());
@@ -277,7 +273,7 @@ impl Session {
 
     fn submit(&self, params: std::fmt::Arguments<'_>) -> Vec<u8> {
         let mut line = Vec::with_capacity(112);
-        // Writing to memory does not fail.
+        // Writing to a `Vec` cannot fail.
         let _ = writeln!(
             line,
             "{{\"id\":{},\"method\":\"mining.submit\",\"params\":[\"w\",{params}]}}",

@@ -1,4 +1,4 @@
-//! TLS of emulated miners: which certificates they take, with every connection a full handshake.
+//! TLS settings of the emulated miners. Every connection performs a full handshake.
 
 use std::sync::Arc;
 
@@ -16,25 +16,24 @@ use tokio_rustls::rustls::{
     ClientConfig, DigitallySignedStruct, Error, OtherError, RootCertStore, SignatureScheme,
 };
 
-/// Which certificates are taken.
+/// The server certificates to accept.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Trust {
-    /// All of them, as most miners do.
+    /// Any certificate, like most miners.
     Anything,
-    /// Those that one of the certificates in this PEM text has signed, or that are among them.
+    /// The certificates in this PEM text, and those signed by one of them.
     Pem(Vec<u8>),
 }
 
-/// How emulated miners use TLS.
+/// TLS settings of the emulated miners.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LoadTls {
-    /// Which certificates they take.
     pub trust: Trust,
-    /// The name they ask for, and that the certificate must have: a DNS name or an IP address.
+    /// The DNS name or IP address to request, which the certificate must match.
     pub server_name: String,
 }
 
-/// What a connection needs to use TLS.
+/// A TLS connector with its server name.
 #[derive(Clone)]
 pub(super) struct Tls {
     pub(super) connector: TlsConnector,
@@ -50,20 +49,17 @@ impl LoadTls {
         let mut config = match &self.trust {
             Trust::Anything => builder
                 .dangerous()
-                .with_custom_certificate_verifier(Arc::new(TakesAnything(provider)))
+                .with_custom_certificate_verifier(Arc::new(AcceptAnyCertificate(provider)))
                 .with_no_client_auth(),
-            Trust::Pem(text) => builder
-                .with_root_certificates(read_roots(text)?)
-                .with_no_client_auth(),
+            Trust::Pem(text) => {
+                builder.with_root_certificates(read_roots(text)?).with_no_client_auth()
+            }
         };
-        // Miners that come after a fail-over have no session to resume either.
+        // Real miners have no session to resume after a failover either.
         config.resumption = Resumption::disabled();
         let name = ServerName::try_from(self.server_name.clone())
             .map_err(|error| Error::Other(OtherError(Arc::new(error))))?;
-        Ok(Tls {
-            connector: TlsConnector::from(Arc::new(config)),
-            name,
-        })
+        Ok(Tls { connector: TlsConnector::from(Arc::new(config)), name })
     }
 }
 
@@ -79,11 +75,11 @@ fn read_roots(pem: &[u8]) -> Result<RootCertStore, Error> {
     }
 }
 
-/// Checks that the other side has the key of its certificate, and nothing about the certificate.
+/// Verifies that the server holds its certificate's key, but does not validate the certificate.
 #[derive(Debug)]
-struct TakesAnything(Arc<CryptoProvider>);
+struct AcceptAnyCertificate(Arc<CryptoProvider>);
 
-impl ServerCertVerifier for TakesAnything {
+impl ServerCertVerifier for AcceptAnyCertificate {
     fn verify_server_cert(
         &self,
         _certificate: &CertificateDer<'_>,
@@ -125,11 +121,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_cannot_work_is_refused_before_the_first_connection() {
-        let tls = |trust, name: &str| LoadTls {
-            trust,
-            server_name: name.into(),
-        };
+    fn invalid_tls_settings_are_rejected_before_connecting() {
+        let tls = |trust, name: &str| LoadTls { trust, server_name: name.into() };
         assert!(tls(Trust::Anything, "127.0.0.1").open().is_ok());
         assert!(tls(Trust::Anything, "no name").open().is_err());
         assert!(tls(Trust::Pem(b"nothing".to_vec()), "a.b").open().is_err());

@@ -1,5 +1,7 @@
-//! HTTP on a listener of miners, as much of it as leads to a WebSocket: one request a connection,
-//! within the hello time-out. On the API's listener somebody else does this.
+//! Minimal HTTP server for getwork on a mining listener.
+//!
+//! Serves one request per connection, within the hello timeout, to upgrade it to a WebSocket. On
+//! the API listener, the API server does this instead.
 
 use std::convert::Infallible;
 use std::sync::Arc;
@@ -16,39 +18,41 @@ use hyper::service::{Service, service_fn};
 use hyper_util::rt::TokioIo;
 use hyper_util::service::TowerToHyperService;
 use parking_lot::Mutex;
-use raftpool_stratum::{Arrival, Handler, Place, Visitor, check_no_proxy_header};
+use raftpool_stratum::{
+    ConnectionInfo, ConnectionPermit, Handler, IncomingConnection, check_no_proxy_header,
+};
 use tokio_util::sync::CancellationToken;
 
-use super::routes::{GetworkDoor, getwork_router};
+use super::routes::{GetworkAcceptor, getwork_router};
 use crate::coin::Context;
 
-/// Bytes a connection buffers; the head of its request must fit.
+/// Size of a connection's buffer. The request head must fit into it.
 const HEAD_BYTES_MAX: usize = 8 * 1024;
 
-/// The place of a connection whose request is still to come.
+/// Holds a connection's permit until its request is upgraded.
 #[derive(Clone)]
-pub(super) struct Seat {
-    place: Arc<Mutex<Option<Place>>>,
-    visitor: Visitor,
+pub(super) struct PendingConnection {
+    permit: Arc<Mutex<Option<ConnectionPermit>>>,
+    peer: ConnectionInfo,
 }
 
-impl Seat {
-    /// The place, for the one who is served on it.
-    pub(super) fn take(&self) -> Option<Place> {
-        self.place.lock().take()
+impl PendingConnection {
+    /// Takes the permit for the WebSocket session.
+    pub(super) fn take(&self) -> Option<ConnectionPermit> {
+        self.permit.lock().take()
     }
 
-    /// Who has connected, as long as nobody is served on the place.
-    pub(super) fn visitor(&self) -> Option<Visitor> {
-        (!self.is_taken()).then(|| self.visitor.clone())
+    /// Returns the connection info, or `None` if the permit has been taken.
+    pub(super) fn peer(&self) -> Option<ConnectionInfo> {
+        (!self.is_taken()).then(|| self.peer.clone())
     }
 
     fn is_taken(&self) -> bool {
-        self.place.lock().is_none()
+        self.permit.lock().is_none()
     }
 }
 
-/// Brings the miners of one listener to their WebSockets.
+/// Upgrades the connections of one listener to WebSockets.
 pub(crate) struct HttpPort {
     context: Arc<Context>,
     router: Router,
@@ -56,7 +60,7 @@ pub(crate) struct HttpPort {
 }
 
 impl Handler for HttpPort {
-    fn farewell(&self, message: &str) -> BytesMut {
+    fn encode_rejection(&self, message: &str) -> BytesMut {
         let response = format!(
             "HTTP/1.1 503 Service Unavailable\r\ncontent-type: text/plain; charset=utf-8\r\n\
              content-length: {}\r\nconnection: close\r\n\r\n{message}",
@@ -65,10 +69,10 @@ impl Handler for HttpPort {
         response.as_str().into()
     }
 
-    fn serve(self: Arc<Self>, arrival: Arrival) -> BoxFuture<'static, ()> {
+    fn serve(self: Arc<Self>, incoming: IncomingConnection) -> BoxFuture<'static, ()> {
         Box::pin(async move {
-            let remote = arrival.visitor.remote();
-            if let Err(reason) = self.serve_request(arrival).await {
+            let remote = incoming.info.remote();
+            if let Err(reason) = self.serve_request(incoming).await {
                 self.context.note_closed(remote, reason);
             }
         })
@@ -77,46 +81,37 @@ impl Handler for HttpPort {
 
 impl HttpPort {
     pub(crate) fn new(context: Arc<Context>) -> Self {
-        let door = GetworkDoor {
-            context: context.clone(),
-        };
+        let acceptor = GetworkAcceptor { context: context.clone() };
         Self {
             drain: context.shutdown_signal(),
-            router: getwork_router(move || Some(door.clone())),
+            router: getwork_router(move || Some(acceptor.clone())),
             context,
         }
     }
 
-    /// Serves one request, which has to come in time. A WebSocket that comes of it is served on, and
-    /// counted, by itself.
+    /// Serves one request, which must arrive before the hello deadline. A resulting WebSocket is
+    /// served and counted separately.
     ///
     /// # Errors
-    /// Why there is none: one of a small set of words.
-    async fn serve_request(&self, arrival: Arrival) -> Result<(), &'static str> {
-        let Arrival {
-            stream,
-            visitor,
-            place,
-            hello_until: until,
-        } = arrival;
-        let remote = visitor.remote();
-        let seat = Seat {
-            place: Arc::new(Mutex::new(Some(place))),
-            visitor,
-        };
+    ///
+    /// Returns the disconnect reason, one of a small fixed set, if the connection was not upgraded.
+    async fn serve_request(&self, incoming: IncomingConnection) -> Result<(), &'static str> {
+        let IncomingConnection { stream, info: peer, permit, hello_until: deadline } = incoming;
+        let remote = peer.remote();
+        let pending = PendingConnection { permit: Arc::new(Mutex::new(Some(permit))), peer };
         let router = TowerToHyperService::new(self.router.clone());
-        let taken = seat.clone();
+        let shared_pending = pending.clone();
         let service = service_fn(move |mut request: Request<Incoming>| {
             request.extensions_mut().insert(ConnectInfo(remote));
-            request.extensions_mut().insert(taken.clone());
-            let answered = router.call(request);
+            request.extensions_mut().insert(shared_pending.clone());
+            let response_future = router.call(request);
             async move {
-                let mut answer = answered.await?;
-                if answer.status() != StatusCode::SWITCHING_PROTOCOLS {
+                let mut response = response_future.await?;
+                if response.status() != StatusCode::SWITCHING_PROTOCOLS {
                     let close = HeaderValue::from_static("close");
-                    answer.headers_mut().insert(header::CONNECTION, close);
+                    response.headers_mut().insert(header::CONNECTION, close);
                 }
-                Ok::<_, Infallible>(answer)
+                Ok::<_, Infallible>(response)
             }
         });
         let connection = async {
@@ -125,17 +120,17 @@ impl HttpPort {
                 .max_buf_size(HEAD_BYTES_MAX)
                 .serve_connection(TokioIo::new(stream), service)
                 .with_upgrades();
-            // What a stranger breaks off or sends amiss is told by the place that is left.
+            // An aborted or invalid request is detected below, by the untaken permit.
             let _ = connection.await;
             Ok::<_, &'static str>(())
         };
         tokio::select! {
-            served = tokio::time::timeout_at(until, connection) => served.map_err(|_| "hello")??,
+            served = tokio::time::timeout_at(deadline, connection) => served.map_err(|_| "hello")??,
             () = self.drain.cancelled() => return Err("drained"),
-            // Before its request there is nobody to tell in HTTP.
-            reason = seat.visitor.dismissed(), if !seat.is_taken() => return Err(reason),
+            // No HTTP response can be sent before a request has arrived.
+            reason = pending.peer.disconnect_requested(), if !pending.is_taken() => return Err(reason),
         }
-        match seat.is_taken() {
+        match pending.is_taken() {
             true => Ok(()),
             false => Err("no_websocket"),
         }

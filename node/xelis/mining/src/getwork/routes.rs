@@ -1,13 +1,12 @@
-//! The door for miners that come over HTTP: `/getwork/{address}/{worker}`.
+//! The getwork HTTP route, `/getwork/{address}/{worker}`.
 //!
-//! The API's HTTP listener belongs to somebody else and may serve before miners are served, so the
-//! routes ask for the way in with every request; a listener of our own has the same routes (module
-//! `http`). Everything that can be wrong with a miner is said as HTTP, since the official miner
-//! prints only that.
+//! The API listener may start before the mining server, so the route looks up the acceptor on every
+//! request. Mining listeners serve the same route (module `http`). All login errors are reported as
+//! HTTP errors, because the official miner prints no others.
 //!
-//! The dialect has no password. What stratum miners say in theirs is said in the query instead
-//! (`?scheme=solo&d=5000`), which reaches the pool also from the official miner, since that one
-//! writes a worker's name into the address as it is. A difficulty may follow the worker's name too.
+//! Getwork has no password, so the options of a stratum password go into the query
+//! (`?scheme=solo&d=5000`). This also works with the official miner, which inserts the worker name
+//! into the URL unescaped. A difficulty may also follow the worker name.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -20,33 +19,33 @@ use axum::http::uri::Scheme;
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
-use raftpool_stratum::login::{is_between_parts, is_difficulty, read_difficulty};
+use raftpool_stratum::login::{is_difficulty, is_password_separator, read_difficulty};
 use raftpool_stratum::{
-    Client, Grant, Refusal, RefusalKind, StratumServer, TOO_MANY_REQUESTS, clean_agent,
+    Client, Grant, RejectionKind, RequestRejection, StratumServer, TOO_MANY_REQUESTS, clean_agent,
 };
 use tokio::time::Instant;
 
-use super::http::Seat;
+use super::http::PendingConnection;
 use super::session::Session;
 use super::socket::Socket;
 use crate::coin::Context;
 use crate::listeners::GETWORK;
 
-/// Longest message read: a submission has about 250 bytes.
+/// Maximum size of an incoming message. A submission has about 250 bytes.
 const MESSAGE_BYTES_MAX: usize = 4 * 1024;
-/// Written bytes that wait for the miner; jobs have about 400.
+/// Maximum size of the write buffer. A job has about 400 bytes.
 const WRITE_BYTES_MAX: usize = 64 * 1024;
-/// Longest worker name, in characters, as at the daemon.
+/// Maximum length of a worker name in characters, the same as the daemon's.
 const WORKER_CHARS_MAX: usize = 32;
 const ONE_REQUEST: &str = "only one request per connection is allowed";
 
-/// The way in to a running server for miners that come over HTTP.
+/// Accepts getwork connections for a running server.
 #[derive(Clone)]
-pub struct GetworkDoor {
+pub struct GetworkAcceptor {
     pub(super) context: Arc<Context>,
 }
 
-/// What a miner says with its request.
+/// The parameters of a miner's upgrade request.
 struct ConnectRequest<'a> {
     remote: SocketAddr,
     address: &'a str,
@@ -54,43 +53,49 @@ struct ConnectRequest<'a> {
     query: Vec<(String, String)>,
     agent: String,
     is_encrypted: bool,
-    /// `None`: it has no place yet.
-    seat: Option<Seat>,
+    /// `None` if the connection has no permit yet.
+    pending: Option<PendingConnection>,
 }
 
-impl GetworkDoor {
-    /// The way in to a server; `None` if it serves another coin. It leads nowhere once the server shuts down.
-    pub fn of(server: &StratumServer) -> Option<Self> {
+impl GetworkAcceptor {
+    /// Returns the acceptor for `server`, or `None` if it serves another coin. Connections are
+    /// rejected once the server shuts down.
+    pub fn from_server(server: &StratumServer) -> Option<Self> {
         server.context().map(|context| Self { context })
     }
 }
 
-/// The routes of the getwork dialect. `find` gives the way in, or `None` while miners are not
-/// served. They need the remote address as `ConnectInfo<SocketAddr>`, and connections that can be
-/// upgraded. A request that came over TLS has [`Scheme::HTTPS`] among its extensions.
+/// Creates the getwork router. `get_acceptor` returns `None` while miners are not being served.
+///
+/// The router requires upgradable connections and the remote address as `ConnectInfo<SocketAddr>`.
+/// Requests received over TLS must have [`Scheme::HTTPS`] in their extensions.
 pub fn getwork_router(
-    find: impl Fn() -> Option<GetworkDoor> + Clone + Send + Sync + 'static,
+    get_acceptor: impl Fn() -> Option<GetworkAcceptor> + Clone + Send + Sync + 'static,
 ) -> Router {
     let connect =
         move |ConnectInfo(remote): ConnectInfo<SocketAddr>,
               path: Result<Path<(String, String)>, PathRejection>,
               query: Result<Query<Vec<(String, String)>>, QueryRejection>,
               scheme: Option<Extension<Scheme>>,
-              seat: Option<Extension<Seat>>,
+              pending: Option<Extension<PendingConnection>>,
               headers: HeaderMap,
               upgrade: Result<WebSocketUpgrade, WebSocketUpgradeRejection>| {
-            let door = find().filter(|door| !door.context.is_shutting_down());
+            let acceptor = get_acceptor().filter(|acceptor| !acceptor.context.is_shutting_down());
             async move {
-                let Some(door) = door else {
-                    return refuse(
+                let Some(acceptor) = acceptor else {
+                    return error_response(
                         StatusCode::SERVICE_UNAVAILABLE,
                         "this node is not serving miners at the moment, use another node",
                     );
                 };
                 let (path, query) = match (path, query) {
                     (Ok(Path(path)), Ok(Query(query))) => (path, query),
-                    (Err(rejection), _) => return door.malformed(remote, rejection.body_text()),
-                    (_, Err(rejection)) => return door.malformed(remote, rejection.body_text()),
+                    (Err(rejection), _) => {
+                        return acceptor.malformed(remote, rejection.body_text());
+                    }
+                    (_, Err(rejection)) => {
+                        return acceptor.malformed(remote, rejection.body_text());
+                    }
                 };
                 let agent = headers.get(header::USER_AGENT);
                 let agent = agent.and_then(|agent| agent.to_str().ok());
@@ -102,15 +107,15 @@ pub fn getwork_router(
                     query: with_bearer(query, &headers),
                     agent: clean_agent(agent.unwrap_or("getwork")),
                     is_encrypted: is_https,
-                    seat: seat.map(|Extension(seat)| seat),
+                    pending: pending.map(|Extension(pending)| pending),
                 };
-                door.connect(request, upgrade)
+                acceptor.connect(request, upgrade)
             }
         };
     Router::new().route("/getwork/{address}/{worker}", get(connect))
 }
 
-impl GetworkDoor {
+impl GetworkAcceptor {
     fn connect(
         self,
         request: ConnectRequest<'_>,
@@ -118,42 +123,40 @@ impl GetworkDoor {
     ) -> Response {
         let remote = request.remote;
         if !self.context.allows_request(remote) {
-            self.context
-                .note_rejected_request(remote, RefusalKind::TooMany, TOO_MANY_REQUESTS);
-            return refuse(StatusCode::SERVICE_UNAVAILABLE, TOO_MANY_REQUESTS);
+            self.context.note_rejected_request(remote, RejectionKind::TooMany, TOO_MANY_REQUESTS);
+            return error_response(StatusCode::SERVICE_UNAVAILABLE, TOO_MANY_REQUESTS);
         }
         if request.worker.chars().count() > WORKER_CHARS_MAX {
             let message = format!("the worker name is longer than {WORKER_CHARS_MAX} characters");
             return self.malformed(remote, message);
         }
-        let (visitor, place) = match request.seat.as_ref().map(Seat::visitor) {
-            Some(Some(visitor)) => (visitor, None),
-            Some(None) => return refuse(StatusCode::BAD_REQUEST, ONE_REQUEST),
+        let (peer, permit) = match request.pending.as_ref().map(PendingConnection::peer) {
+            Some(Some(peer)) => (peer, None),
+            Some(None) => return error_response(StatusCode::BAD_REQUEST, ONE_REQUEST),
             None => match self.context.admit(remote, request.is_encrypted) {
-                Ok((visitor, place)) => (visitor, Some(place)),
-                Err(message) => return refuse(StatusCode::SERVICE_UNAVAILABLE, message),
+                Ok((peer, permit)) => (peer, Some(permit)),
+                Err(message) => return error_response(StatusCode::SERVICE_UNAVAILABLE, message),
             },
         };
         let (worker, password) = login_of_request(request.worker, &request.query);
-        let granted =
-            self.context
-                .authorize(request.address, Some(worker), Some(&password), &visitor);
+        let granted = self.context.authorize(request.address, Some(worker), Some(&password), &peer);
         let grant = match granted {
             Ok(grant) => grant,
-            Err(refusal) => {
-                self.context.note_rejected_login(remote, &refusal);
-                return refuse(status_of(&refusal), refusal.message);
+            Err(rejection) => {
+                self.context.note_rejected_login(remote, &rejection);
+                return error_response(status_of(&rejection), rejection.message);
             }
         };
         let upgrade = match upgrade {
             Ok(upgrade) => upgrade,
             Err(rejection) => return rejection.into_response(),
         };
-        let Some(place) = place.or_else(|| request.seat.and_then(|seat| seat.take())) else {
-            return refuse(StatusCode::BAD_REQUEST, ONE_REQUEST);
+        let Some(permit) = permit.or_else(|| request.pending.and_then(|pending| pending.take()))
+        else {
+            return error_response(StatusCode::BAD_REQUEST, ONE_REQUEST);
         };
         let agent = request.agent;
-        // Counted from now on, so that a shutdown waits for it.
+        // Taken before the upgrade, so that a shutdown waits for this connection.
         let token = self.context.delay_shutdown();
         upgrade
             .max_message_size(MESSAGE_BYTES_MAX)
@@ -163,17 +166,16 @@ impl GetworkDoor {
             .max_write_buffer_size(WRITE_BYTES_MAX)
             .on_upgrade(move |socket| async move {
                 let open = |client: &Arc<_>| self.open(client, grant, agent, socket);
-                let served = self.context.clone();
-                // It has said who it is.
-                served.serve(visitor, place, Instant::now(), open).await;
+                let context = self.context.clone();
+                // The miner is already authorized, so it needs no time for a handshake.
+                context.serve(peer, permit, Instant::now(), open).await;
                 drop(token);
             })
     }
 
     fn malformed(&self, remote: SocketAddr, message: String) -> Response {
-        self.context
-            .note_rejected_request(remote, RefusalKind::Malformed, &message);
-        refuse(StatusCode::BAD_REQUEST, message)
+        self.context.note_rejected_request(remote, RejectionKind::Malformed, &message);
+        error_response(StatusCode::BAD_REQUEST, message)
     }
 
     fn open(
@@ -187,12 +189,12 @@ impl GetworkDoor {
             self.context.note_remark(client.remote(), remark);
         }
         client.set_agent(agent);
-        grant.take_effect(client, GETWORK);
+        grant.apply(client, GETWORK);
         Socket::new(socket, Session::new(client.clone()))
     }
 }
 
-/// The worker's name, and what would be the password of a stratum miner.
+/// Returns the worker name and the equivalent stratum password.
 pub(crate) fn login_of_request<'a>(
     worker: &'a str,
     query: &[(String, String)],
@@ -200,24 +202,26 @@ pub(crate) fn login_of_request<'a>(
     let mut parts: Vec<String> = Vec::new();
     let begins_with_digit = |text: &str| text.starts_with(|c: char| c.is_ascii_digit());
     let name = match worker.rsplit_once('+') {
-        Some((name, wanted)) if begins_with_digit(wanted) && read_difficulty(wanted).is_some() => {
-            parts.push(format!("d={wanted}"));
+        Some((name, requested))
+            if begins_with_digit(requested) && read_difficulty(requested).is_some() =>
+        {
+            parts.push(format!("d={requested}"));
             name
         }
         _ => worker,
     };
     parts.extend(query.iter().map(|(key, value)| match &**key {
         "password" => value.clone(),
-        // What one part of a query says must not pass for another part of a password.
+        // Replace separators, so that a query parameter cannot inject other password options.
         _ => match read_difficulty(value).filter(|_| is_difficulty(key)) {
             Some(difficulty) => format!("{key}={difficulty}"),
-            None => format!("{key}={value}").replace(is_between_parts, "?"),
+            None => format!("{key}={value}").replace(is_password_separator, "?"),
         },
     }));
     (name, parts.join(";"))
 }
 
-/// The query, and the token of an `Authorization: Bearer` header when the query has none.
+/// Adds the token of an `Authorization: Bearer` header to the query, unless it already has one.
 fn with_bearer(mut query: Vec<(String, String)>, headers: &HeaderMap) -> Vec<(String, String)> {
     let bearer = || {
         let header = headers.get(header::AUTHORIZATION)?.to_str().ok()?;
@@ -232,15 +236,15 @@ fn with_bearer(mut query: Vec<(String, String)>, headers: &HeaderMap) -> Vec<(St
     query
 }
 
-/// What is the miner's fault is not worth trying again.
-fn status_of(refusal: &Refusal) -> StatusCode {
-    if refusal.is_unauthorized() {
+/// Returns 400 for client errors, which are not worth retrying, and 503 otherwise.
+fn status_of(rejection: &RequestRejection) -> StatusCode {
+    if rejection.is_unauthorized() {
         StatusCode::BAD_REQUEST
     } else {
         StatusCode::SERVICE_UNAVAILABLE
     }
 }
 
-fn refuse(status: StatusCode, reason: impl Into<String>) -> Response {
+fn error_response(status: StatusCode, reason: impl Into<String>) -> Response {
     (status, reason.into()).into_response()
 }

@@ -1,5 +1,5 @@
-//! What a stratum connection has agreed on with its miner, and what follows from each request. No
-//! I/O: lines go in, bytes to write and steps to take come out.
+//! Stratum session state and request handling. Performs no I/O: consumes lines and produces output
+//! bytes and the next action.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -7,58 +7,54 @@ use std::time::Duration;
 use bytes::BytesMut;
 use raftpool_ledger::command::RejectReason;
 use raftpool_stratum::{
-    Answer, Client, LinePacing, LineSession, MalformedLines, Next, Protocol, Refusal, RefusalKind,
-    RequestId, SubmittedShare, TOO_FAST, TOO_MANY_REQUESTS,
+    Client, LinePacing, LineSession, MalformedLines, Next, Protocol, RejectionKind, RequestId,
+    RequestRejection, ShareResponse, SubmittedShare, TOO_FAST, TOO_MANY_REQUESTS,
 };
 
 use crate::coin::{Context, Xelis};
-use crate::jobs::{Job, NoSuchJob, SentJobs};
+use crate::jobs::{Job, JobLookupError, SentJobs};
 use crate::listeners::loses_lines;
 use crate::spelling::Spelling;
 use crate::stratum::messages::{self, Call, Level, Request};
 use crate::xatum;
 
-/// Refused authorize requests after which a connection is closed that was never authorized.
+/// Number of rejected authorize requests after which an unauthorized connection is closed.
 const AUTHORIZE_FAILURES_MAX: u32 = 3;
 
-/// Sentences for a miner's owner that wait for the first job; further ones are not said.
+/// Maximum number of warnings queued until the first job. Further ones are dropped.
 const REMARKS_MAX: usize = 8;
 
-/// How tnn-miner reads stratum: into buffers of Boost, which ask for 512 bytes.
-const PACING: LinePacing = LinePacing {
-    gap: Duration::from_millis(100),
-    read_bytes: Some(512),
-};
+/// Pacing for tnn-miner, which reads stratum into Boost buffers, 512 bytes at a time.
+const PACING: LinePacing = LinePacing { gap: Duration::from_millis(100), read_bytes: Some(512) };
 
-/// One miner's session.
 pub(crate) struct Session {
     client: Arc<Client>,
     extra_nonce: [u8; 32],
     is_subscribed: bool,
     spelling: Spelling,
-    /// One marketplace wants `"error":null` in good answers.
+    /// One marketplace requires `"error":null` in success responses.
     wants_error_null: bool,
     authorize_failures: u32,
     malformed_lines: MalformedLines,
-    /// Before it was authorized.
+    /// Number of requests received before authorization.
     early_requests: u32,
     sent: SentJobs,
-    /// Whether it may have lost what it was told of its difficulty.
-    is_forgetful: bool,
+    /// Set for miners that may lose a difficulty message.
+    resends_difficulty: bool,
     has_job: bool,
-    /// Sentences for the miner's owner, to be written behind a job.
+    /// Warnings for the miner's user, written after a job.
     remarks: Vec<String>,
-    /// Whether the owner was told that the connection's rigs are one worker.
-    is_told_of_rigs: bool,
+    /// Whether the user was warned that all rigs on this connection count as one worker.
+    warned_about_rigs: bool,
 }
 
 impl LineSession<Xelis> for Session {
-    /// Subscribed and authorized: ready for jobs.
+    /// A session is ready for jobs once it is subscribed and authorized.
     fn is_ready(&self) -> bool {
         self.is_subscribed && self.client.is_authorized()
     }
 
-    /// Xatum has a word and a tilde where stratum has a brace.
+    /// A Xatum line starts with a message type and a tilde, a stratum line with a brace.
     fn detect(&self, first_line: &str) -> Option<Box<dyn LineSession<Xelis>>> {
         match xatum::is_message(first_line) {
             true => Some(Box::new(xatum::Session::new(self.client.clone()))),
@@ -74,18 +70,18 @@ impl LineSession<Xelis> for Session {
             self.early_requests += 1;
             if self.early_requests > context.requests_before_authorization_max() {
                 let message = "too many requests before authorization";
-                self.refuse_line(RefusalKind::TooMany, message, context, out);
+                self.reject_line(RejectionKind::TooMany, message, context, out);
                 return Next::Close("chatty");
             }
             if !context.allows_request(self.client.remote()) {
-                self.refuse_line(RefusalKind::TooMany, TOO_MANY_REQUESTS, context, out);
+                self.reject_line(RejectionKind::TooMany, TOO_MANY_REQUESTS, context, out);
                 return Next::Close(TOO_FAST);
             }
         }
         match messages::parse(line) {
             Ok(Request { id, call }) => self.request(id, call, context, out),
-            Err(problem) => {
-                self.refuse_line(RefusalKind::Malformed, problem, context, out);
+            Err(error) => {
+                self.reject_line(RejectionKind::Malformed, error, context, out);
                 if self.malformed_lines.note(context.malformed_lines_max()) {
                     return Next::Close("malformed");
                 }
@@ -94,18 +90,17 @@ impl LineSession<Xelis> for Session {
         }
     }
 
-    fn answer(&self, Answer { id, result }: Answer, out: &mut BytesMut) {
-        self.write_answer(&id, result, out);
+    fn response(&self, ShareResponse { id, result }: ShareResponse, out: &mut BytesMut) {
+        self.write_result(&id, result, out);
     }
 
-    /// Writes a job, preceded by its difficulty when that is another one than before, or when the
-    /// miner may have lost it.
+    /// Writes a job, preceded by its difficulty if that has changed or the miner may have lost it.
     fn job(&mut self, job: &Arc<Job>, context: &Context, out: &mut BytesMut) {
         let Some(difficulty) = context.difficulty_for(&self.client, job) else {
             return;
         };
         let oldest_known = context.coin().jobs.oldest_number();
-        if self.sent.sent(job.number, difficulty, oldest_known) || self.is_forgetful {
+        if self.sent.sent(job.number, difficulty, oldest_known) || self.resends_difficulty {
             messages::write_set_difficulty(out, difficulty);
         }
         out.extend_from_slice(job.frame(self.spelling));
@@ -124,15 +119,12 @@ impl LineSession<Xelis> for Session {
         messages::write_ping(out);
     }
 
-    fn last_word(&self, message: &str, out: &mut BytesMut) {
-        messages::write_refusal(out, &RequestId::null(), &Refusal::other(message));
+    fn close_message(&self, message: &str, out: &mut BytesMut) {
+        messages::write_error(out, &RequestId::null(), &RequestRejection::other(message));
     }
 
     fn pacing(&self) -> Option<LinePacing> {
-        self.client
-            .agent()
-            .is_some_and(loses_lines)
-            .then_some(PACING)
+        self.client.agent().is_some_and(loses_lines).then_some(PACING)
     }
 }
 
@@ -148,17 +140,22 @@ impl Session {
             malformed_lines: MalformedLines::default(),
             early_requests: 0,
             sent: SentJobs::default(),
-            is_forgetful: false,
+            resends_difficulty: false,
             has_job: false,
             remarks: Vec::new(),
-            is_told_of_rigs: false,
+            warned_about_rigs: false,
         }
     }
 
-    fn write_answer(&self, id: &RequestId, result: Result<(), Refusal>, out: &mut BytesMut) {
+    fn write_result(
+        &self,
+        id: &RequestId,
+        result: Result<(), RequestRejection>,
+        out: &mut BytesMut,
+    ) {
         match result {
             Ok(()) => messages::write_result(out, id, &true, self.wants_error_null),
-            Err(refusal) => messages::write_refusal(out, id, &refusal),
+            Err(rejection) => messages::write_error(out, id, &rejection),
         }
     }
 
@@ -173,58 +170,65 @@ impl Session {
             Call::Subscribe { agent, algorithms } => {
                 self.subscribe(&id, &agent, algorithms.as_deref(), context, out);
             }
-            Call::Authorize {
-                user,
-                worker,
-                password,
-            } => {
+            Call::Authorize { user, worker, password } => {
                 let result = self.authorize(&user, worker.as_deref(), password.as_deref(), context);
-                let refused = result.as_ref().err();
-                let closes = refused.and_then(|refusal| self.note_refusal(refusal, context));
-                self.write_answer(&id, result, out);
+                let error = result.as_ref().err();
+                let close_reason =
+                    error.and_then(|rejection| self.record_rejected_login(rejection, context));
+                self.write_result(&id, result, out);
                 self.remarks(out);
-                if let Some(reason) = closes {
+                if let Some(reason) = close_reason {
                     return Next::Close(reason);
                 }
             }
             Call::Submit(submission) => {
                 let submitted = self.submit(&id, submission, context);
-                if let Err(refusal) = submitted {
-                    messages::write_refusal(out, &id, &refusal);
+                if let Err(rejection) = submitted {
+                    messages::write_error(out, &id, &rejection);
                 }
                 self.remarks(out);
             }
             Call::Ping => messages::write_pong(out, &id),
             Call::Ignored => {}
-            Call::Harmless if id.is_null() => {}
-            Call::Harmless => messages::write_result(out, &id, &true, self.wants_error_null),
+            Call::NoOp if id.is_null() => {}
+            Call::NoOp => messages::write_result(out, &id, &true, self.wants_error_null),
             Call::Unknown(_) if id.is_null() => {}
             Call::Unknown(method) => {
-                let refusal = Refusal::other(format!("unknown method `{method}`"));
-                messages::write_refusal(out, &id, &refusal);
+                let rejection = RequestRejection::other(format!("unknown method `{method}`"));
+                messages::write_error(out, &id, &rejection);
             }
         }
         Next::Continue
     }
 
-    /// Refuses a line without having read a request in it.
-    fn refuse_line(&self, kind: RefusalKind, words: &str, context: &Context, out: &mut BytesMut) {
-        context.note_rejected_request(self.client.remote(), kind, words);
-        messages::write_refusal(out, &RequestId::null(), &Refusal::other(words));
+    /// Rejects a line without handling it as a request.
+    fn reject_line(
+        &self,
+        kind: RejectionKind,
+        message: &str,
+        context: &Context,
+        out: &mut BytesMut,
+    ) {
+        context.note_rejected_request(self.client.remote(), kind, message);
+        messages::write_error(out, &RequestId::null(), &RequestRejection::other(message));
     }
 
-    /// Returns why the connection is closed, when that was one refusal too many. One that works is
-    /// not closed for what it asks for besides: all miners of a proxy would go with it.
-    fn note_refusal(&mut self, refusal: &Refusal, context: &Context) -> Option<&'static str> {
-        let is_too_often = context.note_rejected_login(self.client.remote(), refusal);
+    /// Records a rejected login, and returns a close reason if the connection must be closed.
+    ///
+    /// An authorized connection is never closed for this, because that would disconnect all miners
+    /// behind a proxy.
+    fn record_rejected_login(
+        &mut self,
+        rejection: &RequestRejection,
+        context: &Context,
+    ) -> Option<&'static str> {
+        let exceeds_limit = context.note_rejected_login(self.client.remote(), rejection);
         if self.client.is_authorized() {
             return None;
         }
         self.authorize_failures += 1;
-        let is_too_often = is_too_often || self.authorize_failures >= AUTHORIZE_FAILURES_MAX;
-        refusal
-            .closes
-            .or_else(|| is_too_often.then_some("unauthorized"))
+        let exceeds_limit = exceeds_limit || self.authorize_failures >= AUTHORIZE_FAILURES_MAX;
+        rejection.closes.or_else(|| exceeds_limit.then_some("unauthorized"))
     }
 
     fn subscribe(
@@ -235,32 +239,28 @@ impl Session {
         context: &Context,
         out: &mut BytesMut,
     ) {
-        // A second subscribe on the connection gets the same answer and changes no name.
+        // A repeated subscribe gets the same response and does not change the agent name.
         self.client.set_agent(agent.into());
         match context.coin().jobs.choose_spelling(algorithms) {
             Ok(spelling) => self.spelling = spelling,
-            Err(problem) => {
+            Err(error) => {
                 context.note_rejected_request(
                     self.client.remote(),
-                    RefusalKind::Algorithm,
-                    &problem,
+                    RejectionKind::Algorithm,
+                    &error,
                 );
-                messages::write_refusal(out, id, &Refusal::other(&problem));
-                messages::write_print(out, Level::Error, &problem);
+                messages::write_error(out, id, &RequestRejection::other(&error));
+                messages::write_print(out, Level::Error, &error);
                 return;
             }
         }
-        self.is_forgetful = loses_lines(agent);
+        self.resends_difficulty = loses_lines(agent);
         self.wants_error_null = agent.to_ascii_lowercase().contains("nicehash");
         self.is_subscribed = true;
         let extra_nonce = hex::encode(self.extra_nonce);
         let session = &extra_nonce[..16];
-        let result = (
-            session,
-            &extra_nonce,
-            extra_nonce.len() / 2,
-            context.coin().jobs.miner_key_hex(),
-        );
+        let result =
+            (session, &extra_nonce, extra_nonce.len() / 2, context.coin().jobs.miner_key_hex());
         messages::write_result(out, id, &result, self.wants_error_null);
     }
 
@@ -270,15 +270,15 @@ impl Session {
         worker: Option<&str>,
         password: Option<&str>,
         context: &Context,
-    ) -> Result<(), Refusal> {
+    ) -> Result<(), RequestRejection> {
         if let Some(remarks) = context.authorize_again(user, worker, password, &self.client) {
             self.remarks.extend(remarks?);
             self.remarks.truncate(REMARKS_MAX);
             return Ok(());
         }
-        let mut grant = context.authorize(user, worker, password, self.client.visitor())?;
+        let mut grant = context.authorize(user, worker, password, self.client.info())?;
         self.remarks.append(&mut grant.remarks);
-        grant.take_effect(&self.client, Protocol::STRATUM);
+        grant.apply(&self.client, Protocol::STRATUM);
         Ok(())
     }
 
@@ -287,27 +287,26 @@ impl Session {
         id: &RequestId,
         submission: Result<messages::Submission, &'static str>,
         context: &Context,
-    ) -> Result<(), Refusal> {
+    ) -> Result<(), RequestRejection> {
         if !self.is_ready() {
             let message = "subscribe and authorize before sending shares";
             return Err(context.reject(&self.client, RejectReason::Unauthorized, message));
         }
         let submission = submission
-            .map_err(|problem| context.reject(&self.client, RejectReason::Malformed, problem))?;
+            .map_err(|error| context.reject(&self.client, RejectReason::Malformed, error))?;
         if let Some(sender) = &submission.sender {
             let checked = self.client.check_sender(sender);
-            let other_rig = checked.map_err(|problem| {
-                context.reject(&self.client, RejectReason::Unauthorized, problem)
-            })?;
-            if !self.is_told_of_rigs {
-                self.is_told_of_rigs = other_rig.is_some();
+            let other_rig = checked
+                .map_err(|error| context.reject(&self.client, RejectReason::Unauthorized, error))?;
+            if !self.warned_about_rigs {
+                self.warned_about_rigs = other_rig.is_some();
                 self.remarks.extend(other_rig);
             }
         }
         let found = context.coin().jobs.find_sent(submission.job, &self.sent);
-        let (job, difficulty) = found.map_err(|problem| match problem {
-            NoSuchJob::Unknown => context.reject_unknown_job(&self.client),
-            NoSuchJob::TooOld { heights_late_min } => {
+        let (job, difficulty) = found.map_err(|error| match error {
+            JobLookupError::Unknown => context.reject_unknown_job(&self.client),
+            JobLookupError::TooOld { heights_late_min } => {
                 context.reject_expired_job(&self.client, heights_late_min)
             }
         })?;

@@ -1,4 +1,4 @@
-//! The messages of the Xatum dialect, one a line: a word, a tilde, and an object in JSON.
+//! Xatum messages, one per line: a message type, a tilde and a JSON object.
 
 use bytes::{BufMut, BytesMut};
 use raftpool_stratum::put_json;
@@ -6,28 +6,28 @@ use serde::{Deserialize, Serialize};
 
 use crate::work::Work;
 
-/// Longest word of a message; the longest known one has seven letters.
-const WORD_BYTES_MAX: usize = 16;
+/// Maximum length of a message type. The longest known one has seven letters.
+const TYPE_BYTES_MAX: usize = 16;
 
-/// A miner shows it in red.
+/// Miners display this level in red.
 const LEVEL_ERROR: u8 = 3;
-/// A miner shows it in yellow.
+/// Miners display this level in yellow.
 const LEVEL_WARNING: u8 = 2;
 
-/// One line of a miner.
+/// A parsed line from a miner.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Message {
-    Shake(Shake),
+    Handshake(Handshake),
     Submit(Submission),
     Ping,
-    /// The answer to a ping, or a word of a later version.
+    /// A pong, or a message type from a later protocol version.
     Ignored,
 }
 
-/// What a miner begins with.
+/// A miner's first message.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
-pub(crate) struct Shake {
-    /// As the user name of stratum.
+pub(crate) struct Handshake {
+    /// Has the same format as a stratum user name.
     pub(crate) addr: String,
     #[serde(rename = "work")]
     pub(crate) worker: Option<String>,
@@ -35,30 +35,27 @@ pub(crate) struct Shake {
     pub(crate) agent: String,
     #[serde(default)]
     pub(crate) algos: Vec<String>,
-    /// Not in the specification; as the password of stratum.
+    /// An extension to the specification, with the same format as a stratum password.
     #[serde(rename = "pass")]
     pub(crate) password: Option<String>,
 }
 
-/// A share as it came in.
+/// An unverified share.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 pub(crate) struct Submission {
     data: String,
-    /// Whatever it is: a miner that leaves it out or spoils it loses nothing.
+    /// Accepts any value, so that a missing or invalid hash does not invalidate the share.
     #[serde(default)]
     hash: serde_json::Value,
 }
 
 impl Submission {
-    /// The work in it.
-    ///
-    /// # Errors
-    /// A sentence for the miner.
+    /// Decodes the work. The error is a message for the miner.
     pub(crate) fn work(&self) -> Result<Work, &'static str> {
         Work::from_base64(&self.data)
     }
 
-    /// The hash its work is said to have.
+    /// Returns the hash claimed by the miner, if it is well-formed.
     pub(crate) fn claimed_hash(&self) -> Option<[u8; 32]> {
         let mut hash = [0; 32];
         hex::decode_to_slice(self.hash.as_str()?, &mut hash).ok()?;
@@ -66,28 +63,25 @@ impl Submission {
     }
 }
 
-/// Whether a line looks like one of this dialect, which no line of stratum does.
+/// Returns whether `line` looks like a Xatum message. No stratum line does.
 pub(crate) fn is_message(line: &str) -> bool {
     split(line).is_some()
 }
 
-/// Reads one line.
-///
-/// # Errors
-/// A sentence for the miner.
+/// Parses one line. The error is a message for the miner.
 pub(crate) fn parse(line: &str) -> Result<Message, &'static str> {
-    // One miner forgets the word before its shares.
+    // One miner omits the message type for shares.
     let is_bare = line.trim_start().starts_with('{');
-    let (word, body) = if is_bare {
+    let (message_type, body) = if is_bare {
         ("submit", line)
     } else {
         split(line).ok_or("the line is not a Xatum message")?
     };
-    // The JSON library would also read an array as the fields in their order.
+    // Serde would also deserialize the struct from an array.
     let is_object = body.trim_start().starts_with('{');
-    match word {
+    match message_type {
         "shake" if is_object => serde_json::from_str(body)
-            .map(Message::Shake)
+            .map(Message::Handshake)
             .map_err(|_| "the handshake requires an object with `addr`"),
         "submit" if is_object => serde_json::from_str(body)
             .map(Message::Submit)
@@ -99,10 +93,10 @@ pub(crate) fn parse(line: &str) -> Result<Message, &'static str> {
 }
 
 fn split(line: &str) -> Option<(&str, &str)> {
-    let (word, body) = line.split_once('~')?;
-    let is_word = (1..=WORD_BYTES_MAX).contains(&word.len())
-        && word.bytes().all(|byte| byte.is_ascii_lowercase());
-    is_word.then_some((word, body))
+    let (message_type, body) = line.split_once('~')?;
+    let is_valid = (1..=TYPE_BYTES_MAX).contains(&message_type.len())
+        && message_type.bytes().all(|byte| byte.is_ascii_lowercase());
+    is_valid.then_some((message_type, body))
 }
 
 #[derive(Serialize)]
@@ -123,50 +117,46 @@ struct Print<'a> {
     lvl: u8,
 }
 
-/// Appends a job with the work that one miner gets of it.
+/// Appends a job with one miner's work.
 pub(crate) fn write_job(out: &mut BytesMut, algorithm: &str, work: Work, difficulty: u64) {
-    let job = Job {
-        algo: algorithm,
-        diff: difficulty,
-        blob: work.to_base64(),
-    };
+    let job = Job { algo: algorithm, diff: difficulty, blob: work.to_base64() };
     write(out, "job", &job);
 }
 
-/// Appends the answer to an accepted share; a miner counts by exactly this text.
+/// Appends the response to an accepted share. Miners match this exact text.
 pub(crate) fn write_accepted(out: &mut BytesMut) {
     write(out, "success", &Success { msg: "ok" });
 }
 
-/// Appends the answer to a refused share.
+/// Appends the response to a rejected share.
 pub(crate) fn write_rejected(out: &mut BytesMut, reason: &str) {
     write(out, "success", &Success { msg: reason });
 }
 
-/// Appends a warning to the miner's owner.
+/// Appends a warning for the miner's user.
 pub(crate) fn write_warning(out: &mut BytesMut, message: &str) {
     let lvl = LEVEL_WARNING;
     write(out, "print", &Print { msg: message, lvl });
 }
 
-/// Appends why the connection is going to be closed.
-pub(crate) fn write_farewell(out: &mut BytesMut, message: &str) {
+/// Appends the reason for closing the connection.
+pub(crate) fn write_close_message(out: &mut BytesMut, message: &str) {
     let lvl = LEVEL_ERROR;
     write(out, "print", &Print { msg: message, lvl });
 }
 
-/// Appends a ping, which one miner recognizes by all its bytes.
+/// Appends a ping. One miner matches it byte for byte.
 pub(crate) fn write_ping(out: &mut BytesMut) {
     out.put_slice(b"ping~{}\n");
 }
 
-/// Appends the answer to a miner's ping.
+/// Appends the response to a miner's ping.
 pub(crate) fn write_pong(out: &mut BytesMut) {
     out.put_slice(b"pong~{}\n");
 }
 
-fn write(out: &mut BytesMut, word: &str, body: &impl Serialize) {
-    out.put_slice(word.as_bytes());
+fn write(out: &mut BytesMut, message_type: &str, body: &impl Serialize) {
+    out.put_slice(message_type.as_bytes());
     out.put_u8(b'~');
     put_json(out, body);
     out.put_u8(b'\n');
@@ -183,31 +173,22 @@ mod tests {
     }
 
     #[test]
-    fn lines_are_read_or_refused_with_a_sentence() {
+    fn lines_are_parsed_or_rejected_with_a_message() {
         let shake = r#"shake~{"addr":"xel:a","work":"w","agent":"m","algos":["xel/2"],"new":1}"#;
-        let Ok(Message::Shake(read)) = parse(shake) else {
+        let Ok(Message::Handshake(read)) = parse(shake) else {
             panic!("{:?}", parse(shake));
         };
-        assert_eq!(
-            (&*read.addr, read.worker.as_deref(), &*read.agent),
-            ("xel:a", Some("w"), "m")
-        );
+        assert_eq!((&*read.addr, read.worker.as_deref(), &*read.agent), ("xel:a", Some("w"), "m"));
         assert_eq!((read.algos.len(), read.password), (1, None));
         let bare = parse(r#"shake~ {"addr":"xel:a"}"#);
-        assert!(matches!(bare, Ok(Message::Shake(shake)) if shake.algos.is_empty()));
+        assert!(matches!(bare, Ok(Message::Handshake(shake)) if shake.algos.is_empty()));
         for (line, expected) in [
             ("ping~{}", Ok(Message::Ping)),
             ("ping~", Ok(Message::Ping)),
             ("pong~{}", Ok(Message::Ignored)),
             ("redirect~{\"to\":\"a:1\"}", Ok(Message::Ignored)),
-            (
-                "shake~[\"xel:a\"]",
-                Err("the message requires a JSON object"),
-            ),
-            (
-                "shake~{\"addr\":7}",
-                Err("the handshake requires an object with `addr`"),
-            ),
+            ("shake~[\"xel:a\"]", Err("the message requires a JSON object")),
+            ("shake~{\"addr\":7}", Err("the handshake requires an object with `addr`")),
             ("submit~{}", Err("a share requires an object with `data`")),
             ("submit", Err("the line is not a Xatum message")),
             ("Shake~{}", Err("the line is not a Xatum message")),
@@ -220,7 +201,7 @@ mod tests {
     }
 
     #[test]
-    fn a_hash_that_is_none_is_left_out() {
+    fn invalid_claimed_hash_is_ignored() {
         let submission = |hash: &str| {
             let line = format!(r#"submit~{{"data":"","hash":{hash}}}"#);
             match parse(&line) {
@@ -236,7 +217,7 @@ mod tests {
     }
 
     #[test]
-    fn answers_have_their_fields_in_order() {
+    fn responses_have_fixed_field_order() {
         let work = Work::from_hex(&"00".repeat(112)).unwrap();
         let job = written(|out| write_job(out, "xel/2", work, 7));
         let blob = "A".repeat(150) + "==";
@@ -248,12 +229,9 @@ mod tests {
             "success~{\"msg\":\"a \\\"b\\\"\"}\n"
         );
         assert_eq!(
-            written(|out| write_farewell(out, "no\n")),
+            written(|out| write_close_message(out, "no\n")),
             "print~{\"msg\":\"no\\n\",\"lvl\":3}\n"
         );
-        assert_eq!(
-            written(|out| write_warning(out, "hm")),
-            "print~{\"msg\":\"hm\",\"lvl\":2}\n"
-        );
+        assert_eq!(written(|out| write_warning(out, "hm")), "print~{\"msg\":\"hm\",\"lvl\":2}\n");
     }
 }

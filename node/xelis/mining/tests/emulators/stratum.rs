@@ -1,52 +1,52 @@
-//! The miners that speak stratum.
+//! Emulators of stratum miners.
 
 use raftpool_chain::MinerWork;
 use raftpool_pow::{Difficulty, Hasher};
 use serde_json::{Value, json};
 
 use super::lines::{Lines, Wire};
-use super::{Answer, Gone, Kind};
+use super::{Disconnected, Kind, ShareResponse};
 
-/// A job as a miner reads it.
+/// A job as parsed by a miner.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Job {
     id: String,
     timestamp_ms: u64,
     work_hash: [u8; 32],
-    /// Fixed when it was sent.
+    /// The difficulty in effect when the job arrived.
     difficulty: u64,
 }
 
-/// A miner that is connected.
+/// A connected miner.
 pub struct Emulator {
     kind: Kind,
     lines: Lines,
     extra_nonce: [u8; 32],
     miner_key: [u8; 32],
-    /// Newest difficulty the pool has set.
+    /// The latest difficulty set by the pool.
     pub difficulty: u64,
     job: Option<Job>,
-    /// Shares that were sent.
+    /// Number of shares sent.
     sent: u64,
     nonce: u64,
 }
 
-/// What a line meant to the miner.
-enum Said {
-    /// An answer to the share of this id.
-    Answer(Answer),
+/// The miner's interpretation of a line.
+enum Event {
+    /// The response to the last share.
+    Response(ShareResponse),
     Job,
-    Nothing,
+    Ignored,
 }
 
 impl Emulator {
-    /// Connects as this miner does, and waits for its first job.
+    /// Logs in like the emulated miner and waits for the first job.
     pub async fn login(
         kind: Kind,
         wire: Box<dyn Wire>,
         address: &str,
         worker: &str,
-    ) -> Result<Self, Gone> {
+    ) -> Result<Self, Disconnected> {
         let mut miner = Self {
             kind,
             lines: Lines::over(wire),
@@ -69,12 +69,10 @@ impl Emulator {
         Ok(miner)
     }
 
-    async fn subscribe_first(&mut self, address: &str, worker: &str) -> Result<(), Gone> {
-        let (subscribe, authorize) = hello(self.kind, address, worker);
+    async fn subscribe_first(&mut self, address: &str, worker: &str) -> Result<(), Disconnected> {
+        let (subscribe, authorize) = login_requests(self.kind, address, worker);
         if self.kind == Kind::LuminousMiner {
-            self.lines
-                .send(&format!("{subscribe}\n{authorize}"))
-                .await?;
+            self.lines.send(&format!("{subscribe}\n{authorize}")).await?;
         } else {
             self.lines.send(&subscribe.to_string()).await?;
         }
@@ -83,7 +81,7 @@ impl Emulator {
         if self.kind != Kind::LuminousMiner {
             self.lines.send(&authorize.to_string()).await?;
         }
-        // Nothing may come between the two: some miners take whatever line it is.
+        // Some miners treat the next line as the authorize response, so nothing may precede it.
         let second = self.next_line().await?;
         let error = match self.kind {
             Kind::NiceHash => ",\"error\":null",
@@ -94,22 +92,22 @@ impl Emulator {
         Ok(())
     }
 
-    async fn next_line(&mut self) -> Result<String, Gone> {
+    async fn next_line(&mut self) -> Result<String, Disconnected> {
         match self.kind {
-            Kind::TnnMiner2026 => self.lines.next_of_new_buffer().await,
+            Kind::TnnMiner2026 => self.lines.next_with_fresh_buffer().await,
             _ => self.lines.next().await,
         }
     }
 
-    /// Its threads spin until there is one, whatever job they have.
-    async fn wait_for_difficulty(&mut self) -> Result<(), Gone> {
+    /// Waits for a difficulty. Until then the miner's threads spin, even if they have a job.
+    async fn wait_for_difficulty(&mut self) -> Result<(), Disconnected> {
         while self.difficulty == 0 {
             self.read().await?;
         }
         Ok(())
     }
 
-    async fn authorize_first(&mut self, address: &str, worker: &str) -> Result<(), Gone> {
+    async fn authorize_first(&mut self, address: &str, worker: &str) -> Result<(), Disconnected> {
         let user = format!("{address}.{worker}");
         let authorize = json!({"id": "a", "method": "mining.authorize", "params": [user, "x"]});
         self.lines.send(&authorize.to_string()).await?;
@@ -122,10 +120,7 @@ impl Emulator {
     }
 
     fn read_subscription(&mut self, line: &str, id: &Value) {
-        assert!(
-            line.starts_with(&format!("{{\"id\":{id},\"result\":[")),
-            "{line}"
-        );
+        assert!(line.starts_with(&format!("{{\"id\":{id},\"result\":[")), "{line}");
         match self.kind {
             Kind::NiceHash => assert!(line.ends_with(",\"error\":null}"), "{line}"),
             _ => assert!(!line.contains("error"), "{line}"),
@@ -136,18 +131,17 @@ impl Emulator {
         self.miner_key = bytes32(&reply["result"][3]);
     }
 
-    /// Waits for the next job.
-    pub async fn next_job(&mut self) -> Result<(), Gone> {
-        while !matches!(self.read().await?, Said::Job) {}
+    pub async fn next_job(&mut self) -> Result<(), Disconnected> {
+        while !matches!(self.read().await?, Event::Job) {}
         Ok(())
     }
 
-    /// Sends a share for the newest job and waits for its answer. `solves` says whether its hash
-    /// must meet the job's difficulty.
-    pub async fn share(&mut self, solves: bool) -> Result<Answer, Gone> {
+    /// Submits a share for the newest job and waits for the response. If `solves` is set, the share
+    /// meets the job's difficulty.
+    pub async fn share(&mut self, solves: bool) -> Result<ShareResponse, Disconnected> {
         let mut job = self.job.clone().expect("a miner that logged in has a job");
         if self.kind == Kind::TnnMiner2026 {
-            // One for all jobs: the newest it has heard of.
+            // This miner applies the latest difficulty to all jobs.
             job.difficulty = self.difficulty;
         }
         self.nonce += 1;
@@ -158,12 +152,12 @@ impl Emulator {
         self.submit(&job.id, nonce).await
     }
 
-    /// Sends a share for a job that never was; every miner must understand why it is refused.
-    pub async fn share_for_no_job(&mut self) -> Result<Answer, Gone> {
+    /// Submits a share for a nonexistent job. Every miner must be able to parse the rejection.
+    pub async fn share_for_unknown_job(&mut self) -> Result<ShareResponse, Disconnected> {
         self.submit("0000000000000bad", 1).await
     }
 
-    async fn submit(&mut self, job: &str, nonce: u64) -> Result<Answer, Gone> {
+    async fn submit(&mut self, job: &str, nonce: u64) -> Result<ShareResponse, Disconnected> {
         self.sent += 1;
         let id = self.share_id();
         let worker = match self.kind {
@@ -174,8 +168,8 @@ impl Emulator {
         let share = request(self.kind, id, "mining.submit", params);
         self.lines.send(&share.to_string()).await?;
         loop {
-            if let Said::Answer(answer) = self.read().await? {
-                return Ok(answer);
+            if let Event::Response(response) = self.read().await? {
+                return Ok(response);
             }
         }
     }
@@ -190,9 +184,7 @@ impl Emulator {
     }
 
     fn solve(&self, job: &Job) -> u64 {
-        let target = Difficulty::from_u64(job.difficulty)
-            .expect("a difficulty above 0")
-            .target();
+        let target = Difficulty::from_u64(job.difficulty).expect("a difficulty above 0").target();
         let mut hasher = Hasher::new();
         let mut work = MinerWork {
             work_hash: job.work_hash,
@@ -210,14 +202,14 @@ impl Emulator {
         }
     }
 
-    async fn read(&mut self) -> Result<Said, Gone> {
+    async fn read(&mut self) -> Result<Event, Disconnected> {
         let line = self.next_line().await?;
         if self.kind == Kind::BernMiner {
             return Ok(self.search(&line));
         }
         let message: Value = match serde_json::from_str(&line) {
-            // It shows an error for half a line, and goes on.
-            Err(_) if self.kind == Kind::TnnMiner2026 => return Ok(Said::Nothing),
+            // This miner prints an error for a partial line and continues.
+            Err(_) if self.kind == Kind::TnnMiner2026 => return Ok(Event::Ignored),
             message => message.expect("a line is JSON"),
         };
         match message["method"].as_str() {
@@ -225,34 +217,34 @@ impl Emulator {
                 let difficulty = &message["params"][0];
                 assert!(difficulty.as_u64() > Some(0), "{line}");
                 self.difficulty = difficulty.as_u64().unwrap_or_default();
-                Ok(Said::Nothing)
+                Ok(Event::Ignored)
             }
             Some("mining.notify") => {
-                self.take_job(&message);
-                Ok(Said::Job)
+                self.store_job(&message);
+                Ok(Event::Job)
             }
             Some("mining.ping") => {
                 assert!(message["id"].is_u64(), "{line}");
                 let pong = json!({"id": message["id"], "method": "mining.pong"});
                 self.lines.send(&pong.to_string()).await?;
-                Ok(Said::Nothing)
+                Ok(Event::Ignored)
             }
-            // Written where it does not belong by one miner, so that it must never be sent.
+            // One miner stores this value in the wrong place, so the pool must never send it.
             Some("mining.set_extranonce") => panic!("{line}"),
-            Some(_) => Ok(Said::Nothing),
-            None => Ok(self.read_answer(&message, &line)),
+            Some(_) => Ok(Event::Ignored),
+            None => Ok(self.read_response(&message, &line)),
         }
     }
 
-    /// Without parsing: whatever has these pieces is what they say.
-    fn search(&mut self, line: &str) -> Said {
+    /// Classifies a line by substring search, as BernMiner does.
+    fn search(&mut self, line: &str) -> Event {
         if line.contains(r#""id":4"#) {
-            let is_refused = line.contains("\"error\":{");
-            return Said::Answer(match is_refused {
-                true => Answer::Refused(line.to_owned()),
+            let is_rejected = line.contains("\"error\":{");
+            return Event::Response(match is_rejected {
+                true => ShareResponse::Rejected(line.to_owned()),
                 false => {
                     assert_eq!(line, r#"{"id":4,"result":true}"#);
-                    Answer::Accepted
+                    ShareResponse::Accepted
                 }
             });
         }
@@ -263,35 +255,32 @@ impl Emulator {
         if line.contains(r#""method":"mining.notify""#) {
             let timestamp = message["params"][1].as_str().expect("a text");
             assert_eq!(timestamp.len(), 16, "decoded as bytes, never padded");
-            self.take_job(&message);
-            return Said::Job;
+            self.store_job(&message);
+            return Event::Job;
         }
-        Said::Nothing
+        Event::Ignored
     }
 
-    fn read_answer(&self, message: &Value, line: &str) -> Said {
+    fn read_response(&self, message: &Value, line: &str) -> Event {
         if message["id"].as_u64() != Some(self.share_id()) {
-            return Said::Nothing;
+            return Event::Ignored;
         }
         let error = &message["error"];
         if message["result"] == json!(true) {
             let is_quiet = self.kind == Kind::NiceHash || !line.contains("error");
             assert!(is_quiet && error.is_null(), "{line}");
-            return Said::Answer(Answer::Accepted);
+            return Event::Response(ShareResponse::Accepted);
         }
-        // An array makes one miner fail, and another shows the text.
-        let words = error["message"].as_str().expect("an object with a message");
+        // One miner fails on an array, and another displays the message.
+        let reason = error["message"].as_str().expect("an object with a message");
         assert!(error["code"].is_i64(), "{line}");
-        Said::Answer(Answer::Refused(words.to_owned()))
+        Event::Response(ShareResponse::Rejected(reason.to_owned()))
     }
 
-    fn take_job(&mut self, message: &Value) {
+    fn store_job(&mut self, message: &Value) {
         let params = &message["params"];
         let id = params[0].as_str().expect("a job's id is a text");
-        assert!(
-            id.len() <= 16 && id.bytes().all(|b| b.is_ascii_hexdigit()),
-            "{id}"
-        );
+        assert!(id.len() <= 16 && id.bytes().all(|b| b.is_ascii_hexdigit()), "{id}");
         assert_eq!(params[4], json!(true), "other jobs are ignored");
         let algorithm = params[3].as_str().expect("an algorithm");
         let spelling = match self.kind {
@@ -310,12 +299,12 @@ impl Emulator {
     }
 }
 
-/// How a miner subscribes and authorizes.
-fn hello(kind: Kind, address: &str, worker: &str) -> (Value, Value) {
+/// Returns a miner's subscribe and authorize requests.
+fn login_requests(kind: Kind, address: &str, worker: &str) -> (Value, Value) {
     let three = json!([address, worker, "x"]);
     let two = |password| json!([format!("{address}.{worker}"), password]);
     let (subscribe, authorize) = match kind {
-        // What it offers is not known; the list may be left out.
+        // Its algorithm list is unknown, and the parameter is optional.
         Kind::BernMiner => (json!(["BernMiner/1.0"]), three),
         Kind::TnnMiner => (json!(["tnn-miner/0.5", ["xel/1"]]), three),
         Kind::TnnMiner2026 => (json!(["tnn-miner/0.6", ["xel/v3"]]), three),

@@ -1,4 +1,4 @@
-//! The loop: take an input, change it, try it, keep it if it brought what no other did.
+//! The fuzzing loop: mutates an input, runs it, and keeps it if the outcome is new.
 
 use std::collections::HashSet;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
@@ -9,13 +9,14 @@ use rand::{Rng, SeedableRng};
 
 use super::mutate::mutate;
 
-/// Inputs kept beside the corpus; a new one then takes the place of an old one.
+/// Maximum number of inputs kept in addition to the corpus. Beyond it, a new input replaces an old
+/// one.
 const KEPT_MAX: usize = 4_096;
-/// Tries to make a failing input smaller.
+/// Maximum number of attempts to shrink a failing input.
 const SHRINKS_MAX: usize = 300;
 
-/// Runs a target over a corpus and over mutations of it. The target panics when something does not
-/// hold, and otherwise says in few words what came of the input.
+/// Runs `target` on a corpus and its mutations. The target must panic on failure, and otherwise
+/// return a short description of the outcome.
 pub fn fuzz(name: &str, corpus: Vec<Vec<u8>>, target: impl FnMut(&[u8]) -> String) {
     fuzz_for(name, duration(), corpus, target);
 }
@@ -29,7 +30,7 @@ fn fuzz_for(
     let seed = seed();
     println!("{name}: seed {seed}");
     let mut random = StdRng::seed_from_u64(seed);
-    let until = Instant::now() + duration;
+    let deadline = Instant::now() + duration;
     let mut outcomes = HashSet::new();
     let mut executions = 0_u64;
     for input in &corpus {
@@ -37,7 +38,7 @@ fn fuzz_for(
         executions += 1;
     }
     let (corpus_size, mut pool) = (corpus.len(), corpus);
-    while Instant::now() < until {
+    while Instant::now() < deadline {
         let other = &pool[random.random_range(0..pool.len())];
         let input = &pool[random.random_range(0..pool.len())];
         let input = mutate(input, other, &mut random);
@@ -47,8 +48,8 @@ fn fuzz_for(
             match pool.len() < corpus_size + KEPT_MAX {
                 true => pool.push(input),
                 false => {
-                    let place = random.random_range(corpus_size..pool.len());
-                    pool[place] = input;
+                    let index = random.random_range(corpus_size..pool.len());
+                    pool[index] = input;
                 }
             }
         }
@@ -71,7 +72,7 @@ fn attempt(name: &str, input: &[u8], target: &mut impl FnMut(&[u8]) -> String) -
     }
 }
 
-/// Leaves out whatever is not needed to fail.
+/// Removes the bytes that are not needed to reproduce the failure.
 fn shrink(mut input: Vec<u8>, mut fails: impl FnMut(&[u8]) -> bool) -> Vec<u8> {
     let (mut size, mut tries) = (input.len() / 2, 0);
     while size > 0 {
@@ -98,7 +99,7 @@ fn duration() -> Duration {
 fn seed() -> u64 {
     match std::env::var("RAFTPOOL_TEST_SEED") {
         Ok(text) => text.parse().unwrap(),
-        // Only a long run is meant to find something new.
+        // Short runs are deterministic; only long runs look for new failures.
         Err(_) if std::env::var_os("RAFTPOOL_FUZZ_SECONDS").is_none() => 7,
         Err(_) => {
             let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH);
@@ -107,24 +108,24 @@ fn seed() -> u64 {
     }
 }
 
-/// Seven half bytes in a row are too many for chance, but each one alone is found quickly.
+/// Seven specific nibbles in a row cannot be found by chance, but each single one is found quickly.
 #[test]
-fn what_brings_a_new_outcome_leads_on_to_a_failure() {
-    let wanted = [3, 1, 4, 1, 5, 9, 2];
+fn outcome_feedback_guides_fuzzer_to_failure() {
+    let expected = [3, 1, 4, 1, 5, 9, 2];
     let corpus = vec![b"one two three".to_vec()];
     let found = catch_unwind(|| {
         fuzz_for("control", Duration::from_secs(60), corpus, |input| {
-            let pairs = input.iter().zip(wanted);
-            let right = pairs.take_while(|(is, should)| *is % 16 == *should).count();
-            assert!(right < wanted.len(), "found");
-            right.to_string()
+            let pairs = input.iter().zip(expected);
+            let matched = pairs.take_while(|(actual, nibble)| *actual % 16 == *nibble).count();
+            assert!(matched < expected.len(), "found");
+            matched.to_string()
         });
     });
     assert!(found.is_err(), "not found");
 }
 
 #[test]
-fn a_failing_input_is_made_small() {
-    let fails = |input: &[u8]| input.windows(3).any(|word| word == b"ill");
+fn failing_input_is_minimized() {
+    let fails = |input: &[u8]| input.windows(3).any(|window| window == b"ill");
     assert_eq!(shrink(b"nothing ill with it".to_vec(), fails), b"ill");
 }

@@ -1,5 +1,5 @@
-//! Whole sessions: lines go in, and whatever they are, the pool answers within bounds and accepts
-//! no share without its work.
+//! Fuzzes whole sessions. For any input, the pool must respond within size and time limits and
+//! accept no share without valid proof of work.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -19,19 +19,19 @@ use super::oracle::Oracle;
 use crate::harness::xatum::hash_of;
 use crate::harness::{MINER, Pool, bytes32, config};
 
-/// Lines of one session.
+/// Maximum number of lines per session.
 const LINES_MAX: usize = 48;
-/// Longest line a connection reads.
+/// The server's maximum line length.
 const LINE_BYTES_MAX: usize = 16 * 1024;
-/// Longest reply to one line, whatever it is: a job and its difficulty, or a refusal.
+/// Maximum size of the reply to any line: a job with its difficulty, or a rejection.
 const REPLY_BYTES_MAX: usize = 2 * 1024;
-/// Sessions after which the pool is made anew, since its books grow.
+/// Number of sessions after which the pool is recreated, because its ledger grows.
 const SESSIONS_MAX: u64 = 2_000;
-/// Longest time for one line, with its hashing and its commit.
+/// Timeout for one line, including hashing and commit.
 const LINE_DEADLINE: Duration = Duration::from_secs(30);
 
-/// Fuzzes the sessions of a listener.
-pub fn fuzz_sessions(name: &str, speaks: Protocol, corpus: Vec<Vec<u8>>) {
+/// Fuzzes the sessions of one protocol.
+pub fn fuzz_sessions(name: &str, protocol: Protocol, corpus: Vec<Vec<u8>>) {
     let mut builder = tokio::runtime::Builder::new_multi_thread();
     let runtime = builder.worker_threads(1).enable_all().build().unwrap();
     let mut pool = Some(start(&runtime));
@@ -43,16 +43,16 @@ pub fn fuzz_sessions(name: &str, speaks: Protocol, corpus: Vec<Vec<u8>>) {
             pool = Some(start(&runtime));
         }
         let pool = pool.as_ref().unwrap();
-        runtime.block_on(Script::new(pool, speaks).play(input))
+        runtime.block_on(Script::new(pool, protocol).play(input))
     });
 }
 
 fn start(runtime: &Runtime) -> Pool {
     let config = StratumConfig {
         starting_difficulty: 2,
-        // One job for each session, whose number and time stay what they are.
+        // Keep one job, with a fixed number and timestamp, for the whole session.
         job_refresh_ms: 3_600_000_000,
-        // What follows one line must not depend on the bad shares, or the number, of all lines before.
+        // A line's outcome must not depend on the number of earlier lines or bad shares.
         connections_per_ip_max: 1_000_000,
         connections_per_network_max: 1_000_000,
         bans: BanConfig {
@@ -72,10 +72,10 @@ fn start(runtime: &Runtime) -> Pool {
     pool
 }
 
-/// One session and what its miner knows.
+/// A session and the state of its simulated miner.
 struct Script {
     session: Session,
-    speaks: Protocol,
+    protocol: Protocol,
     oracle: Oracle,
     job: String,
     difficulty: u64,
@@ -85,22 +85,22 @@ struct Script {
     outcome: Vec<String>,
 }
 
-/// What an accepted submission must have. Like the server it overlooks everything else, which need
-/// not even be text that could be written again: half a surrogate is read and dropped.
+/// The required fields of an accepted submission. Like the server, this ignores all other fields,
+/// which may not even be valid Unicode, such as a lone surrogate.
 #[derive(serde::Deserialize)]
-struct Sent {
+struct Submission {
     data: Option<String>,
     miner_work: Option<String>,
     block_template: Option<String>,
 }
 
 impl Script {
-    fn new(pool: &Pool, speaks: Protocol) -> Self {
-        let session = Session::open(&pool.server, speaks, MINER);
+    fn new(pool: &Pool, protocol: Protocol) -> Self {
+        let session = Session::open(&pool.server, protocol, MINER);
         Self {
             extra_nonce: session.extra_nonce(),
             session,
-            speaks,
+            protocol,
             oracle: Oracle::default(),
             job: String::new(),
             difficulty: 0,
@@ -113,31 +113,31 @@ impl Script {
     async fn play(mut self, input: &[u8]) -> String {
         let text = String::from_utf8_lossy(input).into_owned();
         for line in text.split('\n').take(LINES_MAX) {
-            let line = self.fill_in(line);
+            let line = self.substitute(line);
             if line.len() > LINE_BYTES_MAX {
                 break;
             }
-            let took = tokio::time::timeout(LINE_DEADLINE, self.session.take(&line)).await;
-            let reply = took.expect("a share has no answer");
+            let result = tokio::time::timeout(LINE_DEADLINE, self.session.handle_line(&line)).await;
+            let reply = result.expect("a share has no answer");
             let size = reply.text.len();
             assert!(size <= REPLY_BYTES_MAX, "{size} bytes answer {line:.99}");
-            for said in reply.text.lines() {
-                self.read(&line, said);
+            for output in reply.text.lines() {
+                self.read(&line, output);
             }
             if let Some(reason) = reply.closed {
                 self.outcome.push(reason.to_owned());
                 break;
             }
         }
-        // The order matters less than what there was, and repetitions do not matter.
+        // Keep the outcome coarse: collapse repetitions and use only the first few events.
         self.outcome.dedup();
         self.outcome.truncate(6);
         let accepted = self.oracle.accepted().min(3);
         format!("{accepted} {}", self.outcome.join(" "))
     }
 
-    /// Puts in what a real miner would know at this moment.
-    fn fill_in(&mut self, line: &str) -> String {
+    /// Replaces placeholders with the values that a real miner would have at this point.
+    fn substitute(&mut self, line: &str) -> String {
         let mut filled = line.replace("$MINER", MINER).replace("$JOB", &self.job);
         for _ in 0..8 {
             let Some((before, after)) = filled.split_once('$') else {
@@ -160,7 +160,7 @@ impl Script {
         filled
     }
 
-    /// The newest job's work with a new nonce; `^N` behind it turns a bit over.
+    /// Encodes the newest job's work with a new nonce. A following `^N` flips bit N.
     fn work_text<'a>(&self, rest: &'a str) -> (String, &'a str) {
         let mut bytes = self.next_work().map_or([0; 112], |work| work.to_bytes());
         let mut rest = rest;
@@ -170,7 +170,7 @@ impl Script {
             bytes[bit / 8 % 112] ^= 1 << (bit % 8);
             rest = &after[digits..];
         }
-        let text = match self.speaks {
+        let text = match self.protocol {
             GETWORK => hex::encode(bytes),
             _ => STANDARD.encode(bytes),
         };
@@ -179,45 +179,46 @@ impl Script {
 
     fn next_work(&self) -> Option<MinerWork> {
         let mut work = self.oracle.newest()?;
-        // The same share comes again now and then.
+        // Halving the counter produces occasional duplicate shares.
         work.nonce = self.nonce / 2;
         Some(work)
     }
 
-    /// Reads one line of the pool as its miner would.
-    fn read(&mut self, line: &str, said: &str) {
-        if let Some((word, body)) = said.split_once('~').filter(|_| !said.starts_with('{')) {
-            let body: Value = serde_json::from_str(body).expect(said);
-            self.read_xatum(line, word, &body);
+    /// Parses one line of the pool's output as a miner would.
+    fn read(&mut self, line: &str, output: &str) {
+        if let Some((message_type, body)) =
+            output.split_once('~').filter(|_| !output.starts_with('{'))
+        {
+            let body: Value = serde_json::from_str(body).expect(output);
+            self.read_xatum(line, message_type, &body);
             return;
         }
-        match self.speaks {
+        match self.protocol {
             GETWORK => {
-                let message: Value = serde_json::from_str(said).expect(said);
+                let message: Value = serde_json::from_str(output).expect(output);
                 self.read_getwork(line, &message);
             }
-            _ => self.read_stratum(line, &without_id(said)),
+            _ => self.read_stratum(line, &without_id(output)),
         }
     }
 
-    fn read_xatum(&mut self, line: &str, word: &str, body: &Value) {
-        match word {
+    fn read_xatum(&mut self, line: &str, message_type: &str, body: &Value) {
+        match message_type {
             "job" => {
                 let work = work_of(STANDARD.decode(body["blob"].as_str().unwrap()).unwrap());
                 self.oracle.job(work, body["diff"].as_u64().unwrap());
             }
             "success" if body["msg"] == "ok" => {
-                let sent = line
-                    .split_once('~')
-                    .filter(|_| !line.trim_start().starts_with('{'));
-                let sent: Sent = serde_json::from_str(sent.map_or(line, |sent| sent.1)).unwrap();
+                let sent = line.split_once('~').filter(|_| !line.trim_start().starts_with('{'));
+                let sent: Submission =
+                    serde_json::from_str(sent.map_or(line, |sent| sent.1)).unwrap();
                 let data = sent.data.unwrap();
                 let data = STANDARD_NO_PAD.decode(data.trim_end_matches('='));
                 self.oracle.accept(&work_of(data.unwrap()));
             }
             _ => {}
         }
-        self.note(word, body["msg"].as_str());
+        self.record_outcome(message_type, body["msg"].as_str());
     }
 
     fn read_getwork(&mut self, line: &str, message: &Value) {
@@ -226,13 +227,13 @@ impl Script {
             let difficulty = job["difficulty"].as_str().unwrap().parse().unwrap();
             self.oracle.job(work, difficulty);
         } else if message == "block_accepted" {
-            let sent: Sent = serde_json::from_str(line).unwrap();
+            let sent: Submission = serde_json::from_str(line).unwrap();
             let work = sent.miner_work.or(sent.block_template);
             let work = hex::decode(work.unwrap()).unwrap();
             self.oracle.accept(&work_of(work));
-            self.note("accepted", None);
+            self.record_outcome("accepted", None);
         } else {
-            self.note("rejected", message["block_rejected"].as_str());
+            self.record_outcome("rejected", message["block_rejected"].as_str());
         }
     }
 
@@ -252,12 +253,12 @@ impl Script {
                 };
                 self.oracle.job(work, self.difficulty);
             }
-            Some(other) => self.note(other, None),
-            None => self.read_answer(line, message),
+            Some(other) => self.record_outcome(other, None),
+            None => self.read_response(line, message),
         }
     }
 
-    fn read_answer(&mut self, line: &str, message: &Value) {
+    fn read_response(&mut self, line: &str, message: &Value) {
         if let Some(key) = message["result"].get(3) {
             self.miner_key = bytes32(key);
         }
@@ -269,13 +270,13 @@ impl Script {
             work.nonce = u64::from_str_radix(nonce, 16).unwrap();
             self.oracle.accept(&work);
         }
-        self.note("answer", message["error"]["message"].as_str());
+        self.record_outcome("answer", message["error"]["message"].as_str());
     }
 
-    /// The first letters of what was said: the rest may repeat what the miner made up.
-    fn note(&mut self, what: &str, message: Option<&str>) {
+    /// Records only a prefix of the message, because the rest may echo the input.
+    fn record_outcome(&mut self, kind: &str, message: Option<&str>) {
         let message: String = message.unwrap_or_default().chars().take(16).collect();
-        self.outcome.push(format!("{what}:{message}"));
+        self.outcome.push(format!("{kind}:{message}"));
     }
 }
 
@@ -283,11 +284,11 @@ fn work_of(bytes: Vec<u8>) -> MinerWork {
     MinerWork::from_bytes(&bytes.try_into().unwrap())
 }
 
-/// A line of stratum without its id, which is as the miner wrote it: JSON, but perhaps a number
-/// beyond all bounds.
-fn without_id(said: &str) -> Value {
-    let parts: BTreeMap<String, Box<RawValue>> = serde_json::from_str(said).expect(said);
+/// Parses a stratum line without its ID. The ID is echoed verbatim, so it is valid JSON but may be
+/// an out-of-range number.
+fn without_id(output: &str) -> Value {
+    let parts: BTreeMap<String, Box<RawValue>> = serde_json::from_str(output).expect(output);
     let parts = parts.into_iter().filter(|(key, _)| key != "id");
-    let parts = parts.map(|(key, raw)| (key, serde_json::from_str(raw.get()).expect(said)));
+    let parts = parts.map(|(key, raw)| (key, serde_json::from_str(raw.get()).expect(output)));
     Value::Object(parts.collect())
 }

@@ -18,31 +18,24 @@ async fn mine(pool: &Pool, user: &str, password: &str, shares: u64) {
     }
 }
 
-/// A pool in which user 1 has the code `abcd2345`.
-async fn offering() -> Pool {
+/// Starts a pool in which user 1 has the code `abcd2345`.
+async fn pool_with_referrer() -> Pool {
     let pool = Pool::start().await;
     mine(&pool, OTHER_MINER, "x", 1).await;
     let done = |body| assert_eq!(pool.cluster.command(1, body), Outcome::Done);
     done(finalize_version(1));
-    let incentives = Incentives {
-        referral_bps: 1_000,
-        ..Incentives::default()
-    };
-    pool.cluster
-        .change_settings(|settings| settings.incentives = Some(incentives.into()));
+    let incentives = Incentives { referral_bps: 1_000, ..Incentives::default() };
+    pool.cluster.change_settings(|settings| settings.incentives = Some(incentives.into()));
     done(register_user(1, "farm", "s"));
     done(follow_address("s", OTHER_MINER));
-    let referrer = SetReferrer {
-        code: "abcd2345".into(),
-        payee: OTHER_MINER.into(),
-    };
+    let referrer = SetReferrer { code: "abcd2345".into(), payee: OTHER_MINER.into() };
     done(as_user("s", Change::SetReferrer(referrer)));
     pool
 }
 
 #[tokio::test]
-async fn only_the_first_share_carries_the_code_and_binds_the_address() {
-    let pool = offering().await;
+async fn only_first_share_carries_code_and_binds_address() {
+    let pool = pool_with_referrer().await;
     mine(&pool, MINER, "ref=ABCD2345", 2).await;
     let referral = pool.read(|view| view.referral(MINER));
     assert_eq!(referral.map(|referral| referral.user_id), Some(1));
@@ -55,10 +48,10 @@ async fn only_the_first_share_carries_the_code_and_binds_the_address() {
     assert_eq!(codes, ["", "abcd2345", ""]);
 }
 
-/// P1.
+/// Guarantee P1.
 #[tokio::test]
-async fn an_invalid_code_costs_neither_the_login_nor_a_share() {
-    let pool = offering().await;
+async fn invalid_code_does_not_reject_login_or_share() {
+    let pool = pool_with_referrer().await;
     mine(&pool, MINER, "ref=invented", 1).await;
     mine(&pool, MINER, "ref=abcd2345", 1).await;
     assert_eq!(pool.read(|view| view.referral(MINER)), None);

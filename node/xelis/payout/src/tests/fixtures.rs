@@ -1,4 +1,4 @@
-//! Names and numbers the tests share.
+//! Shared test addresses, settings and utilities.
 
 use std::str::FromStr;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -10,23 +10,19 @@ use raftpool_ledger::command::{Scheme, Settings};
 
 use raftpool_payout::PayoutConfig;
 
-/// One of whatever parses from "1": a difficulty.
+/// Parses "1" as `T`. Used to create a difficulty.
 pub(crate) fn one<T: FromStr>() -> T {
     "1".parse().unwrap_or_else(|_| panic!("1 parses"))
 }
 
-/// A valid devnet address, always the same for a number.
+/// Derives a valid devnet address deterministically from `number`.
 pub(crate) fn address(number: u64) -> Address {
     let valid = |attempt: u64| {
         let mut hasher = blake3::Hasher::new();
-        hasher
-            .update(&number.to_be_bytes())
-            .update(&attempt.to_be_bytes());
+        hasher.update(&number.to_be_bytes()).update(&attempt.to_be_bytes());
         Address::from_key(*hasher.finalize().as_bytes(), Network::Devnet).ok()
     };
-    (0..10_000)
-        .find_map(valid)
-        .expect("about one key in sixteen is a valid point")
+    (0..10_000).find_map(valid).expect("about one key in sixteen is a valid point")
 }
 
 pub(crate) fn pool() -> Address {
@@ -37,7 +33,7 @@ pub(crate) fn miner(number: u64) -> String {
     address(number).as_str().to_owned()
 }
 
-/// The threshold in [`settings`].
+/// The payout threshold in [`settings`].
 pub(crate) const THRESHOLD: u64 = 100_000;
 
 pub(crate) fn settings() -> Settings {
@@ -57,12 +53,12 @@ pub(crate) fn settings() -> Settings {
     }
 }
 
-/// Counts every sighting and waits for nothing.
-pub(crate) fn hasty() -> PayoutConfig {
+/// Returns a configuration without delays, in which every observation counts.
+pub(crate) fn fast_config() -> PayoutConfig {
     PayoutConfig {
         step_interval: Duration::from_millis(1),
-        poke_gap: Duration::ZERO,
-        sighting_gap: Duration::ZERO,
+        wake_debounce: Duration::ZERO,
+        observation_gap: Duration::ZERO,
         resend_interval: Duration::ZERO,
         retry_interval: Duration::ZERO,
         sample_blocks: 10,
@@ -70,7 +66,7 @@ pub(crate) fn hasty() -> PayoutConfig {
     }
 }
 
-/// Time that a test moves.
+/// A manually advanced clock.
 #[derive(Default)]
 pub(crate) struct TestClock(AtomicU64);
 
@@ -86,7 +82,7 @@ impl Clock for TestClock {
     }
 }
 
-/// A small generator (splitmix64), so that a seed alone repeats a test.
+/// A small seeded generator (splitmix64) for reproducible tests.
 pub(crate) struct Random(u64);
 
 impl Random {
@@ -106,7 +102,7 @@ impl Random {
         self.next() % bound
     }
 
-    /// True in `per_mille` of a thousand cases.
+    /// Returns true with a probability of `per_mille` / 1000.
     pub(crate) fn chance(&mut self, per_mille: u64) -> bool {
         self.below(1000) < per_mille
     }

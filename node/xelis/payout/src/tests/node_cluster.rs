@@ -1,4 +1,4 @@
-//! The cluster as one of several nodes sees it.
+//! One node's view of a multi-node cluster.
 
 use std::sync::Arc;
 
@@ -10,36 +10,33 @@ use raftpool_ledger::cluster::{
 use raftpool_ledger::command::Command;
 use raftpool_ledger::testing::MemoryCluster;
 
-/// One node's view: it may believe to lead after it was deposed.
+/// A cluster handle whose node may still consider itself the leader after being deposed.
 pub(crate) struct NodeCluster {
     ledger: Arc<MemoryCluster>,
     node_id: u64,
-    believed: Mutex<Leadership>,
-    /// Whether reads confirm the leadership, as real ones do. Without it a deposed leader goes on
-    /// as if nothing had happened, and only the terms in its commands stop it.
-    is_confirmed: bool,
+    known_leadership: Mutex<Leadership>,
+    /// Whether reads confirm leadership, as real ones do. If not, a deposed leader keeps running
+    /// and is stopped only by the term in its commands.
+    confirms_leadership: bool,
 }
 
 impl NodeCluster {
-    /// A node that knows who leads now.
-    pub(crate) fn new(ledger: Arc<MemoryCluster>, node_id: u64, is_confirmed: bool) -> Arc<Self> {
-        let cluster = Self {
-            ledger,
-            node_id,
-            believed: Mutex::default(),
-            is_confirmed,
-        };
-        cluster.learn();
+    /// Creates a node that knows the current leader.
+    pub(crate) fn new(
+        ledger: Arc<MemoryCluster>,
+        node_id: u64,
+        confirms_leadership: bool,
+    ) -> Arc<Self> {
+        let cluster =
+            Self { ledger, node_id, known_leadership: Mutex::default(), confirms_leadership };
+        cluster.refresh_leadership();
         Arc::new(cluster)
     }
 
-    /// It hears who leads.
-    pub(crate) fn learn(&self) {
-        let truth = self.ledger.leadership();
-        *self.believed.lock() = Leadership {
-            node_id: self.node_id,
-            ..truth
-        };
+    /// Updates the node's view to the current leader.
+    pub(crate) fn refresh_leadership(&self) {
+        let actual = self.ledger.leadership();
+        *self.known_leadership.lock() = Leadership { node_id: self.node_id, ..actual };
     }
 }
 
@@ -53,9 +50,9 @@ impl Cluster for NodeCluster {
     }
 
     fn linearize(&self) -> BoxFuture<'_, Result<u64, ReadError>> {
-        let truth = self.ledger.leadership();
+        let actual = self.ledger.leadership();
         Box::pin(async move {
-            if self.is_confirmed && self.believed.lock().term != truth.term {
+            if self.confirms_leadership && self.known_leadership.lock().term != actual.term {
                 return Err(ReadError::NotCurrent("deposed".into()));
             }
             self.ledger.linearize().await
@@ -63,7 +60,7 @@ impl Cluster for NodeCluster {
     }
 
     fn leadership(&self) -> Leadership {
-        *self.believed.lock()
+        *self.known_leadership.lock()
     }
 
     fn watch(&self) -> BoxStream<ClusterEvent> {

@@ -15,11 +15,11 @@ fn decimal_text_round_trips() {
 }
 
 #[test]
-fn what_is_no_difficulty_is_refused() {
+fn invalid_text_is_rejected() {
     let too_large = format!("{}6", &MAX[..MAX.len() - 1]);
-    for text in [
-        "", "0", "000", "-1", "+1", "1.0", "1e3", "0x10", "1_000", " 1", "1 ", "١", &too_large,
-    ] {
+    for text in
+        ["", "0", "000", "-1", "+1", "1.0", "1e3", "0x10", "1_000", " 1", "1 ", "١", &too_large]
+    {
         assert!(text.parse::<Difficulty>().is_err(), "`{text}` was taken");
     }
     let huge = "9".repeat(100_000).parse::<Difficulty>().unwrap_err();
@@ -33,18 +33,9 @@ fn big_endian_bytes_round_trip() {
     assert_eq!(difficulty("1").to_be_bytes_trimmed(), [1]);
     assert_eq!(difficulty("65536").to_be_bytes_trimmed(), [1, 0, 0]);
     assert_eq!(difficulty(MAX).to_be_bytes_trimmed(), [0xff; 32]);
-    for text in [
-        "1",
-        "255",
-        "256",
-        "340282366920938463463374607431768211456",
-        MAX,
-    ] {
+    for text in ["1", "255", "256", "340282366920938463463374607431768211456", MAX] {
         let value = difficulty(text);
-        assert_eq!(
-            Difficulty::from_be_bytes(&value.to_be_bytes_trimmed()),
-            Ok(value)
-        );
+        assert_eq!(Difficulty::from_be_bytes(&value.to_be_bytes_trimmed()), Ok(value));
     }
     let mut padded = vec![0; 100];
     padded.push(7);
@@ -52,7 +43,7 @@ fn big_endian_bytes_round_trip() {
 }
 
 #[test]
-fn bytes_that_are_no_difficulty_are_refused() {
+fn invalid_bytes_are_rejected() {
     let too_long = [1; 33];
     for bytes in [&[][..], &[0], &[0; 32], &too_long] {
         assert!(Difficulty::from_be_bytes(bytes).is_err(), "{bytes:?}");
@@ -60,15 +51,9 @@ fn bytes_that_are_no_difficulty_are_refused() {
 }
 
 #[test]
-fn u128_conversion_stops_at_its_limit() {
-    assert_eq!(
-        Difficulty::from_u128(u128::MAX).unwrap().to_u128(),
-        Some(u128::MAX)
-    );
-    assert_eq!(
-        difficulty("340282366920938463463374607431768211456").to_u128(),
-        None
-    );
+fn u128_conversion_fails_on_overflow() {
+    assert_eq!(Difficulty::from_u128(u128::MAX).unwrap().to_u128(), Some(u128::MAX));
+    assert_eq!(difficulty("340282366920938463463374607431768211456").to_u128(), None);
 }
 
 #[test]
@@ -100,11 +85,11 @@ fn comparison_is_big_endian_and_includes_the_target() {
 #[test]
 fn achieved_difficulty_is_the_largest_met() {
     let mut hash = [0; 32];
-    assert_eq!(Difficulty::of_hash(&hash), difficulty(MAX));
-    assert_eq!(Difficulty::of_hash(&[0xff; 32]), Difficulty::MIN);
+    assert_eq!(Difficulty::from_hash(&hash), difficulty(MAX));
+    assert_eq!(Difficulty::from_hash(&[0xff; 32]), Difficulty::MIN);
     for seed in 1..200u8 {
         hash[usize::from(seed) % 31] = seed.wrapping_mul(37) | 1;
-        let achieved = Difficulty::of_hash(&hash);
+        let achieved = Difficulty::from_hash(&hash);
         assert!(achieved.target().is_met_by(&hash));
         let harder = Difficulty(achieved.0 + U256::ONE);
         assert!(!harder.target().is_met_by(&hash));

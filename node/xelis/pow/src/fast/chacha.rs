@@ -1,17 +1,19 @@
-//! The ChaCha8 key stream, sixteen blocks at a time where the processor has AVX-512.
+//! ChaCha8 key stream, computed sixteen blocks at a time on processors with AVX-512.
 //!
-//! Filling the scratchpad is about a tenth of a hash. The published crate is as good as it gets
-//! below AVX-512, so it does all other processors.
+//! Filling the scratchpad takes about a tenth of the hashing time. Without AVX-512 the upstream
+//! crate is already optimal, so all other processors use it.
 
 use chacha20::cipher::StreamCipher as _;
 use chacha20::{ChaCha8, KeyIvInit as _};
 
 use crate::PowError;
 
-/// Overwrites `out` with the key stream, from block 0.
+/// Overwrites `out` with the key stream, starting at block 0.
 ///
 /// # Errors
-/// [`PowError::NoHash`] if `out` were longer than a key stream, which no scratchpad of XELIS is.
+///
+/// Returns [`PowError::NoHash`] if `out` is longer than the key stream, which is never the case for
+/// a XELIS scratchpad.
 pub(crate) fn keystream(key: &[u8; 32], nonce: &[u8; 12], out: &mut [u8]) -> Result<(), PowError> {
     #[cfg(target_arch = "x86_64")]
     if wide::is_available() {
@@ -21,19 +23,14 @@ pub(crate) fn keystream(key: &[u8; 32], nonce: &[u8; 12], out: &mut [u8]) -> Res
     keystream_portable(key, nonce, out)
 }
 
-/// As [`keystream`], always by the published crate.
-///
-/// # Errors
-/// As [`keystream`].
+/// Like [`keystream`], but always uses the upstream crate.
 pub(crate) fn keystream_portable(
     key: &[u8; 32],
     nonce: &[u8; 12],
     out: &mut [u8],
 ) -> Result<(), PowError> {
     let mut cipher = ChaCha8::new(key.into(), nonce.into());
-    cipher
-        .try_write_keystream(out)
-        .map_err(|_| PowError::NoHash)
+    cipher.try_write_keystream(out).map_err(|_| PowError::NoHash)
 }
 
 #[cfg(target_arch = "x86_64")]
@@ -47,7 +44,7 @@ mod wide {
     const DOUBLE_ROUNDS: usize = 4;
     const BLOCK_BYTES: usize = 64;
     const BLOCKS: usize = 16;
-    /// The words every ChaCha state starts with: "expand 32-byte k".
+    /// The ChaCha constants: "expand 32-byte k".
     const CONSTANTS: [u32; 4] = [0x6170_7865, 0x3320_646e, 0x7962_2d32, 0x6b20_6574];
 
     pub(super) fn is_available() -> bool {
@@ -56,11 +53,8 @@ mod wide {
 
     pub(super) fn keystream(key: &[u8; 32], nonce: &[u8; 12], out: &mut [u8]) {
         assert!(is_available(), "called only where AVX-512 is available");
-        // SAFETY: the processor has the instruction set, as was checked in the line above.
-        #[allow(
-            unsafe_code,
-            reason = "calls code compiled for a checked instruction set"
-        )]
+        // SAFETY: the assertion above checked that the processor supports AVX-512F.
+        #[allow(unsafe_code, reason = "calls code compiled for a checked instruction set")]
         unsafe {
             keystream_avx512(key, nonce, out);
         }
@@ -92,7 +86,7 @@ mod wide {
         }
     }
 
-    /// Each vector holds one word of sixteen blocks.
+    /// Computes sixteen blocks. Each vector holds the same word of all sixteen.
     #[target_feature(enable = "avx512f")]
     fn sixteen_blocks(state: &[__m512i; 16], out: &mut [u8; BLOCKS * BLOCK_BYTES]) {
         let mut mixed = *state;
@@ -110,14 +104,14 @@ mod wide {
         }
         // Lane `l` of `rows[g][i]` becomes words 4g to 4g + 3 of block 4l + i.
         let rows: [[__m512i; 4]; 4] = [
-            four_words(&mixed, 0),
-            four_words(&mixed, 4),
-            four_words(&mixed, 8),
-            four_words(&mixed, 12),
+            transpose_words(&mixed, 0),
+            transpose_words(&mixed, 4),
+            transpose_words(&mixed, 8),
+            transpose_words(&mixed, 12),
         ];
         #[allow(clippy::needless_range_loop, reason = "it indexes four rows at once")]
         for i in 0..4 {
-            // Not by `map`, which is compiled without AVX-512 and so cannot be inlined.
+            // Avoids `map`, which is compiled without AVX-512 and therefore cannot be inlined.
             let groups = [rows[0][i], rows[1][i], rows[2][i], rows[3][i]];
             for (lane, block) in lanes_to_blocks(groups).into_iter().enumerate() {
                 let start = (4 * lane + i) * BLOCK_BYTES;
@@ -143,9 +137,10 @@ mod wide {
         state[b] = _mm512_rol_epi32::<7>(_mm512_xor_si512(state[b], state[c]));
     }
 
-    /// Turns four vectors of one word each into four vectors of four words for each lane.
+    /// Transposes four vectors of one word each into four vectors with four consecutive words per
+    /// lane.
     #[target_feature(enable = "avx512f")]
-    fn four_words(mixed: &[__m512i; 16], first: usize) -> [__m512i; 4] {
+    fn transpose_words(mixed: &[__m512i; 16], first: usize) -> [__m512i; 4] {
         let low_01 = _mm512_unpacklo_epi32(mixed[first], mixed[first + 1]);
         let high_01 = _mm512_unpackhi_epi32(mixed[first], mixed[first + 1]);
         let low_23 = _mm512_unpacklo_epi32(mixed[first + 2], mixed[first + 3]);
@@ -174,11 +169,7 @@ mod wide {
     }
 
     fn words(bytes: &[u8]) -> impl Iterator<Item = i32> {
-        bytes
-            .as_chunks()
-            .0
-            .iter()
-            .map(|word| i32::from_le_bytes(*word))
+        bytes.as_chunks().0.iter().map(|word| i32::from_le_bytes(*word))
     }
 }
 
@@ -187,7 +178,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn both_key_streams_agree_at_every_length() {
+    fn keystream_matches_portable_at_all_lengths() {
         for length in [0, 1, 63, 64, 65, 1023, 1024, 1025, 109_824, 135_936] {
             let key = std::array::from_fn(|position| (length + 7 * position) as u8);
             let nonce = std::array::from_fn(|position| (length + 11 * position) as u8);

@@ -1,4 +1,4 @@
-//! A daemon behind the trait, and a say for the test at every call.
+//! A fake daemon whose calls can be controlled by tests, and sample chain data.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -6,13 +6,13 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 use raftpool_chain::{
     Address, BlockHeader, BoxFuture, ChainBlock, ChainError, ChainInfo, ChainReader, Execution,
-    Hash, MiningDaemon, Network, OrderedBlock, PayoutDaemon, SubmitBlockAnswer,
-    SubmitTransactionAnswer, SyncStatus, Template,
+    Hash, MiningDaemon, Network, OrderedBlock, PayoutDaemon, SubmitBlockResponse,
+    SubmitTransactionResponse, SyncStatus, Template,
 };
 use raftpool_pow::{Algorithm, Difficulty};
 use tokio::sync::watch;
 
-/// The key is the generator of the group, hence valid.
+/// The group's generator, which is a valid public key.
 const POOL_KEY: &str = "e2f2ae0a6abc4e71a884a961c500515f58e30b6aa582dd8db6a65945e08d2d76";
 
 pub(super) fn pool() -> Address {
@@ -41,9 +41,7 @@ pub(super) fn template(height: u64) -> Template {
         algorithm: Algorithm::V3,
         height,
         topoheight: height + 10,
-        difficulty: "340282366920938463463374607431768211457"
-            .parse()
-            .expect("above 128 bits"),
+        difficulty: "340282366920938463463374607431768211457".parse().expect("above 128 bits"),
         miner_reward_atomic: 43_869_008,
         header,
     }
@@ -93,83 +91,78 @@ pub(super) fn ordered_blocks(first_topoheight: u64, last_topoheight: u64) -> Vec
 }
 
 pub(super) fn execution() -> Execution {
-    Execution {
-        block_hash: Hash([9; 32]),
-        topoheight: 81,
-    }
+    Execution { block_hash: Hash([9; 32]), topoheight: 81 }
 }
 
 pub(super) fn unreachable() -> ChainError {
-    ChainError::NoHealthyDaemon {
-        problems: vec![("fake".into(), "it is off".into())],
-    }
+    ChainError::NoHealthyDaemon { problems: vec![("fake".into(), "it is off".into())] }
 }
 
 pub(super) fn lost(method: &'static str) -> ChainError {
-    ChainError::TimedOut {
-        endpoint: "daemon fake".into(),
-        method,
-        timeout_ms: 1,
-    }
+    ChainError::TimedOut { endpoint: "daemon fake".into(), method, timeout_ms: 1 }
 }
 
-/// How a daemon is.
 #[derive(Clone)]
-pub(super) struct State {
+pub(super) struct DaemonState {
     pub(super) height: u64,
-    /// Every call fails, clearly.
+    /// Replaces the difficulty of [`info`].
+    pub(super) difficulty: Option<Difficulty>,
+    /// Replaces the newest block of [`info`].
+    pub(super) top_block_hash: Option<Hash>,
+    /// Every call fails with an unambiguous error.
     pub(super) is_off: bool,
-    /// Whether it knows blocks and transactions.
-    pub(super) knows: bool,
-    /// The answer to blocks; None: it is lost.
-    pub(super) block_answer: Option<SubmitBlockAnswer>,
-    /// The answer to transactions; None: it is lost.
-    pub(super) transaction_answer: Option<SubmitTransactionAnswer>,
+    /// Whether lookups of blocks and transactions find them.
+    pub(super) has_data: bool,
+    /// The response to block submissions, or `None` to simulate a lost response.
+    pub(super) block_response: Option<SubmitBlockResponse>,
+    /// The response to transaction submissions, or `None` to simulate a lost response.
+    pub(super) transaction_response: Option<SubmitTransactionResponse>,
 }
 
-/// How often each method was called.
+/// Call counts by method.
 type Counts = BTreeMap<&'static str, usize>;
 
-/// A daemon that does what the test says.
 pub(super) struct FakeDaemon {
-    pub(super) state: Mutex<State>,
-    /// The method that waits, if any.
+    pub(super) state: Mutex<DaemonState>,
+    /// The method whose calls are blocked, if any.
     held: watch::Sender<Option<&'static str>>,
-    begun: Mutex<Counts>,
+    started: Mutex<Counts>,
     finished: Mutex<Counts>,
 }
 
 impl FakeDaemon {
     pub(super) fn new(height: u64) -> Arc<Self> {
         Arc::new(Self {
-            state: Mutex::new(State {
+            state: Mutex::new(DaemonState {
                 height,
+                difficulty: None,
+                top_block_hash: None,
                 is_off: false,
-                knows: true,
-                block_answer: Some(SubmitBlockAnswer::Accepted),
-                transaction_answer: Some(SubmitTransactionAnswer::Accepted),
+                has_data: true,
+                block_response: Some(SubmitBlockResponse::Accepted),
+                transaction_response: Some(SubmitTransactionResponse::Accepted),
             }),
             held: watch::Sender::new(None),
-            begun: Mutex::default(),
+            started: Mutex::default(),
             finished: Mutex::default(),
         })
     }
 
-    pub(super) fn set(&self, change: impl FnOnce(&mut State)) {
+    pub(super) fn set(&self, change: impl FnOnce(&mut DaemonState)) {
         change(&mut self.state.lock());
     }
 
-    /// Calls of this method wait until another one, or none, is held.
+    /// Blocks calls to `method` until the hold is changed or removed.
     pub(super) fn hold(&self, method: Option<&'static str>) {
         self.held.send_replace(method);
     }
 
-    /// How often the method was called.
-    pub(super) fn begun(&self, method: &str) -> usize {
-        self.begun.lock().get(method).copied().unwrap_or(0)
+    /// Returns the number of calls to `method` that started.
+    pub(super) fn started(&self, method: &str) -> usize {
+        self.started.lock().get(method).copied().unwrap_or(0)
     }
 
-    /// How often it was carried out.
+    /// Returns the number of calls to `method` that were executed.
     pub(super) fn finished(&self, method: &str) -> usize {
         self.finished.lock().get(method).copied().unwrap_or(0)
     }
@@ -177,10 +170,10 @@ impl FakeDaemon {
     fn call<'a, T: Send + 'a>(
         &'a self,
         method: &'static str,
-        run: impl FnOnce(&State) -> Result<T, ChainError> + Send + 'a,
+        run: impl FnOnce(&DaemonState) -> Result<T, ChainError> + Send + 'a,
     ) -> BoxFuture<'a, Result<T, ChainError>> {
         Box::pin(async move {
-            *self.begun.lock().entry(method).or_default() += 1;
+            *self.started.lock().entry(method).or_default() += 1;
             let mut held = self.held.subscribe();
             let _ = held.wait_for(|held| *held != Some(method)).await;
             let state = self.state.lock().clone();
@@ -199,21 +192,24 @@ impl ChainReader for FakeDaemon {
     }
 
     fn info(&self) -> BoxFuture<'_, Result<ChainInfo, ChainError>> {
-        self.call("info", |state| Ok(info(state.height)))
-    }
-
-    fn sync_status(&self) -> BoxFuture<'_, Result<SyncStatus, ChainError>> {
-        self.call("sync_status", |state| {
-            Ok(SyncStatus {
-                our_topoheight: state.height + 10,
-                best_topoheight: None,
-                peers: 3,
+        self.call("info", |state| {
+            let usual = info(state.height);
+            Ok(ChainInfo {
+                difficulty: state.difficulty.unwrap_or(usual.difficulty),
+                top_block_hash: state.top_block_hash.unwrap_or(usual.top_block_hash),
+                ..usual
             })
         })
     }
 
+    fn sync_status(&self) -> BoxFuture<'_, Result<SyncStatus, ChainError>> {
+        self.call("sync_status", |state| {
+            Ok(SyncStatus { our_topoheight: state.height + 10, best_topoheight: None, peers: 3 })
+        })
+    }
+
     fn block(&self, hash: Hash) -> BoxFuture<'_, Result<Option<ChainBlock>, ChainError>> {
-        self.call("block", move |state| Ok(state.knows.then(|| block(hash))))
+        self.call("block", move |state| Ok(state.has_data.then(|| block(hash))))
     }
 }
 
@@ -225,10 +221,10 @@ impl MiningDaemon for FakeDaemon {
     fn submit_block<'a>(
         &'a self,
         _: &'a BlockHeader,
-    ) -> BoxFuture<'a, Result<SubmitBlockAnswer, ChainError>> {
+    ) -> BoxFuture<'a, Result<SubmitBlockResponse, ChainError>> {
         self.call("submit_block", |state| {
-            let answer = state.block_answer.clone();
-            answer.ok_or_else(|| lost("submit_block"))
+            let response = state.block_response.clone();
+            response.ok_or_else(|| lost("submit_block"))
         })
     }
 }
@@ -239,9 +235,7 @@ impl PayoutDaemon for FakeDaemon {
         first_topoheight: u64,
         last_topoheight: u64,
     ) -> BoxFuture<'_, Result<Vec<ChainBlock>, ChainError>> {
-        self.call("ordered_blocks", move |_| {
-            Ok(ordered_blocks(first_topoheight, last_topoheight))
-        })
+        self.call("ordered_blocks", move |_| Ok(ordered_blocks(first_topoheight, last_topoheight)))
     }
 
     fn nonce<'a>(&'a self, _: &'a Address) -> BoxFuture<'a, Result<u64, ChainError>> {
@@ -255,18 +249,18 @@ impl PayoutDaemon for FakeDaemon {
     fn submit_transaction<'a>(
         &'a self,
         _: &'a [u8],
-    ) -> BoxFuture<'a, Result<SubmitTransactionAnswer, ChainError>> {
+    ) -> BoxFuture<'a, Result<SubmitTransactionResponse, ChainError>> {
         self.call("submit_transaction", |state| {
-            let answer = state.transaction_answer.clone();
-            answer.ok_or_else(|| lost("submit_transaction"))
+            let response = state.transaction_response.clone();
+            response.ok_or_else(|| lost("submit_transaction"))
         })
     }
 
     fn execution(&self, _: Hash) -> BoxFuture<'_, Result<Option<Execution>, ChainError>> {
-        self.call("execution", |state| Ok(state.knows.then(execution)))
+        self.call("execution", |state| Ok(state.has_data.then(execution)))
     }
 
     fn is_pending(&self, _: Hash) -> BoxFuture<'_, Result<bool, ChainError>> {
-        self.call("is_pending", |state| Ok(state.knows))
+        self.call("is_pending", |state| Ok(state.has_data))
     }
 }

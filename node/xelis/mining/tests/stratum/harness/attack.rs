@@ -1,4 +1,4 @@
-//! Attackers, and honest miners beside them.
+//! Simulated attackers and honest miners.
 
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
@@ -16,44 +16,43 @@ use tokio_tungstenite::tungstenite::Message;
 use super::tls::handshake;
 use super::{MINER, OTHER_MINER, Wire, share_line};
 
-/// Shares an attacker sends without waiting for answers.
+/// Number of shares that an attacker sends without waiting for responses.
 const WINDOW: u64 = 64;
-/// Pause of an attacker that is not let in: even an attack has to live on something.
-const PAUSE: Duration = Duration::from_millis(20);
+/// Delay before an attacker retries a failed connection, so that it does not spin.
+const RETRY_DELAY: Duration = Duration::from_millis(20);
 
-/// What is done to the server.
+/// A kind of attack on the server.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Attack {
-    /// Shares that do not meet their difficulty, as many as the socket takes; a new worker's name
-    /// after each ban.
+    /// Low-difficulty shares, as fast as the socket allows, with a new worker name after each ban.
     InvalidShares,
-    /// Good shares for a job that becomes older and older, and that nobody is paid for then.
+    /// Valid shares for the first job, which becomes stale.
     StaleShares,
-    /// One good share, again and again.
+    /// The same valid share, repeatedly.
     DuplicateShares,
-    /// Works over getwork that do not meet their difficulty.
+    /// Low-difficulty shares over getwork.
     GetworkShares,
-    /// Half a request, and nothing more.
+    /// A partial request that is never completed.
     SlowLoris,
-    /// A line of a mebibyte.
+    /// A line of 1 MiB.
     LongLines,
-    /// Brackets in brackets.
+    /// Deeply nested JSON arrays.
     DeepJson,
-    /// Connections that are closed at once.
+    /// Connections that are closed immediately.
     ConnectStorm,
-    /// A TLS greeting followed by nonsense.
+    /// A TLS record header followed by garbage.
     TlsGarbage,
 }
 
-/// Attackers at work; they stop when this is dropped.
+/// Running attackers, which stop when this is dropped.
 pub struct Attackers {
     _tasks: JoinSet<()>,
     attempts: Arc<AtomicU64>,
 }
 
 impl Attackers {
-    /// Attacks from so many addresses, with so many connections each. Must be called within a
-    /// runtime.
+    /// Starts attacking from `addresses` IP addresses with `connections` connections each. Must be
+    /// called within a runtime.
     pub fn start(server: SocketAddr, attack: Attack, addresses: u8, connections: usize) -> Self {
         let mut tasks = JoinSet::new();
         let attempts = Arc::new(AtomicU64::new(0));
@@ -61,32 +60,34 @@ impl Attackers {
             for connection in 0..connections {
                 let attempts = attempts.clone();
                 tasks.spawn(async move {
-                    // Every address in a network of its own.
+                    // Each address is in a separate network.
                     let source = Ipv4Addr::new(127, 1, address, 1);
                     for round in 0_u64.. {
                         attempts.fetch_add(1, Ordering::Relaxed);
                         let name = format!("evil-{address}-{connection}-{round}");
-                        if once(server, source, attack, &name).await.is_none() {
-                            tokio::time::sleep(PAUSE).await;
+                        if attack_once(server, source, attack, &name).await.is_none() {
+                            tokio::time::sleep(RETRY_DELAY).await;
                         }
                     }
                 });
             }
         }
-        Self {
-            _tasks: tasks,
-            attempts,
-        }
+        Self { _tasks: tasks, attempts }
     }
 
-    /// Connections that were tried.
+    /// Returns the number of connection attempts.
     pub fn attempts(&self) -> u64 {
         self.attempts.load(Ordering::Relaxed)
     }
 }
 
-/// One connection of an attacker, to its end; `None` when it did not come to anything.
-async fn once(server: SocketAddr, source: Ipv4Addr, attack: Attack, name: &str) -> Option<()> {
+/// Runs one attacker connection to completion. Returns `None` if it failed.
+async fn attack_once(
+    server: SocketAddr,
+    source: Ipv4Addr,
+    attack: Attack,
+    name: &str,
+) -> Option<()> {
     let mut stream = connect(server, source).await?;
     match attack {
         Attack::InvalidShares | Attack::StaleShares | Attack::DuplicateShares => {
@@ -97,10 +98,7 @@ async fn once(server: SocketAddr, source: Ipv4Addr, attack: Attack, name: &str) 
         Attack::SlowLoris => stream.write_all(b"{\"id\":1,\"meth").await.ok()?,
         Attack::LongLines => stream.write_all(&vec![b'a'; 1 << 20]).await.ok()?,
         Attack::DeepJson => {
-            let deep = format!(
-                "{{\"id\":1,\"method\":\"m\",\"params\":{}\n",
-                "[".repeat(15_000)
-            );
+            let deep = format!("{{\"id\":1,\"method\":\"m\",\"params\":{}\n", "[".repeat(15_000));
             stream.write_all(deep.repeat(16).as_bytes()).await.ok()?;
         }
         Attack::TlsGarbage => {
@@ -122,7 +120,7 @@ pub async fn connect(server: SocketAddr, source: Ipv4Addr) -> Option<TcpStream> 
     Some(stream)
 }
 
-/// Sends bad shares as one who hopes to be paid for them.
+/// Floods the server with bad stratum shares.
 async fn flood(stream: TcpStream, attack: Attack, worker: &str) -> Option<()> {
     let mut wire: BufReader<Box<dyn Wire>> = BufReader::new(Box::new(stream));
     let difficulty = match attack {
@@ -131,12 +129,12 @@ async fn flood(stream: TcpStream, attack: Attack, worker: &str) -> Option<()> {
     };
     log_in(&mut wire, MINER, worker, difficulty).await?;
     let (mut job, _) = next_job(&mut wire).await?;
-    let (mut nonce, mut open) = (0_u64, 0);
+    let (mut nonce, mut in_flight) = (0_u64, 0);
     let mut line = String::new();
     loop {
         let mut out = String::new();
-        while open < WINDOW {
-            (nonce, open) = (nonce + 1, open + 1);
+        while in_flight < WINDOW {
+            (nonce, in_flight) = (nonce + 1, in_flight + 1);
             let found = match attack {
                 Attack::DuplicateShares => 1,
                 _ => nonce,
@@ -151,29 +149,29 @@ async fn flood(stream: TcpStream, attack: Attack, worker: &str) -> Option<()> {
         match job_of(&line) {
             Some(newer) if attack == Attack::InvalidShares => job = newer,
             Some(_) => {}
-            None => open = open.saturating_sub(1),
+            None => in_flight = in_flight.saturating_sub(1),
         }
     }
 }
 
-/// The same over getwork, where the miner writes the nonce into the work.
+/// Floods the server with bad getwork shares.
 async fn flood_getwork(stream: TcpStream, worker: &str) -> Option<()> {
     let url = format!("ws://pool.example/getwork/{MINER}+1000000000/{worker}");
     let (mut socket, _) = tokio_tungstenite::client_async(url, stream).await.ok()?;
-    let (mut work, mut open) = (String::new(), 0);
+    let (mut work, mut in_flight) = (String::new(), 0);
     for nonce in 0_u64.. {
-        while work.is_empty() || open >= WINDOW {
+        while work.is_empty() || in_flight >= WINDOW {
             let message = socket.next().await?.ok()?;
             let text = message.to_text().ok()?;
             match text.split_once("\"miner_work\":\"") {
                 Some((_, newest)) => newest.get(..224)?.clone_into(&mut work),
-                None => open = open.saturating_sub(1),
+                None => in_flight = in_flight.saturating_sub(1),
             }
         }
         work.replace_range(80..96, &format!("{nonce:016x}"));
         let message = format!("{{\"miner_work\":\"{work}\"}}");
         socket.send(Message::text(message)).await.ok()?;
-        open += 1;
+        in_flight += 1;
     }
     Some(())
 }
@@ -191,13 +189,13 @@ async fn log_in(
     wire.write_all(hello.as_bytes()).await.ok()
 }
 
-/// The job's name when a line announces one.
+/// Returns the job ID if `line` is a job notification.
 fn job_of(line: &str) -> Option<String> {
     let start = line.find("\"mining.notify\",\"params\":[\"")? + 27;
     Some(line.get(start..start + 16)?.to_owned())
 }
 
-/// The next job, and the line before it.
+/// Returns the next job's ID and the line before it.
 async fn next_job(wire: &mut BufReader<Box<dyn Wire>>) -> Option<(String, String)> {
     let (mut line, mut last) = (String::new(), String::new());
     loop {
@@ -212,30 +210,30 @@ async fn next_job(wire: &mut BufReader<Box<dyn Wire>>) -> Option<(String, String
     }
 }
 
-/// A miner whose every share is good.
-pub struct Honest {
+/// A miner that sends only valid shares.
+pub struct HonestMiner {
     wire: BufReader<Box<dyn Wire>>,
     line: Vec<u8>,
     job: String,
     nonce: u64,
 }
 
-impl Honest {
-    /// Connects from an address of its own and has a first share accepted, so that the ledger
-    /// knows it.
+impl HonestMiner {
+    /// Connects from a unique IP address and submits one share, so that the ledger knows the
+    /// worker.
     pub async fn connect(server: SocketAddr, number: u8) -> Self {
         let miner = Self::try_connect(server, number).await;
         miner.expect("a miner is let in while there is no attack")
     }
 
-    /// The same; `None` when the node sends it elsewhere.
+    /// Like `connect`, but returns `None` if the node rejects the miner.
     pub async fn try_connect(server: SocketAddr, number: u8) -> Option<Self> {
-        Self::come(server, number, &format!("honest-{number}"), None).await
+        Self::connect_as(server, number, &format!("honest-{number}"), None).await
     }
 
-    /// Connects from its own address as `worker`, over TLS when it is told what to trust, and has a
-    /// first share accepted; `None` when the node sends it elsewhere.
-    pub async fn come(
+    /// Connects from a unique IP address as `worker` and submits one share. Uses TLS if `trusted`
+    /// is set. Returns `None` if the node rejects the miner.
+    pub async fn connect_as(
         server: SocketAddr,
         number: u8,
         worker: &str,
@@ -251,21 +249,17 @@ impl Honest {
         log_in(&mut wire, OTHER_MINER, worker, "d=1").await?;
         let (job, last) = next_job(&mut wire).await?;
         assert!(last.contains("set_difficulty"), "{last}");
-        let mut honest = Self {
-            wire,
-            line: Vec::new(),
-            job,
-            nonce: 0,
-        };
+        let mut honest = Self { wire, line: Vec::new(), job, nonce: 0 };
         honest.share().await.ok()?;
         Some(honest)
     }
 
-    /// Sends a share of the newest job; how long its answer took, or why it was not accepted.
+    /// Submits a share for the newest job. Returns the response latency, or the reason for the
+    /// failure.
     pub async fn share(&mut self) -> Result<Duration, String> {
-        // What came while the miner was idle: nobody works on a job after a newer one has arrived.
+        // Process pending lines first, because a real miner always works on the newest job.
         while let Some(line) = self.next_line().now_or_never() {
-            self.note_job(&line?);
+            self.update_job(&line?);
         }
         self.nonce += 1;
         let id = 100_000 + self.nonce;
@@ -273,11 +267,11 @@ impl Honest {
         let started = Instant::now();
         let sent = self.wire.write_all(request.as_bytes()).await;
         sent.map_err(|error| error.to_string())?;
-        let answer = format!("{{\"id\":{id},");
+        let response_prefix = format!("{{\"id\":{id},");
         loop {
             let line = self.next_line().await?;
-            self.note_job(&line);
-            if line.starts_with(&answer) {
+            self.update_job(&line);
+            if line.starts_with(&response_prefix) {
                 return match line.contains("\"result\":true") {
                     true => Ok(started.elapsed()),
                     false => Err(line),
@@ -286,19 +280,19 @@ impl Honest {
         }
     }
 
-    /// Reads until the job of this template arrives.
+    /// Reads until the job for `template` arrives.
     pub async fn wait_for_job(&mut self, template: &Template) -> Result<(), String> {
         let work_hash = template.work_hash.to_string();
         loop {
             let line = self.next_line().await?;
-            self.note_job(&line);
+            self.update_job(&line);
             if line.contains(&work_hash) {
                 return Ok(());
             }
         }
     }
 
-    /// The next line; part of one is kept when this is dropped before its end.
+    /// Reads the next line. Cancel-safe: a partial line is kept for the next call.
     async fn next_line(&mut self) -> Result<String, String> {
         let read = self.wire.read_until(b'\n', &mut self.line).await;
         if read.map_err(|error| error.to_string())? == 0 {
@@ -308,7 +302,7 @@ impl Honest {
         String::from_utf8(line).map_err(|error| error.to_string())
     }
 
-    fn note_job(&mut self, line: &str) {
+    fn update_job(&mut self, line: &str) {
         if let Some(job) = job_of(line) {
             self.job = job;
         }

@@ -1,4 +1,4 @@
-//! A miner over the getwork WebSocket, as strict as the strictest.
+//! A scripted getwork miner that validates messages like the strictest real miner.
 
 use std::net::SocketAddr;
 
@@ -6,7 +6,7 @@ use axum::Router;
 use futures_util::{SinkExt, StreamExt};
 use raftpool_chain::MinerWork;
 use raftpool_pow::Algorithm;
-use raftpool_xelis_mining::{GetworkDoor, getwork_router};
+use raftpool_xelis_mining::{GetworkAcceptor, getwork_router};
 use serde_json::{Value, json};
 use tokio::net::TcpStream;
 use tokio_tungstenite::WebSocketStream;
@@ -14,7 +14,7 @@ use tokio_tungstenite::tungstenite::{self, Message};
 
 use super::{DEADLINE, Pool, Wire, solve};
 
-/// A job as the official miner reads it.
+/// A job as parsed by the official miner.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct GetworkJob {
     pub work: MinerWork,
@@ -25,8 +25,8 @@ pub struct GetworkJob {
 }
 
 impl GetworkJob {
-    /// The first work from a nonce on that meets (or misses) a difficulty, in the thread's part
-    /// of the extra nonce.
+    /// Returns the first work, starting at nonce `from`, that meets `difficulty`, or misses it if
+    /// `meets` is false. Writes `thread` into the extra nonce.
     pub fn solve(&self, thread: u16, difficulty: u64, meets: bool, from: u64) -> MinerWork {
         let mut work = self.work;
         work.extra_nonce[30..].copy_from_slice(&thread.to_be_bytes());
@@ -35,13 +35,12 @@ impl GetworkJob {
     }
 }
 
-/// What the server may say.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Said {
+pub enum ServerMessage {
     Job(GetworkJob),
     Accepted,
     Rejected(String),
-    /// Closed, with the reason of the close frame.
+    /// The connection closed, with the reason from the close frame.
     Closed(String),
 }
 
@@ -54,12 +53,12 @@ pub struct GetworkClient {
 }
 
 impl GetworkClient {
-    /// Connects, or says with which status and text it was refused.
+    /// Connects, or returns the HTTP status and body of the rejection.
     pub async fn connect(http: SocketAddr, path: &str) -> Result<Self, (u16, String)> {
         Self::over(TcpStream::connect(http).await.unwrap(), path).await
     }
 
-    /// The same over a stream that leads to the server.
+    /// Like `connect`, but over an established stream.
     pub async fn over(wire: impl Wire + 'static, path: &str) -> Result<Self, (u16, String)> {
         let url = format!("ws://pool.example{path}");
         let wire: Box<dyn Wire> = Box::new(wire);
@@ -79,12 +78,12 @@ impl GetworkClient {
         }
     }
 
-    /// What comes next; anything the official miner does not know fails the test.
-    pub async fn said(&mut self) -> Said {
+    /// Returns the next message. Panics on anything that the official miner does not support.
+    pub async fn received(&mut self) -> ServerMessage {
         loop {
             let message = tokio::time::timeout_at(self.deadline, self.socket.next()).await;
             let message = match message.expect("nothing came in time") {
-                None | Some(Err(_)) => return Said::Closed(String::new()),
+                None | Some(Err(_)) => return ServerMessage::Closed(String::new()),
                 Some(Ok(message)) => message,
             };
             return match message {
@@ -94,22 +93,22 @@ impl GetworkClient {
                     continue;
                 }
                 Message::Close(frame) => {
-                    Said::Closed(frame.map(|f| f.reason.to_string()).unwrap_or_default())
+                    ServerMessage::Closed(frame.map(|f| f.reason.to_string()).unwrap_or_default())
                 }
                 other => panic!("the official miner disconnects for {other:?}"),
             };
         }
     }
 
-    fn read(&mut self, text: &str) -> Said {
+    fn read(&mut self, text: &str) -> ServerMessage {
         let message: Value = serde_json::from_str(text).unwrap();
         if message == json!("block_accepted") {
-            return Said::Accepted;
+            return ServerMessage::Accepted;
         }
         let fields = message.as_object().unwrap();
         assert_eq!(fields.len(), 1, "{message}");
         if let Some(reason) = fields.get("block_rejected") {
-            return Said::Rejected(reason.as_str().unwrap().to_owned());
+            return ServerMessage::Rejected(reason.as_str().unwrap().to_owned());
         }
         let job = fields["new_job"].as_object().unwrap();
         assert_eq!(job.len(), 5, "{message}");
@@ -123,16 +122,15 @@ impl GetworkClient {
         };
         assert!(job.height > 0 && job.difficulty > 0, "{message}");
         self.job = Some(job.clone());
-        Said::Job(job)
+        ServerMessage::Job(job)
     }
 
-    /// Waits for the next job.
     pub async fn next_job(&mut self) -> GetworkJob {
         loop {
-            match self.said().await {
-                Said::Job(job) => return job,
-                Said::Closed(reason) => panic!("closed: {reason}"),
-                Said::Accepted | Said::Rejected(_) => {}
+            match self.received().await {
+                ServerMessage::Job(job) => return job,
+                ServerMessage::Closed(reason) => panic!("closed: {reason}"),
+                ServerMessage::Accepted | ServerMessage::Rejected(_) => {}
             }
         }
     }
@@ -147,45 +145,46 @@ impl GetworkClient {
         self.send(message.to_string()).await;
     }
 
-    /// Sends a share and waits for its answer and for the job that must follow it.
+    /// Sends a share, then waits for the response and the job that must follow it.
     pub async fn submit(&mut self, work: &MinerWork) -> Result<(), String> {
         self.send_work(work).await;
-        self.answer().await
+        self.response().await
     }
 
-    /// The next answer; a job must follow it.
-    pub async fn answer(&mut self) -> Result<(), String> {
-        let answer = loop {
-            match self.said().await {
-                Said::Job(_) => {}
-                Said::Accepted => break Ok(()),
-                Said::Rejected(reason) => break Err(reason),
-                Said::Closed(reason) => panic!("closed: {reason}"),
+    /// Returns the next share response, and asserts that a job follows it.
+    pub async fn response(&mut self) -> Result<(), String> {
+        let response = loop {
+            match self.received().await {
+                ServerMessage::Job(_) => {}
+                ServerMessage::Accepted => break Ok(()),
+                ServerMessage::Rejected(reason) => break Err(reason),
+                ServerMessage::Closed(reason) => panic!("closed: {reason}"),
             }
         };
-        let next = self.said().await;
-        assert!(matches!(next, Said::Job(_)), "a job follows: {next:?}");
-        answer
+        let next = self.received().await;
+        assert!(matches!(next, ServerMessage::Job(_)), "a job follows: {next:?}");
+        response
     }
 
-    /// Reads to the end and returns the reason the server gave.
-    pub async fn last_words(&mut self) -> String {
+    /// Reads until the connection closes, and returns the server's reason.
+    pub async fn close_reason(&mut self) -> String {
         loop {
-            if let Said::Closed(reason) = self.said().await {
+            if let ServerMessage::Closed(reason) = self.received().await {
                 return reason;
             }
         }
     }
 }
 
-/// Whoever asks for this path gets no WebSocket, but this status and these words.
-pub async fn assert_turned_away(http: SocketAddr, path: &str, status: u16, words: &str) {
-    let (said, text) = GetworkClient::connect(http, path).await.err().unwrap();
-    assert_eq!(said, status, "{path}: {text}");
-    assert!(text.contains(words), "{path}: {text}");
+/// Asserts that an upgrade request for `path` fails with `status` and a body that contains
+/// `expected`.
+pub async fn assert_upgrade_rejected(http: SocketAddr, path: &str, status: u16, expected: &str) {
+    let (received, text) = GetworkClient::connect(http, path).await.err().unwrap();
+    assert_eq!(received, status, "{path}: {text}");
+    assert!(text.contains(expected), "{path}: {text}");
 }
 
-/// Serves routes as the API does.
+/// Serves `router` the way the API server does.
 pub async fn serve(router: Router) -> SocketAddr {
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
@@ -200,13 +199,13 @@ impl Pool {
         serve(self.getwork_routes()).await
     }
 
-    /// What the API serves for miners.
+    /// Returns the getwork routes as mounted by the API.
     pub fn getwork_routes(&self) -> Router {
-        let door = GetworkDoor::of(&self.server).unwrap();
-        getwork_router(move || Some(door.clone()))
+        let acceptor = GetworkAcceptor::from_server(&self.server).unwrap();
+        getwork_router(move || Some(acceptor.clone()))
     }
 
-    /// A getwork miner that has its first job.
+    /// Connects a getwork miner and waits for its first job.
     pub async fn getwork_miner(&self, user: &str, worker: &str) -> GetworkClient {
         let http = self.serve_http().await;
         let path = format!("/getwork/{user}/{worker}");

@@ -1,4 +1,4 @@
-//! A pool of one server, its ledger in memory, its daemon a list of blocks.
+//! A test pool with one server, an in-memory ledger and a fake daemon that collects blocks.
 
 pub mod attack;
 mod client;
@@ -18,7 +18,7 @@ use std::time::Duration;
 use prometheus::proto::Metric;
 use raftpool_chain::{
     Address, BlockHeader, BoxFuture, ChainBlock, ChainError, ChainInfo, ChainReader, Hash,
-    MiningDaemon, Network, SubmitBlockAnswer, SyncStatus, Template,
+    MiningDaemon, Network, SubmitBlockResponse, SyncStatus, Template,
 };
 use raftpool_ledger::cluster::{
     self, BoxStream, ClusterEvent, Committed, Leadership, ProposeError, Query, ReadError,
@@ -29,49 +29,46 @@ use raftpool_ledger::testing::{Fault, MemoryCluster};
 use raftpool_ledger::view::{LedgerView, Miner, Totals, Worker};
 use raftpool_ledger::{Clock, Cluster, Outcome, compose};
 use raftpool_pow::{Algorithm, Difficulty};
-use raftpool_stratum::{NodeIdentity, StratumConfig, StratumParts, StratumServer};
-use raftpool_xelis_mining::XelisParts;
+use raftpool_stratum::{Availability, NodeIdentity, StratumConfig, StratumDeps, StratumServer};
+use raftpool_xelis_mining::XelisDeps;
 use tokio::sync::watch;
 
-/// The test networks' spelling of a key everybody may know.
+/// The testnet address of a publicly known key.
 pub const MINER: &str = "xet:sfvczzkh9ma8pm6y0r0krxvrmycvnftevxepshc2x747wjzhd48sq66yh5r";
 pub const OTHER_MINER: &str = "xet:6eadzwf5xdacts6fs4y3csmnsmy4mcxewqt3xyygwfx0hm0tm32sqxdy9zk";
 pub const POOL: &str = "xet:pg6nn3q3fqqaw0h7p689ul4a0tz9z76kkj6ys2umexs08flsrvmsqg4eea0";
 
-/// Long enough for a loaded machine, short enough to fail a test.
+/// The timeout for waits, generous enough for a loaded machine.
 pub const DEADLINE: Duration = Duration::from_secs(20);
 
-/// What may befall a proposal that is then made again.
-pub const FAULTS: [Fault; 3] = [
-    Fault::NotAccepted,
-    Fault::UnknownApplied,
-    Fault::UnknownLost,
-];
+/// The proposal faults that cause a retry.
+pub const FAULTS: [Fault; 3] = [Fault::NotAccepted, Fault::UnknownApplied, Fault::UnknownLost];
 
 /// Waits for a condition.
-pub async fn until(what: &str, condition: impl FnMut() -> bool) {
-    until_within(DEADLINE, what, condition).await;
+pub async fn until(description: &str, condition: impl FnMut() -> bool) {
+    until_within(DEADLINE, description, condition).await;
 }
 
 /// Waits for a condition, with a custom timeout.
-pub async fn until_within(timeout: Duration, what: &str, mut condition: impl FnMut() -> bool) {
+pub async fn until_within(
+    timeout: Duration,
+    description: &str,
+    mut condition: impl FnMut() -> bool,
+) {
     let deadline = tokio::time::Instant::now() + timeout;
     while !condition() {
-        assert!(
-            tokio::time::Instant::now() < deadline,
-            "waited in vain until {what}"
-        );
+        assert!(tokio::time::Instant::now() < deadline, "waited in vain until {description}");
         tokio::time::sleep(Duration::from_millis(2)).await;
     }
 }
 
-/// Waits for something that must not take for ever.
-pub async fn in_time<T>(future: impl Future<Output = T>) -> T {
+/// Awaits `future`, and panics after `DEADLINE`.
+pub async fn with_timeout<T>(future: impl Future<Output = T>) -> T {
     let waited = tokio::time::timeout(DEADLINE, future).await;
     waited.expect("it ends in time")
 }
 
-/// The user name of one of `MINER`'s workers.
+/// Returns the user name of one of `MINER`'s workers.
 pub fn worker(name: &str) -> String {
     format!("{MINER}.{name}")
 }
@@ -90,7 +87,7 @@ impl Clock for TestClock {
     }
 }
 
-/// The ledger in memory behind a gate: closed, proposals wait.
+/// An in-memory ledger with a gate. Proposals wait while the gate is closed.
 pub struct GatedCluster {
     pub memory: MemoryCluster,
     gate: watch::Sender<bool>,
@@ -98,23 +95,19 @@ pub struct GatedCluster {
 }
 
 impl GatedCluster {
-    /// Without settings, as before an operator has set up the pool.
-    pub fn unset() -> Arc<Self> {
+    /// Creates a cluster that an operator has not set up yet.
+    pub fn without_settings() -> Arc<Self> {
         let memory = MemoryCluster::new();
-        Arc::new(Self {
-            memory,
-            gate: watch::Sender::new(true),
-            arrived: AtomicU64::new(0),
-        })
+        Arc::new(Self { memory, gate: watch::Sender::new(true), arrived: AtomicU64::new(0) })
     }
 
     pub fn new() -> Arc<Self> {
-        let cluster = Self::unset();
+        let cluster = Self::without_settings();
         cluster.change_settings(|_| {});
         cluster
     }
 
-    /// Sets the settings anew, with a change to what tests usually have.
+    /// Replaces the settings with the test defaults, modified by `change`.
     pub fn change_settings(&self, change: impl FnOnce(&mut Settings)) {
         let mut settings = Settings {
             network: "devnet".into(),
@@ -131,15 +124,12 @@ impl GatedCluster {
             ..Settings::default()
         };
         change(&mut settings);
-        let change = ChangeSettings {
-            replaces: None,
-            settings: Some(settings),
-            reason: "test".into(),
-        };
+        let change =
+            ChangeSettings { replaces: None, settings: Some(settings), reason: "test".into() };
         self.command(1, Body::ChangeSettings(change));
     }
 
-    /// An operator's command, which does not wait at the gate.
+    /// Applies an operator command, bypassing the gate.
     pub fn command(&self, now_ms: u64, body: Body) -> Outcome {
         let committed = self.memory.propose_now(compose("operator", now_ms, body));
         committed.unwrap().outcome
@@ -149,8 +139,8 @@ impl GatedCluster {
         self.gate.send_replace(false);
     }
 
-    /// Closes the gate, sends a share, and waits until its proposal stands there.
-    pub async fn hold_up<T>(&self, send: impl Future<Output = T>) -> T {
+    /// Closes the gate, runs `send`, and waits until its share's proposal reaches the gate.
+    pub async fn hold_proposal<T>(&self, send: impl Future<Output = T>) -> T {
         self.close();
         let arrived = || self.arrived.load(Ordering::Relaxed);
         let before = arrived();
@@ -187,20 +177,20 @@ impl Cluster for GatedCluster {
     }
 }
 
-/// A daemon that only takes blocks.
+/// A fake daemon that collects submitted blocks.
 #[derive(Default)]
 pub struct BlockSink {
     pub blocks: parking_lot::Mutex<Vec<BlockHeader>>,
     pub failures: AtomicU64,
-    /// Kinds of the refusals that come before it takes a block.
-    pub refusals: parking_lot::Mutex<std::collections::VecDeque<&'static str>>,
-    /// Where the chain is stable; 0: it does not say.
+    /// The error kinds returned for the next submissions.
+    pub rejections: parking_lot::Mutex<std::collections::VecDeque<&'static str>>,
+    /// The stable height. If 0, `info` fails.
     pub stable_height: AtomicU64,
-    /// When every tip was made; 0: it does not say.
+    /// The timestamp of every tip. If 0, `block` fails.
     pub tips_ms: AtomicU64,
 }
 
-fn nothing<T>() -> BoxFuture<'static, Result<T, ChainError>> {
+fn unavailable<T>() -> BoxFuture<'static, Result<T, ChainError>> {
     Box::pin(async { Err(ChainError::NoHealthyDaemon { problems: vec![] }) })
 }
 
@@ -212,7 +202,7 @@ impl ChainReader for BlockSink {
     fn info(&self) -> BoxFuture<'_, Result<ChainInfo, ChainError>> {
         let stable_height = self.stable_height.load(Ordering::Relaxed);
         if stable_height == 0 {
-            return nothing();
+            return unavailable();
         }
         let info = ChainInfo {
             network: Network::Devnet,
@@ -231,13 +221,13 @@ impl ChainReader for BlockSink {
     }
 
     fn sync_status(&self) -> BoxFuture<'_, Result<SyncStatus, ChainError>> {
-        nothing()
+        unavailable()
     }
 
     fn block(&self, hash: Hash) -> BoxFuture<'_, Result<Option<ChainBlock>, ChainError>> {
         let timestamp_ms = self.tips_ms.load(Ordering::Relaxed);
         if timestamp_ms == 0 {
-            return nothing();
+            return unavailable();
         }
         let block = ChainBlock {
             hash,
@@ -255,32 +245,28 @@ impl MiningDaemon for BlockSink {
     fn submit_block<'a>(
         &'a self,
         header: &'a BlockHeader,
-    ) -> BoxFuture<'a, Result<SubmitBlockAnswer, ChainError>> {
-        let fails = |left: u64| left.checked_sub(1);
-        if self
-            .failures
-            .fetch_update(Ordering::Relaxed, Ordering::Relaxed, fails)
-            .is_ok()
-        {
-            return nothing();
+    ) -> BoxFuture<'a, Result<SubmitBlockResponse, ChainError>> {
+        let fails = |remaining: u64| remaining.checked_sub(1);
+        if self.failures.fetch_update(Ordering::Relaxed, Ordering::Relaxed, fails).is_ok() {
+            return unavailable();
         }
-        if let Some(kind) = self.refusals.lock().pop_front() {
+        if let Some(kind) = self.rejections.lock().pop_front() {
             let (kind, message) = (kind.to_owned(), "Computer says no".to_owned());
-            return Box::pin(async move { Ok(SubmitBlockAnswer::Refused { kind, message }) });
+            return Box::pin(async move { Ok(SubmitBlockResponse::Rejected { kind, message }) });
         }
         self.blocks.lock().push(header.clone());
-        Box::pin(async { Ok(SubmitBlockAnswer::Accepted) })
+        Box::pin(async { Ok(SubmitBlockResponse::Accepted) })
     }
 
     fn template<'a>(&'a self, _: &'a Address) -> BoxFuture<'a, Result<Template, ChainError>> {
-        nothing()
+        unavailable()
     }
 }
 
-/// What every template says that its block would pay.
+/// The miner reward of every template.
 pub const EXPECTED_REWARD_ATOMIC: u64 = 43_869_008;
 
-/// A template nobody will solve by accident.
+/// Creates a template that is too hard to solve by accident.
 pub fn template(height: u64) -> Template {
     template_of(height, u64::MAX)
 }
@@ -307,7 +293,7 @@ pub fn template_of(height: u64, network_difficulty: u64) -> Template {
     }
 }
 
-/// A running server and everything around it.
+/// A running server and its dependencies.
 pub struct Pool {
     pub server: StratumServer,
     pub cluster: Arc<GatedCluster>,
@@ -315,8 +301,9 @@ pub struct Pool {
     pub templates: watch::Sender<Option<Arc<Template>>>,
     pub registry: prometheus::Registry,
     pub clock: Arc<TestClock>,
-    /// Its certificate, if it was started by `with_tls`.
-    files: Option<tls::Files>,
+    pub availability: Availability,
+    /// The certificate files, if started by `with_tls`.
+    files: Option<tls::CertificateFiles>,
 }
 
 pub fn config() -> StratumConfig {
@@ -324,7 +311,7 @@ pub fn config() -> StratumConfig {
         starting_difficulty: 1,
         minimum_difficulty: 1,
         batch_linger_ms: 1,
-        // The shares of a script come faster than any real miner's; nothing shall move by itself.
+        // Scripts submit far faster than real miners, so suppress retargeting and job refreshes.
         target_share_interval_ms: 3_600_000,
         job_refresh_ms: 3_600_000,
         ..StratumConfig::new(vec![([127, 0, 0, 1], 0).into()])
@@ -332,7 +319,7 @@ pub fn config() -> StratumConfig {
 }
 
 impl Pool {
-    /// A pool with a template at height 100 and difficulty 1.
+    /// Starts a pool with a template at height 100 and share difficulty 1.
     pub async fn start() -> Self {
         Self::with(config()).await
     }
@@ -341,7 +328,7 @@ impl Pool {
         Self::over(config, GatedCluster::new(), 1).await
     }
 
-    /// A pool with a change to the usual configuration.
+    /// Starts a pool with the test configuration, modified by `change`.
     pub async fn configured(change: impl FnOnce(&mut StratumConfig)) -> Self {
         let mut config = config();
         change(&mut config);
@@ -363,31 +350,23 @@ impl Pool {
         let templates = watch::Sender::new(None);
         let registry = prometheus::Registry::new();
         let clock = Arc::new(TestClock(AtomicU64::new(1_700_000_000_000)));
-        let parts = StratumParts {
+        let availability = Availability::always();
+        let parts = StratumDeps {
             cluster: cluster.clone(),
             clock: clock.clone(),
             registry: registry.clone(),
             identity: NodeIdentity { node_id: 1, epoch },
+            availability: availability.clone(),
         };
-        let xelis = XelisParts {
+        let xelis = XelisDeps {
             daemons: daemon.clone(),
             templates: templates.subscribe(),
             extra_nonce_key: [9; 32],
             pool_address: Address::parse(POOL, Network::Devnet).unwrap(),
             network: Network::Devnet,
         };
-        let server = raftpool_xelis_mining::start(config, parts, xelis)
-            .await
-            .unwrap();
-        Self {
-            server,
-            cluster,
-            daemon,
-            templates,
-            registry,
-            clock,
-            files: None,
-        }
+        let server = raftpool_xelis_mining::start(config, parts, xelis).await.unwrap();
+        Self { server, cluster, daemon, templates, registry, clock, availability, files: None }
     }
 
     pub fn address(&self) -> SocketAddr {
@@ -402,7 +381,7 @@ impl Pool {
         Client::connect(self.address()).await
     }
 
-    /// A miner that has its first job.
+    /// Connects a miner and waits for its first job.
     pub async fn miner(&self, user: &str, password: &str) -> Client {
         self.connect().await.logged_in(user, password).await
     }
@@ -426,13 +405,13 @@ impl Pool {
         self.read(|view| view.totals())
     }
 
-    /// How often something was measured.
+    /// Returns a histogram's sample count.
     pub fn histogram(&self, name: &str) -> u64 {
         let count = |one: &Metric| one.get_histogram().get_sample_count();
         metrics(&self.registry, name).iter().map(count).sum()
     }
 
-    /// Value of a metric with a label, or summed over its labels.
+    /// Returns a metric's value for `label`, or the sum over all labels.
     pub fn metric(&self, name: &str, label: Option<&str>) -> f64 {
         let mut metrics = metrics(&self.registry, name);
         if let Some(label) = label {
@@ -442,34 +421,34 @@ impl Pool {
         metrics.iter().map(value).sum()
     }
 
-    /// Shares that are queued for a verifier or already hashed. Unlike the length of the queue, this
-    /// does not fall again while a test waits for it.
+    /// Returns the number of shares that are queued for verification or already hashed. Unlike the
+    /// queue length, this does not fall while a test waits for it.
     pub fn queued_or_hashed(&self) -> f64 {
         self.metric("verification_queue", None) + self.histogram("hash_seconds") as f64
     }
 
-    /// Connections that have ended for a reason.
+    /// Returns the number of connections closed for `reason`.
     pub fn disconnects(&self, reason: &str) -> f64 {
         self.metric("disconnects_total", Some(reason))
     }
 
     pub async fn until_disconnects(&self, reason: &str, count: f64) {
-        let what = format!("{count} connections have ended as {reason}");
-        until(&what, || self.disconnects(reason) == count).await;
+        let description = format!("{count} connections have ended as {reason}");
+        until(&description, || self.disconnects(reason) == count).await;
     }
 
-    /// Connections that were not taken for a reason.
-    pub fn not_taken(&self, reason: &str) -> f64 {
+    /// Returns the number of connections rejected for `reason`.
+    pub fn rejected_connections(&self, reason: &str) -> f64 {
         self.metric("connections_refused_total", Some(reason))
     }
 
-    /// Bans of a kind that this node has made.
+    /// Returns the number of bans of `kind` issued by this node.
     pub fn bans(&self, kind: &str) -> f64 {
         self.metric("bans_total", Some(kind))
     }
 }
 
-/// A metric for each of its labels.
+/// Returns all series of a metric.
 pub fn metrics(registry: &prometheus::Registry, name: &str) -> Vec<Metric> {
     let (families, name) = (registry.gather(), format!("raftpool_stratum_{name}"));
     let family = families.iter().find(|family| family.name() == name);

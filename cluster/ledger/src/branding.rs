@@ -1,0 +1,93 @@
+//! The pool's branding: name, logo and texts.
+//!
+//! No share or payout depends on it. Every visitor sees it, so the rules for its texts, links and
+//! image are enforced here, regardless of who proposes the command.
+
+mod rules;
+mod view;
+
+pub use raftpool_proto::ledger::{Branding, BrandingChanged};
+pub use rules::{LOGO_BYTES_MAX, image_type, parse_colour};
+
+use raftpool_proto::ledger::{self as row, BrandingContent};
+
+use crate::audits::audit;
+use crate::check::check_reason;
+use crate::coin::CoinId;
+use crate::command::SetBranding;
+use crate::draft::Draft;
+use crate::error::CommandError;
+use crate::key::Key;
+use crate::{Outcome, Rejection, key};
+
+/// Returns the headline of a coin's home page, or an empty string if none is set.
+pub fn headline_of(branding: &Branding, coin: CoinId) -> &str {
+    if coin.is_default() {
+        return &branding.headline;
+    }
+    let headline = branding.coin_headlines.get(&coin.number());
+    headline.map_or("", String::as_str)
+}
+
+pub(crate) fn set(ledger: &mut Draft<'_>, command: &SetBranding) -> Result<Outcome, CommandError> {
+    check_reason(&command.reason)?;
+    rules::check(command)?;
+    let before = ledger.get_or_default(&key::branding())?;
+    let mut after = before.clone();
+    for (field, value) in [
+        (&mut after.name, &command.name),
+        (&mut after.accent_colour, &command.accent_colour),
+        (&mut after.announcement, &command.announcement),
+    ] {
+        if let Some(value) = value {
+            field.clone_from(value);
+        }
+    }
+    if let Some(headline) = &command.headline {
+        let coin = CoinId::new(command.headline_coin);
+        if ledger.view().coins()?.iter().all(|it| it.params.id != coin) {
+            return Err(Rejection::UnknownCoin(coin).into());
+        }
+        set_headline(&mut after, coin, headline);
+    }
+    if let Some(links) = &command.links {
+        after.links.clone_from(&links.items);
+    }
+    if let Some(terms) = &command.terms {
+        after.terms_hash = store(ledger, key::branding_terms(), terms.as_bytes());
+    }
+    if let Some(logo) = &command.logo {
+        after.logo_hash = store(ledger, key::branding_logo(), logo);
+    }
+    if after != before {
+        ledger.put(key::branding(), &after);
+        let change = row::audit::Change::BrandingChanged(BrandingChanged {
+            before: Some(Box::new(before)),
+            after: Some(Box::new(after)),
+        });
+        audit(ledger, &command.reason, change)?;
+    }
+    Ok(Outcome::Done)
+}
+
+fn set_headline(branding: &mut Branding, coin: CoinId, headline: &str) {
+    let others = &mut branding.coin_headlines;
+    if coin.is_default() {
+        headline.clone_into(&mut branding.headline);
+    } else if headline.is_empty() {
+        others.remove(&coin.number());
+    } else {
+        others.insert(coin.number(), headline.to_owned());
+    }
+}
+
+/// Stores the content and returns its hash; empty content is deleted and has an empty hash.
+fn store(ledger: &mut Draft<'_>, key: Key<BrandingContent>, content: &[u8]) -> Vec<u8> {
+    if content.is_empty() {
+        ledger.delete(key);
+        return Vec::new();
+    }
+    let record = BrandingContent { content: content.to_vec() };
+    ledger.put(key, &record);
+    blake3::hash(content).as_bytes().to_vec()
+}

@@ -1,0 +1,144 @@
+//! Per-user worker groups.
+//!
+//! A group stores no statistics; readers sum those of its workers. Groups therefore add no cost per
+//! share, and a new worker joins the group of its prefix without a command.
+
+pub(crate) mod verify;
+pub(crate) mod view;
+pub(crate) mod workers;
+
+pub use workers::{CHOICES_MAX, CHOICES_PER_USER_MAX, WORKERS_PER_CHANGE_MAX};
+
+use raftpool_proto::ledger::{self as row, User};
+
+use crate::command::{Group, Prefix};
+use crate::draft::Draft;
+use crate::error::CommandError;
+use crate::notifications::rules;
+use crate::users::addresses::check_followed;
+use crate::users::check::{check_count, check_id, check_label, require};
+use crate::{UserRejection, key};
+
+/// Maximum number of groups per user.
+pub const GROUPS_MAX: usize = 64;
+/// Maximum number of prefixes per group.
+pub const PREFIXES_MAX: usize = 16;
+
+/// Returns the group with the longest prefix that matches a worker. On a tie, a prefix that
+/// specifies the address wins.
+pub fn group_of(groups: &[Group], miner: &str, worker: &str) -> Option<u64> {
+    let is_match = |prefix: &Prefix| {
+        let start = worker.get(..prefix.text.len());
+        start.is_some_and(|start| start.eq_ignore_ascii_case(&prefix.text))
+            && (prefix.miner.is_empty() || prefix.miner == miner)
+    };
+    groups
+        .iter()
+        .flat_map(|group| group.prefixes.iter().map(|prefix| (group.id, prefix)))
+        .filter(|(_, prefix)| is_match(prefix))
+        .max_by_key(|(_, prefix)| (prefix.text.len(), !prefix.miner.is_empty()))
+        .map(|(id, _)| id)
+}
+
+pub(crate) fn create(
+    draft: &mut Draft<'_>,
+    user: &User,
+    group: &Group,
+) -> Result<(), CommandError> {
+    let mut groups = draft.view().groups(user.id)?;
+    if groups.contains(group) {
+        return Ok(());
+    }
+    if group_position(&groups, group.id).is_ok() {
+        return Err(UserRejection::Exists("group").into());
+    }
+    check_group(user, &groups, group)?;
+    groups.push(group.clone());
+    check_count("groups", groups.len(), GROUPS_MAX)?;
+    save(draft, user.id, groups);
+    Ok(())
+}
+
+pub(crate) fn change(
+    draft: &mut Draft<'_>,
+    user: &User,
+    group: &Group,
+) -> Result<(), CommandError> {
+    let mut groups = draft.view().groups(user.id)?;
+    let position = group_position(&groups, group.id)?;
+    check_group(user, &groups, group)?;
+    groups[position] = group.clone();
+    save(draft, user.id, groups);
+    Ok(())
+}
+
+/// Deletes a group. Its workers keep their names and fall back to prefix matching.
+pub(crate) fn delete(draft: &mut Draft<'_>, user: &mut User, id: u64) -> Result<(), CommandError> {
+    let mut groups = draft.view().groups(user.id)?;
+    groups.remove(group_position(&groups, id)?);
+    save(draft, user.id, groups);
+    for address in user.addresses.clone() {
+        workers::change_all(draft, user, &address.miner, |choice| {
+            choice.group_id.take_if(|group| *group == id);
+        })?;
+    }
+    rules::remove_matching(draft, user.id, |rule| rule.group_id == id)
+}
+
+pub(crate) fn remove_address(
+    draft: &mut Draft<'_>,
+    user: &mut User,
+    miner: &str,
+) -> Result<(), CommandError> {
+    let mut groups = draft.view().groups(user.id)?;
+    for group in &mut groups {
+        group.prefixes.retain(|prefix| prefix.miner != miner);
+    }
+    save(draft, user.id, groups);
+    workers::change_all(draft, user, miner, |choice| *choice = row::WorkerChoice::default())
+}
+
+pub(crate) fn remove_user(draft: &mut Draft<'_>, user: &User) -> Result<(), CommandError> {
+    draft.delete(key::groups(user.id));
+    for address in &user.addresses {
+        draft.delete_all(key::worker_choices(user.id, &address.miner))?;
+    }
+    Ok(())
+}
+
+pub(crate) fn group_position(groups: &[Group], id: u64) -> Result<usize, UserRejection> {
+    groups.iter().position(|group| group.id == id).ok_or(UserRejection::Unknown("group"))
+}
+
+fn check_group(user: &User, groups: &[Group], group: &Group) -> Result<(), CommandError> {
+    check_id("id", group.id)?;
+    check_label("name", &group.name)?;
+    require(!group.name.trim().is_empty(), "name", "must not be empty")?;
+    check_count("prefixes per group", group.prefixes.len(), PREFIXES_MAX)?;
+    let others = || groups.iter().filter(|other| other.id != group.id);
+    // Fold ASCII only: case mappings of other letters depend on the Unicode version, and therefore
+    // on the release.
+    if others().any(|other| other.name.eq_ignore_ascii_case(&group.name)) {
+        return Err(UserRejection::Exists("group name").into());
+    }
+    for prefix in &group.prefixes {
+        check_label("prefix", &prefix.text)?;
+        if !prefix.miner.is_empty() {
+            check_followed(user, &prefix.miner)?;
+        }
+        let is_same = |other: &Prefix| {
+            other.miner == prefix.miner && other.text.eq_ignore_ascii_case(&prefix.text)
+        };
+        if others().flat_map(|other| &other.prefixes).any(is_same) {
+            return Err(UserRejection::Exists("prefix").into());
+        }
+    }
+    Ok(())
+}
+
+fn save(draft: &mut Draft<'_>, user_id: u64, groups: Vec<Group>) {
+    match groups.is_empty() {
+        true => draft.delete(key::groups(user_id)),
+        false => draft.put(key::groups(user_id), &row::Groups { groups }),
+    }
+}

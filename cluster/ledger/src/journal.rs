@@ -1,0 +1,327 @@
+//! Double-entry accounting. Funds move between two accounts, and the journal records the time,
+//! amount, author and reason.
+//!
+//! Transfers are the only way to change a balance, so every entry is balanced by construction. The
+//! accounts are still checked after every command. An entry holds the totals by account, plus one
+//! line per miner with that miner's part. PPS and FPPS shares are too numerous for one entry each,
+//! so they accumulate in one entry per hour, as do the debt repayments that follow them.
+
+pub(crate) mod income;
+pub(crate) mod verify;
+pub(crate) mod view;
+
+use std::collections::BTreeMap;
+
+use raftpool_proto::ledger as row;
+use row::EntryKind;
+
+use crate::arithmetic::{add, add_wide};
+use crate::command::Account;
+use crate::draft::Draft;
+use crate::error::{ApplyError, CommandError};
+use crate::invariant::broken;
+use crate::key::{self, Key};
+use crate::miners::OpenMiner;
+use crate::payouts::moved;
+use crate::record::{decode_u128, encode_u128};
+
+/// Period over which PPS and FPPS shares accumulate in one entry.
+const PAID_HOUR_MS: u64 = 3_600_000;
+
+/// The pending journal writes of one command.
+#[derive(Default)]
+pub(crate) struct Journal {
+    /// Loaded on first use.
+    accounts: Option<row::Accounts>,
+    drafts: BTreeMap<EntryKind, NewEntry>,
+    current: EntryKind,
+    /// Whether a single operator causes the transfers while two approvals are required.
+    pub(crate) is_marking: bool,
+}
+
+/// The subject of a journal entry.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Subject {
+    Block(u64),
+    Payout(u64),
+    Day(u64),
+    Pool,
+}
+
+#[derive(Default)]
+struct NewEntry {
+    entry: row::JournalEntry,
+    lines: BTreeMap<u64, row::JournalLine>,
+}
+
+/// Changes the miner's part of an account. Returns `false` if the account is not tracked per miner.
+fn change_miner_amount(
+    open: &mut OpenMiner,
+    account: Account,
+    change: i64,
+) -> Result<bool, ApplyError> {
+    let miner = &mut open.miner;
+    let (own, change) = match account {
+        Account::Mature => (&mut miner.balance_atomic, change),
+        Account::InFlight => (&mut miner.in_flight_atomic, change),
+        Account::Paid => (&mut miner.paid_atomic, change),
+        Account::NetworkFees => (&mut miner.network_fees_atomic, change),
+        Account::Selling => (&mut miner.selling_atomic, change),
+        Account::Sold => (&mut miner.sold_atomic, change),
+        // The account is negative, and the record holds its magnitude.
+        Account::Debt => (&mut miner.debt_atomic, -change),
+        _ => return Ok(false),
+    };
+    *own = own.checked_add_signed(change).ok_or_else(|| {
+        let address = &open.address;
+        let detail = format!("{address} has {own} in {account:?}, which cannot change by {change}");
+        broken("L2", detail)
+    })?;
+    Ok(true)
+}
+
+impl Draft<'_> {
+    /// Assigns subsequent transfers to an entry of this kind.
+    pub(crate) fn begin_entry(&mut self, kind: EntryKind, subject: Subject, reason: &str) {
+        self.journal.current = kind;
+        let draft = self.journal.drafts.entry(kind).or_default();
+        let entry = &mut draft.entry;
+        entry.set_kind(kind);
+        entry.reason = reason.to_owned();
+        match subject {
+            Subject::Block(number) => entry.block_number = number,
+            Subject::Payout(id) => entry.payout_id = id,
+            Subject::Day(day) => entry.day = day,
+            Subject::Pool => {}
+        }
+    }
+
+    /// Transfers funds between pool or external accounts.
+    pub(crate) fn transfer(
+        &mut self,
+        from: Account,
+        to: Account,
+        amount_atomic: u64,
+    ) -> Result<(), CommandError> {
+        if amount_atomic == 0 {
+            return Ok(());
+        }
+        let amount = signed(amount_atomic)?;
+        self.load_accounts()?;
+        if self.journal.is_marking {
+            moved::track_pool(self, (from, to), amount_atomic)?;
+        }
+        let journal = &mut self.journal;
+        let draft = journal.drafts.entry(journal.current).or_default();
+        let accounts = journal.accounts.get_or_insert_default();
+        for (account, change) in [(from, -amount), (to, amount)] {
+            post(&mut accounts.amounts, account, change)?;
+            post(&mut draft.entry.amounts, account, change)?;
+        }
+        Ok(())
+    }
+
+    /// Transfers funds to, from or between a miner's accounts.
+    ///
+    /// Funds from other accounts add to the miner's earnings, and funds to other accounts reduce
+    /// them.
+    pub(crate) fn transfer_for(
+        &mut self,
+        open: &mut OpenMiner,
+        from: Account,
+        to: Account,
+        amount_atomic: u64,
+    ) -> Result<(), CommandError> {
+        if amount_atomic == 0 {
+            return Ok(());
+        }
+        self.transfer(from, to, amount_atomic)?;
+        let amount = signed(amount_atomic)?;
+        let line = self.journal.line(open.miner.number);
+        let mut earned = 0;
+        for (account, change) in [(from, -amount), (to, amount)] {
+            if change_miner_amount(open, account, change)? {
+                post(&mut line.amounts, account, change)?;
+                earned += change;
+            }
+        }
+        let earned = open.miner.earned_atomic.checked_add_signed(earned);
+        open.miner.earned_atomic = earned.ok_or(ApplyError::Overflow { what: "earnings" })?;
+        let (entry, is_marking) = (self.journal.current, self.journal.is_marking);
+        moved::track_miner(&mut open.miner, (from, to), amount_atomic, entry, is_marking);
+        Ok(())
+    }
+
+    /// Transfers funds out of a miner's balance in an entry of a different kind, so that the
+    /// preceding credit appears in full in the current entry.
+    pub(crate) fn transfer_separately(
+        &mut self,
+        kind: EntryKind,
+        open: &mut OpenMiner,
+        to: Account,
+        amount_atomic: u64,
+    ) -> Result<(), CommandError> {
+        let current = self.journal.current;
+        self.begin_entry(kind, Subject::Pool, "");
+        self.transfer_for(open, Account::Mature, to, amount_atomic)?;
+        self.journal.current = current;
+        Ok(())
+    }
+
+    /// Adds paid shares and their score to a miner's line.
+    pub(crate) fn record_paid_work(
+        &mut self,
+        number: u64,
+        shares: u64,
+        score: u128,
+    ) -> Result<(), CommandError> {
+        let line = self.journal.line(number);
+        line.shares = add(line.shares, shares, "paid shares")?;
+        let score = add_wide(decode_u128(&line.score)?, score, "paid score")?;
+        line.score = encode_u128(score);
+        Ok(())
+    }
+
+    /// Adds a paid fee to a miner's line.
+    pub(crate) fn record_fee(&mut self, number: u64, fee_atomic: u64) {
+        let line = self.journal.line(number);
+        line.fee_atomic = line.fee_atomic.saturating_add(fee_atomic);
+    }
+
+    /// Returns the absolute balance of an account.
+    pub(crate) fn account(&mut self, account: Account) -> Result<u64, CommandError> {
+        self.load_accounts()?;
+        let accounts = self.journal.accounts.get_or_insert_default();
+        let amount = accounts.amounts.get(&account.into());
+        Ok(amount.map_or(0, |amount| amount.unsigned_abs()))
+    }
+
+    fn load_accounts(&mut self) -> Result<(), CommandError> {
+        if self.journal.accounts.is_none() {
+            self.journal.accounts = Some(self.get_or_default(&key::accounts())?);
+        }
+        Ok(())
+    }
+
+    /// Stores the command's transfers. Must be the last step of a command.
+    pub(crate) fn close_journal(&mut self) -> Result<(), CommandError> {
+        let journal = std::mem::take(&mut self.journal);
+        if let Some(accounts) = &journal.accounts {
+            self.put(key::accounts(), accounts);
+        }
+        for (kind, draft) in journal.drafts {
+            let is_empty = draft.entry.amounts.values().all(|amount| *amount == 0);
+            if !is_empty || !draft.lines.is_empty() {
+                self.store_entry(kind, draft)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn store_entry(&mut self, kind: EntryKind, draft: NewEntry) -> Result<(), CommandError> {
+        let index = match kind {
+            EntryKind::WorkPaid => self.hourly_index(key::paid_hour())?,
+            EntryKind::DebtRepaid => self.hourly_index(key::debt_hour())?,
+            _ => self.entry.index,
+        };
+        let key = key::journal_entry(index, kind);
+        let entry = match self.get(&key)? {
+            Some(existing) => existing,
+            None => self.new_entry(index, &draft.entry),
+        };
+        let entry = self.extend_entry(entry, &draft.entry)?;
+        self.put(key, &entry);
+        for (number, line) in draft.lines {
+            let key = key::journal_line(index, kind, number);
+            let mut existing = self.get_or_default(&key)?;
+            merge(&mut existing.amounts, &line.amounts)?;
+            existing.shares = add(existing.shares, line.shares, "paid shares")?;
+            let score =
+                add_wide(decode_u128(&existing.score)?, decode_u128(&line.score)?, "paid score")?;
+            existing.score = encode_u128(score);
+            existing.fee_atomic = existing.fee_atomic.saturating_add(line.fee_atomic);
+            self.put(key, &existing);
+            self.put_mark(key::statement(number, index, kind));
+        }
+        Ok(())
+    }
+
+    /// Creates an entry without amounts and stores its index keys.
+    fn new_entry(&mut self, index: u64, draft: &row::JournalEntry) -> row::JournalEntry {
+        let kind = draft.kind();
+        if draft.block_number > 0 {
+            self.put_mark(key::journal_of_block(draft.block_number, index, kind));
+        }
+        if draft.payout_id > 0 {
+            self.put_mark(key::journal_of_payout(draft.payout_id, index, kind));
+        }
+        let reference = row::Reference { number: index };
+        self.put(key::journal_time(self.time_ms, index), &reference);
+        row::JournalEntry {
+            index,
+            time_ms: self.time_ms,
+            // An hourly entry has no single author.
+            author: match kind {
+                EntryKind::WorkPaid | EntryKind::DebtRepaid => String::new(),
+                _ => self.author.to_owned(),
+            },
+            amounts: BTreeMap::new(),
+            ..draft.clone()
+        }
+    }
+
+    fn extend_entry(
+        &self,
+        mut entry: row::JournalEntry,
+        draft: &row::JournalEntry,
+    ) -> Result<row::JournalEntry, CommandError> {
+        merge(&mut entry.amounts, &draft.amounts)?;
+        entry.last_index = self.entry.index;
+        entry.last_time_ms = self.time_ms;
+        let sum: i128 = entry.amounts.values().copied().map(i128::from).sum();
+        if sum != 0 {
+            let detail = format!("journal entry at index {} sums to {sum}", entry.index);
+            return Err(broken("L1", detail).into());
+        }
+        Ok(entry)
+    }
+
+    /// Returns the log index of the current hour's entry.
+    fn hourly_index(&mut self, key: Key<row::PaidHour>) -> Result<u64, CommandError> {
+        let (hour, index) = (self.time_ms / PAID_HOUR_MS, self.entry.index);
+        self.change(key, |existing| {
+            if existing.index == 0 || existing.hour != hour {
+                *existing = row::PaidHour { hour, index };
+            }
+            Ok(existing.index)
+        })
+    }
+}
+
+impl Journal {
+    fn line(&mut self, number: u64) -> &mut row::JournalLine {
+        let draft = self.drafts.entry(self.current).or_default();
+        draft.lines.entry(number).or_default()
+    }
+}
+
+fn post(amounts: &mut BTreeMap<i32, i64>, account: Account, change: i64) -> Result<(), ApplyError> {
+    let amount = amounts.entry(account.into()).or_default();
+    *amount = amount.checked_add(change).ok_or(ApplyError::Overflow { what: "account balance" })?;
+    Ok(())
+}
+
+fn merge(into: &mut BTreeMap<i32, i64>, from: &BTreeMap<i32, i64>) -> Result<(), ApplyError> {
+    for (account, change) in from {
+        let amount = into.entry(*account).or_default();
+        *amount =
+            amount.checked_add(*change).ok_or(ApplyError::Overflow { what: "account balance" })?;
+    }
+    into.retain(|_, amount| *amount != 0);
+    Ok(())
+}
+
+/// No amount exceeds the supply, which is below 2^63.
+fn signed(amount_atomic: u64) -> Result<i64, ApplyError> {
+    i64::try_from(amount_atomic).map_err(|_| ApplyError::Overflow { what: "amount" })
+}

@@ -1,0 +1,116 @@
+//! Miner records, and the balance indexes used to select payees.
+//!
+//! Miners with their own threshold are in a separate index, and only while their balance reaches
+//! it. Held miners are in neither index. Selecting payees therefore never scans miners that are not
+//! payable.
+
+pub(crate) mod verify;
+pub(crate) mod view;
+
+use raftpool_proto::ledger as row;
+
+use crate::arithmetic::add;
+use crate::command::Account;
+use crate::draft::Draft;
+use crate::error::CommandError;
+use crate::invariant;
+use crate::key::{self, Key, Mark};
+use crate::record::damaged;
+
+/// A threshold that no balance reaches.
+pub(crate) const NEVER: u64 = u64::MAX;
+
+/// A miner record that is being modified.
+pub(crate) struct OpenMiner {
+    pub(crate) address: String,
+    pub(crate) miner: row::Miner,
+    /// The miner's balance index key when the record was opened.
+    old_index_key: Option<Key<Mark>>,
+}
+
+impl Draft<'_> {
+    /// Opens a miner for modification. A new miner gets the next number.
+    pub(crate) fn open_miner(&mut self, address: &str) -> Result<OpenMiner, CommandError> {
+        let existing = self.get(&key::miner(address))?;
+        let miner = match existing {
+            Some(miner) => miner,
+            None => self.new_miner(address)?,
+        };
+        Ok(OpenMiner {
+            address: address.to_owned(),
+            old_index_key: balance_index_key(address, &miner),
+            miner,
+        })
+    }
+
+    /// Opens an existing miner by its number.
+    pub(crate) fn open_miner_by_number(&mut self, number: u64) -> Result<OpenMiner, CommandError> {
+        let existing = self.get(&key::miner_number(number))?;
+        let address = existing.ok_or_else(|| damaged("miner number index"))?.address;
+        self.open_miner(&address)
+    }
+
+    fn new_miner(&mut self, address: &str) -> Result<row::Miner, CommandError> {
+        let number = self.change(key::totals(), |totals| {
+            totals.miners = add(totals.miners, 1, "number of miners")?;
+            Ok(totals.miners)
+        })?;
+        let address = address.to_owned();
+        self.put(key::miner_number(number), &row::MinerNumber { address });
+        Ok(row::Miner { number, ..row::Miner::default() })
+    }
+
+    /// Raises a balance to at least `amount_atomic`, recording the difference as debt.
+    pub(crate) fn lend_up_to(
+        &mut self,
+        open: &mut OpenMiner,
+        amount_atomic: u64,
+    ) -> Result<(), CommandError> {
+        let missing_atomic = amount_atomic.saturating_sub(open.miner.balance_atomic);
+        self.transfer_for(open, Account::Debt, Account::Mature, missing_atomic)
+    }
+
+    /// Stores a modified miner and updates the balance index. The balance repays debt first, so
+    /// that no payout can take it.
+    pub(crate) fn close_miner(&mut self, mut open: OpenMiner) -> Result<(), CommandError> {
+        let repaid_atomic = open.miner.debt_atomic.min(open.miner.balance_atomic);
+        if repaid_atomic > 0 {
+            let kind = row::EntryKind::DebtRepaid;
+            self.transfer_separately(kind, &mut open, Account::Debt, repaid_atomic)?;
+        }
+        let OpenMiner { address, miner, old_index_key } = open;
+        invariant::check_miner(&address, &miner)?;
+        let index_key = balance_index_key(&address, &miner);
+        if old_index_key != index_key {
+            if let Some(before) = old_index_key {
+                self.delete(before);
+            }
+            if let Some(now) = index_key {
+                self.put_mark(now);
+            }
+        }
+        self.put(key::miner(&address), &miner);
+        Ok(())
+    }
+}
+
+/// Returns a miner's key in the balance indexes, or `None` if the miner is not payable regardless
+/// of the pool's threshold.
+pub(crate) fn balance_index_key(address: &str, miner: &row::Miner) -> Option<Key<Mark>> {
+    let balance = miner.balance_atomic;
+    match miner.payable_from_atomic {
+        _ if balance == 0 => None,
+        NEVER => None,
+        0 => Some(key::balance(balance, address)),
+        threshold if balance < threshold => None,
+        _ => Some(key::own_balance(balance, address)),
+    }
+}
+
+/// Returns the threshold that a miner's record must hold.
+pub(crate) fn payable_from(preferences: &row::MinerPreferences, is_held: bool) -> u64 {
+    match is_held {
+        true => NEVER,
+        false => preferences.payout_threshold_atomic,
+    }
+}

@@ -1,0 +1,323 @@
+//! Sessions and changes of address owners.
+//!
+//! An address needs no account or password. Its owner signs a challenge from the pool with the
+//! wallet's key. A node verifies the signature and proposes a session, which all nodes identify by
+//! its hash. Each change names its session and is validated here, at its position in the log, so an
+//! ended session is invalid on every node.
+//!
+//! No change by an owner moves funds to another address. Changes are limited, because those that
+//! concern funds stay in the audit log permanently. The limit per session keeps a stolen session
+//! from using up the changes that the owner needs to undo the damage. The daily limit exceeds the
+//! total of all sessions that can be open at once. Closing a session is never counted.
+//!
+//! Rules introduced in command version 3 apply once that version is finalized.
+
+pub(crate) mod view;
+
+use raftpool_proto::ledger as row;
+
+use crate::arithmetic::add;
+use crate::check::{check_hash, invalid};
+use crate::command::{
+    ChangeByOwner, CloseOwnerSession, MakeToken, OpenOwnerSession, RequireToken, RevokeToken,
+    SecurityEvent, SetMinerPreferences, Settings, WorkerLabel,
+};
+use crate::draft::Draft;
+use crate::error::CommandError;
+use crate::incentives::referrals;
+use crate::miner_settings::{self, check_known};
+use crate::users::policy;
+use crate::version::is_finalized;
+use crate::{Outcome, Rejection, key, tokens, users};
+
+/// Prefix of every session token, which makes it recognizable to people and tools.
+pub const SESSION_PREFIX: &str = "rps_";
+/// Maximum lifetime of a session.
+pub const SESSION_TIME_MAX_MS: u64 = 3_600_000;
+/// Maximum number of open sessions per address. Before version 3, closed but unexpired sessions
+/// also counted.
+pub const SESSIONS_MAX: u64 = 8;
+/// Maximum number of unexpired sessions per address, including closed ones. Their challenges are
+/// kept until expiry to prevent reuse.
+pub const SESSIONS_KEPT_MAX: u64 = 64;
+pub const CHALLENGE_BYTES: usize = 16;
+/// Maximum number of changes per session.
+pub const CHANGES_PER_SESSION_MAX: u64 = 200;
+/// Maximum number of changes per address and UTC day of ledger time. Exceeds the total of all
+/// sessions that can be open at once.
+pub const CHANGES_PER_DAY_MAX: u64 = (SESSIONS_MAX + 2) * CHANGES_PER_SESSION_MAX;
+/// The daily limit before version 3, when changes were not counted per session.
+const LEGACY_CHANGES_PER_DAY_MAX: u64 = 200;
+/// Maximum length of a worker label.
+pub const LABEL_BYTES_MAX: usize = 64;
+
+/// Domain separation context for session hashes.
+const HASH_CONTEXT: &str = "raftpool 2026-11 owner's session";
+/// Audit log reason for an owner's changes.
+const REASON: &str = "by the owner of the address";
+const DAY_MS: u64 = 86_400_000;
+
+/// Returns the hash that identifies a session.
+pub fn session_hash(session: &str) -> [u8; 32] {
+    blake3::derive_key(HASH_CONTEXT, session.as_bytes())
+}
+
+/// Opens a session and removes expired ones.
+pub(crate) fn open(
+    draft: &mut Draft<'_>,
+    command: &OpenOwnerSession,
+) -> Result<Outcome, CommandError> {
+    check_known(draft, &command.miner)?;
+    check_hash("session_hash", &command.session_hash)?;
+    if command.challenge.len() != CHALLENGE_BYTES {
+        return Err(invalid("challenge", "must be 16 bytes long").into());
+    }
+    let mut owner = load_owner(draft, &command.miner)?;
+    let now_ms = draft.time_ms;
+    owner.sessions.retain(|known| known.expires_at_ms > now_ms);
+    let same = |known: &&row::OwnerSession| known.challenge == command.challenge;
+    if let Some(known) = owner.sessions.iter().find(same) {
+        // The same session is a retry after a lost response. Anything else reuses the challenge.
+        return match known.hash == command.session_hash && !known.is_closed {
+            true => Ok(Outcome::Done),
+            false => Err(Rejection::ChallengeUsed.into()),
+        };
+    }
+    let is_in_time = command.expires_at_ms > now_ms
+        && command.expires_at_ms <= now_ms.saturating_add(SESSION_TIME_MAX_MS);
+    if !is_in_time {
+        let problem = format!("must be within one hour after the current ledger time ({now_ms})");
+        return Err(invalid("expires_at_ms", problem).into());
+    }
+    check_session_limit(&owner, is_finalized(draft, 3)?)?;
+    owner.sessions.push(row::OwnerSession {
+        hash: command.session_hash.clone(),
+        challenge: command.challenge.clone(),
+        expires_at_ms: command.expires_at_ms,
+        is_closed: false,
+        changes: 0,
+    });
+    draft.put(key::owner(&command.miner), &owner);
+    Ok(Outcome::Done)
+}
+
+fn check_session_limit(owner: &row::Owner, counts_open: bool) -> Result<(), Rejection> {
+    let (kept, open) = (
+        owner.sessions.len() as u64,
+        owner.sessions.iter().filter(|known| !known.is_closed).count() as u64,
+    );
+    let full = |sessions_max| Err(Rejection::TooManyOwnerSessions { sessions_max });
+    match counts_open {
+        true if kept >= SESSIONS_KEPT_MAX => full(SESSIONS_KEPT_MAX),
+        true if open >= SESSIONS_MAX => full(SESSIONS_MAX),
+        false if kept >= SESSIONS_MAX => full(SESSIONS_MAX),
+        _ => Ok(()),
+    }
+}
+
+/// Closes all open sessions and returns whether there were any.
+pub(crate) fn close_all(owner: &mut row::Owner, now_ms: u64) -> bool {
+    let is_open = |known: &&mut row::OwnerSession| !known.is_closed && known.expires_at_ms > now_ms;
+    let mut is_changed = false;
+    for session in owner.sessions.iter_mut().filter(is_open) {
+        session.is_closed = true;
+        is_changed = true;
+    }
+    is_changed
+}
+
+/// Closes a session. Its challenge is kept until the session would have expired, to prevent reuse.
+pub(crate) fn close(
+    draft: &mut Draft<'_>,
+    command: &CloseOwnerSession,
+) -> Result<Outcome, CommandError> {
+    let mut owner = load_owner(draft, &command.miner)?;
+    if !is_open(&owner, &command.session_hash, draft.time_ms) {
+        return Err(Rejection::OwnerSessionExpired.into());
+    }
+    for session in &mut owner.sessions {
+        session.is_closed |= session.hash == command.session_hash;
+    }
+    draft.put(key::owner(&command.miner), &owner);
+    Ok(Outcome::Done)
+}
+
+/// Consumes a signed challenge by recording it as an already closed session.
+pub(crate) fn use_challenge(
+    ledger: &mut Draft<'_>,
+    miner: &str,
+    challenge: &[u8],
+) -> Result<(), CommandError> {
+    let (miner, session_hash) = (miner.to_owned(), vec![0; 32]);
+    let opening = OpenOwnerSession {
+        miner: miner.clone(),
+        session_hash: session_hash.clone(),
+        challenge: challenge.to_vec(),
+        expires_at_ms: ledger.time_ms.saturating_add(SESSION_TIME_MAX_MS),
+    };
+    open(ledger, &opening)?;
+    let closing = CloseOwnerSession { miner, session_hash };
+    close(ledger, &closing).map(drop)
+}
+
+/// Applies an owner's changes atomically.
+pub(crate) fn change(
+    draft: &mut Draft<'_>,
+    settings: &Settings,
+    command: &ChangeByOwner,
+) -> Result<Outcome, CommandError> {
+    let miner = &command.miner;
+    users::addresses::check_coin(draft, miner)?;
+    authorize_and_count(draft, command)?;
+    users::setting_changes::record(draft, command)?;
+    set_preferences(draft, settings, command)?;
+    if let Some(is_required) = command.is_token_required {
+        let rule = RequireToken { miner: miner.clone(), is_required, reason: REASON.into() };
+        tokens::require(draft, &rule)?;
+    }
+    if let Some(label) = &command.label {
+        set_label(draft, miner, label)?;
+    }
+    if let Some(token) = &command.token {
+        if token.miner != *miner {
+            return Err(invalid("token", "must belong to the same address").into());
+        }
+        let token = MakeToken { reason: REASON.into(), ..(**token).clone() };
+        tokens::create(draft, &token)?;
+    }
+    if !command.referral_code.is_empty() {
+        referrals::bind(draft, settings, miner, &command.referral_code)?;
+    }
+    if !command.revoked_token_id.is_empty() {
+        let token_id = command.revoked_token_id.clone();
+        let revoke = RevokeToken { miner: miner.clone(), token_id, reason: REASON.into() };
+        tokens::revoke(draft, &revoke)?;
+    }
+    if policy::changes_other_settings(command)
+        && let Some(user) = draft.view().owning_user(miner)?
+    {
+        let event = policy::address_security_payload(
+            SecurityEvent::TermsChanged,
+            draft.coin.id,
+            miner,
+            None,
+        );
+        policy::report(draft, &user, event)?;
+    }
+    if command.removes_destination {
+        crate::sales::destination::remove_by_owner(draft, miner)?;
+    }
+    if command.evicts_account {
+        users::addresses::disown(draft, miner, SecurityEvent::Evicted, false)?;
+    }
+    Ok(Outcome::Done)
+}
+
+/// Counts a change. Rejects it if there is no open session or a change limit is reached.
+fn authorize_and_count(draft: &mut Draft<'_>, command: &ChangeByOwner) -> Result<(), CommandError> {
+    let mut owner = load_owner(draft, &command.miner)?;
+    if !is_open(&owner, &command.session_hash, draft.time_ms) {
+        // A user account has a separate counter, so that it cannot exhaust the wallet holder's
+        // limit.
+        users::addresses::authorize_owner_change(draft, command)?;
+        if let Some(is_hidden) = command.is_hidden {
+            owner.is_hidden = is_hidden;
+            draft.put(key::owner(&command.miner), &owner);
+        }
+        return Ok(());
+    }
+    let day = draft.time_ms / DAY_MS;
+    if owner.day != day {
+        (owner.day, owner.changes) = (day, 0);
+    }
+    let is_by_session = is_finalized(draft, 3)?;
+    if is_by_session {
+        count_session_change(&mut owner, &command.session_hash)?;
+    }
+    let changes_max = match is_by_session {
+        true => CHANGES_PER_DAY_MAX,
+        false => LEGACY_CHANGES_PER_DAY_MAX,
+    };
+    if owner.changes >= changes_max {
+        return Err(Rejection::TooManyOwnerChanges { changes_max }.into());
+    }
+    owner.changes = add(owner.changes, 1, "changes per owner")?;
+    if let Some(is_hidden) = command.is_hidden {
+        owner.is_hidden = is_hidden;
+    }
+    draft.put(key::owner(&command.miner), &owner);
+    Ok(())
+}
+
+fn count_session_change(owner: &mut row::Owner, session_hash: &[u8]) -> Result<(), CommandError> {
+    let mut sessions = owner.sessions.iter_mut();
+    let Some(session) = sessions.find(|known| known.hash == session_hash) else {
+        return Err(Rejection::OwnerSessionExpired.into());
+    };
+    if session.changes >= CHANGES_PER_SESSION_MAX {
+        let changes_max = CHANGES_PER_SESSION_MAX;
+        return Err(Rejection::OwnerSessionUsedUp { changes_max }.into());
+    }
+    session.changes = add(session.changes, 1, "changes per session")?;
+    Ok(())
+}
+
+fn is_open(owner: &row::Owner, session_hash: &[u8], now_ms: u64) -> bool {
+    expires_at_ms(owner, session_hash, now_ms).is_some()
+}
+
+/// Returns the expiry time of the open session with this hash. The comparison need not be
+/// constant-time: an attacker must guess the random token, and timing reveals only a prefix of its
+/// hash.
+pub(crate) fn expires_at_ms(owner: &row::Owner, hash: &[u8], now_ms: u64) -> Option<u64> {
+    let is_match = |known: &&row::OwnerSession| {
+        known.hash == hash && !known.is_closed && known.expires_at_ms > now_ms
+    };
+    let session = owner.sessions.iter().find(is_match);
+    session.map(|session| session.expires_at_ms)
+}
+
+fn set_preferences(
+    draft: &mut Draft<'_>,
+    settings: &Settings,
+    command: &ChangeByOwner,
+) -> Result<(), CommandError> {
+    if command.payout_threshold_atomic.is_none() && command.scheme.is_none() {
+        return Ok(());
+    }
+    let own = draft.get_or_default(&key::preferences(&command.miner))?;
+    let threshold_atomic = command.payout_threshold_atomic;
+    let preferences = SetMinerPreferences {
+        miner: command.miner.clone(),
+        payout_threshold_atomic: threshold_atomic.unwrap_or(own.payout_threshold_atomic),
+        scheme: command.scheme.unwrap_or(own.scheme),
+        reason: REASON.into(),
+    };
+    miner_settings::prefer(draft, settings, &preferences)?;
+    Ok(())
+}
+
+fn set_label(draft: &mut Draft<'_>, miner: &str, label: &WorkerLabel) -> Result<(), CommandError> {
+    let WorkerLabel { worker, label } = label;
+    if label.len() > LABEL_BYTES_MAX || label.chars().any(char::is_control) {
+        return Err(invalid("label", "must be one line of at most 64 bytes").into());
+    }
+    tokens::check_plain(draft, "label", label)?;
+    if draft.get(&key::worker(miner, worker))?.is_none() {
+        let (miner, worker) = (miner.to_owned(), worker.clone());
+        return Err(Rejection::UnknownWorker { miner, worker }.into());
+    }
+    let label_key = key::label(miner, worker);
+    match label.is_empty() {
+        true => draft.delete(label_key),
+        false => draft.put(label_key, &row::OwnLabel { label: label.clone() }),
+    }
+    Ok(())
+}
+
+fn load_owner(draft: &Draft<'_>, miner: &str) -> Result<row::Owner, CommandError> {
+    Ok(draft.get_or_default(&key::owner(miner))?)
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,164 @@
+//! Risk assessment of the reserve that funds PPS and FPPS.
+//!
+//! The reserve falls with every share and occasionally rises by a whole block. With fee `f` and
+//! block income `W`, a reserve of `R` is eventually exhausted with a probability of about `exp(-2 f
+//! R E[W] / E[W^2])`. This is the approximation in Rosenfeld, "Analysis of Bitcoin Pooled Mining
+//! Reward Systems" (arXiv 1112.4980), for variable incomes. A ruin probability of `p` therefore
+//! requires `R = ln(1/p) E[W^2] / (2 f E[W])`.
+//!
+//! The model assumes honest miners. Work is paid whether or not its blocks reach the chain, so any
+//! shortfall from the expected block income reduces the effective fee.
+//!
+//! All arithmetic uses integers, so every node reports the same figures.
+
+mod ruin;
+
+use raftpool_proto::ledger as row;
+
+use crate::arithmetic::WHOLE_BPS;
+use crate::command::{Account, Settings};
+use crate::draft::Draft;
+use crate::error::CommandError;
+use crate::incentives::rules::set_aside_bps;
+use crate::reader::{LedgerView, Result as ViewResult};
+use crate::record::load;
+use crate::reserve::ruin::{
+    margin_per_million, required_atomic, ruin_per_million, weighted_income,
+};
+use crate::{StateError, StateRead, key};
+
+pub use ruin::INCOMES_MIN;
+
+/// Number of recent final blocks used to estimate block income.
+pub const INCOMES_KEPT: usize = 256;
+
+/// An exhausted reserve resumes paying for new work once it holds this many blocks above its floor.
+pub const RESUME_BLOCKS: u64 = 10;
+
+/// Health of the reserve, ordered from best to worst.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum ReserveLevel {
+    /// The balance above the floor is at least 1.5 times the required amount.
+    Safe,
+    /// Below the safe level, or no amount is sufficient because the scheme has no fee.
+    Low,
+    /// Exhausted. New PPS and FPPS work is credited under PPLNS.
+    Exhausted,
+    /// Exhausted, and PPLNS is not offered. New PPS and FPPS work is rejected.
+    Stopped,
+}
+
+/// Status of the PPS and FPPS reserve.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Reserve {
+    /// Current balance.
+    pub held_atomic: u64,
+    /// Balance required for the configured ruin probability, including the floor. `None` if no
+    /// amount is sufficient, because the shortfall in block income consumes the lowest fee of the
+    /// offered schemes.
+    pub required_atomic: Option<u64>,
+    /// Probability that the balance above the floor is ever exhausted, in millionths, rounded up.
+    pub ruin_per_million: u32,
+    pub level: ReserveLevel,
+    /// Ledger time at which the reserve was last exhausted or recovered, or 0 if it was never
+    /// exhausted.
+    pub changed_at_ms: u64,
+    /// Expected block income as of the latest share, or 0 before the first share.
+    pub expected_income_atomic: u64,
+    /// Number of final blocks used to compute the required balance. With fewer than
+    /// [`INCOMES_MIN`], the expected income is used instead.
+    pub blocks: u64,
+}
+
+/// Computes the status of the reserve.
+pub(crate) fn read(state: &dyn StateRead, settings: &Settings) -> Result<Reserve, StateError> {
+    let accounts = load(state, &key::accounts())?.unwrap_or_default();
+    let held = accounts.amounts.get(&Account::Reserve.into());
+    let held_atomic = held.map_or(0, |held| held.unsigned_abs());
+    let reserve_state = load(state, &key::reserve())?.unwrap_or_default();
+    let incomes = load(state, &key::reserve_incomes())?.unwrap_or_default();
+    let spendable = held_atomic.saturating_sub(settings.reserve_floor_atomic);
+    let swing = weighted_income(&incomes.amounts_atomic, reserve_state.expected_income_atomic);
+    let margin = margin_per_million(&incomes, lowest_fee_bps(settings));
+    let required = required_atomic(swing, margin, settings.reserve_ruin_per_million);
+    let level = match required {
+        _ if reserve_state.is_exhausted && settings.pplns_offered => ReserveLevel::Exhausted,
+        _ if reserve_state.is_exhausted => ReserveLevel::Stopped,
+        Some(required) if u128::from(spendable) * 2 >= u128::from(required) * 3 => {
+            ReserveLevel::Safe
+        }
+        _ => ReserveLevel::Low,
+    };
+    Ok(Reserve {
+        held_atomic,
+        required_atomic: required
+            .map(|required| required.saturating_add(settings.reserve_floor_atomic)),
+        ruin_per_million: ruin_per_million(spendable, swing, margin),
+        level,
+        changed_at_ms: reserve_state.changed_at_ms,
+        expected_income_atomic: reserve_state.expected_income_atomic,
+        blocks: u64::try_from(incomes.amounts_atomic.len()).unwrap_or(u64::MAX),
+    })
+}
+
+/// Records the actual and expected income of a final block.
+///
+/// A reopened block was recorded with zero income when it was orphaned, so that entry is corrected
+/// instead.
+pub(crate) fn record_income(
+    draft: &mut Draft<'_>,
+    block: &row::Block,
+    amount_atomic: u64,
+) -> Result<(), CommandError> {
+    let placeholder = (0, block.expected_atomic);
+    draft.change(key::reserve_incomes(), |incomes| {
+        let known = incomes.amounts_atomic.iter_mut();
+        let mut known = known.zip(incomes.expected_atomic.iter().copied());
+        let known = known.rfind(|(amount, expected)| (**amount, *expected) == placeholder);
+        if let Some((amount, _)) = known.filter(|_| block.is_reopened) {
+            *amount = amount_atomic;
+            return Ok(());
+        }
+        for (numbers, number) in [
+            (&mut incomes.amounts_atomic, amount_atomic),
+            (&mut incomes.expected_atomic, block.expected_atomic),
+        ] {
+            numbers.push(number);
+            let surplus = numbers.len().saturating_sub(INCOMES_KEPT);
+            numbers.drain(..surplus);
+        }
+        Ok(())
+    })
+}
+
+/// Returns the lowest fee among the offered reserve-funded schemes, net of the maximum that
+/// incentives can take.
+fn lowest_fee_bps(settings: &Settings) -> u32 {
+    let offered = [
+        (settings.pps_offered, settings.pps_fee_bps),
+        (settings.fpps_offered, settings.fpps_fee_bps),
+    ];
+    let offered = offered.into_iter().filter(|(is_offered, _)| *is_offered);
+    let fee_bps = offered.map(|(_, fee_bps)| fee_bps).min().unwrap_or(0);
+    fee_bps * (WHOLE_BPS - set_aside_bps(settings)) / WHOLE_BPS
+}
+
+/// Reserve queries.
+impl LedgerView<'_> {
+    /// Returns the status of the reserve, or `None` before the first `ChangeSettings`.
+    pub fn reserve(&self) -> ViewResult<Option<Reserve>> {
+        let settings = self.settings()?;
+        let reserve = settings.map(|settings| read(self.state, &settings));
+        reserve.transpose()
+    }
+
+    /// Returns the status of the reserve if PPS or FPPS is offered, or if it has a balance.
+    pub fn reserve_in_use(&self) -> ViewResult<Option<Reserve>> {
+        let Some(settings) = self.settings()? else {
+            return Ok(None);
+        };
+        let reserve = read(self.state, &settings)?;
+        let is_used = settings.pps_offered || settings.fpps_offered || reserve.held_atomic > 0;
+        Ok(is_used.then_some(reserve))
+    }
+}

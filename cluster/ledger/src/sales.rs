@@ -1,0 +1,119 @@
+//! Sales, in which the pool buys a miner's balance and pays through a payment gateway (guarantee
+//! P3).
+//!
+//! The request and its idempotency key are fixed when a sale is reserved, and every call that could
+//! create the payment is recorded beforehand. Coins return to a balance only on proof that nothing
+//! was paid, or by an operator's decision. Fiat amounts are stored in the sale and never enter the
+//! journal.
+
+pub(crate) mod destination;
+mod fiat;
+pub(crate) mod gateway;
+mod idempotency;
+pub(crate) mod inherited;
+pub(crate) mod progress;
+mod quote;
+pub(crate) mod refund;
+pub(crate) mod reservation;
+pub(crate) mod restore;
+pub(crate) mod settings;
+pub(crate) mod transition;
+pub(crate) mod verify;
+mod view;
+
+pub use destination::awaits_signature;
+pub use fiat::{WHOLE_CURRENCIES, fiat_decimals, fiat_value, format_fiat, parse_fiat};
+pub use gateway::DIFFERENCES_MAX;
+pub use idempotency::key_prefix;
+pub use inherited::REVIEW_BATCH_MAX;
+pub use progress::{SaleStep, retry_window_ms};
+pub use quote::{OPEN_SALES_MAX, Quote, SaleBlocker};
+pub use raftpool_proto::ledger::{Destination, Gateway, Refund, Sale};
+pub use refund::{refunded_minor, unsettled_refund};
+pub use settings::{are_terms_worse, highest_charge_bps};
+
+use raftpool_proto::ledger as row;
+
+use crate::Rejection;
+use crate::audits::audit;
+use crate::check::invalid;
+use crate::command::{Provider, SaleState};
+use crate::draft::Draft;
+use crate::error::CommandError;
+
+/// The command version that introduced sales.
+pub const SALES_VERSION: u32 = 11;
+
+pub const PROVIDERS: [Provider; 2] = [Provider::Paypal, Provider::Stripe];
+
+/// Returns the provider's identifier in the API, the configuration and the CLI.
+pub fn provider_name(provider: Provider) -> &'static str {
+    match provider {
+        Provider::Unspecified => "unspecified",
+        Provider::Paypal => "paypal",
+        Provider::Stripe => "stripe",
+    }
+}
+
+/// Returns the provider's display name.
+pub fn provider_title(provider: Provider) -> &'static str {
+    match provider {
+        Provider::Unspecified => "an unknown provider",
+        Provider::Paypal => "PayPal",
+        Provider::Stripe => "Stripe",
+    }
+}
+
+/// Parses a provider identifier, ignoring case.
+pub fn parse_provider(name: &str) -> Option<Provider> {
+    let has_name = |it: &Provider| provider_name(*it).eq_ignore_ascii_case(name.trim());
+    PROVIDERS.into_iter().find(has_name)
+}
+
+/// Returns the state's identifier in the API and the CLI.
+pub fn state_name(state: SaleState) -> &'static str {
+    match state {
+        SaleState::Unspecified => "unspecified",
+        SaleState::Reserved => "reserved",
+        SaleState::Sending => "sending",
+        SaleState::Sent => "sent",
+        SaleState::Unknown => "unknown",
+        SaleState::Paid => "paid",
+        SaleState::Returned => "returned",
+        SaleState::Reversed => "reversed",
+    }
+}
+
+/// Returns whether the sale's coins are neither sold nor returned to the balance.
+pub fn is_open(sale: &Sale) -> bool {
+    use SaleState::{Reserved, Sending, Sent, Unknown};
+    matches!(sale.state(), Reserved | Sending | Sent | Unknown)
+}
+
+/// Returns whether the sale needs an operator's approval before it can be sent.
+pub fn awaits_approval(sale: &Sale) -> bool {
+    sale.state() == SaleState::Reserved && sale.needs_approval && sale.approval.is_none()
+}
+
+fn check_provider(number: i32) -> Result<Provider, Rejection> {
+    let known = PROVIDERS.into_iter().find(|it| i32::from(*it) == number);
+    known.ok_or_else(|| invalid("provider", "must be paypal or stripe"))
+}
+
+fn record_audit(
+    ledger: &mut Draft<'_>,
+    action: &str,
+    summary: String,
+    reason: &str,
+) -> Result<(), CommandError> {
+    let action = action.to_owned();
+    let change = row::audit::Change::Gateway(row::GatewayAudit { action, summary });
+    Ok(audit(ledger, reason, change)?)
+}
+
+/// Describes a sale, such as "sale 7 (12.34 USD through PayPal)".
+fn describe(sale: &Sale) -> String {
+    let net = format_fiat(sale.net_minor, &sale.currency);
+    let provider = provider_title(sale.provider());
+    format!("sale {} ({net} through {provider})", sale.id)
+}

@@ -1,0 +1,27 @@
+//! Tests of users, groups, roles and notifications. The entire state is verified at the end of each
+//! test.
+
+mod accounts;
+mod approvals;
+mod bans;
+mod branding;
+mod contacts;
+mod destinations;
+pub mod fixture;
+mod groups;
+mod intruder;
+mod invitations;
+mod log_in;
+mod moved_funds;
+mod node_invitations;
+mod operator_limits;
+mod operators;
+mod outbox;
+mod payees;
+mod price;
+mod random;
+mod refunds;
+mod rewind;
+pub mod sales;
+mod securing;
+mod security;

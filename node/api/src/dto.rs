@@ -1,0 +1,94 @@
+//! Request and response types. These define the API; ledger types are never exposed.
+//!
+//! # Units
+//!
+//! - Fields ending in `_atomic` are decimal strings in the coin's atomic units.
+//! - Work and difficulty are decimal strings in expected hashes.
+//! - Fields ending in `_ms` are numbers in milliseconds. Timestamps count from the Unix epoch.
+//! - Fields ending in `_bps` are hundredths of a percent.
+//! - Hashes are 64 lower-case hex digits.
+//! - Ratios are decimal strings with six decimal places, rounded down.
+//! - Unknown values and times of events that have not happened yet are `null`.
+
+pub mod account;
+pub mod admin;
+pub mod archive;
+pub mod audit;
+pub mod ban;
+pub mod block;
+pub mod block_delay;
+pub mod branding;
+pub mod cluster;
+pub mod coin;
+pub mod connect;
+pub mod destination;
+pub mod drain;
+pub mod effort;
+pub mod enums;
+pub mod event;
+pub mod finance;
+pub mod gateway;
+pub mod group;
+pub mod import;
+pub mod incentive;
+pub mod incident;
+pub mod invitation;
+pub mod journal;
+mod keys;
+pub mod ledger_accounts;
+pub mod miner;
+pub mod miner_admin;
+pub mod network;
+pub mod node;
+pub mod notification;
+pub mod open_enum;
+pub mod owner;
+pub mod page;
+pub mod panel;
+pub mod payout;
+pub mod payout_rules;
+pub mod pool;
+pub mod price;
+pub mod reconcile;
+pub mod recovery;
+pub mod rejection;
+pub mod reward;
+pub mod sale;
+pub mod series;
+pub mod settings;
+pub mod source;
+pub mod stray;
+pub mod token;
+pub mod worker;
+
+use std::collections::BTreeMap;
+
+use raftpool_ledger::command::RejectReason;
+use raftpool_ledger::view::reject_reason_name;
+
+pub use crate::export::{self, selection};
+pub use crate::number::{Decimal, Hash};
+pub use page::{Page, PageBack};
+
+/// Converts the ledger's rejected share counts to a map keyed by reason name.
+pub(crate) fn rejects(counts: &BTreeMap<i32, u64>) -> BTreeMap<&'static str, u64> {
+    let mut by_name = BTreeMap::new();
+    for (reason, count) in counts {
+        // Reasons unknown to this release are counted as "other".
+        let reason = RejectReason::try_from(*reason).unwrap_or(RejectReason::RejectUnspecified);
+        let sum: &mut u64 = by_name.entry(reject_reason_name(reason)).or_default();
+        *sum = sum.saturating_add(*count);
+    }
+    by_name
+}
+
+/// Converts in-memory rejected share counts to a map keyed by reason name.
+pub fn rejects_by_name(counts: BTreeMap<RejectReason, u64>) -> BTreeMap<&'static str, u64> {
+    let counts = counts.into_iter();
+    counts.map(|(reason, count)| (reject_reason_name(reason), count)).collect()
+}
+
+pub(crate) fn with_string_keys<T>(by_name: BTreeMap<&'static str, T>) -> BTreeMap<String, T> {
+    let by_name = by_name.into_iter();
+    by_name.map(|(name, value)| (name.into(), value)).collect()
+}

@@ -1,0 +1,10 @@
+//! Tests of accounts, the panel and notifications that need real nodes: multiple processes, their
+//! files, and crashes.
+
+mod commands;
+mod credentials;
+pub(crate) mod fixture;
+pub(crate) mod mail;
+mod notifications;
+mod secrecy;
+mod sessions;
