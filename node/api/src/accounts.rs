@@ -9,11 +9,14 @@
 //! `proof` verifies authentication factors. The other modules contain the endpoints by subject.
 
 mod addresses;
+pub(crate) mod admin;
 mod caller;
 mod client;
 mod factors;
 mod hashing;
 mod incentives;
+pub mod invitation_types;
+pub(crate) mod invitations;
 pub(crate) mod invitee;
 mod keys;
 mod passkeys;
@@ -21,13 +24,16 @@ mod payee_signature;
 mod payout_methods;
 mod profile;
 mod proof;
+pub mod recovery_types;
 mod request;
+pub(crate) mod reseal;
 mod reset;
 mod sales;
 pub(crate) mod sealing;
 mod securing;
 mod service;
 mod sessions;
+pub mod types;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -40,11 +46,11 @@ use sha2::{Digest, Sha256};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use crate::app::App;
 use crate::gateways::GatewayAccess;
+use crate::http::app::App;
+use crate::http::problem::Problem;
 use crate::issuer::TokenIssuer;
 use crate::notifications::DirectSender;
-use crate::problem::Problem;
 use hashing::Hashing;
 
 pub(crate) use caller::Caller;

@@ -8,41 +8,14 @@
 //! The author is supplied by the client and is not verified. The peer's user ID, which cannot be
 //! forged, is logged next to it.
 
-mod backups;
-mod bans;
-mod body;
-mod branding;
-mod changes;
-mod credited;
-mod distribution;
-mod drain;
-mod finance;
-mod forecast;
-mod funds;
-mod gateways;
-mod import;
-mod impose;
-pub(crate) mod invitations;
-mod ledger;
-mod members;
-mod miners;
-pub(crate) mod overview;
-mod payouts;
-mod price;
-mod reconcile;
-mod reseal;
-mod review;
+pub(crate) mod body;
+pub(crate) mod changes;
+pub(crate) mod credited;
+pub(crate) mod readers;
 mod routes;
-mod sales;
-mod sales_export;
-mod settings;
 mod socket;
-mod strays;
-mod tokens;
-mod users;
-mod verify;
-mod wallet;
-mod workers;
+pub mod source;
+pub mod types;
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -54,14 +27,14 @@ use tokio::sync::watch;
 use tokio::task::{JoinHandle, JoinSet};
 
 use crate::coins::by_coin;
-use crate::server::serving::{ConnectionTimeouts, drain_connections, serve};
+use crate::http::server::serving::{ConnectionTimeouts, drain_connections, serve};
 use socket::Socket;
 
+pub use crate::ledger::verify::Verifier;
 pub(crate) use changes::{Admin, Peer};
 pub use changes::{AdminCoinDeps, AdminDeps};
 pub(crate) use routes::{BODY_BYTES_MAX, method_not_allowed, resources};
 pub use socket::AdminError;
-pub use verify::Verifier;
 
 /// Maximum number of open connections.
 const CONNECTIONS_MAX: usize = 32;

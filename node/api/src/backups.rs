@@ -1,5 +1,7 @@
 //! Interface for on-demand backups, implemented by the node.
 
+pub(crate) mod admin;
+
 use raftpool_ledger::cluster::BoxFuture;
 use serde::{Deserialize, Serialize};
 

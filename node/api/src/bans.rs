@@ -1,8 +1,12 @@
 //! Interface to node-local bans, implemented by the node. Cluster-wide bans are in the ledger.
 
+pub(crate) mod admin;
+pub(crate) mod impose;
+pub mod types;
+
 use std::net::IpAddr;
 
-use crate::dto::ban::NodeBan;
+use crate::bans::types::NodeBan;
 
 /// Bans known only to this process.
 ///

@@ -3,17 +3,19 @@
 //!
 //! Each coin has its own router, which `routing` selects by path prefix.
 
+pub(crate) mod public;
 mod routing;
+pub mod types;
 
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use raftpool_ledger::coin::{Coin, CoinId};
 
-use crate::dto::coin::{CoinList, CoinSummary};
+use crate::coins::types::{CoinList, CoinSummary};
+use crate::http::problem::{self, Problem};
+use crate::http::reading::{At, Reader};
 use crate::input::shorten;
-use crate::problem::{self, Problem};
-use crate::reading::{At, Reader};
 
 pub(crate) use routing::{Unserved, by_coin, split_page};
 

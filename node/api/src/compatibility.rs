@@ -20,8 +20,8 @@ use axum::Router;
 use axum::routing::MethodRouter;
 
 pub(crate) use self::activity::ActivityCache;
-use crate::app::App;
 use crate::coins::Coins;
+use crate::http::app::App;
 
 /// Returns the routes of both APIs: Miningcore's for all coins, and xelis-pool's if XELIS is the
 /// default coin.

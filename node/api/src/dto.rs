@@ -1,5 +1,8 @@
 //! Request and response types. These define the API; ledger types are never exposed.
 //!
+//! Each subject defines its own types. This module has the shared ones, and re-exports the others
+//! for clients of the API.
+//!
 //! # Units
 //!
 //! - Fields ending in `_atomic` are decimal strings in the coin's atomic units.
@@ -10,64 +13,65 @@
 //! - Ratios are decimal strings with six decimal places, rounded down.
 //! - Unknown values and times of events that have not happened yet are `null`.
 
-pub mod account;
-pub mod admin;
-pub mod archive;
-pub mod audit;
-pub mod ban;
-pub mod block;
-pub mod block_delay;
-pub mod branding;
-pub mod cluster;
-pub mod coin;
-pub mod connect;
-pub mod destination;
-pub mod drain;
-pub mod effort;
 pub mod enums;
-pub mod event;
-pub mod finance;
-pub mod gateway;
-pub mod group;
-pub mod import;
-pub mod incentive;
-pub mod incident;
-pub mod invitation;
-pub mod journal;
-mod keys;
-pub mod ledger_accounts;
-pub mod miner;
-pub mod miner_admin;
-pub mod network;
-pub mod node;
-pub mod notification;
+pub(crate) mod keys;
+pub(crate) mod number;
 pub mod open_enum;
-pub mod owner;
 pub mod page;
-pub mod panel;
-pub mod payout;
-pub mod payout_rules;
-pub mod pool;
-pub mod price;
-pub mod reconcile;
-pub mod recovery;
-pub mod rejection;
-pub mod reward;
-pub mod sale;
-pub mod series;
-pub mod settings;
-pub mod source;
-pub mod stray;
-pub mod token;
-pub mod worker;
 
 use std::collections::BTreeMap;
 
 use raftpool_ledger::command::RejectReason;
 use raftpool_ledger::view::reject_reason_name;
 
-pub use crate::export::{self, selection};
-pub use crate::number::{Decimal, Hash};
+pub use crate::accounts::invitation_types as invitation;
+pub use crate::accounts::recovery_types as recovery;
+pub use crate::accounts::types as account;
+pub use crate::admin::source;
+pub use crate::admin::types as admin;
+pub use crate::audit::incident_types as incident;
+pub use crate::audit::types as audit;
+pub use crate::bans::types as ban;
+pub use crate::blocks::delay_types as block_delay;
+pub use crate::blocks::effort_types as effort;
+pub use crate::blocks::stray_types as stray;
+pub use crate::blocks::types as block;
+pub use crate::branding::types as branding;
+pub use crate::cluster::connect_types as connect;
+pub use crate::cluster::drain_types as drain;
+pub use crate::cluster::node_types as node;
+pub use crate::cluster::types as cluster;
+pub use crate::coins::types as coin;
+pub use crate::events::types as event;
+pub use crate::finance::import_types as import;
+pub use crate::finance::types as finance;
+pub use crate::gateways::sale_types as sale;
+pub use crate::gateways::types as gateway;
+pub use crate::groups::types as group;
+pub use crate::incentives::types as incentive;
+pub use crate::ledger::account_types as ledger_accounts;
+pub use crate::ledger::archive_types as archive;
+pub use crate::ledger::export::{self, selection};
+pub use crate::ledger::types as journal;
+pub use crate::miners::admin_types as miner_admin;
+pub use crate::miners::rejection_types as rejection;
+pub use crate::miners::reward_types as reward;
+pub use crate::miners::types as miner;
+pub use crate::network::types as network;
+pub use crate::notifications::types as notification;
+pub use crate::owners::destination_types as destination;
+pub use crate::owners::types as owner;
+pub use crate::panel::types as panel;
+pub use crate::payouts::admin_types as payout_rules;
+pub use crate::payouts::reconcile_types as reconcile;
+pub use crate::payouts::types as payout;
+pub use crate::pool::types as pool;
+pub use crate::price::types as price;
+pub use crate::series::types as series;
+pub use crate::settings::types as settings;
+pub use crate::tokens::types as token;
+pub use crate::workers::types as worker;
+pub use number::{Decimal, Hash};
 pub use page::{Page, PageBack};
 
 /// Converts the ledger's rejected share counts to a map keyed by reason name.

@@ -13,8 +13,10 @@
 
 mod changes;
 mod hub;
+pub(crate) mod public;
 mod stream;
 mod topics;
+pub mod types;
 
 pub(crate) use hub::Hub;
 pub(crate) use stream::open;

@@ -1,5 +1,11 @@
 //! The API's interface to the payment providers. The payments themselves are sent by the leader.
 
+pub(crate) mod admin;
+pub mod sale_types;
+pub(crate) mod sales;
+pub(crate) mod sales_export;
+pub mod types;
+
 use raftpool_ledger::cluster::BoxFuture;
 
 /// A Stripe connected account and the link to its onboarding form. No `Debug`, to keep it out of

@@ -15,6 +15,7 @@ mod overview;
 pub(crate) mod params;
 mod reads;
 mod series;
+pub mod types;
 mod worker_list;
 
 use axum::extract::DefaultBodyLimit;
@@ -24,8 +25,8 @@ use serde_json::{Value, json};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use crate::app::App;
-use crate::dto::group::GroupPrefix;
+use crate::groups::types::GroupPrefix;
+use crate::http::app::App;
 
 /// Enough for 1,000 workers with their addresses, as indented JSON.
 const BODY_BYTES_MAX: usize = 256 * 1_024;

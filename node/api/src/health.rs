@@ -14,10 +14,10 @@ use axum::extract::State;
 use axum::http::{StatusCode, Uri};
 use axum::response::{IntoResponse, Response};
 
-use crate::dto::node::{ConditionState, Readiness};
-use crate::node_info::Condition;
-use crate::parameters::RawParams;
-use crate::problem::Problem;
+use crate::cluster::node_info::Condition;
+use crate::cluster::node_types::{ConditionState, Readiness};
+use crate::http::parameters::RawParams;
+use crate::http::problem::Problem;
 
 pub(crate) use checks::Checks;
 pub use server::{HealthCoinDeps, HealthDeps, HealthError, HealthServer};

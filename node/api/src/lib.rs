@@ -25,10 +25,10 @@
 //!
 //! | Module | Contents |
 //! |---|---|
-//! | `server::apps` | A router and handler state for each coin, with limits shared between coins |
+//! | `http::server::apps` | A router and handler state for each coin, with limits shared between coins |
 //! | `coins::routing` | Removes the prefix `/coins/NAME` and selects the router |
-//! | `server::tls` | Distinguishes TLS from plain HTTP by the first byte |
-//! | `server::http2`, `server::https` | HTTP/2 when it is negotiated over TLS; redirects of pages to HTTPS |
+//! | `http::server::tls` | Distinguishes TLS from plain HTTP by the first byte |
+//! | `http::server::http2`, `http::server::https` | HTTP/2 when it is negotiated over TLS; redirects of pages to HTTPS |
 //! | `events` | One task reads the journal once a second for all subscribers, so every node reports the same events under the same indexes |
 //! | `health` | `/livez` and each coin's `/readyz`, on a listener that shares no connections, rate limits or reads with the API |
 //!
@@ -47,78 +47,60 @@
 #![forbid(unsafe_code)]
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]
 
-pub mod bans;
-pub mod control;
-pub mod drain;
-pub mod export;
-pub mod input;
-pub mod issuer;
-pub mod node_info;
-pub mod notifications;
-pub mod panel;
-pub mod paths;
-pub mod payouts;
-
-mod backups;
-pub mod server;
-
-pub mod admin;
-
 mod accounts;
-mod app;
+pub mod admin;
+mod audit;
+mod backups;
+mod bans;
+mod blocks;
 mod branding;
-mod client_ip;
+mod cluster;
 mod coins;
 mod compatibility;
+pub mod dto;
 mod events;
+mod finance;
 mod gateways;
 mod groups;
-mod guard;
 mod health;
-mod json;
-mod miner_stats;
-mod naming;
-mod openapi;
-mod origins;
-mod owners;
-mod privacy;
-mod private;
-mod proposing;
-mod rate_limit;
-mod referral_code;
-mod router;
-mod routes;
-mod site;
-mod spreadsheet;
-mod summary;
-mod weights;
-
-mod parameters;
-mod problem;
-mod readers;
-mod reading;
-
-pub mod dto;
-mod number;
-
+mod http;
+mod incentives;
+pub mod input;
+mod issuer;
+mod ledger;
 mod metrics;
+mod miners;
+mod network;
+pub mod notifications;
+mod owners;
+pub mod panel;
+pub mod paths;
+mod payouts;
+mod pool;
+mod price;
+mod series;
+mod settings;
+mod site;
+mod tokens;
+mod workers;
 
 pub use accounts::{ACCOUNT_SECRET_PREFIXES, AccountDeps, Accounts, AccountsError, is_key_correct};
 pub use admin::{AdminCoinDeps, AdminDeps, AdminError, AdminServer, Verifier};
 pub use backups::{BackupControl, CreatedBackup};
 pub use bans::LocalBans;
-pub use control::{ClusterControl, MemberChangeError, MemberChangeStatus};
-pub use drain::DrainControl;
-pub use gateways::{GatewayAccess, Onboarding, OnboardingError};
-pub use health::{HealthCoinDeps, HealthDeps, HealthError, HealthServer};
-pub use issuer::TokenIssuer;
-pub use node_info::{
+pub use cluster::control;
+pub use cluster::control::{ClusterControl, MemberChangeError, MemberChangeStatus};
+pub use cluster::drain::DrainControl;
+pub use cluster::node_info::{
     BuildInfo, Condition, NodeInfo, NodeInfoSource, PayoutInfo, PoolMetadata, TemplateInfo,
 };
-pub use openapi::openapi_json;
+pub use gateways::{GatewayAccess, Onboarding, OnboardingError};
+pub use health::{HealthCoinDeps, HealthDeps, HealthError, HealthServer};
+pub use http::openapi::openapi_json;
+pub use http::problem::ProblemBody;
+pub use http::reading::At;
+pub use http::server::{ApiConfig, ApiDeps, ApiError, ApiServer, ApiTls, CoinDeps};
+pub use http::spreadsheet::CsvWriter;
+pub use issuer::TokenIssuer;
 pub use payouts::{BlockOrigin, BlockPayment, PayoutInspector, ReconciliationReport};
-pub use problem::ProblemBody;
-pub use reading::At;
-pub use server::{ApiConfig, ApiDeps, ApiError, ApiServer, ApiTls, CoinDeps};
 pub use site::SiteFile;
-pub use spreadsheet::CsvWriter;

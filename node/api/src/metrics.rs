@@ -14,7 +14,7 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use prometheus::{HistogramOpts, HistogramVec, IntCounterVec, Opts, Registry};
 
-use crate::problem::Problem;
+use crate::http::problem::Problem;
 
 pub(crate) use collector::PoolCollector;
 pub(crate) use scrape::MetricsScraper;

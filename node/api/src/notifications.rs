@@ -14,6 +14,7 @@ mod recipients;
 mod rules;
 mod sending;
 mod telegram;
+pub mod types;
 mod unsubscribe;
 
 use axum::extract::DefaultBodyLimit;
@@ -23,8 +24,8 @@ use serde_json::{Value, json};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use crate::app::App;
-use crate::dto::notification::{Contact, Notice, NoticeSettings};
+use crate::http::app::App;
+use crate::notifications::types::{Contact, Notice, NoticeSettings};
 
 pub use direct_sender::{DirectMessage, DirectSender, Recipient, Way};
 pub(crate) use hours::canonical_zone;

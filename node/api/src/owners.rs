@@ -13,7 +13,12 @@
 //! may have been closed on another node.
 
 mod challenge;
+pub mod destination_types;
+pub(crate) mod destinations;
+pub(crate) mod public;
+pub(crate) mod readers;
 mod site;
+pub mod types;
 
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, header};
@@ -29,13 +34,13 @@ use raftpool_ledger::users::followed;
 use raftpool_ledger::{Rejection, UserRejection, compose};
 
 use crate::accounts::Caller;
-use crate::app::App;
-use crate::dto::owner::{OpenSession, OwnerChallenge};
+use crate::http::app::App;
+use crate::http::common::unknown_miner;
+use crate::http::problem::{self, Problem};
+use crate::http::proposing::{self, Audience};
+use crate::http::reading::At;
 use crate::input::without_whitespace;
-use crate::problem::{self, Problem};
-use crate::proposing::{self, Audience};
-use crate::reading::At;
-use crate::routes::common::unknown_miner;
+use crate::owners::types::{OpenSession, OwnerChallenge};
 use challenge::{Challenge, ChallengeAudience, ChallengeContext};
 
 pub(crate) use challenge::ChallengePurpose;

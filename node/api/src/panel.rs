@@ -17,6 +17,7 @@ mod health;
 mod permissions;
 mod routes;
 mod runbooks;
+pub mod types;
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -28,10 +29,10 @@ use tokio::sync::watch;
 use crate::accounts::{ListenerKind, UserService};
 use crate::admin::AdminServer;
 use crate::coins::by_coin;
-use crate::server::accept::{Acceptor, Listener, ListenerLimits};
-use crate::server::serving::ConnectionTimeouts;
-use crate::server::tls::TlsPort;
-use crate::server::{ApiTls, https};
+use crate::http::server::accept::{Acceptor, Listener, ListenerLimits};
+use crate::http::server::serving::ConnectionTimeouts;
+use crate::http::server::tls::TlsPort;
+use crate::http::server::{ApiTls, https};
 use crate::site::{Site, SiteFile};
 use guard::Guard;
 

@@ -8,53 +8,53 @@ use std::borrow::Cow;
 use std::fmt;
 use std::marker::PhantomData;
 
-use crate::backups::CreatedBackup;
-use crate::dto::PageBack;
-use crate::dto::admin::{
+use crate::accounts::invitation_types::{InvitationCreated, Invitations, InviteRequest};
+use crate::admin::types::{
     Changed, MoveRequest, MoveWalletRequest, PauseRequest, ReleaseRequest, ReverseRequest,
     SettingsInForce, SettingsRequest, Status, Verified,
 };
-use crate::dto::archive::{ArchiveStatus, VerifyProgress};
-use crate::dto::audit::ChangeByHand;
-use crate::dto::ban::{BanImposed, BanRequest, Bans, LiftRequest};
-use crate::dto::block::Block;
-use crate::dto::branding::{BrandingRequest, BrandingSettings};
-use crate::dto::cluster::{ClusterStatus, MemberChangeResponse, MemberRequest, Nodes};
-use crate::dto::coin::CoinList;
-use crate::dto::drain::{DrainRequest, DrainStatus, UndrainRequest};
-use crate::dto::finance::{IncomePage, PoolFees, ReviewRequest, SettingsReview, WithdrawRequest};
-use crate::dto::gateway::{
+use crate::audit::types::ChangeByHand;
+use crate::backups::CreatedBackup;
+use crate::bans::types::{BanImposed, BanRequest, Bans, LiftRequest};
+use crate::blocks::stray_types::{
+    AcknowledgeRequest, ConfirmRequest, DistributeRequest, Distribution, StrayBlocks,
+};
+use crate::blocks::types::Block;
+use crate::branding::types::{BrandingRequest, BrandingSettings};
+use crate::cluster::drain_types::{DrainRequest, DrainStatus, UndrainRequest};
+use crate::cluster::types::{ClusterStatus, MemberChangeResponse, MemberRequest, Nodes};
+use crate::coins::types::CoinList;
+use crate::dto::PageBack;
+use crate::finance::import_types::{ImportLookup, ImportRequest, ImportWallet, OpeningBalances};
+use crate::finance::types::{IncomePage, PoolFees, ReviewRequest, SettingsReview, WithdrawRequest};
+use crate::gateways::types::{
     DestinationConfirmation, GatewayRequest, GatewayStatus, RefundSettlement, SaleDecision,
     SaleRecord, SaleResolution, SalesExport, SalesPage,
 };
-use crate::dto::import::{ImportLookup, ImportRequest, ImportWallet, OpeningBalances};
-use crate::dto::incentive::PayeeConfirmation;
-use crate::dto::invitation::{InvitationCreated, Invitations, InviteRequest};
-use crate::dto::journal::BlockProof;
-use crate::dto::ledger_accounts::AccountsAndReserve;
-use crate::dto::miner::MinerDetail;
-use crate::dto::miner_admin::{LargestMiners, MinerWorkers};
-use crate::dto::panel::{
+use crate::http::reading::At;
+use crate::incentives::types::PayeeConfirmation;
+use crate::ledger::account_types::AccountsAndReserve;
+use crate::ledger::archive_types::{ArchiveStatus, VerifyProgress};
+use crate::ledger::types::BlockProof;
+use crate::miners::admin_types::{LargestMiners, MinerWorkers};
+use crate::miners::types::MinerDetail;
+use crate::panel::types::{
     CreateUserRequest, MinersFound, Operator, PasswordRequest, PoolHealth, PoolOverview,
     ResealRequest, ResealStep, RoleRequest, Runbook, SuspendRequest, UserDetail, UserRequest,
     Users,
 };
-use crate::dto::payout::{PaymentProof, PayoutSummary};
-use crate::dto::payout_rules::{
+use crate::payouts::admin_types::{
     AbandonRequest, DecisionRequest, History, HoldRequest, Holds, MinerTerms, PreferencesRequest,
     Simulation,
 };
-use crate::dto::pool::PoolAndNode;
-use crate::dto::price::{PriceRequest, PriceStatus};
-use crate::dto::reconcile::{ReconcileRequest, Reconciliation};
-use crate::dto::settings::incentives::{ForecastAnswer, ForecastRequest};
-use crate::dto::stray::{
-    AcknowledgeRequest, ConfirmRequest, DistributeRequest, Distribution, StrayBlocks,
-};
-use crate::dto::token::{
+use crate::payouts::reconcile_types::{ReconcileRequest, Reconciliation};
+use crate::payouts::types::{PaymentProof, PayoutSummary};
+use crate::pool::types::PoolAndNode;
+use crate::price::types::{PriceRequest, PriceStatus};
+use crate::settings::types::incentives::{ForecastAnswer, ForecastRequest};
+use crate::tokens::types::{
     MakeTokenRequest, RequireTokenRequest, RevokeTokenRequest, TokenMade, TokenRules, Tokens,
 };
-use crate::reading::At;
 
 /// The roots after which a coin's prefix is inserted.
 pub(crate) const API_ROOTS: [&str; 2] = ["/api/v1", "/admin/v1"];
@@ -176,7 +176,7 @@ paths! {
     VERIFY_PROGRESS: Get<At<VerifyProgress>> = "/admin/v1/ledger/verify/progress";
     /// The archive's segments, and the state of their files on this node.
     ARCHIVE: Get<At<ArchiveStatus>> = "/admin/v1/ledger/archive";
-    /// The books as lines, each an [`ExportRow`](crate::dto::export::ExportRow) (`account`, `miner`,
+    /// The books as lines, each an [`ExportRow`](crate::ledger::export::ExportRow) (`account`, `miner`,
     /// `block`, `payout`, `since_ms`, `until_ms`).
     EXPORT: Get<()> = "/admin/v1/ledger/export";
 
@@ -316,7 +316,7 @@ paths! {
 
     /// The members of the cluster.
     CLUSTER: Get<ClusterStatus> = "/admin/v1/cluster";
-    /// Changes who they are; the part in braces is the [name](crate::dto::cluster::MemberChange::name)
+    /// Changes who they are; the part in braces is the [name](crate::cluster::types::MemberChange::name)
     /// of the change.
     CHANGE_MEMBERS: Post<MemberRequest, MemberChangeResponse> = "/admin/v1/cluster/{change}";
     /// How far the node is in letting go of its work.

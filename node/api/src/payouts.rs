@@ -1,12 +1,20 @@
 //! Live payout state that the binary provides to the API: the chain's view of open payouts, and
 //! what a payout run would do now. Payout history is in the ledger.
 
+pub(crate) mod admin;
+pub mod admin_types;
+pub(crate) mod public;
+pub(crate) mod readers;
+pub(crate) mod reconcile;
+pub mod reconcile_types;
+pub mod types;
+
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_ledger::command::ExecutedSpend;
 
-use crate::dto::import::PastPayments;
-use crate::dto::payout_rules::{NonceInsight, Simulation};
-use crate::dto::reconcile::{StatedTransfer, UncertainTransfer};
+use crate::finance::import_types::PastPayments;
+use crate::payouts::admin_types::{NonceInsight, Simulation};
+use crate::payouts::reconcile_types::{StatedTransfer, UncertainTransfer};
 
 /// The differences between the ledger and the chain, before they are recorded.
 #[derive(Debug, Clone, Default)]

@@ -18,14 +18,14 @@ use flate2::write::GzEncoder;
 use raftpool_ledger::coin::{Coin, CoinId};
 use sha2::{Digest, Sha256};
 
-use crate::app::App;
 use crate::branding::page::{data_block, with_branding};
+use crate::branding::types::Branding;
 use crate::coins::split_page;
+use crate::coins::types::CoinSummary;
 use crate::compatibility::is_xelis_pool_path;
-use crate::dto::branding::Branding;
-use crate::dto::coin::CoinSummary;
-use crate::reading::entity_tag;
-use crate::routes::common::unknown_path;
+use crate::http::app::App;
+use crate::http::common::unknown_path;
+use crate::http::reading::entity_tag;
 
 const UNBUILT: &str = include_str!("site/unbuilt.html");
 

@@ -11,19 +11,19 @@ use raftpool_ledger::command::FollowAddress;
 use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::users::addresses_in;
 
+use super::types::{AccountMiner, AccountMiners, AskChallenge, SignedText, SigningPurpose};
 use super::{AccountRequest, Caller, UserService, bad_field, canonical_name};
-use crate::app::App;
-use crate::dto::account::{AccountMiner, AccountMiners, AskChallenge, SignedText, SigningPurpose};
-use crate::dto::miner::MinerDetail;
-use crate::dto::owner::OwnerChallenge;
+use crate::http::app::App;
+use crate::http::common::unknown_miner;
+use crate::http::parameters::QueryParams;
+use crate::http::parameters::path_params::{OfMiner, PathParams};
+use crate::http::private::{JsonBody, no_content, parse_body, uncached};
+use crate::http::problem::{self, Problem};
+use crate::http::reading::At;
 use crate::input::trimmed;
+use crate::miners::types::MinerDetail;
+use crate::owners::types::OwnerChallenge;
 use crate::owners::{self, ChallengePurpose};
-use crate::parameters::QueryParams;
-use crate::parameters::path_params::{OfMiner, PathParams};
-use crate::private::{JsonBody, no_content, parse_body, uncached};
-use crate::problem::{self, Problem};
-use crate::reading::At;
-use crate::routes::common::unknown_miner;
 
 /// Lists the account's addresses of the coin, with their statistics.
 #[utoipa::path(

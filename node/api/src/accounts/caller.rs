@@ -15,10 +15,10 @@ use raftpool_ledger::view::{Credential, LedgerView, User};
 use raftpool_ledger::{Rejection, StateError, UserRejection};
 
 use super::service::rejection_problem;
+use super::types::Access;
 use super::{AccountRequest, ListenerKind};
-use crate::dto::account::Access;
-use crate::problem::{self, Problem};
-use crate::reading::At;
+use crate::http::problem::{self, Problem};
+use crate::http::reading::At;
 
 /// How many times per idle timeout a session that only reads records its activity in the ledger.
 const TOUCHES_PER_IDLE_TIME: u64 = 6;

@@ -6,11 +6,11 @@ use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::command::{RecoveryCodes, SetTotp};
 use raftpool_secrets::{Purpose, recovery, totp};
 
+use super::types::{NewPassword, NewTotp, RecoveryCodesMade, TotpOffer};
 use super::{Caller, bad_field};
-use crate::dto::account::{NewPassword, NewTotp, RecoveryCodesMade, TotpOffer};
-use crate::parameters::QueryParams;
-use crate::private::{JsonBody, created, no_content, parse_body};
-use crate::problem::Problem;
+use crate::http::parameters::QueryParams;
+use crate::http::private::{JsonBody, created, no_content, parse_body};
+use crate::http::problem::Problem;
 
 /// Changes the password, ends all other sessions, and cancels any pending recovery methods and
 /// payee change that those sessions added.

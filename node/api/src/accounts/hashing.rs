@@ -11,8 +11,8 @@ use prometheus::IntCounter;
 use raftpool_secrets::password::Hasher;
 use tokio::sync::{Semaphore, oneshot};
 
-use crate::problem::{self, Problem};
-use crate::rate_limit::IpRateLimiter;
+use crate::http::problem::{self, Problem};
+use crate::http::rate_limit::IpRateLimiter;
 
 /// Maximum number of queued or running hashes per lane.
 const WAITING_MAX: usize = 16;

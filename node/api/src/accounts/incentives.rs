@@ -12,18 +12,18 @@ use raftpool_ledger::view::LedgerView;
 use super::addresses::canonical;
 use super::{Caller, bad_field};
 use crate::dto::PageBack;
-use crate::dto::incentive::{
+use crate::http::parameters::QueryParams;
+use crate::http::parameters::path_params::{OfMiner, PathParams};
+use crate::http::parameters::shared::BackInTime;
+use crate::http::private::{JsonBody, parse_body, uncached};
+use crate::http::problem::Problem;
+use crate::http::reading::At;
+use crate::incentives::readers::IncentivesReader;
+use crate::incentives::referral_code;
+use crate::incentives::types::{
     AccountIncentives, ChoosePayee, DayCommission, ExportedIncentives, FullCredit,
 };
 use crate::input::without_whitespace;
-use crate::parameters::QueryParams;
-use crate::parameters::path_params::{OfMiner, PathParams};
-use crate::parameters::shared::BackInTime;
-use crate::private::{JsonBody, parse_body, uncached};
-use crate::problem::Problem;
-use crate::readers::IncentivesReader;
-use crate::reading::At;
-use crate::referral_code;
 
 /// Maximum number of commission days in an account export.
 const DAYS_EXPORTED_MAX: usize = 10_000;

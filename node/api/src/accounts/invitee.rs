@@ -10,11 +10,11 @@ use raftpool_ledger::users::credential_hash;
 use raftpool_ledger::view::Invitation;
 use raftpool_secrets::password;
 
+use super::invitation_types::{AcceptRequest, InvitationLookup, InvitationOffer};
 use super::{AccountRequest, random_id};
-use crate::dto::invitation::{AcceptRequest, InvitationLookup, InvitationOffer};
-use crate::parameters::QueryParams;
-use crate::private::{JsonBody, no_content, parse_body};
-use crate::problem::{self, Problem};
+use crate::http::parameters::QueryParams;
+use crate::http::private::{JsonBody, no_content, parse_body};
+use crate::http::problem::{self, Problem};
 
 pub(crate) fn router<S: Clone + Send + Sync + 'static>() -> Router<S> {
     Router::new()

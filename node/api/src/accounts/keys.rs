@@ -8,13 +8,13 @@ use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::command::{CredentialKind, NewCredential};
 use raftpool_ledger::users::{credential_hash, credential_id};
 
+use super::types::{AccountKeyMade, MakeAccountLink, MakeAccountToken};
 use super::{ACCOUNT_SECRET_PREFIXES, Caller, UserService, bad_field};
-use crate::dto::account::{AccountKeyMade, MakeAccountLink, MakeAccountToken};
-use crate::naming;
-use crate::parameters::path_params::{PathParams, path_params};
-use crate::parameters::{QueryParams, pattern_schema};
-use crate::private::{JsonBody, created, no_content, parse_body};
-use crate::problem::{self, Problem};
+use crate::http::naming;
+use crate::http::parameters::path_params::{PathParams, path_params};
+use crate::http::parameters::{QueryParams, pattern_schema};
+use crate::http::private::{JsonBody, created, no_content, parse_body};
+use crate::http::problem::{self, Problem};
 
 path_params! {
     /// A session, token, link or passkey.

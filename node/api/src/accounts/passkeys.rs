@@ -16,15 +16,15 @@ use raftpool_secrets::passkey::{self, Assertion};
 
 use super::keys::{self, OfCredential};
 use super::proof::login_error;
-use super::{AccountRequest, Caller, UserService, bad_field, factors, short_id};
-use crate::dto::account::{
+use super::types::{
     NewPasskey, PasskeyAssertion, PasskeyChallenge, PasskeyOptions, RecoveryCodesMade,
 };
-use crate::naming;
-use crate::parameters::QueryParams;
-use crate::parameters::path_params::PathParams;
-use crate::private::{JsonBody, no_content, parse_body};
-use crate::problem::{self, Problem};
+use super::{AccountRequest, Caller, UserService, bad_field, factors, short_id};
+use crate::http::naming;
+use crate::http::parameters::QueryParams;
+use crate::http::parameters::path_params::PathParams;
+use crate::http::private::{JsonBody, no_content, parse_body};
+use crate::http::problem::{self, Problem};
 
 const CHALLENGE: Purpose = Purpose("passkey challenge");
 const CHALLENGE_LIFETIME_MS: u64 = 300_000;

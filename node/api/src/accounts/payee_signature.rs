@@ -5,14 +5,14 @@ use axum::http::HeaderMap;
 use axum::response::Response;
 
 use super::Caller;
-use crate::app::App;
-use crate::dto::incentive::{ChoosePayee, SignedPayee};
-use crate::dto::owner::OwnerChallenge;
+use crate::http::app::App;
+use crate::http::parameters::QueryParams;
+use crate::http::private::{JsonBody, no_content, parse_body, uncached};
+use crate::http::problem::Problem;
+use crate::http::reading::At;
+use crate::incentives::types::{ChoosePayee, SignedPayee};
+use crate::owners::types::OwnerChallenge;
 use crate::owners::{self, ChallengePurpose};
-use crate::parameters::QueryParams;
-use crate::private::{JsonBody, no_content, parse_body, uncached};
-use crate::problem::Problem;
-use crate::reading::At;
 
 /// Creates a challenge that confirms a new commission address.
 ///

@@ -16,19 +16,19 @@ use raftpool_secrets::Purpose;
 
 use super::addresses::canonical;
 use super::{Accounts, Caller, bad_field, random_id};
-use crate::app::App;
-use crate::dto::sale::{
+use crate::gateways::OnboardingError;
+use crate::gateways::sale_types::{
     ChoosePayoutMethod, GatewayTerms, OnboardingLink, PayoutMethod, PayoutMethods, SaleQuote,
     StartOnboarding,
 };
-use crate::gateways::OnboardingError;
+use crate::http::app::App;
+use crate::http::parameters::QueryParams;
+use crate::http::parameters::path_params::{OfMiner, PathParams};
+use crate::http::private::{JsonBody, no_content, parse_body, uncached};
+use crate::http::problem::{self, Problem};
+use crate::http::reading::At;
 use crate::input::trimmed;
-use crate::parameters::QueryParams;
-use crate::parameters::path_params::{OfMiner, PathParams};
 use crate::paths::for_coin;
-use crate::private::{JsonBody, no_content, parse_body, uncached};
-use crate::problem::{self, Problem};
-use crate::reading::At;
 
 const TICKET: Purpose = Purpose("stripe onboarding");
 /// PayPal's limit on the length of a receiver.

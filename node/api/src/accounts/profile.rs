@@ -14,22 +14,22 @@ use raftpool_ledger::view::{Credential, LedgerView, User};
 use raftpool_secrets::{Purpose, password};
 
 use super::keys::format_id;
+use super::recovery_types::RecoveryKind;
 use super::sessions::{NewSession, logged_out};
-use super::{
-    AccountRequest, Caller, ListenerKind, addresses, canonical_name, incentives, random_id, reset,
-    sales, securing, short_id,
-};
-use crate::dto::account::{
+use super::types::{
     Access, AccountAddress, AccountExport, AccountKey, AccountOverview, AccountPasskey,
     AccountSecurity, AccountService, AccountServiceState, AccountSession, ExportedCoin, LoggedIn,
     PendingKind, RegisterAccount,
 };
-use crate::dto::recovery::RecoveryKind;
-use crate::number::time_ms;
-use crate::parameters::QueryParams;
-use crate::private::{JsonBody, created, parse_body, uncached};
-use crate::problem::{self, Problem};
-use crate::reading::At;
+use super::{
+    AccountRequest, Caller, ListenerKind, addresses, canonical_name, incentives, random_id, reset,
+    sales, securing, short_id,
+};
+use crate::dto::number::time_ms;
+use crate::http::parameters::QueryParams;
+use crate::http::private::{JsonBody, created, parse_body, uncached};
+use crate::http::problem::{self, Problem};
+use crate::http::reading::At;
 use crate::{groups, notifications};
 
 /// Reports whether accounts are available and whether the caller is logged in.

@@ -14,9 +14,9 @@ use raftpool_ledger::{Rejection, UserRejection};
 use raftpool_secrets::{Purpose, password, recovery, totp};
 
 use super::hashing::Hashing;
+use super::types::{Factors, PasskeyAssertion};
 use super::{AccountRequest, UserService, bad_field, passkeys};
-use crate::dto::account::{Factors, PasskeyAssertion};
-use crate::problem::{self, Problem};
+use crate::http::problem::{self, Problem};
 
 /// Minimum time from hashing a wrong password to responding. It hides the commit that happens only
 /// if the account exists.

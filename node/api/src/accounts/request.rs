@@ -10,9 +10,9 @@ use axum::http::{HeaderMap, HeaderValue, header};
 use raftpool_secrets::passkey::RelyingParty;
 
 use super::{ListenerKind, UserService};
-use crate::client_ip::is_in_networks;
-use crate::problem::{self, Problem};
-use crate::server::https::PROXY_HEADERS;
+use crate::http::client_ip::is_in_networks;
+use crate::http::problem::{self, Problem};
+use crate::http::server::https::PROXY_HEADERS;
 
 /// An account request, not necessarily authenticated.
 #[derive(Clone)]

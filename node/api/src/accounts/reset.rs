@@ -18,16 +18,16 @@ use raftpool_ledger::users::{accepts_reset, check_wallet, restore_factors};
 use raftpool_ledger::view::{Contact, User};
 use raftpool_secrets::Purpose;
 
+use super::types::{AskResetMail, PasswordReset, WalletProof};
 use super::{
     AccountRequest, UserService, addresses, bad_field, canonical_name, first_bytes, proof,
 };
-use crate::app::App;
-use crate::dto::account::{AskResetMail, PasswordReset, WalletProof};
+use crate::http::app::App;
+use crate::http::parameters::QueryParams;
+use crate::http::private::{JsonBody, no_content, parse_body};
+use crate::http::problem::{self, Problem};
 use crate::notifications::{DirectMessage, Recipient, Way};
 use crate::owners::{self, ChallengePurpose};
-use crate::parameters::QueryParams;
-use crate::private::{JsonBody, no_content, parse_body};
-use crate::problem::{self, Problem};
 
 const LINK: Purpose = Purpose("password reset");
 const LINK_LIFETIME_MS: u64 = 1_800_000;

@@ -9,13 +9,13 @@ use raftpool_ledger::view::LedgerView;
 use super::addresses::canonical;
 use super::{Caller, payout_methods};
 use crate::dto::PageBack;
-use crate::dto::sale::{ExportedSales, SaleReceipt};
-use crate::parameters::QueryParams;
-use crate::parameters::path_params::{OfMiner, OfSale, PathParams};
-use crate::parameters::shared::BackInTime;
-use crate::private::uncached;
-use crate::problem::Problem;
-use crate::reading::At;
+use crate::gateways::sale_types::{ExportedSales, SaleReceipt};
+use crate::http::parameters::QueryParams;
+use crate::http::parameters::path_params::{OfMiner, OfSale, PathParams};
+use crate::http::parameters::shared::BackInTime;
+use crate::http::private::uncached;
+use crate::http::problem::Problem;
+use crate::http::reading::At;
 
 /// Maximum number of one address's sales that a page or an account export reads.
 const SALES_READ_MAX: usize = 1_000;

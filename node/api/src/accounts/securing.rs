@@ -7,14 +7,14 @@ use raftpool_ledger::command::{Channel, SecureAndRemove};
 use raftpool_ledger::users::pending_until_ms;
 use raftpool_ledger::view::{ContactState, LedgerView};
 
+use super::recovery_types::{RecoveryKind, RecoveryMethod, SecureAccount};
 use super::sessions::logged_out;
+use super::types::{NewPassword, PendingChange, PendingKind};
 use super::{Caller, bad_field};
-use crate::dto::account::{NewPassword, PendingChange, PendingKind};
-use crate::dto::recovery::{RecoveryKind, RecoveryMethod, SecureAccount};
+use crate::http::parameters::QueryParams;
+use crate::http::private::{JsonBody, parse_body};
+use crate::http::problem::Problem;
 use crate::notifications::display_contact;
-use crate::parameters::QueryParams;
-use crate::private::{JsonBody, parse_body};
-use crate::problem::Problem;
 
 /// Sets a new password, revokes all sessions, API tokens and links, and reverts pending changes.
 ///

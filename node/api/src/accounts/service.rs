@@ -16,13 +16,13 @@ use tokio::sync::Semaphore;
 
 use super::hashing::{Hashing, ReservedLane};
 use super::{Accounts, bad_field};
-use crate::client_ip::network_of;
+use crate::http::client_ip::network_of;
+use crate::http::problem::{self, Problem};
+use crate::http::proposing;
+use crate::http::rate_limit::IpRateLimiter;
+use crate::http::reading::Reader;
 use crate::issuer::TokenIssuer;
 use crate::notifications::{Recipient, Way, fingerprints};
-use crate::problem::{self, Problem};
-use crate::proposing;
-use crate::rate_limit::IpRateLimiter;
-use crate::reading::Reader;
 
 /// Author of account commands. Not the account's name, because the log outlives a deleted account.
 const AUTHOR: &str = "account";

@@ -9,12 +9,12 @@ use raftpool_ledger::view::User;
 use raftpool_secrets::Purpose;
 
 use super::keys::{self, OfCredential};
+use super::types::{AccountLogIn, Factors, LoggedIn};
 use super::{AccountRequest, Caller, ListenerKind, bad_field, client, passkeys, proof, short_id};
-use crate::dto::account::{AccountLogIn, Factors, LoggedIn};
-use crate::parameters::QueryParams;
-use crate::parameters::path_params::PathParams;
-use crate::private::{JsonBody, created, no_content, parse_body};
-use crate::problem::{self, Problem};
+use crate::http::parameters::QueryParams;
+use crate::http::parameters::path_params::PathParams;
+use crate::http::private::{JsonBody, created, no_content, parse_body};
+use crate::http::problem::{self, Problem};
 
 const HOUR_MS: u64 = 3_600_000;
 const DAY_MS: u64 = 24 * HOUR_MS;

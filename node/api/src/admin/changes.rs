@@ -13,24 +13,24 @@ use raftpool_ledger::operators::{by_operator, by_operator_if_unchanged};
 use raftpool_ledger::{Clock, Cluster, compose};
 use tokio::sync::{Mutex, MutexGuard};
 
-use super::forecast::PendingForecasts;
+use super::types::{Changed, Source};
 use crate::accounts::{Accounts, Caller};
 use crate::backups::BackupControl;
 use crate::bans::LocalBans;
+use crate::cluster::control::ClusterControl;
+use crate::cluster::drain::DrainControl;
 use crate::coins::Coins;
-use crate::control::ClusterControl;
-use crate::drain::DrainControl;
-use crate::dto::admin::{Changed, Source};
 use crate::dto::enums::ChangeKind;
 use crate::dto::open_enum::ApiEnum;
+use crate::http::naming::is_control_or_line_break;
+use crate::http::problem::{self, INDEX_HEADER, Problem};
+use crate::http::proposing::{self, Audience};
+use crate::http::reading::{At, Reader};
+use crate::incentives::forecast::PendingForecasts;
 use crate::input::trimmed;
 use crate::issuer::TokenIssuer;
-use crate::miner_stats::MinerStatsCache;
-use crate::naming::is_control_or_line_break;
+use crate::miners::stats::MinerStatsCache;
 use crate::payouts::PayoutInspector;
-use crate::problem::{self, INDEX_HEADER, Problem};
-use crate::proposing::{self, Audience};
-use crate::reading::{At, Reader};
 
 /// Maximum length of an author's name.
 const AUTHOR_BYTES_MAX: usize = 64;
@@ -84,16 +84,16 @@ pub(crate) struct Admin {
     pub(crate) cluster: Arc<dyn Cluster>,
     pub(crate) reader: Reader,
     pub(crate) control: Arc<dyn ClusterControl>,
-    pub(super) drain: Arc<dyn DrainControl>,
+    pub(crate) drain: Arc<dyn DrainControl>,
     pub(crate) issuer: Arc<dyn TokenIssuer>,
-    pub(super) bans: Arc<dyn LocalBans>,
-    pub(super) payouts: Arc<dyn PayoutInspector>,
-    pub(super) backups: Arc<dyn BackupControl>,
-    pub(super) verifier: Arc<dyn super::Verifier>,
+    pub(crate) bans: Arc<dyn LocalBans>,
+    pub(crate) payouts: Arc<dyn PayoutInspector>,
+    pub(crate) backups: Arc<dyn BackupControl>,
+    pub(crate) verifier: Arc<dyn super::Verifier>,
     pub(crate) accounts: Option<Accounts>,
     pub(crate) clock: Arc<dyn Clock>,
-    pub(super) forecasts: Arc<PendingForecasts>,
-    pub(super) miner_stats: Arc<MinerStatsCache>,
+    pub(crate) forecasts: Arc<PendingForecasts>,
+    pub(crate) miner_stats: Arc<MinerStatsCache>,
     /// Serializes changes through this node. Held from reading the current state until the
     /// response. Each coin has its own lock, because a change may wait for a wallet.
     turn: Arc<Mutex<()>>,
@@ -109,26 +109,26 @@ pub(crate) enum Peer {
 }
 
 /// The author of a change: self-declared on the socket, and taken from the session in the panel.
-pub(super) struct Author {
-    pub(super) name: String,
+pub(crate) struct Author {
+    pub(crate) name: String,
     /// `None` in the panel.
-    pub(super) uid: Option<u32>,
+    pub(crate) uid: Option<u32>,
     /// `None` on the socket.
     session_hash: Option<[u8; 32]>,
     /// The settings that the panel showed the operator, if the change is conditional on them.
-    pub(super) seen: Option<Settings>,
+    pub(crate) seen: Option<Settings>,
 }
 
 impl Author {
     /// Validates the name and the reason, which are stored permanently and shown in terminals and
     /// pages.
-    pub(super) fn new(name: String, reason: &str, peer: Peer) -> Result<Self, Problem> {
+    pub(crate) fn new(name: String, reason: &str, peer: Peer) -> Result<Self, Problem> {
         check_line("reason", reason, REASON_BYTES_MAX)?;
         Self::without_reason(name, peer)
     }
 
     /// Creates an author for a change that is not stored in the ledger.
-    pub(super) fn without_reason(name: String, peer: Peer) -> Result<Self, Problem> {
+    pub(crate) fn without_reason(name: String, peer: Peer) -> Result<Self, Problem> {
         let (name, uid, session_hash) = match peer {
             Peer::Socket { uid } => (name, Some(uid), None),
             Peer::Panel(caller) if name.is_empty() => {
@@ -156,7 +156,7 @@ impl Author {
 
 impl Admin {
     /// Creates one value per coin, in the order of `deps.coins`. They share their read permits.
-    pub(super) fn for_each_coin(deps: AdminDeps) -> Vec<Self> {
+    pub(crate) fn for_each_coin(deps: AdminDeps) -> Vec<Self> {
         let reader = Reader::new(Arc::clone(&deps.cluster), READS_MAX, MIN_INDEX_TIMEOUT);
         let coins = Coins::new(&reader, &deps.default_coin, deps.coins.iter().map(|coin| coin.id));
         let controls = deps.coins.iter().map(|it| (it.id, Arc::clone(&it.control)));
@@ -187,7 +187,7 @@ impl Admin {
     }
 
     /// Returns the currency of this coin's amounts.
-    pub(super) fn currency(&self) -> Result<Currency, Problem> {
+    pub(crate) fn currency(&self) -> Result<Currency, Problem> {
         Ok(self.coins.get(self.coin_id)?.params.currency)
     }
 
@@ -197,13 +197,13 @@ impl Admin {
     }
 
     /// Tries to catch up with the leader, and reports whether this node is current.
-    pub(super) async fn source(&self) -> Source {
+    pub(crate) async fn source(&self) -> Source {
         let is_current = self.cluster.linearize().await.is_ok();
         Source::new(self.cluster.leadership(), is_current)
     }
 
     /// Returns the current settings as known to this node.
-    pub(super) async fn settings(
+    pub(crate) async fn settings(
         &self,
         min_index: Option<u64>,
     ) -> Result<At<Option<Settings>>, Problem> {
@@ -211,7 +211,7 @@ impl Admin {
     }
 
     /// Returns the ID of the only open payout, for requests that do not specify one.
-    pub(super) async fn open_payout_id(&self) -> Result<u64, Problem> {
+    pub(crate) async fn open_payout_id(&self) -> Result<u64, Problem> {
         self.catch_up().await?;
         let open = self.reader.read(None, |view| view.open_payouts()).await?;
         let problem = match open.value.as_slice() {
@@ -228,7 +228,7 @@ impl Admin {
     }
 
     /// Waits for the previous change to finish and takes the change lock.
-    pub(super) async fn turn(&self) -> Result<MutexGuard<'_, ()>, Problem> {
+    pub(crate) async fn turn(&self) -> Result<MutexGuard<'_, ()>, Problem> {
         let turn = tokio::time::timeout(TURN_TIMEOUT, self.turn.lock()).await;
         turn.map_err(|_| {
             Problem::new(problem::BUSY, "another change is in progress; nothing has changed")
@@ -236,7 +236,7 @@ impl Admin {
     }
 
     /// Proposes a change, and logs and returns its outcome.
-    pub(super) async fn propose(
+    pub(crate) async fn propose(
         &self,
         author: &Author,
         change: ChangeKind,
@@ -271,7 +271,7 @@ impl Admin {
     }
 
     /// Waits until this node has applied everything that was committed before the call.
-    pub(super) async fn catch_up(&self) -> Result<(), Problem> {
+    pub(crate) async fn catch_up(&self) -> Result<(), Problem> {
         let caught_up = self.cluster.linearize().await;
         caught_up.map(drop).map_err(|error| {
             let detail = format!("{error}; nothing was proposed and nothing has changed");
@@ -287,7 +287,7 @@ impl IntoResponse for Changed {
     }
 }
 
-pub(super) fn check_line(field: &str, value: &str, bytes_max: usize) -> Result<(), Problem> {
+pub(crate) fn check_line(field: &str, value: &str, bytes_max: usize) -> Result<(), Problem> {
     let problem = if trimmed(value).is_empty() {
         "must not be empty".to_owned()
     } else if value.len() > bytes_max {

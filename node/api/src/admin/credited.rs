@@ -5,11 +5,11 @@ use raftpool_ledger::command::command::Body;
 
 use super::body::AdminResult;
 use super::changes::Admin;
-use crate::problem::{self, Problem};
+use crate::http::problem::{self, Problem};
 
 /// Rejects a change that credits an address that the pool cannot pay. Debits are not checked, so that the
 /// balance of such an address can be moved.
-pub(super) async fn check(admin: &Admin, body: &Body) -> AdminResult<()> {
+pub(crate) async fn check(admin: &Admin, body: &Body) -> AdminResult<()> {
     let mut addresses = credited(body);
     if addresses.is_empty() {
         return Ok(());

@@ -13,23 +13,24 @@ use raftpool_ledger::command::{PausePayouts, ReleasePayout};
 
 use super::body::{AdminResult, JsonBody, parse_body};
 use super::changes::{Admin, Author, Peer};
-use super::settings::{self, SettingsClient};
-use super::{
-    backups, bans, distribution, drain, finance, forecast, funds, import, impose, ledger, members,
-    miners, payouts, price, reconcile, strays, tokens, users, workers,
-};
+use super::types::{Changed, PauseRequest, ReleaseRequest, Status};
+use crate::audit::types::ChangeByHand;
+use crate::bans::impose;
+use crate::blocks::distribution;
+use crate::cluster::types::ClusterStatus;
 use crate::coins::Unserved;
+use crate::coins::types::CoinList;
 use crate::dto::PageBack;
-use crate::dto::admin::{Changed, PauseRequest, ReleaseRequest, Status};
-use crate::dto::audit::ChangeByHand;
-use crate::dto::cluster::ClusterStatus;
-use crate::dto::coin::CoinList;
 use crate::dto::enums::ChangeKind;
+use crate::finance::{funds, import};
+use crate::http::parameters::{QueryParams, Rows, query_params};
+use crate::http::problem::{self, Problem};
+use crate::http::reading::At;
+use crate::incentives::forecast;
 use crate::input::shorten;
-use crate::parameters::{QueryParams, Rows, query_params};
 use crate::paths;
-use crate::problem::{self, Problem};
-use crate::reading::At;
+use crate::payouts::reconcile;
+use crate::settings::admin::SettingsClient;
 
 /// Maximum request body size. The largest valid body has two sets of settings with 200 addresses
 /// each.
@@ -39,7 +40,7 @@ pub(crate) const BODY_BYTES_MAX: usize = 64 * 1024;
 const CHANGES_SCANNED_MAX: usize = 5_000;
 
 /// Returns one coin's router for the admin socket.
-pub(super) fn router(admin: Admin) -> Router {
+pub(crate) fn router(admin: Admin) -> Router {
     resources()
         .fallback(unknown_path)
         .method_not_allowed_fallback(method_not_allowed)
@@ -57,42 +58,45 @@ pub(crate) fn resources() -> Router<Admin> {
         .route(paths::PAUSE.path(), post(pause))
         .route(paths::RESUME.path(), post(resume))
         .route(paths::RELEASE.path(), post(release))
-        .route(paths::SETTINGS.path(), get(settings::show).post(settings::change))
+        .route(
+            paths::SETTINGS.path(),
+            get(crate::settings::admin::show).post(crate::settings::admin::change),
+        )
         .route(paths::FORECAST.path(), post(forecast::forecast))
-        .route(paths::EXPORT.path(), get(ledger::export_all))
-        .route(paths::ACCOUNTS.path(), get(ledger::accounts))
+        .route(paths::EXPORT.path(), get(crate::ledger::admin::export_all))
+        .route(paths::ACCOUNTS.path(), get(crate::ledger::admin::accounts))
         .route(paths::MOVE_FUNDS.path(), post(funds::move_funds))
         .route(paths::REVERSE_MOVE.path(), post(funds::reverse))
-        .route(paths::MOVE_WALLET.path(), post(super::wallet::move_wallet))
-        .route(paths::MINERS.path(), get(miners::search))
-        .route(paths::TOP_MINERS.path(), get(workers::largest))
-        .route(paths::MINER_WORKERS.path(), get(workers::list))
-        .route(paths::BANS.path(), get(bans::list).post(impose::ban))
-        .route(paths::LIFT_BAN.path(), post(bans::lift))
-        .route(paths::STRAY_BLOCKS.path(), get(strays::list))
-        .route(paths::BLOCK_SIMULATION.path(), get(ledger::simulate_block))
-        .route(paths::ACKNOWLEDGE_BLOCK.path(), post(strays::acknowledge))
-        .route(paths::CONFIRM_BLOCK.path(), post(strays::confirm))
-        .route(paths::DISCARD_BLOCK.path(), post(strays::discard))
+        .route(paths::MOVE_WALLET.path(), post(crate::finance::wallet::move_wallet))
+        .route(paths::MINERS.path(), get(crate::miners::admin::search))
+        .route(paths::TOP_MINERS.path(), get(crate::workers::admin::largest))
+        .route(paths::MINER_WORKERS.path(), get(crate::workers::admin::list))
+        .route(paths::BANS.path(), get(crate::bans::admin::list).post(impose::ban))
+        .route(paths::LIFT_BAN.path(), post(crate::bans::admin::lift))
+        .route(paths::STRAY_BLOCKS.path(), get(crate::blocks::admin::list))
+        .route(paths::BLOCK_SIMULATION.path(), get(crate::ledger::admin::simulate_block))
+        .route(paths::ACKNOWLEDGE_BLOCK.path(), post(crate::blocks::admin::acknowledge))
+        .route(paths::CONFIRM_BLOCK.path(), post(crate::blocks::admin::confirm))
+        .route(paths::DISCARD_BLOCK.path(), post(crate::blocks::admin::discard))
         .route(
             paths::DISTRIBUTION.path(),
             get(distribution::preview).post(distribution::distribute),
         )
-        .route(paths::CLUSTER.path(), get(members::status))
-        .route(paths::CHANGE_MEMBERS.path(), post(members::change))
-        .merge(drain::router())
-        .merge(finance::router())
-        .merge(super::branding::router())
+        .route(paths::CLUSTER.path(), get(crate::cluster::admin::status))
+        .route(paths::CHANGE_MEMBERS.path(), post(crate::cluster::admin::change))
+        .merge(crate::cluster::drain_admin::router())
+        .merge(crate::finance::admin::router())
+        .merge(crate::branding::admin::router())
         .merge(import::router())
-        .merge(tokens::router())
-        .merge(payouts::router())
-        .merge(price::router())
-        .merge(super::gateways::router())
-        .merge(super::sales::router())
+        .merge(crate::tokens::admin::router())
+        .merge(crate::payouts::admin::router())
+        .merge(crate::price::admin::router())
+        .merge(crate::gateways::admin::router())
+        .merge(crate::gateways::sales::router())
         .merge(reconcile::router())
-        .merge(backups::router())
-        .merge(super::verify::router())
-        .merge(users::router())
+        .merge(crate::backups::admin::router())
+        .merge(crate::ledger::verify::router())
+        .merge(crate::accounts::admin::router())
 }
 
 /// `GET /admin/v1/coins`

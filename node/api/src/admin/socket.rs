@@ -50,14 +50,14 @@ pub enum AdminError {
 }
 
 /// A bound admin socket.
-pub(super) struct Socket {
-    pub(super) listener: UnixListener,
+pub(crate) struct Socket {
+    pub(crate) listener: UnixListener,
     /// UID of the socket file's owner, which is the user running this process.
-    pub(super) owner_id: u32,
+    pub(crate) owner_id: u32,
 }
 
 impl Socket {
-    pub(super) async fn bind(path: &Path) -> Result<Self, AdminError> {
+    pub(crate) async fn bind(path: &Path) -> Result<Self, AdminError> {
         check_path(path)?;
         remove_stale(path).await?;
         let listener = UnixListener::bind(path)

@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 
-use crate::dto::branding::Branding;
+use super::types::Branding;
 
 /// Sets the page's title to the pool name and its description to the headline, and embeds the
 /// branding as a JSON data block.

@@ -3,7 +3,7 @@
 //! The accent is used as text and behind text. It is darkened for the light theme and lightened for
 //! the dark theme, only as far as WCAG AA requires.
 
-use crate::dto::branding::{Palette, ThemeColours};
+use super::types::{Palette, ThemeColours};
 
 type Rgb = [u8; 3];
 

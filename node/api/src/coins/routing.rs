@@ -16,8 +16,8 @@ use hyper_util::service::TowerToHyperService;
 use raftpool_ledger::coin::CoinId;
 
 use super::Coins;
+use crate::http::problem::Problem;
 use crate::paths::{API_ROOTS, COIN_PREFIX};
-use crate::problem::Problem;
 
 /// The only per-coin endpoint outside the API roots.
 const READYZ: &str = "/readyz";

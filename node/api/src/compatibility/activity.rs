@@ -11,8 +11,8 @@ use raftpool_ledger::view::{LedgerView, SeriesQuery};
 use tokio::sync::Mutex;
 
 use super::charts::{DAY_MS, HOUR_MS};
-use crate::app::App;
-use crate::dto::pool::Active;
+use crate::http::app::App;
+use crate::pool::types::Active;
 
 /// Maximum number of worker series in one scan. A larger pool charts only its current numbers.
 const WORKERS_MAX: usize = 20_000;

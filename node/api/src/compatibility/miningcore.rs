@@ -12,8 +12,8 @@ use std::sync::Arc;
 use axum::Router;
 use axum::routing::get;
 
-use crate::app::App;
 use crate::coins::Coins;
+use crate::http::app::App;
 use pools::Pools;
 
 pub(super) fn routes(coins: &Arc<Coins>, apps: &[App]) -> Router<App> {

@@ -6,12 +6,12 @@ use raftpool_ledger::view::{self, LedgerView};
 use serde_json::Value;
 
 use super::values::{Reply, coins, number, respond};
-use crate::app::App;
-use crate::dto::pool::{OfferedScheme, Pool};
-use crate::miner_stats::MinerStats;
-use crate::node_info::TemplateInfo;
-use crate::problem::Problem;
-use crate::reading::At;
+use crate::cluster::node_info::TemplateInfo;
+use crate::http::app::App;
+use crate::http::problem::Problem;
+use crate::http::reading::At;
+use crate::miners::stats::MinerStats;
+use crate::pool::types::{OfferedScheme, Pool};
 
 /// Pool statistics, from the same sources as `/api/v1/pool`.
 pub(super) struct Overview<'a> {

@@ -6,9 +6,9 @@ use jiff::Timestamp;
 use raftpool_ledger::coin::Currency;
 use serde_json::Value;
 
-use crate::json;
-use crate::problem::{self, INDEX_HEADER, Problem};
-use crate::reading::{At, entity_tag};
+use crate::http::json;
+use crate::http::problem::{self, INDEX_HEADER, Problem};
+use crate::http::reading::{At, entity_tag};
 
 pub(super) type Reply = Result<Response, Problem>;
 

@@ -14,12 +14,12 @@ use super::history::scan_payments;
 use super::overview::{read, read_overview, unpaid_atomic};
 use super::privacy::is_visible;
 use super::values::{Reply, coins, number, unix_time};
-use crate::app::App;
+use crate::blocks::types::amount_of;
 use crate::dto::Hash;
-use crate::dto::block::amount_of;
-use crate::number::blocks_of_work;
-use crate::parameters::path_params::{OfMiner, PathParams, PathSpec};
-use crate::problem::Problem;
+use crate::dto::number::blocks_of_work;
+use crate::http::app::App;
+use crate::http::parameters::path_params::{OfMiner, PathParams, PathSpec};
+use crate::http::problem::Problem;
 
 /// List lengths, as in the original.
 const BLOCKS_MAX: usize = 100;

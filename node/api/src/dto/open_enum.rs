@@ -11,8 +11,8 @@ use utoipa::openapi::RefOr;
 use utoipa::openapi::schema::{ObjectBuilder, Schema, SchemaType, Type};
 use utoipa::{PartialSchema, ToSchema};
 
-use super::settings::Choice;
-use crate::problem::Problem;
+use crate::http::problem::Problem;
+use crate::settings::types::Choice;
 
 /// An enum that the API represents as a string.
 pub trait ApiEnum: Copy + PartialEq + 'static {

@@ -4,10 +4,10 @@ use raftpool_ledger::StateError;
 use raftpool_ledger::view::{EntryKind, JournalEntry, JournalQuery, LedgerView};
 use serde::Serialize;
 
-use crate::dto::block::Block;
-use crate::dto::event::{BlockChange, PayoutChange};
-use crate::json::to_text;
-use crate::privacy::redact_payout;
+use super::types::{BlockChange, PayoutChange};
+use crate::blocks::types::Block;
+use crate::http::json::to_text;
+use crate::miners::privacy::redact_payout;
 
 /// Maximum number of changes per read. A client that is further behind must fetch its data again.
 pub(super) const CHANGES_MAX: usize = 200;

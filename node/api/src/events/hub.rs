@@ -12,16 +12,16 @@ use tokio::sync::{broadcast, watch};
 use tokio::time::{Instant, MissedTickBehavior};
 
 use super::changes::{Change, changes_after};
-use crate::control::ClusterControl;
-use crate::dto::cluster::Nodes;
-use crate::dto::event::MinerNews;
-use crate::dto::miner::Miner;
-use crate::dto::pool::Pool;
-use crate::dto::worker::Worker;
-use crate::json::to_text;
-use crate::reading::{At, Reader};
-use crate::server::connections::Connections;
-use crate::summary::PoolCache;
+use super::types::MinerNews;
+use crate::cluster::control::ClusterControl;
+use crate::cluster::types::Nodes;
+use crate::http::json::to_text;
+use crate::http::reading::{At, Reader};
+use crate::http::server::connections::Connections;
+use crate::miners::types::Miner;
+use crate::pool::summary::PoolCache;
+use crate::pool::types::Pool;
+use crate::workers::types::Worker;
 
 /// Time between reads, which limits each topic to one message per second.
 const TICK_INTERVAL: Duration = Duration::from_secs(1);

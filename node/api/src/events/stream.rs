@@ -18,14 +18,14 @@ use tokio::time::Instant;
 use super::changes::{Change, ChangeTopic, changes_after};
 use super::hub::{Hub, Tick, WatchGuard, initial_miner_update, stream_deadline};
 use super::topics::Topics;
+use super::types::{Hello, MinerNews, Ping, Reset};
 use crate::dto::enums::ResetReason;
-use crate::dto::event::{Hello, MinerNews, Ping, Reset};
-use crate::dto::pool::Pool;
-use crate::json::to_text;
-use crate::problem::{self, Problem};
-use crate::reading::At;
-use crate::server::connections::Slot;
-use crate::summary::PoolCache;
+use crate::http::json::to_text;
+use crate::http::problem::{self, Problem};
+use crate::http::reading::At;
+use crate::http::server::connections::Slot;
+use crate::pool::summary::PoolCache;
+use crate::pool::types::Pool;
 
 /// Idle time after which a ping is sent, so that proxies and clients know that the stream is alive.
 const PING_INTERVAL: Duration = Duration::from_secs(15);

@@ -2,9 +2,9 @@
 
 use utoipa::openapi::Object;
 
+use crate::http::parameters::{Cursor, ParamValue};
+use crate::http::problem::Problem;
 use crate::input::{is_address, shorten};
-use crate::parameters::{Cursor, ParamValue};
-use crate::problem::Problem;
 
 /// Maximum number of miners that one stream can watch.
 const MINERS_MAX: usize = 4;

@@ -11,16 +11,14 @@ use raftpool_ledger::view::User;
 
 use super::params::{OfGroup, address, invalid_field, new_id};
 use super::reads::unknown_group;
+use super::types::{ChangeGroup, ChangeWorkers, ClearWorkers, GroupMade, GroupPrefix, MakeGroup};
 use crate::accounts::Caller;
-use crate::dto::group::{
-    ChangeGroup, ChangeWorkers, ClearWorkers, GroupMade, GroupPrefix, MakeGroup,
-};
+use crate::http::naming;
+use crate::http::parameters::QueryParams;
+use crate::http::parameters::path_params::PathParams;
+use crate::http::private::{JsonBody, created, no_content, parse_body};
+use crate::http::problem::Problem;
 use crate::input::{shorten, trimmed};
-use crate::naming;
-use crate::parameters::QueryParams;
-use crate::parameters::path_params::PathParams;
-use crate::private::{JsonBody, created, no_content, parse_body};
-use crate::problem::Problem;
 
 /// Creates a group.
 #[utoipa::path(

@@ -6,8 +6,8 @@ use raftpool_ledger::series::Step;
 use raftpool_ledger::view::{LedgerView, SeriesQuery, Span};
 
 use super::series::{GroupSlice, Spans};
-use crate::dto::group::{GroupDay, GroupEarnings};
-use crate::readers::Credits;
+use super::types::{GroupDay, GroupEarnings};
+use crate::miners::earnings::Credits;
 
 const DAY_MS: u64 = Step::Day.length_ms();
 

@@ -4,13 +4,13 @@ use raftpool_ledger::StateError;
 use raftpool_ledger::view::{LedgerView, User, UserWorker};
 use raftpool_ledger::worker_state::Presence;
 
+use super::types::AccountWorker;
 use super::worker_list::{WORKERS_READ_MAX, addresses_of, group_of};
 use crate::dto::Page;
-use crate::dto::group::AccountWorker;
 use crate::dto::open_enum::ApiEnum;
-use crate::dto::worker::{OfflineAfter, WorkerHealth};
-use crate::parameters::shared::ByName;
-use crate::parameters::{Address, query_params};
+use crate::http::parameters::shared::ByName;
+use crate::http::parameters::{Address, query_params};
+use crate::workers::types::{OfflineAfter, WorkerHealth};
 
 const WORKERS_PER_READ: usize = 500;
 

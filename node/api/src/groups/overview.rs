@@ -10,16 +10,16 @@ use raftpool_ledger::StateError;
 use raftpool_ledger::view::{LedgerView, User};
 
 use super::series::GroupSlice;
+use super::types::{GroupEarnings, GroupSeries};
 use super::worker_list::addresses_of;
 use crate::accounts::Caller;
-use crate::app::App;
-use crate::dto::group::{GroupEarnings, GroupSeries};
-use crate::dto::payout::{AccountPayouts, MinerPayout};
-use crate::parameters::QueryParams;
-use crate::parameters::shared::Stretch;
-use crate::private::uncached;
-use crate::problem::Problem;
-use crate::reading::At;
+use crate::http::app::App;
+use crate::http::parameters::QueryParams;
+use crate::http::parameters::shared::Stretch;
+use crate::http::private::uncached;
+use crate::http::problem::Problem;
+use crate::http::reading::At;
+use crate::payouts::types::{AccountPayouts, MinerPayout};
 
 /// Maximum number of payouts in a response. Older ones are listed per address.
 const PAYOUTS_MAX: usize = 10;
@@ -104,7 +104,7 @@ fn recent_payouts(view: &LedgerView<'_>, user: &User) -> Result<AccountPayouts, 
     let mut payouts = BTreeMap::new();
     for address in &addresses {
         for payout in view.miner_payouts(address, None, PAYOUTS_MAX)? {
-            payouts.insert(payout.id, crate::privacy::redact_payout(view, payout)?);
+            payouts.insert(payout.id, crate::miners::privacy::redact_payout(view, payout)?);
         }
     }
     let newest = payouts.values().rev().take(PAYOUTS_MAX);

@@ -2,11 +2,11 @@
 
 use raftpool_ledger::view::User;
 
+use crate::http::parameters::ParamValue;
+use crate::http::parameters::path_params::path_params;
+use crate::http::problem::{self, Problem};
 use crate::input::{shorten, trimmed};
 use crate::issuer::TokenIssuer;
-use crate::parameters::ParamValue;
-use crate::parameters::path_params::path_params;
-use crate::problem::{self, Problem};
 
 path_params! {
     /// One group.

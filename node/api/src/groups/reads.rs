@@ -11,18 +11,18 @@ use raftpool_ledger::view::{LedgerView, User};
 use super::listing::WorkersWanted;
 use super::params::OfGroup;
 use super::series::GroupSlice;
+use super::types::{AccountWorker, GroupEarnings, GroupSeries, Groups};
 use super::worker_list::{UNGROUPED, WorkerList};
 use crate::accounts::Caller;
-use crate::app::App;
 use crate::dto::Page;
-use crate::dto::group::{AccountWorker, GroupEarnings, GroupSeries, Groups};
+use crate::http::app::App;
+use crate::http::parameters::path_params::PathParams;
+use crate::http::parameters::shared::Stretch;
+use crate::http::parameters::{Address, QueryParams, query_params};
+use crate::http::private::uncached;
+use crate::http::problem::Problem;
+use crate::http::reading::At;
 use crate::input::trimmed;
-use crate::parameters::path_params::PathParams;
-use crate::parameters::shared::Stretch;
-use crate::parameters::{Address, QueryParams, query_params};
-use crate::private::uncached;
-use crate::problem::Problem;
-use crate::reading::At;
 
 query_params! {
     /// Which workers are added up.

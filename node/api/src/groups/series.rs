@@ -6,9 +6,9 @@ use std::collections::BTreeMap;
 use raftpool_ledger::StateError;
 use raftpool_ledger::view::{LedgerView, SPANS_MAX, SeriesQuery, Span, User, UserWorker};
 
+use super::types::GroupSeries;
 use super::worker_list::{WorkerList, addresses_of, group_of};
-use crate::dto::group::GroupSeries;
-use crate::dto::series::Series;
+use crate::series::types::Series;
 
 /// Maximum number of spans that one request reads: one day at ten-minute steps for 2,000 workers,
 /// or at hourly steps for 12,000.

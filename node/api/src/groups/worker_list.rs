@@ -8,10 +8,10 @@ use raftpool_ledger::users::addresses_in;
 use raftpool_ledger::view::{LedgerView, User, UserWorker};
 use raftpool_ledger::worker_state::Presence;
 
-use crate::dto::group::{Group, GroupFigures, GroupPrefix, Groups};
+use super::types::{Group, GroupFigures, GroupPrefix, Groups};
+use crate::dto::number::time_ms;
 use crate::dto::rejects;
-use crate::dto::worker::{OfflineAfter, WorkerCounts};
-use crate::number::time_ms;
+use crate::workers::types::{OfflineAfter, WorkerCounts};
 
 /// Maximum number of workers that one request reads. A single address has fewer, so it can always
 /// be queried on its own.

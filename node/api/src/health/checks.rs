@@ -7,10 +7,10 @@ use raftpool_ledger::Cluster;
 use tokio::sync::Mutex;
 use tokio::time::Instant;
 
+use crate::cluster::node_info::{Condition, NodeInfoSource};
 use crate::dto::open_enum::ApiEnum;
-use crate::node_info::{Condition, NodeInfoSource};
-use crate::privacy::redact;
-use crate::reading::Reader;
+use crate::http::reading::Reader;
+use crate::miners::privacy::redact;
 
 /// Time allowed for the cluster to confirm that this node is up to date.
 const QUORUM_TIMEOUT: Duration = Duration::from_secs(1);

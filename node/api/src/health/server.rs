@@ -20,14 +20,14 @@ use tokio::sync::watch;
 use tower_http::set_header::SetResponseHeaderLayer;
 
 use super::{Checks, respond_livez, respond_readyz};
+use crate::cluster::node_info::NodeInfoSource;
 use crate::coins::{Coins, Unserved, by_coin};
+use crate::http::problem::Problem;
+use crate::http::reading::Reader;
+use crate::http::routes;
+use crate::http::server::accept::{Acceptor, Listener, ListenerLimits};
+use crate::http::server::serving::ConnectionTimeouts;
 use crate::metrics::MetricsScraper;
-use crate::node_info::NodeInfoSource;
-use crate::problem::Problem;
-use crate::reading::Reader;
-use crate::routes;
-use crate::server::accept::{Acceptor, Listener, ListenerLimits};
-use crate::server::serving::ConnectionTimeouts;
 
 /// There are few probes and scrapers, but a load balancer may open a connection per probe.
 const LIMITS: ListenerLimits = ListenerLimits {
@@ -146,5 +146,6 @@ async fn show_metrics(State(health): State<Health>) -> Result<Response, Problem>
 async fn unknown_path(request: Request) -> Problem {
     let detail = "this listener serves only /livez, /readyz, /api/v1/coins/NAME/readyz and \
                   /metrics; the API has a separate listener";
-    Unserved::of(&request).unwrap_or_else(|| Problem::new(crate::problem::UNKNOWN_PATH, detail))
+    Unserved::of(&request)
+        .unwrap_or_else(|| Problem::new(crate::http::problem::UNKNOWN_PATH, detail))
 }

@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-use crate::node_info::Condition;
+use crate::cluster::node_info::Condition;
 
 /// Returns one line per condition, followed by the overall result.
 pub(super) fn lines(name: &str, conditions: &[Condition]) -> String {

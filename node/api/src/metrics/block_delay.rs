@@ -4,7 +4,7 @@ use prometheus::proto::MetricFamily;
 use raftpool_ledger::view::{BlockDelays, DELAY_CLASSES};
 
 use super::families::gauges;
-use crate::dto::block_delay::difference;
+use crate::blocks::delay_types::difference;
 
 /// Appends the block delay metrics. They are gauges, because old blocks drop out of the totals.
 pub(super) fn collect(delays: &BlockDelays, families: &mut Vec<MetricFamily>) {

@@ -14,10 +14,10 @@ use raftpool_ledger::view::{
 use raftpool_ledger::{Clock, Cluster, StateError};
 
 use super::families::{counter, counters, gauge, gauges};
+use crate::cluster::node_info::{NodeInfo, NodeInfoSource};
+use crate::dto::number::age_ms;
 use crate::dto::rejects;
-use crate::node_info::{NodeInfo, NodeInfoSource};
-use crate::number::age_ms;
-use crate::reading::read_at;
+use crate::http::reading::read_at;
 
 /// 2^64, the score of one block's expected work. Metrics are floats; the API has the exact values.
 const SCORE_ONE: f64 = 18_446_744_073_709_551_616.0;

@@ -12,8 +12,8 @@ use raftpool_ledger::coin::{Coin, CoinId};
 
 use super::families::add_label;
 use crate::coins::Coins;
-use crate::problem::{self, Problem};
-use crate::reading::Reader;
+use crate::http::problem::{self, Problem};
+use crate::http::reading::Reader;
 
 /// The registries to scrape, and the reader that limits concurrent scrapes.
 #[derive(Clone)]

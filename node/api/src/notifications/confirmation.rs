@@ -13,11 +13,11 @@ use raftpool_secrets::Purpose;
 
 use super::recipients::fingerprint;
 use super::sending::send;
+use super::types::Sending;
 use super::{Recipient, Way};
 use crate::accounts::{Caller, random_id};
-use crate::dto::notification::Sending;
 use crate::groups::params::invalid_field;
-use crate::problem::Problem;
+use crate::http::problem::Problem;
 
 const CODE: Purpose = Purpose("contact code");
 const CODE_DIGITS: usize = 8;

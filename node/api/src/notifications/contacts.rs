@@ -11,19 +11,19 @@ use raftpool_ledger::view;
 use super::recipients::{self, decrypt_recipient};
 use super::rules::parse_kind;
 use super::sending::send;
-use super::{Way, confirmation};
-use crate::accounts::{Caller, UserService};
-use crate::dto::notification::{
+use super::types::{
     AddContact, ChangeContact, ConfirmContact, Contact, ContactAdded, ContactState, Contacts,
     Sending,
 };
+use super::{Way, confirmation};
+use crate::accounts::{Caller, UserService};
 use crate::groups::params::{OfContact, new_id};
-use crate::json::SanitizedJson;
-use crate::parameters::QueryParams;
-use crate::parameters::path_params::PathParams;
-use crate::private::{JsonBody, created, no_content, parse_body, uncached};
-use crate::problem::{self, Problem};
-use crate::reading::At;
+use crate::http::json::SanitizedJson;
+use crate::http::parameters::QueryParams;
+use crate::http::parameters::path_params::PathParams;
+use crate::http::private::{JsonBody, created, no_content, parse_body, uncached};
+use crate::http::problem::{self, Problem};
+use crate::http::reading::At;
 
 /// Lists the account's notification contacts and the channels that the pool offers.
 #[utoipa::path(

@@ -3,7 +3,7 @@
 
 use raftpool_ledger::cluster::BoxFuture;
 
-pub use crate::dto::notification::Way;
+pub use super::types::Way;
 
 /// Validates contacts and sends messages that bypass the outbox because a user is waiting for them.
 pub trait DirectSender: Send + Sync + 'static {

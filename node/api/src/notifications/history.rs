@@ -4,14 +4,14 @@ use axum::response::Response;
 use raftpool_ledger::coin::Coin;
 use raftpool_ledger::view;
 
+use super::types::{Notice, NoticeState, NoticeSubject, Way};
 use crate::accounts::Caller;
 use crate::dto::PageBack;
-use crate::dto::notification::{Notice, NoticeState, NoticeSubject, Way};
-use crate::parameters::QueryParams;
-use crate::parameters::shared::BackInTime;
-use crate::private::uncached;
-use crate::problem::Problem;
-use crate::reading::At;
+use crate::http::parameters::QueryParams;
+use crate::http::parameters::shared::BackInTime;
+use crate::http::private::uncached;
+use crate::http::problem::Problem;
+use crate::http::reading::At;
 
 /// Lists the account's notifications for all coins from the last 7 days, newest first.
 #[utoipa::path(

@@ -6,13 +6,13 @@ use raftpool_ledger::command::QuietHours;
 use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::view::User;
 
+use super::types::NoticeHours;
 use crate::accounts::Caller;
-use crate::dto::notification::NoticeHours;
 use crate::groups::params::invalid_field;
+use crate::http::parameters::QueryParams;
+use crate::http::private::{JsonBody, no_content, parse_body};
+use crate::http::problem::Problem;
 use crate::input::{shorten, trimmed};
-use crate::parameters::QueryParams;
-use crate::private::{JsonBody, no_content, parse_body};
-use crate::problem::Problem;
 
 /// Sets the time zone and quiet hours for notifications.
 #[utoipa::path(

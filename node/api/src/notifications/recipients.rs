@@ -6,12 +6,12 @@ use base64::engine::general_purpose::STANDARD;
 use raftpool_ledger::view::Contact;
 use raftpool_secrets::{Keyring, Purpose};
 
+use super::types::AddContact;
 use super::{Recipient, Way};
 use crate::accounts::UserService;
-use crate::dto::notification::AddContact;
 use crate::groups::params::invalid_field;
+use crate::http::problem::{self, Problem};
 use crate::input::trimmed;
-use crate::problem::{self, Problem};
 
 /// Maximum length of a recipient or token.
 const TEXT_BYTES_MAX: usize = 1_024;

@@ -7,17 +7,17 @@ use raftpool_ledger::command::{self, NoticeKind, Role, SetNoticeRules};
 use raftpool_ledger::notifications::{KINDS, is_mandatory, kind_name, switch};
 use raftpool_ledger::view::{LedgerView, User};
 
-use crate::accounts::Caller;
-use crate::dto::notification::{
+use super::types::{
     ChangeNoticeRules, NoticeHours, NoticeRule, NoticeScope, NoticeSettings, NoticeSwitch,
     NotificationKindName,
 };
+use crate::accounts::Caller;
 use crate::groups::params::{address, invalid_field};
+use crate::http::parameters::QueryParams;
+use crate::http::private::{JsonBody, no_content, parse_body, uncached};
+use crate::http::problem::Problem;
+use crate::http::reading::At;
 use crate::input::{shorten, trimmed};
-use crate::parameters::QueryParams;
-use crate::private::{JsonBody, no_content, parse_body, uncached};
-use crate::problem::Problem;
-use crate::reading::At;
 
 /// Returns the account's notification settings.
 #[utoipa::path(

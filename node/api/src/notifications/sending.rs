@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use raftpool_ledger::text;
 
+use super::types::{Sending, SendingResult};
 use super::{DirectMessage, Recipient};
 use crate::accounts::UserService;
-use crate::dto::notification::{Sending, SendingResult};
 
 /// Maximum length of a server's error message.
 const ERROR_CHARS_MAX: usize = 500;

@@ -8,12 +8,12 @@ use raftpool_ledger::view::ContactState;
 use raftpool_secrets::{Purpose, StartToken};
 
 use super::recipients::decrypt_recipient;
+use super::types::TelegramLink;
 use crate::accounts::Caller;
-use crate::dto::notification::TelegramLink;
 use crate::groups::params::new_id;
-use crate::parameters::QueryParams;
-use crate::private::created;
-use crate::problem::{self, Problem};
+use crate::http::parameters::QueryParams;
+use crate::http::private::created;
+use crate::http::problem::{self, Problem};
 
 /// Creates a link that adds a Telegram chat as a verified contact.
 ///

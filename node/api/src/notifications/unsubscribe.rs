@@ -14,10 +14,10 @@ use raftpool_ledger::view::ContactState;
 use raftpool_secrets::{Keyring, Purpose};
 
 use crate::accounts::UserService;
-use crate::parameters::path_params::{PathParams, path_params};
-use crate::parameters::{QueryParams, pattern_schema};
-use crate::private::no_content;
-use crate::problem::{self, Problem};
+use crate::http::parameters::path_params::{PathParams, path_params};
+use crate::http::parameters::{QueryParams, pattern_schema};
+use crate::http::private::no_content;
+use crate::http::problem::{self, Problem};
 
 const UNSUBSCRIBE: Purpose = Purpose("unsubscribe");
 

@@ -5,7 +5,7 @@
 
 use axum::http::{HeaderMap, HeaderValue, header};
 
-use crate::app::App;
+use crate::http::app::App;
 
 /// Maximum length of a site in a challenge. Longer names lose their leading labels.
 const SITE_BYTES_MAX: usize = 64;

@@ -4,9 +4,9 @@ use raftpool_ledger::coin::{Coin, CoinId};
 
 use super::health::{NOT_SERVING, derive_health};
 use super::runbooks::Alert;
+use super::types::HealthFinding;
 use crate::admin::Admin;
-use crate::dto::cluster::ClusterStatus;
-use crate::dto::panel::HealthFinding;
+use crate::cluster::types::ClusterStatus;
 
 /// Alerts that concern one coin's daemons, wallet or funds.
 const COIN_ALERTS: [Alert; 22] = [

@@ -10,8 +10,8 @@ use utoipa::openapi::{Ref, RefOr, Schema};
 use utoipa::{PartialSchema, ToSchema};
 
 use super::permissions::PERMISSIONS;
-use crate::openapi::normalize::normalize;
-use crate::reading::At;
+use crate::http::openapi::normalize::normalize;
+use crate::http::reading::At;
 
 /// Schemas by name.
 type Schemas = Vec<(String, RefOr<Schema>)>;

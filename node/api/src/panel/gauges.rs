@@ -3,7 +3,7 @@
 use prometheus::Registry;
 use prometheus::proto::{MetricFamily, MetricType};
 
-use crate::dto::panel::{Certificate, Gauges};
+use super::types::{Certificate, Gauges};
 
 /// Each certificate's purpose and metric name prefix.
 const CERTIFICATES: [(&str, &str); 4] = [

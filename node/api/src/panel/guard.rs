@@ -14,12 +14,12 @@ use ipnet::IpNet;
 
 use super::config::{PanelConfig, PanelError, normalize_host};
 use crate::accounts::UserService;
-use crate::client_ip::{self, is_in_networks};
 use crate::coins::Unserved;
-use crate::guard::HEADERS;
+use crate::http::client_ip::{self, is_in_networks};
+use crate::http::guard::HEADERS;
+use crate::http::problem::{self, Problem};
+use crate::http::rate_limit::IpRateLimiter;
 use crate::input::shorten;
-use crate::problem::{self, Problem};
-use crate::rate_limit::IpRateLimiter;
 
 /// Maximum requests per minute from one IP address, excluding static assets.
 const REQUESTS_PER_MINUTE_MAX: u32 = 1_200;

@@ -7,10 +7,10 @@
 use std::collections::BTreeSet;
 
 use super::runbooks::Alert;
-use crate::dto::cluster::{ClusterNode, ClusterStatus, Health};
+use super::types::{Gauges, HealthFinding, Severity};
+use crate::cluster::node_types::Daemon;
+use crate::cluster::types::{ClusterNode, ClusterStatus, Health};
 use crate::dto::enums::Role;
-use crate::dto::node::Daemon;
-use crate::dto::panel::{Gauges, HealthFinding, Severity};
 use raftpool_ledger::text::{duration, pluralize};
 
 const MINUTE_MS: u64 = 60_000;

@@ -19,9 +19,9 @@ use utoipa::{PartialSchema, ToSchema};
 use super::document::{SchemaFn, indexed_schema, schema_ref};
 use crate::accounts::Caller;
 use crate::admin::Peer;
+use crate::http::problem::{self, Problem};
+use crate::http::reading::At;
 use crate::paths::{self, Get, Post};
-use crate::problem::{self, Problem};
-use crate::reading::At;
 
 /// A path that the panel serves.
 pub(super) struct Permission {

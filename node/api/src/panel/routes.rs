@@ -18,16 +18,15 @@ use raftpool_ledger::view::LedgerView;
 use super::health::evaluate;
 use super::permissions::{self, PERMISSIONS};
 use super::runbooks;
+use super::types::{Operator, PoolHealth, Runbook};
 use crate::accounts::{self, Caller};
 use crate::admin::{self, Admin};
+use crate::cluster::types::ClusterStatus;
 use crate::coins::split_page;
-use crate::dto::cluster::ClusterStatus;
-use crate::dto::panel::{Operator, PoolHealth, Runbook};
-use crate::dto::settings;
-use crate::parameters::QueryParams;
+use crate::http::parameters::QueryParams;
+use crate::http::problem::{self, Problem};
+use crate::http::reading::At;
 use crate::paths;
-use crate::problem::{self, Problem};
-use crate::reading::At;
 use crate::site::{self, Site};
 
 /// Path prefix of the panel's pages.
@@ -70,7 +69,7 @@ async fn operator(
         role: role.into(),
         has_second_factor: has_second_factor(&caller.record),
         may_post: allowed.map(|permission| permission.path.clone()).collect(),
-        setting_fields: settings::fields(&admin.coins.get(admin.coin_id)?.params),
+        setting_fields: crate::settings::types::fields(&admin.coins.get(admin.coin_id)?.params),
         whole_currencies: WHOLE_CURRENCIES.to_vec(),
         site_url: accounts.and_then(|it| it.site_url()).map(str::to_owned),
         now_ms: admin.now_ms(),

@@ -4,7 +4,7 @@
 use super::health::{
     CUT_OFF_FAULT, JOBS_FAULT, PRICE_SOURCE_FAULT, STALLED_FAULT, TEST_MODE_FAULT,
 };
-use crate::dto::panel::Severity;
+use super::types::Severity;
 
 /// Declares alerts named after their runbooks, so that a missing runbook fails the build.
 macro_rules! alerts {

@@ -6,15 +6,15 @@ use raftpool_ledger::view::{self, BlockStatus, LedgerView};
 use serde_json::{Value, json};
 
 use super::request::{Routed, Scope};
+use crate::blocks::types::amount_of;
+use crate::cluster::node_info::NodeInfo;
 use crate::compatibility::history::scan_blocks;
 use crate::compatibility::overview::read;
 use crate::compatibility::paging::Pager;
 use crate::compatibility::privacy::is_listed;
 use crate::compatibility::values::{Reply, coins, iso_time, link, number};
-use crate::dto::block::amount_of;
 use crate::dto::enums::BlockState;
-use crate::node_info::NodeInfo;
-use crate::number::blocks_of_work;
+use crate::dto::number::blocks_of_work;
 
 const STATES: [(&str, BlockState); 3] = [
     ("pending", BlockState::Maturing),

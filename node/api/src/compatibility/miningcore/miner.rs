@@ -14,7 +14,7 @@ use crate::compatibility::history::{BLOCKS_SCANNED_MAX, Payment, scan_blocks, sc
 use crate::compatibility::overview::{read, unpaid_atomic};
 use crate::compatibility::values::{Reply, coins, iso_time, link, number, respond};
 use crate::dto::page::ROWS_MAX;
-use crate::dto::worker::OfflineAfter;
+use crate::workers::types::OfflineAfter;
 
 /// The step and range of each chart mode.
 const MODES: [(&str, (Step, u64)); 3] = [

@@ -8,12 +8,12 @@ use raftpool_ledger::view::entry_kind_name;
 use serde_json::{Value, json};
 
 use super::request::{Routed, Scope};
+use crate::cluster::node_info::PoolMetadata;
 use crate::compatibility::charts::DAY_MS;
 use crate::compatibility::history::{Payment, scan_payments};
 use crate::compatibility::overview::read;
 use crate::compatibility::privacy::is_listed;
 use crate::compatibility::values::{Reply, coins, iso_time, link, signed_coins};
-use crate::node_info::PoolMetadata;
 
 /// A request stops scanning payouts after this many transfers; each costs a privacy lookup.
 const TRANSFERS_SCANNED_MAX: usize = 10_000;

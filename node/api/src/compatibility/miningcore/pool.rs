@@ -11,19 +11,19 @@ use serde_json::{Map, Value, json};
 
 use super::pools::Pools;
 use super::request::{PAGE_SIZE_DEFAULT, Routed};
-use crate::app::App;
+use crate::cluster::node_info::PoolMetadata;
+use crate::cluster::types::ClusterStatus;
 use crate::compatibility::activity::activity;
 use crate::compatibility::charts::{Chart, DAY_MS, HOUR_MS};
 use crate::compatibility::history::scan_blocks;
 use crate::compatibility::overview::{Overview, overview_value, read, read_overview};
 use crate::compatibility::privacy::is_listed;
 use crate::compatibility::values::{Reply, coins, iso_time, link, number, respond};
-use crate::dto::cluster::ClusterStatus;
 use crate::dto::enums::{Encryption, Protocol};
-use crate::miner_stats::MinerStats;
-use crate::node_info::PoolMetadata;
-use crate::problem::Problem;
-use crate::reading::At;
+use crate::http::app::App;
+use crate::http::problem::Problem;
+use crate::http::reading::At;
+use crate::miners::stats::MinerStats;
 
 /// Each coin is read separately; the response has the index of the first read, which is the lowest.
 pub(super) async fn pools(State(pools): State<Pools>) -> Reply {

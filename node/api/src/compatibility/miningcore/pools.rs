@@ -5,10 +5,10 @@ use std::sync::Arc;
 
 use raftpool_ledger::coin::{Coin, CoinId};
 
-use crate::app::App;
 use crate::coins::Coins;
+use crate::http::app::App;
+use crate::http::problem::{self, Problem};
 use crate::input::shorten;
-use crate::problem::{self, Problem};
 
 /// Handler state for all coins.
 #[derive(Clone)]

@@ -11,13 +11,13 @@ use raftpool_ledger::coin::Currency;
 use raftpool_ledger::view::LedgerView;
 
 use super::pools::Pools;
-use crate::app::App;
 use crate::compatibility::paging::Pager;
 use crate::compatibility::privacy::is_visible;
 use crate::dto::page::ROWS_MAX;
+use crate::http::app::App;
+use crate::http::parameters::path_params::{OfMiner, PathSpec};
+use crate::http::problem::{self, Problem};
 use crate::input::shorten;
-use crate::parameters::path_params::{OfMiner, PathSpec};
-use crate::problem::{self, Problem};
 
 /// Miningcore's default page size.
 pub(super) const PAGE_SIZE_DEFAULT: usize = 15;

@@ -1,0 +1,77 @@
+//! Creating, listing and revoking invitations of operators. Only the panel serves these endpoints: on the
+//! admin socket, accounts are created directly.
+
+use axum::extract::State;
+use axum::routing::{get, post};
+use axum::{Extension, Json, Router};
+use raftpool_ledger::command::ChangeInvitation;
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::users::credential_hash;
+
+use super::admin::parse_role;
+use super::invitation_types::{Invitation, InvitationCreated, Invitations, InviteRequest};
+use crate::accounts::canonical_name;
+use crate::admin::body::{AdminResult, JsonBody, parse_body};
+use crate::admin::changes::{Admin, Author, Peer};
+use crate::admin::types::Changed;
+use crate::dto::enums::ChangeKind;
+use crate::http::parameters::QueryParams;
+use crate::http::reading::At;
+use crate::panel::types::UserRequest;
+use crate::paths;
+
+pub(crate) fn router() -> Router<Admin> {
+    Router::new()
+        .route(paths::INVITATIONS.path(), get(list))
+        .route(paths::INVITE.path(), post(create))
+        .route(paths::REVOKE_INVITATION.path(), post(revoke))
+}
+
+/// `GET /admin/v1/invitations`
+async fn list(State(admin): State<Admin>, params: QueryParams) -> AdminResult<At<Invitations>> {
+    let now_ms = admin.now_ms();
+    let read = admin.reader.read(params.min_index, move |view| {
+        let open = view.invitations(now_ms.max(view.time_ms()?))?;
+        let items = open.into_iter().map(Invitation::from).collect();
+        Ok(Invitations { items })
+    });
+    read.await
+}
+
+/// `POST /admin/v1/invitations/create`
+async fn create(
+    State(admin): State<Admin>,
+    Extension(peer): Extension<Peer>,
+    body: JsonBody<InviteRequest>,
+) -> AdminResult<Json<InvitationCreated>> {
+    let request = parse_body(body)?;
+    let author = Author::new(String::new(), &request.reason, peer)?;
+    let secret = hex::encode(admin.issuer.random());
+    let body = Body::ChangeInvitation(ChangeInvitation {
+        name: canonical_name(&request.name)?,
+        hash: credential_hash(&secret).to_vec(),
+        role: parse_role(Some(&request.role))?.into(),
+        reason: request.reason,
+    });
+    let _turn = admin.turn().await?;
+    let kind = ChangeKind::OperatorInvited;
+    let Changed { index, change, .. } = admin.propose(&author, kind, body).await?;
+    Ok(Json(InvitationCreated { index, change, secret }))
+}
+
+/// `POST /admin/v1/invitations/revoke`
+async fn revoke(
+    State(admin): State<Admin>,
+    Extension(peer): Extension<Peer>,
+    body: JsonBody<UserRequest>,
+) -> AdminResult<Changed> {
+    let request = parse_body(body)?;
+    let author = Author::new(request.author, &request.reason, peer)?;
+    let body = Body::ChangeInvitation(ChangeInvitation {
+        name: canonical_name(&request.name)?,
+        reason: request.reason,
+        ..ChangeInvitation::default()
+    });
+    let _turn = admin.turn().await?;
+    admin.propose(&author, ChangeKind::InvitationRevoked, body).await
+}

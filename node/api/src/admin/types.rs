@@ -1,0 +1,214 @@
+//! Request and response types for the admin socket.
+//!
+//! The CLI uses the same types (see [`crate::paths`]), so they are both serialized and
+//! deserialized.
+
+use raftpool_ledger::view;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::audit::types::ChangeByHand;
+use crate::blocks::stray_types::StrayCounts;
+use crate::dto::Decimal;
+use crate::dto::enums::ChangeName;
+use crate::payouts::admin_types::NonceInsight;
+use crate::payouts::types::PayoutDetail;
+
+pub use super::source::Source;
+pub use crate::settings::types::{AdminSettings, SettingsError};
+
+/// Response of `/admin/v1/status`.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct Status {
+    /// The responding node and the current leader.
+    #[serde(flatten)]
+    pub source: Source,
+    /// The reason that payouts are paused; null if they are not paused.
+    pub payouts_paused_reason: Option<String>,
+    /// Description of the leader's current payout step, or of what it is waiting for; null if the
+    /// leader does not respond.
+    pub payout_step: Option<String>,
+    /// Errors reported by the leader, including payout errors; empty if there are none.
+    #[serde(default)]
+    pub leader_errors: Vec<String>,
+    /// The oldest open (not yet final) payout, with its signed transactions. The approval and nonce
+    /// fields refer to it.
+    pub open_payout: Option<PayoutDetail>,
+    /// All open payouts, oldest first.
+    #[serde(default)]
+    pub open_payouts: Vec<OpenPayout>,
+    /// Counts of stray blocks: blocks that pay the pool but are not in the ledger.
+    pub stray_blocks: StrayCounts,
+    /// Approval of the open payout; null until the payout has all required approvals.
+    pub approval: Option<Approval>,
+    /// The approvals that the open payout has received so far.
+    #[serde(default)]
+    pub approvals: Vec<Approval>,
+    /// Total number of approvals required: 0, 1 or 2.
+    #[serde(default)]
+    pub approvals_needed: u32,
+    /// On-chain state of the open payout's nonce, as observed by this node while it is the leader;
+    /// otherwise null.
+    pub nonce: Option<NonceInsight>,
+    /// The current settings; null until the pool is set up.
+    pub settings: Option<AdminSettings>,
+    /// The most recent manual changes, newest first.
+    pub changes: Vec<ChangeByHand>,
+}
+
+/// A payout that is not yet final, with its approvals.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct OpenPayout {
+    /// The payout, with its signed transactions.
+    #[serde(flatten)]
+    pub payout: PayoutDetail,
+    /// The approvals received so far.
+    pub approvals: Vec<Approval>,
+    /// Total number of approvals required: 0, 1 or 2.
+    pub approvals_needed: u32,
+}
+
+/// An operator's approval to sign a payout.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct Approval {
+    /// The approving operator.
+    pub author: String,
+    /// Reason for the approval.
+    pub reason: String,
+    /// Time of the approval.
+    pub approved_at_ms: u64,
+}
+
+/// Response of `GET /admin/v1/settings`.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct SettingsInForce {
+    /// The responding node and the current leader.
+    #[serde(flatten)]
+    pub source: Source,
+    /// The current settings; null until the pool is set up.
+    pub settings: Option<AdminSettings>,
+}
+
+/// Request body for `POST /admin/v1/payouts/pause` and `.../resume`.
+#[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct PauseRequest {
+    /// Who asks; the panel takes it from the session.
+    #[serde(default)]
+    #[schema(ignore)]
+    pub author: String,
+    /// Reason for the change. The reason for a pause is public.
+    pub reason: String,
+}
+
+/// Request body for `POST /admin/v1/funds/move`.
+#[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct MoveRequest {
+    /// Who asks; the panel takes it from the session.
+    #[serde(default)]
+    #[schema(ignore)]
+    pub author: String,
+    /// Reason for the change.
+    pub reason: String,
+    /// Name of the source ledger account.
+    pub from: String,
+    /// Name of the destination ledger account.
+    pub to: String,
+    /// The miner whose balance changes, if `from` or `to` is "mature".
+    #[serde(default)]
+    pub miner: Option<String>,
+    /// Amount to move.
+    pub amount_atomic: Decimal,
+    /// Accept a deposit that the wallet does not show, or a debit above the miner's balance.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_forced: bool,
+}
+
+/// Request body for `POST /admin/v1/wallet/move`.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct MoveWalletRequest {
+    pub author: String,
+    pub reason: String,
+    /// The network, as in the configuration.
+    pub network: String,
+    /// Address of the new wallet.
+    pub address: String,
+}
+
+/// Request body for `POST /admin/v1/funds/reverse`.
+#[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ReverseRequest {
+    /// Who asks; the panel takes it from the session.
+    #[serde(default)]
+    #[schema(ignore)]
+    pub author: String,
+    /// Reason for the change.
+    pub reason: String,
+    /// Log index of the move, as shown in the audit log.
+    pub index: u64,
+}
+
+/// The answer of `GET /admin/v1/ledger/verify`, beside the index.
+#[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
+pub struct Verified {
+    /// Digest of the books that were verified, hexadecimal.
+    pub digest: String,
+    /// Each broken invariant, with what was found; empty when all hold.
+    pub violations: Vec<String>,
+}
+
+/// Request body for `POST /admin/v1/payouts/release`, which cancels a payout.
+#[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ReleaseRequest {
+    /// Who asks; the panel takes it from the session.
+    #[serde(default)]
+    #[schema(ignore)]
+    pub author: String,
+    /// Reason for the cancellation. It is public.
+    pub reason: String,
+    /// ID of the payout; may be omitted if exactly one payout is open.
+    #[serde(default)]
+    pub payout_id: Option<u64>,
+}
+
+/// Request body for `POST /admin/v1/settings`.
+#[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct SettingsRequest {
+    /// Who asks; the panel takes it from the session.
+    #[serde(default)]
+    #[schema(ignore)]
+    pub author: String,
+    /// Reason for the change.
+    pub reason: String,
+    /// The new settings. A setting introduced after 0.1.0 keeps its current value if it is omitted.
+    pub settings: AdminSettings,
+    /// The expected current settings. If they are given and do not match, nothing is changed.
+    #[serde(default)]
+    pub replaces: Option<AdminSettings>,
+}
+
+/// The result of a change that has been committed and applied.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct Changed {
+    /// Log index of the change.
+    pub index: u64,
+    /// The type of change.
+    pub change: ChangeName,
+    /// ID of the affected payout; null if the change does not concern a payout.
+    pub payout_id: Option<u64>,
+}
+
+impl From<view::Approval> for Approval {
+    fn from(approval: view::Approval) -> Self {
+        Self {
+            author: approval.author,
+            reason: approval.reason,
+            approved_at_ms: approval.approved_at_ms,
+        }
+    }
+}

@@ -1,0 +1,5 @@
+//! The audit log of operator changes, and the public incidents derived from it.
+
+pub mod incident_types;
+pub(crate) mod public;
+pub mod types;

@@ -1,0 +1,73 @@
+//! The public list of incidents.
+
+use axum::extract::State;
+use raftpool_ledger::view::Change;
+
+use super::incident_types::{ChangedSetting, Incident};
+use crate::dto::PageBack;
+use crate::dto::enums::IncidentKind;
+use crate::http::app::App;
+use crate::http::common::ApiResult;
+use crate::http::parameters::shared::BackInTime;
+use crate::http::parameters::{QueryParams, query_params};
+use crate::http::reading::At;
+use crate::miners::privacy::redact;
+
+/// Maximum number of audit entries that one request scans for incidents.
+const SCAN_MAX: usize = 1_000;
+
+query_params! {
+    /// A page of incidents.
+    IncidentsPage {
+        /// Return only incidents of this type.
+        what: Option<IncidentKind>,
+        ..page: BackInTime
+    }
+}
+
+/// List incidents, newest first.
+///
+/// Incidents include payout pauses, rejected or abandoned payouts, and settings changes. They come
+/// from the ledger, so every node returns the same list. Leadership and node outages are not
+/// recorded in the ledger; see `/api/v1/nodes` for their current state. A request scans at most
+/// 1,000 changes. The page may therefore be short or empty even if more results exist; continue
+/// with `next_before`.
+#[utoipa::path(
+    get,
+    path = "/api/v1/incidents",
+    tag = "pool",
+    params(IncidentsPage),
+    responses((
+        status = 200,
+        description = "Data as of the returned log index",
+        body = At<PageBack<Incident>>
+    ))
+)]
+pub(crate) async fn incidents(
+    State(app): State<App>,
+    query: QueryParams<IncidentsPage>,
+) -> ApiResult<PageBack<Incident>> {
+    let IncidentsPage { what, page } = query.params;
+    app.reader
+        .read(query.min_index, move |view| {
+            let read = |before, count| view.audits(before, count);
+            PageBack::filtered(page.before, page.limit, SCAN_MAX, read, |audit| {
+                let is_wanted = |of: &Incident| what.is_none_or(|what| of.what == what);
+                let after = match &audit.change {
+                    Change::Settings(after) => Some(after.as_ref().clone()),
+                    _ => None,
+                };
+                let mut incident = Incident::of(audit).filter(is_wanted);
+                if let (Some(incident), Some(after)) = (&mut incident, after)
+                    && let Some(before) = view.settings_before(incident.index, SCAN_MAX)?
+                {
+                    incident.settings = ChangedSetting::between(before, after);
+                }
+                if let Some(reason) = incident.as_mut().and_then(|it| it.reason.as_mut()) {
+                    redact(view, reason)?;
+                }
+                Ok(incident)
+            })
+        })
+        .await
+}

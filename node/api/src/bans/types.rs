@@ -1,0 +1,197 @@
+//! Types for listing, imposing and lifting bans.
+
+use std::net::IpAddr;
+
+use raftpool_ledger::bans::BanTarget;
+use raftpool_ledger::view;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::admin::types::{Changed, Source};
+use crate::dto::enums::{BanKind, BanKindName};
+
+/// Response of `GET /admin/v1/bans`.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct Bans {
+    /// The responding node and the current leader.
+    #[serde(flatten)]
+    pub source: Source,
+    /// Number of active cluster-wide bans.
+    pub in_force: u64,
+    /// All active bans of addresses and networks; the same on every page.
+    #[serde(default)]
+    #[schema(required = true)]
+    pub broad: Vec<BroadBan>,
+    /// Active cluster-wide worker bans, grouped by miner. At most 500 are returned; see
+    /// `next_after_miner`.
+    pub bans: Vec<Ban>,
+    /// Cursor for the next page: pass it as `after_miner`, and `next_after_worker` as
+    /// `after_worker`. Null on the last page.
+    pub next_after_miner: Option<String>,
+    /// See `next_after_miner`.
+    pub next_after_worker: Option<String>,
+    /// Local bans, which apply only on the responding node.
+    pub of_this_node: Vec<NodeBan>,
+}
+
+/// A cluster-wide ban of a worker.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct Ban {
+    /// The miner's address.
+    pub miner: String,
+    /// The worker's name.
+    pub worker: String,
+    /// Reason for the ban.
+    pub reason: String,
+    /// Start time of the ban.
+    pub since_ms: u64,
+    /// Expiry time of the ban.
+    pub until_ms: u64,
+    /// Author of the ban, usually a node.
+    pub author: String,
+}
+
+/// A cluster-wide ban of every worker of an address, or of every miner in a network.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct BroadBan {
+    /// The miner's address; null for a network.
+    pub miner: Option<String>,
+    /// The network in CIDR notation; null for an address.
+    pub network: Option<String>,
+    /// Reason for the ban.
+    pub reason: String,
+    /// Start time of the ban.
+    pub since_ms: u64,
+    /// Expiry time of the ban.
+    pub until_ms: u64,
+    /// Author of the ban.
+    pub author: String,
+}
+
+/// A ban that applies on one node only: an IP address, or a worker whose ban could not be stored.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct NodeBan {
+    /// The type of ban.
+    pub kind: BanKindName,
+    /// The miner's address; null for an IP address.
+    pub miner: Option<String>,
+    /// The worker's name; null for an IP address.
+    pub worker: Option<String>,
+    /// The IP address, or the first address of a /64 network; null for a worker.
+    #[schema(value_type = Option<String>)]
+    pub ip: Option<IpAddr>,
+    /// Reason for the ban.
+    pub reason: String,
+    /// Expiry time of the ban.
+    pub until_ms: u64,
+}
+
+/// Request body for `POST /admin/v1/bans`: `address` with or without `worker`, or `network`.
+#[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct BanRequest {
+    /// Who asks; the panel takes it from the session.
+    #[serde(default)]
+    #[schema(ignore)]
+    pub author: String,
+    /// Reason for the ban. It is shown to the miner.
+    pub reason: String,
+    /// The miner's address.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub address: Option<String>,
+    /// The worker's name; omit it or pass `*` to ban every worker of the address.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub worker: Option<String>,
+    /// An IP address, or a network from /16 to /32 (IPv4) or from /32 to /64 (IPv6). An IPv6 address
+    /// stands for its /64.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub network: Option<String>,
+    /// Duration of the ban from now; at most one year.
+    pub duration_ms: u64,
+}
+
+/// Response of `POST /admin/v1/bans`.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct BanImposed {
+    /// The change.
+    #[serde(flatten)]
+    pub changed: Changed,
+    /// What is banned, in canonical form: `ADDRESS.WORKER`, an address or a network.
+    pub target: String,
+    /// Why the ban may not have the intended effect; null if nothing suggests that.
+    pub warning: Option<String>,
+}
+
+/// Request body for `POST /admin/v1/bans/lift`: `miner` with or without `worker`, `network`, or `ip`.
+#[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct LiftRequest {
+    /// Who asks; the panel takes it from the session.
+    #[serde(default)]
+    #[schema(ignore)]
+    pub author: String,
+    /// Reason for lifting the ban.
+    pub reason: String,
+    /// The miner's address.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub miner: Option<String>,
+    /// The worker's name.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub worker: Option<String>,
+    /// A network that is banned on all nodes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub network: Option<String>,
+    /// An IP address that is banned on the node that receives the request.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>)]
+    pub ip: Option<IpAddr>,
+}
+
+impl From<view::Ban> for Ban {
+    fn from(ban: view::Ban) -> Self {
+        Self {
+            miner: ban.miner,
+            worker: ban.worker,
+            reason: ban.reason,
+            since_ms: ban.since_ms,
+            until_ms: ban.until_ms,
+            author: ban.author,
+        }
+    }
+}
+
+impl From<view::BroadBan> for BroadBan {
+    fn from(ban: view::BroadBan) -> Self {
+        let (miner, network) = match ban.target {
+            BanTarget::Address(address) => (Some(address), None),
+            BanTarget::Network(network) => (None, Some(network.to_string())),
+        };
+        Self {
+            miner,
+            network,
+            reason: ban.reason,
+            since_ms: ban.since_ms,
+            until_ms: ban.until_ms,
+            author: ban.author,
+        }
+    }
+}
+
+impl NodeBan {
+    /// A worker whose ban could not be stored.
+    pub fn of_worker(miner: String, worker: String, reason: String, until_ms: u64) -> Self {
+        Self {
+            kind: BanKind::Worker.into(),
+            miner: Some(miner),
+            worker: Some(worker),
+            ip: None,
+            reason,
+            until_ms,
+        }
+    }
+
+    /// Creates a ban of an IP address, or of a /64 identified by its first address.
+    pub fn of_ip(ip: IpAddr, reason: String, until_ms: u64) -> Self {
+        Self { kind: BanKind::Ip.into(), miner: None, worker: None, ip: Some(ip), reason, until_ms }
+    }
+}

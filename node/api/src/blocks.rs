@@ -1,0 +1,11 @@
+//! Blocks that the pool found, and stray blocks that need an operator.
+
+pub(crate) mod admin;
+pub mod delay_types;
+pub(crate) mod distribution;
+pub mod effort_types;
+pub(crate) mod public;
+pub(crate) mod readers;
+pub mod stray_types;
+pub mod types;
+pub(crate) mod weights;

@@ -1,0 +1,155 @@
+//! Distributing a stray block and previewing the distribution. Both build the same command.
+
+use std::cmp::Reverse;
+
+use axum::Extension;
+use axum::extract::State;
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::{AdoptBlock, Scheme};
+use raftpool_ledger::settings::parse_scheme;
+use raftpool_ledger::view::{LedgerView, StrayBlock, WeightsSource};
+use raftpool_ledger::{Rejection, StateError, compose};
+
+use super::admin::read_hash;
+use super::stray_types::{DistributeRequest, Distribution, DistributionPart};
+use crate::admin::body::{AdminResult, JsonBody, body_address, parse_body};
+use crate::admin::changes::{Admin, Author, Peer};
+use crate::admin::types::Changed;
+use crate::dto::enums::ChangeKind;
+use crate::finance::funds::check_in_wallet;
+use crate::http::parameters::{QueryParams, query_params};
+use crate::http::problem::{self, Problem};
+use crate::http::reading::At;
+use crate::input::{shorten, trimmed};
+
+/// Maximum number of miners listed in a preview.
+const PARTS_MAX: usize = 100;
+
+query_params! {
+    /// A stray block, and how it is to be distributed.
+    Wanted {
+        /// The block's hash.
+        hash: Option<String>,
+        /// The scheme under which it was found; PPLNS when not given.
+        scheme: Option<String>,
+        /// Who is credited, when the scheme is solo.
+        miner: Option<String>,
+    }
+}
+
+struct Plan {
+    stray: StrayBlock,
+    weights: Option<WeightsSource>,
+    command: AdoptBlock,
+}
+
+/// `GET /admin/v1/blocks/distribution?hash=&scheme=&miner=`
+pub(crate) async fn preview(
+    State(admin): State<Admin>,
+    params: QueryParams<Wanted>,
+) -> AdminResult<At<Distribution>> {
+    let plan = plan(&admin, params.params, "preview".into()).await?;
+    let body = Body::AdoptBlock(plan.command.clone());
+    let command = compose("preview", admin.now_ms(), body);
+    let read = move |view: &LedgerView<'_>| view.preview(&command, |view| describe(view, &plan));
+    let found = admin.reader.read(params.min_index, read).await?;
+    Ok(At {
+        index: found.index,
+        ledger_time_ms: found.ledger_time_ms,
+        value: found.value.map_err(|rejection| rejected(&rejection))?,
+    })
+}
+
+/// `POST /admin/v1/blocks/distribution`
+pub(crate) async fn distribute(
+    State(admin): State<Admin>,
+    Extension(peer): Extension<Peer>,
+    body: JsonBody<DistributeRequest>,
+) -> AdminResult<Changed> {
+    let request = parse_body(body)?;
+    let author = Author::new(request.author, &request.reason, peer)?;
+    let _turn = admin.turn().await?;
+    let query = Wanted { hash: Some(request.hash), scheme: request.scheme, miner: request.miner };
+    let plan = plan(&admin, query, request.reason).await?;
+    // The operator who acknowledged the block may have recorded its amount as a deposit.
+    if plan.stray.acknowledgement.is_some() && !request.is_forced {
+        check_in_wallet(&admin, plan.stray.amount_atomic).await?;
+    }
+    let body = Body::AdoptBlock(plan.command);
+    admin.propose(&author, ChangeKind::BlockDistributed, body).await
+}
+
+async fn plan(admin: &Admin, query: Wanted, reason: String) -> AdminResult<Plan> {
+    let hash = read_hash(&query.hash.unwrap_or_default())?;
+    let scheme = read_scheme(query.scheme.as_deref())?;
+    let miner = query.miner.map(|miner| body_address(admin, &miner));
+    let miner = miner.transpose()?.unwrap_or_default();
+    admin.catch_up().await?;
+    let stray = admin.reader.read(None, move |view| view.stray_block(&hash));
+    let unknown = || rejected(&Rejection::UnknownStrayBlock(hex::encode(hash)));
+    let stray = stray.await?.value.ok_or_else(unknown)?;
+    let origin = admin.payouts.block_origin(hash).await;
+    let origin = origin.map_err(|error| Problem::new(problem::BLOCK_NOT_CONFIRMED, error))?;
+    let mined_at_ms = origin.mined_at_ms;
+    let mut weights = None;
+    if scheme == Scheme::Pplns {
+        let nearest = move |view: &LedgerView<'_>| view.weights_nearest(mined_at_ms);
+        let detail = "the ledger has no PPLNS work; choose another scheme";
+        let nearest = admin.reader.read(None, nearest).await?.value;
+        weights = Some(nearest.ok_or_else(|| Problem::new(problem::REFUSED, detail))?);
+    }
+    let command = AdoptBlock {
+        hash: hash.to_vec(),
+        scheme: scheme.into(),
+        weights_block_number: weights.map_or(0, |weights| weights.block_number),
+        miner,
+        mined_at_ms,
+        network_difficulty: origin.network_difficulty,
+        reason,
+    };
+    Ok(Plan { stray, weights, command })
+}
+
+fn read_scheme(name: Option<&str>) -> AdminResult<Scheme> {
+    let Some(name) = name else {
+        return Ok(Scheme::Pplns);
+    };
+    parse_scheme(&trimmed(name).to_ascii_lowercase()).ok_or_else(|| {
+        let detail =
+            format!("scheme: expected pplns, solo, pps or fpps, got \"{}\"", shorten(name));
+        Problem::new(problem::BAD_BODY, detail)
+    })
+}
+
+/// Describes the distribution. The block must already be adopted in `view`.
+fn describe(view: &LedgerView<'_>, plan: &Plan) -> Result<Distribution, StateError> {
+    let (amount_atomic, mined_at_ms) = (plan.stray.amount_atomic, plan.command.mined_at_ms);
+    let mut shares = view.block_shares(&plan.stray.hash, amount_atomic)?;
+    shares.sort_by_key(|(_, amount)| Reverse(*amount));
+    let restore = view.last_restore()?;
+    let is_before_restore = restore.is_some_and(|restore| mined_at_ms <= restore.time_ms);
+    let part = |(miner, amount_atomic): &(String, u64)| {
+        let known = view.miner(miner)?.filter(|_| is_before_restore);
+        let prepaid_atomic = known.map_or(0, |known| known.prepaid_atomic);
+        Ok(DistributionPart {
+            miner: miner.clone(),
+            amount_atomic: (*amount_atomic).into(),
+            already_paid_atomic: prepaid_atomic.min(*amount_atomic).into(),
+        })
+    };
+    let parts = shares.iter().take(PARTS_MAX).map(part);
+    Ok(Distribution {
+        scheme: plan.command.scheme().into(),
+        amount_atomic: amount_atomic.into(),
+        mined_at_ms,
+        weights_at_ms: plan.weights.map(|weights| weights.time_ms),
+        weights_block_number: Some(plan.command.weights_block_number).filter(|number| *number > 0),
+        miners: shares.len() as u64,
+        credited_atomic: shares.iter().map(|(_, amount)| amount).sum::<u64>().into(),
+        parts: parts.collect::<Result<_, StateError>>()?,
+    })
+}
+
+fn rejected(rejection: &Rejection) -> Problem {
+    Problem::new(problem::REFUSED, rejection.to_string())
+}

@@ -1,0 +1,49 @@
+//! Block effort and luck.
+//!
+//! Values are never rescaled: a block that took twice the expected work has an effort of 2 and a
+//! luck of 0.5. Orphaned blocks count like any other.
+
+use raftpool_ledger::view;
+use serde::Serialize;
+use utoipa::ToSchema;
+
+use crate::dto::number::{blocks_of_work, ratio};
+
+/// Returns the expected work of a block divided by the actual work.
+pub(crate) fn luck(effort_score: u128) -> Option<String> {
+    ratio(1 << 64, effort_score)
+}
+
+/// Response of `/api/v1/pool/effort`.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct Effort {
+    /// Work since the last found block, where "1.000000" is the expected work of a block.
+    pub round_effort: String,
+    /// Averages over the last 10 and the last 100 blocks.
+    pub items: Vec<RecentEffort>,
+}
+
+/// Average effort over recent blocks.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct RecentEffort {
+    /// Maximum number of blocks in the average.
+    pub blocks_max: usize,
+    /// Actual number of blocks in the average.
+    pub blocks: u64,
+    /// Average work per block, where "1.000000" is the expected work; null if there are no blocks.
+    pub effort: Option<String>,
+    /// The inverse of `effort`; null if there are no blocks.
+    pub luck: Option<String>,
+}
+
+impl RecentEffort {
+    pub(crate) fn new(blocks_max: usize, sum: view::RecentEffort) -> Self {
+        let mean = sum.effort_score.checked_div(sum.blocks.into());
+        Self {
+            blocks_max,
+            blocks: sum.blocks,
+            effort: mean.map(blocks_of_work),
+            luck: mean.and_then(luck),
+        }
+    }
+}

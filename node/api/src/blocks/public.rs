@@ -1,0 +1,154 @@
+//! Endpoints for found blocks.
+
+use axum::extract::State;
+use raftpool_ledger::view::{self, BlockStatus};
+
+use super::types::{Block, BlockShares, MinerShare};
+use crate::dto::enums::BlockState;
+use crate::dto::{Page, PageBack};
+use crate::http::app::App;
+use crate::http::common::{ApiResult, unknown_block};
+use crate::http::parameters::path_params::{OfBlock, PathParams};
+use crate::http::parameters::shared::{BackInTime, ByName};
+use crate::http::parameters::{Address, QueryParams, query_params};
+use crate::http::problem::Problem;
+use crate::http::reading::At;
+use crate::miners::privacy::Selection;
+
+/// Maximum number of blocks that one filtered request scans.
+const SCAN_MAX: usize = 2_000;
+
+query_params! {
+    /// A page of blocks.
+    BlocksPage {
+        /// Return only blocks with this status.
+        status: Option<BlockState>,
+        /// Return only blocks found by this miner.
+        miner: Option<Address>,
+        ..page: BackInTime
+    }
+}
+
+query_params! {
+    /// A page of the miners' parts of a block.
+    Shares {
+        /// Block amount to assume for the calculation, in atomic units.
+        amount_atomic: Option<u64>,
+        /// Return only this miner's portion, even if the miner is hidden.
+        miner: Option<Address>,
+        ..page: ByName
+    }
+}
+
+/// List found blocks, newest first.
+///
+/// A filtered request scans at most 2,000 blocks. The page may therefore be short or empty even if
+/// more results exist; continue with `next_before`.
+#[utoipa::path(
+    get,
+    path = "/api/v1/blocks",
+    tag = "blocks",
+    params(BlocksPage),
+    responses((
+        status = 200,
+        description = "Data as of the returned log index",
+        body = At<PageBack<Block>>
+    ))
+)]
+pub(crate) async fn blocks(
+    State(app): State<App>,
+    query: QueryParams<BlocksPage>,
+) -> ApiResult<PageBack<Block>> {
+    let BlocksPage { status, miner, page } = query.params;
+    app.reader
+        .read(query.min_index, move |view| {
+            let is_wanted = |block: &view::Block| {
+                status.is_none_or(|status| BlockState::from(&block.status) == status)
+                    && miner.as_ref().is_none_or(|miner| block.miner == **miner)
+            };
+            let read = |before, count| view.blocks(before, count);
+            PageBack::filtered(page.before, page.limit, SCAN_MAX, read, |block| {
+                is_wanted(&block).then(|| Block::read(view, block)).transpose()
+            })
+        })
+        .await
+}
+
+/// Get a block.
+#[utoipa::path(
+    get,
+    path = "/api/v1/blocks/{hash}",
+    tag = "blocks",
+    params(OfBlock),
+    responses((status = 200, description = "Data as of the returned log index", body = At<Block>))
+)]
+pub(crate) async fn block(
+    State(app): State<App>,
+    PathParams(hash): PathParams<OfBlock>,
+    query: QueryParams,
+) -> ApiResult<Block> {
+    let found = app
+        .reader
+        .read(query.min_index, move |view| {
+            let block = view.block(&hash)?;
+            block.map(|block| Block::read(view, block)).transpose()
+        })
+        .await?;
+    found.or_not_found(|| unknown_block(&hash))
+}
+
+/// List each miner's portion of a block reward.
+///
+/// For a settled block, the calculation uses the amount paid by the chain. For a maturing block, it
+/// uses the reward expected when the block was found; if that is unknown, `amount_atomic` is
+/// required. The list is empty for orphaned blocks, and for old blocks whose weights have been
+/// pruned. Hidden miners are omitted unless `miner` names one.
+#[utoipa::path(
+    get,
+    path = "/api/v1/blocks/{hash}/shares",
+    tag = "blocks",
+    params(OfBlock, Shares),
+    responses((
+        status = 200,
+        description = "Data as of the returned log index",
+        body = At<BlockShares>
+    ))
+)]
+pub(crate) async fn block_shares(
+    State(app): State<App>,
+    PathParams(hash): PathParams<OfBlock>,
+    query: QueryParams<Shares>,
+) -> ApiResult<BlockShares> {
+    let Shares { amount_atomic: requested_amount, miner, page: ByName { after, limit } } =
+        query.params;
+    let selection = Selection::Listed.or_miner(miner.as_deref());
+    let found = app.reader.read(query.min_index, move |view| {
+        let Some(block) = view.block(&hash)? else {
+            return Ok(None);
+        };
+        let paid = match block.status {
+            BlockStatus::Settled { amount_atomic, .. } => Some(amount_atomic),
+            BlockStatus::Orphaned { .. } => Some(0),
+            BlockStatus::Maturing => Some(block.expected_atomic).filter(|amount| *amount > 0),
+        };
+        let Some(amount) = requested_amount.or(paid) else {
+            return Ok(Some(None));
+        };
+        let mut shares = Vec::new();
+        for (miner, share) in view.block_shares(&hash, amount)? {
+            let is_next = after.as_deref().is_none_or(|after| after < miner.as_str());
+            if is_next && shares.len() <= limit && selection.includes(view, &miner)? {
+                shares.push((miner, share));
+            }
+        }
+        let row = |(miner, share): (String, u64)| MinerShare { miner, share_atomic: share.into() };
+        let shares = Page::new(shares, limit, |(miner, _)| miner.clone(), row);
+        Ok(Some(Some(BlockShares { amount_atomic: amount.into(), shares })))
+    });
+    let At { index, ledger_time_ms, value } = found.await?.or_not_found(|| unknown_block(&hash))?;
+    let value = value.ok_or_else(|| {
+        let detail = "required because the block is maturing and its reward is unknown";
+        Problem::parameter("amount_atomic", detail).at_index(index)
+    })?;
+    Ok(At { index, ledger_time_ms, value })
+}

@@ -1,0 +1,164 @@
+//! Types for reviewing stray blocks, which pay the pool but are not in the ledger.
+
+use raftpool_ledger::view;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::admin::types::Source;
+use crate::dto::enums::SchemeName;
+use crate::dto::{Decimal, Hash};
+
+/// Counts of stray blocks.
+#[derive(Debug, Clone, Copy, Serialize, Deserialize, ToSchema)]
+pub struct StrayCounts {
+    /// Number of stray blocks stored.
+    pub kept: u64,
+    /// Number of those blocks that no operator has acknowledged.
+    pub unacknowledged: u64,
+}
+
+/// Response of `GET /admin/v1/blocks/stray`.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct StrayBlocks {
+    /// The responding node and the current leader.
+    #[serde(flatten)]
+    pub source: Source,
+    /// Counts of stray blocks.
+    #[serde(flatten)]
+    pub counts: StrayCounts,
+    /// Maximum number of stray blocks stored.
+    pub kept_max: u64,
+    /// Topoheight up to which the chain has been scanned, as far as this node knows; null before
+    /// the first scan. The leader's value may be higher than that of other nodes.
+    pub looked_up_to: Option<u64>,
+    /// Topoheight up to which the chain is final; null if no daemon responds.
+    pub stable_topoheight: Option<u64>,
+    /// All stored stray blocks, highest topoheight first.
+    pub blocks: Vec<StrayBlock>,
+}
+
+/// A block that pays the pool's address but is missing from the ledger, or is recorded there as
+/// orphaned.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct StrayBlock {
+    /// Block hash.
+    pub hash: Hash,
+    /// Block height.
+    pub height: u64,
+    /// Topoheight of the block.
+    pub topoheight: u64,
+    /// Amount paid by the chain. It is in the wallet but not in any ledger account.
+    pub amount_atomic: Decimal,
+    /// Time at which the block was reported.
+    pub reported_at_ms: u64,
+    /// The operator who acknowledged the block. Until it is acknowledged, this field, `reason` and
+    /// `acknowledged_at_ms` are null.
+    pub acknowledged_by: Option<String>,
+    /// Result of the operator's review.
+    pub reason: Option<String>,
+    /// Time of the acknowledgement.
+    pub acknowledged_at_ms: Option<u64>,
+}
+
+/// Request body for `POST /admin/v1/blocks/acknowledge` and `.../discard`.
+#[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct AcknowledgeRequest {
+    /// Who asks; the panel takes it from the session.
+    #[serde(default)]
+    #[schema(ignore)]
+    pub author: String,
+    /// Result of the operator's review.
+    pub reason: String,
+    /// Block hash: 64 hex digits.
+    pub hash: String,
+}
+
+/// Request body for `POST /admin/v1/blocks/confirm`.
+#[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ConfirmRequest {
+    /// Who asks; the panel takes it from the session.
+    #[serde(default)]
+    #[schema(ignore)]
+    pub author: String,
+    /// How the operator verified the block's payment.
+    pub reason: String,
+    /// Block hash: 64 hex digits.
+    pub hash: String,
+    /// Amount paid by the chain for the block, including fees.
+    pub amount_atomic: Decimal,
+}
+
+/// Request body for `POST /admin/v1/blocks/distribution`.
+#[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct DistributeRequest {
+    /// Who asks; the panel takes it from the session.
+    #[serde(default)]
+    #[schema(ignore)]
+    pub author: String,
+    /// Reason for the change.
+    pub reason: String,
+    /// Block hash: 64 hex digits.
+    pub hash: String,
+    /// The reward scheme under which the block was found; defaults to "pplns".
+    #[serde(default)]
+    pub scheme: Option<String>,
+    /// The miner to credit, if the scheme is "solo".
+    #[serde(default)]
+    pub miner: Option<String>,
+    /// Distribute an acknowledged block even if the wallet shows no surplus for it.
+    #[serde(default)]
+    pub is_forced: bool,
+}
+
+/// Response of `GET /admin/v1/blocks/distribution`: how a stray block would be distributed.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct Distribution {
+    /// Reward scheme.
+    pub scheme: SchemeName,
+    /// Amount paid by the chain for the block.
+    pub amount_atomic: Decimal,
+    /// The block's timestamp.
+    pub mined_at_ms: u64,
+    /// Time of the PPLNS window whose weights are used; null for other schemes.
+    pub weights_at_ms: Option<u64>,
+    /// The block whose weights are used; null for the current window and for other schemes.
+    pub weights_block_number: Option<u64>,
+    /// Number of miners credited.
+    pub miners: u64,
+    /// Total credited to miners. The remainder is the pool fee, or goes to the reserve.
+    pub credited_atomic: Decimal,
+    /// The 100 largest portions.
+    pub parts: Vec<DistributionPart>,
+}
+
+/// One miner's portion of a stray block.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct DistributionPart {
+    /// The miner's address.
+    pub miner: String,
+    /// The miner's portion.
+    pub amount_atomic: Decimal,
+    /// Amount of the portion that was already paid before the ledger was restored. It is not
+    /// credited again.
+    pub already_paid_atomic: Decimal,
+}
+
+impl From<view::StrayBlock> for StrayBlock {
+    fn from(stray: view::StrayBlock) -> Self {
+        let acknowledgement = stray.acknowledgement.as_ref();
+        Self {
+            hash: Hash(stray.hash),
+            height: stray.height,
+            topoheight: stray.topoheight,
+            amount_atomic: stray.amount_atomic.into(),
+            reported_at_ms: stray.reported_at_ms,
+            acknowledged_by: acknowledgement.map(|acknowledgement| acknowledgement.author.clone()),
+            reason: acknowledgement.map(|acknowledgement| acknowledgement.reason.clone()),
+            acknowledged_at_ms: acknowledgement
+                .map(|acknowledgement| acknowledgement.acknowledged_at_ms),
+        }
+    }
+}

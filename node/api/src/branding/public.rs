@@ -1,0 +1,84 @@
+//! The pool's branding, logo and terms of service.
+
+use axum::extract::State;
+use axum::http::{HeaderValue, header};
+use axum::response::{IntoResponse, Response};
+use raftpool_ledger::branding::image_type;
+
+use super::types::{Branding, ServiceTerms};
+use crate::http::app::App;
+use crate::http::common::ApiResult;
+use crate::http::parameters::QueryParams;
+use crate::http::parameters::path_params::{OfLogo, PathParams};
+use crate::http::problem::Problem;
+use crate::http::reading::{At, entity_tag};
+
+/// Get the pool's name, colours, announcement and links.
+#[utoipa::path(
+    get,
+    path = "/api/v1/branding",
+    tag = "pool",
+    responses((status = 200, description = "Data as of the returned log index", body = At<Branding>))
+)]
+pub(crate) async fn branding(State(app): State<App>, query: QueryParams) -> ApiResult<Branding> {
+    let stored = app.reader.read(query.min_index, |view| view.branding());
+    let configured_name = app.about.pool_name.as_deref();
+    Ok(stored.await?.map(|it| Branding::new(it, app.coin_id, configured_name)))
+}
+
+/// Get the pool's terms of service.
+#[utoipa::path(
+    get,
+    path = "/api/v1/branding/terms",
+    tag = "pool",
+    responses((
+        status = 200,
+        description = "Data as of the returned log index",
+        body = At<ServiceTerms>
+    ))
+)]
+pub(crate) async fn service_terms(
+    State(app): State<App>,
+    query: QueryParams,
+) -> ApiResult<ServiceTerms> {
+    let read = app.reader.read(query.min_index, |view| view.branding_terms());
+    Ok(read.await?.map(|lines| ServiceTerms { lines }))
+}
+
+/// Get the pool's logo.
+///
+/// The path changes with the image, so the response can be cached permanently.
+#[utoipa::path(
+    get,
+    path = "/api/v1/branding/logo/{hash}",
+    tag = "pool",
+    params(OfLogo),
+    responses((
+        status = 200,
+        description = "A PNG, JPEG or WebP image",
+        body = String,
+        content_type = "image/*"
+    ))
+)]
+pub(crate) async fn logo(
+    State(app): State<App>,
+    PathParams(hash): PathParams<OfLogo>,
+    query: QueryParams,
+) -> Result<Response, Problem> {
+    let found = app.reader.read(query.min_index, move |view| {
+        if view.branding()?.logo_hash != hash {
+            return Ok(None);
+        }
+        let image = view.branding_logo()?;
+        Ok(image.and_then(|image| Some((image_type(&image)?, image))))
+    });
+    let found = found.await?.or_not_found(|| "the pool has no logo with this hash".into())?;
+    let (media_type, image) = found.value;
+    let lifetime = HeaderValue::from_static("public, max-age=31536000, immutable");
+    let headers = [
+        (header::CONTENT_TYPE, HeaderValue::from_static(media_type)),
+        (header::CACHE_CONTROL, lifetime),
+        (header::ETAG, entity_tag(&image)),
+    ];
+    Ok((headers, image).into_response())
+}

@@ -1,0 +1,73 @@
+//! Cluster status and membership changes.
+
+use axum::extract::{Path, State};
+use axum::{Extension, Json};
+
+use super::control::{MemberChangeError, MemberChangeStatus};
+use super::types::{ClusterStatus, MemberChange, MemberChangeResponse, MemberRequest};
+use crate::admin::body::{AdminResult, JsonBody, parse_body};
+use crate::admin::changes::{Admin, Author, Peer};
+use crate::http::parameters::QueryParams;
+use crate::http::problem::{self, Problem};
+use crate::input::shorten;
+
+/// `GET /admin/v1/cluster`
+pub(crate) async fn status(
+    State(admin): State<Admin>,
+    _: QueryParams,
+) -> AdminResult<Json<ClusterStatus>> {
+    Ok(Json(admin.status_of_all_coins(|_, _| {}).await))
+}
+
+/// `POST /admin/v1/cluster/init`, `add`, `promote`, `replace`, `remove`, `transfer`, `revoke`,
+/// `finalize`, `set-time`, `invite` and `join-status`
+pub(crate) async fn change(
+    State(admin): State<Admin>,
+    Extension(peer): Extension<Peer>,
+    Path(name): Path<String>,
+    body: JsonBody<MemberRequest>,
+) -> AdminResult<Json<MemberChangeResponse>> {
+    let MemberRequest { author, change } = parse_body(body)?;
+    let author = match &change {
+        MemberChange::Finalize { is_check: false, reason }
+        | MemberChange::Invite { reason, .. }
+        | MemberChange::SetTime { reason, .. } => Author::new(author, reason, peer)?,
+        _ => Author::without_reason(author, peer)?,
+    };
+    if name != change.name() {
+        let detail = format!(
+            "the path specifies \"{}\", but the body specifies \"{}\"",
+            shorten(&name),
+            change.name()
+        );
+        return Err(Problem::new(problem::BAD_BODY, detail));
+    }
+    let Author { name, uid, .. } = author;
+    let is_change = change != MemberChange::JoinStatus;
+    if is_change {
+        tracing::info!(author = name, uid, ?change, "membership change requested");
+    }
+    let (is_done, detail) = match admin.control.change(change, name.clone()).await {
+        Ok(MemberChangeStatus::Done(detail)) => (true, detail),
+        Ok(MemberChangeStatus::InProgress(detail)) => (false, detail),
+        Err(rejection) => return Err(problem_of(rejection)),
+    };
+    if is_change {
+        tracing::info!(author = name, uid, is_done, detail, "membership change processed");
+    }
+    Ok(Json(MemberChangeResponse { is_done, detail }))
+}
+
+fn problem_of(rejection: MemberChangeError) -> Problem {
+    match rejection {
+        MemberChangeError::Rejected(detail) => Problem::new(problem::MEMBERS_REFUSED, detail),
+        MemberChangeError::NoLeader(detail) => Problem::new(
+            problem::NOT_ACCEPTED,
+            format!("{detail}; nothing has changed, so it is safe to retry"),
+        ),
+        MemberChangeError::Unknown(detail) => Problem::new(
+            problem::OUTCOME_UNKNOWN,
+            format!("{detail}; check `raftpool cluster status` before retrying"),
+        ),
+    }
+}

@@ -1,0 +1,70 @@
+//! Interface for cluster status and membership changes, implemented by the node.
+
+use std::collections::BTreeMap;
+
+use raftpool_ledger::cluster::BoxFuture;
+
+use super::types::{ClusterStatus, MemberChange};
+use crate::miners::admin_types::WorkerSource;
+
+/// The API's source of information about other nodes, and its only way to change the membership.
+pub trait ClusterControl: Send + Sync + 'static {
+    /// Returns the status of every member. Public endpoints call this, so the result of querying
+    /// the other nodes is cached for about a second.
+    fn status(&self) -> BoxFuture<'_, ClusterStatus>;
+
+    /// Returns the open connections of a miner's workers. For operators only, because it queries
+    /// every node and the result contains IP addresses.
+    fn connections(&self, query: ConnectionsQuery) -> BoxFuture<'_, Connections>;
+
+    /// Returns the longest recent share interval of any node, which determines when a worker counts
+    /// as offline.
+    fn share_interval_ms(&self) -> u64 {
+        0
+    }
+
+    /// Applies a membership change, or reports that it has already been applied.
+    fn change(
+        &self,
+        change: MemberChange,
+        author: String,
+    ) -> BoxFuture<'_, Result<MemberChangeStatus, MemberChangeError>>;
+}
+
+/// Selects a page of a miner's connected workers, ordered by name.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ConnectionsQuery {
+    /// The miner's canonical address.
+    pub address: String,
+    /// Return only workers whose name sorts after this one.
+    pub after: Option<String>,
+    /// Maximum number of workers from each node.
+    pub workers_max: usize,
+}
+
+/// The open connections of a miner's workers on all nodes.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Connections {
+    pub by_worker: BTreeMap<String, Vec<WorkerSource>>,
+    /// Nodes that are unreachable or too old to report their connections.
+    pub unavailable_node_ids: Vec<u64>,
+}
+
+/// Progress of a membership change, with a description for the operator.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum MemberChangeStatus {
+    Done(String),
+    /// The first step is complete and the next one is waiting. Repeat the request to continue.
+    InProgress(String),
+}
+
+/// A membership change that failed or whose outcome is unknown.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum MemberChangeError {
+    /// The change was rejected for the given reason.
+    Rejected(String),
+    /// No leader handled the change. It is safe to retry.
+    NoLeader(String),
+    /// The change may still take effect. Check the cluster status.
+    Unknown(String),
+}

@@ -1,0 +1,137 @@
+//! Runtime state of the node process, which the node provides to the API.
+
+use super::node_types::Daemon;
+use crate::miners::rejection_types::RefusedWorker;
+use crate::workers::types::Session;
+
+/// Provides information about this node that is not in the ledger.
+///
+/// Methods are called on the network runtime, so they must respond from memory and never block.
+pub trait NodeInfoSource: Send + Sync + 'static {
+    /// Reports whether the process's main loop is running. Queries neither the cluster nor a
+    /// daemon, because a restart would fix neither.
+    fn liveness(&self) -> Condition;
+
+    /// Returns the readiness conditions beyond those that the API checks itself (a readable ledger,
+    /// a known leader and a confirmed quorum).
+    fn conditions(&self) -> Vec<Condition>;
+
+    /// Returns the current state of this node and its daemons.
+    fn node(&self) -> NodeInfo;
+
+    /// Returns all open sessions of a worker on this node, in order of connection.
+    fn sessions(&self, address: &str, worker: &str) -> Vec<Session>;
+
+    /// Returns this node's rejections of a miner's workers that the ledger does not record:
+    /// rejected logins, and rejected shares of workers with no accepted share. The worker names are
+    /// untrusted.
+    fn rejected_workers(&self, address: &str) -> Vec<RefusedWorker>;
+}
+
+/// Operator-configured pool details and chain constants. Fixed for the lifetime of the process.
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+pub struct PoolMetadata {
+    pub pool_name: Option<String>,
+    /// URL for contacting the operator.
+    pub contact_url: Option<String>,
+    /// Explorer URL template for a block, with a `{hash}` placeholder.
+    pub explorer_block_url: Option<String>,
+    /// Explorer URL template for a transaction, with a `{hash}` placeholder.
+    pub explorer_transaction_url: Option<String>,
+    /// Explorer URL template for an address, with an `{address}` placeholder.
+    pub explorer_address_url: Option<String>,
+    /// Address prefix of the network, without the colon; empty if addresses have no prefix.
+    pub address_prefix: &'static str,
+    /// Target time between blocks.
+    pub block_time_ms: u64,
+    /// Miningcore's name for the proof of work, such as "RandomX".
+    pub algorithm: &'static str,
+    /// Miningcore's name for the coin's family, such as "cryptonote".
+    pub family: &'static str,
+    /// Pool IDs for the Miningcore-compatible API. If empty, the coin's name is used.
+    pub miningcore_pool_ids: Vec<String>,
+    /// The lowest and the highest share difficulty; `None` if this node does not configure the coin.
+    pub difficulty_range: Option<(u64, u64)>,
+}
+
+/// The result of a health check.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Condition {
+    /// Short name in snake case, stable across nodes and releases.
+    pub name: &'static str,
+    pub met: bool,
+    /// The observed state, with figures, for the operator.
+    pub detail: String,
+    /// Whether the condition is advisory. It needs an operator's attention but does not affect
+    /// readiness, because sending miners elsewhere would not help.
+    pub is_hint: bool,
+}
+
+impl Condition {
+    /// Creates a condition that is required for readiness.
+    pub fn new(name: &'static str, met: bool, detail: impl Into<String>) -> Self {
+        Self { name, met, detail: detail.into(), is_hint: false }
+    }
+
+    /// Creates an advisory condition.
+    pub fn hint(name: &'static str, met: bool, detail: impl Into<String>) -> Self {
+        Self { is_hint: true, ..Self::new(name, met, detail) }
+    }
+
+    /// Returns whether this condition allows the node to receive traffic.
+    pub(crate) fn is_satisfied(&self) -> bool {
+        self.met || self.is_hint
+    }
+}
+
+/// The current state of a node.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct NodeInfo {
+    pub build: BuildInfo,
+    /// Process start time, in milliseconds since the Unix epoch.
+    pub started_at_ms: u64,
+    /// Number of open miner connections.
+    pub miner_connections: u64,
+    /// The configured daemons, in order of preference.
+    pub daemons: Vec<Daemon>,
+    pub template: Option<TemplateInfo>,
+    /// Number of heights after which a block's position in the chain is final.
+    pub stability_heights: u64,
+    pub payout: PayoutInfo,
+}
+
+/// Version of the running binary.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct BuildInfo {
+    pub version: String,
+    /// Source revision, if it was known at build time.
+    pub revision: Option<String>,
+}
+
+/// The latest block template.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct TemplateInfo {
+    /// Height of the block being mined.
+    pub height: u64,
+    /// Topoheight of the chain when the template was created.
+    pub topoheight: u64,
+    /// Network difficulty in expected hashes. A decimal string, because it may exceed 128 bits.
+    pub network_difficulty: String,
+    /// Difficulty divided by the target block time, in hashes per second, as a decimal string.
+    pub network_hashrate: String,
+    /// Miner reward of the block, excluding fees; `None` if unknown.
+    pub miner_reward_atomic: Option<u64>,
+    /// Name of the proof-of-work algorithm.
+    pub algorithm: String,
+    /// Time at which this node received the template, in milliseconds since the Unix epoch.
+    pub received_at_ms: u64,
+}
+
+/// State of the payout task on this node.
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+pub struct PayoutInfo {
+    /// Description of the current step.
+    pub status: String,
+    /// Problems that need an operator's attention.
+    pub alarms: Vec<String>,
+}

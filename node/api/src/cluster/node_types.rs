@@ -1,0 +1,130 @@
+//! Local state and readiness of the responding node.
+
+use raftpool_ledger::cluster::Leadership;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use super::node_info::{Condition, NodeInfo};
+use crate::dto::number::age_ms;
+
+/// Local state of the responding node. It is not part of the ledger.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct Node {
+    /// Node ID.
+    pub id: u64,
+    /// ID of the leader, if this node knows it.
+    pub leader_id: Option<u64>,
+    /// Current Raft term.
+    pub term: u64,
+    /// Version of the running binary.
+    pub version: String,
+    /// Source revision of the running binary.
+    pub revision: Option<String>,
+    /// Start time of the process.
+    pub started_at_ms: u64,
+    /// This node's clock at the time of the response. The site calculates ages from this value.
+    pub now_ms: u64,
+    /// Number of open miner connections to this node.
+    pub miner_connections: u64,
+    /// The node's daemons.
+    pub daemons: Vec<Daemon>,
+    /// The block template that the node's miners are working on.
+    pub template: Option<Template>,
+    /// Number of heights after which a block's position in the chain is final.
+    pub stability_heights: u64,
+    /// Description of the current payout step.
+    pub payout_status: String,
+    /// Payout alarms that need an operator's attention; empty if there are none.
+    pub payout_alarms: Vec<String>,
+}
+
+/// State of a daemon, as seen by the node.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct Daemon {
+    /// Display name.
+    pub name: String,
+    /// Whether the daemon is currently in use.
+    pub healthy: bool,
+    /// Latest block height reported by the daemon.
+    pub height: Option<u64>,
+    /// The reason that the daemon is not in use.
+    pub problem: Option<String>,
+}
+
+/// The latest block template.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct Template {
+    /// Height of the block being mined.
+    pub height: u64,
+    /// Topoheight of the chain when the template was created.
+    pub topoheight: u64,
+    /// Network difficulty, in expected hashes, as a decimal string.
+    pub network_difficulty: String,
+    /// Name of the proof-of-work algorithm.
+    pub algorithm: String,
+    /// Age of the template.
+    pub age_ms: u64,
+}
+
+/// Readiness of the node, with the result of each condition.
+#[derive(Debug, Serialize)]
+pub struct Readiness {
+    /// Whether all conditions other than hints are met.
+    pub ready: bool,
+    pub conditions: Vec<ConditionState>,
+}
+
+/// A readiness or liveness condition.
+#[derive(Debug, Serialize)]
+pub struct ConditionState {
+    /// Name in snake case.
+    pub name: &'static str,
+    pub met: bool,
+    /// The observed state.
+    pub detail: String,
+    /// Whether the condition is advisory and does not affect readiness.
+    pub is_hint: bool,
+}
+
+impl Node {
+    pub(crate) fn new(info: NodeInfo, leadership: Leadership, now_ms: u64) -> Self {
+        let template = info.template.map(|template| Template {
+            height: template.height,
+            topoheight: template.topoheight,
+            network_difficulty: template.network_difficulty,
+            algorithm: template.algorithm,
+            age_ms: age_ms(now_ms, template.received_at_ms),
+        });
+        Self {
+            id: leadership.node_id,
+            leader_id: leadership.leader_id,
+            term: leadership.term,
+            version: info.build.version,
+            revision: info.build.revision,
+            started_at_ms: info.started_at_ms,
+            now_ms,
+            miner_connections: info.miner_connections,
+            daemons: info.daemons,
+            template,
+            stability_heights: info.stability_heights,
+            payout_status: info.payout.status,
+            payout_alarms: info.payout.alarms,
+        }
+    }
+}
+
+impl From<Vec<Condition>> for Readiness {
+    fn from(conditions: Vec<Condition>) -> Self {
+        Self {
+            ready: conditions.iter().all(Condition::is_satisfied),
+            conditions: conditions.into_iter().map(ConditionState::from).collect(),
+        }
+    }
+}
+
+impl From<Condition> for ConditionState {
+    fn from(condition: Condition) -> Self {
+        let Condition { name, met, detail, is_hint } = condition;
+        Self { name, met, detail, is_hint }
+    }
+}

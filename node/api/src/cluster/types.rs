@@ -1,0 +1,367 @@
+//! Cluster status for operators and the public, and membership changes.
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::dto::Decimal;
+use crate::dto::enums::{DrainPhaseName, EncryptionName, ProtocolName, RoleName, SchemeName};
+use crate::panel::types::{HealthFinding, Vitals};
+
+/// Health of the cluster.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum Health {
+    /// Every member does what it should.
+    Healthy,
+    /// The pool works, but something is wrong: see the problems.
+    Degraded,
+    /// No majority: nothing is acknowledged.
+    NoQuorum,
+}
+
+/// Response of `GET /admin/v1/cluster`.
+#[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
+pub struct ClusterStatus {
+    /// Cluster ID, in hexadecimal.
+    pub cluster_id: String,
+    /// ID of the responding node.
+    pub node_id: u64,
+    /// Whether the responding node is a cluster member; false while it is waiting to be added.
+    pub is_member: bool,
+    /// What the responding node is waiting for before it can serve miners.
+    pub waiting_for: Option<String>,
+    /// Health of the cluster.
+    pub health: Health,
+    /// ID of the leader, if known.
+    pub leader_id: Option<u64>,
+    /// Current Raft term.
+    pub term: u64,
+    /// Lowest ID available for a new node.
+    pub next_node_id: u64,
+    /// Maximum round-trip time between two nodes at which leadership remains stable, according to
+    /// the responding node's configuration; null if that node runs an older version.
+    #[serde(default)]
+    pub round_trip_max_ms: Option<u64>,
+    /// Highest command version that may be used; null if the responding node runs the first
+    /// version.
+    #[serde(default)]
+    pub finalized_version: Option<u32>,
+    /// Descriptions of current problems.
+    pub problems: Vec<String>,
+    /// All findings that need an operator's attention, most severe first. `health` and `problems`
+    /// are derived from them. Empty if the responding node runs an older version.
+    #[serde(default)]
+    pub findings: Vec<HealthFinding>,
+    /// Cluster members, ordered by ID.
+    pub nodes: Vec<ClusterNode>,
+}
+
+/// A cluster member, as reported by the leader and by the member itself.
+#[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
+pub struct ClusterNode {
+    /// Node ID.
+    pub id: u64,
+    /// Peer address at which other nodes connect to this node.
+    pub address: String,
+    /// Whether the node responded.
+    pub reachable: bool,
+    /// Whether the node is serving miners.
+    pub serving: bool,
+    /// Version of the running binary.
+    pub version: Option<String>,
+    /// Commit that the running binary was built from; null if unknown.
+    #[serde(default)]
+    pub revision: Option<String>,
+    /// Highest command version that the node supports; null if it does not respond.
+    #[serde(default)]
+    pub command_version: Option<u32>,
+    /// Role of the node in the cluster.
+    pub role: RoleName,
+    /// Whether the node is a voter.
+    pub is_voter: bool,
+    /// Raft term of the node.
+    pub term: Option<u64>,
+    /// Last log index that the node has applied.
+    pub applied_index: Option<u64>,
+    /// Number of entries in the leader's log that the node has not stored yet.
+    pub lag: Option<u64>,
+    /// Round-trip time from the responding node; null for the responding node itself and for nodes
+    /// that have not responded to it recently.
+    #[serde(default)]
+    pub round_trip_ms: Option<u64>,
+    /// Prefix of the node's ledger digest at the latest index common to all nodes.
+    pub digest: Option<String>,
+    /// Log index of `digest`.
+    pub digest_index: Option<u64>,
+    /// Size of the node's log and ledger, in bytes.
+    pub database_bytes: Option<u64>,
+    /// Highest block height reported by the node's daemons.
+    pub daemon_height: Option<u64>,
+    /// Number of open miner connections.
+    pub connections: Option<u64>,
+    /// Accepted shares per second over the last minute, with three decimal places.
+    pub shares_per_second: Option<String>,
+    /// Accepted work per second over the last minute, in hashes.
+    pub hashrate: Option<Decimal>,
+    /// Description of the node's current payout step.
+    pub payout_status: Option<String>,
+    /// Listen address of the node's API.
+    pub api: Option<String>,
+    /// Start time of the node's process.
+    pub started_at_ms: Option<u64>,
+    /// Current drain phase; null if the node is not draining.
+    #[serde(default)]
+    pub drain_phase: Option<DrainPhaseName>,
+    /// Public information about the node; null if it does not respond.
+    #[serde(default)]
+    pub public: Option<PublicFacts>,
+    /// Descriptions of the node's errors.
+    pub errors: Vec<String>,
+    /// State of the node's daemons, alarms, backups and certificates; null if it does not respond
+    /// or runs an older version.
+    #[serde(default)]
+    pub vitals: Option<Vitals>,
+}
+
+impl ClusterNode {
+    /// Returns the version and commit as one string, such as `0.3.0+1a2b3c4d5`.
+    pub fn build(&self) -> Option<String> {
+        let version = self.version.as_ref()?;
+        Some(match &self.revision {
+            Some(revision) => format!("{version}+{revision}"),
+            None => version.clone(),
+        })
+    }
+}
+
+/// Information about a node that its operator publishes.
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize, ToSchema)]
+pub struct PublicFacts {
+    /// Name of the node; null if not configured.
+    pub name: Option<String>,
+    /// Region of the node; null if not configured.
+    pub region: Option<String>,
+    /// Base URL of the node's API for browsers; null if not configured.
+    pub api_url: Option<String>,
+    /// The node's mining endpoints.
+    pub endpoints: Vec<Endpoint>,
+}
+
+/// An endpoint that miners connect to.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct Endpoint {
+    /// Mining protocol. A "stratum" port also accepts Xatum.
+    pub protocol: ProtocolName,
+    /// Host name or IP address to connect to; null if the node does not know its public host, in
+    /// which case try the host of its API.
+    pub host: Option<String>,
+    /// Port number.
+    pub port: u16,
+    /// "plain", "tls", or "both" if the port accepts either.
+    pub encryption: EncryptionName,
+    /// Initial difficulty for a new worker.
+    pub starting_difficulty: Decimal,
+    /// Reward scheme for a miner that neither specifies one nor has a saved preference; null means
+    /// the pool's default.
+    pub default_scheme: Option<SchemeName>,
+}
+
+/// Response of `GET /api/v1/nodes`: public information about the nodes.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct Nodes {
+    /// Health of the cluster as it affects miner connections and shares.
+    pub health: Health,
+    /// Whether payouts are paused, waiting for an operator, or stuck. Balances are not affected.
+    #[serde(default)]
+    pub are_payouts_delayed: bool,
+    /// ID of the leader, if known.
+    pub leader_id: Option<u64>,
+    /// The nodes, ordered by ID.
+    pub items: Vec<PublicNode>,
+}
+
+/// Public information about one node.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct PublicNode {
+    /// Node ID.
+    pub id: u64,
+    /// Role of the node in the cluster.
+    pub role: RoleName,
+    /// Whether the node is a voter.
+    pub is_voter: bool,
+    /// Whether the node is serving miners.
+    pub serving: bool,
+    /// Current drain phase, during a temporary drain or a shutdown; null if the node is not
+    /// draining.
+    pub drain_phase: Option<DrainPhaseName>,
+    /// Whether the node responded.
+    pub reachable: bool,
+    /// Name of the node; null if not configured.
+    pub name: Option<String>,
+    /// Region of the node; null if not configured.
+    pub region: Option<String>,
+    /// Base URL of the node's API for browsers; null if not configured.
+    pub api_url: Option<String>,
+    /// Start time of the node's process.
+    pub started_at_ms: Option<u64>,
+    /// Version of the running binary.
+    pub version: Option<String>,
+    /// Last log index that the node has applied.
+    pub applied_index: Option<u64>,
+    /// Number of entries in the leader's log that the node has not stored yet.
+    pub lag: Option<u64>,
+    /// Highest block height reported by the node's daemons.
+    pub daemon_height: Option<u64>,
+    /// Number of open miner connections.
+    pub connections: Option<u64>,
+    /// Accepted shares per second over the last minute, with three decimal places.
+    pub shares_per_second: Option<String>,
+    /// Accepted work per second over the last minute, in hashes.
+    pub hashrate: Option<Decimal>,
+}
+
+impl From<ClusterStatus> for Nodes {
+    fn from(status: ClusterStatus) -> Self {
+        let (health, are_payouts_delayed) = crate::panel::public_health(&status);
+        Self {
+            health,
+            are_payouts_delayed,
+            leader_id: status.leader_id,
+            items: status.nodes.into_iter().map(PublicNode::from).collect(),
+        }
+    }
+}
+
+impl From<ClusterNode> for PublicNode {
+    fn from(node: ClusterNode) -> Self {
+        let public = node.public.unwrap_or_default();
+        Self {
+            reachable: node.reachable,
+            name: public.name,
+            region: public.region,
+            api_url: public.api_url,
+            started_at_ms: node.started_at_ms,
+            id: node.id,
+            role: node.role,
+            is_voter: node.is_voter,
+            serving: node.serving,
+            drain_phase: node.drain_phase,
+            version: node.version,
+            applied_index: node.applied_index,
+            lag: node.lag,
+            daemon_height: node.daemon_height,
+            connections: node.connections,
+            shares_per_second: node.shares_per_second,
+            hashrate: node.hashrate,
+        }
+    }
+}
+
+/// A membership change or other cluster-wide operation.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "kind", rename_all = "snake_case", deny_unknown_fields)]
+pub enum MemberChange {
+    /// Bootstraps a cluster on the receiving node, which must be waiting with an empty data
+    /// directory.
+    Init,
+    /// Adds a node that is waiting with an empty data directory, as a learner.
+    Add {
+        /// Must match the ID in the node's certificate.
+        node_id: u64,
+        /// The node's peer address.
+        address: String,
+    },
+    /// Records an invitation with which one node can join.
+    Invite {
+        /// BLAKE3 hash of the invitation's secret, in hexadecimal.
+        hash: String,
+        lifetime_ms: u64,
+        /// The voter that the new node replaces.
+        #[serde(default)]
+        replaces_node_id: Option<u64>,
+        /// One line, recorded in the ledger.
+        reason: String,
+    },
+    /// Reports how far the receiving node has joined, and changes nothing.
+    JoinStatus,
+    /// Promotes learners to voters.
+    Promote {
+        node_ids: Vec<u64>,
+        /// Proceed even if the result is two voters.
+        #[serde(default)]
+        is_forced: bool,
+    },
+    /// Replaces a member with a node that is waiting with an empty data directory.
+    Replace {
+        old_node_id: u64,
+        new_node_id: u64,
+        /// The new node's peer address.
+        address: String,
+    },
+    /// Removes a node permanently.
+    Remove {
+        node_id: u64,
+        /// Proceed even if two voters remain.
+        #[serde(default)]
+        is_forced: bool,
+    },
+    /// Transfers leadership to another node.
+    Transfer { node_id: u64 },
+    /// Revokes all of a member's certificates that are older than its current one.
+    Revoke { node_id: u64 },
+    /// Enables commands up to the highest version that the receiving node supports, provided that
+    /// every member supports it.
+    Finalize {
+        /// Only check whether finalizing is possible.
+        #[serde(default)]
+        is_check: bool,
+        /// One line, recorded in the ledger unless `is_check` is set.
+        #[serde(default)]
+        reason: String,
+    },
+    /// Rewinds the ledger time to the receiving node's clock.
+    SetTime {
+        /// One line, recorded in the ledger.
+        reason: String,
+        /// Trust that clock even if neither the chain nor the other nodes confirm it.
+        #[serde(default)]
+        is_forced: bool,
+    },
+}
+
+impl MemberChange {
+    /// Returns the last segment of the endpoint's path under `/admin/v1/cluster/`.
+    pub fn name(&self) -> &'static str {
+        match self {
+            Self::Init => "init",
+            Self::Add { .. } => "add",
+            Self::Invite { .. } => "invite",
+            Self::JoinStatus => "join-status",
+            Self::Promote { .. } => "promote",
+            Self::Replace { .. } => "replace",
+            Self::Remove { .. } => "remove",
+            Self::Transfer { .. } => "transfer",
+            Self::Revoke { .. } => "revoke",
+            Self::Finalize { .. } => "finalize",
+            Self::SetTime { .. } => "set-time",
+        }
+    }
+}
+
+/// Request body for `POST /admin/v1/cluster/...`.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct MemberRequest {
+    pub author: String,
+    /// Its kind must match the last segment of the path.
+    pub change: MemberChange,
+}
+
+/// Response to a [`MemberRequest`].
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct MemberChangeResponse {
+    /// If false, the change is still in progress and the request must be repeated.
+    pub is_done: bool,
+    /// Description for the operator.
+    pub detail: String,
+}

@@ -1,0 +1,136 @@
+//! The pool's fees and income, for operators.
+
+use raftpool_ledger::{Rejection, view};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::dto::Decimal;
+use crate::settings::types::AdminSettings;
+
+/// Response of `GET /admin/v1/fees`.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct PoolFees {
+    /// Fees that can be withdrawn or credited to the fee recipients.
+    pub available_atomic: Decimal,
+    /// Fees that are retained for network fees, and for payments that a restore lost.
+    pub retained_atomic: Decimal,
+    /// The `number` of the next withdrawal.
+    pub next_withdrawal: u64,
+    /// The addresses to which the available fees are credited once a day.
+    pub recipients: Vec<FeeRecipient>,
+}
+
+/// An address that receives a share of the pool's fees.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct FeeRecipient {
+    /// The recipient's address.
+    pub address: String,
+    /// The recipient's share, in hundredths of a percent.
+    pub share_bps: u32,
+}
+
+/// Request body for `POST /admin/v1/fees/withdraw`.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct WithdrawRequest {
+    /// Who asks; the panel takes it from the session.
+    #[serde(default)]
+    #[schema(ignore)]
+    pub author: String,
+    /// Reason for the withdrawal.
+    pub reason: String,
+    /// The address whose balance is credited.
+    pub address: String,
+    /// Amount to withdraw.
+    pub amount_atomic: Decimal,
+    /// `next_withdrawal` from `GET /admin/v1/fees`. A repeated request is rejected.
+    pub number: u64,
+}
+
+/// Response of `GET /admin/v1/income`. A day can continue on the next page; add its amounts.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct IncomePage {
+    /// The days that have journal entries, oldest first.
+    pub days: Vec<IncomeDay>,
+    /// The `from_index` of the next page; null on the last page.
+    pub next_from_index: Option<u64>,
+}
+
+/// The pool's income on one day. Amounts are decimal strings in atomic units, and can be negative.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct IncomeDay {
+    /// The UTC day, counted from the Unix epoch.
+    pub day: u64,
+    /// Rewards of the blocks that settled, including the miners' part.
+    pub blocks_atomic: String,
+    /// PPLNS fees, before donations and incentives.
+    pub pplns_fees_atomic: String,
+    /// Solo fees, before donations and incentives.
+    pub solo_fees_atomic: String,
+    /// Rewards of PPS and FPPS blocks, minus the earnings of PPS and FPPS shares.
+    pub reserve_result_atomic: String,
+    /// Rebates, commissions and bonuses that were credited.
+    pub incentives_atomic: String,
+    /// Fees allocated to donations.
+    pub donations_atomic: String,
+    /// Network fees paid by the pool.
+    pub network_fees_atomic: String,
+    /// Fees and the reserve's result, minus incentives, donations and network fees.
+    pub net_atomic: String,
+}
+
+impl From<view::IncomePage> for IncomePage {
+    fn from(page: view::IncomePage) -> Self {
+        let days = page.days.into_iter().map(|(day, income)| IncomeDay {
+            day,
+            blocks_atomic: income.blocks_atomic.to_string(),
+            pplns_fees_atomic: income.pplns_fees_atomic.to_string(),
+            solo_fees_atomic: income.solo_fees_atomic.to_string(),
+            reserve_result_atomic: income.reserve_result_atomic.to_string(),
+            incentives_atomic: income.incentives_atomic.to_string(),
+            donations_atomic: income.donations_atomic.to_string(),
+            network_fees_atomic: income.network_fees_atomic.to_string(),
+            net_atomic: income.net_atomic().to_string(),
+        });
+        Self { days: days.collect(), next_from_index: page.next_index }
+    }
+}
+
+/// Request body for `POST /admin/v1/settings/review`.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ReviewRequest {
+    /// The proposed settings.
+    pub settings: AdminSettings,
+}
+
+/// Response of `POST /admin/v1/settings/review`.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct SettingsReview {
+    /// Changes that are allowed, but are likely mistakes or have an immediate effect on funds.
+    pub warnings: Vec<String>,
+    /// Why the change would be rejected. Only the first cause is reported.
+    #[serde(default)]
+    pub errors: Vec<SettingError>,
+}
+
+/// A cause for which a change of settings would be rejected.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct SettingError {
+    /// Key of the setting, such as `gateway.min_minor`; null if the cause is not a single setting.
+    pub field: Option<String>,
+    /// What is wrong with it.
+    pub problem: String,
+    /// Whether the value is valid, but two approvals restrict the change to the command line.
+    pub is_restricted: bool,
+}
+
+impl SettingError {
+    pub(crate) fn new(rejection: Rejection, is_restricted: bool) -> Self {
+        let (field, problem) = match rejection {
+            Rejection::Invalid { field, problem } => (Some(field.to_owned()), problem),
+            other => (None, other.to_string()),
+        };
+        Self { field, problem, is_restricted }
+    }
+}

@@ -1,0 +1,154 @@
+//! The payment gateways: their status, pausing and resuming them, and confirming a destination.
+
+use axum::extract::State;
+use axum::routing::{get, post};
+use axum::{Extension, Router};
+use raftpool_ledger::StateError;
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::{ConfirmDestination, PauseGateway, WaiveReconciliation};
+use raftpool_ledger::sales::{Gateway, PROVIDERS, fiat_value};
+use raftpool_ledger::view::LedgerView;
+
+use super::sale_types::GatewayTerms;
+use super::types::{
+    DestinationConfirmation, GatewayBudget, GatewayRequest, GatewayState, GatewayStatus, SaleDetail,
+};
+use crate::admin::body::{AdminResult, JsonBody, body_address, parse_body};
+use crate::admin::changes::{Admin, Author, Peer};
+use crate::admin::types::{Changed, Source};
+use crate::dto::enums::ChangeKind;
+use crate::http::parameters::QueryParams;
+use crate::http::problem::{self, Problem};
+use crate::http::reading::At;
+use crate::input::trimmed;
+use crate::paths;
+
+pub(crate) fn router() -> Router<Admin> {
+    Router::new()
+        .route(paths::GATEWAYS.path(), get(status))
+        .route(paths::PAUSE_GATEWAY.path(), post(pause))
+        .route(paths::RESUME_GATEWAY.path(), post(resume))
+        .route(paths::WAIVE_RECONCILIATION.path(), post(waive))
+        .route(paths::CONFIRM_DESTINATION.path(), post(confirm))
+}
+
+/// Proposes a change to a gateway, sale or destination.
+pub(crate) async fn propose(admin: &Admin, author: &Author, body: Body) -> AdminResult<Changed> {
+    let _turn = admin.turn().await?;
+    admin.propose(author, ChangeKind::GatewayChanged, body).await
+}
+
+/// `GET /admin/v1/gateways`
+async fn status(State(admin): State<Admin>, params: QueryParams) -> AdminResult<At<GatewayStatus>> {
+    let (source, now_ms) = (admin.source().await, admin.now_ms());
+    admin.reader.read(params.min_index, move |view| read(view, source, now_ms)).await
+}
+
+fn read(view: &LedgerView<'_>, source: Source, now_ms: u64) -> Result<GatewayStatus, StateError> {
+    let (terms, accounts) = (view.gateway_settings()?, view.accounts()?);
+    let mut gateways = Vec::new();
+    for provider in PROVIDERS {
+        let is_offered = terms.providers.contains(&i32::from(provider));
+        let gateway = view.gateway(provider)?;
+        if is_offered || gateway != Gateway::default() {
+            gateways.push(GatewayState::new(provider, is_offered, gateway));
+        }
+    }
+    let used_minor = view.daily_sales_minor(now_ms)?;
+    let remaining_minor = terms.daily_limit_minor.saturating_sub(used_minor);
+    let open_sales = view.open_sales()?.into_iter().map(SaleDetail::from);
+    let refunded_sales = view.refunded_sales()?.into_iter().map(SaleDetail::from);
+    Ok(GatewayStatus {
+        source,
+        terms: GatewayTerms::read(view, now_ms)?,
+        budget: GatewayBudget {
+            used: fiat_value(used_minor, &terms.currency),
+            remaining: fiat_value(remaining_minor, &terms.currency),
+            selling_atomic: accounts.selling_atomic.into(),
+            bought_atomic: accounts.bought_atomic.into(),
+        },
+        gateways,
+        open_sales: open_sales.collect(),
+        refunded_sales: refunded_sales.collect(),
+    })
+}
+
+/// `POST /admin/v1/gateways/pause`
+async fn pause(
+    State(admin): State<Admin>,
+    Extension(peer): Extension<Peer>,
+    body: JsonBody<GatewayRequest>,
+) -> AdminResult<Changed> {
+    set_paused(&admin, peer, parse_body(body)?, true).await
+}
+
+/// `POST /admin/v1/gateways/resume`
+async fn resume(
+    State(admin): State<Admin>,
+    Extension(peer): Extension<Peer>,
+    body: JsonBody<GatewayRequest>,
+) -> AdminResult<Changed> {
+    set_paused(&admin, peer, parse_body(body)?, false).await
+}
+
+async fn set_paused(
+    admin: &Admin,
+    peer: Peer,
+    request: GatewayRequest,
+    paused: bool,
+) -> AdminResult<Changed> {
+    let author = Author::new(request.author, &request.reason, peer)?;
+    let body = Body::PauseGateway(PauseGateway {
+        provider: request.provider.known("provider")?.into(),
+        paused,
+        until_reconciled: request.until_reconciled.unwrap_or(false),
+        reason: request.reason,
+    });
+    propose(admin, &author, body).await
+}
+
+/// `POST /admin/v1/gateways/waive`
+async fn waive(
+    State(admin): State<Admin>,
+    Extension(peer): Extension<Peer>,
+    body: JsonBody<GatewayRequest>,
+) -> AdminResult<Changed> {
+    let request = parse_body(body)?;
+    let author = Author::new(request.author, &request.reason, peer)?;
+    let body = Body::WaiveReconciliation(WaiveReconciliation {
+        provider: request.provider.known("provider")?.into(),
+        reason: request.reason,
+    });
+    propose(&admin, &author, body).await
+}
+
+/// `POST /admin/v1/gateways/confirm-destination`
+async fn confirm(
+    State(admin): State<Admin>,
+    Extension(peer): Extension<Peer>,
+    body: JsonBody<DestinationConfirmation>,
+) -> AdminResult<Changed> {
+    let request = parse_body(body)?;
+    let author = Author::new(request.author, &request.reason, peer)?;
+    let miner = body_address(&admin, &request.address)?;
+    admin.catch_up().await?;
+    let wanted = miner.clone();
+    let found = admin.reader.read(None, move |view| view.destination(&wanted));
+    let missing = || format!("{miner} has no gateway destination");
+    let (user, destination) = found.await?.or_not_found(missing)?.value;
+    if let Some(verified) = &request.account {
+        let accounts = admin.accounts.as_ref();
+        let stored = accounts.and_then(|it| it.open_destination(user, &destination));
+        let stored = stored.ok_or_else(crate::accounts::key_missing)?;
+        if !stored.eq_ignore_ascii_case(trimmed(verified)) {
+            let detail = "the stored destination is a different account; nothing has changed";
+            return Err(Problem::new(problem::OVERTAKEN, detail));
+        }
+    }
+    let body = Body::ConfirmDestination(ConfirmDestination {
+        miner,
+        destination_id: destination.id,
+        reason: request.reason,
+    });
+    propose(&admin, &author, body).await
+}

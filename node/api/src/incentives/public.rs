@@ -1,0 +1,243 @@
+//! Public endpoints for fee tiers, referrals and bonuses.
+
+use axum::extract::State;
+use raftpool_ledger::incentives::{Bonus, BonusPart, Credit, LOGIN_REFERRALS_VERSION};
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+
+use super::readers::IncentivesReader;
+use super::types::{
+    BonusProof, BonusShare, DayCredit, MinerBonus, MinerIncentives, PastBonus, PoolIncentives,
+    ReferralCodeStatus,
+};
+use crate::dto::page::Numbered;
+use crate::dto::{Page, PageBack};
+use crate::http::app::App;
+use crate::http::common::ApiResult;
+use crate::http::parameters::path_params::{OfBonus, OfMiner, OfReferralCode, PathParams};
+use crate::http::parameters::shared::BackInTime;
+use crate::http::parameters::{QueryParams, Rows, query_params};
+use crate::http::reading::At;
+
+/// Maximum number of bonuses that one request scans for a miner.
+const BONUS_SCAN_MAX: usize = 1_000;
+
+query_params! {
+    /// A page of the parts of a bonus.
+    BonusParts {
+        /// Pagination cursor: the `next_after` value of the previous page.
+        after: Option<u64>,
+        /// Maximum number of items to return.
+        limit: Rows,
+    }
+}
+
+pub(crate) fn resources() -> OpenApiRouter<App> {
+    OpenApiRouter::new()
+        .routes(routes!(incentives))
+        .routes(routes!(referral_code_status))
+        .routes(routes!(bonuses))
+        .routes(routes!(bonus))
+        .routes(routes!(miner_incentives))
+        .routes(routes!(miner_credits))
+        .routes(routes!(miner_bonuses))
+}
+
+/// Get the fee tiers, the referral terms and the announced bonus.
+#[utoipa::path(
+    get,
+    path = "/api/v1/incentives",
+    tag = "pool",
+    responses((
+        status = 200,
+        description = "Data as of the returned log index",
+        body = At<PoolIncentives>
+    ))
+)]
+async fn incentives(State(app): State<App>, query: QueryParams) -> ApiResult<PoolIncentives> {
+    let now_ms = app.clock.now_ms();
+    app.reader.read(query.min_index, move |view| IncentivesReader::read(view, now_ms)?.pool()).await
+}
+
+/// Check a referral code.
+///
+/// The response does not identify the code's account.
+#[utoipa::path(
+    get,
+    path = "/api/v1/referral-codes/{code}",
+    tag = "pool",
+    params(OfReferralCode),
+    responses((
+        status = 200,
+        description = "Data as of the returned log index",
+        body = At<ReferralCodeStatus>
+    ))
+)]
+async fn referral_code_status(
+    State(app): State<App>,
+    PathParams(code): PathParams<OfReferralCode>,
+    query: QueryParams,
+) -> ApiResult<ReferralCodeStatus> {
+    app.reader
+        .read(query.min_index, move |view| {
+            let is_valid = view.is_referral_code_valid(&code)?;
+            let is_upgraded = view.finalized_version()?.version >= LOGIN_REFERRALS_VERSION;
+            Ok(ReferralCodeStatus { is_valid, applies_at_login: is_valid && is_upgraded })
+        })
+        .await
+}
+
+/// List the bonuses of past periods, newest first.
+#[utoipa::path(
+    get,
+    path = "/api/v1/bonuses",
+    tag = "books",
+    params(BackInTime),
+    responses((
+        status = 200,
+        description = "Data as of the returned log index",
+        body = At<PageBack<PastBonus>>
+    ))
+)]
+async fn bonuses(
+    State(app): State<App>,
+    query: QueryParams<BackInTime>,
+) -> ApiResult<PageBack<PastBonus>> {
+    let BackInTime { before, limit } = query.params;
+    app.reader
+        .read(query.min_index, move |view| {
+            let rows = view.bonuses(before, limit + 1)?;
+            Ok(PageBack::new(rows, limit, Bonus::number, PastBonus::from))
+        })
+        .await
+}
+
+/// Get the distribution of a bonus.
+///
+/// Miners that opted out of public lists are omitted. A page may therefore be short even if more
+/// results exist; continue with `next_after`.
+#[utoipa::path(
+    get,
+    path = "/api/v1/bonuses/{day}",
+    tag = "books",
+    params(OfBonus, BonusParts),
+    responses((
+        status = 200,
+        description = "Data as of the returned log index",
+        body = At<BonusProof>
+    ))
+)]
+async fn bonus(
+    State(app): State<App>,
+    PathParams(day): PathParams<OfBonus>,
+    query: QueryParams<BonusParts>,
+) -> ApiResult<BonusProof> {
+    let BonusParts { after, limit } = query.params;
+    let found = app.reader.read(query.min_index, move |view| {
+        let Some(bonus) = view.bonus(day)? else {
+            return Ok(None);
+        };
+        let number = |part: &BonusPart| part.miner_number.to_string();
+        let row = |part: BonusPart| {
+            let is_shown = !view.is_hidden(&part.miner)?;
+            Ok(is_shown.then(|| BonusShare {
+                miner: part.miner,
+                work: part.work.into(),
+                amount_atomic: part.amount_atomic.into(),
+            }))
+        };
+        Ok(Some(BonusProof {
+            bonus: bonus.into(),
+            parts: Page::filtered(view.bonus_parts(day, after, limit + 1)?, limit, number, row)?,
+        }))
+    });
+    let unknown = || format!("no bonus period ends on day {day}; see /api/v1/bonuses");
+    found.await?.or_not_found(unknown)
+}
+
+/// Get a miner's effective fee and its progress towards the next tiers and the bonus.
+#[utoipa::path(
+    get,
+    path = "/api/v1/miners/{address}/incentives",
+    tag = "miners",
+    params(OfMiner),
+    responses((
+        status = 200,
+        description = "Data as of the returned log index",
+        body = At<MinerIncentives>
+    ))
+)]
+async fn miner_incentives(
+    State(app): State<App>,
+    PathParams(address): PathParams<OfMiner>,
+    query: QueryParams,
+) -> ApiResult<MinerIncentives> {
+    let now_ms = app.clock.now_ms();
+    app.reader
+        .read_miner(query.min_index, address, move |view, address| {
+            IncentivesReader::read(view, now_ms)?.miner(address)
+        })
+        .await
+}
+
+/// List a miner's daily rebates and commissions, newest first.
+#[utoipa::path(
+    get,
+    path = "/api/v1/miners/{address}/credits",
+    tag = "miners",
+    params(OfMiner, BackInTime),
+    responses((
+        status = 200,
+        description = "Data as of the returned log index",
+        body = At<PageBack<DayCredit>>
+    ))
+)]
+async fn miner_credits(
+    State(app): State<App>,
+    PathParams(address): PathParams<OfMiner>,
+    query: QueryParams<BackInTime>,
+) -> ApiResult<PageBack<DayCredit>> {
+    let BackInTime { before, limit } = query.params;
+    app.reader
+        .read_miner(query.min_index, address, move |view, address| {
+            let credits = view.credits(address, before, limit + 1)?;
+            let day = |credit: &Credit| credit.day;
+            Ok(PageBack::new(credits, limit, day, DayCredit::public))
+        })
+        .await
+}
+
+/// List a miner's bonuses, newest first.
+///
+/// A request scans at most 1,000 bonuses; continue with `next_before`.
+#[utoipa::path(
+    get,
+    path = "/api/v1/miners/{address}/bonuses",
+    tag = "miners",
+    params(OfMiner, BackInTime),
+    responses((
+        status = 200,
+        description = "Data as of the returned log index",
+        body = At<PageBack<MinerBonus>>
+    ))
+)]
+async fn miner_bonuses(
+    State(app): State<App>,
+    PathParams(address): PathParams<OfMiner>,
+    query: QueryParams<BackInTime>,
+) -> ApiResult<PageBack<MinerBonus>> {
+    let BackInTime { before, limit } = query.params;
+    app.reader
+        .read_miner(query.min_index, address, move |view, address| {
+            let read = |before, count| view.bonuses(before, count);
+            PageBack::filtered(before, limit, BONUS_SCAN_MAX, read, |bonus| {
+                let part = view.bonus_part(bonus.period.last_day, address)?;
+                Ok(part.map(|part| MinerBonus {
+                    bonus: bonus.into(),
+                    work: part.work.into(),
+                    amount_atomic: part.amount_atomic.into(),
+                }))
+            })
+        })
+        .await
+}

@@ -1,0 +1,12 @@
+//! The journal, statements, account balances, exports and verification.
+
+pub mod account_types;
+pub(crate) mod admin;
+pub mod archive_types;
+pub(crate) mod downloads;
+pub mod export;
+pub(crate) mod public;
+pub(crate) mod readers;
+pub(crate) mod statement;
+pub mod types;
+pub(crate) mod verify;

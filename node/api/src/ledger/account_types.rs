@@ -1,0 +1,31 @@
+//! Ledger account balances for operators.
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use super::types::Reserve;
+use crate::admin::types::Source;
+use crate::dto::keys::AccountName;
+
+/// Response of `GET /admin/v1/accounts`.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct AccountsAndReserve {
+    /// The responding node and the current leader.
+    #[serde(flatten)]
+    pub source: Source,
+    /// All ledger accounts. Their balances sum to zero.
+    pub accounts: Vec<AccountAmount>,
+    /// The reserve that funds PPS and FPPS; null if neither scheme is offered and the reserve is
+    /// empty.
+    pub reserve: Option<Reserve>,
+}
+
+/// The balance of one ledger account.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct AccountAmount {
+    /// Name of the ledger account.
+    #[schema(value_type = AccountName)]
+    pub account: String,
+    /// Balance in atomic units, as a decimal string; negative for external sources of funds.
+    pub amount_atomic: String,
+}

@@ -1,0 +1,99 @@
+//! Reads the accounts, the reserve, and the differences between a restored ledger and the chain.
+
+use raftpool_ledger::StateError;
+use raftpool_ledger::command::ExecutedSpend;
+use raftpool_ledger::view::{LedgerView, account_name};
+
+use super::account_types::{AccountAmount, AccountsAndReserve};
+use super::types::Reserve;
+use crate::admin::types::Source;
+use crate::dto::Decimal;
+use crate::payouts::ReconciliationReport;
+use crate::payouts::reconcile_types::{PaidTo, Reconciliation, Spend, UncertainTransfer};
+
+impl AccountsAndReserve {
+    pub(crate) fn read(view: &LedgerView<'_>, source: Source) -> Result<Self, StateError> {
+        let accounts = view.accounts()?.by_account().into_iter();
+        Ok(Self {
+            source,
+            accounts: accounts
+                .map(|(account, amount)| AccountAmount {
+                    account: account_name(account).into(),
+                    amount_atomic: amount.to_string(),
+                })
+                .collect(),
+            reserve: Reserve::read(view)?,
+        })
+    }
+}
+
+impl Reserve {
+    pub(crate) fn read(view: &LedgerView<'_>) -> Result<Option<Self>, StateError> {
+        let reserve = view.reserve_in_use()?;
+        Ok(reserve.map(|reserve| Self {
+            level: reserve.level.into(),
+            held_atomic: reserve.held_atomic.into(),
+            required_atomic: reserve.required_atomic.map(Decimal::from),
+            ruin_per_million: reserve.ruin_per_million,
+            expected_income_atomic: reserve.expected_income_atomic.into(),
+            blocks: reserve.blocks,
+            changed_at_ms: (reserve.changed_at_ms > 0).then_some(reserve.changed_at_ms),
+        }))
+    }
+}
+
+impl Reconciliation {
+    pub(crate) fn new(
+        view: &LedgerView<'_>,
+        report: ReconciliationReport,
+    ) -> Result<Self, StateError> {
+        let spends = report.spends.into_iter();
+        Ok(Self {
+            is_wanted: view.must_reconcile_payouts()?,
+            problems: report.problems,
+            books_nonce: report.ledger_nonce,
+            stable_nonce: report.stable_nonce,
+            top_nonce: report.top_nonce,
+            stable_topoheight: report.stable_topoheight,
+            wallet_atomic: report.wallet_atomic.into(),
+            owed_atomic: report.owed_atomic.into(),
+            unbooked: report.non_payments,
+            spends: spends
+                .map(|spend| Spend::new(view, spend, &report.uncertain))
+                .collect::<Result<_, _>>()?,
+        })
+    }
+}
+
+impl Spend {
+    fn new(
+        view: &LedgerView<'_>,
+        spend: ExecutedSpend,
+        uncertain: &[(Vec<u8>, UncertainTransfer)],
+    ) -> Result<Self, StateError> {
+        let own = uncertain.iter().filter(|(hash, _)| *hash == spend.tx_hash);
+        let uncertain = Vec::from_iter(own.map(|(_, transfer)| transfer.clone()));
+        let unknown = uncertain.iter().filter(|it| it.guess.is_none());
+        let unknown_atomic = unknown.map(|it| it.amount_atomic.0).reduce(u128::saturating_add);
+        let mut payees = Vec::new();
+        for paid in spend.payees {
+            let miner = view.miner(&paid.address)?;
+            payees.push(PaidTo {
+                address: paid.address,
+                amount_atomic: paid.amount_atomic.into(),
+                balance_atomic: miner.map(|miner| miner.balance_atomic.into()),
+            });
+        }
+        Ok(Self {
+            nonce: spend.nonce,
+            tx_hash: hex::encode(spend.tx_hash),
+            topoheight: spend.topoheight,
+            fee_atomic: spend.fee_atomic.into(),
+            unexplained_atomic: unknown_atomic
+                .map(Decimal)
+                .or(payees.is_empty().then(|| spend.amount_atomic.into())),
+            payees,
+            uncertain,
+        })
+    }
+}

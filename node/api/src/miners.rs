@@ -1,0 +1,12 @@
+//! Miners: details, rankings, rewards, earnings and search.
+
+pub(crate) mod admin;
+pub mod admin_types;
+pub(crate) mod earnings;
+pub(crate) mod privacy;
+pub(crate) mod public;
+pub(crate) mod readers;
+pub mod rejection_types;
+pub mod reward_types;
+pub(crate) mod stats;
+pub mod types;

@@ -1,0 +1,81 @@
+//! Searches for miners by a full address, a prefix, a substring, or both ends of an address as
+//! pages abbreviate it.
+
+use axum::extract::State;
+use raftpool_ledger::StateError;
+use raftpool_ledger::view::{LedgerView, Miner};
+
+use crate::admin::body::AdminResult;
+use crate::admin::changes::Admin;
+use crate::dto::Page;
+use crate::dto::page::ROWS_MAX;
+use crate::http::parameters::{QueryParams, Rows, query_params};
+use crate::http::reading::At;
+use crate::input::trimmed;
+use crate::panel::types::{MinerFound, MinersFound};
+
+/// Maximum number of miners scanned for one page of results.
+const SCANNED_MAX: usize = 10_000;
+
+query_params! {
+    /// A page of a search for miners.
+    MinersPage {
+        /// An address, or a part of one.
+        search: Option<String>,
+        /// Go on after this row: what `next_after` said.
+        after: Option<String>,
+        /// Most rows of the page.
+        limit: Rows,
+    }
+}
+
+/// `GET /admin/v1/miners?search=&after=&limit=`
+pub(crate) async fn search(
+    State(admin): State<Admin>,
+    params: QueryParams<MinersPage>,
+) -> AdminResult<At<MinersFound>> {
+    let MinersPage { search, after, limit } = params.params;
+    let typed = trimmed(search.as_deref().unwrap_or_default());
+    let search = admin.issuer.canonical_address(typed);
+    let search = search.unwrap_or_else(|_| typed.to_lowercase());
+    let found = admin.reader.read(params.min_index, move |view| find(view, &search, after, limit));
+    Ok(found.await?.map(|miners| MinersFound { miners }))
+}
+
+fn find(
+    view: &LedgerView<'_>,
+    search: &str,
+    after: Option<String>,
+    limit: usize,
+) -> Result<Page<MinerFound>, StateError> {
+    let parts: Vec<_> = search.split('…').flat_map(|part| part.split("...")).collect();
+    // A term with the network prefix is the start of an address, so only that range is scanned.
+    let start = parts.first().copied().filter(|part| part.contains(':'));
+    let row = |miner: Miner| {
+        let terms = view.miner_settings(&miner.address);
+        terms.map(|terms| MinerFound::new(miner, &terms))
+    };
+    if let Some(miner) = view.miner(search)? {
+        return Ok(Page::with_cursor(vec![row(miner)?], None));
+    }
+    let mut after = after.max(start.map(str::to_owned));
+    let mut items = Vec::new();
+    for _ in 0..SCANNED_MAX / ROWS_MAX {
+        let mut miners = view.miners(after.as_deref(), ROWS_MAX)?;
+        miners.retain(|miner| miner.address.starts_with(start.unwrap_or_default()));
+        let is_last = miners.len() < ROWS_MAX;
+        for miner in miners {
+            if items.len() == limit {
+                return Ok(Page::with_cursor(items, after));
+            }
+            after = Some(miner.address.clone());
+            if parts.iter().all(|part| miner.address.contains(part)) {
+                items.push(row(miner)?);
+            }
+        }
+        if is_last {
+            return Ok(Page::with_cursor(items, None));
+        }
+    }
+    Ok(Page::with_cursor(items, after))
+}

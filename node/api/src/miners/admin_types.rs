@@ -1,0 +1,69 @@
+//! Miner and worker details for operators. The public API never serves these types, because they
+//! contain IP addresses and hidden miners.
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::dto::Decimal;
+use crate::dto::enums::WorkerStateName;
+
+/// Response of `GET /admin/v1/miners/{address}/workers`.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct MinerWorkers {
+    /// The workers in order of name, including connected workers without an accepted share.
+    pub items: Vec<MinerWorker>,
+    /// Pass this as `after` to get the next page; null on the last page.
+    pub next_after: Option<String>,
+    /// Nodes whose connections are missing, because they are unreachable or run an older version.
+    pub unavailable_node_ids: Vec<u64>,
+}
+
+/// A worker and its open connections.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct MinerWorker {
+    /// Worker name.
+    pub name: String,
+    /// State of the worker.
+    pub state: WorkerStateName,
+    /// Human-readable description of the state.
+    pub state_detail: String,
+    /// Estimated hashrate over approximately the last ten minutes, in hashes per second.
+    pub hashrate: u64,
+    /// Time of the last accepted share; null before the first.
+    pub last_share_at_ms: Option<u64>,
+    /// Where the worker is connected from; at most 10 IP addresses per node.
+    pub sources: Vec<WorkerSource>,
+}
+
+/// The connections of a worker from one IP address to one node.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct WorkerSource {
+    /// ID of the node.
+    pub node_id: u64,
+    /// The miner's IP address; behind a trusted proxy, the one that the proxy reports.
+    pub ip: String,
+    /// Number of open connections.
+    pub connections: u64,
+}
+
+/// Response of `GET /admin/v1/miners/top`. The ranking is at most ten seconds old.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct LargestMiners {
+    /// The online miners with the highest hashrate, the highest first.
+    pub items: Vec<LargestMiner>,
+}
+
+/// A miner in the operator's ranking.
+#[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
+pub struct LargestMiner {
+    /// The miner's address.
+    pub address: String,
+    /// Estimated hashrate over approximately the last ten minutes, in hashes per second.
+    pub hashrate: u64,
+    /// Its part of the hashrate of all online miners, as a decimal from 0 to 1.
+    pub share_of_pool: Option<String>,
+    /// Number of online workers.
+    pub workers: u64,
+    /// Balance available for payout.
+    pub balance_atomic: Decimal,
+}

@@ -1,0 +1,382 @@
+//! Endpoints for miners, their workers and their payouts.
+
+use std::sync::Arc;
+
+use axum::extract::State;
+use raftpool_ledger::StateError;
+use raftpool_ledger::view::{self, LedgerView};
+
+use super::privacy::{listed, redact_payout};
+use super::rejection_types::Refusals;
+use super::reward_types::Reward;
+use super::types::{Miner, MinerDetail, MinerEarnings, TopMiners};
+use crate::blocks::readers::RewardContext;
+use crate::blocks::weights::WeightsCache;
+use crate::dto::enums::Ranking;
+use crate::dto::{Page, PageBack};
+use crate::gateways::sale_types::MinerSale;
+use crate::http::app::App;
+use crate::http::common::{ApiResult, unknown_miner, unknown_worker};
+use crate::http::json::SanitizedJson;
+use crate::http::parameters::path_params::{OfMiner, OfWorker, PathParams};
+use crate::http::parameters::shared::{BackInTime, ByName};
+use crate::http::parameters::{QueryParams, Rows, query_params};
+use crate::http::problem::{INDEX_NOT_REACHED, Problem};
+use crate::http::reading::At;
+use crate::payouts::types::MinerPayout;
+use crate::workers::types::{WorkerDetail, WorkerHealth};
+
+/// Maximum number of sessions in a response.
+const SESSIONS_MAX: usize = 100;
+
+query_params! {
+    /// The first miners of an order.
+    First {
+        /// Ranking criterion; defaults to `hashrate`.
+        by: Option<Ranking>,
+        /// Maximum number of items to return.
+        limit: Rows,
+    }
+}
+
+/// List miners, ordered by address.
+///
+/// Miners that opted out of public lists are omitted. A page may therefore be short even if more
+/// results exist; continue with `next_after`.
+#[utoipa::path(
+    get,
+    path = "/api/v1/miners",
+    tag = "miners",
+    params(ByName),
+    responses((
+        status = 200,
+        description = "Data as of the returned log index",
+        body = At<Page<Miner>>
+    ))
+)]
+pub(crate) async fn miners(
+    State(app): State<App>,
+    query: QueryParams<ByName>,
+) -> ApiResult<Page<Miner>> {
+    let ByName { after, limit } = query.params;
+    app.reader
+        .read(query.min_index, move |view| {
+            let window_score = view.totals()?.window_score;
+            let after = after.as_deref().map(str::to_owned);
+            let (shown, cut_after) = listed_miners(view, after, limit + 1)?;
+            let address = |miner: &view::Miner| miner.address.clone();
+            let mut page = Page::new(shown, limit, address, |row| Miner::new(row, window_score));
+            page.next_after = page.next_after.or(cut_after);
+            Ok(page)
+        })
+        .await
+}
+
+/// Returns about `wanted` miners that are not hidden, and a cursor if the scan limit was reached.
+///
+/// The cursor is an address, so the scan stops only after a listed miner, never on a hidden one.
+fn listed_miners(
+    view: &LedgerView<'_>,
+    mut after: Option<String>,
+    wanted: usize,
+) -> Result<(Vec<view::Miner>, Option<String>), StateError> {
+    const SCAN_MAX: usize = 10_000;
+    let (mut shown, mut scanned) = (Vec::new(), 0);
+    while scanned < SCAN_MAX || shown.is_empty() {
+        let found = view.miners(after.as_deref(), wanted)?;
+        scanned += found.len();
+        let is_last = found.len() < wanted;
+        after = found.last().map(|miner| miner.address.clone());
+        shown.extend(listed(view, found, |miner| miner.address.as_str())?);
+        if is_last || shown.len() >= wanted {
+            return Ok((shown, None));
+        }
+    }
+    let cut_after = shown.last().map(|miner| miner.address.clone());
+    Ok((shown, cut_after))
+}
+
+/// Get a miner's balances, counters, payout terms and worker totals.
+#[utoipa::path(
+    get,
+    path = "/api/v1/miners/{address}",
+    tag = "miners",
+    params(OfMiner),
+    responses((
+        status = 200,
+        description = "Data as of the returned log index",
+        body = At<MinerDetail>
+    ))
+)]
+pub(crate) async fn miner(
+    State(app): State<App>,
+    PathParams(address): PathParams<OfMiner>,
+    query: QueryParams,
+) -> ApiResult<MinerDetail> {
+    let (wanted, offline) = (address.clone(), app.offline_after());
+    let template = app.live.node().template;
+    let found = app.reader.read(query.min_index, move |view| {
+        MinerDetail::read(view, &wanted, offline, template.as_ref())
+    });
+    found.await?.or_not_found(|| unknown_miner(&address))
+}
+
+/// List a miner's workers, ordered by name.
+#[utoipa::path(
+    get,
+    path = "/api/v1/miners/{address}/workers",
+    tag = "miners",
+    params(OfMiner, ByName),
+    responses((
+        status = 200,
+        description = "Data as of the returned log index",
+        body = At<Page<WorkerHealth>>
+    ))
+)]
+pub(crate) async fn workers(
+    State(app): State<App>,
+    PathParams(address): PathParams<OfMiner>,
+    query: QueryParams<ByName>,
+) -> ApiResult<Page<WorkerHealth>> {
+    let ByName { after, limit } = query.params;
+    let (now_ms, offline) = (app.clock.now_ms(), app.offline_after());
+    app.reader
+        .read_miner(query.min_index, address, move |view, address| {
+            let workers = view.workers(address, after.as_deref(), limit + 1)?;
+            let rows = workers
+                .into_iter()
+                .map(|worker| WorkerHealth::read(view, address, worker, now_ms, offline));
+            let rows = rows.collect::<Result<Vec<_>, _>>()?;
+            let name = |row: &WorkerHealth| row.worker.name.clone();
+            Ok(Page::new(rows, limit, name, |row| row))
+        })
+        .await
+}
+
+/// Get a worker's state, share counters, hashrates and sessions.
+///
+/// Only the sessions currently open on the responding node are listed.
+#[utoipa::path(
+    get,
+    path = "/api/v1/miners/{address}/workers/{worker}",
+    tag = "miners",
+    params(OfWorker),
+    responses((
+        status = 200,
+        description = "Data as of the returned log index",
+        body = At<WorkerDetail>
+    ))
+)]
+pub(crate) async fn worker(
+    State(app): State<App>,
+    PathParams((address, name)): PathParams<OfWorker>,
+    query: QueryParams,
+) -> ApiResult<WorkerDetail> {
+    let (wanted, wanted_name) = (address.clone(), name.clone());
+    let (now_ms, offline) = (app.clock.now_ms(), app.offline_after());
+    let found = app.reader.read(query.min_index, move |view| {
+        let worker = view.worker(&wanted, &wanted_name)?;
+        let health =
+            worker.map(|worker| WorkerHealth::read(view, &wanted, worker, now_ms, offline));
+        health.transpose()
+    });
+    let found = found.await?.or_not_found(|| unknown_worker(&address, &name))?;
+    let sessions = app.live.sessions(&address, &name).into_iter();
+    let sessions_node_id = app.cluster.leadership().node_id;
+    Ok(found.map(|health| WorkerDetail {
+        health,
+        sessions_node_id,
+        sessions: sessions.take(SESSIONS_MAX).collect(),
+    }))
+}
+
+/// List a miner's block rewards, newest first.
+///
+/// Rewards are calculated from the weights frozen when each block was found, so every amount can be
+/// verified. A request scans at most 1,000 blocks. The page may therefore be short or empty even if
+/// more results exist; continue with `next_before`. PPS and FPPS work is not paid per block and
+/// appears in the statement.
+#[utoipa::path(
+    get,
+    path = "/api/v1/miners/{address}/rewards",
+    tag = "miners",
+    params(OfMiner, BackInTime),
+    responses((
+        status = 200,
+        description = "Data as of the returned log index",
+        body = At<PageBack<Reward>>
+    ))
+)]
+pub(crate) async fn rewards(
+    State(app): State<App>,
+    PathParams(address): PathParams<OfMiner>,
+    query: QueryParams<BackInTime>,
+) -> ApiResult<PageBack<Reward>> {
+    let BackInTime { before, limit } = query.params;
+    let weights = Arc::clone(&app.weights);
+    app.reader
+        .read_miner(query.min_index, address, move |view, address| {
+            let scan_max = REWARDS_SCAN_MAX;
+            rewards_of(view, &weights, address, before, limit, scan_max)
+        })
+        .await
+}
+
+/// Maximum number of blocks that one request scans for a miner's rewards.
+const REWARDS_SCAN_MAX: usize = 1_000;
+
+/// Returns a miner's rewards from blocks numbered below `before`.
+pub(crate) fn rewards_of(
+    view: &LedgerView<'_>,
+    weights: &WeightsCache,
+    address: &str,
+    before: Option<u64>,
+    limit: usize,
+    scan_max: usize,
+) -> Result<PageBack<Reward>, StateError> {
+    let Some(context) = RewardContext::find(view, address, weights)? else {
+        return Ok(PageBack::new(Vec::new(), limit, |_| 0, |row| row));
+    };
+    let read = |before, count| context.blocks(view, before, count);
+    PageBack::filtered(before, limit, scan_max, read, |block| Reward::read(view, &block, &context))
+}
+
+/// List the top miners.
+///
+/// The ranking is at most ten seconds old, and reflects the log index in the response.
+#[utoipa::path(
+    get,
+    path = "/api/v1/miners/top",
+    tag = "miners",
+    params(First),
+    responses((
+        status = 200,
+        description = "Data as of the returned log index",
+        body = At<TopMiners>
+    ))
+)]
+pub(crate) async fn top_miners(
+    State(app): State<App>,
+    query: QueryParams<First>,
+) -> ApiResult<TopMiners> {
+    let First { by, limit } = query.params;
+    let census = app.miner_stats.get(&app.reader, app.offline_after()).await?;
+    let is_stale = query.min_index.is_some_and(|min_index| census.index < min_index);
+    if is_stale {
+        let detail = format!(
+            "min_index is above {}, the index of the ranking, which is updated every ten seconds",
+            census.index
+        );
+        return Err(Problem::new(INDEX_NOT_REACHED, detail).at_index(census.index));
+    }
+    let mut top = TopMiners::new(&census.value, by.unwrap_or(Ranking::Hashrate), limit);
+    // The ranking is cached, so a miner may have become hidden since.
+    let top = app.reader.read(None, move |view| {
+        top.items = listed(view, top.items, |it| it.miner.address.as_str())?;
+        Ok(top)
+    });
+    Ok(At { index: census.index, ledger_time_ms: census.ledger_time_ms, value: top.await?.value })
+}
+
+/// List the responding node's rejections of a miner's workers that are not in the ledger.
+///
+/// The data comes from this node's memory, so the response has no log index. Use it to troubleshoot
+/// a miner that the ledger does not know yet.
+#[utoipa::path(
+    get,
+    path = "/api/v1/miners/{address}/refusals",
+    tag = "miners",
+    params(OfMiner),
+    responses((status = 200, description = "Live data", body = Refusals))
+)]
+pub(crate) async fn refusals(
+    State(app): State<App>,
+    PathParams(address): PathParams<OfMiner>,
+    _: QueryParams,
+) -> Result<SanitizedJson<Refusals>, Problem> {
+    let node_id = app.cluster.leadership().node_id;
+    let workers = app.live.rejected_workers(&address);
+    Ok(SanitizedJson(Refusals::new(node_id, workers)))
+}
+
+/// List a miner's payouts, newest first.
+#[utoipa::path(
+    get,
+    path = "/api/v1/miners/{address}/payouts",
+    tag = "miners",
+    params(OfMiner, BackInTime),
+    responses((
+        status = 200,
+        description = "Data as of the returned log index",
+        body = At<PageBack<MinerPayout>>
+    ))
+)]
+pub(crate) async fn miner_payouts(
+    State(app): State<App>,
+    PathParams(address): PathParams<OfMiner>,
+    query: QueryParams<BackInTime>,
+) -> ApiResult<PageBack<MinerPayout>> {
+    let BackInTime { before, limit } = query.params;
+    app.reader
+        .read_miner(query.min_index, address, move |view, address| {
+            let payouts = view.miner_payouts(address, before, limit + 1)?.into_iter();
+            let payouts = payouts.map(|payout| redact_payout(view, payout));
+            let payouts = payouts.collect::<Result<Vec<_>, _>>()?;
+            let item = |payout| MinerPayout::new(&payout, address);
+            Ok(PageBack::new(payouts, limit, |payout| payout.id, item))
+        })
+        .await
+}
+
+/// List a miner's sales to the pool, newest first.
+///
+/// These are its payments through PayPal or Stripe. Only its account can read their receipts.
+#[utoipa::path(
+    get,
+    path = "/api/v1/miners/{address}/sales",
+    tag = "miners",
+    params(OfMiner, BackInTime),
+    responses((
+        status = 200,
+        description = "Data as of the returned log index",
+        body = At<PageBack<MinerSale>>
+    ))
+)]
+pub(crate) async fn miner_sales(
+    State(app): State<App>,
+    PathParams(address): PathParams<OfMiner>,
+    query: QueryParams<BackInTime>,
+) -> ApiResult<PageBack<MinerSale>> {
+    let BackInTime { before, limit } = query.params;
+    app.reader
+        .read_miner(query.min_index, address, move |view, address| {
+            let sales = view.miner_sales(address, before, limit + 1)?;
+            Ok(PageBack::new(sales, limit, |sale| sale.id, MinerSale::from))
+        })
+        .await
+}
+
+/// Get a miner's earnings in the last 24 hours and on each of the last 14 days.
+#[utoipa::path(
+    get,
+    path = "/api/v1/miners/{address}/earnings",
+    tag = "miners",
+    params(OfMiner),
+    responses((
+        status = 200,
+        description = "Data as of the returned log index",
+        body = At<MinerEarnings>
+    ))
+)]
+pub(crate) async fn miner_earnings(
+    State(app): State<App>,
+    PathParams(address): PathParams<OfMiner>,
+    query: QueryParams,
+) -> ApiResult<MinerEarnings> {
+    let now_ms = app.clock.now_ms();
+    app.earnings
+        .read_miner(query.min_index, address, move |view, address| {
+            MinerEarnings::read(view, address, now_ms)
+        })
+        .await
+}

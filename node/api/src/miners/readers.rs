@@ -1,0 +1,129 @@
+//! Reads miner details and rankings.
+
+use raftpool_ledger::StateError;
+use raftpool_ledger::series::Step;
+use raftpool_ledger::settings::fee_bps;
+use raftpool_ledger::view::{self, LedgerView};
+
+use super::stats::MinerStats;
+use super::types::{Miner, MinerDetail, TopMiner, TopMiners, WorkerSums};
+use crate::blocks::types::amount_of;
+use crate::cluster::node_info::TemplateInfo;
+use crate::dto::Decimal;
+use crate::dto::enums::Ranking;
+use crate::payouts::admin_types::Preferences;
+use crate::workers::types::OfflineAfter;
+use crate::workers::types::{Hashrates, WorkerCounts, last_day};
+
+impl TopMiners {
+    pub(crate) fn new(census: &MinerStats, by: Ranking, limit: usize) -> Self {
+        let rows = match by {
+            Ranking::Window => &census.by_window,
+            Ranking::Paid => &census.by_paid,
+            Ranking::Hashrate => &census.by_hashrate,
+        };
+        let item = |(miner, hashrate): &(view::Miner, u64)| TopMiner {
+            miner: Miner::new(miner.clone(), census.window_score),
+            hashrate: *hashrate,
+        };
+        Self { by: by.into(), items: rows.iter().take(limit).map(item).collect() }
+    }
+}
+
+impl MinerDetail {
+    /// Returns a miner's details, or `None` if it is not in the ledger.
+    pub(crate) fn read(
+        view: &LedgerView<'_>,
+        address: &str,
+        offline: OfflineAfter,
+        template: Option<&TemplateInfo>,
+    ) -> Result<Option<Self>, StateError> {
+        let Some(miner) = view.miner(address)? else {
+            return Ok(None);
+        };
+        let (terms, time_ms) = (view.miner_settings(address)?, view.time_ms()?);
+        let settings = view.settings()?;
+        // The ledger limits the workers per miner, so this read is bounded.
+        let workers = view.workers(address, None, usize::MAX)?;
+        let states = WorkerCounts::read(view, address, &workers, time_ms, offline)?;
+        let workers = WorkerSums::of(&workers, states);
+        let spans = view.miner_series(address, last_day(time_ms))?;
+        let spans = spans.unwrap_or_default();
+        let hashrates = Hashrates::new(workers.hashrate, miner.work, &spans, time_ms);
+        // The hourly average understates a miner that started within the hour.
+        let has_hour = |span: &view::Span| span.start_ms + Step::Hour.length_ms() <= time_ms;
+        let hashrate = match spans.first().is_some_and(has_hour) {
+            true => hashrates.hour,
+            false => hashrates.ten_minutes,
+        };
+        let newest = view.blocks(None, 1)?.pop();
+        let newest = newest.map(|block| (amount_of(&block), block.network_difficulty));
+        let if_block_now = newest.map(|(amount, _)| view.window_part_of(amount, address));
+        let fee = settings.as_ref().map_or(0, |settings| fee_bps(settings, terms.scheme));
+        let estimate = |(amount, difficulty): (u64, u128)| {
+            estimated_day_atomic(hashrate, amount, difficulty, fee).into()
+        };
+        let payout_provider = match view.is_paid_in_fiat(address)? {
+            true => view.destination(address)?.map(|(_, it)| it.provider()),
+            false => None,
+        };
+        let sale_minimum = match payout_provider {
+            Some(_) => view.sale_minimum_atomic(time_ms)?,
+            None => None,
+        };
+        // The pool's threshold does not apply to sales.
+        let own_threshold = u128::from(terms.own_threshold_atomic);
+        Ok(Some(Self {
+            payout_provider: payout_provider.map(Into::into),
+            sale_minimum_atomic: sale_minimum.map(|minimum| minimum.max(own_threshold).into()),
+            miner: Miner::new(miner, view.totals()?.window_score),
+            immature_atomic: view.immature_atomic(address)?.into(),
+            payout_threshold_atomic: settings.map(|_| terms.threshold_atomic.into()),
+            preferences: Preferences::new(&terms),
+            on_hold: terms.hold.is_some(),
+            if_block_now_atomic: if_block_now.transpose()?.map(Decimal::from),
+            estimated_day_atomic: next_block(view, template)?.or(newest).map(estimate),
+            workers,
+            hashrates,
+        }))
+    }
+}
+
+/// Returns the next block's reward, including average fees, and its difficulty. The site's
+/// calculator uses the same values.
+fn next_block(
+    view: &LedgerView<'_>,
+    template: Option<&TemplateInfo>,
+) -> Result<Option<(u64, u128)>, StateError> {
+    let fees_atomic = view.network_fees()?.map_or(0, |fees| fees.average_fees_atomic);
+    Ok(template.and_then(|template| {
+        let amount_atomic = template.miner_reward_atomic?.saturating_add(fees_atomic);
+        Some((amount_atomic, template.network_difficulty.parse().ok()?))
+    }))
+}
+
+/// Returns the expected blocks per day times the block reward after the fee.
+fn estimated_day_atomic(hashrate: u64, amount_atomic: u64, difficulty: u128, fee_bps: u32) -> u128 {
+    const SECONDS_PER_DAY: u128 = 86_400;
+    let net_bps = 10_000_u128.saturating_sub(fee_bps.into());
+    let day = u128::from(hashrate) * SECONDS_PER_DAY * net_bps;
+    // At most 2^64 * 2^17 * 2^14 hashes times 2^51 units. An estimate that saturates is meaningless
+    // anyway.
+    let earned = day.saturating_mul(amount_atomic.into());
+    earned / difficulty.max(1).saturating_mul(10_000)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn daily_estimate_is_expected_blocks_times_net_reward() {
+        // A block pays 1,000 units and takes 86,400 hashes, so 1 H/s finds one per day.
+        assert_eq!(estimated_day_atomic(1, 1_000, 86_400, 0), 1_000);
+        assert_eq!(estimated_day_atomic(3, 1_000, 86_400, 100), 2_970);
+        assert_eq!(estimated_day_atomic(0, 1_000, 86_400, 0), 0);
+        let saturated = estimated_day_atomic(u64::MAX, u64::MAX, 1, 0);
+        assert!(saturated > 0, "{saturated}");
+    }
+}

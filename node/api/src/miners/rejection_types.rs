@@ -1,0 +1,52 @@
+//! Rejected logins and shares that only the responding node knows about.
+
+use std::collections::BTreeMap;
+
+use serde::Serialize;
+use utoipa::ToSchema;
+
+use crate::dto::keys::RejectCounts;
+
+/// Maximum number of workers in a response. Anyone can log in with any address, so the number is
+/// otherwise unbounded.
+const WORKERS_MAX: usize = 100;
+
+/// Response of `/api/v1/miners/{address}/refusals`: rejections of a miner's workers by the
+/// responding node that are not recorded in the ledger. They are lost when the node restarts.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct Refusals {
+    /// ID of the responding node. Each node reports only its own rejections.
+    pub node_id: u64,
+    /// Whether all workers are listed. If false, only the most recently rejected workers are
+    /// listed.
+    pub is_complete: bool,
+    /// The workers, most recently rejected first.
+    pub items: Vec<RefusedWorker>,
+}
+
+/// The rejections of one worker.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, ToSchema)]
+pub struct RefusedWorker {
+    /// Worker name, as sent at login.
+    pub name: String,
+    /// Time of the first rejection.
+    pub first_at_ms: u64,
+    /// Time of the last rejection.
+    pub last_at_ms: u64,
+    /// Rejected shares by reason, counted until the worker's first accepted share.
+    #[schema(value_type = RejectCounts)]
+    pub rejects: BTreeMap<&'static str, u64>,
+    /// Rejected logins, by reason.
+    pub logins: BTreeMap<&'static str, u64>,
+    /// The last error message sent to the miner.
+    pub last_words: String,
+}
+
+impl Refusals {
+    pub(crate) fn new(node_id: u64, mut workers: Vec<RefusedWorker>) -> Self {
+        workers.sort_by(|a, b| (b.last_at_ms, &a.name).cmp(&(a.last_at_ms, &b.name)));
+        let is_complete = workers.len() <= WORKERS_MAX;
+        workers.truncate(WORKERS_MAX);
+        Self { node_id, is_complete, items: workers }
+    }
+}

@@ -1,0 +1,4 @@
+//! The coin's chain and its transaction fees.
+
+pub(crate) mod public;
+pub mod types;

@@ -1,0 +1,121 @@
+//! Endpoints that confirm and remove an address's payment destination.
+//!
+//! The challenge reveals the destination, so these endpoints require a session, like the settings.
+//! Only a signature over that challenge confirms the destination; a session is not enough.
+
+use axum::extract::State;
+use axum::http::request::Parts;
+use axum::response::Response;
+use raftpool_ledger::command::{ChangeByOwner, Provider};
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+
+use super::types::OwnerChallenge;
+use crate::accounts::key_missing;
+use crate::accounts::types::SignedText;
+use crate::http::app::App;
+use crate::http::parameters::QueryParams;
+use crate::http::parameters::path_params::{OfMiner, PathParams};
+use crate::http::private::{JsonBody, no_content, parse_body, uncached};
+use crate::http::problem::Problem;
+use crate::http::reading::At;
+use crate::owners::{self, ChallengePurpose, owner_of};
+
+pub(crate) fn resources() -> OpenApiRouter<App> {
+    OpenApiRouter::new()
+        .routes(routes!(destination_challenge))
+        .routes(routes!(sign_destination))
+        .routes(routes!(remove_destination))
+}
+
+/// Create a challenge that confirms the address's payment destination.
+///
+/// The text names the destination: sign it only if that PayPal or Stripe account is yours. It can be
+/// used once, on any node, within ten minutes.
+#[utoipa::path(
+    post,
+    path = "/api/v1/miners/{address}/destination/challenge",
+    tag = "owners",
+    params(OfMiner),
+    responses((
+        status = 200,
+        description = "Data as of the returned log index",
+        body = At<OwnerChallenge>
+    )),
+    security(("session" = []))
+)]
+async fn destination_challenge(
+    State(app): State<App>,
+    PathParams(address): PathParams<OfMiner>,
+    _: QueryParams,
+    request: Parts,
+) -> Result<Response, Problem> {
+    let miner = owner_of(&app, address, &request).await?.miner;
+    let (_, provider, account) = stored_destination(&app, &miner).await?;
+    let purpose = ChallengePurpose::Destination(provider, &account);
+    let challenge = owners::create_challenge(&app, &miner, purpose, &request.headers);
+    Ok(uncached(challenge.await?))
+}
+
+/// Confirm the address's payment destination with the wallet's signature.
+///
+/// The destination takes effect once its waiting period is also over. Securing, resetting or
+/// suspending the owning account makes another signature necessary.
+#[utoipa::path(
+    put,
+    path = "/api/v1/miners/{address}/destination/signature",
+    tag = "owners",
+    params(OfMiner),
+    request_body = SignedText,
+    responses((status = 204, description = "The destination is confirmed")),
+    security(("session" = []))
+)]
+async fn sign_destination(
+    State(app): State<App>,
+    PathParams(address): PathParams<OfMiner>,
+    _: QueryParams,
+    request: Parts,
+    body: JsonBody<SignedText>,
+) -> Result<Response, Problem> {
+    let miner = owner_of(&app, address, &request).await?.miner;
+    let proof = parse_body(body)?;
+    let (id, provider, account) = stored_destination(&app, &miner).await?;
+    let purpose = ChallengePurpose::Destination(provider, &account);
+    let signed = owners::check_signed(&app, &miner, purpose, &proof.text, &proof.signature).await?;
+    let index = owners::sign_destination(&app, &miner, id, signed).await?;
+    Ok(no_content(index))
+}
+
+/// Remove the address's payment destination.
+///
+/// The address is paid on chain again, with immediate effect.
+#[utoipa::path(
+    delete,
+    path = "/api/v1/miners/{address}/destination",
+    tag = "owners",
+    params(OfMiner),
+    responses((status = 204, description = "The address is paid on chain")),
+    security(("session" = []))
+)]
+async fn remove_destination(
+    State(app): State<App>,
+    PathParams(address): PathParams<OfMiner>,
+    _: QueryParams,
+    request: Parts,
+) -> Result<Response, Problem> {
+    let session = owner_of(&app, address, &request).await?;
+    let change = ChangeByOwner { removes_destination: true, ..ChangeByOwner::default() };
+    Ok(no_content(owners::change(&app, &session, change).await?))
+}
+
+/// Returns the ID, provider and decrypted account of the address's destination.
+async fn stored_destination(app: &App, miner: &str) -> Result<(u64, Provider, String), Problem> {
+    let wanted = miner.to_owned();
+    let found = app.private.read(None, move |view| view.destination(&wanted));
+    let missing = || format!("{miner} has no payment destination");
+    let (user, destination) = found.await?.or_not_found(missing)?.value;
+    let service = app.account_service.as_ref();
+    let account = service.and_then(|it| it.accounts.open_destination(user, &destination));
+    let account = account.ok_or_else(key_missing)?;
+    Ok((destination.id, destination.provider(), account))
+}

@@ -1,0 +1,438 @@
+//! Endpoints that only the owner of an address may use.
+//!
+//! Responses are private to the session, so they are never cached.
+
+use axum::extract::State;
+use axum::http::HeaderMap;
+use axum::http::request::Parts;
+use axum::response::Response;
+use raftpool_ledger::command::{ChangeByOwner, MakeToken, Scheme, WorkerLabel};
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+
+use super::destination_types::PaymentDestination;
+use super::types::{
+    ChangeSettings, MakeOwnToken, OpenSession, OwnTokenMade, OwnerChallenge, OwnerSettings,
+    SessionOpened, SetLabel,
+};
+use crate::http::app::App;
+use crate::http::common::ApiResult;
+use crate::http::naming;
+use crate::http::parameters::QueryParams;
+use crate::http::parameters::path_params::{OfMiner, OfMinerPayout, OfToken, OfWorker, PathParams};
+use crate::http::private::{JsonBody, created, no_content, parse_body, uncached};
+use crate::http::problem::{self, Problem};
+use crate::http::reading::At;
+use crate::incentives::readers::IncentivesReader;
+use crate::incentives::referral_code;
+use crate::incentives::types::{BindReferral, OwnReferral};
+use crate::issuer::NewToken;
+use crate::owners::{self, ChallengePurpose, Session, create_session, owner_of};
+use crate::payouts::readers::payment_proof;
+use crate::payouts::types::PaymentProof;
+use crate::settings::types::scheme;
+
+const BODY_BYTES_MAX: usize = 4_096;
+
+pub(crate) fn resources() -> OpenApiRouter<App> {
+    OpenApiRouter::new()
+        .routes(routes!(challenge))
+        .routes(routes!(open_session, close_session))
+        .routes(routes!(close_sessions))
+        .routes(routes!(evict_account))
+        .routes(routes!(settings, change_settings))
+        .routes(routes!(set_label))
+        .routes(routes!(make_token))
+        .routes(routes!(revoke_token))
+        .routes(routes!(referral, bind_referral))
+        .routes(routes!(payout_proof))
+        .merge(super::destinations::resources())
+        .layer(axum::extract::DefaultBodyLimit::max(BODY_BYTES_MAX))
+}
+
+/// Create a challenge for the owner of an address to sign.
+///
+/// Sign the text with the address's wallet by calling its `sign_data` RPC method with the text as a
+/// JSON string. The signed challenge can create one session, on any node, within ten minutes. The
+/// text names the site that it is for: never sign a challenge that names a different site.
+#[utoipa::path(
+    post,
+    path = "/api/v1/miners/{address}/challenge",
+    tag = "owners",
+    params(OfMiner),
+    responses((
+        status = 200,
+        description = "Data as of the returned log index",
+        body = At<OwnerChallenge>
+    ))
+)]
+async fn challenge(
+    State(app): State<App>,
+    PathParams(address): PathParams<OfMiner>,
+    _: QueryParams,
+    headers: HeaderMap,
+) -> Result<Response, Problem> {
+    let issued = owners::create_challenge(&app, &address, ChallengePurpose::Settings, &headers);
+    Ok(uncached(issued.await?))
+}
+
+/// Create a session from a signed challenge.
+///
+/// The session is valid on every node for 30 minutes. Send it as a bearer token.
+#[utoipa::path(
+    post,
+    path = "/api/v1/miners/{address}/session",
+    tag = "owners",
+    params(OfMiner),
+    request_body = OpenSession,
+    responses((status = 201, description = "Session created", body = SessionOpened))
+)]
+async fn open_session(
+    State(app): State<App>,
+    PathParams(address): PathParams<OfMiner>,
+    _: QueryParams,
+    body: JsonBody<OpenSession>,
+) -> Result<Response, Problem> {
+    let proof = parse_body(body)?;
+    let (index, session, expires_at_ms) = owners::open(&app, &address, &proof).await?;
+    let opened = SessionOpened { index, session, expires_at_ms };
+    Ok(created(index, &opened))
+}
+
+/// Revoke the current session.
+#[utoipa::path(
+    delete,
+    path = "/api/v1/miners/{address}/session",
+    tag = "owners",
+    params(OfMiner),
+    responses((status = 204, description = "Session revoked")),
+    security(("session" = []))
+)]
+async fn close_session(
+    State(app): State<App>,
+    PathParams(address): PathParams<OfMiner>,
+    _: QueryParams,
+    headers: HeaderMap,
+) -> Result<Response, Problem> {
+    let session = create_session(&app, address, &headers).await?;
+    let index = owners::close(&app, &session).await?;
+    Ok(no_content(index))
+}
+
+/// Revoke all sessions of the address.
+#[utoipa::path(
+    delete,
+    path = "/api/v1/miners/{address}/sessions",
+    tag = "owners",
+    params(OfMiner),
+    responses((status = 204, description = "All sessions revoked")),
+    security(("session" = []))
+)]
+async fn close_sessions(
+    State(app): State<App>,
+    PathParams(address): PathParams<OfMiner>,
+    _: QueryParams,
+    request: Parts,
+) -> Result<Response, Problem> {
+    let session = owner_of(&app, address, &request).await?;
+    let index = owners::close_all(&app, &session.miner).await?;
+    Ok(no_content(index))
+}
+
+/// Revoke an account's ownership of the address.
+///
+/// This requires a session created with a wallet signature. The account continues to track the
+/// address.
+#[utoipa::path(
+    delete,
+    path = "/api/v1/miners/{address}/account",
+    tag = "owners",
+    params(OfMiner),
+    responses((status = 204, description = "No account owns the address now")),
+    security(("session" = []))
+)]
+async fn evict_account(
+    State(app): State<App>,
+    PathParams(address): PathParams<OfMiner>,
+    _: QueryParams,
+    headers: HeaderMap,
+) -> Result<Response, Problem> {
+    let session = create_session(&app, address, &headers).await?;
+    let change = ChangeByOwner { evicts_account: true, ..ChangeByOwner::default() };
+    Ok(no_content(owners::change(&app, &session, change).await?))
+}
+
+/// Get the settings of an address.
+#[utoipa::path(
+    get,
+    path = "/api/v1/miners/{address}/settings",
+    tag = "owners",
+    params(OfMiner),
+    responses((
+        status = 200,
+        description = "Data as of the returned log index",
+        body = At<OwnerSettings>
+    )),
+    security(("session" = []))
+)]
+async fn settings(
+    State(app): State<App>,
+    PathParams(address): PathParams<OfMiner>,
+    query: QueryParams,
+    request: Parts,
+) -> Result<Response, Problem> {
+    let session = owner_of(&app, address, &request).await?;
+    Ok(uncached(read(&app, session, query.min_index).await?))
+}
+
+/// Update the settings of an address.
+///
+/// The fields in the request body are applied atomically.
+#[utoipa::path(
+    patch,
+    path = "/api/v1/miners/{address}/settings",
+    tag = "owners",
+    params(OfMiner),
+    request_body = ChangeSettings,
+    responses((status = 200, description = "The updated settings", body = At<OwnerSettings>)),
+    security(("session" = []))
+)]
+async fn change_settings(
+    State(app): State<App>,
+    PathParams(address): PathParams<OfMiner>,
+    _: QueryParams,
+    request: Parts,
+    body: JsonBody<ChangeSettings>,
+) -> Result<Response, Problem> {
+    let session = owner_of(&app, address, &request).await?;
+    let change = parse_change(parse_body(body)?)?;
+    change_and_read(&app, session, change).await
+}
+
+/// Set or remove a worker's label.
+#[utoipa::path(
+    put,
+    path = "/api/v1/miners/{address}/workers/{worker}/label",
+    tag = "owners",
+    params(OfWorker),
+    request_body = SetLabel,
+    responses((status = 200, description = "The updated settings", body = At<OwnerSettings>)),
+    security(("session" = []))
+)]
+async fn set_label(
+    State(app): State<App>,
+    PathParams((address, worker)): PathParams<OfWorker>,
+    _: QueryParams,
+    request: Parts,
+    body: JsonBody<SetLabel>,
+) -> Result<Response, Problem> {
+    let session = owner_of(&app, address, &request).await?;
+    let label = naming::label(&parse_body(body)?.label)?;
+    let change =
+        ChangeByOwner { label: Some(WorkerLabel { worker, label }), ..ChangeByOwner::default() };
+    change_and_read(&app, session, change).await
+}
+
+/// Create a mining token.
+///
+/// The token is returned only in this response.
+#[utoipa::path(
+    post,
+    path = "/api/v1/miners/{address}/tokens",
+    tag = "owners",
+    params(OfMiner),
+    request_body = MakeOwnToken,
+    responses((status = 201, description = "Token created", body = OwnTokenMade)),
+    security(("session" = []))
+)]
+async fn make_token(
+    State(app): State<App>,
+    PathParams(address): PathParams<OfMiner>,
+    _: QueryParams,
+    request: Parts,
+    body: JsonBody<MakeOwnToken>,
+) -> Result<Response, Problem> {
+    let session = owner_of(&app, address, &request).await?;
+    let wanted = parse_body(body)?;
+    let worker = wanted.worker.filter(|name| !name.trim().is_empty());
+    let worker = worker.map(|name| naming::worker(&name)).transpose()?;
+    let issued = NewToken::generate(&*app.issuer);
+    let token = MakeToken {
+        miner: session.miner.clone(),
+        token_hash: issued.hash.to_vec(),
+        ending: issued.ending().to_owned(),
+        label: naming::label(&wanted.label)?,
+        worker: worker.unwrap_or_default(),
+        expires_at_ms: wanted.expires_at_ms.unwrap_or(0),
+        reason: String::new(),
+    };
+    let change = ChangeByOwner { token: Some(Box::new(token)), ..ChangeByOwner::default() };
+    let index = owners::change(&app, &session, change).await?;
+    let issued = OwnTokenMade { index, id: issued.id(), token: issued.text };
+    Ok(created(index, &issued))
+}
+
+/// Revoke a mining token.
+#[utoipa::path(
+    delete,
+    path = "/api/v1/miners/{address}/tokens/{id}",
+    tag = "owners",
+    params(OfToken),
+    responses((status = 204, description = "Token revoked")),
+    security(("session" = []))
+)]
+async fn revoke_token(
+    State(app): State<App>,
+    PathParams((address, revoked_token_id)): PathParams<OfToken>,
+    _: QueryParams,
+    request: Parts,
+) -> Result<Response, Problem> {
+    let session = owner_of(&app, address, &request).await?;
+    let change = ChangeByOwner { revoked_token_id, ..ChangeByOwner::default() };
+    Ok(no_content(owners::change(&app, &session, change).await?))
+}
+
+/// Get the referral status of an address, its end date and the referrer's commission.
+#[utoipa::path(
+    get,
+    path = "/api/v1/miners/{address}/referral",
+    tag = "owners",
+    params(OfMiner),
+    responses((
+        status = 200,
+        description = "Data as of the returned log index",
+        body = At<OwnReferral>
+    )),
+    security(("session" = []))
+)]
+async fn referral(
+    State(app): State<App>,
+    PathParams(address): PathParams<OfMiner>,
+    query: QueryParams,
+    request: Parts,
+) -> Result<Response, Problem> {
+    let session = owner_of(&app, address, &request).await?;
+    read_referral(&app, session, query.min_index).await
+}
+
+/// Apply a referral code to the address.
+///
+/// A code can be applied only once. It costs the miner nothing, because the commission is paid from
+/// the pool's fee.
+#[utoipa::path(
+    put,
+    path = "/api/v1/miners/{address}/referral",
+    tag = "owners",
+    params(OfMiner),
+    request_body = BindReferral,
+    responses((status = 200, description = "Referral code applied", body = At<OwnReferral>)),
+    security(("session" = []))
+)]
+async fn bind_referral(
+    State(app): State<App>,
+    PathParams(address): PathParams<OfMiner>,
+    _: QueryParams,
+    request: Parts,
+    body: JsonBody<BindReferral>,
+) -> Result<Response, Problem> {
+    let session = owner_of(&app, address, &request).await?;
+    let change = ChangeByOwner {
+        referral_code: referral_code::parse(&parse_body(body)?.code)?,
+        ..ChangeByOwner::default()
+    };
+    let index = owners::change(&app, &session, change).await?;
+    read_referral(&app, session, Some(index)).await
+}
+
+/// Get the transaction key of a confirmed payout to the address.
+///
+/// Only coins whose chain does not show recipients have such keys.
+#[utoipa::path(
+    get,
+    path = "/api/v1/miners/{address}/payouts/{id}/proof",
+    tag = "owners",
+    params(OfMinerPayout),
+    responses((
+        status = 200,
+        description = "Data as of the returned log index",
+        body = At<PaymentProof>
+    )),
+    security(("session" = []))
+)]
+async fn payout_proof(
+    State(app): State<App>,
+    PathParams((address, id)): PathParams<OfMinerPayout>,
+    query: QueryParams,
+    request: Parts,
+) -> Result<Response, Problem> {
+    let session = owner_of(&app, address, &request).await?;
+    let found = app.private.read(query.min_index, move |view| {
+        let payout = view.payout(id)?;
+        Ok(payout.filter(|it| it.payees.iter().any(|payee| payee.address == session.miner)))
+    });
+    let missing = || format!("this address has no payout {id}");
+    let found = found.await?.or_not_found(missing)?;
+    Ok(uncached(payment_proof(found)?))
+}
+
+async fn read_referral(
+    app: &App,
+    session: Session,
+    min_index: Option<u64>,
+) -> Result<Response, Problem> {
+    let now_ms = app.clock.now_ms();
+    let read = app.private.read(min_index, move |view| {
+        IncentivesReader::read(view, now_ms)?.referral(&session.miner)
+    });
+    Ok(uncached(read.await?))
+}
+
+fn parse_change(wanted: ChangeSettings) -> Result<ChangeByOwner, Problem> {
+    let invalid = |problem: &str| Problem::field("payout_threshold_atomic", problem);
+    let threshold = wanted.payout_threshold_atomic.map(|threshold| {
+        let value = threshold.map_or(0, |threshold| threshold.0);
+        let too_large = |_| invalid(&format!("{value} is too large"));
+        match threshold {
+            // The ledger uses zero for the pool default, but the API uses null.
+            Some(_) if value == 0 => {
+                Err(invalid("must be above zero, or null for the pool default"))
+            }
+            _ => u64::try_from(value).map_err(too_large),
+        }
+    });
+    if wanted.is_empty() {
+        let detail = "the request body contains no changes";
+        return Err(Problem::new(problem::BAD_BODY, detail));
+    }
+    let scheme = wanted.scheme.map(|name| match name {
+        None => Ok(Scheme::Unspecified),
+        Some(name) => scheme("scheme", &name).map_err(Problem::from),
+    });
+    Ok(ChangeByOwner {
+        payout_threshold_atomic: threshold.transpose()?,
+        scheme: scheme.transpose()?.map(i32::from),
+        is_hidden: wanted.is_hidden,
+        is_token_required: wanted.is_token_required,
+        ..ChangeByOwner::default()
+    })
+}
+
+async fn change_and_read(
+    app: &App,
+    session: Session,
+    change: ChangeByOwner,
+) -> Result<Response, Problem> {
+    let index = owners::change(app, &session, change).await?;
+    Ok(uncached(read(app, session, Some(index)).await?))
+}
+
+async fn read(app: &App, session: Session, min_index: Option<u64>) -> ApiResult<OwnerSettings> {
+    let accounts = app.account_service.as_ref().map(|service| service.accounts.clone());
+    let now_ms = app.clock.now_ms();
+    let read = app.private.read(min_index, move |view| {
+        let destination =
+            PaymentDestination::read(view, accounts.as_ref(), &session.miner, now_ms)?;
+        OwnerSettings::read(view, &session.miner, session.expires_at_ms, destination)
+    });
+    read.await
+}

@@ -1,0 +1,278 @@
+//! Operator endpoints for payouts: approvals, holds, abandonment, preferences, history and
+//! simulation.
+
+use axum::extract::rejection::PathRejection;
+use axum::extract::{Path, State};
+use axum::routing::{get, post};
+use axum::{Extension, Router};
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::{
+    AbandonPayout, ApprovePayout, HoldAddress, RejectPayout, Scheme, SetMinerPreferences,
+};
+
+use super::admin_types::{
+    AbandonRequest, DecisionRequest, History, HistoryEntry, Hold, HoldRequest, Holds, MinerTerms,
+    PreferencesRequest, Simulation,
+};
+use super::readers::payment_proof;
+use super::types::PaymentProof;
+use crate::admin::body::{AdminResult, JsonBody, body_address, parse_body, path_address};
+use crate::admin::changes::{Admin, Author, Peer};
+use crate::admin::types::Changed;
+use crate::dto::enums::ChangeKind;
+use crate::dto::{Decimal, Page, PageBack};
+use crate::http::parameters::path_params::{OfPayout, PathParams};
+use crate::http::parameters::shared::ByName;
+use crate::http::parameters::{QueryParams, Rows, query_params};
+use crate::http::problem::{self, Problem};
+use crate::http::reading::At;
+use crate::owners::destination_types::PaymentDestination;
+use crate::paths;
+use crate::settings::types::scheme;
+
+/// Returns the payout routes other than pause, resume and release.
+pub(crate) fn router() -> Router<Admin> {
+    Router::new()
+        .route(paths::PAYOUTS.path(), get(history))
+        .route(paths::PAYMENT_PROOF.path(), get(proof))
+        .route(paths::SIMULATION.path(), get(simulation))
+        .route(paths::APPROVE.path(), post(approve))
+        .route(paths::REJECT.path(), post(reject))
+        .route(paths::ABANDON.path(), post(abandon))
+        .route(paths::HOLDS.path(), get(holds).post(hold))
+        .route(paths::MINER_TERMS.path(), get(miner))
+        .route(paths::SET_PREFERENCES.path(), post(set_preferences))
+}
+
+query_params! {
+    /// A page of payouts.
+    HistoryPage {
+        /// Go on before this payout: what `next_before` said.
+        before: Option<u64>,
+        /// Most rows of the page.
+        limit: Rows,
+        /// 1: with who got what.
+        payees: Option<u64>,
+    }
+}
+
+/// `GET /admin/v1/payouts?before=&limit=&payees=1`
+async fn history(
+    State(admin): State<Admin>,
+    params: QueryParams<HistoryPage>,
+) -> AdminResult<At<History>> {
+    let HistoryPage { before, limit, payees } = params.params;
+    let with_payees = payees.is_some_and(|wanted| wanted > 0);
+    let source = admin.source().await;
+    let stable_topoheight = admin.payouts.stable_topoheight().await;
+    admin
+        .reader
+        .read(params.min_index, move |view| {
+            let payouts = view.payouts(before, limit + 1)?;
+            let entry = |payout| HistoryEntry::new(payout, stable_topoheight, with_payees);
+            let payouts = PageBack::new(payouts, limit, |payout| payout.id, entry);
+            Ok(History { source, stable_topoheight, payouts })
+        })
+        .await
+}
+
+/// `GET /admin/v1/payouts/{id}/proof`
+async fn proof(
+    State(admin): State<Admin>,
+    PathParams(id): PathParams<OfPayout>,
+    params: QueryParams,
+) -> AdminResult<At<PaymentProof>> {
+    let found = admin.reader.read(params.min_index, move |view| view.stored_payout(id)).await?;
+    payment_proof(found.or_not_found(|| format!("payout {id} not found"))?)
+}
+
+/// `GET /admin/v1/payouts/simulation`
+async fn simulation(
+    State(admin): State<Admin>,
+    params: QueryParams,
+) -> AdminResult<At<Simulation>> {
+    let simulated = admin.payouts.simulate().await;
+    let simulated = simulated.map_err(|error| Problem::new(problem::NOT_SIMULATED, error))?;
+    admin.reader.read(params.min_index, move |_| Ok(simulated)).await
+}
+
+/// `POST /admin/v1/payouts/approve`
+async fn approve(
+    State(admin): State<Admin>,
+    Extension(peer): Extension<Peer>,
+    body: JsonBody<DecisionRequest>,
+) -> AdminResult<Changed> {
+    let build = |payout_id, reason| Body::ApprovePayout(ApprovePayout { payout_id, reason });
+    approve_or_reject(&admin, peer, body, ChangeKind::PayoutApproved, build).await
+}
+
+/// `POST /admin/v1/payouts/reject`
+async fn reject(
+    State(admin): State<Admin>,
+    Extension(peer): Extension<Peer>,
+    body: JsonBody<DecisionRequest>,
+) -> AdminResult<Changed> {
+    let build = |payout_id, reason| Body::RejectPayout(RejectPayout { payout_id, reason });
+    approve_or_reject(&admin, peer, body, ChangeKind::PayoutRejected, build).await
+}
+
+/// Shared handler for both decisions. `build` creates the command from the payout ID and the
+/// reason.
+async fn approve_or_reject(
+    admin: &Admin,
+    peer: Peer,
+    body: JsonBody<DecisionRequest>,
+    change: ChangeKind,
+    build: impl FnOnce(u64, String) -> Body,
+) -> AdminResult<Changed> {
+    let DecisionRequest { author, reason, payout_id } = parse_body(body)?;
+    let author = Author::new(author, &reason, peer)?;
+    decide(admin, &author, change, payout_id, build(payout_id, reason)).await
+}
+
+/// `POST /admin/v1/payouts/abandon`
+async fn abandon(
+    State(admin): State<Admin>,
+    Extension(peer): Extension<Peer>,
+    body: JsonBody<AbandonRequest>,
+) -> AdminResult<Changed> {
+    let AbandonRequest { author, reason, payout_id, is_forced } = parse_body(body)?;
+    let author = Author::new(author, &reason, peer)?;
+    if is_forced {
+        let (name, uid) = (&author.name, author.uid);
+        tracing::warn!(author = name, uid, payout_id, "force-cancelling a payout");
+    } else {
+        check_nonce_used(&admin, payout_id)?;
+    }
+    // When forced, the nonce may still be unused. The next payout checks and reuses it if so, which
+    // ensures that at most one of the two executes.
+    let body = Body::AbandonPayout(AbandonPayout { payout_id, reason, keeps_nonce: is_forced });
+    decide(&admin, &author, ChangeKind::PayoutAbandoned, payout_id, body).await
+}
+
+/// A signed payout may be abandoned only if the leader has observed on the chain that another
+/// transaction superseded it.
+fn check_nonce_used(admin: &Admin, payout_id: u64) -> AdminResult<()> {
+    let detail = match admin.payouts.nonce_of(payout_id) {
+        Some(seen) if seen.is_used_by_another => return Ok(()),
+        Some(_) if !admin.coins.get(admin.coin_id)?.params.is_implicit() => format!(
+            "cannot confirm that another transaction has permanently superseded payout {payout_id}"
+        ),
+        Some(seen) => format!(
+            "cannot confirm that another transaction has used nonce {} of payout {payout_id}: the \
+             account's next nonce is {} at the chain tip and {} at the stable height",
+            seen.nonce, seen.top_nonce, seen.stable_nonce
+        ),
+        None => {
+            let leadership = admin.cluster.leadership();
+            match leadership.leader_id {
+                Some(leader) if !leadership.is_leader() => {
+                    format!(
+                        "this node does not track payouts; send the request to the leader, node \
+                         {leader}"
+                    )
+                }
+                _ => format!(
+                    "this node has not yet observed the on-chain state of payout {payout_id}"
+                ),
+            }
+        }
+    };
+    let detail = format!("{detail}; nothing has changed");
+    Err(Problem::new(problem::MAY_EXECUTE, detail))
+}
+
+async fn decide(
+    admin: &Admin,
+    author: &Author,
+    change: ChangeKind,
+    payout_id: u64,
+    body: Body,
+) -> AdminResult<Changed> {
+    let _turn = admin.turn().await?;
+    let changed = admin.propose(author, change, body).await?;
+    Ok(Changed { payout_id: Some(payout_id), ..changed })
+}
+
+/// `GET /admin/v1/holds?after=&limit=`
+async fn holds(State(admin): State<Admin>, params: QueryParams<ByName>) -> AdminResult<At<Holds>> {
+    let ByName { after, limit } = params.params;
+    let source = admin.source().await;
+    admin
+        .reader
+        .read(params.min_index, move |view| {
+            let holds = view.holds(after.as_deref(), limit + 1)?;
+            let holds = Page::new(holds, limit, |hold| hold.miner.clone(), Hold::from);
+            Ok(Holds { source, holds })
+        })
+        .await
+}
+
+/// `POST /admin/v1/holds`
+async fn hold(
+    State(admin): State<Admin>,
+    Extension(peer): Extension<Peer>,
+    body: JsonBody<HoldRequest>,
+) -> AdminResult<Changed> {
+    let request = parse_body(body)?;
+    let author = Author::new(request.author, &request.reason, peer)?;
+    let miner = body_address(&admin, &request.address)?;
+    let change = match request.is_held {
+        true => ChangeKind::AddressHeld,
+        false => ChangeKind::AddressNotHeld,
+    };
+    let _turn = admin.turn().await?;
+    let body =
+        Body::HoldAddress(HoldAddress { miner, is_held: request.is_held, reason: request.reason });
+    admin.propose(&author, change, body).await
+}
+
+/// `GET /admin/v1/miners/{address}`
+async fn miner(
+    State(admin): State<Admin>,
+    params: QueryParams,
+    path: Result<Path<String>, PathRejection>,
+) -> AdminResult<At<MinerTerms>> {
+    let address = path_address(&admin, path)?;
+    let unknown = format!("{address} has no accepted shares on this pool");
+    let source = admin.source().await;
+    let (accounts, now_ms) = (admin.accounts.clone(), admin.now_ms());
+    let found = admin.reader.read(params.min_index, move |view| {
+        let Some(miner) = view.miner(&address)? else {
+            return Ok(None);
+        };
+        let terms = view.miner_settings(&address)?;
+        let destination = PaymentDestination::read(view, accounts.as_ref(), &address, now_ms)?;
+        Ok(Some(MinerTerms::new(source, miner, terms, destination)))
+    });
+    found.await?.or_not_found(|| unknown)
+}
+
+/// `POST /admin/v1/miners/preferences`
+async fn set_preferences(
+    State(admin): State<Admin>,
+    Extension(peer): Extension<Peer>,
+    body: JsonBody<PreferencesRequest>,
+) -> AdminResult<Changed> {
+    let request = parse_body(body)?;
+    let author = Author::new(request.author, &request.reason, peer)?;
+    let miner = body_address(&admin, &request.address)?;
+    let Decimal(threshold) = request.payout_threshold_atomic;
+    let payout_threshold_atomic = u64::try_from(threshold).map_err(|_| {
+        let detail = format!("payout_threshold_atomic: {threshold} exceeds the maximum amount");
+        Problem::new(problem::BAD_BODY, detail)
+    })?;
+    let wanted = match &request.scheme {
+        None => Scheme::Unspecified,
+        Some(name) => scheme("scheme", name)
+            .map_err(|error| Problem::new(problem::BAD_BODY, error.to_string()))?,
+    };
+    let _turn = admin.turn().await?;
+    let body = Body::SetMinerPreferences(SetMinerPreferences {
+        miner,
+        payout_threshold_atomic,
+        scheme: wanted.into(),
+        reason: request.reason,
+    });
+    admin.propose(&author, ChangeKind::PreferencesSet, body).await
+}

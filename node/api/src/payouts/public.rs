@@ -1,0 +1,93 @@
+//! Public payout endpoints.
+
+use axum::extract::State;
+
+use super::types::{PayoutDetail, PayoutSummary};
+use crate::dto::PageBack;
+use crate::dto::enums::PayoutStage;
+use crate::http::app::App;
+use crate::http::common::ApiResult;
+use crate::http::parameters::path_params::{OfPayout, PathParams};
+use crate::http::parameters::shared::BackInTime;
+use crate::http::parameters::{QueryParams, query_params};
+use crate::http::reading::At;
+use crate::miners::privacy::{listed, redact_payout};
+
+/// Maximum number of payouts that one filtered request scans.
+const SCAN_MAX: usize = 500;
+
+query_params! {
+    /// A page of payouts.
+    PayoutsPage {
+        /// Return only payouts with this status.
+        status: Option<PayoutStage>,
+        ..page: BackInTime
+    }
+}
+
+/// List payouts, newest first.
+///
+/// A filtered request scans at most 500 payouts. The page may therefore be short or empty even if
+/// more results exist; continue with `next_before`.
+#[utoipa::path(
+    get,
+    path = "/api/v1/payouts",
+    tag = "payouts",
+    params(PayoutsPage),
+    responses((
+        status = 200,
+        description = "Data as of the returned log index",
+        body = At<PageBack<PayoutSummary>>
+    ))
+)]
+pub(crate) async fn payouts(
+    State(app): State<App>,
+    query: QueryParams<PayoutsPage>,
+) -> ApiResult<PageBack<PayoutSummary>> {
+    let PayoutsPage { status, page } = query.params;
+    app.reader
+        .read(query.min_index, move |view| {
+            let read = |before, count| view.payouts(before, count);
+            PageBack::filtered(page.before, page.limit, SCAN_MAX, read, |payout| {
+                let stage = PayoutStage::from(&payout.status);
+                if status.is_some_and(|status| stage != status) {
+                    return Ok(None);
+                }
+                Ok(Some(PayoutSummary::from(&redact_payout(view, payout)?)))
+            })
+        })
+        .await
+}
+
+/// Get a payout with its transfers and signed transactions.
+///
+/// Transfers to hidden miners are omitted; `payees` and the totals include them.
+#[utoipa::path(
+    get,
+    path = "/api/v1/payouts/{id}",
+    tag = "payouts",
+    params(OfPayout),
+    responses((
+        status = 200,
+        description = "Data as of the returned log index",
+        body = At<PayoutDetail>
+    ))
+)]
+pub(crate) async fn payout(
+    State(app): State<App>,
+    PathParams(id): PathParams<OfPayout>,
+    query: QueryParams,
+) -> ApiResult<PayoutDetail> {
+    let found = app
+        .reader
+        .read(query.min_index, move |view| {
+            let Some(payout) = view.payout(id)? else {
+                return Ok(None);
+            };
+            let mut detail = PayoutDetail::from(redact_payout(view, payout)?);
+            detail.transfers = listed(view, detail.transfers, |it| it.address.as_str())?;
+            Ok(Some(detail))
+        })
+        .await?;
+    found.or_not_found(|| format!("payout {id} not found"))
+}

@@ -1,0 +1,7 @@
+//! Pool-wide statistics.
+
+pub(crate) mod admin;
+pub(crate) mod public;
+pub(crate) mod readers;
+pub(crate) mod summary;
+pub mod types;

@@ -1,0 +1,37 @@
+//! A coin's key statistics for the admin panel, whose listener does not serve the public API.
+
+use axum::extract::State;
+use raftpool_ledger::series::Step;
+use raftpool_ledger::view::SeriesQuery;
+
+use super::types::Accounts;
+use crate::admin::body::AdminResult;
+use crate::admin::changes::Admin;
+use crate::http::parameters::QueryParams;
+use crate::http::reading::At;
+use crate::panel::types::PoolOverview;
+use crate::series::types::Series;
+use crate::workers::types::{OfflineAfter, last_day};
+
+/// `GET /admin/v1/overview`
+pub(crate) async fn show(
+    State(admin): State<Admin>,
+    params: QueryParams,
+) -> AdminResult<At<PoolOverview>> {
+    let offline = OfflineAfter::at_interval(admin.control.share_interval_ms());
+    let active = admin.miner_stats.get(&admin.reader, offline).await?.value.active;
+    let now_ms = admin.now_ms();
+    let query = SeriesQuery { step: Step::Hour, ..last_day(now_ms) };
+    admin
+        .reader
+        .read(params.min_index, move |view| {
+            Ok(PoolOverview {
+                hashrate: view.totals()?.hashrate,
+                active,
+                series: Series::of_pool(view, query)?,
+                liabilities_atomic: Accounts::from(view.accounts()?).liabilities_atomic,
+                price: view.current_price(now_ms)?.map(Into::into),
+            })
+        })
+        .await
+}

@@ -1,0 +1,76 @@
+//! Endpoints for the pool's summary, effort and block delays.
+
+use std::sync::Arc;
+
+use axum::extract::State;
+use raftpool_ledger::view::LedgerView;
+
+use super::types::PoolAndNode;
+use crate::blocks::delay_types::Lateness;
+use crate::blocks::effort_types::Effort;
+use crate::cluster::node_types::Node;
+use crate::http::app::App;
+use crate::http::common::ApiResult;
+use crate::http::parameters::QueryParams;
+use crate::http::reading::At;
+use crate::miners::privacy::redact;
+
+/// Get the pool's settings, balances and counters, and the state of the responding node.
+#[utoipa::path(
+    get,
+    path = "/api/v1/pool",
+    tag = "pool",
+    responses((
+        status = 200,
+        description = "Data as of the returned log index",
+        body = At<PoolAndNode>
+    ))
+)]
+pub(crate) async fn pool(State(app): State<App>, query: QueryParams) -> ApiResult<PoolAndNode> {
+    let (cache, min_index) = (Arc::clone(&app.pool), query.min_index);
+    let mut info = app.live.node();
+    let read = move |view: &LedgerView<'_>| {
+        let payout = &mut info.payout;
+        for text in payout.alarms.iter_mut().chain([&mut payout.status]) {
+            redact(view, text)?;
+        }
+        Ok((cache.read(view, min_index)?, info))
+    };
+    let mut found = app.reader.read(min_index, read).await?;
+    found.value.0.expire_price(app.clock.now_ms());
+    let active = app.miner_stats.get(&app.reader, app.offline_after()).await?.value.active;
+    Ok(found.map(|(pool, info)| {
+        let node = Node::new(info, app.cluster.leadership(), app.clock.now_ms());
+        PoolAndNode { pool, active, node }
+    }))
+}
+
+/// Get the outcomes of found blocks, grouped by how far their template was behind.
+///
+/// The ledger limits the number of blocks included, so the cost of this request is limited too.
+#[utoipa::path(
+    get,
+    path = "/api/v1/pool/lateness",
+    tag = "pool",
+    responses((
+        status = 200,
+        description = "Data as of the returned log index",
+        body = At<Lateness>
+    ))
+)]
+pub(crate) async fn lateness(State(app): State<App>, query: QueryParams) -> ApiResult<Lateness> {
+    app.reader.read(query.min_index, |view| Ok(Lateness::from(view.block_delays()?))).await
+}
+
+/// Get the effort and luck of recent blocks.
+///
+/// Values are not rescaled: an effort of "1.000000" is the expected work of a block.
+#[utoipa::path(
+    get,
+    path = "/api/v1/pool/effort",
+    tag = "pool",
+    responses((status = 200, description = "Data as of the returned log index", body = At<Effort>))
+)]
+pub(crate) async fn effort(State(app): State<App>, query: QueryParams) -> ApiResult<Effort> {
+    app.reader.read(query.min_index, Effort::read).await
+}

@@ -1,0 +1,4 @@
+//! The coin's price in a fiat currency.
+
+pub(crate) mod admin;
+pub mod types;

@@ -1,0 +1,4 @@
+//! Time series of shares and work.
+
+pub(crate) mod public;
+pub mod types;

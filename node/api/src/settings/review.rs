@@ -1,0 +1,150 @@
+//! Reviews a proposed settings change for the admin panel and `raftpool pool apply`.
+
+use axum::Extension;
+use axum::extract::State;
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::{ChangeSettings, Command, Role, Settings, UserState};
+use raftpool_ledger::compose;
+use raftpool_ledger::sales::{are_terms_worse, highest_charge_bps};
+use raftpool_ledger::settings::{SCHEMES, fee_bps};
+use raftpool_ledger::view::scheme_name;
+
+use super::admin::complete_settings;
+use crate::admin::body::{AdminResult, JsonBody, parse_body};
+use crate::admin::changes::{Admin, Peer};
+use crate::finance::types::{ReviewRequest, SettingError, SettingsReview};
+use crate::http::reading::At;
+
+/// Raising a fee above this value triggers a warning.
+const USUAL_FEE_BPS_MAX: u32 = 1_000;
+/// Multiplying a fee by this factor triggers a warning, if the increase is at least [`JUMP_BPS`].
+const JUMP_FACTOR: u32 = 3;
+const JUMP_BPS: u32 = 200;
+
+/// `POST /admin/v1/settings/review`
+pub(crate) async fn review(
+    State(admin): State<Admin>,
+    Extension(peer): Extension<Peer>,
+    body: JsonBody<ReviewRequest>,
+) -> AdminResult<At<SettingsReview>> {
+    let request: ReviewRequest = parse_body(body)?;
+    let current = admin.settings(None).await?.value.unwrap_or_default();
+    let proposed = complete_settings(&admin, request.settings, Some(&current))?;
+    let (is_in_panel, now_ms) = (matches!(peer, Peer::Panel(_)), admin.now_ms());
+    let coin = admin.coin_id.field();
+    admin
+        .reader
+        .read(None, move |view| {
+            let mut approvers = view.operators()?;
+            approvers.retain(|it| it.role() >= Role::Cashier && it.state() == UserState::Active);
+            let mut warnings = fee_warnings(&current, &proposed);
+            warnings.extend(sale_warnings(&current, &proposed));
+            if proposed.payout_two_approvals && approvers.len() < 2 {
+                warnings.push(format!(
+                    "two approvals are required, but the number of active cashiers and owners is \
+                     {}; the admin panel alone cannot approve a payout",
+                    approvers.len()
+                ));
+            }
+            let recipients = &proposed.fee_recipients_bps;
+            if !recipients.is_empty() && *recipients != current.fee_recipients_bps {
+                warnings.push(format!(
+                    "the new fee recipients also receive the fees collected so far ({}), possibly \
+                     immediately",
+                    view.currency()?.amount(view.pool_fees()?.available_atomic)
+                ));
+            }
+            let body = Body::ChangeSettings(ChangeSettings {
+                settings: Some(proposed),
+                reason: "review".into(),
+                replaces: None,
+            });
+            let restriction = view.panel_restriction(&current, &body)?;
+            let command = Command { coin, ..compose("review", now_ms, body) };
+            let rejection = view.preview_rejection(&command)?;
+            let is_restricted = rejection.is_none();
+            let rejection = rejection.or(restriction.filter(|_| is_in_panel));
+            let errors = Vec::from_iter(rejection.map(|it| SettingError::new(it, is_restricted)));
+            Ok(SettingsReview { warnings, errors })
+        })
+        .await
+}
+
+fn fee_warnings(current: &Settings, proposed: &Settings) -> Vec<String> {
+    let warning = |scheme| {
+        let (before, after) = (fee_bps(current, scheme), fee_bps(proposed, scheme));
+        let is_jump = after >= (before * JUMP_FACTOR).max(before + JUMP_BPS);
+        let is_implausible = after > before && (is_jump || after > USUAL_FEE_BPS_MAX);
+        is_implausible.then(|| {
+            format!(
+                "the {} fee rises from {} to {}, which is unusual; check the decimal point",
+                scheme_name(scheme).to_uppercase(),
+                percent(before.into()),
+                percent(after.into())
+            )
+        })
+    };
+    SCHEMES.into_iter().filter_map(warning).collect()
+}
+
+fn sale_warnings(current: &Settings, proposed: &Settings) -> Vec<String> {
+    let [before, after] = [current, proposed].map(|it| *it.gateway.clone().unwrap_or_default());
+    let mut warnings = Vec::new();
+    if after.providers.is_empty() || after == before {
+        return warnings;
+    }
+    let charge_bps = highest_charge_bps(&after);
+    if charge_bps > u64::from(USUAL_FEE_BPS_MAX) {
+        warnings.push(format!(
+            "the exchange and payment fees take {} of the smallest payment, which is unusual",
+            percent(charge_bps)
+        ));
+    }
+    if !before.providers.is_empty() && are_terms_worse(&before, &after) {
+        let text = "the terms of sales become worse; miners with a payment destination are \
+            notified, and nothing is sold for 48 hours";
+        warnings.push(text.to_owned());
+    }
+    warnings
+}
+
+fn percent(bps: u64) -> String {
+    format!("{}.{:02}%", bps / 100, bps % 100)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn warns_about_high_sale_fees_and_worse_terms() {
+        let usual = raftpool_ledger::testing::sample_gateway();
+        let with = |spread_bps, fee_bps, fee_minor| {
+            let mut terms = Box::new(usual.clone());
+            (terms.spread_bps, terms.fee_bps, terms.fee_minor) = (spread_bps, fee_bps, fee_minor);
+            Settings { gateway: Some(terms), ..Settings::default() }
+        };
+        let (usual, harsh) = (with(200, 100, 25), with(2_000, 2_000, 390));
+        let warnings = sale_warnings(&usual, &harsh);
+        assert!(warnings[0].contains("take 98.40% of the smallest payment"));
+        assert!(warnings[1].contains("nothing is sold for 48 hours"));
+        assert_eq!(sale_warnings(&Settings::default(), &harsh).len(), 1);
+        assert_eq!(sale_warnings(&usual, &with(201, 100, 25)).len(), 1);
+        for before in [&Settings::default(), &harsh, &usual] {
+            assert!(sale_warnings(before, &usual).is_empty());
+        }
+    }
+
+    #[test]
+    fn warns_only_if_fee_rises_steeply_or_above_ten_percent() {
+        let with = |pplns_fee_bps| Settings { pplns_fee_bps, ..Settings::default() };
+        let warnings = |before, after| fee_warnings(&with(before), &with(after));
+        assert!(warnings(90, 9_000)[0].contains("PPLNS fee rises from 0.90% to 90.00%"));
+        for (before, after) in [(90, 900), (0, 200), (900, 1_001)] {
+            assert_eq!(warnings(before, after).len(), 1, "{before} to {after}");
+        }
+        for (before, after) in [(0, 100), (100, 250), (9_000, 9_000), (9_000, 2_000)] {
+            assert!(warnings(before, after).is_empty(), "{before} to {after}");
+        }
+    }
+}

@@ -1,0 +1,205 @@
+//! Wire format of the pool settings between a node and its operators.
+//!
+//! Settings are a key-value map, so that a client can pass through keys that only a newer version
+//! knows. `table` defines the keys.
+
+mod gateway;
+pub mod incentives;
+mod table;
+mod values;
+
+use std::collections::BTreeMap;
+
+use raftpool_ledger::command::{Scheme, Settings};
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use utoipa::ToSchema;
+
+use crate::dto::Decimal;
+use crate::http::problem::Problem;
+use crate::input::shorten;
+
+pub use table::SettingsSection;
+pub(crate) use table::fields;
+pub use values::{Choice, SettingField};
+
+/// Name and value of the header with which an admin socket client declares that it accepts any key.
+pub const ALL_SETTINGS: (&str, &str) = ("x-raftpool-settings", "all");
+
+/// The keys of version 0.1.0, in the order in which its CLI lists them. That CLI rejects any other
+/// key.
+#[rustfmt::skip]
+const V0_1_KEYS: [&str; 18] = [
+    "network", "pool_address", "pplns_fee_bps", "solo_fee_bps", "pplns_window_milli", "schemes",
+    "default_scheme", "payout_threshold_atomic", "payout_interval_ms", "payout_payees_max",
+    "pps_fee_bps", "fpps_fee_bps", "reserve_ruin_per_million", "reserve_floor_atomic", "donation_bps",
+    "payout_daily_limit_atomic", "payout_approval_above_atomic", "network_fee_payer",
+];
+/// Number of leading [`V0_1_KEYS`] that are required. All other keys have defaults.
+const REQUIRED_KEY_COUNT: usize = 15;
+
+/// A setting that is unknown, missing or invalid.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("{key}: {problem}")]
+pub struct SettingsError {
+    key: String,
+    problem: String,
+}
+
+impl From<SettingsError> for Problem {
+    fn from(error: SettingsError) -> Self {
+        Self::field(&error.key, error.problem)
+    }
+}
+
+/// The keys and values of the `[settings]` configuration section, plus `network` and
+/// `pool_address`. Amounts and hashrates are decimal strings.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct AdminSettings(pub BTreeMap<String, Value>);
+
+impl AdminSettings {
+    /// Returns every setting, with its value in the format of the configuration file.
+    pub fn entries(&self) -> Vec<(&str, Value)> {
+        let mut entries: Vec<_> = self
+            .0
+            .iter()
+            .map(|(key, value)| {
+                (key.as_str(), parse_amounts(key, value).unwrap_or_else(|_| value.clone()))
+            })
+            .collect();
+        entries.sort_by_key(|(key, _)| V0_1_KEYS.iter().take_while(|first| *first != key).count());
+        entries
+    }
+
+    /// Returns the settings that this version can parse, with defaults for the rest.
+    pub fn known(&self) -> SettingsSection {
+        let entries = self.0.iter();
+        let known =
+            entries.filter_map(|(key, value)| Some((key, validate_value(key, value).ok()?)));
+        serde_json::from_value(known.collect()).unwrap_or_default()
+    }
+
+    /// Replaces one setting with a value in the format of the configuration file, normalized as the
+    /// ledger stores it. Keys of newer versions are kept.
+    ///
+    /// # Errors
+    ///
+    /// Fails if this version has no such key, or if the value has the wrong type.
+    pub fn with(mut self, key: &str, value: Value) -> Result<Self, SettingsError> {
+        let section = SettingsSection::deserialize(json!({key: value}));
+        let section = section.map_err(|error| invalid_setting(key, error))?;
+        let mut normalized = Self::from(section.held(String::new(), String::new()));
+        self.0.extend(normalized.0.remove_entry(key));
+        Ok(self)
+    }
+
+    /// Fills in omitted keys introduced after 0.1.0 from `current`.
+    pub fn with_newer_keys_from(mut self, current: &Self) -> Self {
+        for (key, value) in current.0.iter().filter(|(key, _)| is_newer_key(key)) {
+            self.0.entry(key.clone()).or_insert_with(|| value.clone());
+        }
+        self
+    }
+}
+
+impl From<Settings> for AdminSettings {
+    fn from(stored: Settings) -> Self {
+        let mut all = json!(SettingsSection::from(stored.clone()));
+        for (_, amount) in amounts("", &mut all) {
+            *amount = amount.to_string().into();
+        }
+        all["network"] = stored.network.into();
+        all["pool_address"] = stored.pool_address.into();
+        serde_json::from_value(all).expect("a section is an object")
+    }
+}
+
+impl TryFrom<AdminSettings> for Settings {
+    type Error = SettingsError;
+
+    /// Fails only if the settings cannot be represented in the ledger's type. The ledger validates
+    /// the rest.
+    fn try_from(mut submitted: AdminSettings) -> Result<Self, SettingsError> {
+        if let Some(key) =
+            V0_1_KEYS[..REQUIRED_KEY_COUNT].iter().find(|key| !submitted.0.contains_key(**key))
+        {
+            return Err(invalid_setting(key, "is missing: provide the complete settings"));
+        }
+        let [network, pool_address] = ["network", "pool_address"].map(|key| {
+            let value = submitted.0.remove(key).unwrap_or_default();
+            String::deserialize(value).map_err(|error| invalid_setting(key, error))
+        });
+        for (key, value) in &submitted.0 {
+            validate_value(key, value)?;
+        }
+        Ok(submitted.known().held(network?, pool_address?))
+    }
+}
+
+/// Returns whether a key was introduced after 0.1.0.
+pub(crate) fn is_newer_key(key: &str) -> bool {
+    !V0_1_KEYS.contains(&key)
+}
+
+/// Parses a scheme name, ignoring case.
+pub(crate) fn scheme(key: &str, name: &str) -> Result<Scheme, SettingsError> {
+    let scheme = Choice::parse(name).map_err(|problem| invalid_setting(key, problem));
+    Ok(scheme?.0)
+}
+
+/// Checks that a value deserializes into the section. Keys are checked one at a time, so that an
+/// error names its key.
+fn validate_value(key: &str, submitted: &Value) -> Result<Value, SettingsError> {
+    let value = parse_amounts(key, submitted)?;
+    SettingsSection::deserialize(json!({key: value}))
+        .map_err(|error| invalid_setting(key, error))?;
+    Ok(value)
+}
+
+/// Converts the amounts in a value from decimal strings to numbers.
+fn parse_amounts(key: &str, submitted: &Value) -> Result<Value, SettingsError> {
+    let mut value = submitted.clone();
+    for (key, text) in amounts(key, &mut value) {
+        let Decimal(amount) =
+            Decimal::deserialize(&*text).map_err(|error| invalid_setting(key, error))?;
+        let too_large = |_| invalid_setting(key, format!("{amount} is too large"));
+        *text = u64::try_from(amount).map_err(too_large)?.into();
+    }
+    Ok(value)
+}
+
+/// Returns the numbers within a value that are sent as strings, with their keys.
+fn amounts<'a>(key: &'a str, value: &'a mut Value) -> Vec<(&'a str, &'a mut Value)> {
+    match value {
+        Value::Object(table) => {
+            table.iter_mut().flat_map(|(key, value)| amounts(key, value)).collect()
+        }
+        Value::Array(rows) => rows.iter_mut().flat_map(|row| amounts(key, row)).collect(),
+        Value::Null => Vec::new(),
+        _ if key.ends_with("_atomic") || key == "hashrate_min" => vec![(key, value)],
+        _ => Vec::new(),
+    }
+}
+
+fn invalid_setting(key: &str, problem: impl ToString) -> SettingsError {
+    let (key, problem) = (shorten(key), problem.to_string());
+    SettingsError { key, problem }
+}
+
+#[cfg(test)]
+mod tests {
+    use raftpool_ledger::testing::sample_settings;
+
+    use super::*;
+
+    #[test]
+    fn unknown_keys_round_trip_but_cannot_be_applied() {
+        let own = AdminSettings::from(sample_settings());
+        let mut newer = own.clone();
+        newer.0.insert("moon_fee_bps".into(), json!(7));
+        assert!(newer.entries().contains(&("moon_fee_bps", json!(7))));
+        assert_eq!(newer.known().solo_fee_bps, 50);
+        assert_eq!(own.with_newer_keys_from(&newer), newer);
+        assert_eq!(Settings::try_from(newer).unwrap_err().key, "moon_fee_bps");
+    }
+}

@@ -1,0 +1,4 @@
+//! Mining tokens.
+
+pub(crate) mod admin;
+pub mod types;
