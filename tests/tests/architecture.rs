@@ -56,10 +56,17 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ),
     ("raftpool-api", &["raftpool-ledger", "raftpool-secrets"]),
     ("raftpool-miner", &["raftpool-chain", "raftpool-pow"]),
-    ("raftpool", &["raftpool-node"]),
+    ("raftpool", &["raftpool-cli", "raftpool-node"]),
 ];
 
-const MAY_USE_ALL: &[&str] = &["raftpool-node", "raftpool-tests", "raftpool-sim"];
+const MAY_USE_ALL: &[&str] = &[
+    "raftpool-node",
+    "raftpool-client",
+    "raftpool-demo",
+    "raftpool-cli",
+    "raftpool-tests",
+    "raftpool-sim",
+];
 
 /// Libraries that a crate must not depend on, even transitively, because they would add I/O or slow
 /// down its build.
@@ -71,6 +78,7 @@ const UNREACHABLE: &[(&str, &[&str])] = &[
     ("raftpool-payout", &["rocksdb", "openraft"]),
     ("raftpool-api", &["rocksdb", "openraft"]),
     ("raftpool-pow", &["tokio"]),
+    ("raftpool-sim", &["raftpool-cli", "raftpool-client", "raftpool-demo"]),
     ("raftpool-randomx", &["tokio"]),
 ];
 

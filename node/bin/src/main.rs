@@ -1,4 +1,4 @@
-//! Entry point of the `raftpool` binary. The implementation is in the `raftpool` library.
+//! Entry point of the `raftpool` binary. The implementation is in `node/cli`.
 
 #![forbid(unsafe_code)]
 
@@ -7,5 +7,5 @@ use std::process::ExitCode;
 use raftpool::node::TestHooks;
 
 fn main() -> ExitCode {
-    raftpool::command::main(raftpool_embedded::embedded(), TestHooks::none)
+    raftpool_cli::command::main(raftpool_embedded::embedded(), TestHooks::none)
 }

@@ -9,5 +9,5 @@ fn main() -> ExitCode {
     raftpool_tests::switches::shift_clock();
     raftpool_tests::switches::register_simcoin();
     let embedded = raftpool_embedded::embedded();
-    raftpool::command::main(embedded, raftpool_tests::switches::read)
+    raftpool_cli::command::main(embedded, raftpool_tests::switches::read)
 }

@@ -1,0 +1,285 @@
+//! Parses and dispatches the command line.
+//!
+//! Each command has a module with its arguments, help text, implementation and output. A command
+//! returns an exit code, or an error that is printed once.
+
+mod account;
+mod backup;
+mod ban;
+mod block;
+mod branding;
+mod cluster;
+mod coin;
+mod completions;
+mod config;
+mod doctor;
+mod examples;
+mod gateway;
+mod hasher;
+mod help;
+mod import;
+mod ledger;
+mod man;
+mod miner;
+mod node;
+mod notification;
+mod payout;
+mod pool;
+mod pow;
+mod price;
+mod run;
+mod support_dump;
+mod token;
+
+use std::process::ExitCode;
+
+use raftpool::config::ConfigError;
+use raftpool::embedded::{self, Embedded};
+use raftpool::formatting::error_chain;
+use raftpool::node::{BootstrapError, TestHooks};
+use raftpool::output;
+use raftpool::owner::NotOwner;
+use raftpool::system::runtime;
+use raftpool_client::coin_option::CoinOption;
+use raftpool_demo::{demo, devnet, loadgen};
+
+use anyhow::{Context, ensure};
+use clap::{Parser, Subcommand};
+
+/// Exit code for an invalid configuration or command line (`EX_USAGE` in sysexits).
+const EXIT_USAGE: u8 = 64;
+
+/// Returns the faults to inject into a starting node. Called after logging is initialized.
+pub type TestHooksLoader = fn() -> anyhow::Result<TestHooks>;
+
+/// A highly available mining pool for XELIS and other coins.
+#[derive(Debug, Parser)]
+#[command(name = "raftpool", version = embedded::full_version())]
+#[command(max_term_width = 100, disable_help_subcommand = true)]
+#[command(help_template = help::groups::template(), after_help = examples::FIRST_STEPS)]
+struct Cli {
+    /// What to do.
+    #[command(subcommand)]
+    command: Command,
+    /// Name or symbol of the coin, for commands about one coin; defaults to $RAFTPOOL_COIN, or to
+    /// the pool's default coin
+    #[arg(long, global = true, value_name = "NAME", value_parser = crate::arguments::name)]
+    coin: Option<String>,
+}
+
+// Every visible command must be in a group of `help::groups`.
+#[derive(Debug, Subcommand)]
+enum Command {
+    Run(run::RunArgs),
+    Demo(demo::DemoArgs),
+    Miner(miner::MinerCommand),
+    Loadgen(Box<loadgen::LoadgenArgs>),
+    Devnet(devnet::DevnetArgs),
+    #[command(subcommand)]
+    Cluster(cluster::ClusterCommand),
+    #[command(subcommand)]
+    Node(node::NodeCommand),
+    #[command(subcommand)]
+    Coin(coin::CoinCommand),
+    #[command(subcommand)]
+    Payout(payout::PayoutCommand),
+    #[command(subcommand)]
+    Gateway(gateway::GatewayCommand),
+    #[command(subcommand)]
+    Pool(pool::PoolCommand),
+    #[command(subcommand)]
+    Price(price::PriceCommand),
+    #[command(subcommand)]
+    Branding(branding::BrandingCommand),
+    #[command(subcommand)]
+    Token(token::TokenCommand),
+    #[command(subcommand)]
+    Account(account::AccountCommand),
+    #[command(subcommand, alias = "notice")]
+    Notification(notification::NotificationCommand),
+    #[command(subcommand)]
+    Ban(ban::BanCommand),
+    #[command(subcommand)]
+    Block(block::BlockCommand),
+    #[command(subcommand)]
+    Backup(backup::BackupCommand),
+    #[command(subcommand)]
+    Config(config::ConfigCommand),
+    #[command(subcommand)]
+    Ledger(ledger::LedgerCommand),
+    Import(import::ImportArgs),
+    Doctor(doctor::DoctorArgs),
+    SupportDump(support_dump::SupportArgs),
+    #[command(subcommand)]
+    Pow(pow::PowCommand),
+    #[command(hide = true)]
+    Hasher(hasher::HasherArgs),
+    Completions(completions::CompletionsArgs),
+    Help(help::HelpArgs),
+    Man(man::ManArgs),
+}
+
+impl Command {
+    /// Returns whether `--coin` applies to this command.
+    fn is_coin_scoped(&self) -> bool {
+        match self {
+            Self::Payout(_)
+            | Self::Gateway(_)
+            | Self::Pool(_)
+            | Self::Price(_)
+            | Self::Branding(_)
+            | Self::Token(_)
+            | Self::Ban(_)
+            | Self::Block(_)
+            | Self::Import(_)
+            | Self::Ledger(ledger::LedgerCommand::Export(_)) => true,
+            Self::Miner(command) => command.is_admin_command(),
+            _ => false,
+        }
+    }
+}
+
+/// Runs the command given on the command line, and prints any error.
+pub fn main(embedded: Embedded, load_hooks: TestHooksLoader) -> ExitCode {
+    embedded::install(embedded);
+    let args = help::move_help_first(std::env::args_os().collect());
+    let result = execute(&Cli::parse_from(args), load_hooks);
+    let printed = output::finish().context("cannot write to standard output");
+    let code = match result.and_then(|code| printed.map(|()| code)) {
+        Ok(code) => code,
+        Err(error) => {
+            eprintln!("raftpool: {}", error_chain(&error));
+            exit_code(&error)
+        }
+    };
+    raftpool::log_queue::flush();
+    code
+}
+
+fn execute(cli: &Cli, load_hooks: TestHooksLoader) -> anyhow::Result<ExitCode> {
+    // Ignoring the option would suggest that a restore, for example, leaves the other coins alone.
+    ensure!(
+        cli.coin.is_none() || cli.command.is_coin_scoped(),
+        "--coin does not apply to this command; see `raftpool help coins`"
+    );
+    let option = &CoinOption::or_environment(cli.coin.as_deref());
+    match &cli.command {
+        Command::Run(args) => run::execute(args, load_hooks),
+        Command::Demo(args) => runtime()?.block_on(demo::execute(args)),
+        Command::Miner(args) => runtime()?.block_on(miner::execute(args, option)),
+        Command::Loadgen(args) => loadgen::execute(args),
+        Command::Devnet(args) => runtime()?.block_on(devnet::execute(args)),
+        Command::Cluster(args) => cluster::execute(args, load_hooks),
+        Command::Node(args) => runtime()?.block_on(node::execute(args)),
+        Command::Coin(args) => runtime()?.block_on(coin::execute(args)),
+        Command::Payout(args) => runtime()?.block_on(payout::execute(args, option)),
+        Command::Gateway(args) => runtime()?.block_on(gateway::execute(args, option)),
+        Command::Pool(args) => runtime()?.block_on(pool::execute(args, option)),
+        Command::Price(args) => runtime()?.block_on(price::execute(args, option)),
+        Command::Branding(args) => runtime()?.block_on(branding::execute(args, option)),
+        Command::Token(args) => runtime()?.block_on(token::execute(args, option)),
+        Command::Account(args) => runtime()?.block_on(account::execute(args)),
+        Command::Notification(args) => runtime()?.block_on(notification::execute(args)),
+        Command::Ban(args) => runtime()?.block_on(ban::execute(args, option)),
+        Command::Block(args) => runtime()?.block_on(block::execute(args, option)),
+        Command::Backup(args) => runtime()?.block_on(backup::execute(args)),
+        Command::Config(args) => config::execute(args),
+        Command::Ledger(args) => runtime()?.block_on(ledger::execute(args, option)),
+        Command::Import(args) => runtime()?.block_on(import::execute(args, option)),
+        Command::Doctor(args) => runtime()?.block_on(doctor::execute(args)),
+        Command::SupportDump(args) => runtime()?.block_on(support_dump::execute(args)),
+        Command::Pow(args) => pow::execute(args),
+        Command::Hasher(args) => hasher::execute(args),
+        Command::Completions(args) => Ok(completions::execute(args)),
+        Command::Help(args) => help::execute(args),
+        Command::Man(args) => man::execute(args),
+    }
+}
+
+/// Returns 64 for invalid operator input and 1 for all other errors.
+fn exit_code(error: &anyhow::Error) -> ExitCode {
+    let is_usage =
+        error.is::<ConfigError>() || error.is::<BootstrapError>() || error.is::<NotOwner>();
+    if is_usage {
+        return ExitCode::from(EXIT_USAGE);
+    }
+    ExitCode::FAILURE
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::CommandFactory;
+
+    use super::*;
+
+    #[test]
+    fn cli_is_valid_and_main_commands_have_long_help() {
+        Cli::command().debug_assert();
+        for name in [
+            "run", "demo", "miner", "loadgen", "devnet", "cluster", "payout", "pool", "ban",
+            "block", "token",
+        ] {
+            let command = Cli::command();
+            let command = command.find_subcommand(name).unwrap();
+            assert!(
+                command.get_long_about().is_some(),
+                "`raftpool {name} --help` says no more than the list of commands"
+            );
+        }
+    }
+
+    #[test]
+    fn legacy_aliases_parse_to_the_same_commands() {
+        let parse = |line: &str| {
+            let args = std::iter::once("raftpool").chain(line.split(' '));
+            let parsed = Cli::try_parse_from(args);
+            format!("{:?}", parsed.unwrap_or_else(|error| panic!("{line}: {error}")))
+        };
+        for (old, new, arguments) in [
+            ("token make", "token create", "c xel:a"),
+            ("notice test", "notification test", "c --to 1"),
+            ("notice test --way", "notification test --channel", "sms c --to 1"),
+            ("payout release", "payout cancel", "c"),
+            ("account key", "account create-key", "file"),
+            ("account reset-factors", "account reset-2fa", "c name"),
+            ("account reseal", "account reencrypt", "c"),
+            ("cluster issue --with-authority", "cluster issue --with-ca", "1 --ca a --out b"),
+        ] {
+            assert_eq!(parse(&format!("{old} {arguments}")), parse(&format!("{new} {arguments}")));
+        }
+    }
+
+    #[test]
+    fn recovery_runbook_commands_parse() {
+        let pages = [
+            include_str!("../../../ops/runbooks/recovery/RestoreFromBackup.md"),
+            include_str!("../../../ops/runbooks/recovery/LostQuorum.md"),
+        ];
+        let lines = pages.iter().flat_map(|page| page.lines().map(str::trim));
+        let lines: Vec<&str> = lines.filter(|line| line.starts_with("raftpool ")).collect();
+        assert!(lines.len() > 15, "only {lines:?}");
+        for line in lines {
+            // `NODE` must be a number. Every other placeholder parses as arbitrary text.
+            let args = line.replace("NODE", "4");
+            let parsed = Cli::try_parse_from(args.split(' '));
+            assert!(parsed.is_ok(), "{line}: {}", parsed.unwrap_err());
+        }
+    }
+
+    #[test]
+    fn coin_option_is_global_but_applies_only_to_coin_commands() {
+        for (line, applies) in [
+            ("raftpool --coin xmr payout status c", true),
+            ("raftpool payout --coin xmr status c", true),
+            ("raftpool miner show c address --coin xmr", true),
+            ("raftpool ledger export c --coin xmr", true),
+            ("raftpool ledger verify c --coin xmr", false),
+            ("raftpool backup restore c name --coin xmr", false),
+            ("raftpool miner -o pool:1 -a address --coin xmr", false),
+        ] {
+            let cli = Cli::try_parse_from(line.split(' ')).unwrap();
+            assert_eq!(cli.coin.as_deref(), Some("xmr"), "{line}");
+            assert_eq!(cli.command.is_coin_scoped(), applies, "{line}");
+        }
+    }
+}

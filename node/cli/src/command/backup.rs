@@ -1,0 +1,326 @@
+//! `raftpool backup`
+
+mod source;
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+
+use anyhow::{Context, bail, ensure};
+use clap::{Args, Subcommand};
+use raftpool::backup::{attachments, list_remote, missing_archive_files};
+use raftpool::config::{BackupSection, Config, environment};
+use raftpool::formatting::{duration, error_chain, pluralize};
+use raftpool::progress::Progress;
+use raftpool::recovery::{
+    bootstrap, identity_mismatch, identity_of, new_identity, print_next_steps, store_options,
+    write_as_owner,
+};
+use raftpool::system::now_ms;
+use raftpool::verifier::pruned_segments;
+use raftpool_api::dto::admin::Verified;
+use raftpool_api::{CreatedBackup, paths};
+use raftpool_client::admin_client::{AdminClient, is_not_running};
+use raftpool_ledger::archive::Segment;
+use raftpool_ledger::view::LedgerView;
+use raftpool_storage::StorageError;
+use raftpool_store::{
+    BackupInfo, BackupRequest, Bootstrap, Checks, Store, StoreOptions, backup_files, list_backups,
+    restore_backup, verify_backup_ledger, verify_backup_with,
+};
+
+use self::source::Source;
+use super::examples;
+
+/// Create, list, verify and restore ledger backups
+///
+/// A node with a `[backup]` section also creates backups automatically. A restore needs an empty
+/// data directory and starts a new cluster.
+#[derive(Debug, Subcommand)]
+pub(crate) enum BackupCommand {
+    /// Create a backup of a node's ledger
+    ///
+    /// Sends the request to the running node. If the node is stopped, reads its data directory as
+    /// the directory's owner, even when run by root. Removes this node's oldest backups in excess
+    /// of `backup.keep`.
+    #[command(after_help = examples::BACKUP_CREATE)]
+    Create(BackupArgs),
+    /// List local and remote backups, oldest first
+    List(BackupArgs),
+    /// Verify the files of a backup and check the invariants of its ledger
+    ///
+    /// Without `--full`, skips unchanged files that the node has verified within the last day, or
+    /// within the last week for a remote backup.
+    Verify(VerifyArgs),
+    /// Restore a backup into the empty data directory of a new cluster's first node
+    ///
+    /// The node becomes the only member of a cluster with a new ID. With a `[cluster]` section,
+    /// that is the cluster ID in the node's certificate. `node.id` must be greater than every node
+    /// ID that the old cluster used. Payouts stay paused until `raftpool payout reconcile` has
+    /// reconciled the ledger with the chain. No node of the old cluster may still be running.
+    #[command(after_help = examples::BACKUP_RESTORE)]
+    Restore(OneBackupArgs),
+}
+
+/// Which node.
+#[derive(Debug, Args)]
+pub(crate) struct BackupArgs {
+    /// Configuration file of the node
+    config: PathBuf,
+}
+
+/// Which backup.
+#[derive(Debug, Args)]
+pub(crate) struct OneBackupArgs {
+    /// Configuration file of the node
+    config: PathBuf,
+    /// Name of a backup in the configured directory or remote location, or path to a backup
+    backup: PathBuf,
+    /// Use the copy in the remote location even if there is a local one
+    #[arg(long)]
+    remote: bool,
+}
+
+/// Which backup to verify, and how thoroughly.
+#[derive(Debug, Args)]
+pub(crate) struct VerifyArgs {
+    #[command(flatten)]
+    backup: OneBackupArgs,
+    /// Read every file, including those that were verified recently
+    #[arg(long)]
+    full: bool,
+}
+
+pub(super) async fn execute(command: &BackupCommand) -> anyhow::Result<ExitCode> {
+    match command {
+        BackupCommand::Create(args) => create(&args.config).await?,
+        BackupCommand::List(args) => list(&load(&args.config)?).await?,
+        BackupCommand::Verify(args) => return verify(args).await,
+        BackupCommand::Restore(args) => restore(args).await?,
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+fn load(config: &Path) -> anyhow::Result<Config> {
+    Ok(Config::load_without_secrets(config, environment()?)?)
+}
+
+fn section(config: &Config) -> anyhow::Result<&BackupSection> {
+    let section = config.raw.backup.as_ref();
+    section.context("cannot find the backup directory: the configuration has no [backup] section")
+}
+
+async fn create(config_file: &Path) -> anyhow::Result<()> {
+    let config = load(config_file)?;
+    let client = AdminClient::new(&config, config_file)?;
+    let progress = Progress::waiting("creating a backup");
+    let backup = client.post(paths::BACK_UP, &()).await;
+    drop(progress);
+    match backup {
+        Ok(CreatedBackup { name, index, size_bytes, missing, .. }) => {
+            println!("{name}: log index {index}, {size_bytes} bytes");
+            missing.iter().for_each(|name| report_missing(name));
+        }
+        Err(error) if is_not_running(&error) => create_stopped(&config).await?,
+        Err(error) => return Err(error),
+    }
+    Ok(())
+}
+
+/// Creates a backup directly from the data directory of a stopped node.
+async fn create_stopped(config: &Config) -> anyhow::Result<()> {
+    let section = section(config)?;
+    let directory = &config.raw.node.data_directory;
+    write_as_owner(directory)?;
+    let identity = identity_of(directory)?;
+    let store = Store::open(&store_options(directory, identity)).with_context(|| {
+        format!("cannot open {} (the node must be stopped)", directory.display())
+    })?;
+    let request = BackupRequest {
+        directory: section.directory.clone(),
+        created_at_ms: now_ms(),
+        program: env!("CARGO_PKG_VERSION").to_owned(),
+        kept_max: section.keep as usize,
+        attachments: attachments(config),
+    };
+    let progress = Progress::bytes("copying", 0);
+    let report = |done: u64, total: u64| progress.set(done, total);
+    let backup = store.state().back_up_with(&request, &report);
+    drop(progress);
+    store.close().await?;
+    let backup = backup?;
+    let name = backup.name();
+    let info = backup.info?;
+    println!("{name}: log index {}, {} bytes", info.index, info.size_bytes);
+    println!("the node is stopped, so the backup may not include its latest log entries");
+    info.missing.iter().for_each(|it| report_missing(&it.name));
+    Ok(())
+}
+
+fn report_missing(name: &str) {
+    eprintln!("warning: the backup lacks {name}, which is missing or damaged on the node");
+}
+
+async fn list(config: &Config) -> anyhow::Result<()> {
+    let section = section(config)?;
+    let found = list_backups(&section.directory)?;
+    if found.is_empty() {
+        println!("no backups in {}", section.directory.display());
+    }
+    for backup in found {
+        let name = backup.name();
+        match backup.info {
+            Ok(info) => println!("{name}: {}, {}", completeness(&info), describe(&info)),
+            Err(error) => println!("{name}: NOT USABLE, {}", error_chain(&error.into())),
+        }
+    }
+    let Some(storage) = config.open_backup_remote()? else {
+        return Ok(());
+    };
+    let found = list_remote(&storage).await?;
+    if found.is_empty() {
+        println!("no backups in {storage}");
+    }
+    for backup in found {
+        let name = &backup.name;
+        match backup.index(&storage).await {
+            Ok(Ok(index)) => {
+                let info = &index.info;
+                println!("{name}: remote, {}, {}", completeness(info), describe(info));
+            }
+            Ok(Err(error)) => println!("{name}: remote, NOT USABLE, {}", error_chain(&error)),
+            // The node that owns the backup deleted it after it was listed.
+            Err(error) if error.downcast_ref().is_some_and(StorageError::is_missing) => {}
+            Err(error) => return Err(error),
+        }
+    }
+    Ok(())
+}
+
+fn completeness(info: &BackupInfo) -> String {
+    match info.missing.len() {
+        0 => "complete".to_owned(),
+        count => format!("lacks {}", pluralize(count, "archive file")),
+    }
+}
+
+fn describe(info: &BackupInfo) -> String {
+    let age = duration(now_ms().saturating_sub(info.made_at_ms));
+    let ledger_age = duration(now_ms().saturating_sub(info.ledger_time_ms));
+    format!(
+        "log index {}, {age} old, {} bytes, node {} of cluster {}, created by version {}, ledger \
+         last changed {ledger_age} ago",
+        info.index, info.size_bytes, info.node, info.cluster, info.program
+    )
+}
+
+async fn verify(args: &VerifyArgs) -> anyhow::Result<ExitCode> {
+    let source = Source::find(&args.backup, args.full).await?;
+    let damage = Vec::from_iter(source.damage.iter().map(error_chain));
+    ensure!(damage.is_empty(), "{}", damage.join("; "));
+    let recorded = Checks::of_backup(&source.path, now_ms());
+    let mut checks = match args.full {
+        true => Checks::default(),
+        false => Checks::of_backup(&source.path, now_ms()),
+    };
+    let progress = Progress::bytes("verifying", 0);
+    let report = |done: u64, total: u64| progress.set(done, total);
+    let verified = verify_backup_with(&source.path, &mut checks, &report, |state| {
+        let view = LedgerView::new(state);
+        Ok((Verified::read(&view)?, pruned_segments(&view)?))
+    });
+    drop(progress);
+    let (info, skipped, (verified, segments)) = verified.inspect_err(|_| recorded.discard())?;
+    println!("{}", describe(&info));
+    println!("digest {}", info.digest);
+    for violation in &verified.violations {
+        println!("invariant violated: {violation}");
+    }
+    let is_complete = report_archive(&source.path, &segments)?;
+    if !verified.violations.is_empty() || !is_complete {
+        return Ok(ExitCode::FAILURE);
+    }
+    let skipped = skipped + source.skipped;
+    if skipped > 0 {
+        let files = pluralize(skipped, "file");
+        println!("verified recently and not read again: {files}; use --full to read every file");
+    }
+    println!("every file is intact, and every invariant holds");
+    Ok(ExitCode::SUCCESS)
+}
+
+/// Prints the archive files that the backup's ledger references but the backup lacks. Returns
+/// `true` if none is missing.
+fn report_archive(path: &Path, segments: &[Segment]) -> anyhow::Result<bool> {
+    let missing = missing_archive_files(segments, &backup_files(path)?.1);
+    for name in &missing {
+        println!("archive file {name} is missing from the backup or damaged");
+    }
+    Ok(missing.is_empty())
+}
+
+async fn restore(args: &OneBackupArgs) -> anyhow::Result<()> {
+    let config = &load(&args.config)?;
+    write_as_owner(&config.raw.node.data_directory)?;
+    let source = Source::find(args, true).await?;
+    let path = &source.path;
+    let progress = Progress::bytes("verifying", 0);
+    let report = |done: u64, total: u64| progress.set(done, total);
+    // Reusing earlier checks is safe, because `restore_backup` reads every file anyway.
+    let mut checks = Checks::of_backup(path, now_ms());
+    let (info, (mismatch, violations)) =
+        verify_backup_ledger(path, &mut checks, &report, |state| {
+            let view = LedgerView::new(state);
+            Ok((identity_mismatch(config, &view)?, Verified::read(&view)?.violations))
+        })?;
+    drop(progress);
+    ensure!(
+        violations.is_empty(),
+        "cannot restore {}: its ledger violates invariants: {}",
+        path.display(),
+        violations.join("; ")
+    );
+    if let Some(mismatch) = mismatch {
+        bail!("cannot restore {}: {mismatch}", path.display());
+    }
+    let identity = new_identity(config, &info.cluster)?;
+    let directory = &config.raw.node.data_directory;
+    let membership =
+        bootstrap(config, &format!("restored from the backup at log index {}", info.index));
+    restore_files(config, path, &store_options(directory, identity), &membership)?;
+    println!("restored the ledger into {} up to log index {}", directory.display(), info.index);
+    print_next_steps(config, identity);
+    Ok(())
+}
+
+fn restore_files(
+    config: &Config,
+    path: &Path,
+    options: &StoreOptions,
+    membership: &Bootstrap,
+) -> anyhow::Result<()> {
+    let attachments = attachments(config);
+    let progress = Progress::bytes("restoring", 0);
+    let report = |done: u64, total: u64| progress.set(done, total);
+    let skipped = restore_backup(path, options, membership, &attachments, &report)?;
+    drop(progress);
+    // Balances do not depend on the archive, and the node can fetch the files later.
+    for file in skipped {
+        let outcome = match file.is_present {
+            true => "the node's intact copy was kept",
+            false => "it was not restored",
+        };
+        let name = file.name;
+        println!("{name} is missing from the backup or damaged: {outcome}");
+    }
+    let (_, files) = backup_files(path)?;
+    let attached = files.iter().filter_map(|file| file.name.split_once('/'));
+    let mut unconfigured: BTreeSet<&str> = attached.map(|(name, _)| name).collect();
+    unconfigured.retain(|name| attachments.iter().all(|known| known.name != *name));
+    for name in unconfigured {
+        println!(
+            "the backup's `{name}` files were not restored: no directory is configured for them"
+        );
+    }
+    Ok(())
+}

@@ -1,0 +1,385 @@
+//! `raftpool ban`
+
+use std::fmt::Write;
+use std::net::IpAddr;
+use std::path::PathBuf;
+use std::process::ExitCode;
+use std::time::Duration;
+
+use anyhow::bail;
+use clap::{Args, Subcommand};
+use raftpool::formatting::{duration, pluralize};
+use raftpool::system::{now_ms, user_name};
+use raftpool_api::dto::ban::{BanRequest, Bans, LiftRequest};
+use raftpool_api::{At, paths};
+use raftpool_client::admin_client::AdminClient;
+use raftpool_client::coin_option::{Access, CoinOption};
+use raftpool_ledger::bans::{IpNetwork, parse_ip};
+use serde_json::json;
+
+use crate::arguments::{OutputFormat, QueryArgs, reason};
+
+/// Add, list and lift bans
+///
+/// When most shares of a worker are invalid, the node that receives them bans the worker
+/// temporarily on all nodes. An abusive IP address is blocked only by the node that detects it. Each
+/// coin has its own bans.
+///
+/// These commands connect to the running node that the configuration file describes, through the
+/// admin socket (`admin.sock` in its data directory). Only the node's user and root have access.
+#[derive(Debug, Subcommand)]
+pub(crate) enum BanCommand {
+    /// Ban a worker, an address, an IP address or a network on all nodes
+    ///
+    /// Matching miners are disconnected immediately and receive the reason. Balances, payouts and
+    /// accepted shares are not affected.
+    Add(AddArgs),
+    /// List the cluster-wide bans and the local bans of this node
+    List(QueryArgs),
+    /// Lift the ban on a worker, an address, an IP address or a network
+    ///
+    /// A cluster-wide ban is lifted on every node immediately, and the author and reason are
+    /// recorded in the ledger. To lift an automatic block of an IP address, run the command on the
+    /// node that blocks it.
+    Lift(LiftArgs),
+}
+
+/// Whom to ban, for how long, and why.
+#[derive(Debug, Args)]
+pub(crate) struct AddArgs {
+    /// Configuration file of the node
+    config: PathBuf,
+    /// A miner's address, an IP address, or a network such as 203.0.113.0/24
+    #[arg(value_parser = crate::arguments::address)]
+    target: String,
+    /// Worker name; defaults to every worker of the address
+    #[arg(value_parser = crate::arguments::name)]
+    worker: Option<String>,
+    /// Duration of the ban, such as 90m or 7d; at most one year
+    #[arg(long = "for", value_name = "TIME", default_value = "24h")]
+    #[arg(value_parser = humantime::parse_duration)]
+    duration: Duration,
+    /// Reason for the ban: one line, shown to the miner and stored permanently in the ledger
+    #[arg(long, value_name = "TEXT")]
+    reason: String,
+}
+
+/// Whose ban ends, and why.
+#[derive(Debug, Args)]
+pub(crate) struct LiftArgs {
+    /// Configuration file of the node
+    config: PathBuf,
+    /// A miner's address, a network, or an IP address as it appears in the logs
+    #[arg(value_parser = crate::arguments::address)]
+    address: String,
+    /// Worker name; defaults to the ban on the address and the bans on all its workers
+    #[arg(value_parser = crate::arguments::name)]
+    worker: Option<String>,
+    /// Reason for the change: one line, stored permanently in the ledger
+    #[arg(long, value_name = "TEXT")]
+    reason: Option<String>,
+}
+
+pub(super) async fn execute(command: &BanCommand, option: &CoinOption) -> anyhow::Result<ExitCode> {
+    match command {
+        BanCommand::Add(args) => add(args, option).await?,
+        BanCommand::List(args) => list(args, option).await?,
+        BanCommand::Lift(args) => lift(args, option).await?,
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+async fn list(args: &QueryArgs, option: &CoinOption) -> anyhow::Result<()> {
+    let client = AdminClient::from_config_file(&args.config)?;
+    let client = client.select(option, Access::Ordinary).await?;
+    let all = all_bans(&client).await?;
+    match args.output {
+        OutputFormat::Text => client.print_report(&ban_listing(&all.value, now_ms())),
+        OutputFormat::Json => println!("{:#}", json!(all)),
+    }
+    Ok(())
+}
+
+/// Fetches all pages of bans and merges them into one response.
+async fn all_bans(client: &AdminClient) -> anyhow::Result<At<Bans>> {
+    let mut response = client.get(paths::BANS).await?;
+    let mut bans = std::mem::take(&mut response.value.bans);
+    while let (Some(miner), Some(worker)) =
+        (&response.value.next_after_miner, &response.value.next_after_worker)
+    {
+        let request = paths::BANS.with("after_miner", miner);
+        response = client.get(request.with("after_worker", worker)).await?;
+        bans.append(&mut response.value.bans);
+    }
+    response.value.bans = bans;
+    Ok(response)
+}
+
+async fn add(args: &AddArgs, option: &CoinOption) -> anyhow::Result<()> {
+    let client = AdminClient::from_config_file(&args.config)?;
+    let client = client.select(option, Access::Ordinary).await?;
+    let is_network = parse_target_ip(&args.target).is_some();
+    let request = BanRequest {
+        author: user_name(),
+        reason: args.reason.clone(),
+        address: (!is_network).then(|| args.target.clone()),
+        worker: args.worker.clone(),
+        network: is_network.then(|| args.target.clone()),
+        duration_ms: u64::try_from(args.duration.as_millis()).unwrap_or(u64::MAX),
+    };
+    let response = client.post(paths::BAN, &request).await?;
+    let time = duration(request.duration_ms);
+    println!("banned {} on all nodes for {time}", response.target);
+    if let Some(warning) = response.warning {
+        eprintln!("warning: {warning}");
+    }
+    if is_network && client.coins().await.is_ok_and(|coins| coins.len() > 1) {
+        let name = &client.coin().name;
+        eprintln!("warning: the ban applies only to {name}; repeat it with --coin for other coins");
+    }
+    Ok(())
+}
+
+async fn lift(args: &LiftArgs, option: &CoinOption) -> anyhow::Result<()> {
+    let client = AdminClient::from_config_file(&args.config)?;
+    let client = client.select(option, Access::Ordinary).await?;
+    let all = all_bans(&client).await?.value;
+    let request = LiftRequest {
+        author: user_name(),
+        reason: reason(args.reason.as_deref(), "ban lifted"),
+        miner: None,
+        worker: None,
+        network: None,
+        ip: None,
+    };
+    let lifts = match parse_target_ip(&args.address) {
+        Some(ip) => lifts_for_ip(&all, &args.address, ip, &request)?,
+        None => lifts_for_miner(&all, args, &request),
+    };
+    if lifts.is_empty() {
+        bail!("no worker of {} is banned", args.address);
+    }
+    for (request, target) in lifts {
+        client.post(paths::LIFT_BAN, &request).await?;
+        println!("lifted the ban on {target}");
+    }
+    Ok(())
+}
+
+/// A lift request and a description of its target.
+type Lift = (LiftRequest, String);
+
+/// Builds the requests that lift the cluster-wide ban on exactly this IP address or network, and
+/// this node's local block.
+fn lifts_for_ip(
+    all: &Bans,
+    input: &str,
+    ip: IpAddr,
+    template: &LiftRequest,
+) -> anyhow::Result<Vec<Lift>> {
+    let network = input.parse::<IpNetwork>().map_err(anyhow::Error::msg)?;
+    let is_banned = |network: &IpNetwork| {
+        let text = Some(network.to_string());
+        all.broad.iter().any(|ban| ban.network == text)
+    };
+    let is_blocked = all
+        .of_this_node
+        .iter()
+        .filter_map(|ban| ban.ip)
+        .any(|blocked| IpNetwork::containing(blocked).last() == Some(network));
+    let mut lifts = Vec::new();
+    if is_banned(&network) {
+        let mut request = template.clone();
+        request.network = Some(network.to_string());
+        lifts.push((request, format!("{network} on all nodes")));
+    }
+    if is_blocked {
+        let mut request = template.clone();
+        request.ip = Some(ip);
+        lifts.push((request, format!("{ip} on this node")));
+    }
+    if lifts.is_empty() {
+        match IpNetwork::containing(ip).find(is_banned) {
+            Some(other) => bail!("{input} has no ban of its own, but {other} is banned"),
+            None => bail!("{input} is not banned on this node"),
+        }
+    }
+    Ok(lifts)
+}
+
+/// Builds the requests that lift the ban on one worker or, if none is specified, the bans on the
+/// address and all its workers.
+fn lifts_for_miner(all: &Bans, args: &LiftArgs, template: &LiftRequest) -> Vec<Lift> {
+    let miner = stored_address(all, &args.address);
+    let mut request = template.clone();
+    request.miner = Some(miner.clone());
+    let mut lifts = Vec::new();
+    if args.worker.is_none() && all.broad.iter().any(|ban| ban.miner == request.miner) {
+        lifts.push((request.clone(), format!("address {miner}")));
+    }
+    let workers = match &args.worker {
+        Some(worker) => vec![worker.clone()],
+        None => banned_workers(all, &miner),
+    };
+    for worker in workers {
+        let target = format!("worker {worker} of {miner}");
+        request.worker = Some(worker);
+        lifts.push((request.clone(), target));
+    }
+    lifts
+}
+
+/// Returns the address as it is written in the bans. It cannot simply be lowercased, because some
+/// coins have case-sensitive addresses.
+fn stored_address(all: &Bans, input: &str) -> String {
+    let workers = all.bans.iter().map(|ban| ban.miner.as_str());
+    let broad = all.broad.iter().filter_map(|ban| ban.miner.as_deref());
+    let local = all.of_this_node.iter().filter_map(|ban| ban.miner.as_deref());
+    let mut banned = workers.chain(broad).chain(local);
+    let found = banned.find(|miner| miner.eq_ignore_ascii_case(input));
+    found.unwrap_or(input).to_owned()
+}
+
+/// Extracts the IP address from an argument that is an IP address or a network.
+fn parse_target_ip(text: &str) -> Option<IpAddr> {
+    parse_ip(text.split('/').next()?)
+}
+
+fn banned_workers(all: &Bans, miner: &str) -> Vec<String> {
+    let cluster_wide = all.bans.iter().map(|ban| (Some(&ban.miner), Some(&ban.worker)));
+    let local = all.of_this_node.iter();
+    let local = local.map(|ban| (ban.miner.as_ref(), ban.worker.as_ref()));
+    let own = cluster_wide.chain(local).filter(|(of, _)| of.is_some_and(|of| of == miner));
+    own.filter_map(|(_, worker)| worker.cloned()).collect()
+}
+
+/// Formats the bans for display.
+fn ban_listing(response: &Bans, now_ms: u64) -> String {
+    let (bans, local_bans) = (&response.bans, &response.of_this_node);
+    let mut text = String::new();
+    // Writing to a string cannot fail.
+    let _ = writeln!(text, "{} banned on all nodes", pluralize(bans.len(), "worker"));
+    for ban in bans {
+        let _ = writeln!(
+            text,
+            "  {} of {}: {} (by {})",
+            sanitize(&ban.worker),
+            sanitize(&ban.miner),
+            describe_ban(ban.until_ms, &ban.reason, now_ms),
+            sanitize(&ban.author),
+        );
+    }
+    if !response.broad.is_empty() {
+        text.push_str("Addresses and networks banned on all nodes\n");
+    }
+    for ban in &response.broad {
+        let target = ban.miner.as_deref().or(ban.network.as_deref());
+        let _ = writeln!(
+            text,
+            "  {}: {} (by {})",
+            sanitize(target.unwrap_or("?")),
+            describe_ban(ban.until_ms, &ban.reason, now_ms),
+            sanitize(&ban.author),
+        );
+    }
+    let node = response.source.node_id;
+    let _ = writeln!(text, "{} on node {node} only", pluralize(local_bans.len(), "ban"));
+    for ban in local_bans {
+        let name = |name: &Option<String>| sanitize(name.as_deref().unwrap_or("?"));
+        let target = match ban.ip {
+            Some(ip) => ip.to_string(),
+            None => format!("{} of {}", name(&ban.worker), name(&ban.miner)),
+        };
+        let details = describe_ban(ban.until_ms, &ban.reason, now_ms);
+        let _ = writeln!(text, "  {target}: {details}");
+    }
+    text
+}
+
+fn describe_ban(until_ms: u64, reason: &str, now_ms: u64) -> String {
+    let left_s = until_ms.saturating_sub(now_ms).div_ceil(1_000);
+    let left = duration(left_s.saturating_mul(1_000));
+    format!("{left} left, {}", sanitize(reason))
+}
+
+/// Replaces control characters. Names and reasons are untrusted and must not be able to control the
+/// terminal.
+fn sanitize(text: &str) -> String {
+    text.replace(char::is_control, " ")
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::Value;
+
+    use super::*;
+
+    fn bans(cluster_wide: &Value, local: &Value) -> Bans {
+        let response = json!({
+            "node_id": 2, "leader_id": 1, "term": 3, "is_current": true, "in_force": 1,
+            "bans": cluster_wide, "of_this_node": local,
+        });
+        serde_json::from_value(response).unwrap()
+    }
+
+    #[test]
+    fn lifting_ip_does_not_lift_ban_on_enclosing_network() {
+        let local = json!([{"kind": "ip", "ip": "2001:db8::", "reason": "r", "until_ms": 1}]);
+        let mut all = bans(&json!([]), &local);
+        for network in ["2001:db8::/64", "203.0.113.0/24"] {
+            let ban = json!({"network": network, "reason": "r", "since_ms": 0, "until_ms": 1,
+                "author": "otto"});
+            all.broad.push(serde_json::from_value(ban).unwrap());
+        }
+        let template: LiftRequest = serde_json::from_value(json!({"reason": "r"})).unwrap();
+        let lift =
+            |input: &str| lifts_for_ip(&all, input, parse_target_ip(input).unwrap(), &template);
+        assert_eq!(lift("[2001:db8::1]:51000").unwrap().len(), 2);
+        let network = lift("203.0.113.0/24").unwrap();
+        assert_eq!(network[0].1, "203.0.113.0/24 on all nodes");
+        let error = lift("203.0.113.7").unwrap_err().to_string();
+        assert!(error.ends_with("203.0.113.0/24 is banned"), "{error}");
+        assert!(ban_listing(&all, 0).contains("  203.0.113.0/24: 1 second left, r (by otto)"));
+    }
+
+    #[test]
+    fn banned_workers_are_filtered_by_miner() {
+        let ban = |miner: &str, worker: &str| {
+            json!({"miner": miner, "worker": worker, "reason": "r", "since_ms": 0, "until_ms": 1,
+                "author": "node 1"})
+        };
+        let all = bans(
+            &json!([ban("xel:a", "1"), ban("xel:b", "2")]),
+            &json!([
+                {"kind": "ip", "ip": "203.0.113.7", "reason": "r", "until_ms": 1},
+                {"kind": "worker", "miner": "xel:a", "worker": "3", "reason": "r", "until_ms": 1},
+            ]),
+        );
+        assert_eq!(banned_workers(&all, "xel:a"), ["1", "3"]);
+        assert_eq!(stored_address(&all, "XEL:B"), "xel:b");
+        assert_eq!(stored_address(&all, "4AbC"), "4AbC");
+        assert!(banned_workers(&all, "xel:c").is_empty());
+    }
+
+    #[test]
+    fn ban_listing_shows_remaining_time() {
+        let response = bans(
+            &json!([{
+                "miner": "xel:a", "worker": "rig\u{1b}1", "reason": "41 of its 50 shares were bad",
+                "since_ms": 0, "until_ms": 61_500, "author": "node 1",
+            }]),
+            &json!([
+                {"kind": "ip", "ip": "203.0.113.7", "reason": "garbage", "until_ms": 5_000},
+                {"kind": "worker", "miner": "xel:b", "worker": "w", "reason": "r", "until_ms": 1},
+            ]),
+        );
+        assert_eq!(
+            ban_listing(&response, 2_000),
+            "1 worker banned on all nodes\n\
+             \x20 rig 1 of xel:a: 1 minute left, 41 of its 50 shares were bad (by node 1)\n\
+             2 bans on node 2 only\n\
+             \x20 203.0.113.7: 3 seconds left, garbage\n\
+             \x20 w of xel:b: 0 seconds left, r\n"
+        );
+    }
+}

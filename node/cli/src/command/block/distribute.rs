@@ -1,0 +1,91 @@
+//! `raftpool block distribute`
+
+use std::fmt::Write;
+use std::path::PathBuf;
+
+use clap::Args;
+use raftpool::formatting::{duration, pluralize};
+use raftpool::system::user_name;
+use raftpool_api::dto::stray::{DistributeRequest, Distribution};
+use raftpool_api::paths;
+use raftpool_client::admin_client::AdminClient;
+use raftpool_client::coin_option::{Access, CoinOption};
+use raftpool_client::pool_coin::PoolCoin;
+
+/// Which stray block, and how it was found.
+#[derive(Debug, Args)]
+pub(crate) struct DistributeArgs {
+    /// Configuration file of the node
+    config: PathBuf,
+    /// Block hash, as shown by `raftpool block list-stray`
+    hash: String,
+    /// Payout scheme under which the block was found; a pps or fpps block is credited to the
+    /// reserve
+    #[arg(long, default_value = "pplns", value_parser = ["pplns", "solo", "pps", "fpps"], ignore_case = true)]
+    scheme: String,
+    /// Address of the miner that found the block; required for solo
+    #[arg(long, value_name = "ADDRESS", value_parser = crate::arguments::address, required_if_eq("scheme", "solo"))]
+    miner: Option<String>,
+    /// Distribute the block; without this option, only a preview is shown
+    #[arg(long, requires = "reason")]
+    apply: bool,
+    /// Reason for the change: one line, stored permanently in the ledger
+    #[arg(long, value_name = "TEXT")]
+    reason: Option<String>,
+    /// Distribute an acknowledged block even if the wallet shows no surplus for it
+    #[arg(long)]
+    force: bool,
+}
+
+pub(super) async fn execute(args: &DistributeArgs, option: &CoinOption) -> anyhow::Result<()> {
+    let client = AdminClient::from_config_file(&args.config)?;
+    let client = client.select(option, Access::financial_if(args.apply)).await?;
+    let coin = client.coin();
+    let mut query = paths::DISTRIBUTION.with("hash", &args.hash).with("scheme", &args.scheme);
+    if let Some(miner) = &args.miner {
+        query = query.with("miner", miner);
+    }
+    print!("{}", preview(&client.get(query).await?.value, coin));
+    let Some(reason) = args.reason.clone().filter(|_| args.apply) else {
+        println!("nothing was changed; to distribute the block, add --apply --reason TEXT");
+        return Ok(());
+    };
+    let request = DistributeRequest {
+        author: user_name(),
+        reason,
+        hash: args.hash.clone(),
+        scheme: Some(args.scheme.clone()),
+        miner: args.miner.clone(),
+        is_forced: args.force,
+    };
+    let index = client.post(paths::DISTRIBUTE_BLOCK, &request).await?.index;
+    println!("recorded the block at log index {index}; it is credited when the leader settles it");
+    Ok(())
+}
+
+fn preview(plan: &Distribution, coin: &PoolCoin) -> String {
+    let mut text = format!(
+        "the block paid {}; as a {} block it credits {} to {}\n",
+        coin.amount(plan.amount_atomic),
+        plan.scheme,
+        coin.amount(plan.credited_atomic),
+        pluralize(plan.miners, "miner")
+    );
+    // Writing to a string cannot fail.
+    if let Some(at_ms) = plan.weights_at_ms {
+        let source = plan.weights_block_number;
+        let source = source.map_or("the current window".into(), |at| format!("block {at}"));
+        let distance = duration(at_ms.abs_diff(plan.mined_at_ms));
+        let side = if at_ms < plan.mined_at_ms { "before" } else { "after" };
+        let _ =
+            writeln!(text, "weights: from {source}, {distance} {side} the stray block was mined");
+    }
+    for part in &plan.parts {
+        let _ = write!(text, "  {} to {}", coin.amount(part.amount_atomic), part.miner);
+        let _ = match part.already_paid_atomic.0 {
+            0 => writeln!(text),
+            paid => writeln!(text, ", of which {} was paid before the restore", coin.amount(paid)),
+        };
+    }
+    text
+}

@@ -1,0 +1,90 @@
+//! `raftpool cluster ca` and `raftpool cluster issue`
+
+use std::path::PathBuf;
+
+use anyhow::Context;
+use clap::{Args, Subcommand};
+use raftpool::config::{Config, environment};
+use raftpool::formatting::pluralize;
+use raftpool::system::now_ms;
+use raftpool_raft::{CertificateAuthority, CertificateOptions};
+use raftpool_store::stored_identity;
+
+/// The certificate authority (CA) that signs the certificates of one cluster's nodes.
+#[derive(Debug, Subcommand)]
+pub(crate) enum AuthorityCommand {
+    /// Create a CA: the certificate ca.pem and the private key ca.key
+    ///
+    /// Keep ca.key secret: anyone who has it can impersonate any node of the cluster. The command
+    /// also generates the cluster ID, unless you use --for to grow a standalone node into a
+    /// cluster.
+    Init {
+        /// Output directory; must not already contain a CA
+        directory: PathBuf,
+        /// Configuration file of a standalone node whose cluster ID the CA keeps
+        #[arg(long = "for", value_name = "CONFIG")]
+        node: Option<PathBuf>,
+    },
+}
+
+/// For whom a certificate is made.
+#[derive(Debug, Args)]
+pub(crate) struct IssueArgs {
+    /// Node ID
+    #[arg(value_parser = clap::value_parser!(u32).range(1..))]
+    node: u32,
+    /// Directory of the CA
+    #[arg(long, value_name = "DIRECTORY")]
+    ca: PathBuf,
+    /// Output directory for the node's files
+    #[arg(long, value_name = "DIRECTORY")]
+    out: PathBuf,
+    /// Additional DNS name for the certificate; the cluster itself needs none
+    #[arg(long, value_name = "NAME")]
+    dns: Vec<String>,
+    /// Validity period in days
+    #[arg(long, value_name = "DAYS", default_value_t = CertificateOptions::DAYS,
+        value_parser = clap::value_parser!(u32).range(1..=i64::from(CertificateOptions::DAYS_MAX)))]
+    days: u32,
+    /// Also write ca.key, so that this node can renew all certificates automatically
+    #[arg(long, alias = "with-authority")]
+    with_ca: bool,
+}
+
+pub(super) fn create_authority(command: &AuthorityCommand) -> anyhow::Result<()> {
+    let AuthorityCommand::Init { directory, node } = command;
+    let cluster_id = match node {
+        None => rand::random(),
+        Some(file) => {
+            let config = Config::load_without_secrets(file, environment()?)?;
+            let data = &config.raw.node.data_directory;
+            let stored = stored_identity(data)?;
+            let stored = stored.with_context(|| format!("{} contains no data", data.display()))?;
+            stored.cluster_id
+        }
+    };
+    let authority = CertificateAuthority::create(directory, cluster_id, now_ms())?;
+    println!(
+        "created the CA of cluster {} in {}; keep ca.key secret",
+        hex::encode(authority.cluster_id()),
+        directory.display()
+    );
+    Ok(())
+}
+
+pub(super) fn issue(args: &IssueArgs) -> anyhow::Result<()> {
+    let authority = CertificateAuthority::load(&args.ca)?;
+    let terms = CertificateOptions { dns_names: args.dns.clone(), days: args.days };
+    authority.issue_with(&args.out, args.node.into(), &terms, now_ms())?;
+    if args.with_ca {
+        authority.share_key(&args.out)?;
+    }
+    println!(
+        "wrote the certificate and key for node {} of cluster {} to {}; valid for {}",
+        args.node,
+        hex::encode(authority.cluster_id()),
+        args.out.display(),
+        pluralize(args.days, "day")
+    );
+    Ok(())
+}

@@ -1,0 +1,53 @@
+//! `raftpool cluster force-new`
+
+use std::path::PathBuf;
+
+use anyhow::{bail, ensure};
+use clap::Args;
+use raftpool::config::{Config, environment};
+use raftpool::recovery::{
+    bootstrap, identity_of, new_identity, print_next_steps, store_options, write_as_owner,
+};
+use raftpool_store::bootstrap_new_cluster;
+
+/// What a cluster is founded anew with.
+#[derive(Debug, Args)]
+pub(crate) struct ForceNewArgs {
+    /// Configuration file of the stopped node, with certificates for the new cluster
+    config: PathBuf,
+    /// ID of the old cluster, whose nodes must never run again; run the command without this option
+    /// to see the ID
+    #[arg(long, value_name = "CLUSTER_ID")]
+    confirm: Option<String>,
+}
+
+/// Makes a stopped node the only member of a new cluster.
+pub(super) fn execute(args: &ForceNewArgs) -> anyhow::Result<()> {
+    let config = Config::load_without_secrets(&args.config, environment()?)?;
+    let directory = &config.raw.node.data_directory;
+    let old = identity_of(directory)?;
+    let old_cluster = hex::encode(old.cluster_id);
+    if args.confirm.as_deref() != Some(old_cluster.as_str()) {
+        bail!(
+            "this permanently ends cluster {old_cluster}: data stored only on its other nodes is \
+             lost, and if any of them is still running or restarts, two pools will share one \
+             wallet; when you are sure that none will run again, repeat the command with --confirm \
+             {old_cluster}"
+        );
+    }
+    ensure!(
+        old.node_id == config.raw.node.id,
+        "{} belongs to node {}, but node.id is {}",
+        directory.display(),
+        old.node_id,
+        config.raw.node.id
+    );
+    write_as_owner(directory)?;
+    let identity = new_identity(&config, &old_cluster)?;
+    let membership =
+        bootstrap(&config, &format!("recovered after cluster {old_cluster} lost its quorum"));
+    bootstrap_new_cluster(&store_options(directory, identity), &membership, old.cluster_id)?;
+    println!("node {} is the only member of a new cluster", identity.node_id);
+    print_next_steps(&config, identity);
+    Ok(())
+}

@@ -1,0 +1,162 @@
+//! The `raftpool cluster` subcommands that change the membership or other cluster-wide state.
+
+use std::path::{Path, PathBuf};
+
+use clap::Args;
+use raftpool_api::dto::cluster::MemberChange;
+use raftpool_client::admin_client::AdminClient;
+
+use crate::arguments::NodeArgs;
+
+/// Which node to add.
+#[derive(Debug, Args)]
+pub(crate) struct AddArgs {
+    /// Configuration file of the cluster member that receives the request
+    config: PathBuf,
+    /// ID of the new node
+    #[arg(value_parser = clap::value_parser!(u32).range(1..))]
+    node: u32,
+    /// `cluster.address` of the new node
+    address: String,
+}
+
+/// Which nodes to give a vote.
+#[derive(Debug, Args)]
+pub(crate) struct PromoteArgs {
+    /// Configuration file of the cluster member that receives the request
+    config: PathBuf,
+    /// Node IDs
+    #[arg(required = true)]
+    nodes: Vec<u32>,
+    /// Promote even if the result is two voters
+    #[arg(long)]
+    force: bool,
+}
+
+/// Which node to replace by which.
+#[derive(Debug, Args)]
+pub(crate) struct ReplaceArgs {
+    /// Configuration file of the cluster member that receives the request
+    config: PathBuf,
+    /// ID of the node to replace
+    old: u32,
+    /// ID of the new node
+    #[arg(value_parser = clap::value_parser!(u32).range(1..))]
+    new: u32,
+    /// `cluster.address` of the new node
+    address: String,
+}
+
+/// Which node to remove.
+#[derive(Debug, Args)]
+pub(crate) struct RemoveArgs {
+    /// Configuration file of the cluster member that receives the request
+    config: PathBuf,
+    /// Node ID
+    node: u32,
+    /// Remove the node even if two voters remain
+    #[arg(long)]
+    force: bool,
+}
+
+/// Which node shall lead.
+#[derive(Debug, Args)]
+pub(crate) struct TransferArgs {
+    /// Configuration file of the cluster member that receives the request
+    config: PathBuf,
+    /// Node ID
+    node: u32,
+}
+
+/// Whose older certificates to refuse.
+#[derive(Debug, Args)]
+pub(crate) struct RevokeArgs {
+    /// Configuration file of the cluster member that receives the request
+    config: PathBuf,
+    /// Node ID
+    node: u32,
+}
+
+/// What to finalize, and why.
+#[derive(Debug, Args)]
+pub(crate) struct FinalizeArgs {
+    /// Configuration file of the cluster member that receives the request
+    config: PathBuf,
+    /// Only check whether the upgrade can be finalized (exit code 0 if it can)
+    #[arg(long)]
+    check: bool,
+    /// Reason for the change, stored in the ledger
+    #[arg(long, value_name = "TEXT", default_value = "every node is upgraded")]
+    reason: String,
+}
+
+/// Why the ledger's time is set.
+#[derive(Debug, Args)]
+pub(crate) struct SetTimeArgs {
+    /// Configuration file of a node whose clock is correct
+    config: PathBuf,
+    /// Reason for the change: one line, stored permanently in the ledger
+    #[arg(long, value_name = "TEXT")]
+    reason: String,
+    /// Trust this host's clock without confirmation, even if it is ahead of the ledger
+    #[arg(long)]
+    force: bool,
+}
+
+pub(super) async fn set_time(args: &SetTimeArgs) -> anyhow::Result<()> {
+    let (reason, is_forced) = (args.reason.clone(), args.force);
+    change(&args.config, MemberChange::SetTime { reason, is_forced }).await
+}
+
+pub(super) async fn init(args: &NodeArgs) -> anyhow::Result<()> {
+    change(&args.config, MemberChange::Init).await
+}
+
+pub(super) async fn add(args: &AddArgs) -> anyhow::Result<()> {
+    let (node_id, address) = (args.node.into(), args.address.clone());
+    change(&args.config, MemberChange::Add { node_id, address }).await
+}
+
+pub(super) async fn promote(args: &PromoteArgs) -> anyhow::Result<()> {
+    let promote = MemberChange::Promote {
+        node_ids: args.nodes.iter().copied().map(u64::from).collect(),
+        is_forced: args.force,
+    };
+    change(&args.config, promote).await
+}
+
+pub(super) async fn replace(args: &ReplaceArgs) -> anyhow::Result<()> {
+    let replace = MemberChange::Replace {
+        old_node_id: args.old.into(),
+        new_node_id: args.new.into(),
+        address: args.address.clone(),
+    };
+    change(&args.config, replace).await
+}
+
+pub(super) async fn remove(args: &RemoveArgs) -> anyhow::Result<()> {
+    let remove = MemberChange::Remove { node_id: args.node.into(), is_forced: args.force };
+    change(&args.config, remove).await
+}
+
+pub(super) async fn transfer(args: &TransferArgs) -> anyhow::Result<()> {
+    let node_id = args.node.into();
+    change(&args.config, MemberChange::Transfer { node_id }).await
+}
+
+pub(super) async fn revoke(args: &RevokeArgs) -> anyhow::Result<()> {
+    let node_id = args.node.into();
+    change(&args.config, MemberChange::Revoke { node_id }).await
+}
+
+pub(super) async fn finalize(args: &FinalizeArgs) -> anyhow::Result<()> {
+    let finalize = MemberChange::Finalize { is_check: args.check, reason: args.reason.clone() };
+    change(&args.config, finalize).await
+}
+
+/// Requests a change, retrying until it has been applied.
+async fn change(config_file: &Path, change: MemberChange) -> anyhow::Result<()> {
+    let client = AdminClient::from_config_file(config_file)?;
+    let report = |text: &str| println!("{text}");
+    client.change_members(change, report).await
+}

@@ -1,0 +1,362 @@
+//! `raftpool cluster status` and `raftpool cluster check`
+
+use std::collections::BTreeMap;
+use std::fmt::Write;
+use std::process::ExitCode;
+
+use raftpool::disk::forecast_text;
+use raftpool::formatting;
+use raftpool::node::rejoin_blocker;
+use raftpool_api::dto::cluster::{ClusterNode, ClusterStatus, Health};
+use raftpool_api::dto::enums::{DrainPhase, Role};
+use raftpool_api::dto::panel::Severity;
+use raftpool_api::panel::CUT_OFF_FAULT;
+use raftpool_api::paths;
+use raftpool_client::admin_client::AdminClient;
+use serde::Serialize;
+
+use crate::arguments::{OutputFormat, QueryArgs};
+
+const COLUMNS: [&str; 13] = [
+    "NODE",
+    "ADDRESS",
+    "VERSION",
+    "COMMANDS",
+    "ROLE",
+    "TERM",
+    "APPLIED",
+    "LAG",
+    "DIGEST@INDEX",
+    "DATABASE",
+    "DAEMON",
+    "MINERS",
+    "SHARES/S",
+];
+
+/// Maximum lag, in log entries, at which a voter counts as up to date when another node is stopped.
+/// That many entries replicate almost immediately.
+const LAG_MAX: u64 = 100;
+
+/// Node statuses for each non-default coin, keyed by coin name.
+type OtherCoins = BTreeMap<String, Vec<ClusterNode>>;
+
+/// The JSON output of `raftpool cluster status`.
+#[derive(Serialize)]
+struct Report<'a> {
+    #[serde(flatten)]
+    status: &'a ClusterStatus,
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    coins: OtherCoins,
+}
+
+pub(super) async fn status(args: &QueryArgs) -> anyhow::Result<ExitCode> {
+    let client = AdminClient::from_config_file(&args.config)?;
+    let status = &client.get(paths::CLUSTER).await?;
+    let coins = other_coins(&client).await?;
+    if args.output == OutputFormat::Json {
+        println!("{}", serde_json::to_string_pretty(&Report { status, coins })?);
+    } else {
+        print!("{}{}", node_table(status), coin_table(&coins));
+    }
+    Ok(exit_code(status.health))
+}
+
+async fn other_coins(client: &AdminClient) -> anyhow::Result<OtherCoins> {
+    // Ignore errors: the node status matters most when the ledger, which lists the coins, is
+    // unreadable.
+    let coins = client.coins().await.unwrap_or_default();
+    let mut others = OtherCoins::new();
+    for coin in coins.into_iter().filter(|coin| !coin.is_default) {
+        let (name, client) = (coin.name.clone(), client.for_coin(coin));
+        others.insert(name, client.get(paths::CLUSTER).await?.nodes);
+    }
+    Ok(others)
+}
+
+/// Formats the coin-specific columns of the node table. Returns an empty string for a pool with one
+/// coin.
+fn coin_table(coins: &OtherCoins) -> String {
+    if coins.is_empty() {
+        return String::new();
+    }
+    let columns = ["COIN", "NODE", "SERVING", "DAEMON", "MINERS", "SHARES/S"];
+    let mut rows = vec![columns.map(str::to_owned)];
+    for (name, nodes) in coins {
+        rows.extend(nodes.iter().map(|node| {
+            let [id, .., daemon, miners, shares] = row(node);
+            let serving = if node.serving { "yes" } else { "no" };
+            [name.clone(), id, serving.to_owned(), daemon, miners, shares]
+        }));
+    }
+    format!("\n{}", formatting::table(&rows))
+}
+
+pub(super) async fn check(args: &QueryArgs) -> anyhow::Result<ExitCode> {
+    let status = AdminClient::from_config_file(&args.config)?.get(paths::CLUSTER).await?;
+    let (table, all_safe) = stop_blockers(&status);
+    if args.output == OutputFormat::Json {
+        let nodes: serde_json::Map<_, _> =
+            table.iter().map(|(id, blocker)| (id.to_string(), blocker.clone().into())).collect();
+        let output = serde_json::json!({
+            "health": status.health,
+            "problems": status.problems,
+            "obstacles_to_stopping": nodes,
+        });
+        println!("{output:#}");
+    } else {
+        for (id, blocker) in &table {
+            match blocker {
+                None => println!("node {id}  can be stopped"),
+                Some(blocker) => println!("node {id}  must not be stopped: {blocker}"),
+            }
+        }
+        for problem in &status.problems {
+            println!("problem: {problem}");
+        }
+    }
+    Ok(match (status.health, all_safe) {
+        (Health::Healthy, true) => ExitCode::SUCCESS,
+        (Health::NoQuorum, _) => ExitCode::from(2),
+        _ => ExitCode::from(1),
+    })
+}
+
+fn exit_code(health: Health) -> ExitCode {
+    ExitCode::from(match health {
+        Health::Healthy => 0,
+        Health::Degraded => 1,
+        Health::NoQuorum => 2,
+    })
+}
+
+/// Formats the response of `/admin/v1/cluster` for display.
+fn node_table(status: &ClusterStatus) -> String {
+    if let Some(waiting) = &status.waiting_for {
+        return format!("node {} of cluster {}: {waiting}\n", status.node_id, status.cluster_id);
+    }
+    let mut rows = vec![COLUMNS.map(str::to_owned)];
+    rows.extend(status.nodes.iter().map(row));
+    let mut text = String::new();
+    if !status.nodes.is_empty() {
+        text.push_str(&formatting::table(&rows));
+    }
+    let health = match status.health {
+        Health::Healthy => "healthy",
+        Health::Degraded => "degraded",
+        Health::NoQuorum => "unavailable (NO QUORUM: no writes are acknowledged)",
+    };
+    let leader = match status.leader_id {
+        Some(id) => format!("node {id} is the leader in term {}", status.term),
+        None => format!("no leader in term {}", status.term),
+    };
+    // Writing to a string cannot fail.
+    let _ = writeln!(
+        text,
+        "cluster {} is {health}; {leader} (reported by node {}); next available node ID: {}",
+        status.cluster_id, status.node_id, status.next_node_id
+    );
+    if let Some(line) = upgrade_status(status) {
+        let _ = writeln!(text, "{line}");
+    }
+    for node in &status.nodes {
+        let health_reports = node.vitals.iter();
+        for (disk, left_ms) in
+            health_reports.flat_map(|health_reports| health_reports.gauges.disks_full_in_ms())
+        {
+            let _ = writeln!(text, "node {}: {}", node.id, forecast_text(disk, left_ms));
+        }
+    }
+    for problem in &status.problems {
+        let _ = writeln!(text, "problem: {problem}");
+    }
+    let findings = status.findings.iter();
+    for note in findings.filter(|finding| finding.severity == Severity::Info) {
+        let _ = writeln!(text, "note: {}", note.line());
+    }
+    text
+}
+
+/// Describes the command version in use and the step needed to finalize a newer one. Returns `None`
+/// if no upgrade is pending or the versions are unknown.
+fn upgrade_status(status: &ClusterStatus) -> Option<String> {
+    let finalized = status.finalized_version?;
+    let known = status.nodes.iter().filter_map(|node| node.command_version);
+    let newest = known.max().filter(|newest| *newest > finalized)?;
+    let is_outdated = |node: &&ClusterNode| node.command_version.is_none_or(|known| known < newest);
+    let older: Vec<_> = status.nodes.iter().filter(is_outdated).collect();
+    let older: Vec<_> = older.iter().map(|node| node.id.to_string()).collect();
+    let wait = match older.is_empty() {
+        true => "all nodes support it; run `raftpool cluster finalize` to enable it".to_owned(),
+        false => format!("node {} must be upgraded first", older.join(", ")),
+    };
+    Some(format!(
+        "command version {finalized} is in use; version {newest} is not finalized: {wait}"
+    ))
+}
+
+fn row(node: &ClusterNode) -> [String; 13] {
+    let or_dash = |value: Option<String>| value.unwrap_or_else(|| "-".to_owned());
+    let number = |value: Option<u64>| or_dash(value.map(|value| value.to_string()));
+    let digest = node.digest.as_ref().zip(node.digest_index);
+    let is_served = node.serving || !node.reachable;
+    let mut faults = node.vitals.iter().flat_map(|vitals| &vitals.faults);
+    let is_cut_off = faults.any(|fault| fault.kind == CUT_OFF_FAULT);
+    let role = match (node.is_voter, is_served) {
+        _ if is_cut_off => "cut off".to_owned(),
+        _ if node.drain_phase.is_some() => {
+            let is_drained = node.drain_phase == Some(DrainPhase::Drained.into());
+            let phase = if is_drained { "drained" } else { "draining" };
+            format!("{} ({phase})", node.role)
+        }
+        (_, false) => format!("{} (waiting)", node.role),
+        (false, true) if node.role != Role::Learner => format!("{} (learner)", node.role),
+        _ => node.role.to_string(),
+    };
+    [
+        node.id.to_string(),
+        node.address.clone(),
+        or_dash(node.build()),
+        number(node.command_version.map(u64::from)),
+        role,
+        number(node.term),
+        number(node.applied_index),
+        number(node.lag),
+        or_dash(digest.map(|(digest, index)| format!("{digest}@{index}"))),
+        or_dash(node.database_bytes.map(mebibytes)),
+        number(node.daemon_height),
+        number(node.connections),
+        or_dash(node.shares_per_second.clone()),
+    ]
+}
+
+fn mebibytes(bytes: u64) -> String {
+    let tenths = bytes / (1024 * 1024 / 10);
+    format!("{}.{} MiB", tenths / 10, tenths % 10)
+}
+
+/// Returns, for each node, the reason why it must not be stopped now, if any, and whether every
+/// node is safe to stop.
+fn stop_blockers(status: &ClusterStatus) -> (Vec<(u64, Option<String>)>, bool) {
+    let voters = status.nodes.iter().filter(|node| node.is_voter).count();
+    let blocker = |node: &ClusterNode| {
+        if !node.is_voter || !node.reachable {
+            return None;
+        }
+        if let Some(blocker) = rejoin_blocker(status) {
+            return Some(blocker);
+        }
+        let mut others = status.nodes.iter().filter(|other| other.id != node.id);
+        if let Some(other) = others.find(|other| other.drain_phase.is_some()) {
+            return Some(format!(
+                "node {} is draining or drained; stop one node at a time",
+                other.id
+            ));
+        }
+        let others = status.nodes.iter().filter(|other| {
+            other.is_voter
+                && other.id != node.id
+                && other.reachable
+                && other.lag.is_some_and(|lag| lag <= LAG_MAX)
+        });
+        let others = others.count();
+        let is_enough = others > voters / 2 || (voters == 1 && status.nodes.len() == 1);
+        (!is_enough).then(|| {
+            format!("only {others} of {voters} voters would remain reachable and up to date")
+        })
+    };
+    let table: Vec<_> = status.nodes.iter().map(|node| (node.id, blocker(node))).collect();
+    let all_safe = table.iter().all(|(_, blocker)| blocker.is_none());
+    (table, all_safe)
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    fn status() -> ClusterStatus {
+        let node = |id: u64, role: &str, reachable: bool| {
+            json!({
+                "id": id, "address": format!("node-{id}:5078"), "reachable": reachable,
+                "serving": reachable, "version": reachable.then_some("0.1.0"), "role": role,
+                "command_version": reachable.then_some(2),
+                "is_voter": true, "term": 3, "applied_index": 70, "lag": reachable.then_some(0),
+                "digest": "ab12", "digest_index": 64, "database_bytes": 1_572_864,
+                "daemon_height": 9, "connections": 2, "shares_per_second": "1.500",
+                "hashrate": "7", "payout_status": null, "api": null, "errors": [],
+            })
+        };
+        let status = json!({
+            "cluster_id": "c1", "node_id": 1, "is_member": true, "waiting_for": null,
+            "health": "degraded", "leader_id": 1, "term": 3, "next_node_id": 4,
+            "problems": ["node 3: gone"],
+            "nodes": [node(1, "leader", true), node(2, "follower", true), node(3, "unreachable", false)],
+        });
+        serde_json::from_value(status).unwrap()
+    }
+
+    #[test]
+    fn table_shows_all_nodes_and_problems() {
+        assert_eq!(
+            node_table(&status()),
+            "NODE  ADDRESS      VERSION  COMMANDS  ROLE         TERM  APPLIED  LAG  DIGEST@INDEX  DATABASE  DAEMON  MINERS  SHARES/S\n\
+             1     node-1:5078  0.1.0    2         leader       3     70       0    ab12@64       1.5 MiB   9       2       1.500\n\
+             2     node-2:5078  0.1.0    2         follower     3     70       0    ab12@64       1.5 MiB   9       2       1.500\n\
+             3     node-3:5078  -        -         unreachable  3     70       -    ab12@64       1.5 MiB   9       2       1.500\n\
+             cluster c1 is degraded; node 1 is the leader in term 3 (reported by node 1); next available node ID: 4\n\
+             problem: node 3: gone\n"
+        );
+    }
+
+    #[test]
+    fn waiting_node_is_not_shown_as_a_cluster_without_quorum() {
+        let waiting_for = Some("waiting to be added".into());
+        let status = ClusterStatus { waiting_for, health: Health::NoQuorum, ..status() };
+        assert_eq!(node_table(&status), "node 1 of cluster c1: waiting to be added\n");
+    }
+
+    #[test]
+    fn unfinalized_version_is_reported_with_next_step() {
+        let mut status = status();
+        status.finalized_version = Some(2);
+        assert_eq!(upgrade_status(&status), None);
+        status.finalized_version = Some(1);
+        let text = node_table(&status);
+        assert!(text.contains("version 2 is not finalized: node 3 must be"), "{text}");
+        status.nodes[2].command_version = Some(2);
+        let text = node_table(&status);
+        assert!(text.contains("all nodes support it; run `raftpool cluster finalize`"), "{text}");
+    }
+
+    #[test]
+    fn draining_node_blocks_stopping_other_nodes() {
+        let mut status = status();
+        status.nodes[2].reachable = true;
+        status.nodes[2].lag = Some(0);
+        status.nodes[0].drain_phase = Some("leaving".into());
+        let (table, _) = stop_blockers(&status);
+        assert_eq!(table[0], (1, None));
+        let blocker = table[1].1.clone().unwrap();
+        assert!(blocker.contains("node 1 is draining"), "{blocker}");
+        let text = node_table(&status);
+        assert!(text.contains("leader (draining)"), "{text}");
+    }
+
+    #[test]
+    fn node_needed_for_quorum_must_not_be_stopped() {
+        let (table, all_safe) = stop_blockers(&status());
+        assert!(!all_safe);
+        assert!(table[0].1.is_some() && table[1].1.is_some());
+        assert_eq!(table[2], (3, None), "it is stopped already");
+    }
+
+    #[test]
+    fn coin_table_is_shown_only_with_multiple_coins() {
+        assert_eq!(coin_table(&OtherCoins::new()), "");
+        let text = coin_table(&OtherCoins::from([("monero".into(), status().nodes)]));
+        let expected = "\nCOIN    NODE  SERVING  DAEMON  MINERS  SHARES/S\n\
+                        monero  1     yes      9       2       1.500\n";
+        assert!(text.starts_with(expected), "{text}");
+    }
+}

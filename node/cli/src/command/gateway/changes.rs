@@ -1,0 +1,319 @@
+//! The commands of `raftpool gateway` that change the ledger.
+
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+
+use anyhow::Context;
+use clap::Args;
+use raftpool::system::{now_ms, user_name};
+use raftpool_api::dto::gateway::{
+    DestinationConfirmation, GatewayRequest, RefundSettlement, SaleDecision, SaleRecord,
+    SaleResolution,
+};
+use raftpool_api::dto::settings::Choice;
+use raftpool_api::paths;
+use raftpool_client::admin_client::AdminClient;
+use raftpool_client::coin_option::{Access, CoinOption};
+use raftpool_ledger::command::{Provider, SaleState};
+use raftpool_ledger::sales::{provider_title, state_name};
+
+use super::reports::reconciliation;
+use crate::arguments::reason;
+
+/// Which sale, and why.
+#[derive(Debug, Args)]
+pub(crate) struct SaleArgs {
+    /// Configuration file of the node
+    config: PathBuf,
+    /// Sale ID
+    sale: u64,
+    /// Reason for the change: one line, stored permanently in the ledger
+    #[arg(long, value_name = "TEXT")]
+    reason: Option<String>,
+}
+
+/// The outcome of a sale.
+#[derive(Debug, Args)]
+pub(crate) struct ResolveArgs {
+    /// Configuration file of the node
+    config: PathBuf,
+    /// Sale ID
+    sale: u64,
+    /// The outcome: paid, returned, or unknown to take a sale away from the leader
+    #[arg(long = "as", value_name = "STATUS", value_parser = parse_state)]
+    to: SaleState,
+    /// The sale's current status; name another one to correct a sale that is not unknown
+    #[arg(long, value_name = "STATUS", default_value = "unknown", value_parser = parse_state)]
+    from: SaleState,
+    /// The provider's ID of the payment
+    #[arg(long, value_name = "ID")]
+    provider_id: Option<String>,
+    /// What you found: one line, stored permanently in the ledger and shown to the miner
+    #[arg(long, value_name = "TEXT")]
+    reason: String,
+}
+
+/// Which refund, and who pays for it.
+#[derive(Debug, Args)]
+pub(crate) struct SettleArgs {
+    /// Configuration file of the node
+    config: PathBuf,
+    /// Sale ID
+    sale: u64,
+    /// The unsettled amount that has come back, such as 12.34
+    #[arg(long)]
+    amount: String,
+    /// The account that pays the coins: bought, reserve or a fee account
+    #[arg(long, value_name = "ACCOUNT", default_value = "bought")]
+    from: String,
+    /// Credit nothing, because the miner has the money or is not owed it
+    #[arg(long, conflicts_with = "from")]
+    no_credit: bool,
+    /// What you found: one line, stored permanently in the ledger
+    #[arg(long, value_name = "TEXT")]
+    reason: String,
+}
+
+/// Which gateway, and why.
+#[derive(Debug, Args)]
+pub(crate) struct ProviderArgs {
+    /// Configuration file of the node
+    config: PathBuf,
+    /// The provider: paypal or stripe
+    #[arg(value_parser = parse_provider)]
+    provider: Provider,
+    /// Reason for the change: one line, stored permanently in the ledger
+    #[arg(long, value_name = "TEXT")]
+    reason: Option<String>,
+}
+
+/// Which gateway is paused, and for how long.
+#[derive(Debug, Args)]
+pub(crate) struct PauseArgs {
+    #[command(flatten)]
+    gateway: ProviderArgs,
+    /// Also pause on-chain payouts until the gateway is reconciled; use this after restoring a
+    /// backup that predates the gateway
+    #[arg(long)]
+    until_reconciled: bool,
+}
+
+/// Which gateway's reconciliation.
+#[derive(Debug, Args)]
+pub(crate) struct ReconcileArgs {
+    #[command(flatten)]
+    gateway: ProviderArgs,
+    /// Let on-chain payouts resume without it, and accept the payments without a key that it has
+    /// reported, at the risk of paying a lost sale again
+    #[arg(long, requires = "reason")]
+    waive: bool,
+}
+
+/// A payment as the provider lists it.
+#[derive(Debug, Args)]
+pub(crate) struct RecordArgs {
+    #[command(flatten)]
+    gateway: ProviderArgs,
+    /// The payment's key, which begins with `rp-`
+    #[arg(long)]
+    key: String,
+    /// The miner's address
+    #[arg(long, value_parser = crate::arguments::address)]
+    address: String,
+    /// Amount that the miner received, such as 12.34
+    #[arg(long)]
+    amount: String,
+    /// Three-letter currency code
+    #[arg(long, value_name = "CODE")]
+    currency: String,
+    /// The provider's ID of the payment
+    #[arg(long, value_name = "ID")]
+    provider_id: String,
+}
+
+/// Whose destination, and how it was verified.
+#[derive(Debug, Args)]
+pub(crate) struct ConfirmArgs {
+    /// Configuration file of the node
+    config: PathBuf,
+    /// The miner's address
+    #[arg(value_parser = crate::arguments::address)]
+    address: String,
+    /// The PayPal email address or Stripe account that you verified; the command fails if the
+    /// stored one differs
+    #[arg(long)]
+    account: Option<String>,
+    /// How you verified the owner: one line, stored permanently in the ledger
+    #[arg(long, value_name = "TEXT")]
+    reason: String,
+}
+
+pub(super) async fn approve(args: &SaleArgs, option: &CoinOption) -> anyhow::Result<()> {
+    let (client, id) = (connect(&args.config, option).await?, args.sale);
+    let request = args.request("sale approved");
+    client.post(paths::APPROVE_SALE, &request).await?;
+    let status = client.get(paths::GATEWAYS).await;
+    let status = status
+        .context("your approval was recorded, but it is unknown whether another one is needed")?;
+    let mut open = status.value.open_sales.iter();
+    match open.any(|sale| sale.receipt.id == id && sale.awaits_approval) {
+        true => println!("recorded your approval; sale {id} is waiting for a second operator's"),
+        false => println!("sale {id} is approved"),
+    }
+    Ok(())
+}
+
+pub(super) async fn reject(args: &SaleArgs, option: &CoinOption) -> anyhow::Result<()> {
+    let (client, id) = (connect(&args.config, option).await?, args.sale);
+    let request = args.request("sale rejected");
+    client.post(paths::REJECT_SALE, &request).await?;
+    println!("rejected sale {id} and returned its coins to the balance");
+    println!("the balance is sold again after 24 hours; hold the address to prevent that");
+    Ok(())
+}
+
+pub(super) async fn resolve(args: &ResolveArgs, option: &CoinOption) -> anyhow::Result<()> {
+    let request = SaleResolution {
+        author: user_name(),
+        reason: args.reason.clone(),
+        sale_id: args.sale,
+        from: args.from.into(),
+        to: args.to.into(),
+        provider_id: args.provider_id.clone(),
+    };
+    let client = connect(&args.config, option).await?;
+    client.post(paths::RESOLVE_SALE, &request).await?;
+    println!("sale {} is now {}", args.sale, state_name(args.to));
+    Ok(())
+}
+
+pub(super) async fn settle(args: &SettleArgs, option: &CoinOption) -> anyhow::Result<()> {
+    let request = RefundSettlement {
+        author: user_name(),
+        reason: args.reason.clone(),
+        sale_id: args.sale,
+        amount: args.amount.clone(),
+        from: (!args.no_credit).then(|| args.from.clone()),
+    };
+    let (client, id) = (connect(&args.config, option).await?, args.sale);
+    client.post(paths::SETTLE_REFUND, &request).await?;
+    let page = paths::SALES.with("before", id.saturating_add(1));
+    let page = client.get(page).await;
+    let page = page.context("the refund is settled, but its credit cannot be read")?;
+    let sale = page.value.items.first();
+    let refund = sale.and_then(|sale| sale.receipt.refunds.last());
+    let credited = refund.context("the sale has no refund")?.credited_atomic;
+    let credited = client.coin().amount(credited);
+    println!("settled the refund of sale {id}, and credited {credited}");
+    Ok(())
+}
+
+pub(super) async fn pause(args: &PauseArgs, option: &CoinOption) -> anyhow::Result<()> {
+    let request = GatewayRequest {
+        until_reconciled: Some(args.until_reconciled),
+        ..args.gateway.request("gateway paused")
+    };
+    let client = connect(&args.gateway.config, option).await?;
+    client.post(paths::PAUSE_GATEWAY, &request).await?;
+    let provider = provider_title(args.gateway.provider);
+    println!("paused {provider}; payments that were already sent are still tracked");
+    Ok(())
+}
+
+pub(super) async fn resume(args: &ProviderArgs, option: &CoinOption) -> anyhow::Result<()> {
+    let client = connect(&args.config, option).await?;
+    let request = args.request("gateway resumed");
+    client.post(paths::RESUME_GATEWAY, &request).await?;
+    println!("resumed {}", provider_title(args.provider));
+    Ok(())
+}
+
+pub(super) async fn reconcile(
+    ReconcileArgs { gateway, waive }: &ReconcileArgs,
+    option: &CoinOption,
+) -> anyhow::Result<ExitCode> {
+    let client = AdminClient::from_config_file(&gateway.config)?;
+    let client = client.select(option, Access::financial_if(*waive)).await?;
+    let provider = provider_title(gateway.provider);
+    if *waive {
+        let request = gateway.request("reconciliation waived");
+        client.post(paths::WAIVE_RECONCILIATION, &request).await?;
+        println!("on-chain payouts no longer wait for {provider}; the gateway stays paused");
+        return Ok(ExitCode::SUCCESS);
+    }
+    let states = client.get(paths::GATEWAYS).await?.value.gateways;
+    let state = states.iter().find(|it| it.provider == gateway.provider);
+    let state = state.with_context(|| format!("the pool does not use {provider}"))?;
+    print!("{}", reconciliation(state, now_ms()));
+    let is_current = state.reconciled_at_ms.is_some() && !state.must_reconcile;
+    Ok(match is_current && state.differences.is_empty() {
+        true => ExitCode::SUCCESS,
+        false => ExitCode::FAILURE,
+    })
+}
+
+pub(super) async fn record(args: &RecordArgs, option: &CoinOption) -> anyhow::Result<()> {
+    let request = SaleRecord {
+        author: user_name(),
+        reason: reason(args.gateway.reason.as_deref(), "sale recorded"),
+        provider: args.gateway.provider.into(),
+        key: args.key.clone(),
+        address: args.address.clone(),
+        currency: args.currency.clone(),
+        net: args.amount.clone(),
+        provider_id: args.provider_id.clone(),
+    };
+    let client = connect(&args.gateway.config, option).await?;
+    client.post(paths::RECORD_SALE, &request).await?;
+    println!("recorded the payment as a sale of {}", args.address);
+    Ok(())
+}
+
+pub(super) async fn confirm(args: &ConfirmArgs, option: &CoinOption) -> anyhow::Result<()> {
+    let request = DestinationConfirmation {
+        author: user_name(),
+        reason: args.reason.clone(),
+        address: args.address.clone(),
+        account: args.account.clone(),
+    };
+    let client = connect(&args.config, option).await?;
+    client.post(paths::CONFIRM_DESTINATION, &request).await?;
+    let address = &args.address;
+    println!("the waiting period of the destination of {address} is over");
+    println!("`raftpool miner show` tells whether it still awaits the wallet's signature");
+    Ok(())
+}
+
+impl SaleArgs {
+    fn request(&self, action: &str) -> SaleDecision {
+        SaleDecision {
+            author: user_name(),
+            reason: reason(self.reason.as_deref(), action),
+            sale_id: self.sale,
+        }
+    }
+}
+
+impl ProviderArgs {
+    fn request(&self, action: &str) -> GatewayRequest {
+        GatewayRequest {
+            author: user_name(),
+            reason: reason(self.reason.as_deref(), action),
+            provider: self.provider.into(),
+            until_reconciled: None,
+        }
+    }
+}
+
+async fn connect(config: &Path, option: &CoinOption) -> anyhow::Result<AdminClient> {
+    let client = AdminClient::from_config_file(config)?;
+    client.select(option, Access::Financial).await
+}
+
+fn parse_provider(input: &str) -> Result<Provider, String> {
+    Choice::<Provider>::parse(input).map(|choice| choice.0)
+}
+
+fn parse_state(input: &str) -> Result<SaleState, String> {
+    Choice::<SaleState>::parse(input).map(|choice| choice.0)
+}

@@ -1,0 +1,262 @@
+//! The read-only `raftpool gateway` subcommands.
+
+use std::path::{Path, PathBuf};
+
+use clap::Args;
+use raftpool::formatting::{ago, pluralize, sanitize, table};
+use raftpool::system::now_ms;
+use raftpool_api::dto::gateway::{GatewayState, GatewayStatus, SaleDetail};
+use raftpool_api::dto::sale::SaleRefund;
+use raftpool_api::{At, paths};
+use raftpool_client::admin_client::AdminClient;
+use raftpool_client::coin_option::{Access, CoinOption};
+use raftpool_client::pool_coin::PoolCoin;
+use raftpool_ledger::price::format_nano;
+use serde_json::json;
+
+use crate::arguments::{OutputFormat, QueryArgs};
+
+const NOT_OFFERED: &str = "no payment gateway is offered\n";
+
+/// Which sales.
+#[derive(Debug, Args)]
+pub(crate) struct ListArgs {
+    #[command(flatten)]
+    look: QueryArgs,
+    /// Show only the sales of this address
+    #[arg(long, value_parser = crate::arguments::address)]
+    address: Option<String>,
+    /// Maximum number of sales to show
+    #[arg(long, value_name = "COUNT", default_value_t = 20)]
+    limit: usize,
+}
+
+/// Which month.
+#[derive(Debug, Args)]
+pub(crate) struct ExportArgs {
+    /// Configuration file of the node
+    config: PathBuf,
+    /// The month in UTC, such as 2026-11
+    month: String,
+}
+
+pub(super) async fn status(args: &QueryArgs, option: &CoinOption) -> anyhow::Result<()> {
+    let client = connect(&args.config, option).await?;
+    let text = |status: &At<GatewayStatus>| status_text(&status.value, client.coin(), now_ms());
+    client.show(paths::GATEWAYS, args.output, text).await
+}
+
+pub(super) async fn budget(args: &QueryArgs, option: &CoinOption) -> anyhow::Result<()> {
+    let client = connect(&args.config, option).await?;
+    let text = |status: &At<GatewayStatus>| budget_text(&status.value, client.coin());
+    client.show(paths::GATEWAYS, args.output, text).await
+}
+
+pub(super) async fn list(args: &ListArgs, option: &CoinOption) -> anyhow::Result<()> {
+    let client = connect(&args.look.config, option).await?;
+    let (mut sales, mut before) = (Vec::new(), None::<u64>);
+    loop {
+        let mut request = paths::SALES;
+        if let Some(address) = &args.address {
+            request = request.with("address", address);
+        }
+        if let Some(before) = before {
+            request = request.with("before", before);
+        }
+        let page = client.get(request).await?.value;
+        sales.extend(page.items);
+        before = page.next_before;
+        if before.is_none() || sales.len() >= args.limit {
+            break;
+        }
+    }
+    sales.truncate(args.limit);
+    match args.look.output {
+        OutputFormat::Text if sales.is_empty() => println!("no sales"),
+        OutputFormat::Text => client.print_report(&sales_table(&sales, client.coin(), now_ms())),
+        OutputFormat::Json => println!("{:#}", json!(sales)),
+    }
+    Ok(())
+}
+
+pub(super) async fn export(args: &ExportArgs, option: &CoinOption) -> anyhow::Result<()> {
+    let client = connect(&args.config, option).await?;
+    let request = || paths::EXPORT_SALES.with("month", &args.month);
+    let mut part = client.get(request()).await?.value;
+    // Printed at the end, so that a failure does not leave a file that looks complete.
+    let mut csv = std::mem::take(&mut part.csv);
+    while let Some(before) = part.next_before {
+        part = client.get(request().with("before", before)).await?.value;
+        csv.push_str(&part.csv);
+    }
+    print!("{csv}");
+    Ok(())
+}
+
+/// Formats a gateway's latest reconciliation, and the operations that are blocked until the next
+/// one.
+pub(super) fn reconciliation(state: &GatewayState, now_ms: u64) -> String {
+    let mut text = match state.reconciled_at_ms {
+        None => "not reconciled yet\n".to_owned(),
+        Some(at_ms) => format!(
+            "reconciled {}: {}, {}\n",
+            ago(at_ms, now_ms),
+            pluralize(state.payments, "payment"),
+            pluralize(state.differences.len(), "difference"),
+        ),
+    };
+    let differences = state.differences.iter();
+    text.extend(differences.map(|line| format!("- {}\n", sanitize(line))));
+    if state.must_reconcile {
+        text.push_str("the gateway cannot resume until a reconciliation finds no differences\n");
+    }
+    if state.holds_payouts {
+        text.push_str("on-chain payouts cannot resume either\n");
+    }
+    text
+}
+
+async fn connect(config: &Path, option: &CoinOption) -> anyhow::Result<AdminClient> {
+    let client = AdminClient::from_config_file(config)?;
+    client.select(option, Access::Ordinary).await
+}
+
+fn status_text(status: &GatewayStatus, coin: &PoolCoin, now_ms: u64) -> String {
+    let mut text = match &status.terms {
+        None => NOT_OFFERED.to_owned(),
+        Some(terms) if terms.price_nano.is_none() => {
+            format!("no current price in {}: nothing is sold\n", terms.currency)
+        }
+        Some(_) => String::new(),
+    };
+    for state in &status.gateways {
+        let summary = match (&state.paused_reason, state.is_offered) {
+            (Some(reason), _) => format!("paused: {}", sanitize(reason)),
+            (None, true) => "running".to_owned(),
+            (None, false) => "not offered".to_owned(),
+        };
+        text.push_str(&format!("{}: {summary}\n", state.provider));
+        let details = reconciliation(state, now_ms);
+        text.extend(details.lines().map(|line| format!("  {line}\n")));
+    }
+    match status.open_sales.is_empty() {
+        true => text.push_str("no open sales\n"),
+        false => text.push_str(&sales_table(&status.open_sales, coin, now_ms)),
+    }
+    for receipt in status.open_sales.iter().map(|sale| &sale.receipt) {
+        if !receipt.reason.is_empty() {
+            text.push_str(&format!("sale {}: {}\n", receipt.id, sanitize(&receipt.reason)));
+        }
+    }
+    if !status.refunded_sales.is_empty() {
+        text.push_str("refunds to settle:\n");
+        text.push_str(&sales_table(&status.refunded_sales, coin, now_ms));
+    }
+    for receipt in status.refunded_sales.iter().map(|sale| &sale.receipt) {
+        let (id, currency) = (receipt.id, sanitize(&receipt.currency));
+        let line = |it: &SaleRefund| format!("sale {id}: {} {currency} came back\n", it.amount);
+        text.extend(receipt.refunds.last().map(line));
+    }
+    text
+}
+
+fn budget_text(status: &GatewayStatus, coin: &PoolCoin) -> String {
+    let budget = &status.budget;
+    let coins = [
+        ("in open sales", coin.amount(budget.selling_atomic)),
+        ("bought", coin.amount(budget.bought_atomic)),
+    ];
+    let row = |(name, value): (&str, String)| [name.to_owned(), value];
+    let Some(terms) = &status.terms else {
+        return format!("{NOT_OFFERED}{}", table(&coins.map(row)));
+    };
+    let fiat = |value: &str| format!("{value} {}", terms.currency);
+    let percent = |bps: u32| format!("{}.{:02}%", bps / 100, bps % 100);
+    let price = terms.price_nano.and_then(|it| u64::try_from(it.0).ok());
+    let price = price.map_or_else(|| "none".to_owned(), |nano| fiat(&format_nano(nano)));
+    let fee = format!("{} + {}", percent(terms.fee_bps), fiat(&terms.fixed_fee));
+    let rows = [
+        ("price", price),
+        ("spread", percent(terms.spread_bps)),
+        ("fee", fee),
+        ("minimum sale", fiat(&terms.minimum)),
+        ("maximum first sale", fiat(&terms.first_maximum)),
+        ("maximum sale", fiat(&terms.maximum)),
+        ("daily limit", fiat(&terms.daily_limit)),
+        ("used today", fiat(&budget.used)),
+        ("remaining today", fiat(&budget.remaining)),
+    ];
+    table(&Vec::from_iter(rows.into_iter().chain(coins).map(row)))
+}
+
+fn sales_table(sales: &[SaleDetail], coin: &PoolCoin, now_ms: u64) -> String {
+    let header = ["SALE", "STATUS", "SINCE", "PROVIDER", "AMOUNT", "PAYMENT", "ADDRESS", "KEY"];
+    let mut rows = vec![header.map(str::to_owned)];
+    for sale in sales {
+        let receipt = &sale.receipt;
+        let (received, needed) = (sale.approvals.len(), sale.approvals_needed);
+        rows.push([
+            receipt.id.to_string(),
+            match sale.awaits_approval {
+                true => format!("{received} of {needed} approvals"),
+                false => receipt.status.to_string(),
+            },
+            ago(receipt.changed_at_ms, now_ms),
+            receipt.provider.to_string(),
+            coin.amount(receipt.amount_atomic),
+            format!("{} {}", receipt.net, sanitize(&receipt.currency)),
+            sanitize(&receipt.address),
+            sanitize(&sale.key),
+        ]);
+    }
+    table(&rows)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn status() -> GatewayStatus {
+        let terms = json!({
+            "providers": ["paypal"], "currency": "JPY", "price_nano": null, "spread_bps": 205,
+            "fee_bps": 100, "fixed_fee": "25", "minimum": "500", "maximum": "50000",
+            "first_maximum": "2000", "daily_limit": "200000",
+        });
+        let gateway = json!({
+            "provider": "paypal", "is_offered": true, "paused_reason": "a\u{7}difference",
+            "must_reconcile": true, "holds_payouts": false, "reconciled_at_ms": 0, "payments": 2,
+            "differences": ["sale 1 is missing"],
+        });
+        let sale = json!({
+            "id": 7, "address": "4A", "provider": "paypal", "status": "reserved",
+            "amount_atomic": "150000001", "currency": "JPY", "spread_bps": 205, "gross": "2000",
+            "fee": "45", "net": "1955", "reserved_at_ms": 0, "changed_at_ms": 0, "reason": "",
+            "key": "rp-1", "attempts": 0, "provider_fee": "0", "awaits_approval": true,
+            "approvals": [], "approvals_needed": 2,
+        });
+        let status = json!({
+            "node_id": 1, "leader_id": 1, "term": 1, "is_current": true, "terms": terms,
+            "budget": {"used": "2000", "remaining": "198000", "selling_atomic": "1", "bought_atomic": "0"},
+            "gateways": [gateway], "open_sales": [sale],
+        });
+        serde_json::from_value(status).unwrap()
+    }
+
+    #[test]
+    fn status_and_budget_show_blockers_and_use_coin_units() {
+        let (status, coin) = (status(), PoolCoin::sample());
+        let text = status_text(&status, &coin, 60_000) + budget_text(&status, &coin).as_str();
+        let text = Vec::from_iter(text.split_whitespace()).join(" ");
+        for part in [
+            "no current price in JPY",
+            "paypal: paused: a difference",
+            "reconciled 1 minute ago: 2 payments, 1 difference - sale 1 is missing",
+            "cannot resume until",
+            "7 0 of 2 approvals 1 minute ago paypal 0.000150000001 XMR 1955 JPY 4A rp-1",
+            "price none spread 2.05% fee 1.00% + 25 JPY",
+            "remaining today 198000 JPY in open sales 0.000000000001 XMR",
+        ] {
+            assert!(text.contains(part), "{part}: {text}");
+        }
+    }
+}

@@ -1,0 +1,67 @@
+//! Lists the commands by task in `raftpool --help`.
+
+use std::fmt::Write;
+
+use clap::Subcommand;
+
+use crate::command::Command;
+
+/// Headings with their commands, in the order in which an operator needs them.
+const GROUPS: [(&str, &[&str]); 7] = [
+    ("Set up and run", &["demo", "config", "doctor", "run", "import"]),
+    ("Settings", &["pool", "coin", "price", "branding"]),
+    ("Payouts and rewards", &["payout", "block", "gateway", "ledger"]),
+    ("Miners and accounts", &["miner", "account", "token", "ban", "notification"]),
+    ("Cluster and recovery", &["cluster", "node", "backup", "support-dump"]),
+    ("Testing", &["devnet", "loadgen", "pow"]),
+    ("Help", &["help", "man", "completions"]),
+];
+
+/// Returns the help template of the top-level command, because clap has only one list of commands.
+pub(in crate::command) fn template() -> String {
+    let root = Command::augment_subcommands(clap::Command::new("raftpool"));
+    let mut text = String::from("{about-with-newline}\n{usage-heading} {usage}\n");
+    for (heading, names) in GROUPS {
+        // Writing to a string cannot fail.
+        let _ = writeln!(text, "\n{heading}:");
+        for name in names {
+            let about = root.find_subcommand(name).and_then(clap::Command::get_about);
+            let _ = writeln!(text, "  {name:<14}{}", about.cloned().unwrap_or_default());
+        }
+    }
+    text + "\nOptions:\n{options}{after-help}"
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::CommandFactory;
+
+    use super::*;
+    use crate::command::Cli;
+
+    #[test]
+    fn every_visible_command_is_in_exactly_one_group() {
+        let root = Cli::command();
+        let visible = root.get_subcommands().filter(|command| !command.is_hide_set());
+        let mut visible = Vec::from_iter(visible.map(clap::Command::get_name));
+        let mut grouped = GROUPS.map(|(_, names)| names).concat();
+        visible.sort_unstable();
+        grouped.sort_unstable();
+        assert_eq!(grouped, visible);
+        let help = Cli::command().render_help().to_string();
+        assert!(help.contains("\nSettings:\n  pool          Show and change"), "{help}");
+        assert!(help.lines().all(|line| line.len() <= 100), "{help}");
+    }
+
+    #[test]
+    fn help_recommends_the_first_steps_of_the_readme() {
+        let steps = |text: &str| {
+            let lines = text.lines().filter_map(|line| line.trim().strip_prefix("raftpool "));
+            Vec::from_iter(lines.map(|line| Vec::from_iter(line.split(' ').take(2)).join(" ")))
+        };
+        let mut blocks = include_str!("../../../../../README.md").split("```");
+        let readme = steps(blocks.find(|block| block.contains("\nraftpool run ")).unwrap());
+        let help = steps(&Cli::command().render_help().to_string());
+        assert!(readme.len() >= 3 && help.ends_with(&readme), "{help:?} {readme:?}");
+    }
+}

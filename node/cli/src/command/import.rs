@@ -1,0 +1,199 @@
+//! `raftpool import`
+
+mod amounts;
+mod bolt;
+mod plan;
+mod rows;
+mod spreadsheet;
+mod target;
+mod xelis_pool;
+
+use std::fs::File;
+use std::io::Read;
+use std::path::PathBuf;
+use std::process::ExitCode;
+use std::time::{Duration, Instant};
+
+use anyhow::{Context, bail, ensure};
+use clap::{Args, ValueEnum};
+use raftpool::config::{Config, environment};
+use raftpool::system::user_name;
+use raftpool_api::dto::import::{ImportLookup, ImportRequest, ImportedBalance};
+use raftpool_api::paths::{self, Post};
+use raftpool_client::admin_client::{AdminClient, is_transient};
+use raftpool_client::coin_option::{Access, CoinOption};
+use raftpool_client::pool_coin::PoolCoin;
+use raftpool_ledger::IMPORTED_MAX;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+use self::plan::Plan;
+use self::rows::{Balance, Row};
+use self::target::Target;
+
+/// Maximum size of a CSV file; about two million rows.
+const CSV_BYTES_MAX: u64 = 256 << 20;
+/// How long a request is retried while the cluster has no leader.
+const RETRY_TIMEOUT: Duration = Duration::from_secs(30);
+const RETRY_INTERVAL: Duration = Duration::from_millis(250);
+
+/// Import unpaid balances and payout thresholds from another pool
+///
+/// Each address gets one opening balance, so the command is safe to repeat or interrupt. Nothing is
+/// imported if a row is invalid, the wallet does not cover the total, or a decision is missing. Run it
+/// on a node that has a wallet.
+#[derive(Debug, Args)]
+#[command(after_help = super::examples::IMPORT)]
+pub(crate) struct ImportArgs {
+    /// Configuration file of the node
+    config: PathBuf,
+    /// xelis-pool's pool.db, or a CSV file with the columns address and amount, and optionally
+    /// threshold and paid; amounts are in coins, not atomic units
+    file: PathBuf,
+    /// Show the totals and run all checks, but change nothing
+    #[arg(long)]
+    dry_run: bool,
+    /// Reason for the import: one line, stored permanently in the ledger and shown only to operators
+    #[arg(long, value_name = "TEXT", required_unless_present = "dry_run")]
+    reason: Option<String>,
+    /// What to do with balances that the wallet's history suggests were already paid
+    #[arg(long, value_name = "ACTION")]
+    already_paid: Option<AlreadyPaid>,
+    /// What to do with xelis-pool's provisional credits for blocks that had not matured
+    #[arg(long, value_name = "ACTION")]
+    pending: Option<Decision>,
+    /// Leave out this address; can be repeated
+    #[arg(long, value_name = "ADDRESS")]
+    exclude: Vec<String>,
+    /// Take back the opening balances of the file's addresses; amounts already paid out become debt
+    #[arg(long, conflicts_with_all = ["already_paid", "pending", "force"])]
+    undo: bool,
+    /// Import without checking the wallet's balance and history
+    #[arg(long, conflicts_with = "already_paid")]
+    force: bool,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+enum Decision {
+    /// Credit the amounts
+    Import,
+    /// Leave the amounts out
+    Skip,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+enum AlreadyPaid {
+    /// Credit each balance less the part that was already paid
+    Deduct,
+    /// Credit the whole balances
+    Import,
+    /// Leave the whole balances out
+    Skip,
+}
+
+pub(super) async fn execute(args: &ImportArgs, option: &CoinOption) -> anyhow::Result<ExitCode> {
+    let config = Config::load_without_secrets(&args.config, environment()?)?;
+    let client = AdminClient::new(&config, &args.config)?;
+    let client = client.select(option, Access::financial_if(!args.dry_run)).await?;
+    let coin = client.coin();
+    let target = Target::new(config.coin(Some(&coin.name))?)?;
+    let balances = read(args, coin, &target)
+        .and_then(|rows| rows::validate(rows, &target, &args.exclude, args.undo))
+        .with_context(|| format!("nothing was imported from {}", args.file.display()))?;
+    let mut plan = Plan::new(args.undo, coin.clone());
+    for batch in balances.chunks(IMPORTED_MAX) {
+        let miners = batch.iter().map(|it| it.address.clone());
+        let lookup = ImportLookup { miners: miners.collect() };
+        plan.add(batch, &post(&client, || paths::IMPORT_LOOKUP, &lookup).await?);
+    }
+    if !args.undo && !args.force && plan.needs_wallet(args.already_paid) {
+        let wallet = client.get_long_running(paths::IMPORT_WALLET).await?;
+        plan.compare_with_wallet(&wallet, args.already_paid);
+    }
+    print!("{}", plan.preview());
+    plan.check(args.already_paid).context("nothing was imported")?;
+    match &args.reason {
+        Some(reason) if !args.dry_run => apply(&client, args, reason, &plan).await?,
+        _ => println!("Dry run: nothing has changed."),
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+fn read(args: &ImportArgs, coin: &PoolCoin, target: &Target) -> anyhow::Result<Vec<Row>> {
+    let mut file = File::open(&args.file)?;
+    let mut bytes = Vec::new();
+    (&mut file).take(32).read_to_end(&mut bytes)?;
+    if !bolt::is_database(&bytes) {
+        let rest = CSV_BYTES_MAX + 1 - bytes.len() as u64;
+        ensure!(file.metadata()?.len() <= CSV_BYTES_MAX, TOO_LARGE);
+        file.take(rest).read_to_end(&mut bytes)?;
+        ensure!(bytes.len() as u64 <= CSV_BYTES_MAX, TOO_LARGE);
+        let is_address = |text: &str| target.canonical(text).is_ok();
+        return spreadsheet::read(&bytes, coin.currency, &is_address);
+    }
+    ensure!(coin.is_xelis(), "xelis-pool's database has no balances in {}", coin.name);
+    let database = xelis_pool::read(file)?;
+    let (blocks, pending_atomic) = (database.pending_blocks, database.pending_atomic());
+    if pending_atomic > 0 && !args.undo && args.pending.is_none() {
+        bail!(
+            "it has provisional credits of {} for blocks that had not matured ({blocks}); \
+             check that the chain paid these blocks, then pass --pending import or --pending skip",
+            coin.amount(pending_atomic)
+        );
+    }
+    Ok(database.into_rows(args.pending != Some(Decision::Skip)))
+}
+
+const TOO_LARGE: &str = "a CSV file may have at most 256 MiB";
+
+async fn apply(
+    client: &AdminClient,
+    args: &ImportArgs,
+    reason: &str,
+    plan: &Plan,
+) -> anyhow::Result<()> {
+    let (mut done, all) = (0, plan.new.len());
+    for batch in plan.new.chunks(IMPORTED_MAX) {
+        let request = ImportRequest {
+            author: user_name(),
+            reason: reason.to_owned(),
+            balances: batch.iter().map(to_request).collect(),
+            is_undo: args.undo,
+            is_forced: args.force,
+        };
+        let sent = post(client, || paths::IMPORT, &request).await;
+        sent.with_context(|| {
+            format!("stopped after {done} of {all} addresses; the same command continues safely")
+        })?;
+        done += batch.len();
+    }
+    let verb = if args.undo { "Took back" } else { "Imported" };
+    let total = client.coin().amount(plan.new_atomic());
+    println!("{verb} {total}. Addresses: {all}.");
+    Ok(())
+}
+
+fn to_request(balance: &Balance) -> ImportedBalance {
+    ImportedBalance {
+        miner: balance.address.clone(),
+        amount_atomic: balance.amount_atomic.into(),
+        threshold_atomic: balance.threshold_atomic.into(),
+    }
+}
+
+/// Sends an idempotent request, retrying across leader changes.
+async fn post<B: Serialize, T: DeserializeOwned>(
+    client: &AdminClient,
+    path: impl Fn() -> Post<B, T>,
+    body: &B,
+) -> anyhow::Result<T> {
+    let deadline = Instant::now() + RETRY_TIMEOUT;
+    loop {
+        match client.post(path(), body).await {
+            Err(error) if is_transient(&error) && Instant::now() < deadline => {
+                tokio::time::sleep(RETRY_INTERVAL).await;
+            }
+            response => return response,
+        }
+    }
+}

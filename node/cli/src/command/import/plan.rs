@@ -1,0 +1,259 @@
+//! Computes the changes of an import, and checks them against the ledger and the wallet.
+
+use std::collections::HashMap;
+use std::fmt::Write;
+
+use anyhow::ensure;
+use raftpool::coins::Recipient;
+use raftpool::formatting::pluralize;
+use raftpool_api::dto::import::{ImportWallet, OpeningBalances, PastRecipient};
+use raftpool_client::pool_coin::PoolCoin;
+
+use super::AlreadyPaid;
+use super::rows::{Balance, format_list};
+
+/// A pool pays a balance minus its withdrawal fee, which is assumed to be at most 2 % or 0.01
+/// coins, whichever is larger.
+const FEE_DIVISOR: u128 = 50;
+const FEES_PER_COIN: u64 = 100;
+
+#[derive(Default)]
+pub(super) struct Plan {
+    is_undo: bool,
+    coin: PoolCoin,
+    /// The balances to credit, or to revert with `--undo`.
+    pub(super) new: Vec<Balance>,
+    /// Number of addresses that are already in the desired state.
+    unchanged: usize,
+    /// Balances that were already imported with a different amount, each with that amount.
+    conflicts: Vec<(Balance, u64)>,
+    /// Balances that the wallet may already have paid.
+    suspects: Vec<String>,
+    /// The part of those balances that appears to be paid.
+    suspect_atomic: u128,
+    /// Number of wallet transactions that cannot be compared with the balances.
+    unexplained_transactions: u64,
+    pool_threshold_atomic: u128,
+    /// `None` if the wallet was not checked.
+    surplus_atomic: Option<u128>,
+}
+
+impl Plan {
+    pub(super) fn new(is_undo: bool, coin: PoolCoin) -> Self {
+        Self { is_undo, coin, ..Self::default() }
+    }
+
+    /// Adds a batch of rows, comparing each with the opening balance that the ledger has for its
+    /// address.
+    pub(super) fn add(&mut self, batch: &[Balance], ledger: &OpeningBalances) {
+        self.pool_threshold_atomic = ledger.pool_threshold_atomic.0;
+        for (balance, known) in batch.iter().zip(&ledger.amounts_atomic) {
+            let known = known.map(|known| u64::try_from(known.0).unwrap_or(u64::MAX));
+            match (self.is_undo, known) {
+                (true, Some(amount_atomic)) => {
+                    self.new.push(Balance { amount_atomic, ..balance.clone() })
+                }
+                (true, None) => self.unchanged += 1,
+                (false, Some(known)) if known == balance.amount_atomic => self.unchanged += 1,
+                (false, None | Some(0)) => self.new.push(balance.clone()),
+                (false, Some(known)) => self.conflicts.push((balance.clone(), known)),
+            }
+        }
+    }
+
+    /// Returns whether the wallet's history can change the plan.
+    pub(super) fn needs_wallet(&self, decision: Option<AlreadyPaid>) -> bool {
+        let may_be_deducted = decision == Some(AlreadyPaid::Deduct) && !self.conflicts.is_empty();
+        !self.new.is_empty() || may_be_deducted
+    }
+
+    /// Finds the balances that the wallet may already have paid. If one is skipped, its threshold
+    /// is still imported.
+    pub(super) fn compare_with_wallet(
+        &mut self,
+        wallet: &ImportWallet,
+        decision: Option<AlreadyPaid>,
+    ) {
+        self.surplus_atomic = Some(wallet.surplus_atomic.0);
+        self.unexplained_transactions = wallet.history.unexplained_transactions;
+        let coin = &self.coin;
+        let recipients = wallet.history.recipients.iter().map(|sent| {
+            let (address, data) = (sent.address.clone(), sent.data.clone());
+            (Recipient { address, data }, sent)
+        });
+        let recipients: HashMap<_, _> = recipients.collect();
+        let paid_part = |balance: &Balance| {
+            evidence_of_payment(balance, recipients.get(&balance.recipient)?, coin)
+        };
+        for balance in &mut self.new {
+            let Some((paid_atomic, evidence)) = paid_part(balance) else {
+                continue;
+            };
+            let [amount, paid] = [balance.amount_atomic, paid_atomic].map(|it| coin.amount(it));
+            let address = &balance.address;
+            self.suspects.push(format!("{address}: balance {amount}, paid {paid}; {evidence}"));
+            self.suspect_atomic += u128::from(paid_atomic);
+            match decision {
+                Some(AlreadyPaid::Deduct) => balance.amount_atomic -= paid_atomic,
+                Some(AlreadyPaid::Skip) => balance.amount_atomic = 0,
+                Some(AlreadyPaid::Import) | None => {}
+            }
+        }
+        if decision == Some(AlreadyPaid::Deduct) {
+            // A repeated command finds the reduced amounts in the ledger.
+            let count = self.conflicts.len();
+            self.conflicts.retain(|(balance, known)| {
+                paid_part(balance).is_none_or(|(paid, _)| balance.amount_atomic - paid != *known)
+            });
+            self.unchanged += count - self.conflicts.len();
+        }
+    }
+
+    pub(super) fn new_atomic(&self) -> u128 {
+        let amounts = self.new.iter().map(|it| u128::from(it.amount_atomic));
+        amounts.sum()
+    }
+
+    pub(super) fn preview(&self) -> String {
+        let coin = &self.coin;
+        let mut text = String::new();
+        let mut line = |name: &str, value: String| {
+            let _ = writeln!(text, "{name:<24}{value}");
+        };
+        let (changed, unchanged) = match self.is_undo {
+            true => ("Addresses to take back", "Not imported"),
+            false => ("Addresses to import", "Already imported"),
+        };
+        line(changed, self.new.len().to_string());
+        line(unchanged, self.unchanged.to_string());
+        line("Total", coin.amount(self.new_atomic()));
+        if let Some(largest) = self.new.iter().max_by_key(|it| it.amount_atomic) {
+            let (amount, address) = (coin.amount(largest.amount_atomic), largest.address.as_str());
+            line("Largest", format!("{amount}, {address}"));
+        }
+        if !self.is_undo {
+            let thresholds = self.new.iter().map(|it| u128::from(it.threshold_atomic));
+            let (higher, lower): (Vec<_>, Vec<_>) = thresholds
+                .filter(|threshold| *threshold > 0)
+                .partition(|threshold| *threshold > self.pool_threshold_atomic);
+            let (higher, lower, pool) =
+                (higher.len(), lower.len(), coin.amount(self.pool_threshold_atomic));
+            let value = format!("{higher} above the pool's {pool}; {lower} use the pool's");
+            line("Payout thresholds", value);
+        }
+        if let Some(surplus_atomic) = self.surplus_atomic {
+            line("Unassigned in wallet", coin.amount(surplus_atomic));
+        }
+        if self.unexplained_transactions > 0 {
+            let transactions = pluralize(self.unexplained_transactions, "transaction");
+            let value = format!(
+                "unavailable for {transactions}, whose payees only the sending wallet knows"
+            );
+            line("Already-paid check", value);
+        }
+        if !self.suspects.is_empty() {
+            let (amount, suspects) =
+                (coin.amount(self.suspect_atomic), format_list(&self.suspects));
+            line("Possibly already paid", format!("{amount}{suspects}"));
+        }
+        text
+    }
+
+    /// Fails with instructions if the operator must resolve a problem before the import.
+    pub(super) fn check(&self, already_paid: Option<AlreadyPaid>) -> anyhow::Result<()> {
+        let conflict = |(balance, known): &(Balance, u64)| {
+            let [known, new] = [*known, balance.amount_atomic].map(|it| self.coin.amount(it));
+            format!("{}: {known} was imported, the file has {new}", balance.address)
+        };
+        ensure!(
+            self.conflicts.is_empty(),
+            "these addresses already have a different opening balance; correct them with \
+             `raftpool miner adjust` and leave them out, or take the import back with --undo:{}",
+            format_list(&Vec::from_iter(self.conflicts.iter().map(conflict)))
+        );
+        ensure!(
+            self.suspects.is_empty() || already_paid.is_some(),
+            "some balances may have been paid already; check the transactions listed above, then \
+             pass --already-paid with deduct, skip or import"
+        );
+        let available_atomic = self.surplus_atomic.unwrap_or(u128::MAX);
+        let missing_atomic = self.new_atomic().saturating_sub(available_atomic);
+        ensure!(
+            missing_atomic == 0,
+            "the wallet does not cover the balances; send it another {} first",
+            self.coin.amount(missing_atomic)
+        );
+        Ok(())
+    }
+}
+
+/// Returns the part of a balance that the wallet appears to have paid, if any, with the evidence.
+/// The part is at most the balance.
+///
+/// Other pools reduce a balance only after the wallet has responded, so a lost response leaves a
+/// paid balance in their database.
+fn evidence_of_payment(
+    balance: &Balance,
+    sent: &PastRecipient,
+    coin: &PoolCoin,
+) -> Option<(u64, String)> {
+    let (amount_atomic, last_atomic) = (u128::from(balance.amount_atomic), sent.last_atomic.0);
+    if amount_atomic == 0 {
+        return None;
+    }
+    let last = format!("{} in {}", coin.amount(last_atomic), sent.last_tx_hash);
+    let flat_fee_atomic = u128::from(coin.currency.one_atomic() / FEES_PER_COIN);
+    let fee_atomic = (amount_atomic / FEE_DIVISOR).max(flat_fee_atomic);
+    let is_match = (last_atomic..=last_atomic + fee_atomic).contains(&amount_atomic);
+    if let Some(paid_atomic) = balance.paid_atomic
+        && sent.total_atomic.0 > u128::from(paid_atomic)
+    {
+        let unrecorded = u64::try_from(sent.total_atomic.0 - u128::from(paid_atomic));
+        // Recorded payments include their fees, so the difference understates a matching transfer.
+        let part_atomic = unrecorded.ok().filter(|_| !is_match).unwrap_or(u64::MAX);
+        let (total, paid) = (coin.amount(sent.total_atomic), coin.amount(paid_atomic));
+        let evidence =
+            format!("the wallet sent {total} but only {paid} is recorded as paid; last {last}");
+        return Some((part_atomic.min(balance.amount_atomic), evidence));
+    }
+    is_match.then(|| (balance.amount_atomic, format!("the wallet last sent {last}")))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const MINER: &str = "xet:qrazsuyu44la5vfn3pwy35z8ke6yzuwjc9605rndvu6q0d5wcqtsqzu9wca";
+
+    #[test]
+    fn paid_part_is_the_matching_last_transfer_or_the_unrecorded_amount() {
+        let paid_part = |amount_atomic: u64, paid_atomic, total: u64, last: u64| {
+            let balance = Balance {
+                address: MINER.into(),
+                recipient: Recipient::plain(MINER),
+                amount_atomic,
+                threshold_atomic: 0,
+                paid_atomic,
+            };
+            let sent = PastRecipient {
+                address: MINER.into(),
+                data: None,
+                total_atomic: total.into(),
+                last_atomic: last.into(),
+                last_tx_hash: "ab".into(),
+            };
+            evidence_of_payment(&balance, &sent, &PoolCoin::default()).map(|(part, _)| part)
+        };
+        let coin = 100_000_000;
+        assert_eq!(paid_part(coin, None, coin, coin), Some(coin));
+        assert_eq!(paid_part(coin, None, 5 * coin, coin - 50_000), Some(coin), "less a fee");
+        assert_eq!(paid_part(coin / 2, None, coin, coin), None, "earned since");
+        assert_eq!(paid_part(2 * coin, None, coin, coin), None, "earned since");
+        assert_eq!(paid_part(5 * coin, Some(0), coin, coin), Some(coin), "not recorded");
+        assert_eq!(paid_part(coin, Some(0), 9 * coin, 3 * coin), Some(coin), "no debt");
+        let net = coin - 50_000;
+        assert_eq!(paid_part(coin, Some(3 * coin), 4 * net, net), Some(coin), "with all fees");
+        assert_eq!(paid_part(2 * coin, Some(coin + 50_000), coin, coin), None);
+        assert_eq!(paid_part(0, Some(0), coin, coin), None, "nothing to pay twice");
+    }
+}

@@ -1,0 +1,291 @@
+//! Reads balances from a CSV file, as saved by spreadsheets and `psql`.
+
+use anyhow::{Context, bail, ensure};
+use csv::StringRecord;
+use raftpool_api::input::trimmed;
+use raftpool_ledger::coin::Currency;
+
+use super::amounts::AmountParser;
+use super::rows::Row;
+
+const SEPARATORS: [u8; 4] = *b",;\t|";
+/// Maximum number of non-empty rows above the header.
+const TITLE_ROWS_MAX: usize = 20;
+
+/// Accepted names of each column: ours first, then Miningcore's and other common ones.
+const ADDRESS: &[&str] = &["address", "wallet", "walletaddress", "miner"];
+const AMOUNT: &[&str] = &["amount", "balance"];
+const THRESHOLD: &[&str] = &["threshold", "paymentthreshold", "payoutthreshold"];
+const PAID: &[&str] = &["paid", "totalpaid"];
+
+/// Tests whether a string is an address of the coin.
+type IsAddress<'a> = &'a dyn Fn(&str) -> bool;
+
+/// Positions of the columns.
+struct Header {
+    address: usize,
+    amount: usize,
+    threshold: Option<usize>,
+    paid: Option<usize>,
+    /// Number of columns up to and including the last named one.
+    width: usize,
+}
+
+/// Parses the file into rows. Fails if it has no usable header; errors in individual rows are
+/// stored in `Row::problem`.
+pub(super) fn read(
+    bytes: &[u8],
+    currency: Currency,
+    is_address: IsAddress<'_>,
+) -> anyhow::Result<Vec<Row>> {
+    ensure!(
+        !bytes.starts_with(b"PK\x03\x04") && !bytes.starts_with(b"\xd0\xcf\x11\xe0"),
+        "it is a workbook or an archive; save it as CSV"
+    );
+    let text = decode(bytes).replace("\r\n", "\n").replace('\r', "\n");
+    for separator in SEPARATORS {
+        let mut records = records(&text, separator);
+        let mut titles = records.by_ref().take(TITLE_ROWS_MAX + 1);
+        let header = titles.find_map(|(_, record)| Header::parse(&record, currency).transpose());
+        let Some(header) = header else {
+            continue;
+        };
+        let (header, records) = (header?, records.collect::<Vec<_>>());
+        let amounts = [Some(header.amount), header.threshold, header.paid];
+        let cells = records.iter().flat_map(|(_, record)| {
+            let columns = amounts.into_iter().flatten();
+            columns.filter_map(|column| record.get(column))
+        });
+        let parser = AmountParser::new(cells, currency);
+        let rows = records.iter();
+        return Ok(Vec::from_iter(
+            rows.map(|(line, record)| header.row(*line, record, &parser, is_address)),
+        ));
+    }
+    bail!(
+        "it is neither xelis-pool's pool.db nor a CSV file with a header row that names the columns \
+         `address` and `amount`"
+    )
+}
+
+/// Decodes UTF-16 or UTF-8. All significant characters are ASCII, so any other 8-bit encoding can
+/// be read as Latin-1.
+fn decode(bytes: &[u8]) -> String {
+    let utf16 = |unit: fn([u8; 2]) -> u16| {
+        let units = bytes.as_chunks().0.iter().copied().map(unit);
+        String::from_utf16_lossy(&units.collect::<Vec<_>>())
+    };
+    let text = match bytes {
+        [0xff, 0xfe, ..] | [1..=u8::MAX, 0, ..] => utf16(u16::from_le_bytes),
+        [0xfe, 0xff, ..] | [0, 1..=u8::MAX, ..] => utf16(u16::from_be_bytes),
+        _ => match std::str::from_utf8(bytes) {
+            Ok(text) => text.to_owned(),
+            Err(_) => bytes.iter().copied().map(char::from).collect(),
+        },
+    };
+    text.trim_start_matches('\u{feff}').to_owned()
+}
+
+/// Returns the non-empty records with their line numbers.
+fn records(text: &str, separator: u8) -> impl Iterator<Item = (u64, StringRecord)> {
+    let reader = csv::ReaderBuilder::new()
+        .has_headers(false)
+        .flexible(true)
+        .delimiter(separator)
+        .from_reader(text.as_bytes());
+    // Reading flexible records from valid in-memory UTF-8 cannot fail.
+    let records = reader.into_records().flatten();
+    let records = records.filter(|record| record.iter().any(|cell| !trimmed(cell).is_empty()));
+    records.filter_map(move |record| {
+        // The position is where the reader started, before the empty lines that it skipped.
+        let position = record.position()?;
+        let rest = text.as_bytes().get(usize::try_from(position.byte()).ok()?..)?;
+        let skipped = rest.iter().take_while(|byte| **byte == b'\n').count();
+        Some((position.line() + skipped as u64, record))
+    })
+}
+
+impl Header {
+    /// Returns `None` if the record is not the header.
+    fn parse(record: &StringRecord, currency: Currency) -> anyhow::Result<Option<Self>> {
+        let names: Vec<_> = record.iter().map(|cell| column_name(cell, currency)).collect();
+        let has = |accepted: &[&str]| names.iter().any(|name| accepted.contains(&name.as_str()));
+        if !has(ADDRESS) || !has(AMOUNT) {
+            return Ok(None);
+        }
+        let find = |accepted: &[&str]| {
+            let mut found = (0..names.len()).filter(|it| accepted.contains(&names[*it].as_str()));
+            match (found.next(), found.next()) {
+                (Some(first), Some(second)) => bail!(
+                    "columns {} and {} could both be `{}`; rename or remove one",
+                    first + 1,
+                    second + 1,
+                    accepted[0]
+                ),
+                (found, _) => Ok(found),
+            }
+        };
+        let named = (0..record.len()).rfind(|column| !trimmed(&record[*column]).is_empty());
+        Ok(Some(Self {
+            address: find(ADDRESS)?.context("no address column")?,
+            amount: find(AMOUNT)?.context("no amount column")?,
+            threshold: find(THRESHOLD)?,
+            paid: find(PAID)?,
+            width: named.map_or(0, |last| last + 1),
+        }))
+    }
+
+    fn row(
+        &self,
+        line: u64,
+        record: &StringRecord,
+        parser: &AmountParser,
+        is_address: IsAddress<'_>,
+    ) -> Row {
+        let cell = |column: Option<usize>| column.and_then(|it| record.get(it)).unwrap_or_default();
+        let mut row = Row {
+            line: Some(line),
+            address: cell(Some(self.address)).to_owned(),
+            ..Row::default()
+        };
+        let mut fill = || {
+            self.check_shape(record, is_address)?;
+            let read =
+                |name, column| parser.read(cell(column)).map_err(|it| format!("{name}: {it}"));
+            let amount = read("amount", Some(self.amount))?;
+            let threshold = read("threshold", self.threshold)?;
+            amount.or(threshold).ok_or("the amount is missing")?;
+            row.amount_atomic = amount.unwrap_or(0);
+            row.threshold_atomic = threshold.unwrap_or(0);
+            row.paid_atomic = read("paid", self.paid)?;
+            Ok(())
+        };
+        row.problem = fill().err();
+        row
+    }
+
+    /// Rejects records that would otherwise silently lose part of an amount, or swallow whole rows.
+    fn check_shape(&self, record: &StringRecord, is_address: IsAddress<'_>) -> Result<(), String> {
+        let mut extra = record.iter().skip(self.width);
+        if extra.any(|cell| !trimmed(cell).is_empty()) {
+            let problem = "the row has more cells than the header; quote amounts that have a comma";
+            return Err(problem.to_owned());
+        }
+        let later_lines = record.iter().flat_map(|cell| cell.lines().skip(1));
+        let is_separator = |c: char| !c.is_ascii_alphanumeric() && c != ':';
+        let mut tokens = later_lines.flat_map(|line| line.split(is_separator));
+        match tokens.any(is_address) {
+            true => Err("a cell includes the following rows; close its quotation mark".to_owned()),
+            false => Ok(()),
+        }
+    }
+}
+
+/// Normalizes a column name. `Amount (SYMBOL)` with the coin's symbol becomes `amount`; any other
+/// unit yields a different name.
+fn column_name(cell: &str, currency: Currency) -> String {
+    let letters = cell.chars().filter(|c| c.is_alphanumeric());
+    let name = letters.collect::<String>().to_lowercase();
+    let symbol = currency.symbol().to_lowercase();
+    name.strip_suffix(symbol.as_str()).unwrap_or(&name).to_owned()
+}
+
+#[cfg(test)]
+mod tests {
+    use raftpool_client::pool_coin::PoolCoin;
+
+    use super::*;
+
+    fn read(bytes: &[u8]) -> anyhow::Result<Vec<Row>> {
+        let is_address = |token: &str| token.starts_with("xel:");
+        super::read(bytes, PoolCoin::default().currency, &is_address)
+    }
+
+    fn amounts(bytes: &[u8]) -> Vec<(String, u64, u64, Option<String>)> {
+        let rows = read(bytes).unwrap().into_iter();
+        let values = |row: Row| {
+            let address = trimmed(&row.address).to_owned();
+            (address, row.amount_atomic, row.threshold_atomic, row.problem)
+        };
+        rows.map(values).collect()
+    }
+
+    #[test]
+    fn all_encodings_and_separators_yield_same_rows() {
+        let plain = "address,amount,threshold\nxel:a,1234.5,\nxel:b,1.125,2\n";
+        let expected = [
+            ("xel:a".to_owned(), 123_450_000_000, 0, None),
+            ("xel:b".to_owned(), 112_500_000, 200_000_000, None),
+        ];
+        let utf16 = |text: &str, unit: fn(u16) -> [u8; 2]| -> Vec<u8> {
+            text.encode_utf16().flat_map(unit).collect()
+        };
+        let files: [Vec<u8>; 10] = [
+            plain.into(),
+            format!("\u{feff}{}", plain.replace('\n', "\r\n")).into(),
+            plain.replace('\n', "\r").into(),
+            utf16(&format!("\u{feff}{}", plain.replace(',', "\t")), u16::to_le_bytes),
+            utf16(plain, u16::to_be_bytes),
+            "sep=;\nBalances, December;;\n;;\n Address ;Amount (XEL);THRESHOLD;\n\n\
+             xel:a;1.234,5\n;;\nxel:b;1,125;2;\n"
+                .into(),
+            "address,amount,threshold\nxel:a,\"1234,5\",\nxel:b,\"1,125\",2".into(),
+            b"G\xfcthaben\naddress;amount;threshold\nxel:a;1\xa0234,5;\nxel:b;1,125;2\n".into(),
+            "note|paymentthreshold|balance|miner\n\"x\ny\"||1234.500000000000|xel:a\n|2|1.125|xel:b"
+                .into(),
+            "address, amount, threshold\nxel:a, 1234.5 XEL, \nxel:b, 1.125, 2\n".into(),
+        ];
+        for file in files {
+            let shown = String::from_utf8_lossy(&file);
+            assert_eq!(amounts(&file), expected, "{shown}");
+        }
+    }
+
+    #[test]
+    fn invalid_row_reports_line_and_cause() {
+        for (row, cause) in [
+            ("xel:b,1,,5", "more cells"),
+            ("xel:b,", "missing"),
+            ("xel:b,\"1,234\"", "1234"),
+            ("xel:b,one", "amount: `one`"),
+            ("xel:b,1,\"note\nxel:c,2,", "quotation mark"),
+        ] {
+            let file = format!("Title\r\naddress,amount,note\r\nxel:a,0.5\r\n\r\n\r\n{row}\r\n");
+            let rows = read(file.as_bytes()).unwrap();
+            let problem = rows[1].problem.as_deref().unwrap_or_default();
+            assert!(problem.contains(cause), "{row}: {problem}");
+            assert_eq!((rows[1].line, &rows[0].problem), (Some(6), &None), "{row}");
+        }
+    }
+
+    #[test]
+    fn a_file_without_a_usable_header_is_rejected() {
+        for (file, cause) in [
+            (&b"xel:a,1\n"[..], "header row"),
+            (b"", "header row"),
+            (b"address,amount (atomic)\nxel:a,1", "header row"),
+            (b"address,amount (XMR)\nxel:a,1", "header row"),
+            (b"address,amount,balance\n", "columns 2 and 3"),
+            (b"PK\x03\x04", "save it as CSV"),
+        ] {
+            let problem = read(file).unwrap_err().to_string();
+            assert!(problem.contains(cause), "{problem}");
+        }
+    }
+
+    #[test]
+    fn mutated_files_do_not_panic() {
+        use rand::{Rng, SeedableRng};
+        let mut random = rand::rngs::StdRng::seed_from_u64(37);
+        let pieces = ["\"", ",", ";", "\n", "\r", ".", "e-", "9", "é", "\u{feff}", "\0", "XEL"];
+        for _ in 0..5_000 {
+            let mut file = b"address,amount,threshold\nxel:a,1234.5,\nxel:b,1.125,2\n".to_vec();
+            for _ in 0..random.random_range(1..6) {
+                let at = random.random_range(0..=file.len());
+                file.splice(at..at, pieces[random.random_range(0..pieces.len())].bytes());
+            }
+            let rows = read(&file).unwrap_or_default();
+            assert!(rows.iter().all(|row| row.line >= Some(2)));
+        }
+    }
+}

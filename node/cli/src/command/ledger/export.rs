@@ -1,0 +1,479 @@
+//! `raftpool ledger export`
+
+use std::io::{self, BufWriter, Write};
+use std::ops::ControlFlow;
+use std::path::PathBuf;
+use std::process::ExitCode;
+
+use anyhow::{Context, anyhow, ensure};
+use clap::{Args, ValueEnum};
+use raftpool::config::{Config, environment};
+use raftpool::files::AtomicFile;
+use raftpool::formatting::sanitize;
+use raftpool::output::{Output, is_closed};
+use raftpool_api::CsvWriter;
+use raftpool_api::dto::coin::CoinSummary;
+use raftpool_api::dto::export::{Amounts, EXPORT_FORMAT, ExportRow, export, miners_accounts};
+use raftpool_api::dto::selection::Selection;
+use raftpool_api::paths::{self, Get};
+use raftpool_client::admin_client::{AdminClient, AdminClientError, is_not_running};
+use raftpool_client::coin_option::{Access, CoinOption};
+use raftpool_client::pool_coin::PoolCoin;
+use raftpool_ledger::coin::CoinId;
+use raftpool_ledger::command::Account;
+use raftpool_ledger::view::{account_by_name, account_name};
+use time::format_description::well_known::{Iso8601, Rfc3339};
+use time::{Date, OffsetDateTime};
+
+use super::read_stopped;
+
+/// The CSV columns. The last two are present only if the pool has ever had incentives.
+const COLUMNS: [&str; 14] = [
+    "index",
+    "kind",
+    "time_ms",
+    "author",
+    "reason",
+    "block_number",
+    "payout_id",
+    "miner",
+    "account",
+    "amount_atomic",
+    "shares",
+    "score",
+    "day",
+    "fee_atomic",
+];
+
+/// Additional CSV columns for a non-default coin.
+const COIN_COLUMNS: [&str; 3] = ["coin", "symbol", "decimals"];
+
+/// What to export, and how.
+#[derive(Debug, Args)]
+pub(crate) struct ExportArgs {
+    /// Configuration file of the node
+    config: PathBuf,
+    /// Export format
+    #[arg(long, value_enum, default_value_t = ExportFormat::Json)]
+    format: ExportFormat,
+    /// Output file; defaults to standard output
+    #[arg(long, value_name = "FILE")]
+    output: Option<PathBuf>,
+    /// Export only changes to this account, such as mature, reserve or fees_pplns
+    #[arg(long, value_name = "NAME", value_parser = account)]
+    account: Option<Account>,
+    /// Export only this miner's lines
+    #[arg(long, value_name = "ADDRESS", value_parser = crate::arguments::address)]
+    miner: Option<String>,
+    /// Export only entries for the block with this number
+    #[arg(long, value_name = "NUMBER")]
+    block: Option<u64>,
+    /// Export only entries for this payout
+    #[arg(long, value_name = "ID")]
+    payout: Option<u64>,
+    /// Export only entries at or after this time: 2026-11-26, 2026-11-26T08:00:00Z, or Unix time in
+    /// milliseconds
+    #[arg(long, value_name = "TIME", value_parser = time_ms)]
+    since: Option<u64>,
+    /// Export only entries before this time
+    #[arg(long, value_name = "TIME", value_parser = time_ms)]
+    until: Option<u64>,
+}
+
+/// Form of an export.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub(crate) enum ExportFormat {
+    /// JSON Lines, as read by `raftpool ledger replay`
+    Json,
+    /// CSV with one row per account change, for spreadsheets
+    Csv,
+}
+
+pub(super) async fn execute(args: &ExportArgs, option: &CoinOption) -> anyhow::Result<ExitCode> {
+    match write(args, option).await {
+        // The reader closed the pipe, which is not an error.
+        Err(_) if args.output.is_none() && is_closed() => Ok(ExitCode::SUCCESS),
+        written => written.map(|()| ExitCode::SUCCESS),
+    }
+}
+
+async fn write(args: &ExportArgs, option: &CoinOption) -> anyhow::Result<()> {
+    let config = Config::load_without_secrets(&args.config, environment()?)?;
+    let client = AdminClient::new(&config, &args.config)?;
+    let client = match client.select(option, Access::Ordinary).await {
+        Err(error) if is_not_running(&error) => client.for_coin(stored_coin(&config, option)?.0),
+        selected => selected?,
+    };
+    let selection = selection(args, &config, client.coin())?;
+    let out = match &args.output {
+        Some(file) => {
+            let canonical_paths = (file.canonicalize(), args.config.canonicalize());
+            ensure!(
+                !matches!(canonical_paths, (Ok(output), Ok(config)) if output == config),
+                "invalid --output: the export would overwrite the configuration file"
+            );
+            let opened = AtomicFile::replacing(file);
+            Sink::File(opened.with_context(|| format!("cannot create {}", file.display()))?)
+        }
+        None => Sink::Stdout(BufWriter::new(Output)),
+    };
+    let mut writer = RowWriter::new(args.format, out);
+    let result = client
+        .get_lines(&export_request(&selection), &mut |line| {
+            let row =
+                serde_json::from_str(line).context("cannot parse a line of the node's response")?;
+            writer.write(&row)
+        })
+        .await;
+    match result {
+        Ok(()) => {}
+        Err(error) if is_not_running(&error) => {
+            let (_, id) = stored_coin(&config, option)?;
+            export_stopped(&config, id, &selection, &mut writer)?;
+        }
+        Err(error) => return Err(explain_interruption(&client, error).await),
+    }
+    writer.finish()
+}
+
+/// Names the archive files that the node lacks. It can only abort a response that has begun, so the
+/// error itself has no cause.
+async fn explain_interruption(client: &AdminClient, error: anyhow::Error) -> anyhow::Error {
+    if !matches!(error.downcast_ref(), Some(AdminClientError::NoResponse { .. })) {
+        return error;
+    }
+    let status = client.get_long_running(paths::ARCHIVE).await;
+    let segments = status.map(|status| status.value.segments).unwrap_or_default();
+    let own = segments.into_iter().filter(|segment| segment.coin == client.coin().name);
+    let problems = Vec::from_iter(own.flat_map(|segment| segment.problems));
+    match problems.is_empty() {
+        true => anyhow!("cannot complete the export: {}; check the node's log", error.root_cause()),
+        false => anyhow!("cannot complete the export: {}", sanitize(&problems.join("; "))),
+    }
+}
+
+/// Resolves the selected coin from the ledger of a stopped node.
+fn stored_coin(config: &Config, option: &CoinOption) -> anyhow::Result<(PoolCoin, CoinId)> {
+    if option.is_default(Access::Ordinary) {
+        return Ok((config.raw.default_kind().coin().into(), CoinId::DEFAULT));
+    }
+    let coins = read_stopped(config, |view| view.coins())?;
+    let summaries: Vec<CoinSummary> = coins.iter().cloned().map(CoinSummary::from).collect();
+    let selected = option.select(&PoolCoin::list(&summaries)?, Access::Ordinary)?;
+    let coin = coins.iter().find(|coin| coin.name == selected.name);
+    let id = coin.context("the ledger lacks the coin")?.params.id;
+    Ok((selected, id))
+}
+
+fn export_stopped(
+    config: &Config,
+    coin: CoinId,
+    selection: &Selection,
+    writer: &mut RowWriter,
+) -> anyhow::Result<()> {
+    let mut written = Ok(());
+    read_stopped(config, |view| {
+        view.in_coin(coin, |view| {
+            export(view, selection, &mut |row| {
+                written = writer.write(&row);
+                match written.is_ok() {
+                    true => ControlFlow::Continue(()),
+                    false => ControlFlow::Break(()),
+                }
+            })
+        })
+    })?;
+    written
+}
+
+/// The destination of an export.
+enum Sink {
+    File(AtomicFile),
+    Stdout(BufWriter<Output>),
+}
+
+impl Sink {
+    fn finish(self) -> io::Result<()> {
+        match self {
+            Self::File(file) => file.finish(),
+            Self::Stdout(mut output) => output.flush(),
+        }
+    }
+}
+
+impl Write for Sink {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        match self {
+            Self::File(file) => file.write(bytes),
+            Self::Stdout(output) => output.write(bytes),
+        }
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        match self {
+            Self::File(file) => file.flush(),
+            Self::Stdout(output) => output.flush(),
+        }
+    }
+}
+
+fn selection(args: &ExportArgs, config: &Config, coin: &PoolCoin) -> anyhow::Result<Selection> {
+    let canonical = |text: &str| -> anyhow::Result<String> {
+        let coin = config.coin(Some(&coin.name))?;
+        let addresses = coin.kind.addresses(&coin.sections.pool.network);
+        let address = addresses.and_then(|addresses| addresses.canonical(text));
+        address.map_err(anyhow::Error::msg)
+    };
+    let miner = args.miner.as_deref().map(canonical).transpose();
+    Ok(Selection {
+        account: args.account,
+        miner: miner.context("invalid --miner")?,
+        block_number: args.block,
+        payout_id: args.payout,
+        since_ms: args.since,
+        until_ms: args.until,
+    })
+}
+
+fn export_request(selection: &Selection) -> Get<()> {
+    let numbers = [
+        ("block", selection.block_number),
+        ("payout", selection.payout_id),
+        ("since_ms", selection.since_ms),
+        ("until_ms", selection.until_ms),
+    ];
+    let mut export_request = paths::EXPORT;
+    if let Some(account) = selection.account {
+        export_request = export_request.with("account", account_name(account));
+    }
+    if let Some(miner) = &selection.miner {
+        export_request = export_request.with("miner", miner);
+    }
+    for (name, number) in numbers {
+        if let Some(number) = number {
+            export_request = export_request.with(name, number);
+        }
+    }
+    export_request
+}
+
+/// CSV writer state: the fields of the current entry, which each of its rows repeats, and the
+/// number of columns.
+#[derive(Default)]
+struct CsvState {
+    time_ms: u64,
+    author: String,
+    reason: String,
+    block: String,
+    payout: String,
+    day: String,
+    columns: usize,
+    /// The cells of [`COIN_COLUMNS`], if the table has them.
+    coin: Vec<String>,
+}
+
+enum RowWriter {
+    Json(Sink),
+    Csv(Box<CsvWriter<Sink>>, CsvState),
+}
+
+impl RowWriter {
+    fn new(format: ExportFormat, out: Sink) -> Self {
+        match format {
+            ExportFormat::Json => Self::Json(out),
+            ExportFormat::Csv => Self::Csv(Box::new(CsvWriter::new(out)), CsvState::default()),
+        }
+    }
+
+    fn write(&mut self, row: &ExportRow) -> anyhow::Result<()> {
+        match self {
+            Self::Json(out) => {
+                serde_json::to_writer(&mut *out, row).context("cannot write the export")?;
+                out.write_all(b"\n").context("cannot write the export")
+            }
+            Self::Csv(csv, state) => write_csv(csv, state, row),
+        }
+    }
+
+    fn finish(self) -> anyhow::Result<()> {
+        let out = match self {
+            Self::Json(out) => out,
+            Self::Csv(csv, _) => csv.finish().context("cannot write the export")?,
+        };
+        out.finish().context("cannot write the export")
+    }
+}
+
+fn write_csv(
+    csv: &mut CsvWriter<Sink>,
+    state: &mut CsvState,
+    row: &ExportRow,
+) -> anyhow::Result<()> {
+    let number =
+        |number: &Option<u64>| number.map_or_else(String::new, |number| number.to_string());
+    match row {
+        ExportRow::Head { format, coin, .. } => {
+            if let Some(coin) = coin.clone() {
+                state.coin = vec![coin.name, coin.symbol, coin.decimals.to_string()];
+            }
+            state.columns = COLUMNS.len() - if *format == EXPORT_FORMAT { 2 } else { 0 };
+            let names = COLUMNS.into_iter().take(state.columns);
+            let names = names.chain(COIN_COLUMNS.into_iter().take(state.coin.len()));
+            csv.write_record(names).context("cannot write the export")
+        }
+        ExportRow::Entry {
+            index,
+            kind,
+            time_ms,
+            author,
+            reason,
+            block_number,
+            payout_id,
+            day,
+            amounts,
+        } => {
+            *state = CsvState {
+                time_ms: *time_ms,
+                author: author.clone(),
+                reason: reason.clone(),
+                block: number(block_number),
+                payout: number(payout_id),
+                day: number(day),
+                ..std::mem::take(state)
+            };
+            // The miners' accounts are written from the miner lines.
+            let is_pool_account = |account: &str| !miners_accounts().contains(&account);
+            let line = CsvLine { index: *index, kind, ..CsvLine::default() };
+            write_amounts(csv, state, &line, amounts, is_pool_account)
+        }
+        ExportRow::Line { index, kind, miner, amounts, shares, score, fee_atomic } => {
+            let line = CsvLine {
+                index: *index,
+                kind,
+                miner,
+                shares: *shares,
+                score,
+                fee: fee_atomic.map_or_else(String::new, |fee| fee.to_string()),
+            };
+            write_amounts(csv, state, &line, amounts, |_| true)
+        }
+        // The closing balances are the sum of the lines, and the other rows change no account.
+        _ => Ok(()),
+    }
+}
+
+/// The fields shared by the per-account rows of an entry, or of one of its miner lines.
+#[derive(Default)]
+struct CsvLine<'a> {
+    index: u64,
+    kind: &'a str,
+    miner: &'a str,
+    shares: u64,
+    score: &'a str,
+    fee: String,
+}
+
+fn write_amounts(
+    csv: &mut CsvWriter<Sink>,
+    state: &CsvState,
+    line: &CsvLine<'_>,
+    amounts: &Amounts,
+    is_wanted: impl Fn(&str) -> bool,
+) -> anyhow::Result<()> {
+    let (index, time_ms) = (line.index.to_string(), state.time_ms.to_string());
+    let shares = match line.shares {
+        0 => String::new(),
+        shares => shares.to_string(),
+    };
+    for (account, amount) in amounts.iter().filter(|(account, _)| is_wanted(account)) {
+        let cells: [&str; COLUMNS.len()] = [
+            &index,
+            line.kind,
+            &time_ms,
+            &state.author,
+            &state.reason,
+            &state.block,
+            &state.payout,
+            line.miner,
+            account,
+            amount,
+            &shares,
+            line.score,
+            &state.day,
+            &line.fee,
+        ];
+        let cells = cells.into_iter().take(state.columns);
+        csv.write_record(cells.chain(state.coin.iter().map(String::as_str)))
+            .context("cannot write the export")?;
+    }
+    Ok(())
+}
+
+fn account(name: &str) -> Result<Account, String> {
+    account_by_name(name).ok_or_else(|| format!("unknown account \"{name}\""))
+}
+
+/// Parses a date, an RFC 3339 timestamp or a Unix time into milliseconds since the Unix epoch.
+fn time_ms(text: &str) -> Result<u64, String> {
+    if let Ok(milliseconds) = text.parse() {
+        return Ok(milliseconds);
+    }
+    let moment = OffsetDateTime::parse(text, &Rfc3339).ok().or_else(|| {
+        let date = Date::parse(text, &Iso8601::DATE).ok()?;
+        Some(date.midnight().assume_utc())
+    });
+    let milliseconds = moment.map(|moment| moment.unix_timestamp_nanos() / 1_000_000);
+    milliseconds.and_then(|milliseconds| u64::try_from(milliseconds).ok()).ok_or_else(|| {
+        "expected a date (2026-11-26), a timestamp (2026-11-26T08:00:00Z) or Unix time in \
+             milliseconds"
+            .to_owned()
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn csv_has_extra_columns_only_for_incentives_or_non_default_coin() {
+        const EXPORT: &str = r#"{"row":"head","format":FORMAT,"network":"","pool_address":"","index":9,"digest":""}
+{"row":"entry","index":2,"kind":"k","time_ms":1,"author":"","reason":"","day":7,"amounts":{"bonus":"-9"}}
+{"row":"line","index":2,"kind":"k","miner":"a","amounts":{"mature":"9"},"shares":0,"fee_atomic":"3"}"#;
+        let directory = tempfile::tempdir().unwrap();
+        for (format, ends) in [
+            ("1", ["shares,score", "bonus,-9,,", "mature,9,,"]),
+            (
+                r#"1,"coin":{"name":"monero","symbol":"XMR","decimals":12}"#,
+                ["score,coin,symbol,decimals", "-9,,,monero,XMR,12", "mature,9,,,monero,XMR,12"],
+            ),
+            ("2", ["score,day,fee_atomic", "bonus,-9,,,7,", "mature,9,,,7,3"]),
+        ] {
+            let file = directory.path().join("table.csv");
+            let out = Sink::File(AtomicFile::replacing(&file).unwrap());
+            let mut writer = RowWriter::new(ExportFormat::Csv, out);
+            for line in EXPORT.replace("FORMAT", format).lines() {
+                writer.write(&serde_json::from_str(line).unwrap()).unwrap();
+            }
+            writer.finish().unwrap();
+            let table = std::fs::read_to_string(file).unwrap();
+            let has_line_end = |end| table.contains(&format!("{end}\n"));
+            assert!(ends.into_iter().all(has_line_end), "{table}");
+        }
+    }
+
+    #[test]
+    fn parses_dates_timestamps_and_unix_milliseconds() {
+        let day = 1_795_651_200_000;
+        for (text, milliseconds) in [
+            ("2026-11-26", day),
+            ("2026-11-26T08:00:00Z", day + 8 * 3_600_000),
+            ("2026-11-26T08:00:00+02:00", day + 6 * 3_600_000),
+            ("1795651200000", day),
+        ] {
+            assert_eq!(time_ms(text), Ok(milliseconds), "{text}");
+        }
+        for text in ["", "today", "2026-13-01", "1969-12-31", "-5"] {
+            assert!(time_ms(text).is_err(), "{text}");
+        }
+    }
+}

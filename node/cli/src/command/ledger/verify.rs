@@ -1,0 +1,119 @@
+//! `raftpool ledger verify` and `raftpool ledger archive`
+
+use std::path::Path;
+use std::process::ExitCode;
+use std::sync::Arc;
+use std::time::Duration;
+
+use raftpool::config::{Config, environment};
+use raftpool::formatting::{sanitize, table};
+use raftpool::progress::Progress;
+use raftpool::verifier::NodeVerifier;
+use raftpool_api::dto::admin::Verified;
+use raftpool_api::dto::archive::ArchiveStatus;
+use raftpool_api::{At, Verifier, paths};
+use raftpool_archive::ArchiveDirectory;
+use raftpool_client::admin_client::{AdminClient, is_not_running};
+
+use super::read_stopped;
+use crate::arguments::OutputFormat;
+
+const PROGRESS_INTERVAL: Duration = Duration::from_millis(500);
+
+pub(super) async fn verify(config_file: &Path, is_full: bool) -> anyhow::Result<ExitCode> {
+    let config = Config::load_without_secrets(config_file, environment()?)?;
+    let client = AdminClient::new(&config, config_file)?;
+    let bar = Progress::items("verifying", 0);
+    let (index, verified) = match verify_running(&client, is_full, &bar).await {
+        Ok(At { index, value, .. }) => (index, value),
+        // No checkpoint is saved, because a file written by root would be in the node's way.
+        Err(error) if is_not_running(&error) => read_stopped(&config, |view| {
+            let mut report = |done, total| bar.set(done, total);
+            let (verified, _) = stopped(&config).inspect(view, is_full, &mut report)?;
+            Ok((view.index()?, verified))
+        })?,
+        Err(error) => return Err(error),
+    };
+    drop(bar);
+    let Verified { digest, violations } = verified;
+    println!("index {index}, digest {digest}");
+    for violation in &violations {
+        println!("invariant violated: {violation}");
+    }
+    if !violations.is_empty() {
+        return Ok(ExitCode::FAILURE);
+    }
+    println!("every invariant holds");
+    Ok(ExitCode::SUCCESS)
+}
+
+async fn verify_running(
+    client: &AdminClient,
+    is_full: bool,
+    bar: &Progress,
+) -> anyhow::Result<At<Verified>> {
+    let request = match is_full {
+        true => paths::VERIFY.with("full", true),
+        false => paths::VERIFY,
+    };
+    let watching = async {
+        loop {
+            tokio::time::sleep(PROGRESS_INTERVAL).await;
+            match client.get(paths::VERIFY_PROGRESS).await {
+                Ok(At { value, .. }) => bar.set(value.done, value.total),
+                // An earlier release reports no progress.
+                Err(_) => break,
+            }
+        }
+        std::future::pending().await
+    };
+    tokio::select! {
+        verified = client.get_long_running(request) => verified,
+        never = watching => never,
+    }
+}
+
+pub(super) async fn archive(config_file: &Path, output: OutputFormat) -> anyhow::Result<ExitCode> {
+    let config = Config::load_without_secrets(config_file, environment()?)?;
+    let client = AdminClient::new(&config, config_file)?;
+    let status = match client.get_long_running(paths::ARCHIVE).await {
+        Ok(At { value, .. }) => value,
+        Err(error) if is_not_running(&error) => {
+            read_stopped(&config, |view| stopped(&config).archive(view))?
+        }
+        Err(error) => return Err(error),
+    };
+    match output {
+        OutputFormat::Text => print!("{}", described(&status, &config.archive_directory())),
+        OutputFormat::Json => println!("{}", serde_json::to_string_pretty(&status)?),
+    }
+    match status.segments.iter().all(|it| it.problems.is_empty()) {
+        true => Ok(ExitCode::SUCCESS),
+        false => Ok(ExitCode::FAILURE),
+    }
+}
+
+fn stopped(config: &Config) -> NodeVerifier {
+    let directory = ArchiveDirectory::new(config.archive_directory());
+    NodeVerifier::new(config, Arc::new(directory))
+}
+
+fn described(status: &ArchiveStatus, directory: &Path) -> String {
+    let notices = String::from_iter(status.notices.iter().map(|it| sanitize(it) + "\n"));
+    if status.segments.is_empty() {
+        return format!("no history has been archived yet\n{notices}");
+    }
+    let mut rows = vec![["COIN", "SEGMENT", "MONTH", "STAGE", "BYTES"].map(String::from)];
+    let mut problems = String::new();
+    for segment in &status.segments {
+        rows.push([
+            sanitize(&segment.coin),
+            segment.number.to_string(),
+            sanitize(&segment.month),
+            sanitize(&segment.stage),
+            segment.size_bytes.to_string(),
+        ]);
+        problems.extend(segment.problems.iter().map(|it| sanitize(it) + "\n"));
+    }
+    format!("directory {}\n{}{problems}{notices}", directory.display(), table(&rows))
+}

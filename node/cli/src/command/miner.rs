@@ -1,0 +1,142 @@
+//! `raftpool miner`: the CPU miner, and the operator commands that manage a miner of the pool.
+
+mod adjust;
+mod settings;
+
+use std::process::ExitCode;
+use std::time::Duration;
+
+use anyhow::Context;
+use clap::{Args, Subcommand};
+use raftpool::shutdown;
+use raftpool_client::coin_option::CoinOption;
+use raftpool_miner::{Miner, MinerConfig, PoolAddress, Timing, status_line};
+
+use super::examples;
+use settings::{SetMinerArgs, ShowMinerArgs};
+
+const STATUS_INTERVAL: Duration = Duration::from_secs(10);
+
+/// Run a CPU miner, or manage a miner of this pool
+///
+/// The CPU miner mines XELIS over stratum. With several pools, it connects to the first one that
+/// responds and switches back when a preferred pool recovers.
+///
+/// `raftpool miner show`, `set` and `adjust` are operator commands. They connect to the running
+/// node that the configuration file describes, through the admin socket (`admin.sock` in its data
+/// directory).
+#[derive(Debug, Args)]
+#[command(args_conflicts_with_subcommands = true, subcommand_negates_reqs = true)]
+#[command(after_help = examples::MINER)]
+pub(crate) struct MinerCommand {
+    /// What to do about a miner of the pool
+    #[command(subcommand)]
+    action: Option<MinerAction>,
+    /// How to mine
+    #[command(flatten)]
+    mine: Option<MinerArgs>,
+}
+
+impl MinerCommand {
+    /// Returns whether this is an operator subcommand rather than the CPU miner.
+    pub(super) fn is_admin_command(&self) -> bool {
+        self.action.is_some()
+    }
+}
+
+/// A miner of the pool, as its operator sees it.
+#[derive(Debug, Subcommand)]
+pub(crate) enum MinerAction {
+    /// Show a miner's balance, payout threshold and payout scheme
+    Show(ShowMinerArgs),
+    /// Set a miner's payout threshold and payout scheme
+    ///
+    /// Omitted options keep their current value. The threshold cannot be lower than the pool's. The
+    /// scheme applies to shares that do not specify one.
+    Set(SetMinerArgs),
+    /// Credit or debit a miner's balance
+    ///
+    /// The amount moves from or to one of the pool's accounts, appears in the miner's statement, and
+    /// can be undone with `raftpool pool reverse`. A credit repays the miner's debt first.
+    Adjust(adjust::AdjustArgs),
+}
+
+/// Where and how to mine.
+#[derive(Debug, Args)]
+pub(crate) struct MinerArgs {
+    /// Pool to mine on; repeat for failover pools, in order of preference
+    #[arg(long = "pool", short = 'o', value_name = "HOST:PORT", required = true)]
+    pools: Vec<String>,
+    /// Your XELIS address
+    #[arg(long, short = 'a')]
+    address: String,
+    /// Worker name
+    #[arg(long, short = 'w', default_value = "default")]
+    worker: String,
+    /// Password: `x`, a token, or options such as `d=1000` and `scheme=solo`
+    #[arg(long, short = 'p', default_value = "x")]
+    password: String,
+    /// Number of mining threads; defaults to the number of cores
+    #[arg(long, short = 't')]
+    threads: Option<usize>,
+    /// CPU usage of each thread, in percent
+    #[arg(long, value_name = "PERCENT", default_value_t = 100, value_parser = clap::value_parser!(u8).range(1..=100))]
+    load: u8,
+    /// Stop when standard input is closed
+    #[arg(long)]
+    exit_on_stdin_close: bool,
+}
+
+pub(super) async fn execute(
+    command: &MinerCommand,
+    option: &CoinOption,
+) -> anyhow::Result<ExitCode> {
+    match (&command.action, &command.mine) {
+        (Some(MinerAction::Show(args)), _) => settings::show(args, option).await?,
+        (Some(MinerAction::Set(args)), _) => settings::set(args, option).await?,
+        (Some(MinerAction::Adjust(args)), _) => adjust::execute(args, option).await?,
+        (None, Some(args)) => return mine(args).await,
+        (None, None) => {
+            anyhow::bail!("specify --pool and --address to mine, or use `show`, `set` or `adjust`")
+        }
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+async fn mine(args: &MinerArgs) -> anyhow::Result<ExitCode> {
+    raftpool::system::log_to_stderr("info");
+    let miner = Miner::start(configuration(args)?).context("cannot start the miner")?;
+    let mut events = miner.events();
+    let mut ticks = tokio::time::interval(STATUS_INTERVAL);
+    let stopped = shutdown::requested(args.exit_on_stdin_close);
+    tokio::pin!(stopped);
+    loop {
+        tokio::select! {
+            reason = &mut stopped => {
+                println!("stopping: {}", reason?);
+                break;
+            }
+            // A lagging receiver only misses some output lines.
+            Ok(event) = events.recv() => println!("{event}"),
+            _ = ticks.tick() => println!("{}", status_line(&miner.stats())),
+        }
+    }
+    miner.shutdown().await;
+    Ok(ExitCode::SUCCESS)
+}
+
+fn configuration(args: &MinerArgs) -> anyhow::Result<MinerConfig> {
+    let pools: Result<Vec<PoolAddress>, _> = args.pools.iter().map(|pool| pool.parse()).collect();
+    let cores = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
+    Ok(MinerConfig {
+        pools: pools.context("invalid --pool")?,
+        address: args.address.clone(),
+        worker: args.worker.clone(),
+        password: args.password.clone(),
+        threads: args.threads.unwrap_or(cores),
+        agent: concat!("raftpool-miner/", env!("CARGO_PKG_VERSION")).into(),
+        nonce_seed: rand::random(),
+        throttle: (args.load < 100).then(|| f32::from(args.load) / 100.0),
+        timing: Timing::default(),
+    })
+}

@@ -1,0 +1,67 @@
+//! `raftpool miner adjust`
+
+use std::path::PathBuf;
+
+use clap::{ArgGroup, Args};
+use raftpool::system::user_name;
+use raftpool_api::dto::admin::MoveRequest;
+use raftpool_api::paths;
+use raftpool_client::admin_client::AdminClient;
+use raftpool_client::coin_option::{Access, CoinOption};
+
+use crate::amount::AmountInput;
+
+/// The ledger account that holds the miners' balances.
+const BALANCE_ACCOUNT: &str = "mature";
+
+/// Whose balance changes, by how much, and why.
+#[derive(Debug, Args)]
+#[command(group = ArgGroup::new("amount").required(true))]
+pub(crate) struct AdjustArgs {
+    /// Configuration file of the node
+    config: PathBuf,
+    /// The miner's address
+    #[arg(value_parser = crate::arguments::address)]
+    address: String,
+    /// Amount to add, in atomic units or with the coin's symbol, such as "2.5 XEL"
+    #[arg(long, value_name = "AMOUNT", value_parser = AmountInput::parse, group = "amount")]
+    credit: Option<AmountInput>,
+    /// Amount to subtract
+    #[arg(long, value_name = "AMOUNT", value_parser = AmountInput::parse, group = "amount")]
+    debit: Option<AmountInput>,
+    /// Pool account that funds or receives the amount, as for `raftpool pool move`
+    #[arg(long, value_name = "ACCOUNT", default_value = "fees_pplns")]
+    account: String,
+    /// Reason for the change: one line, stored permanently in the ledger
+    #[arg(long, value_name = "TEXT")]
+    reason: String,
+    /// Allow a debit above the balance, recorded as debt, or a credit from a deposit that the
+    /// wallet does not show
+    #[arg(long)]
+    force: bool,
+}
+
+pub(super) async fn execute(args: &AdjustArgs, option: &CoinOption) -> anyhow::Result<()> {
+    let client = AdminClient::from_config_file(&args.config)?;
+    let client = client.select(option, Access::Financial).await?;
+    let coin = client.coin();
+    let (from, to, verb) = match args.credit {
+        Some(_) => (args.account.as_str(), BALANCE_ACCOUNT, "credited to"),
+        None => (BALANCE_ACCOUNT, args.account.as_str(), "debited from"),
+    };
+    let amount = args.credit.as_ref().or(args.debit.as_ref());
+    let amount_atomic = amount.map_or(Ok(0), |amount| amount.atomic(coin.currency))?;
+    let request = MoveRequest {
+        author: user_name(),
+        reason: args.reason.clone(),
+        from: from.into(),
+        to: to.into(),
+        miner: Some(args.address.clone()),
+        amount_atomic: amount_atomic.into(),
+        is_forced: args.force,
+    };
+    let index = client.post(paths::MOVE_FUNDS, &request).await?.index;
+    let amount = coin.amount(amount_atomic);
+    println!("{amount} {verb} {} at log index {index}", args.address);
+    Ok(())
+}

@@ -1,0 +1,135 @@
+//! `raftpool node`
+
+use std::path::PathBuf;
+use std::process::ExitCode;
+use std::time::Duration;
+
+use anyhow::{Context, bail};
+use clap::{Args, Subcommand};
+use raftpool::formatting::pluralize;
+use raftpool::system::user_name;
+use raftpool_api::dto::drain::{DrainRequest, DrainStatus, UndrainRequest};
+use raftpool_api::dto::enums::DrainPhase;
+use raftpool_api::dto::open_enum::OpenEnum;
+use raftpool_api::paths;
+use raftpool_client::admin_client::AdminClient;
+
+use super::examples;
+use crate::arguments::{NodeArgs, OutputFormat, QueryArgs};
+
+/// Interval between polls of the drain progress.
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
+
+/// Take a node out of service and return it to service, one node at a time
+///
+/// These commands connect to the running node that the configuration file describes, through the
+/// admin socket (`admin.sock` in its data directory). Only the node's user and root have access.
+#[derive(Debug, Subcommand)]
+pub(crate) enum NodeCommand {
+    /// Move the node's miners to the other nodes, so that it can be stopped safely
+    ///
+    /// First, `/readyz` starts to fail and the node waits `node.drain_wait_ms` for load balancers
+    /// and DNS resolvers to react. It then directs new miners to another node and transfers
+    /// leadership. Finally, it disconnects its miners one by one, each after responding to its
+    /// pending shares.
+    ///
+    /// The command shows the progress and exits when all miners have left. The drain continues if
+    /// the command is interrupted. The request is rejected while another member is draining or not
+    /// responding.
+    #[command(after_help = examples::NODE_DRAIN)]
+    Drain(DrainArgs),
+    /// Return a draining or drained node to service
+    Undrain(NodeArgs),
+    /// Show whether the node is serving miners, draining or drained
+    Status(QueryArgs),
+}
+
+/// How to drain.
+#[derive(Debug, Args)]
+pub(crate) struct DrainArgs {
+    /// Configuration file of the node
+    config: PathBuf,
+    /// Period over which miners are disconnected, such as 90s or 2m; defaults to
+    /// `node.drain_over_ms`
+    #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration)]
+    over: Option<Duration>,
+    /// Drain even if another member is draining or not responding
+    #[arg(long)]
+    force: bool,
+}
+
+pub(super) async fn execute(command: &NodeCommand) -> anyhow::Result<ExitCode> {
+    match command {
+        NodeCommand::Drain(args) => drain(args).await?,
+        NodeCommand::Undrain(args) => undrain(args).await?,
+        NodeCommand::Status(args) => status(args).await?,
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+async fn drain(args: &DrainArgs) -> anyhow::Result<()> {
+    let client = AdminClient::from_config_file(&args.config)?;
+    let over_ms = args.over.map(|over| over.as_millis());
+    let request = DrainRequest {
+        author: user_name(),
+        over_ms: over_ms.map(u64::try_from).transpose().context("invalid --over")?,
+        is_forced: args.force,
+    };
+    let mut last_printed = String::new();
+    let mut status = client.post(paths::DRAIN, &request).await?;
+    loop {
+        let text = describe(&status);
+        if text != last_printed {
+            println!("{text}");
+            last_printed = text;
+        }
+        match &status.drain_phase {
+            Some(phase) if *phase == DrainPhase::Drained => return Ok(()),
+            Some(_) => {}
+            None => bail!("the drain was cancelled: node {} was undrained", status.node_id),
+        }
+        tokio::time::sleep(POLL_INTERVAL).await;
+        status = client.get(paths::NODE).await?;
+    }
+}
+
+async fn undrain(args: &NodeArgs) -> anyhow::Result<()> {
+    let client = AdminClient::from_config_file(&args.config)?;
+    let request = UndrainRequest { author: user_name() };
+    let status = client.post(paths::UNDRAIN, &request).await?;
+    println!("{}", describe(&status));
+    Ok(())
+}
+
+async fn status(args: &QueryArgs) -> anyhow::Result<()> {
+    let client = AdminClient::from_config_file(&args.config)?;
+    let status = client.get(paths::NODE).await?;
+    match args.output {
+        OutputFormat::Text => println!("{}", describe(&status)),
+        OutputFormat::Json => println!("{}", serde_json::to_string_pretty(&status)?),
+    }
+    Ok(())
+}
+
+fn describe(status: &DrainStatus) -> String {
+    let id = status.node_id;
+    let leader_note = if status.is_leader { "; it is the leader" } else { "" };
+    let miners = pluralize(status.connections, "miner connection");
+    match &status.drain_phase {
+        None if status.serving => format!("node {id} is serving {miners}{leader_note}"),
+        None => format!("node {id} is not serving miners yet{leader_note}"),
+        Some(OpenEnum::Known(DrainPhase::Waiting)) => {
+            format!(
+                "node {id} reports not ready and is waiting for load balancers and DNS resolvers; \
+                 {miners}{leader_note}"
+            )
+        }
+        Some(OpenEnum::Known(DrainPhase::Leaving)) => {
+            format!("node {id} is disconnecting its miners: {miners} left{leader_note}")
+        }
+        Some(OpenEnum::Known(DrainPhase::Drained)) => {
+            format!("node {id} is drained and can be stopped{leader_note}")
+        }
+        Some(_) => format!("node {id} is checking with the other nodes whether it can drain"),
+    }
+}

@@ -1,0 +1,143 @@
+//! `raftpool payout`
+
+mod decisions;
+mod history;
+mod holds;
+mod proof;
+mod reconcile;
+mod simulation;
+mod status;
+
+use std::process::ExitCode;
+
+use clap::Subcommand;
+use raftpool_api::dto::payout::PayoutSummary;
+use raftpool_client::coin_option::CoinOption;
+use raftpool_client::pool_coin::PoolCoin;
+
+use super::examples;
+use crate::arguments::{ChangeArgs, QueryArgs};
+use decisions::{AbandonArgs, DecideArgs};
+use history::HistoryArgs;
+use holds::HoldArgs;
+use proof::ProofArgs;
+use reconcile::ReconcileArgs;
+
+/// Inspect and manage payouts
+///
+/// These commands connect to the running node that the configuration file describes, through the
+/// admin socket (`admin.sock` in its data directory). Only the node's user and root have access.
+/// Every change is recorded in the ledger with its author and reason. Exit code 1 means that the
+/// change was not applied or that its outcome is unknown; the error message says which.
+///
+/// In a pool with several coins, every change requires --coin.
+#[derive(Debug, Subcommand)]
+pub(crate) enum PayoutCommand {
+    /// Show whether payouts are running, the open payouts and recent manual changes
+    #[command(after_help = examples::PAYOUT_STATUS)]
+    Status(QueryArgs),
+    /// Pause payouts: create no new payout and send no new transaction
+    ///
+    /// A transaction that was already sent may still execute, and is tracked until it is final. The
+    /// reason is public.
+    #[command(after_help = examples::PAYOUT_PAUSE)]
+    Pause(ChangeArgs),
+    /// Resume payouts
+    ///
+    /// If the pool paused payouts automatically, `raftpool payout status` shows why. Account for
+    /// the funds before you resume. If the cause persists, the pool pauses payouts again.
+    Resume(ChangeArgs),
+    /// Cancel an open payout and return its amounts to the payees' balances
+    ///
+    /// The request is rejected once a transaction is signed, because it may have been sent. Pause
+    /// payouts first, or the next payout may be created immediately. The reason is public.
+    #[command(alias = "release")]
+    #[command(after_help = examples::PAYOUT_CANCEL)]
+    Cancel(DecideArgs),
+    /// Approve a payout that is waiting for approval
+    ///
+    /// A payout above `settings.payout_approval_above_atomic` is signed only after approval. The
+    /// approver is recorded with the payout.
+    #[command(after_help = examples::PAYOUT_APPROVE)]
+    Approve(DecideArgs),
+    /// Reject an unsigned payout and pause payouts
+    ///
+    /// The amounts return to the balances. Payouts are paused because the next payout would include
+    /// the same balances: hold an address or change the settings, then resume. The reason is
+    /// public.
+    Reject(DecideArgs),
+    /// Hold payouts to an address; it continues to earn
+    ///
+    /// If a reserved, unsigned payout includes the address, that payout is cancelled and planned
+    /// again without it.
+    #[command(after_help = examples::PAYOUT_HOLD)]
+    Hold(HoldArgs),
+    /// Remove the hold on an address
+    Unhold(HoldArgs),
+    /// List the addresses on hold
+    Holds(QueryArgs),
+    /// Abandon a signed payout that another transaction has permanently superseded
+    ///
+    /// Payouts must be paused, and the leader must have observed on the chain that another
+    /// transaction has used the payout's nonce (XELIS) or spent its outputs (other coins). Run
+    /// the command on the leader, or pass --force at your own risk. The amounts return to the
+    /// balances. If one of the payout's transactions executes after all, the leader charges it to
+    /// its payees before sending any other payout.
+    Abandon(AbandonArgs),
+    /// Reconcile a restored ledger with the chain and the wallet, and record missing payouts
+    ///
+    /// After `raftpool backup restore` or `raftpool cluster force-new`, payouts stay paused until
+    /// this command has recorded the payments that are missing from the ledger. They are deducted
+    /// from the payees' balances, so that no miner is paid twice; the pool's own accounts cover any
+    /// shortfall. The command also records transactions that were sent manually from the wallet.
+    ///
+    /// Without --apply, it only shows its findings. It requires the wallet with its full history.
+    /// Exit code 2 means that reconciliation is blocked and nothing can be recorded yet; run the
+    /// command again.
+    Reconcile(ReconcileArgs),
+    /// List payouts with their transaction, fee and confirmations, newest first
+    History(HistoryArgs),
+    /// Show the transaction key that proves a confirmed Monero payout
+    ///
+    /// A wallet's `check_tx_key` takes the transaction hash, the key and an address, and shows how
+    /// much that address received. The key reveals this for every payee of the transaction and for
+    /// the pool's change, so give it only to a payee or to the payee's exchange.
+    Proof(ProofArgs),
+    /// Preview a payout run: who would be paid, who would be skipped, and why
+    ///
+    /// Uses the same code that plans real payouts, and changes nothing. The fee is estimated by the
+    /// wallet of the node that receives the request.
+    Simulate(QueryArgs),
+}
+
+pub(super) async fn execute(
+    command: &PayoutCommand,
+    option: &CoinOption,
+) -> anyhow::Result<ExitCode> {
+    match command {
+        PayoutCommand::Status(args) => status::execute(args, option).await?,
+        PayoutCommand::Pause(args) => decisions::pause(args, option).await?,
+        PayoutCommand::Resume(args) => decisions::resume(args, option).await?,
+        PayoutCommand::Cancel(args) => decisions::release(args, option).await?,
+        PayoutCommand::Approve(args) => decisions::approve(args, option).await?,
+        PayoutCommand::Reject(args) => decisions::reject(args, option).await?,
+        PayoutCommand::Hold(args) => holds::hold(args, true, option).await?,
+        PayoutCommand::Unhold(args) => holds::hold(args, false, option).await?,
+        PayoutCommand::Holds(args) => holds::show(args, option).await?,
+        PayoutCommand::Reconcile(args) => return reconcile::execute(args, option).await,
+        PayoutCommand::Abandon(args) => decisions::abandon(args, option).await?,
+        PayoutCommand::History(args) => history::execute(args, option).await?,
+        PayoutCommand::Proof(args) => proof::execute(args, option).await?,
+        PayoutCommand::Simulate(args) => simulation::execute(args, option).await?,
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+/// Formats the prefix of a payout's line, which is the same in all payout listings.
+fn headline(payout: &PayoutSummary, coin: &PoolCoin) -> String {
+    let text = format!("payout {}, {}", payout.id, payout.status);
+    match coin.shows_nonces() {
+        true => format!("{text}, nonce {}", payout.nonce),
+        false => text,
+    }
+}

@@ -1,0 +1,97 @@
+//! `raftpool payout hold`, `unhold` and `holds`
+
+use std::path::PathBuf;
+
+use clap::Args;
+use raftpool::formatting::{ago, sanitize};
+use raftpool::system::{now_ms, user_name};
+use raftpool_api::dto::payout_rules::{Hold, HoldRequest};
+use raftpool_api::paths;
+use raftpool_client::admin_client::AdminClient;
+use raftpool_client::coin_option::{Access, CoinOption};
+use serde_json::json;
+
+use crate::arguments::{OutputFormat, QueryArgs, reason};
+
+/// Which address, and why.
+#[derive(Debug, Args)]
+pub(crate) struct HoldArgs {
+    /// Configuration file of the node
+    config: PathBuf,
+    /// The miner's address
+    #[arg(value_parser = crate::arguments::address)]
+    address: String,
+    /// Reason for the change: one line, stored permanently in the ledger
+    #[arg(long, value_name = "TEXT")]
+    reason: Option<String>,
+}
+
+pub(super) async fn hold(
+    args: &HoldArgs,
+    is_held: bool,
+    option: &CoinOption,
+) -> anyhow::Result<()> {
+    let client = AdminClient::from_config_file(&args.config)?;
+    let client = client.select(option, Access::Financial).await?;
+    let action = if is_held { "hold placed" } else { "hold removed" };
+    let request = HoldRequest {
+        author: user_name(),
+        reason: reason(args.reason.as_deref(), action),
+        address: args.address.clone(),
+        is_held,
+    };
+    client.post(paths::HOLD, &request).await?;
+    match is_held {
+        true => println!("payouts to {} are on hold; the address continues to earn", args.address),
+        false => println!("removed the hold on {}", args.address),
+    }
+    Ok(())
+}
+
+pub(super) async fn show(args: &QueryArgs, option: &CoinOption) -> anyhow::Result<()> {
+    let client = AdminClient::from_config_file(&args.config)?;
+    let client = client.select(option, Access::Ordinary).await?;
+    let mut response = client.get(paths::HOLDS).await?;
+    let mut all = std::mem::take(&mut response.value.holds.items);
+    while let Some(after) = &response.value.holds.next_after {
+        response = client.get(paths::HOLDS.with("after", after)).await?;
+        all.append(&mut response.value.holds.items);
+    }
+    response.value.holds.items = all;
+    match args.output {
+        OutputFormat::Text => {
+            client.print_report(&hold_list(&response.value.holds.items, now_ms()))
+        }
+        OutputFormat::Json => println!("{:#}", json!(response)),
+    }
+    Ok(())
+}
+
+fn hold_list(holds: &[Hold], now_ms: u64) -> String {
+    if holds.is_empty() {
+        return "no address is on hold\n".into();
+    }
+    let line = |hold: &Hold| {
+        let (author, reason) = (sanitize(&hold.author), sanitize(&hold.reason));
+        let since = ago(hold.since_ms, now_ms);
+        format!("{}: held by {author} {since}: {reason}\n", hold.address)
+    };
+    holds.iter().map(line).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn hold_list_shows_author_and_reason() {
+        let hold = Hold {
+            address: "xel:a".into(),
+            reason: "looked\u{7}at".into(),
+            since_ms: 0,
+            author: "eve".into(),
+        };
+        assert_eq!(hold_list(&[hold], 60_000), "xel:a: held by eve 1 minute ago: looked at\n");
+        assert_eq!(hold_list(&[], 0), "no address is on hold\n");
+    }
+}

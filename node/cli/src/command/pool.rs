@@ -1,0 +1,117 @@
+//! `raftpool pool`
+
+mod accounts;
+mod fees;
+mod forecast;
+mod history;
+mod review;
+mod set;
+mod settings;
+mod wallet;
+
+use std::process::ExitCode;
+
+use clap::Subcommand;
+use raftpool_client::coin_option::CoinOption;
+
+use super::examples;
+use crate::arguments::QueryArgs;
+use accounts::{MoveArgs, ReverseArgs};
+use fees::WithdrawArgs;
+use history::ChangesArgs;
+use set::SetArgs;
+use settings::ApplyArgs;
+use wallet::MoveWalletArgs;
+
+/// Show and change the pool's settings and accounts
+///
+/// Fees, payout schemes, windows and thresholds are stored in the ledger and are identical on all
+/// nodes. Each coin has its own; in a pool with several coins, every change requires --coin.
+///
+/// These commands connect to the running node that the configuration file describes, through the
+/// admin socket (`admin.sock` in its data directory). Only the node's user and root have access.
+#[derive(Debug, Subcommand)]
+pub(crate) enum PoolCommand {
+    /// Show the current settings in configuration file syntax
+    Show(QueryArgs),
+    /// Change one setting
+    ///
+    /// Shows the change and applies it after confirmation. All other settings keep their values,
+    /// even if someone changes them at the same time. If someone changes the same setting, the
+    /// command fails. No configuration file is modified.
+    #[command(after_help = examples::POOL_SET)]
+    Set(SetArgs),
+    /// Apply the settings from a configuration file
+    ///
+    /// Reads the `[settings]` section, or `[coins.NAME.settings]` for another coin (omitted keys take
+    /// their default value), shows the changes
+    /// line by line, and applies them after confirmation. New fees apply to blocks found after the
+    /// change. Only `raftpool pool move-wallet` changes the network and the pool's address. For new
+    /// incentives, the command estimates what they would have cost over the last 30 days.
+    #[command(after_help = examples::POOL_APPLY)]
+    Apply(ApplyArgs),
+    /// List manual changes with their author, time and reason, newest first
+    ///
+    /// A settings change is shown line by line, with the log index at which it took effect.
+    History(ChangesArgs),
+    /// Show the ledger accounts and the PPS and FPPS reserve's risk of depletion
+    Accounts(QueryArgs),
+    /// Move funds between accounts: fund the reserve or the bonus pool, withdraw bought coins, or donate
+    ///
+    /// The following moves are allowed: from deposits to the reserve, after you have sent coins to
+    /// the pool's address; from the reserve to fees_pps or fees_fpps; from a fee account to the
+    /// reserve, donations or a miner's balance, which the next payout then pays; from rounding to
+    /// the reserve or a miner; and from donations to a miner.
+    ///
+    /// The bonus pool (account bonus) can be funded from deposits, a fee account or rounding. While
+    /// no bonus is announced, its funds can move to fees_pplns or the reserve.
+    ///
+    /// Coins that the pool has bought through a payment gateway (account bought) can move to a
+    /// miner's balance, which withdraws them, to a fee account or to the reserve.
+    ///
+    /// Deposits are checked against the wallet. For corrections, move funds from any pool account
+    /// to deposits or reconciled, or between those accounts and a miner.
+    #[command(after_help = examples::POOL_MOVE)]
+    Move(MoveArgs),
+    /// Withdraw the pool's fees to an address
+    ///
+    /// Credits fees of all schemes to the address's balance, which an ordinary payout then sends. A
+    /// pool that pays network fees retains enough for them. `raftpool pool reverse` undoes a
+    /// withdrawal. To pay out fees daily, set `fee_recipients_bps` in `[settings]` instead.
+    WithdrawFees(WithdrawArgs),
+    /// Reverse a move or a balance adjustment
+    ///
+    /// Moves the same amount back. A move can be reversed only once, and both entries stay in the
+    /// history. If a miner was already paid the amount, it becomes a debt that is withheld from
+    /// later earnings. If a move to the bonus pool was already distributed, each miner returns
+    /// their part of it.
+    Reverse(ReverseArgs),
+    /// Move a coin to a new wallet, or correct its address or network
+    ///
+    /// Stores the file's address in the ledger, after the file's daemon and wallet have confirmed
+    /// it. Balances, accounts and history are kept; no funds are sent. The network can change only
+    /// while the coin has no miners, blocks or funds.
+    ///
+    /// Every node stops mining the coin until it is restarted with the new address, and payouts are
+    /// paused until you reconcile and resume them. The command is rejected while a payout of the
+    /// current wallet can still execute. See `raftpool help coins`.
+    MoveWallet(MoveWalletArgs),
+}
+
+pub(super) async fn execute(
+    command: &PoolCommand,
+    option: &CoinOption,
+) -> anyhow::Result<ExitCode> {
+    match command {
+        PoolCommand::Show(args) => settings::show(args, option).await?,
+        PoolCommand::Set(args) => set::execute(args, option).await?,
+        PoolCommand::Apply(args) => settings::apply(args, option).await?,
+        PoolCommand::History(args) => history::execute(args, option).await?,
+        PoolCommand::Accounts(args) => accounts::show(args, option).await?,
+        PoolCommand::Move(args) => accounts::move_funds(args, option).await?,
+        PoolCommand::WithdrawFees(args) => fees::withdraw(args, option).await?,
+        PoolCommand::MoveWallet(args) => wallet::execute(args, option).await?,
+        PoolCommand::Reverse(args) => accounts::reverse(args, option).await?,
+    }
+    Ok(ExitCode::SUCCESS)
+}

@@ -1,0 +1,155 @@
+//! `raftpool pool history`
+
+use std::fmt::Write;
+
+use clap::Args;
+use raftpool::formatting::{ago, pluralize, sanitize};
+use raftpool::system::now_ms;
+use raftpool_api::dto::admin::AdminSettings;
+use raftpool_api::dto::audit::ChangeByHand;
+use raftpool_api::paths;
+use raftpool_client::admin_client::AdminClient;
+use raftpool_client::coin_option::{Access, CoinOption};
+use raftpool_client::pool_coin::PoolCoin;
+use serde_json::json;
+
+use super::settings::{difference, listing};
+use crate::arguments::{OutputFormat, QueryArgs};
+
+const PAGE_SIZE: u8 = 100;
+
+/// How far to look back.
+#[derive(Debug, Args)]
+pub(crate) struct ChangesArgs {
+    /// Which node to ask, and how to show it
+    #[command(flatten)]
+    look: QueryArgs,
+    /// Maximum number of changes to list
+    #[arg(long, value_name = "NUMBER", default_value_t = 20)]
+    limit: usize,
+}
+
+pub(super) async fn execute(args: &ChangesArgs, option: &CoinOption) -> anyhow::Result<()> {
+    let client = AdminClient::from_config_file(&args.look.config)?;
+    let client = client.select(option, Access::Ordinary).await?;
+    // Fetch all changes: a settings change is shown as a diff from the previous one, which may be
+    // arbitrarily far back.
+    let changes = all_changes(&client, None).await?;
+    let entries = change_history(&changes, now_ms(), client.coin());
+    let shown = entries.len().min(args.limit);
+    match args.look.output {
+        OutputFormat::Text => client.print_report(&entries[..shown].concat()),
+        OutputFormat::Json => println!("{:#}", json!(changes[..shown])),
+    }
+    if shown < entries.len() && matches!(args.look.output, OutputFormat::Text) {
+        let older = pluralize(entries.len() - shown, "older change");
+        println!("{older} not shown; raise --limit to see more");
+    }
+    Ok(())
+}
+
+/// Fetches all changes, or those that match `search`, newest first.
+pub(super) async fn all_changes(
+    client: &AdminClient,
+    search: Option<&str>,
+) -> anyhow::Result<Vec<ChangeByHand>> {
+    let mut changes = Vec::new();
+    let mut before = None;
+    loop {
+        let mut request = paths::CHANGES.with("limit", PAGE_SIZE);
+        if let Some(search) = search {
+            request = request.with("search", search);
+        }
+        if let Some(before) = before {
+            request = request.with("before", before);
+        }
+        let page = client.get(request).await?.value;
+        changes.extend(page.items);
+        before = page.next_before;
+        if before.is_none() {
+            return Ok(changes);
+        }
+    }
+}
+
+/// Formats one entry per change, with a diff for each settings change. `changes` must be ordered
+/// newest first.
+fn change_history(changes: &[ChangeByHand], now_ms: u64, coin: &PoolCoin) -> Vec<String> {
+    let mut entries = Vec::with_capacity(changes.len());
+    let mut previous: Option<&AdminSettings> = None;
+    for change in changes.iter().rev() {
+        let mut entry = headline(change, now_ms, coin);
+        if let Some(settings) = &change.settings {
+            let lines = match previous {
+                None => listing(settings, coin),
+                Some(previous) => difference(previous, settings, coin),
+            };
+            for line in lines.lines() {
+                // Writing to a string cannot fail.
+                let _ = writeln!(entry, "    {line}");
+            }
+            previous = Some(settings);
+        }
+        entries.push(entry);
+    }
+    entries.reverse();
+    entries
+}
+
+fn headline(change: &ChangeByHand, now_ms: u64, coin: &PoolCoin) -> String {
+    let subject = coin.subject_of(change);
+    let subject = subject.map_or_else(String::new, |subject| format!(" ({})", sanitize(&subject)));
+    let reversed = change.reversed_at_index;
+    let reversed = reversed.map_or_else(String::new, |at| format!("; reversed at log index {at}"));
+    format!(
+        "{} at log index {}: {}{subject} by {}: {}{reversed}\n",
+        ago(change.time_ms, now_ms),
+        change.index,
+        change.change.as_str().replace('_', " "),
+        sanitize(&change.author),
+        sanitize(&change.reason),
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use std::path::Path;
+
+    use raftpool::config::{Config, EXAMPLE};
+
+    use super::*;
+
+    #[test]
+    fn settings_change_is_shown_as_diff_from_previous_settings() {
+        let config = Config::parse(Path::new("raftpool.toml"), EXAMPLE, []).unwrap();
+        let settings = config.raw.ledger_settings().unwrap();
+        let first = AdminSettings::from(settings);
+        let mut second = first.clone();
+        second.0.insert("pplns_fee_bps".into(), json!(77));
+        let change = |index: u64, change: &str, settings: Option<&AdminSettings>| ChangeByHand {
+            index,
+            time_ms: 1_000 * index,
+            author: "otto".into(),
+            author_id: None,
+            amount_atomic: None,
+            reason: "a\u{7}b".into(),
+            change: change.into(),
+            about: None,
+            reversed_at_index: None,
+            settings: settings.cloned(),
+        };
+        let changes = [
+            change(9, "settings_changed", Some(&second)),
+            change(8, "payouts_paused", None),
+            change(1, "settings_changed", Some(&first)),
+        ];
+        let entries = change_history(&changes, 20_000, &PoolCoin::default());
+        let newest: Vec<&str> = entries[0].lines().collect();
+        assert_eq!(newest[0], "11 seconds ago at log index 9: settings changed by otto: a b");
+        assert!(newest[1].starts_with("    - settings.pplns_fee_bps = "));
+        assert_eq!(newest[2], "    + settings.pplns_fee_bps = 77");
+        assert_eq!(newest.len(), 3);
+        assert_eq!(entries[1].lines().count(), 1);
+        assert!(entries[2].lines().count() > 15, "the whole first set");
+    }
+}

@@ -1,0 +1,264 @@
+//! Parses a setting's key and a value with its unit, and applies them to the settings.
+
+use anyhow::{Context, bail, ensure};
+use raftpool_api::dto::admin::AdminSettings;
+use raftpool_api::input::{ParsedNumber, number, trimmed};
+use raftpool_client::pool_coin::PoolCoin;
+use raftpool_ledger::sales::fiat_decimals;
+use serde_json::{Map, Value, json};
+
+/// The suffixes of keys that have a unit.
+const SUFFIXES: [&str; 6] = ["_bps", "_per_million", "_atomic", "_minor", "_ms", "_milli"];
+
+/// The names of each time unit, with its length in milliseconds.
+const TIME_UNITS: [(&[&str], u64); 5] = [
+    (&["ms"], 1),
+    (&["s", "sec", "second", "seconds"], 1_000),
+    (&["m", "min", "minute", "minutes"], 60_000),
+    (&["h", "hour", "hours"], 3_600_000),
+    (&["d", "day", "days"], 86_400_000),
+];
+
+/// A new value for one setting.
+#[derive(Debug)]
+pub(super) struct Assignment {
+    /// The enclosing tables, outermost first, and the key.
+    path: Vec<String>,
+    /// In the format of the configuration file. Null unsets the setting.
+    value: Value,
+}
+
+impl Assignment {
+    pub(super) fn parse(
+        key: &str,
+        text: &str,
+        current: &AdminSettings,
+        coin: &PoolCoin,
+    ) -> anyhow::Result<Self> {
+        let (key, text) = (trimmed(key).replace('-', "_").replace('"', ""), trimmed(text));
+        let key = key.strip_prefix(&coin.key("")).unwrap_or(&key);
+        let key = key.strip_prefix("settings.").unwrap_or(key);
+        ensure!(
+            !["network", "pool_address"].contains(&key.trim_start_matches("pool."))
+                && key != "pool.address",
+            "cannot set {key}: use {}",
+            coin.command("pool move-wallet")
+        );
+        let settings = as_table(current);
+        let (path, old) = resolve(key, &settings)?;
+        let full_key = path.join(".");
+        let unit = path.iter().rev().find_map(|name| suffix_of(name));
+        let value = match (text.to_lowercase().as_str(), unit, old) {
+            ("none" | "never", ..) => Ok(Value::Null),
+            _ if text.starts_with(['[', '{']) => parse_toml(text),
+            (_, Some(suffix), _) => {
+                let fiat = settings["gateway"]["currency"].as_str().unwrap_or_default();
+                let is_suffix_given = key.to_lowercase().contains(suffix);
+                parse_quantity(text, suffix, is_suffix_given, coin, fiat).map(Value::from)
+            }
+            ("true" | "yes" | "on", _, Value::Bool(_)) => Ok(true.into()),
+            ("false" | "no" | "off", _, Value::Bool(_)) => Ok(false.into()),
+            (_, _, Value::Number(_) | Value::Null) if text.starts_with(char::is_numeric) => {
+                scaled(text, 1).map(Value::from)
+            }
+            _ => Ok(text.trim_matches('"').into()),
+        };
+        Ok(Self { value: value.with_context(|| format!("invalid value for {full_key}"))?, path })
+    }
+
+    pub(super) fn key(&self) -> String {
+        self.path.join(".")
+    }
+
+    pub(super) fn value_in(&self, settings: &AdminSettings) -> Value {
+        self.path.iter().fold(&as_table(settings), |table, name| &table[name]).clone()
+    }
+
+    /// Returns `current` with only this setting changed. Fails if the value has the wrong type; the
+    /// ledger checks its range.
+    pub(super) fn applied_to(&self, current: &AdminSettings) -> anyhow::Result<AdminSettings> {
+        let mut settings = as_table(current);
+        let (key, tables) = self.path.split_last().context("the key is empty")?;
+        let table = tables.iter().fold(&mut settings, |table, name| &mut table[name]);
+        match table {
+            Value::Object(table) if self.value.is_null() && !tables.is_empty() => {
+                table.remove(key);
+            }
+            _ => table[key] = self.value.clone(),
+        }
+        let name = &self.path[0];
+        Ok(current.clone().with(name, settings[name].take())?)
+    }
+}
+
+fn as_table(settings: &AdminSettings) -> Value {
+    settings.entries().into_iter().collect()
+}
+
+fn suffix_of(name: &str) -> Option<&'static str> {
+    SUFFIXES.into_iter().find(|suffix| name.ends_with(suffix))
+}
+
+/// Returns the full path of a key whose unit suffix may be omitted, and its current value. Only a
+/// key in a nested table may be new, such as an address.
+fn resolve<'a>(key: &str, settings: &'a Value) -> anyhow::Result<(Vec<String>, &'a Value)> {
+    let (mut path, mut value, empty) = (Vec::new(), settings, Map::new());
+    for part in key.split('.') {
+        let table = match value {
+            Value::Object(table) => table,
+            Value::Null => &empty,
+            _ => bail!("unknown setting `{key}`: {} is not a table", path.join(".")),
+        };
+        let is_named = |name: &&String| {
+            let short = suffix_of(name).and_then(|suffix| name.strip_suffix(suffix));
+            let names = [Some(name.as_str()), short];
+            names.into_iter().flatten().any(|name| name.eq_ignore_ascii_case(part))
+        };
+        let name = table.keys().find(is_named);
+        if name.is_none() && path.is_empty() {
+            let similarity = |name: &String| strsim::jaro_winkler(name, part);
+            let nearest = table.keys().max_by(|a, b| similarity(a).total_cmp(&similarity(b)));
+            bail!("unknown setting `{key}`; did you mean `{}`?", nearest.map_or("", |it| it));
+        }
+        let name = name.map_or(part, String::as_str);
+        value = &value[name];
+        path.push(name.to_owned());
+    }
+    Ok((path, value))
+}
+
+fn parse_toml(text: &str) -> anyhow::Result<Value> {
+    let table: toml::Table = toml::from_str(&format!("value = {text}"))?;
+    Ok(json!(table.get("value")))
+}
+
+/// Parses a number with its unit, and returns it in the unit that `suffix` names. A plain number is
+/// accepted only if the operator wrote that suffix, because `2` could mean 2% or 0.02%.
+fn parse_quantity(
+    text: &str,
+    suffix: &str,
+    is_suffix_given: bool,
+    coin: &PoolCoin,
+    fiat: &str,
+) -> anyhow::Result<u64> {
+    let is_unit = |character: char| character.is_alphabetic() || character == '%';
+    let (digits, unit) = text.split_at(text.find(is_unit).unwrap_or(text.len()));
+    let (unit, symbol) = (unit.to_lowercase(), coin.currency.symbol());
+    let factor_if = |name: &str, factor: u64| name.eq_ignore_ascii_case(&unit).then_some(factor);
+    let (factor, example) = match suffix {
+        "_bps" => (factor_if("%", 100), "a percentage such as 1.5%".into()),
+        "_per_million" => (factor_if("%", 10_000), "a percentage such as 0.1%".into()),
+        "_atomic" => (
+            factor_if(symbol, coin.currency.one_atomic()),
+            format!("an amount such as \"0.5 {symbol}\""),
+        ),
+        "_minor" => (
+            factor_if(fiat, 10_u64.pow(fiat_decimals(fiat))),
+            format!("an amount such as \"5 {fiat}\""),
+        ),
+        "_ms" => (
+            TIME_UNITS.iter().find(|(names, _)| names.contains(&unit.as_str())).map(|it| it.1),
+            "a duration such as 30m or 2h".into(),
+        ),
+        _ => (
+            factor_if("block", 1_000).or(factor_if("blocks", 1_000)),
+            "a length such as \"2.5 blocks\"".to_owned(),
+        ),
+    };
+    match factor {
+        Some(factor) if !unit.is_empty() => scaled(digits, factor),
+        _ => {
+            let plain = scaled(text, 1).ok().filter(|plain| is_suffix_given || *plain == 0);
+            plain.with_context(|| format!("expected {example}"))
+        }
+    }
+}
+
+/// Multiplies a decimal number by `factor`. Fails instead of rounding.
+fn scaled(text: &str, factor: u64) -> anyhow::Result<u64> {
+    const TOO_LARGE: &str = "the number is too large";
+    let ParsedNumber { whole, fraction } = number(text)?;
+    let digits: u128 = format!("{whole}{fraction}").parse().ok().context(TOO_LARGE)?;
+    let product = digits.checked_mul(factor.into()).context(TOO_LARGE)?;
+    let divisor = 10_u128.pow(fraction.len().try_into()?);
+    ensure!(product.is_multiple_of(divisor), "`{}` has too many decimal places", trimmed(text));
+    u64::try_from(product / divisor).ok().context(TOO_LARGE)
+}
+
+#[cfg(test)]
+mod tests {
+    use raftpool_ledger::command::Settings;
+    use raftpool_ledger::testing::sample_settings;
+
+    use super::*;
+    use crate::command::pool::settings::difference;
+
+    /// Returns the added lines of the difference.
+    fn set(key: &str, text: &str) -> Result<String, String> {
+        let approval = Settings { payout_approval_above_atomic: Some(1), ..sample_settings() };
+        let (mut current, coin) = (AdminSettings::from(approval), PoolCoin::default());
+        current.0.insert("of_a_newer_node".into(), json!(7));
+        let assignment = Assignment::parse(key, text, &current, &coin);
+        let proposed = assignment.and_then(|assignment| assignment.applied_to(&current));
+        let proposed = proposed.map_err(|error| format!("{error:#}"))?;
+        assert_eq!(proposed.0["of_a_newer_node"], 7);
+        let changes = difference(&current, &proposed, &coin);
+        Ok(changes.lines().filter_map(|line| line.strip_prefix("+ settings.")).collect())
+    }
+
+    #[test]
+    fn values_are_read_as_people_write_them() {
+        for (key, text, expected) in [
+            ("pplns_fee", "1.5%", "pplns_fee_bps = 150"),
+            ("PPLNS-fee", " 0,75 % ", "pplns_fee_bps = 75"),
+            ("settings.pplns_fee_bps", "250", "pplns_fee_bps = 250"),
+            ("pplns_fee", "0", "pplns_fee_bps = 0"),
+            ("reserve_ruin", "0.05%", "reserve_ruin_per_million = 500"),
+            ("payout_threshold", "0.5 XEL", "payout_threshold_atomic = 50000000"),
+            ("payout_threshold_atomic", "1 000xel", "payout_threshold_atomic = 100000000000"),
+            ("payout_threshold_atomic", "12,000,000", "payout_threshold_atomic = 12000000"),
+            ("payout_interval", "1.5 hours", "payout_interval_ms = 5400000"),
+            ("pplns_window", "2.5 blocks", "pplns_window_milli = 2500"),
+            ("payout_payees_max", "17", "payout_payees_max = 17"),
+            ("payout_approval_above", "None", "payout_approval_above_atomic = never"),
+            ("history_forever", "yes", "history_forever = true"),
+            ("schemes", "Solo, pps", r#"schemes = ["pps", "solo"]"#),
+            ("schemes", r#"["pps"]"#, r#"schemes = ["pps"]"#),
+            ("network_fee_payer", "Pool", r#"network_fee_payer = "pool""#),
+            ("gateway.min", "7.50 usd", "gateway.min_minor = 750"),
+            ("incentives.referral", "10%", "incentives.referral_bps = 1000"),
+            ("fee_recipients.xet:a", "100%", r#"fee_recipients_bps."xet:a" = 10000"#),
+        ] {
+            assert_eq!(set(key, text).as_deref(), Ok(expected), "{key} {text}");
+        }
+        let tiers = set("incentives.tiers", "[{hashrate_min = 5, rebate_bps = 100}]");
+        assert!(tiers.unwrap().contains("hashrate_min = 5"));
+    }
+
+    #[test]
+    fn ambiguous_or_invalid_input_is_rejected_with_the_cause() {
+        for (key, text, expected) in [
+            ("pplns_fee", "2", "a percentage such as 1.5%"),
+            ("pplns_fee_bps", "1.5", "a percentage such as 1.5%"),
+            ("pplns_fee", "0.125%", "too many decimal places"),
+            ("pplns_fee", "-1%", "invalid number"),
+            ("pplns_fee", "none", "pplns_fee_bps: invalid type"),
+            ("pplns_fee", "", "a percentage"),
+            ("payout_threshold", "5", "\"0.5 XEL\""),
+            ("payout_threshold", "5 XMR", "\"0.5 XEL\""),
+            ("payout_threshold", "1,000 XEL", "ambiguous"),
+            ("payout_threshold", "999999999999 XEL", "too large"),
+            ("payout_interval", "30", "a duration"),
+            ("default_scheme", "prop", "expected pplns"),
+            ("ppnls_fee", "1%", "did you mean `pplns_fee_bps`"),
+            ("", "1%", "unknown setting"),
+            ("pplns_fee.x", "1%", "not a table"),
+            ("gateway.typo", "1", "unknown field `typo`"),
+            ("pool.address", "xet:other", "move-wallet"),
+            ("network", "mainnet", "move-wallet"),
+        ] {
+            let error = set(key, text).unwrap_err();
+            assert!(error.contains(expected), "{key} {text}: {error}");
+        }
+    }
+}

@@ -1,0 +1,323 @@
+//! `raftpool pool show` and `raftpool pool apply`: formats settings in configuration file syntax,
+//! and computes diffs between them.
+
+use std::collections::BTreeMap;
+use std::io::{BufRead, IsTerminal, Write};
+use std::path::PathBuf;
+
+use anyhow::{Context, bail};
+use clap::Args;
+use raftpool::config::{Config, environment};
+use raftpool::system::user_name;
+use raftpool_api::dto::admin::{AdminSettings, SettingsInForce, SettingsRequest};
+use raftpool_api::{At, paths};
+use raftpool_client::admin_client::AdminClient;
+use raftpool_client::coin_option::{Access, CoinOption};
+use raftpool_client::pool_coin::PoolCoin;
+use raftpool_ledger::command::Settings;
+use serde_json::{Value, json};
+
+use super::{forecast, review};
+use crate::arguments::{OutputFormat, QueryArgs, reason};
+
+/// A setting that may be unset. TOML cannot express a key without a value, so a diff shows
+/// [`NEVER`] instead.
+const APPROVAL_KEY: &str = "payout_approval_above_atomic";
+const NEVER: &str = "never";
+
+/// Which settings, and why.
+#[derive(Debug, Args)]
+pub(crate) struct ApplyArgs {
+    /// Configuration file of the node, containing the new settings
+    config: PathBuf,
+    #[command(flatten)]
+    confirmation: Confirmation,
+}
+
+/// The options of every command that changes settings.
+#[derive(Debug, Default, Args)]
+pub(super) struct Confirmation {
+    /// Reason for the change: one line, stored permanently in the ledger
+    #[arg(long, value_name = "TEXT")]
+    reason: Option<String>,
+    /// Skip the confirmation prompt
+    #[arg(long)]
+    yes: bool,
+    /// Show the changes, warnings and the estimated cost of incentives without applying anything
+    #[arg(long)]
+    pub(super) dry_run: bool,
+}
+
+impl Confirmation {
+    /// Prompts unless `--yes` was given. Returns `false` for a dry run, and fails if the operator
+    /// declines.
+    pub(super) fn confirm(&self) -> anyhow::Result<bool> {
+        if self.dry_run {
+            println!("nothing was changed: this is a dry run");
+        } else if !self.yes && !prompt_confirmation()? {
+            bail!("nothing was changed");
+        }
+        Ok(!self.dry_run)
+    }
+
+    /// Returns a request that takes effect only while the settings are still `current`.
+    pub(super) fn request(&self, current: AdminSettings, new: AdminSettings) -> SettingsRequest {
+        SettingsRequest {
+            author: user_name(),
+            reason: reason(self.reason.as_deref(), "settings changed"),
+            settings: new,
+            replaces: Some(current),
+        }
+    }
+}
+
+pub(super) async fn show(args: &QueryArgs, option: &CoinOption) -> anyhow::Result<()> {
+    let client = AdminClient::from_config_file(&args.config)?;
+    let client = client.select(option, Access::Ordinary).await?;
+    let coin = client.coin();
+    let response = client.get(paths::SETTINGS).await?;
+    match args.output {
+        OutputFormat::Text => client.print_report(&describe_current(response, coin)?),
+        OutputFormat::Json => println!("{:#}", json!(response)),
+    }
+    Ok(())
+}
+
+pub(super) async fn apply(args: &ApplyArgs, option: &CoinOption) -> anyhow::Result<()> {
+    let file = args.config.display();
+    let config = Config::load_without_secrets(&args.config, environment()?)?;
+    let client = AdminClient::new(&config, &args.config)?;
+    let client = client.select(option, Access::financial_if(!args.confirmation.dry_run)).await?;
+    let coin = client.coin();
+    let current = require_settings(client.get(paths::SETTINGS).await?.value)?;
+    let coin_config = config.coin(Some(&coin.name))?;
+    let configured = coin_config.ledger_settings()?;
+    let has_incentives = configured.incentives.is_some();
+    let proposed = for_node(configured.into(), &current)?;
+    let changes = difference(&current, &proposed, coin);
+    print!("{changes}");
+    let incentives_changed = proposed.0.get("incentives") != current.0.get("incentives");
+    if has_incentives && (incentives_changed || args.confirmation.dry_run) {
+        forecast::print_estimate(&client, proposed.clone()).await?;
+    }
+    if changes.is_empty() {
+        println!("nothing to change: the settings in {file} are already in effect");
+        return Ok(());
+    }
+    if coin_config.written_settings.is_empty() {
+        println!(
+            "warning: {file} has no settings, so this restores the defaults; to change one \
+             setting, use {}",
+            coin.command("pool set")
+        );
+    }
+    review::warn(&client, &proposed).await;
+    review::warn_about_panel_changes(&client, &proposed).await;
+    if !args.confirmation.confirm()? {
+        return Ok(());
+    }
+    let request = args.confirmation.request(current, proposed);
+    let changed = client.post(paths::CHANGE_SETTINGS, &request).await?;
+    println!("applied the settings from {file} at log index {}", changed.index);
+    Ok(())
+}
+
+/// Adapts the settings to a node that may run another version. Settings that only the node supports
+/// keep their current values.
+fn for_node(mut proposed: AdminSettings, current: &AdminSettings) -> anyhow::Result<AdminSettings> {
+    for (name, unset) in AdminSettings::from(Settings::default()).0 {
+        if !current.0.contains_key(&name) && proposed.0.remove(&name) != Some(unset) {
+            bail!("the node does not support settings.{name}: upgrade it first");
+        }
+    }
+    Ok(proposed.with_newer_keys_from(current))
+}
+
+pub(super) fn require_settings(response: SettingsInForce) -> anyhow::Result<AdminSettings> {
+    response.settings.context("the pool has no settings yet")
+}
+
+fn prompt_confirmation() -> anyhow::Result<bool> {
+    let stdin = std::io::stdin();
+    if !stdin.is_terminal() {
+        bail!("nothing was changed: cannot prompt for confirmation without a terminal; pass --yes");
+    }
+    print!("Apply these settings to the whole pool? [y/N] ");
+    std::io::stdout().flush().context("cannot show the prompt")?;
+    let mut response = String::new();
+    stdin.lock().read_line(&mut response).context("cannot read the confirmation")?;
+    Ok(matches!(response.trim(), "y" | "Y" | "yes"))
+}
+
+/// Formats the current settings for display.
+fn describe_current(response: At<SettingsInForce>, coin: &PoolCoin) -> anyhow::Result<String> {
+    let settings = listing(&require_settings(response.value)?, coin);
+    Ok(format!("# in effect at log index {}\n{settings}", response.index))
+}
+
+/// Formats all settings, one configuration key per line.
+pub(super) fn listing(settings: &AdminSettings, coin: &PoolCoin) -> String {
+    let line = |(name, value): (String, Value)| match (key(&name, coin), to_toml(&value)) {
+        (key, Some(value)) => format!("{key} = {value}\n"),
+        (key, None) if name == APPROVAL_KEY => {
+            format!("# {key} is not set: no payout needs approval\n")
+        }
+        (key, None) => format!("# {key} is not set\n"),
+    };
+    flat_entries(settings).into_iter().map(line).collect()
+}
+
+/// Returns a line-by-line diff, which is empty if nothing would change.
+pub(super) fn difference(
+    current: &AdminSettings,
+    proposed: &AdminSettings,
+    coin: &PoolCoin,
+) -> String {
+    let line = |sign: char, name: &str, value: &Value| {
+        let value = to_toml(value).unwrap_or_else(|| NEVER.into());
+        format!("{sign} {} = {value}\n", key(name, coin))
+    };
+    let mut current = BTreeMap::from_iter(flat_entries(current));
+    let mut text = String::new();
+    for (name, new) in flat_entries(proposed) {
+        let old = current.remove(&name);
+        if old.as_ref() != Some(&new) {
+            text.extend(old.map(|old| line('-', &name, &old)));
+            text.push_str(&line('+', &name, &new));
+        }
+    }
+    text.extend(current.iter().map(|(name, removed)| line('-', name, removed)));
+    text
+}
+
+/// Returns every value with its name. Tables are flattened into dotted names, so that each value
+/// gets its own line.
+fn flat_entries(settings: &AdminSettings) -> Vec<(String, Value)> {
+    let entries = settings.entries().into_iter();
+    entries.flat_map(|(name, value)| flatten(name.into(), value)).collect()
+}
+
+fn flatten(name: String, value: Value) -> Vec<(String, Value)> {
+    let Value::Object(table) = value else {
+        return vec![(name, value)];
+    };
+    let is_bare = |key: &str| key.chars().all(|c| c.is_ascii_alphanumeric() || c == '_');
+    let set_values = table.into_iter().filter(|(_, value)| !value.is_null());
+    let inner = set_values.flat_map(|(key, value)| match is_bare(&key) {
+        true => flatten(format!("{name}.{key}"), value),
+        false => flatten(format!("{name}.{}", json!(key)), value),
+    });
+    inner.collect()
+}
+
+/// Formats a value as TOML, or returns `None` if it is unset.
+fn to_toml(value: &Value) -> Option<String> {
+    let text = toml::Value::try_from(value).map_or_else(|_| value.to_string(), |it| it.to_string());
+    (!value.is_null()).then_some(text)
+}
+
+/// Returns a setting's key in the configuration file.
+fn key(name: &str, coin: &PoolCoin) -> String {
+    match name {
+        "network" => coin.key("pool.network"),
+        "pool_address" => coin.key("pool.address"),
+        name => coin.key(&format!("settings.{name}")),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::path::Path;
+
+    use raftpool::config::{Config, EXAMPLE};
+
+    use super::*;
+
+    fn example(change: impl FnOnce(&mut Settings)) -> AdminSettings {
+        let config = Config::parse(Path::new("raftpool.toml"), EXAMPLE, []).unwrap();
+        let mut settings = config.raw.ledger_settings().unwrap();
+        change(&mut settings);
+        settings.into()
+    }
+
+    #[test]
+    fn settings_are_shown_as_lines_of_the_configuration() {
+        let response = json!({
+            "index": 9, "ledger_time_ms": 1, "node_id": 1, "leader_id": 1, "term": 1,
+            "is_current": true,
+            "settings": {
+                "network": "testnet", "pool_address": "xet:pool", "pplns_fee_bps": 100,
+                "solo_fee_bps": 90, "pplns_window_milli": 2000, "schemes": ["pplns", "solo"],
+                "default_scheme": "pplns", "payout_threshold_atomic": "10000000",
+                "payout_interval_ms": 3_600_000, "payout_payees_max": 255, "pps_fee_bps": 200,
+                "fpps_fee_bps": 300, "reserve_ruin_per_million": 1000, "reserve_floor_atomic": "0",
+                "donation_bps": 0, "payout_daily_limit_atomic": "0",
+                "payout_approval_above_atomic": null, "network_fee_payer": "miners",
+            },
+        });
+        let shown =
+            describe_current(serde_json::from_value(response).unwrap(), &PoolCoin::default())
+                .unwrap();
+        // Match only a prefix, because newer settings follow.
+        let known = shown.starts_with(
+            "# in effect at log index 9\n\
+             pool.network = \"testnet\"\n\
+             pool.address = \"xet:pool\"\n\
+             settings.pplns_fee_bps = 100\n\
+             settings.solo_fee_bps = 90\n\
+             settings.pplns_window_milli = 2000\n\
+             settings.schemes = [\"pplns\", \"solo\"]\n\
+             settings.default_scheme = \"pplns\"\n\
+             settings.payout_threshold_atomic = 10000000\n\
+             settings.payout_interval_ms = 3600000\n\
+             settings.payout_payees_max = 255\n\
+             settings.pps_fee_bps = 200\n\
+             settings.fpps_fee_bps = 300\n\
+             settings.reserve_ruin_per_million = 1000\n\
+             settings.reserve_floor_atomic = 0\n\
+             settings.donation_bps = 0\n\
+             settings.payout_daily_limit_atomic = 0\n\
+             # settings.payout_approval_above_atomic is not set: no payout needs approval\n\
+             settings.network_fee_payer = \"miners\"\n",
+        );
+        assert!(known, "{shown}");
+    }
+
+    #[test]
+    fn diff_contains_only_changed_keys() {
+        let (current, proposed) = (
+            example(|_| {}),
+            example(|settings| {
+                settings.pplns_fee_bps = 250;
+                settings.solo_offered = false;
+            }),
+        );
+        assert_eq!(difference(&current, &current, &PoolCoin::default()), "");
+        assert_eq!(
+            difference(&current, &proposed, &PoolCoin::default()),
+            "- settings.pplns_fee_bps = 100\n\
+             + settings.pplns_fee_bps = 250\n\
+             - settings.schemes = [\"pplns\", \"solo\"]\n\
+             + settings.schemes = [\"pplns\"]\n"
+        );
+    }
+
+    #[test]
+    fn listing_round_trips_through_config_parser() {
+        let manual = include_str!("../../../../../docs/features/incentives.md");
+        let rules = manual.split("```").find_map(|part| part.strip_prefix("toml"));
+        let text = format!("{EXAMPLE}{}", rules.unwrap());
+        let config = Config::parse(Path::new("raftpool.toml"), &text, []).unwrap();
+        let settings = example(|settings| {
+            settings.incentives = config.raw.ledger_settings().unwrap().incentives;
+            assert!(settings.incentives.is_some());
+            settings.solo_fee_bps = 7;
+            settings.payout_threshold_atomic = 123_456_789;
+        });
+        let rest = "node.data_directory = \"data\"\ndaemon.urls = [\"http://127.0.0.1:8080\"]\n";
+        let text = listing(&settings, &PoolCoin::default()) + rest;
+        let config = Config::parse(Path::new("raftpool.toml"), &text, []).unwrap();
+        let read = config.raw.ledger_settings().unwrap();
+        assert_eq!(AdminSettings::from(read), settings);
+    }
+}

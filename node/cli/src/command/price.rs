@@ -1,0 +1,197 @@
+//! `raftpool price`
+
+use std::path::PathBuf;
+use std::process::ExitCode;
+use std::time::Duration;
+
+use anyhow::Context;
+use clap::{Args, Subcommand};
+use raftpool::config::{Config, PriceSection, environment};
+use raftpool::formatting::{ago, duration};
+use raftpool::system::{now_ms, user_name};
+use raftpool_api::dto::price::{Price, PriceChange, PriceRequest, PriceStatus};
+use raftpool_api::input::{number, trimmed};
+use raftpool_api::{At, paths};
+use raftpool_client::admin_client::AdminClient;
+use raftpool_client::coin_option::{Access, CoinOption};
+use raftpool_ledger::price::{format_nano, format_price, is_currency, parse_nano};
+
+use crate::arguments::{ChangeArgs, QueryArgs, reason};
+
+/// Show or set the coin's price in a fiat currency
+///
+/// Payment gateways buy miners' balances at this price, and the site uses it to show fiat values.
+/// The leader polls the sources in the `[price]` section, and a manual price takes precedence over
+/// them. See `raftpool help fiat`.
+#[derive(Debug, Subcommand)]
+pub(crate) enum PriceCommand {
+    /// Show the current price and the latest feed, held and manual prices
+    Show(QueryArgs),
+    /// Set a manual price, which takes precedence over the feed until it expires
+    Set(SetArgs),
+    /// Accept a price that the feed holds because it moved by more than 20% within an hour
+    Accept(ChangeArgs),
+    /// Remove the manual price and return to the feed
+    Clear(ChangeArgs),
+}
+
+/// A manual price.
+#[derive(Debug, Args)]
+pub(crate) struct SetArgs {
+    /// Configuration file of the node
+    config: PathBuf,
+    /// Price of one coin, such as 0.05
+    #[arg(value_parser = parse_price)]
+    price: u64,
+    /// Three-letter currency code; defaults to `price.currency`, or to USD
+    #[arg(long, value_name = "CODE", value_parser = parse_currency)]
+    currency: Option<String>,
+    /// Time until the price expires, at most 30 days
+    #[arg(long = "for", value_name = "TIME", default_value = "24h", value_parser = parse_lifetime)]
+    lifetime: Duration,
+    /// Set the price although it is more than 20% from the last known one, or in another currency
+    #[arg(long)]
+    confirm: bool,
+    /// Reason for the change: one line, stored permanently in the ledger
+    #[arg(long, value_name = "TEXT")]
+    reason: Option<String>,
+}
+
+pub(super) async fn execute(
+    command: &PriceCommand,
+    option: &CoinOption,
+) -> anyhow::Result<ExitCode> {
+    match command {
+        PriceCommand::Show(args) => {
+            let text = |status: &At<PriceStatus>| listing(&status.value, now_ms());
+            let client = AdminClient::from_config_file(&args.config)?;
+            let client = client.select(option, Access::Ordinary).await?;
+            client.show(paths::PRICE, args.output, text).await?;
+        }
+        PriceCommand::Set(args) => set(args, option).await?,
+        PriceCommand::Accept(args) => {
+            let client = AdminClient::from_config_file(&args.config)?;
+            let client = client.select(option, Access::Financial).await?;
+            let held = client.get(paths::PRICE).await?.value.held;
+            let held = held.context("cannot accept a price: none is held")?;
+            let accepted = format_price(&held.clone().into());
+            let reason = reason(args.reason.as_deref(), "price accepted");
+            send(&client, reason, PriceChange::Accept(held)).await?;
+            println!("accepted the price of {accepted}");
+        }
+        PriceCommand::Clear(args) => {
+            let reason = reason(args.reason.as_deref(), "manual price cleared");
+            let client = AdminClient::from_config_file(&args.config)?;
+            let client = client.select(option, Access::Financial).await?;
+            send(&client, reason, PriceChange::Clear).await?;
+            println!("cleared the manual price");
+        }
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+async fn set(args: &SetArgs, option: &CoinOption) -> anyhow::Result<()> {
+    let config = Config::load_without_secrets(&args.config, environment()?)?;
+    let client = AdminClient::new(&config, &args.config)?;
+    let client = client.select(option, Access::Financial).await?;
+    // The coin may be missing from this node's configuration.
+    let configured = config.coin(Some(&client.coin().name)).ok();
+    let configured = configured.and_then(|coin| Some(coin.sections.price?.currency));
+    let currency = args.currency.clone().or(configured);
+    let currency = currency.unwrap_or_else(PriceSection::default_currency);
+    let lifetime_ms = u64::try_from(args.lifetime.as_millis()).unwrap_or(u64::MAX);
+    let change = PriceChange::Set {
+        currency: currency.clone(),
+        price_nano: args.price.into(),
+        lifetime_ms,
+        is_confirmed: args.confirm,
+    };
+    send(&client, reason(args.reason.as_deref(), "price set"), change).await?;
+    let (price, lifetime) = (format_nano(args.price), duration(lifetime_ms));
+    println!("set the price to {price} {currency} for {lifetime}");
+    Ok(())
+}
+
+async fn send(client: &AdminClient, reason: String, change: PriceChange) -> anyhow::Result<()> {
+    let request = PriceRequest { author: user_name(), reason, change };
+    client.post(paths::CHANGE_PRICE, &request).await.map(drop)
+}
+
+fn listing(status: &PriceStatus, now_ms: u64) -> String {
+    let describe = |price: &Price| {
+        let expiry = match price.expires_at_ms.saturating_sub(now_ms) {
+            0 => "expired".to_owned(),
+            left_ms => format!("expires in {}", duration(left_ms)),
+        };
+        let age = ago(price.set_at_ms, now_ms);
+        format!("{}, set {age}, {expiry}", format_price(&price.clone().into()))
+    };
+    let rows = [
+        ("current", &status.current),
+        ("feed", &status.feed),
+        ("held", &status.held),
+        ("manual", &status.manual),
+    ];
+    let lines = rows.map(|(name, price)| {
+        let text = price.as_ref().map_or_else(|| "none".to_owned(), describe);
+        format!("{name:<8} {text}\n")
+    });
+    lines.concat()
+}
+
+fn parse_price(input: &str) -> Result<u64, String> {
+    let read = number(input).map_err(|error| error.to_string())?;
+    parse_nano(&format!("{}.{}0", read.whole, read.fraction))
+        .filter(|nano| *nano > 0)
+        .ok_or_else(|| "expected a price between 0.000000001 and 1000000000".to_owned())
+}
+
+fn parse_currency(input: &str) -> Result<String, String> {
+    let code = trimmed(input).to_ascii_uppercase();
+    match is_currency(&code) {
+        true => Ok(code),
+        false => Err("expected a three-letter code, such as USD".into()),
+    }
+}
+
+fn parse_lifetime(input: &str) -> Result<Duration, String> {
+    let lifetime = humantime::parse_duration(trimmed(input)).map_err(|error| error.to_string())?;
+    match lifetime.as_secs() {
+        0 => Err("expected at least 1 second".into()),
+        _ => Ok(lifetime),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn price_arguments_are_parsed_leniently() {
+        assert_eq!(parse_price(" 0,05 "), Ok(50_000_000));
+        assert_eq!(parse_price("2"), Ok(2_000_000_000));
+        assert!(parse_price("1,500").unwrap_err().contains("ambiguous"));
+        assert!(parse_price("0").is_err());
+        assert_eq!(parse_currency(" eur").as_deref(), Ok("EUR"));
+        assert!(parse_lifetime("0s").is_err());
+    }
+
+    #[test]
+    fn an_expired_price_is_listed_as_expired() {
+        let status = PriceStatus {
+            current: None,
+            feed: Some(Price {
+                currency: "USD".into(),
+                price_nano: 50_000_000_u64.into(),
+                set_at_ms: 0,
+                expires_at_ms: 60_000,
+            }),
+            held: None,
+            manual: None,
+        };
+        assert_eq!(
+            listing(&status, 120_000),
+            "current  none\nfeed     0.05 USD, set 2 minutes ago, expired\nheld     none\nmanual   none\n"
+        );
+    }
+}

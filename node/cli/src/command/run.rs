@@ -1,0 +1,156 @@
+//! `raftpool run`
+
+mod diverged;
+mod supervisor;
+
+use std::path::PathBuf;
+use std::process::ExitCode;
+
+use anyhow::Context;
+use clap::Args;
+use raftpool::config::{Config, ConfigError, environment};
+use raftpool::node::{LastStop, Node};
+use raftpool::open_files::OpenFiles;
+use raftpool::process::write_addresses;
+use raftpool::shutdown::{ShutdownRequest, ShutdownSignal, ignore_hangups};
+use raftpool::system::log_as_configured;
+use rustix::process::{DumpableBehavior, set_dumpable_behavior};
+
+use super::TestHooksLoader;
+use super::examples;
+
+/// Start a pool node
+///
+/// The node stores its ledger in the configured data directory, accepts miner connections, serves
+/// the API, settles found blocks and sends payouts. On Ctrl-C or SIGTERM, it moves its miners to
+/// other nodes and shuts down gracefully; a second signal stops it immediately. SIGHUP is ignored.
+///
+/// Exit codes: 64 if the configuration is invalid; 1 if the node failed.
+#[derive(Debug, Args)]
+#[command(after_help = examples::RUN)]
+pub(crate) struct RunArgs {
+    /// Configuration file
+    config: PathBuf,
+    /// Write the listen addresses to this file as JSON once the node is listening
+    #[arg(long, value_name = "FILE")]
+    addresses_file: Option<PathBuf>,
+    /// Stop when standard input is closed, so that the node exits with its parent process
+    #[arg(long)]
+    exit_on_stdin_close: bool,
+}
+
+impl RunArgs {
+    pub(super) fn new(config: PathBuf) -> Self {
+        Self { config, addresses_file: None, exit_on_stdin_close: false }
+    }
+}
+
+pub(super) fn execute(args: &RunArgs, interfere: TestHooksLoader) -> anyhow::Result<ExitCode> {
+    let mut config = Config::load(&args.config, environment()?)?;
+    raftpool::log_queue::install().context("cannot start the log thread")?;
+    log_as_configured(&config.raw.log)
+        .map_err(|problem| ConfigError::Value { key: "log.filter".into(), problem })?;
+    for warning in config.warnings() {
+        tracing::warn!(doubt = warning, "possible configuration mistake");
+    }
+    raftpool::owner::ensure_owner(&config.raw.node.data_directory)?;
+    raftpool::files::restrict_umask();
+    OpenFiles::raise(&config.raw).fit(&mut config.raw);
+    let runtime = raftpool::system::runtime()?;
+    let last = LastStop::read(&config.raw.node.data_directory);
+    let served = runtime.block_on(async {
+        ignore_hangups()?;
+        match last.filter(|last| last.is_ledger_wrong) {
+            Some(last) => diverged::serve_probes(args, &config, &last).await,
+            None => serve(args, config, interfere).await,
+        }
+    });
+    // Do not wait for the remaining tasks: a blocking read of standard input may never return.
+    runtime.shutdown_background();
+    served
+}
+
+async fn serve(
+    args: &RunArgs,
+    config: Config,
+    interfere: TestHooksLoader,
+) -> anyhow::Result<ExitCode> {
+    let mut stop = ShutdownSignal::listen(args.exit_on_stdin_close)?;
+    let node = Node::start(config, interfere()?).await?;
+    // Keep the watchdog until the very end, so that a node that hangs during shutdown is killed
+    // too.
+    let _watchdog = supervisor::notify_ready();
+    let result = tokio::select! {
+        () = wait_for_shutdown(&node, &mut stop) => Ok(()),
+        reason = node.failed() => {
+            node.record_failure(&reason).await;
+            abort_process(&reason)
+        }
+        served = serve_miners(args, &node) => served,
+    };
+    node.shutdown().await;
+    result?;
+    tracing::info!("stopped");
+    Ok(ExitCode::SUCCESS)
+}
+
+/// Waits for a shutdown request. After a signal, disconnects the miners gracefully, unless a second
+/// signal arrives.
+async fn wait_for_shutdown(node: &Node, stop: &mut ShutdownSignal) {
+    let request = stop.received().await;
+    supervisor::notify_stopping();
+    match request {
+        ShutdownRequest::StdinClosed => {
+            tracing::info!(reason = "standard input closed", "stopping")
+        }
+        ShutdownRequest::BySignal(reason) => {
+            tracing::info!(reason, "stopping; send another signal to stop immediately");
+            tokio::select! {
+                () = node.drain_for_shutdown() => {}
+                _ = stop.received() => tracing::info!("stopping immediately"),
+            }
+        }
+    }
+}
+
+/// Aborts the process. A graceful shutdown saves nothing once the disk or the ledger has failed.
+/// The database's threads may also be stuck in a write, and a normal exit would run destructors
+/// while they are still active.
+fn abort_process(reason: &str) -> ! {
+    eprintln!("raftpool: the node has stopped: {reason}");
+    raftpool::log_queue::flush();
+    // Disable core dumps, which would contain certificate and wallet keys. Otherwise this would
+    // depend on the system's settings.
+    let _ = set_dumpable_behavior(DumpableBehavior::NotDumpable);
+    std::process::abort();
+}
+
+/// Serves miners and publishes address changes. Returns only on error.
+async fn serve_miners(args: &RunArgs, node: &Node) -> anyhow::Result<()> {
+    // A cluster node may wait a long time to be added, so publish its addresses first: they are
+    // needed to add it.
+    if node.addresses().peer.is_some() {
+        publish_addresses(args, node)?;
+    }
+    node.serve().await?;
+    loop {
+        publish_addresses(args, node)?;
+        node.addresses_changed().await;
+    }
+}
+
+fn publish_addresses(args: &RunArgs, node: &Node) -> anyhow::Result<()> {
+    let addresses = node.addresses();
+    tracing::info!(
+        stratum = ?addresses.stratum,
+        api = %addresses.api,
+        peer = addresses.peer.map(tracing::field::display),
+        health = addresses.health.map(tracing::field::display),
+        panel = addresses.panel.map(tracing::field::display),
+        "node is listening"
+    );
+    let Some(file) = &args.addresses_file else {
+        return Ok(());
+    };
+    write_addresses(file, &addresses).with_context(|| format!("cannot write {}", file.display()))
+}

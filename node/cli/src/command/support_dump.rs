@@ -1,0 +1,138 @@
+//! `raftpool support-dump`: collects a node's diagnostics for remote support into one archive,
+//! without secrets.
+//!
+//! Anything that cannot be collected is listed in `missing.txt` and does not affect the rest, so
+//! the command also works for a stopped or hung node. The archive deliberately omits keys,
+//! passwords and tokens, which none of the collected files contains; ban lists, which contain IP
+//! addresses; user accounts; and the ledger.
+
+mod collect;
+mod redact;
+
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+
+use anyhow::Context;
+use clap::Args;
+use flate2::Compression;
+use flate2::write::GzEncoder;
+use raftpool::files::{AtomicFile, PRIVATE};
+use raftpool::formatting::error_chain;
+use raftpool::system::now_ms;
+
+use collect::{LogSource, collect};
+use redact::Redactor;
+
+/// Create a diagnostic archive for support, without secrets
+///
+/// The archive contains the configuration without credentials or comments; the findings of
+/// `raftpool doctor`; the cluster and node status, settings, ledger accounts, changes and payouts of
+/// every coin; and the node's metrics, file names and sizes, and log. The command also works when the node is
+/// stopped or hung, and lists anything it could not collect. It changes nothing.
+#[derive(Debug, Args)]
+pub(crate) struct SupportArgs {
+    /// Configuration file of the node
+    config: PathBuf,
+    /// Output file, which must not exist; defaults to `raftpool-support-TIME.tar.gz`
+    #[arg(long, value_name = "FILE")]
+    output: Option<PathBuf>,
+    /// Read the last 8 MiB of this log file instead of the systemd journal
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["unit", "without_log"])]
+    log: Option<PathBuf>,
+    /// Name of the node's systemd unit
+    #[arg(long, value_name = "NAME", default_value = "raftpool")]
+    unit: String,
+    /// Omit the log, which identifies miners and their IP addresses
+    #[arg(long)]
+    without_log: bool,
+}
+
+pub(super) async fn execute(args: &SupportArgs) -> anyhow::Result<ExitCode> {
+    let log = match (&args.log, args.without_log) {
+        (Some(file), _) => LogSource::File(file.clone()),
+        (None, true) => LogSource::None,
+        (None, false) => LogSource::Journal(args.unit.clone()),
+    };
+    let dump = collect(&args.config, &log).await;
+    let now_ms = now_ms();
+    let default = || PathBuf::from(format!("raftpool-support-{}.tar.gz", now_ms / 1_000));
+    let file = args.output.clone().unwrap_or_else(default);
+    let names: Vec<String> = dump.names().map(str::to_owned).collect();
+    let missing = dump.missing().to_vec();
+    dump.write(&file, now_ms)?;
+    println!("{} contains {}", file.display(), names.join(", "));
+    for item in missing {
+        println!("not collected: {item}");
+    }
+    println!(
+        "the archive contains no passwords, keys or tokens, but the log and the change history \
+         identify miners: review it before you share it"
+    );
+    Ok(ExitCode::SUCCESS)
+}
+
+/// The contents of an archive.
+#[derive(Debug, Default)]
+struct Dump {
+    files: Vec<(String, Vec<u8>)>,
+    missing: Vec<String>,
+}
+
+impl Dump {
+    fn add(&mut self, name: &str, content: impl Into<Vec<u8>>) {
+        self.files.push((name.to_owned(), content.into()));
+    }
+
+    fn try_add<T: Into<Vec<u8>>>(&mut self, name: &str, content: anyhow::Result<T>) {
+        match content {
+            Ok(content) => self.add(name, content),
+            Err(error) => {
+                let reason = error_chain(&error);
+                self.missing.push(format!("{name}: {reason}"));
+            }
+        }
+    }
+
+    /// Removes secrets from content that may contain them by accident: logs, responses and error
+    /// messages.
+    fn scrub(&mut self, redaction: &Redactor) {
+        for (_, content) in &mut self.files {
+            *content = redaction.scrub(content);
+        }
+        for reason in &mut self.missing {
+            let scrubbed = redaction.scrub(reason.as_bytes());
+            *reason = String::from_utf8_lossy(&scrubbed).into_owned();
+        }
+    }
+
+    /// Returns the items that could not be collected, each with the reason.
+    fn missing(&self) -> &[String] {
+        &self.missing
+    }
+
+    fn names(&self) -> impl Iterator<Item = &str> {
+        self.files.iter().map(|(name, _)| name.as_str())
+    }
+
+    /// Writes the archive to a new file that only its owner can read. Fails if the file exists.
+    fn write(mut self, file: &Path, created_at_ms: u64) -> anyhow::Result<()> {
+        if !self.missing.is_empty() {
+            let lines = self.missing.join("\n") + "\n";
+            self.add("missing.txt", lines);
+        }
+        let opened = AtomicFile::new(file, PRIVATE).with_context(|| {
+            format!("cannot create {} (the file must not exist)", file.display())
+        })?;
+        let mut archive = tar::Builder::new(GzEncoder::new(opened, Compression::default()));
+        for (name, content) in &self.files {
+            let mut header = tar::Header::new_gnu();
+            header.set_size(content.len() as u64);
+            header.set_mode(PRIVATE);
+            header.set_mtime(created_at_ms / 1_000);
+            let path = format!("raftpool-support/{name}");
+            archive.append_data(&mut header, path, content.as_slice())?;
+        }
+        let written = archive.into_inner()?.finish()?;
+        written.finish().context("cannot write the archive to disk")
+    }
+}

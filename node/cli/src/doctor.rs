@@ -1,0 +1,54 @@
+//! Diagnoses the host, the configuration and a running node.
+//!
+//! Each check is independent, time-limited and has no lasting effect: the disk benchmark and the
+//! storage probe remove what they write, and ports are bound only briefly and only while no node
+//! is running.
+
+mod accounts;
+mod files;
+mod gateways;
+mod host;
+mod identity;
+mod names;
+mod node;
+mod price;
+mod storage;
+
+use std::path::Path;
+
+use raftpool::config::Config;
+use raftpool::finding::Finding;
+use raftpool_client::admin_client::AdminClient;
+
+/// Runs all checks and returns the findings, most severe first.
+///
+/// # Errors
+/// Fails if the admin socket client cannot be created.
+pub(crate) async fn examine(config: &Config, config_file: &Path) -> anyhow::Result<Vec<Finding>> {
+    let client = AdminClient::new(config, config_file)?;
+    let node = node::examine(&client).await;
+    let mut findings = host::examine(config);
+    if !node.is_running {
+        findings.extend(host::examine_for_start(config).await);
+    }
+    findings.extend(files::examine(config));
+    findings.extend(node.findings);
+    for mode in config.raw.test_modes_on_mainnet() {
+        findings.push(Finding::problem(&mode.key, mode.problem, mode.advice));
+    }
+    findings.extend(accounts::examine(&config.raw));
+    findings.extend(gateways::examine(&config.raw).await);
+    findings.extend(names::examine(config).await);
+    findings.extend(storage::examine(config).await);
+    for coin in config.coins() {
+        for mut finding in coin.kind.diagnose(&coin).await {
+            finding.subject = coin.key(&finding.subject);
+            findings.push(finding);
+        }
+        findings.extend(price::examine(&coin).await);
+    }
+    findings.extend(identity::examine(config, &client, node.is_running).await);
+    // The sort is stable, so findings of equal severity stay in startup order.
+    findings.sort_by_key(|finding| finding.severity);
+    Ok(findings)
+}

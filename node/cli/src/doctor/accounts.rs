@@ -1,0 +1,46 @@
+//! Checks the key and credential files for accounts and notifications. Sends nothing.
+
+use raftpool::config::RawConfig;
+use raftpool::finding::{Finding, error_chain};
+
+pub(super) fn examine(config: &RawConfig) -> Vec<Finding> {
+    let advice = "run `raftpool config reference` for a description of every key";
+    let warnings = config.account_warnings().into_iter();
+    let warnings = warnings.map(|warning| Finding::warning("configuration", warning, advice));
+    let mut findings: Vec<_> = warnings.collect();
+    let Some(section) = &config.accounts else {
+        return findings;
+    };
+    findings.push(match section.read_keys() {
+        Ok(keys) => {
+            let ids: Vec<_> = keys.ids().iter().map(u32::to_string).collect();
+            Finding::fine("accounts.key_file", format!("contains key {}", ids.join(", ")))
+        }
+        Err(error) => Finding::problem(
+            "accounts",
+            error_chain(error),
+            "copy the key file from another node, and run this command as a user who can read it; \
+             for a new pool, generate it with `raftpool account create-key`",
+        ),
+    });
+    findings.push(match config.transports().map(|transports| transports.offered()) {
+        Ok(transports) if transports.is_empty() => {
+            Finding::fine("notifications", "no notification channel is configured")
+        }
+        Ok(transports) => {
+            let names: Vec<_> = transports.iter().map(|transport| transport.name()).collect();
+            let message = format!(
+                "configured channels: {}; test one with `raftpool notification test`",
+                names.join(", ")
+            );
+            Finding::fine("notifications", message)
+        }
+        Err(error) => Finding::problem(
+            "notifications",
+            error_chain(error),
+            "correct the configuration, and run this command as a user who can read the \
+             credential files",
+        ),
+    });
+    findings
+}

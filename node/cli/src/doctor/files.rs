@@ -1,0 +1,64 @@
+//! Checks that the node's user has access to the node's files, whoever runs the command.
+
+use std::path::PathBuf;
+
+use raftpool::config::Config;
+use raftpool::finding::{Finding, error_chain};
+use raftpool::owner::{NodeUser, Permission};
+use raftpool::service;
+use raftpool_raft::certificates::{
+    AUTHORITY_CERTIFICATE, AUTHORITY_KEY, NODE_CERTIFICATE, NODE_KEY,
+};
+
+pub(super) fn examine(config: &Config) -> Vec<Finding> {
+    check(config).unwrap_or_else(|error| {
+        let message = format!("cannot check file permissions: {}", error_chain(error));
+        vec![Finding::warning("files", message, "run this command as the node's user")]
+    })
+}
+
+fn check(config: &Config) -> anyhow::Result<Vec<Finding>> {
+    let user = NodeUser::of(&config.raw.node.data_directory)?;
+    let (name, mut findings) = (user.name(), Vec::new());
+    for (key, path) in files(config)? {
+        // systemd reads credentials as root. Other checks report missing files.
+        let is_exempt =
+            service::secret_behind(&path).is_some() || matches!(path.try_exists(), Ok(false));
+        if !is_exempt && !user.can(Permission::Read, &path)? {
+            let shown = path.display();
+            let advice = format!(
+                "run `chgrp {} {shown} && chmod g+r {shown}`, and check its directories",
+                user.group()
+            );
+            findings.push(Finding::problem(&key, format!("{name} cannot read {shown}"), &advice));
+        }
+    }
+    if let Some(backup) = &config.raw.backup {
+        let directory = super::host::nearest_existing(&backup.directory);
+        if !user.can(Permission::Write, &directory)? {
+            let message = format!("{name} cannot write to {}", directory.display());
+            let advice = format!("create {} for that user", backup.directory.display());
+            findings.push(Finding::problem("backup.directory", message, &advice));
+        }
+    }
+    if findings.is_empty() {
+        findings.push(Finding::fine("files", format!("{name} can read the node's files")));
+    }
+    Ok(findings)
+}
+
+/// Returns the files that the node reads, each with its configuration key.
+fn files(config: &Config) -> anyhow::Result<Vec<(String, PathBuf)>> {
+    let mut files = config.named_files()?;
+    files.push(("configuration".into(), config.file.clone()));
+    if let Some(cluster) = &config.raw.cluster {
+        for name in [NODE_CERTIFICATE, NODE_KEY, AUTHORITY_CERTIFICATE, AUTHORITY_KEY] {
+            files.push(("cluster.certificates".into(), cluster.certificates.join(name)));
+        }
+        for name in [AUTHORITY_CERTIFICATE, AUTHORITY_KEY] {
+            let path = cluster.authority.as_ref().map(|directory| directory.join(name));
+            files.extend(path.map(|path| ("cluster.ca_directory".into(), path)));
+        }
+    }
+    Ok(files)
+}

@@ -1,0 +1,158 @@
+//! Checks the host's limits, disk and listen addresses.
+
+use std::fs::{File, OpenOptions};
+use std::io::Write;
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+
+use raftpool::backup::{LostLedger, find_lost_ledger};
+use raftpool::config::Config;
+use raftpool::disk::{Level, Space};
+use raftpool::finding::{Finding, error_chain};
+use raftpool::formatting::pluralize;
+use raftpool::open_files::OpenFiles;
+use tokio::net::{TcpListener, UdpSocket};
+
+/// Number and size of the benchmark's writes. Each is about the size of a share batch.
+const SYNCS: usize = 50;
+const SYNC_BYTES: usize = 4_096;
+/// Each share batch waits for one `fsync`, which takes under a millisecond on a good disk.
+const SYNC_SLOW: Duration = Duration::from_millis(10);
+/// Above this latency, responses to miners and heartbeats are late.
+const SYNC_TOO_SLOW: Duration = Duration::from_millis(100);
+
+/// Runs the checks that also apply while a node is running.
+pub(super) fn examine(config: &Config) -> Vec<Finding> {
+    let mut findings = vec![space(&nearest_existing(&config.raw.node.data_directory))];
+    if let Some(backup) = &config.raw.backup {
+        findings.push(Finding {
+            subject: "backup space".into(),
+            ..space(&nearest_existing(&backup.directory))
+        });
+    }
+    findings
+}
+
+/// Runs the checks that apply only before startup. A running node has its own limits, reports disk
+/// latency in its metrics, and would be slowed by the benchmark.
+pub(super) async fn examine_for_start(config: &Config) -> Vec<Finding> {
+    let mut findings = vec![
+        check_open_files(OpenFiles::raise(&config.raw)),
+        check_disk_speed(&nearest_existing(&config.raw.node.data_directory)),
+    ];
+    findings.extend(check_ledger(config).await);
+    findings.extend(check_ports(config).await);
+    findings
+}
+
+/// Returns `directory`, or its nearest existing ancestor.
+pub(super) fn nearest_existing(directory: &Path) -> PathBuf {
+    let mut ancestors = directory.ancestors();
+    let found = ancestors.find(|ancestor| ancestor.is_dir());
+    found.unwrap_or(Path::new(".")).to_owned()
+}
+
+fn check_open_files(files: OpenFiles) -> Finding {
+    let connections = pluralize(files.connections, "connection");
+    match files.low_limit {
+        None => Finding::fine("open files", format!("the limit is sufficient for {connections}")),
+        Some(limit) => Finding::warning(
+            "open files",
+            format!(
+                "the limit is {limit}, but must be {} for {connections}; the node would accept {}",
+                files.needed(),
+                files.connections_allowed()
+            ),
+            "raise the limit (LimitNOFILE= in the systemd unit, or ulimit -n), or lower \
+             stratum.connections_max",
+        ),
+    }
+}
+
+async fn check_ledger(config: &Config) -> Option<Finding> {
+    let (seen, advice) = match find_lost_ledger(config).await.transpose()? {
+        Ok(lost) => (lost.to_string(), LostLedger::ADVICE),
+        Err(error) => (error_chain(error), "run this command as the node's user"),
+    };
+    Some(Finding::problem("data directory", seen, advice))
+}
+
+fn space(directory: &Path) -> Finding {
+    let shown = directory.display();
+    let advice = "free up space or enlarge the disk; do not delete anything in the data directory";
+    let space = match Space::of(directory) {
+        Ok(space) => space,
+        Err(error) => return Finding::problem("disk space", format!("{shown}: {error}"), advice),
+    };
+    let message = format!("{} MiB free at {shown}", space.free_bytes >> 20);
+    match space.level(0) {
+        Level::Full => Finding::problem("disk space", message, advice),
+        Level::Low => Finding::warning("disk space", message, advice),
+        Level::Enough => Finding::fine("disk space", message),
+    }
+}
+
+fn check_disk_speed(directory: &Path) -> Finding {
+    let advice =
+        "use a local SSD with fast, durable writes, because every share waits for an fsync";
+    let mut times = match sync_times(directory) {
+        Ok(times) => times,
+        Err(error) => {
+            let message = format!("cannot write to {}: {error}", directory.display());
+            let advice = "run this command as the node's user, and give that user write access to \
+                          the directory";
+            return Finding::problem("disk speed", message, advice);
+        }
+    };
+    times.sort_unstable();
+    let (median, longest) = (times[times.len() / 2], times[times.len() - 1]);
+    let message =
+        format!("fsync latency over {SYNCS} writes: median {median:.1?}, maximum {longest:.1?}");
+    if median >= SYNC_TOO_SLOW {
+        Finding::problem("disk speed", message, advice)
+    } else if median >= SYNC_SLOW || longest >= SYNC_TOO_SLOW {
+        Finding::warning("disk speed", message, advice)
+    } else {
+        Finding::fine("disk speed", message)
+    }
+}
+
+fn sync_times(directory: &Path) -> std::io::Result<Vec<Duration>> {
+    let path = directory.join(format!(".raftpool-doctor-{}", std::process::id()));
+    let file = OpenOptions::new().write(true).create_new(true).open(&path)?;
+    let times = measure(file);
+    std::fs::remove_file(&path)?;
+    times
+}
+
+fn measure(mut file: File) -> std::io::Result<Vec<Duration>> {
+    let bytes = [0xa5; SYNC_BYTES];
+    let times = (0..SYNCS).map(|_| {
+        let started = Instant::now();
+        file.write_all(&bytes)?;
+        file.sync_data()?;
+        Ok(started.elapsed())
+    });
+    times.collect()
+}
+
+/// Briefly binds every listen address.
+async fn check_ports(config: &Config) -> Vec<Finding> {
+    let mut findings = Vec::new();
+    for (key, address) in config.raw.listeners() {
+        let mut bound = TcpListener::bind(address).await.map(drop);
+        if key == "dns.listen" && bound.is_ok() {
+            bound = UdpSocket::bind(address).await.map(drop);
+        }
+        findings.push(match bound {
+            Ok(()) => Finding::fine(&key, format!("{address} is available")),
+            Err(error) => Finding::problem(
+                &key,
+                format!("{address}: {}", error_chain(error)),
+                "stop the process that uses this port, choose another address, or allow binding \
+                 to ports below 1024 (CAP_NET_BIND_SERVICE)",
+            ),
+        });
+    }
+    findings
+}

@@ -1,0 +1,96 @@
+//! Checks node name resolution and certificates.
+
+use std::path::Path;
+
+use raftpool::config::{Config, certificate_check};
+use raftpool::finding::{Finding, error_chain};
+use raftpool::formatting::duration;
+use raftpool::system::now_ms;
+use raftpool_raft::certificates::CertificateStore;
+use raftpool_raft::{CertificateError, Identity, certified_name, resolve_peer};
+use raftpool_stratum::ServerCertificate;
+
+const DAY_MS: u64 = 86_400_000;
+/// Matches the threshold of the `CertificateExpiring` alert.
+const EXPIRY_NEAR_MS: u64 = 14 * DAY_MS;
+
+pub(super) async fn examine(config: &Config) -> Vec<Finding> {
+    let mut findings = Vec::new();
+    if let Some(cluster) = &config.raw.cluster {
+        findings.push(name("cluster.address", &cluster.address).await);
+        for peer in &cluster.peers {
+            findings.push(name("cluster.peers", peer).await);
+        }
+        let data = &config.raw.node.data_directory;
+        let found = node_certificate_expiry(&cluster.certificates, data, config.raw.node.id);
+        findings.push(check_expiry("cluster.certificates", found));
+    }
+    if let Some(tls) = &config.raw.stratum.tls {
+        let found = ServerCertificate::open(&tls.certificate, &tls.key);
+        let expires = found.map(|found| found.expires_at_ms());
+        findings.push(check_expiry("stratum.tls", expires.map_err(error_chain)));
+    }
+    findings.extend(check_api_certificate(config));
+    findings
+}
+
+fn check_api_certificate(config: &Config) -> Vec<Finding> {
+    let Some(tls) = &config.raw.api.tls else {
+        return Vec::new();
+    };
+    let [chain, key] = tls.files(&config.raw.node.data_directory);
+    if tls.acme.is_some() && !chain.exists() {
+        let message = "the ACME certificate has not been issued yet";
+        return vec![Finding::warning("api.tls", message, "check the leader's log for the cause")];
+    }
+    let found = ServerCertificate::open(&chain, &key);
+    let expires = found.map(|found| found.expires_at_ms());
+    let mut findings = vec![check_expiry("api.tls", expires.map_err(error_chain))];
+    let api_url = config.raw.public.api_url.as_deref();
+    let faults = certificate_check::non_fatal_problems(&chain, &key, api_url);
+    let faults = faults.into_iter();
+    findings
+        .extend(faults.map(|fault| Finding::warning("api.tls", fault.description, fault.advice)));
+    findings
+}
+
+async fn name(key: &str, address: &str) -> Finding {
+    match resolve_peer(address).await {
+        Ok(found) => {
+            let found: Vec<_> = found.iter().map(ToString::to_string).collect();
+            Finding::fine(key, format!("{address} resolves to {}", found.join(", ")))
+        }
+        Err(error) => Finding::problem(
+            key,
+            error_chain(error),
+            "correct the host name, or check this host's DNS resolver configuration",
+        ),
+    }
+}
+
+/// Returns the earlier of the node certificate's and the CA certificate's expiry times.
+fn node_certificate_expiry(directory: &Path, data: &Path, node_id: u64) -> Result<u64, String> {
+    let read = || -> Result<_, CertificateError> {
+        let name = certified_name(directory)?;
+        let identity = Identity { cluster_id: name.cluster_id, node_id };
+        // Fails if the certificate was issued to another node, and names that node.
+        let store = CertificateStore::open_renewed(directory, data, identity, None)?;
+        Ok(store.node_expires_at_ms().min(store.authority_expires_at_ms()))
+    };
+    read().map_err(error_chain)
+}
+
+fn check_expiry(key: &str, expires_at_ms: Result<u64, String>) -> Finding {
+    let advice = "renew the certificate (`raftpool cluster issue` for node certificates); a \
+                  running node reloads the files automatically";
+    let left_ms = match expires_at_ms {
+        Ok(expires_at_ms) => expires_at_ms.saturating_sub(now_ms()),
+        Err(error) => return Finding::problem(key, error, "install a valid certificate"),
+    };
+    let message = format!("valid for another {}", duration(left_ms));
+    match left_ms {
+        0 => Finding::problem(key, "the certificate has expired", advice),
+        1..EXPIRY_NEAR_MS => Finding::warning(key, message, advice),
+        _ => Finding::fine(key, message),
+    }
+}

@@ -1,0 +1,247 @@
+//! Checks the status that a running node reports for itself, its cluster and its payouts.
+
+use raftpool::disk::forecast_text;
+use raftpool::finding::{Finding, error_chain};
+use raftpool::formatting::pluralize;
+use raftpool::node::KEY_FAULT;
+use raftpool_api::dto::admin::Status;
+use raftpool_api::dto::cluster::{ClusterStatus, Health};
+use raftpool_api::dto::panel::{HealthFinding, Severity};
+use raftpool_api::{At, paths};
+use raftpool_client::admin_client::{AdminClient, is_invalid_response, is_not_running};
+use raftpool_client::pool_coin::PoolCoin;
+
+/// The result of examining the local node.
+pub(super) struct NodeDiagnosis {
+    pub(super) is_running: bool,
+    pub(super) findings: Vec<Finding>,
+}
+
+pub(super) async fn examine(client: &AdminClient) -> NodeDiagnosis {
+    let mut findings = match client.get(paths::CLUSTER).await {
+        Ok(status) => cluster_findings(&status),
+        Err(error) if is_not_running(&error) => {
+            let message = "not running; checking the host instead";
+            return NodeDiagnosis {
+                is_running: false,
+                findings: vec![Finding::fine("node", message)],
+            };
+        }
+        Err(error) if is_invalid_response(&error) => {
+            let advice = "use the same raftpool version as the running node";
+            vec![Finding::problem("cluster", error_chain(error), advice)]
+        }
+        Err(error) => {
+            let advice =
+                "run this command as the node's user; if the node is unresponsive, check its log";
+            return NodeDiagnosis {
+                is_running: true,
+                findings: vec![Finding::problem("node", error_chain(error), advice)],
+            };
+        }
+    };
+    // If the coin list is unreadable, the status is too, and that is reported below.
+    let coins = client.coins().await;
+    for coin in coins.unwrap_or_else(|_| vec![client.coin().clone()]) {
+        let client = client.for_coin(coin);
+        let coin = client.coin();
+        match client.get(paths::STATUS).await {
+            Ok(At { value: status, .. }) => findings.extend(payout_findings(&status, coin)),
+            Err(error) => {
+                let advice = "check the node's log: it cannot read its ledger";
+                let subject = coin.key("payouts");
+                findings.push(Finding::problem(&subject, error_chain(error), advice));
+            }
+        }
+    }
+    // Releases before 0.3.0 have no archive, and an unreadable ledger is reported above.
+    if let Ok(At { value: archive, .. }) = client.get(paths::ARCHIVE).await {
+        let warning = |notice| Finding::warning("history", notice, "see `raftpool help archive`");
+        findings.extend(archive.notices.into_iter().map(warning));
+    }
+    NodeDiagnosis { is_running: true, findings }
+}
+
+fn cluster_findings(status: &ClusterStatus) -> Vec<Finding> {
+    let advice = "run `raftpool cluster status` to see every node; see ops/runbooks for remedies";
+    if !status.is_member {
+        let message = status.waiting_for.clone();
+        let message = message.unwrap_or_else(|| "the node is not a member of a cluster".into());
+        let advice = "see docs/operations/cluster.md";
+        return vec![Finding::warning("cluster", message, advice)];
+    }
+    let mut findings: Vec<_> = status.findings.iter().map(convert_finding).collect();
+    // Older versions report only the textual problems.
+    if findings.is_empty() {
+        let to_finding = |problem: &String| match status.health {
+            Health::NoQuorum => Finding::problem("cluster", problem, advice),
+            _ => Finding::warning("cluster", problem, advice),
+        };
+        findings.extend(status.problems.iter().map(to_finding));
+    }
+    findings.extend(capacity_finding(status));
+    findings.extend(disk_findings(status));
+    if status.health == Health::Healthy {
+        let message = match status.nodes.len() {
+            1 => "1 node, healthy".to_owned(),
+            nodes => format!("{nodes} nodes, all healthy"),
+        };
+        findings.push(Finding::fine("cluster", message));
+    }
+    findings.extend(latency_finding(status));
+    findings.extend(key_finding(status));
+    findings
+}
+
+fn capacity_finding(status: &ClusterStatus) -> Option<Finding> {
+    let own = status.nodes.iter().find(|node| node.id == status.node_id)?;
+    let gauges = &own.vitals.as_ref()?.gauges;
+    let message = format!(
+        "{} % of capacity ({} shares per second) in use; one share every {:.1} s per worker",
+        gauges.verification_percent?,
+        gauges.verification_capacity?,
+        gauges.share_interval_ms? as f64 / 1_000.0
+    );
+    Some(Finding::fine("verification", message))
+}
+
+/// Lists the disk forecasts. A forecast that is too short also appears among the cluster's
+/// findings.
+fn disk_findings(status: &ClusterStatus) -> Vec<Finding> {
+    let own = status.nodes.iter().filter(|node| node.id == status.node_id);
+    let reports = own.filter_map(|node| node.vitals.as_ref());
+    let forecasts = reports.flat_map(|reports| reports.gauges.disks_full_in_ms());
+    let texts = forecasts.map(|(disk, left_ms)| forecast_text(disk, left_ms));
+    texts.map(|text| Finding::fine("disk forecast", text)).collect()
+}
+
+fn convert_finding(finding: &HealthFinding) -> Finding {
+    let advice = match &finding.runbook {
+        Some(runbook) => format!("see ops/runbooks/{runbook}.md"),
+        None => "run `raftpool cluster status` to see every node".to_owned(),
+    };
+    match finding.severity {
+        Severity::Critical => Finding::problem("cluster", finding.line(), &advice),
+        Severity::Warning => Finding::warning("cluster", finding.line(), &advice),
+        Severity::Info => Finding::fine("note", format!("{}; {advice}", finding.line())),
+    }
+}
+
+/// Reports a missing accounts key as a problem. It is only a warning for the cluster, but it
+/// disables part of this node.
+fn key_finding(status: &ClusterStatus) -> Option<Finding> {
+    let own = status.nodes.iter().find(|node| node.id == status.node_id)?;
+    let mut faults = own.vitals.as_ref()?.faults.iter();
+    let fault = faults.find(|fault| fault.kind == KEY_FAULT)?;
+    let advice = "see ops/runbooks/AccountsKeyMismatch.md";
+    Some(Finding::problem("accounts", fault.detail.clone(), advice))
+}
+
+/// Reports round-trip times to the other nodes, which limit how quickly a leader failure can be
+/// detected.
+fn latency_finding(status: &ClusterStatus) -> Option<Finding> {
+    let limit_ms = status.round_trip_max_ms?;
+    let measured = status.nodes.iter().filter_map(|node| {
+        let round_trip_ms = node.round_trip_ms?;
+        Some((round_trip_ms, format!("node {}: {round_trip_ms} ms", node.id)))
+    });
+    let measured: Vec<_> = measured.collect();
+    let slowest_ms = measured.iter().map(|(time, _)| *time).max()?;
+    let texts: Vec<_> = measured.into_iter().map(|(_, text)| text).collect();
+    let message = format!(
+        "round-trip time to {}; the limit for stable leadership is {limit_ms} ms",
+        texts.join(", ")
+    );
+    let advice = "raise `cluster.election_timeout_ms` on every node to three times the longest \
+                  round-trip time";
+    Some(match slowest_ms > limit_ms {
+        true => Finding::warning("latency", message, advice),
+        false => Finding::fine("latency", message),
+    })
+}
+
+fn payout_findings(status: &Status, coin: &PoolCoin) -> Vec<Finding> {
+    let (mut findings, subject) = (Vec::new(), coin.key("payouts"));
+    if let Some(reason) = &status.payouts_paused_reason {
+        let (show, resume) = (coin.command("payout status"), coin.command("payout resume"));
+        let advice = format!("run {show} for details, or {resume} to resume payouts");
+        let message = format!("paused: {reason}");
+        findings.push(Finding::warning(&subject, message, &advice));
+    }
+    // An older node reports only the oldest payout.
+    let later = status.open_payouts.iter().skip(1).map(|open| &open.payout);
+    let open = status.open_payout.iter().chain(later);
+    let open: Vec<_> = open.map(|payout| &payout.summary).collect();
+    // Alarms are already among the cluster's findings. This shows progress before any alarm is
+    // raised.
+    if let Some(step) = &status.payout_step
+        && !open.is_empty()
+    {
+        let ids: Vec<_> = open.iter().map(|payout| payout.id.to_string()).collect();
+        let message = match ids.as_slice() {
+            [id] => format!("payout {id}: {step}"),
+            _ => format!("payouts {} are open; latest step: {step}", ids.join(", ")),
+        };
+        findings.push(Finding::fine(&subject, message));
+    }
+    for payout in open.iter().filter(|payout| payout.awaits_approval) {
+        let advice = format!("run {}", coin.approve_or_reject(payout.id, open.len()));
+        let message = format!("payout {} is awaiting approval", payout.id);
+        findings.push(Finding::warning(&subject, message, &advice));
+    }
+    let strays = status.stray_blocks.unacknowledged;
+    if strays > 0 {
+        let message = format!("the ledger lacks {} of the pool", pluralize(strays, "stray block"));
+        let advice = format!("list them with {}", coin.command("block list-stray"));
+        findings.push(Finding::warning(&coin.key("blocks"), message, &advice));
+    }
+    findings
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+
+    use super::*;
+
+    fn payout(id: u64, awaits_approval: bool) -> Value {
+        json!({
+            "id": id, "status": "reserved", "nonce": id, "payees": 1, "debit_atomic": "2",
+            "transfer_atomic": "1", "reserved_at_ms": 0, "awaits_approval": awaits_approval,
+            "pool_fee_budget_atomic": "0", "transfers": [], "variants": [], "approvals": [],
+            "approvals_needed": 1,
+        })
+    }
+
+    fn findings(oldest: &Value, all: &[Value], coin: &PoolCoin) -> Vec<Finding> {
+        let status = json!({
+            "node_id": 1, "leader_id": 1, "term": 1, "is_current": true, "changes": [],
+            "stray_blocks": {"kept": 0, "unacknowledged": 0}, "payout_step": "waiting",
+            "open_payout": oldest, "open_payouts": all,
+        });
+        payout_findings(&serde_json::from_value(status).unwrap(), coin)
+    }
+
+    #[test]
+    fn all_open_payouts_are_listed_and_advice_includes_id() {
+        let all = [payout(3, false), payout(4, true), payout(5, true)];
+        let found = findings(&all[0], &all, &PoolCoin::sample());
+        let message: Vec<_> = found.iter().map(|finding| finding.seen.as_str()).collect();
+        let expected = [
+            "payouts 3, 4, 5 are open; latest step: waiting",
+            "payout 4 is awaiting approval",
+            "payout 5 is awaiting approval",
+        ];
+        assert_eq!(message, expected);
+        let advice = found[2].advice.as_deref().unwrap();
+        assert!(advice.contains("approve CONFIG 5 --coin"), "{advice}");
+    }
+
+    #[test]
+    fn advice_omits_id_for_single_payout_of_older_node() {
+        let found = findings(&payout(3, true), &[], &PoolCoin::default());
+        assert_eq!(found[0].seen, "payout 3: waiting");
+        let advice = "run `raftpool payout approve` or `raftpool payout reject`";
+        assert_eq!(found[1].advice.as_deref(), Some(advice));
+    }
+}

@@ -1,0 +1,61 @@
+//! Checks that the remote storage of backups and of the archive can be used.
+
+use std::time::Duration;
+
+use raftpool::config::{Config, ConfigError};
+use raftpool::finding::{Finding, error_chain};
+use raftpool_storage::{Storage, StorageError};
+
+const TIMEOUT: Duration = Duration::from_secs(30);
+
+pub(super) async fn examine(config: &Config) -> Vec<Finding> {
+    let name = format!("node-{}", config.raw.node.id);
+    // Only backups are ever deleted.
+    let (backups, archive) = tokio::join!(
+        probe("backup.remote", config.open_backup_remote(), &name, true),
+        probe("archive.remote", config.open_archive_remote(), &name, false),
+    );
+    backups.into_iter().chain(archive).collect()
+}
+
+async fn probe(
+    section: &str,
+    opened: Result<Option<Storage>, ConfigError>,
+    name: &str,
+    needs_delete: bool,
+) -> Option<Finding> {
+    let storage = match opened {
+        Ok(storage) => storage?,
+        Err(error) => {
+            let variable = section.to_uppercase().replace('.', "__");
+            let advice = format!(
+                "correct [{section}]; if only the service can read the secret, name the original \
+                 file in RAFTPOOL__{variable}__SECRET_KEY_FILE"
+            );
+            return Some(Finding::problem(section, error_chain(error), &advice));
+        }
+    };
+    let advice = match (storage.local_directory(), needs_delete) {
+        (Some(_), _) => "mount the file system, and let the node's user write to the directory",
+        (None, true) => "check the key, and allow it to list, read, write and delete objects",
+        (None, false) => "check the key, and allow it to list, read and write objects",
+    };
+    let unreachable_advice = match storage.local_directory() {
+        Some(_) => advice,
+        None => {
+            "check the URL, the region and that the bucket exists; some buckets need \
+             `virtual_hosted` or `object_lock`"
+        }
+    };
+    Some(match tokio::time::timeout(TIMEOUT, storage.probe(name, needs_delete)).await {
+        Ok(Ok(())) => Finding::fine(section, format!("{storage} is writable")),
+        Ok(Err(error @ StorageError::Denied { .. })) => {
+            Finding::problem(section, error_chain(error), advice)
+        }
+        Ok(Err(error)) => Finding::problem(section, error_chain(error), unreachable_advice),
+        Err(_) => {
+            let seen = format!("{storage} did not respond within {TIMEOUT:?}");
+            Finding::problem(section, seen, unreachable_advice)
+        }
+    })
+}

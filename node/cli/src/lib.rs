@@ -1,0 +1,21 @@
+//! The `raftpool` command line.
+//!
+//! Start reading at [`command`], which parses the arguments and has one module for each command.
+//! Operator commands reach a running node through `raftpool_client`, `run` starts the server in
+//! `node/server`, and `demo`, `devnet` and `loadgen` are in `node/demo`.
+//!
+//! | Module | Contents |
+//! |---|---|
+//! | `arguments`, `amount` | Arguments and parsers that several commands share |
+//! | `doctor` | Checks a host and a node from outside |
+
+#![forbid(unsafe_code)]
+
+// Replaces the standard printing macros, which panic on a closed pipe.
+#[macro_use]
+extern crate raftpool;
+
+mod amount;
+mod arguments;
+pub mod command;
+mod doctor;

@@ -1,0 +1,466 @@
+//! Client for a node's admin socket.
+//!
+//! The socket is in the node's data directory, so the configuration file is enough to locate it.
+//! File permissions control access.
+
+use std::error::Error;
+use std::io::{self, ErrorKind};
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use anyhow::Context;
+use clap::ValueEnum;
+use raftpool::config::{Config, environment};
+use raftpool::node::LastStop;
+use raftpool::system::user_name;
+use raftpool_api::ProblemBody;
+use raftpool_api::dto::cluster::{MemberChange, MemberRequest};
+use raftpool_api::dto::coin::CoinSummary;
+use raftpool_api::dto::settings::ALL_SETTINGS;
+use raftpool_api::paths::{self, Get, Post};
+use raftpool_ledger::coin::Coin;
+use raftpool_ledger::command::Settings;
+use reqwest::{RequestBuilder, Response, Url};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use serde_json::Value;
+use tokio::time::timeout;
+
+use crate::coin_option::{Access, CoinOption};
+use crate::pool_coin::PoolCoin;
+
+/// A placeholder host. The socket determines where requests go.
+const SERVER: &str = "http://localhost";
+
+/// A change waits for the previous one and for the cluster, both of which have shorter timeouts.
+const TIMEOUT: Duration = Duration::from_secs(60);
+
+/// Timeout for requests that scan the whole ledger.
+const SLOW_TIMEOUT: Duration = Duration::from_secs(3_600);
+
+/// Interval between checks of whether a new node has caught up.
+const CATCH_UP_INTERVAL: Duration = Duration::from_millis(500);
+
+/// The format in which a response is printed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub enum OutputFormat {
+    /// Human-readable text
+    Text,
+    /// JSON, for scripts
+    Json,
+}
+
+/// A client for a node's admin socket, scoped to one coin. It uses the default coin until another
+/// is selected.
+pub struct AdminClient {
+    http: reqwest::Client,
+    socket: PathBuf,
+    config_file: PathBuf,
+    coin: PoolCoin,
+}
+
+/// A failed admin request.
+#[derive(Debug, thiserror::Error)]
+pub enum AdminClientError {
+    #[error("the node is not running: nothing is listening on {}; {advice}", socket.display())]
+    NotRunning {
+        socket: PathBuf,
+        /// How to get the node running.
+        advice: String,
+    },
+    /// The socket belongs to another user.
+    #[error(
+        "cannot connect to {}: permission denied; run the command as the user that runs the node",
+        .0.display()
+    )]
+    PermissionDenied(PathBuf),
+    /// The request may have reached the node, but the connection broke or timed out.
+    #[error(
+        "no response from {}: if you requested a change, its outcome is unknown; check the status \
+         before you retry", socket.display()
+    )]
+    NoResponse {
+        socket: PathBuf,
+        #[source]
+        source: reqwest::Error,
+    },
+    /// The response does not have the expected format.
+    #[error(
+        "cannot parse the response from {path} (check that the node runs the same version as this \
+         binary)"
+    )]
+    InvalidResponse {
+        path: String,
+        #[source]
+        source: serde_json::Error,
+    },
+    /// The node returned an error response.
+    #[error("{title}: {detail}")]
+    Rejected {
+        /// The HTTP status.
+        status: u16,
+        title: String,
+        detail: String,
+    },
+}
+
+impl AdminClient {
+    /// Creates a client for the node described by a configuration file.
+    pub fn from_config_file(config_file: &Path) -> anyhow::Result<Self> {
+        let config = Config::load_without_secrets(config_file, environment()?)?;
+        Self::new(&config, config_file)
+    }
+
+    /// Creates a client for the node described by `config`, which was read from `config_file`.
+    pub fn new(config: &Config, config_file: &Path) -> anyhow::Result<Self> {
+        let socket = config.admin_socket();
+        let http = reqwest::Client::builder()
+            .unix_socket(socket.as_path())
+            .timeout(TIMEOUT)
+            .build()
+            .context("cannot create the admin socket client")?;
+        let coin = config.raw.default_kind().coin().into();
+        Ok(Self { http, socket, config_file: config_file.into(), coin })
+    }
+
+    /// Returns a client for the coin that the operator selected. Prints a note to standard error if
+    /// the pool has several coins and the default one is used.
+    pub async fn select(&self, option: &CoinOption, access: Access) -> anyhow::Result<Self> {
+        let is_default = option.is_default(access);
+        let coins = match self.coins().await {
+            // The command's own request will report the failure, unless it works without a node.
+            Err(_) if is_default => vec![self.coin.clone()],
+            coins => coins?,
+        };
+        let coin = option.select(&coins, access)?;
+        if is_default && coin.is_one_of_several {
+            let others = coins.iter().filter(|other| **other != coin);
+            let others = Vec::from_iter(others.map(|other| format!("--coin {}", other.name)));
+            eprintln!(
+                "note: this covers only {}; for another coin, add {}",
+                coin.name,
+                others.join(" or ")
+            );
+        }
+        Ok(self.for_coin(coin))
+    }
+
+    /// Returns a client for one of the pool's coins.
+    pub fn for_coin(&self, coin: PoolCoin) -> Self {
+        Self {
+            http: self.http.clone(),
+            socket: self.socket.clone(),
+            config_file: self.config_file.clone(),
+            coin,
+        }
+    }
+
+    /// Returns the coin's settings from the node's ledger. Fails if there are none or they contain
+    /// keys from a newer version.
+    pub async fn settings(&self) -> anyhow::Result<Settings> {
+        let settings = self.get(paths::SETTINGS).await?.value.settings;
+        Ok(settings.context("the pool has no settings yet")?.try_into()?)
+    }
+
+    /// Returns the coin that requests apply to.
+    pub fn coin(&self) -> &PoolCoin {
+        &self.coin
+    }
+
+    /// Returns the coins that the node serves, starting with the default coin.
+    pub async fn coins(&self) -> anyhow::Result<Vec<PoolCoin>> {
+        PoolCoin::list(&self.coin_summaries().await?)
+    }
+
+    /// Like [`Self::coins`], but returns the API's summaries.
+    pub async fn coin_summaries(&self) -> anyhow::Result<Vec<CoinSummary>> {
+        let error = match self.get(paths::COINS).await {
+            Ok(list) => return Ok(list.value.coins),
+            Err(error) => error,
+        };
+        match error.downcast_ref::<AdminClientError>() {
+            // The node runs a release without multi-coin support.
+            Some(AdminClientError::Rejected { status: 404, .. }) => {
+                Ok(vec![Coin::default().into()])
+            }
+            _ => Err(error),
+        }
+    }
+
+    /// Sends a GET request and parses the response.
+    pub async fn get<T: DeserializeOwned>(&self, endpoint: Get<T>) -> anyhow::Result<T> {
+        let response = self.get_raw(&endpoint).await?;
+        Ok(parse_response(endpoint.path(), response)?)
+    }
+
+    /// Like [`Self::get`], with a timeout for long-running requests.
+    pub async fn get_long_running<T: DeserializeOwned>(
+        &self,
+        endpoint: Get<T>,
+    ) -> anyhow::Result<T> {
+        let request = self.http.get(self.url_for(&endpoint)?).timeout(SLOW_TIMEOUT);
+        Ok(parse_response(endpoint.path(), self.response(request).await?)?)
+    }
+
+    /// Sends a GET request and returns the raw JSON, which preserves fields added by newer nodes.
+    pub async fn get_raw<T>(&self, endpoint: &Get<T>) -> anyhow::Result<Value> {
+        let request = self.http.get(self.url_for(endpoint)?);
+        Ok(self.response(request).await?)
+    }
+
+    /// Sends a GET request and prints the response, either formatted by `text` or as raw JSON.
+    pub async fn show<T: DeserializeOwned>(
+        &self,
+        endpoint: Get<T>,
+        output: OutputFormat,
+        text: impl FnOnce(&T) -> String,
+    ) -> anyhow::Result<()> {
+        match output {
+            OutputFormat::Text => self.print_report(&text(&self.get(endpoint).await?)),
+            OutputFormat::Json => println!("{:#}", self.get_raw(&endpoint).await?),
+        }
+        Ok(())
+    }
+
+    /// Prints a text report about this client's coin.
+    pub fn print_report(&self, text: &str) {
+        print!("{}{text}", self.coin.heading());
+    }
+
+    /// Sends a POST request and parses the response.
+    pub async fn post<B: Serialize, T: DeserializeOwned>(
+        &self,
+        endpoint: Post<B, T>,
+        body: &B,
+    ) -> anyhow::Result<T> {
+        let url = format!("{SERVER}{}", self.coin.path(endpoint.path()));
+        let response = self.response(self.http.post(url).json(body)).await?;
+        parse_response(endpoint.path(), response)
+            .context("the node accepted the request, so the change is applied or in progress")
+    }
+
+    /// Repeats a membership change request until it completes, passing each new status to
+    /// `on_progress`.
+    pub async fn change_members(
+        &self,
+        change: MemberChange,
+        mut on_progress: impl FnMut(&str),
+    ) -> anyhow::Result<()> {
+        let request = MemberRequest { author: user_name(), change };
+        let mut last_detail = String::new();
+        loop {
+            let endpoint = paths::CHANGE_MEMBERS.with_segment(request.change.name());
+            let response = self.post(endpoint, &request).await?;
+            if response.detail != last_detail {
+                on_progress(&response.detail);
+                last_detail = response.detail;
+            }
+            if response.is_done {
+                return Ok(());
+            }
+            tokio::time::sleep(CATCH_UP_INTERVAL).await;
+        }
+    }
+
+    /// Streams a line-based response, passing each line to `on_line` as it arrives. The response may
+    /// take any time, as long as it makes progress.
+    pub async fn get_lines<T>(
+        &self,
+        endpoint: &Get<T>,
+        on_line: &mut (dyn FnMut(&str) -> anyhow::Result<()> + Send),
+    ) -> anyhow::Result<()> {
+        const STALLED: &str = "the node has stopped sending its response";
+        let request = self.http.get(self.url_for(endpoint)?).timeout(Duration::MAX);
+        let mut response = timeout(TIMEOUT, self.send(request)).await.context(STALLED)??;
+        let mut buffer = Vec::new();
+        loop {
+            let chunk = timeout(SLOW_TIMEOUT, response.chunk()).await.context(STALLED)?;
+            let Some(chunk) = chunk.map_err(|error| self.classify_error(error))? else {
+                return Ok(());
+            };
+            buffer.extend_from_slice(&chunk);
+            let Some(end) = buffer.iter().rposition(|byte| *byte == b'\n') else {
+                continue;
+            };
+            let lines =
+                std::str::from_utf8(&buffer[..end]).context("cannot read the node's response")?;
+            lines.lines().try_for_each(&mut *on_line)?;
+            buffer.drain(..=end);
+        }
+    }
+
+    fn url_for<T>(&self, endpoint: &Get<T>) -> anyhow::Result<Url> {
+        let mut url = url(SERVER, endpoint)?;
+        url.set_path(&self.coin.path(endpoint.path()));
+        Ok(url)
+    }
+
+    async fn response(&self, request: RequestBuilder) -> Result<Value, AdminClientError> {
+        let response = self.send(request).await?;
+        response.json().await.map_err(|error| self.classify_error(error))
+    }
+
+    /// Sends a request and returns the response with its body unread. An error status becomes an
+    /// error.
+    async fn send(&self, request: RequestBuilder) -> Result<Response, AdminClientError> {
+        let request = request.header(ALL_SETTINGS.0, ALL_SETTINGS.1);
+        let response = request.send().await.map_err(|error| self.classify_error(error))?;
+        if response.status().is_success() {
+            return Ok(response);
+        }
+        let problem: ProblemBody =
+            response.json().await.map_err(|error| self.classify_error(error))?;
+        Err(AdminClientError::Rejected {
+            status: problem.status,
+            title: problem.title,
+            detail: self.coin.qualify_commands(&problem.detail),
+        })
+    }
+
+    /// Returns advice on getting the node running.
+    fn advice(&self) -> String {
+        let last = self.socket.parent().and_then(LastStop::read);
+        match last.filter(|last| last.is_ledger_wrong) {
+            Some(last) => format!("it does not participate in the cluster because {}", last.reason),
+            None => format!(
+                "start it with `raftpool run {}`, or correct node.data_directory",
+                self.config_file.display()
+            ),
+        }
+    }
+
+    fn classify_error(&self, error: reqwest::Error) -> AdminClientError {
+        let socket = self.socket.clone();
+        match connect_failure(&error) {
+            Some(ErrorKind::NotFound | ErrorKind::ConnectionRefused) => {
+                AdminClientError::NotRunning { advice: self.advice(), socket }
+            }
+            Some(ErrorKind::PermissionDenied) => AdminClientError::PermissionDenied(socket),
+            _ => AdminClientError::NoResponse { socket, source: error },
+        }
+    }
+}
+
+fn parse_response<T: DeserializeOwned>(path: &str, response: Value) -> Result<T, AdminClientError> {
+    serde_json::from_value(response)
+        .map_err(|source| AdminClientError::InvalidResponse { path: path.to_owned(), source })
+}
+
+/// Returns whether a request failed because the node is not running.
+pub fn is_not_running(error: &anyhow::Error) -> bool {
+    matches!(error.downcast_ref::<AdminClientError>(), Some(AdminClientError::NotRunning { .. }))
+}
+
+/// Returns whether the node could not reach a leader or is busy.
+pub fn is_transient(error: &anyhow::Error) -> bool {
+    matches!(
+        error.downcast_ref::<AdminClientError>(),
+        Some(AdminClientError::Rejected { status: 503 | 504, .. })
+    )
+}
+
+/// Returns whether a response was received but could not be parsed.
+pub fn is_invalid_response(error: &anyhow::Error) -> bool {
+    matches!(
+        error.downcast_ref::<AdminClientError>(),
+        Some(AdminClientError::InvalidResponse { .. })
+    )
+}
+
+/// Builds the URL of a GET request to `server`, including its query parameters.
+pub fn url<T>(server: &str, endpoint: &Get<T>) -> anyhow::Result<Url> {
+    let mut url = Url::parse(&format!("{server}{}", endpoint.path()))
+        .with_context(|| format!("invalid URL {server}{}", endpoint.path()))?;
+    if !endpoint.parameters().is_empty() {
+        url.query_pairs_mut().extend_pairs(endpoint.parameters());
+    }
+    Ok(url)
+}
+
+/// Percent-encodes user input as a single path segment.
+pub fn encode_path_segment(input: &str) -> String {
+    let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || byte == b':';
+    let escaped = |byte: u8| match is_plain(byte) {
+        true => char::from(byte).to_string(),
+        false => format!("%{byte:02X}"),
+    };
+    input.trim().bytes().map(escaped).collect()
+}
+
+/// Returns the underlying I/O error kind of a connection failure.
+fn connect_failure(error: &reqwest::Error) -> Option<ErrorKind> {
+    if !error.is_connect() {
+        return None;
+    }
+    let mut cause = error.source();
+    while let Some(error) = cause {
+        if let Some(error) = error.downcast_ref::<io::Error>() {
+            return Some(error.kind());
+        }
+        cause = error.source();
+    }
+    None
+}
+
+#[cfg(test)]
+mod tests {
+    use raftpool::formatting::error_chain;
+    use raftpool_api::At;
+    use raftpool_api::dto::admin::Verified;
+    use serde_json::json;
+    use tokio::io::{AsyncReadExt, AsyncWriteExt};
+
+    use super::*;
+
+    #[test]
+    fn parse_error_names_path_and_cause() {
+        let response = json!({"index": 7, "ledger_time_ms": 1, "digest": "ab"});
+        let read = parse_response::<At<Verified>>(paths::VERIFY.path(), response);
+        assert_eq!(
+            error_chain(&read.unwrap_err().into()),
+            "cannot parse the response from /admin/v1/ledger/verify (check that the node runs the \
+             same version as this binary): missing field `violations`"
+        );
+    }
+
+    #[tokio::test]
+    async fn streamed_response_may_take_hours_while_it_makes_progress() {
+        let directory = tempfile::tempdir().unwrap();
+        let socket = directory.path().join("admin.sock");
+        let listener = tokio::net::UnixListener::bind(&socket).unwrap();
+        let http = reqwest::Client::builder().unix_socket(socket.as_path()).timeout(TIMEOUT);
+        let (http, config_file, coin) =
+            (http.build().unwrap(), PathBuf::new(), PoolCoin::default());
+        let client = AdminClient { http, socket, config_file, coin };
+        let (sender, mut received) = tokio::sync::mpsc::unbounded_channel();
+        let serve = async {
+            let (mut stream, _) = listener.accept().await.unwrap();
+            let mut request = Vec::new();
+            while !request.ends_with(b"\r\n\r\n") {
+                request.push(stream.read_u8().await.unwrap());
+            }
+            stream.write_all(b"HTTP/1.1 200 OK\r\ncontent-length: 20\r\n\r\n").await.unwrap();
+            for _ in 0..4 {
+                stream.write_all(b"line\n").await.unwrap();
+                assert_eq!(received.recv().await.as_deref(), Some("line"));
+                tokio::time::pause();
+                tokio::time::advance(SLOW_TIMEOUT / 2).await;
+                tokio::time::resume();
+            }
+        };
+        let read = async move {
+            let mut on_line = |line: &str| Ok(sender.send(line.to_owned())?);
+            client.get_lines(&paths::EXPORT, &mut on_line).await.unwrap();
+        };
+        tokio::join!(serve, read);
+    }
+
+    #[test]
+    fn user_input_stays_one_path_segment() {
+        let endpoint = paths::TOKENS.with_segment(&encode_path_segment(" xel:a/../b?c "));
+        let url = url(SERVER, &endpoint.with("limit", 1)).unwrap();
+        assert_eq!(url.path(), "/admin/v1/tokens/xel:a%2F%2E%2E%2Fb%3Fc");
+        assert_eq!(url.query(), Some("limit=1"));
+        assert_eq!(url.as_str().matches('?').count(), 1);
+    }
+}

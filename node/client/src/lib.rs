@@ -1,0 +1,14 @@
+//! The client for a node's admin socket, which the command line and the demo share.
+//!
+//! Start reading at [`admin_client::AdminClient`]. A client is scoped to one coin: [`coin_option`]
+//! resolves `--coin`, and [`pool_coin`] has that coin's paths and amounts.
+
+#![forbid(unsafe_code)]
+
+// Replaces the standard printing macros, which panic on a closed pipe.
+#[macro_use]
+extern crate raftpool;
+
+pub mod admin_client;
+pub mod coin_option;
+pub mod pool_coin;

@@ -1,0 +1,132 @@
+//! Backup contents and remote backups, shared by the node and `raftpool backup`.
+//!
+//! A remote location holds `backups/OWNER/NAME.json`, the index of one backup's files, and
+//! `files/OWNER/HASH`, which stores each distinct file once. `OWNER` consists of a cluster ID and a
+//! node ID. Only that node writes or deletes there, from a single task, so nodes that share a
+//! bucket need no locks.
+
+mod download;
+mod lost_ledger;
+#[cfg(test)]
+mod tests;
+mod upload;
+
+use std::path::Path;
+
+use anyhow::{Context, ensure};
+use raftpool_ledger::archive::Segment;
+use raftpool_ledger::command::ArchiveFile;
+use raftpool_storage::{Object, Storage, is_key};
+use raftpool_store::{ARCHIVE_ATTACHMENT, Attachment, BackupFile, BackupInfo, Checks, Identity};
+use serde::{Deserialize, Serialize};
+
+use crate::config::Config;
+
+pub use download::{download, list_remote};
+pub use lost_ledger::{LostLedger, find_lost_ledger};
+pub(crate) use upload::Upload;
+
+const INDEX_VERSION: u32 = 1;
+/// How long a remote file counts as verified. Longer than for local files, because providers charge
+/// for downloads.
+const REMOTE_LIFETIME_MS: u64 = 7 * 86_400_000;
+
+/// Returns the directories of immutable files that are backed up and restored together with the
+/// ledger.
+pub fn attachments(config: &Config) -> Vec<Attachment> {
+    let (name, directory) = (ARCHIVE_ATTACHMENT.into(), config.archive_directory());
+    vec![Attachment { name, directory }]
+}
+
+/// Returns the files of pruned segments that are missing or corrupt in a backup with these `files`.
+pub fn missing_archive_files(segments: &[Segment], files: &[BackupFile]) -> Vec<String> {
+    let is_missing = |wanted: &&ArchiveFile| {
+        let (name, hash) =
+            (format!("{ARCHIVE_ATTACHMENT}/{}", wanted.name), hex::encode(&wanted.hash));
+        !files.iter().any(|it| it.name == name && it.blake3 == hash)
+    };
+    let wanted = segments.iter().flat_map(|segment| &segment.files);
+    Vec::from_iter(wanted.filter(is_missing).map(|file| file.name.clone()))
+}
+
+/// Loads `node`'s recent checks of remote files from its backup directory.
+pub fn remote_checks(directory: &Path, node: u64, now_ms: u64) -> Checks {
+    let file = directory.join(format!(".verified-remote-node-{node}.json"));
+    Checks::load(file, now_ms, REMOTE_LIFETIME_MS)
+}
+
+/// A backup in a remote location.
+#[derive(Debug, Clone)]
+pub struct RemoteBackup {
+    owner: String,
+    /// The name of the local backup that it is a copy of.
+    pub name: String,
+}
+
+/// The metadata and file list needed to reassemble a backup.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct Index {
+    version: u32,
+    pub info: BackupInfo,
+    files: Vec<BackupFile>,
+}
+
+impl RemoteBackup {
+    /// Reads the index. The inner error means that it is corrupt or from a newer version.
+    pub async fn index(&self, storage: &Storage) -> anyhow::Result<anyhow::Result<Index>> {
+        let key = self.index_key();
+        let index = Index::parse(&storage.get(&key).await?);
+        Ok(index.with_context(|| format!("invalid index {storage}/{key}")))
+    }
+
+    fn from_index_object(object: &Object) -> Option<Self> {
+        let rest = object.key.strip_prefix("backups/")?.strip_suffix(".json")?;
+        let (owner, name) = rest.split_once('/')?;
+        let (owner, name) = (owner.to_owned(), name.to_owned());
+        (!name.contains('/')).then_some(Self { owner, name })
+    }
+
+    fn index_key(&self) -> String {
+        format!("backups/{}/{}.json", self.owner, self.name)
+    }
+
+    fn files_prefix(&self) -> String {
+        format!("files/{}", self.owner)
+    }
+
+    fn file_key(&self, file: &BackupFile) -> String {
+        format!("{}/{}", self.files_prefix(), file.blake3)
+    }
+}
+
+impl Index {
+    /// Returns the backup's files and the archive files that it lacks. An earlier backup may have
+    /// uploaded the last intact copy of one of those.
+    fn wanted(&self) -> impl Iterator<Item = &BackupFile> {
+        self.files.iter().chain(&self.info.missing)
+    }
+
+    fn parse(bytes: &[u8]) -> anyhow::Result<Self> {
+        #[derive(Deserialize)]
+        struct Version {
+            version: u32,
+        }
+        let Version { version } = serde_json::from_slice(bytes)?;
+        ensure!(version <= INDEX_VERSION, "version {version} is not supported: use a newer binary");
+        let index: Self = serde_json::from_slice(bytes)?;
+        let are_names_valid = index.wanted().all(|file| is_key(&file.name));
+        ensure!(are_names_valid, "a file name leads out of the backup");
+        Ok(index)
+    }
+}
+
+/// Returns the `OWNER` part of a node's keys.
+fn owner_name(identity: Identity) -> String {
+    format!("{}-node-{}", hex::encode(identity.cluster_id), identity.node_id)
+}
+
+/// Returns the key that identifies one version of a listed object in [`Checks`].
+fn check_key(storage: &Storage, object: &Object) -> String {
+    let Object { key, size_bytes, version } = object;
+    format!("{storage}/{key} {size_bytes} {version}")
+}

@@ -1,0 +1,82 @@
+//! Detects a data directory that is empty although its node has had a ledger, as when a volume is
+//! not mounted.
+
+use std::time::Duration;
+
+use anyhow::Context;
+use raftpool_raft::certified_name;
+use raftpool_store::{FoundBackup, Identity, list_backups, stored_identity};
+
+use super::{list_remote, owner_name};
+use crate::config::Config;
+use crate::formatting::error_chain;
+
+/// Timeout for listing the remote location.
+const REMOTE_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// The data directory is empty, but backups show that it should not be.
+#[derive(Debug, thiserror::Error)]
+#[error("{data_directory} has no ledger, but {location} has backups of one")]
+pub struct LostLedger {
+    data_directory: String,
+    location: String,
+}
+
+impl LostLedger {
+    pub const ADVICE: &str = "mount the data directory's volume, or correct \
+        node.data_directory. If the data is lost, use `raftpool cluster replace` in a cluster, and \
+        otherwise see ops/runbooks/recovery/RestoreFromBackup.md. To create a new pool, move the \
+        backups away or configure other locations in [backup]";
+}
+
+/// Looks for backups that contradict an empty data directory.
+///
+/// Any backup counts for a standalone node, which would create a pool by itself. A member waits to
+/// be added, so only its own backups count: its ID must not return without its data.
+///
+/// # Errors
+///
+/// Fails if the data directory, the certificate or the backup directory cannot be read.
+pub async fn find_lost_ledger(config: &Config) -> anyhow::Result<Option<LostLedger>> {
+    let data_directory = &config.raw.node.data_directory;
+    let Some(section) = &config.raw.backup else {
+        return Ok(None);
+    };
+    let stored = stored_identity(data_directory)
+        .with_context(|| format!("cannot read the header of {}", data_directory.display()))?;
+    if stored.is_some() {
+        return Ok(None);
+    }
+    let mut member = None;
+    if let Some(cluster) = &config.raw.cluster {
+        let name = certified_name(&cluster.certificates).context("cluster.certificates")?;
+        member = Some(Identity { cluster_id: name.cluster_id, node_id: config.raw.node.id });
+    }
+    let local = list_backups(&section.directory)
+        .with_context(|| format!("cannot inspect {}", section.directory.display()))?;
+    let counts = |backup: &FoundBackup| {
+        member.is_none_or(|member| backup.info.as_ref().is_ok_and(|info| info.is_of(member)))
+    };
+    let location = match local.iter().any(counts) {
+        true => Some(section.directory.display().to_string()),
+        // An outage of the provider must not keep a new node from starting.
+        false => find_remote(config, member).await.unwrap_or_else(|error| {
+            let error = error_chain(&error);
+            tracing::warn!(error, "cannot check backup.remote for backups of an earlier ledger");
+            None
+        }),
+    };
+    let data_directory = data_directory.display().to_string();
+    Ok(location.map(|location| LostLedger { data_directory, location }))
+}
+
+/// Returns the name of the remote location if it has backups that count.
+async fn find_remote(config: &Config, member: Option<Identity>) -> anyhow::Result<Option<String>> {
+    let Some(storage) = config.open_backup_remote()? else {
+        return Ok(None);
+    };
+    let backups = tokio::time::timeout(REMOTE_TIMEOUT, list_remote(&storage)).await??;
+    let owner = member.map(owner_name);
+    let is_found = backups.iter().any(|it| owner.as_ref().is_none_or(|owner| it.owner == *owner));
+    Ok(is_found.then(|| storage.to_string()))
+}

@@ -1,0 +1,277 @@
+//! The configuration file, which contains everything that a node needs to start.
+//!
+//! It holds only node-local values, such as addresses, paths and limits. Anything that affects
+//! money is ledger state: the `[settings]` section provides the initial settings of a new cluster
+//! and the input of `raftpool pool apply`. Parsing is strict: an unknown key is rejected, and the
+//! error suggests the closest valid name.
+
+mod accounts;
+mod acme;
+mod aliases;
+mod api;
+mod archive;
+mod backup;
+pub mod certificate_check;
+mod cluster;
+mod coin_defaults;
+mod coins;
+mod dns;
+mod document;
+mod environment;
+mod forms;
+mod gateways;
+mod health;
+mod init;
+mod listening;
+mod location;
+mod notifications;
+mod paths;
+mod price;
+mod public;
+mod reference;
+mod secrets;
+mod sections;
+mod settings;
+mod shared;
+mod stratum;
+mod test_modes;
+#[cfg(test)]
+mod tests;
+mod text;
+
+use std::collections::BTreeMap;
+use std::net::IpAddr;
+use std::path::{Path, PathBuf};
+
+use raftpool_api::input::trimmed;
+
+use crate::system::now_ms;
+use certificate_check::CertificateProblem;
+use document::ParseError;
+use text::Decoded;
+
+pub use accounts::{AccountsSection, PanelSection};
+pub use acme::{AcmeSection, Proof};
+pub(crate) use api::CERTIFICATE_FILE;
+pub use api::{ApiSection, ApiTlsSection};
+pub use archive::ArchiveSection;
+pub use backup::BackupSection;
+pub use cluster::{ClusterSection, StorageSection};
+pub use coins::{CoinConfig, CoinPoolSection, CoinSections};
+pub use dns::DnsSection;
+pub use environment::environment;
+pub(crate) use forms::case_insensitive;
+pub use gateways::GatewaysSection;
+pub use health::HealthSection;
+pub use init::{Membership, NewNode, NewWallet};
+pub use location::LocationSection;
+pub use notifications::NoticesSection;
+pub use price::{PriceSection, PriceSource};
+pub use public::PublicSection;
+pub use reference::{example, reference};
+pub use secrets::read_secret;
+pub use sections::{
+    DaemonSection, LogFormat, LogSection, NodeSection, PayoutSection, PoolSection, RawConfig,
+    WalletSection,
+};
+pub use shared::{CERTIFICATES_DIRECTORY, HostConfig, SharedConfig};
+pub use stratum::{EncryptionMode, ListenerSection, StratumSection, TlsSection, VerificationMode};
+pub(crate) use test_modes::{MAINNET, TestMode};
+
+/// The commented example file, verbatim. [`example`] adds the keys that it does not cover.
+pub const EXAMPLE: &str = include_str!("../../../ops/config/raftpool.toml");
+
+/// A parsed and validated configuration.
+#[derive(Debug, Clone)]
+pub struct Config {
+    /// The sections as written, with defaults filled in.
+    pub raw: RawConfig,
+    /// The file that the configuration was read from.
+    pub file: PathBuf,
+    /// Wallet passwords by coin name; empty if secrets were not loaded. See [`Config::coin`].
+    wallet_passwords: BTreeMap<String, String>,
+}
+
+/// An error in the configuration. Each variant states the location, the problem and the expected
+/// value.
+#[derive(Debug, thiserror::Error)]
+pub enum ConfigError {
+    #[error("cannot read configuration file {}", path.display())]
+    Read {
+        path: PathBuf,
+        #[source]
+        source: std::io::Error,
+    },
+    /// The file is not valid TOML, has an unknown key, or a value of the wrong type.
+    #[error("{}: {message}", path.display())]
+    Parse {
+        path: PathBuf,
+        /// Line, column and reason.
+        message: String,
+    },
+    /// An environment variable does not match a key, or has an invalid value.
+    #[error("environment variable {variable}: {message}")]
+    Environment { variable: String, message: String },
+    /// A value is out of range or conflicts with another one.
+    #[error("{key}: {problem}")]
+    Value {
+        /// The full key, including its section.
+        key: String,
+        /// The problem and the expected value.
+        problem: String,
+    },
+    /// A secret file cannot be read.
+    #[error("{key}: cannot read {}", path.display())]
+    Secret {
+        /// The key that names the file.
+        key: String,
+        path: PathBuf,
+        #[source]
+        source: std::io::Error,
+    },
+}
+
+impl ConfigError {
+    /// Creates an error for an invalid value of `key`.
+    pub fn value(key: &str, problem: impl ToString) -> Self {
+        let (key, problem) = (key.to_owned(), problem.to_string());
+        Self::Value { key, problem }
+    }
+}
+
+impl Config {
+    /// Reads the file at `path`, applies the overrides from `environment`, validates the result and
+    /// reads the wallet passwords. Fails with the first problem found and its location.
+    pub fn load(
+        path: &Path,
+        environment: impl IntoIterator<Item = (String, String)>,
+    ) -> Result<Self, ConfigError> {
+        Self::load_without_secrets(path, environment)?.with_secrets()
+    }
+
+    /// Like [`Config::load`], but does not read secrets. Clients of the node use this, because the
+    /// secret files may be readable only by the node, and only while it runs.
+    pub fn load_without_secrets(
+        path: &Path,
+        environment: impl IntoIterator<Item = (String, String)>,
+    ) -> Result<Self, ConfigError> {
+        let bytes = std::fs::read(path)
+            .map_err(|source| ConfigError::Read { path: path.into(), source })?;
+        let Decoded { text, has_unreadable } = text::decode(&bytes);
+        match has_unreadable.then(|| text::first_unreadable(&text)) {
+            Some(Some(message)) => Err(ConfigError::Parse { path: path.into(), message }),
+            _ => Self::parse_without_secrets(path, &text, environment),
+        }
+    }
+
+    /// Reads a configuration file as text, detecting its encoding.
+    pub fn read_text(path: &Path) -> std::io::Result<String> {
+        Ok(text::decode(&std::fs::read(path)?).text)
+    }
+
+    /// Like [`Config::load`], but parses `text`. `path` is used only in errors and to resolve
+    /// relative paths.
+    pub fn parse(
+        path: &Path,
+        text: &str,
+        environment: impl IntoIterator<Item = (String, String)>,
+    ) -> Result<Self, ConfigError> {
+        Self::parse_without_secrets(path, text, environment)?.with_secrets()
+    }
+
+    /// Like [`Config::load_without_secrets`], but parses `text`.
+    fn parse_without_secrets(
+        path: &Path,
+        text: &str,
+        environment: impl IntoIterator<Item = (String, String)>,
+    ) -> Result<Self, ConfigError> {
+        let overrides = environment::overrides(environment);
+        let raw = document::read(text, &overrides).map_err(|error| match error {
+            ParseError::InFile(message) => ConfigError::Parse { path: path.into(), message },
+            ParseError::InVariable { variable, message } => {
+                ConfigError::Environment { variable, message }
+            }
+        })?;
+        Self::check(path, raw).map_err(|error| {
+            let ConfigError::Value { key, problem } = &error else {
+                return error;
+            };
+            match overrides.iter().find(|entry| entry.sets_key(key)) {
+                Some(entry) => ConfigError::Environment {
+                    variable: entry.variable.clone(),
+                    message: format!("{key}: {problem}"),
+                },
+                None => error,
+            }
+        })
+    }
+
+    /// Returns the path of the node's admin socket.
+    pub fn admin_socket(&self) -> PathBuf {
+        self.raw.node.data_directory.join("admin.sock")
+    }
+
+    fn check(path: &Path, mut raw: RawConfig) -> Result<Self, ConfigError> {
+        raw.normalize_coins()?;
+        raw.check()?;
+        paths::resolve(&mut raw, path)?;
+        Ok(Self { raw, file: path.into(), wallet_passwords: BTreeMap::new() })
+    }
+
+    /// Returns warnings about values that are valid but probably unintended.
+    pub fn warnings(&self) -> Vec<String> {
+        let dns = self.raw.dns.iter();
+        let servers = dns.flat_map(|dns| &dns.name_servers);
+        let addresses = servers.filter(|server| server.parse::<IpAddr>().is_ok());
+        let not_a_host_name = |server| {
+            format!("dns.name_servers: {server} is an IP address; resolvers need a host name")
+        };
+        let warnings = addresses.map(not_a_host_name);
+        warnings
+            .chain(self.coins().iter().filter_map(Self::password_warning))
+            .chain((self.coins().iter()).filter_map(CoinConfig::gateway_price_warning))
+            .chain(self.tls_warnings())
+            .chain(self.raw.account_warnings())
+            .collect()
+    }
+
+    fn password_warning(coin: &CoinConfig) -> Option<String> {
+        let password = coin.wallet_password.as_deref()?;
+        let file = coin.sections.wallet.as_ref()?.password_file.as_ref()?;
+        let (key, file) = (coin.key("wallet.password_file"), file.display());
+        let warning = if password.is_empty() {
+            "is empty, so the wallet will deny access and this node cannot send payouts"
+        } else if trimmed(password) != password {
+            "has leading or trailing whitespace or an invisible character, which is treated as \
+             part of the password"
+        } else {
+            return None;
+        };
+        Some(format!("{key}: {file} {warning}"))
+    }
+
+    fn tls_warnings(&self) -> Vec<String> {
+        let Some(tls) = &self.raw.api.tls else {
+            return Vec::new();
+        };
+        let api_url = self.raw.public.api_url.as_deref();
+        let [certificate, key] = tls.files(&self.raw.node.data_directory);
+        if tls.acme.is_some() && !certificate.exists() {
+            return Vec::new();
+        }
+        let faults = certificate_check::check(&certificate, &key, api_url, now_ms());
+        let describe =
+            |fault: CertificateProblem| format!("api.tls: {}; {}", fault.description, fault.advice);
+        faults.into_iter().map(describe).collect()
+    }
+
+    fn with_secrets(mut self) -> Result<Self, ConfigError> {
+        for coin in self.raw.coin_configs() {
+            if let Some(password) = coin.read_wallet_password()? {
+                let name = coin.kind.coin().name.clone();
+                self.wallet_passwords.insert(name, password);
+            }
+        }
+        Ok(self)
+    }
+}

@@ -1,0 +1,84 @@
+//! The `[archive]` section: storage of pruned history.
+
+use std::path::PathBuf;
+
+use raftpool_storage::Storage;
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use super::location::{LocationKeys, LocationSection, location_keys};
+use super::sections::require;
+use super::{Config, ConfigError};
+
+pub(super) const REMOTE_KEYS: LocationKeys = location_keys!("archive.remote");
+
+/// `[archive]`
+#[derive(Debug, Clone, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ArchiveSection {
+    /// Directory for this node's copy of the archive; nodes must not share it. If it is not set,
+    /// the node uses `archive` in the data directory.
+    pub directory: Option<PathBuf>,
+    /// Interval between checks for due segments and missing files.
+    #[serde(default = "ArchiveSection::default_check_interval_ms")]
+    pub check_interval_ms: u64,
+    /// Interval after which each file is read and compared with its hash again.
+    #[serde(default = "ArchiveSection::default_scrub_interval_ms")]
+    pub scrub_interval_ms: u64,
+    /// A bucket or directory that must also have each file before history is pruned. Use the same
+    /// settings on every node.
+    pub remote: Option<LocationSection>,
+}
+
+impl Default for ArchiveSection {
+    fn default() -> Self {
+        Self {
+            directory: None,
+            check_interval_ms: Self::default_check_interval_ms(),
+            scrub_interval_ms: Self::default_scrub_interval_ms(),
+            remote: None,
+        }
+    }
+}
+
+impl ArchiveSection {
+    fn default_check_interval_ms() -> u64 {
+        10_000
+    }
+
+    fn default_scrub_interval_ms() -> u64 {
+        7 * 86_400_000
+    }
+
+    pub(super) fn check(&self) -> Result<(), ConfigError> {
+        if let Some(remote) = &self.remote {
+            remote.check(&REMOTE_KEYS)?;
+        }
+        require(
+            (100..=3_600_000).contains(&self.check_interval_ms),
+            "archive.check_interval_ms",
+            "must be between 100 and 3600000 (1 hour)".into(),
+        )?;
+        require(
+            self.scrub_interval_ms >= 1_000,
+            "archive.scrub_interval_ms",
+            "must be at least 1000 (1 second)".into(),
+        )
+    }
+}
+
+impl Config {
+    /// Returns the directory of this node's copy of the archive.
+    pub fn archive_directory(&self) -> PathBuf {
+        let configured = self.raw.archive.directory.clone();
+        configured.unwrap_or_else(|| self.raw.node.data_directory.join("archive"))
+    }
+
+    /// Opens `[archive.remote]`, if it is configured. Blocks to read the credentials, but sends no
+    /// request.
+    pub fn open_archive_remote(&self) -> Result<Option<Storage>, ConfigError> {
+        let remote = self.raw.archive.remote.as_ref();
+        let opened = remote.map(|remote| self.open_location(remote, &REMOTE_KEYS));
+        opened.transpose()
+    }
+}

@@ -1,0 +1,96 @@
+//! Reads the files that hold the accounts key and credentials for other services. Errors never
+//! quote their contents.
+
+use std::os::unix::fs::PermissionsExt;
+use std::path::{Path, PathBuf};
+
+use raftpool_api::input::trimmed;
+
+use super::ConfigError;
+use super::backup::REMOTE_KEYS;
+use super::certificate_check::WORLD_READABLE;
+use super::sections::{RawConfig, require};
+use super::text::decode;
+
+/// Reads the text file that is configured under `key`.
+pub(super) fn read_text(key: &'static str, file: &Path) -> Result<String, ConfigError> {
+    let shown = file.display();
+    let bytes = std::fs::read(file).map_err(|error| ConfigError::Value {
+        key: key.into(),
+        problem: format!("cannot read {shown}: {error}"),
+    })?;
+    let read = decode(&bytes);
+    let problem = format!("{shown} is not valid UTF-8");
+    require(!read.has_unreadable, key, problem)?;
+    Ok(read.text)
+}
+
+/// Reads a password or token, trimming stray characters that an editor or clipboard added around
+/// it.
+pub fn read_secret(key: &'static str, file: &Path) -> Result<String, ConfigError> {
+    let text = read_text(key, file)?;
+    let secret = trimmed(&text);
+    require(
+        !secret.is_empty() && !secret.contains(char::is_control),
+        key,
+        format!("{} must contain only the secret, on one line", file.display()),
+    )?;
+    Ok(secret.to_owned())
+}
+
+impl RawConfig {
+    /// Returns each secret file with its configuration key.
+    pub fn secret_files(&self) -> Vec<(&'static str, PathBuf)> {
+        let mut copy = self.clone();
+        let files = copy.secret_files_mut().into_iter();
+        files.map(|(key, file)| (key, file.clone())).collect()
+    }
+
+    pub(super) fn secret_files_mut(&mut self) -> Vec<(&'static str, &mut PathBuf)> {
+        let mut files = self.notices.secret_files_mut();
+        files.extend(self.gateways.secret_files_mut());
+        if let Some(accounts) = &mut self.accounts {
+            files.push(("accounts.key_file", &mut accounts.key_file));
+        }
+        let remote = self.backup.as_mut().and_then(|it| it.remote.as_mut());
+        files.extend(remote.and_then(|remote| remote.secret_file_mut(&REMOTE_KEYS)));
+        let (remote, keys) = (self.archive.remote.as_mut(), &super::archive::REMOTE_KEYS);
+        files.extend(remote.and_then(|remote| remote.secret_file_mut(keys)));
+        files
+    }
+
+    /// Rejects a credential for another service that is a wallet's password or the accounts key.
+    /// Contents are compared as well as paths, because links and systemd credentials give one secret
+    /// several paths.
+    pub(super) fn check_not_own_secret(
+        &self,
+        key: &'static str,
+        file: &Path,
+    ) -> Result<(), ConfigError> {
+        let content = |file: &Path| read_secret(key, file).ok();
+        let credential = content(file);
+        let mut secrets = self.wallet_password_files();
+        if let Some(accounts) = &self.accounts {
+            secrets.push(("accounts.key_file".into(), accounts.key_file.clone()));
+        }
+        secrets.iter().try_for_each(|(own_key, own)| {
+            let is_same = own == file || (credential.is_some() && credential == content(own));
+            let problem = format!(
+                "{} holds the same secret as {own_key}, which must not be sent to another service; \
+                 use a separate credential, and change that secret if this channel was ever used",
+                file.display()
+            );
+            require(!is_same, key, problem)
+        })
+    }
+
+    pub(super) fn secret_file_warnings(&self) -> impl Iterator<Item = String> {
+        self.secret_files().into_iter().filter_map(|(key, file)| {
+            let mode = file.metadata().ok()?.permissions().mode();
+            let file = file.display();
+            (mode & WORLD_READABLE != 0).then(|| {
+                format!("{key}: {file} is world-readable; restrict access with `chmod o-r`")
+            })
+        })
+    }
+}

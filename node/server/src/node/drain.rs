@@ -1,0 +1,420 @@
+//! Takes the node out of service gracefully, and returns it to service.
+//!
+//! A drain proceeds in this order:
+//!
+//! 1. Report not ready, and wait for load balancers and resolvers to react.
+//! 2. Stop accepting miners.
+//! 3. Transfer leadership.
+//! 4. Disconnect the miners gradually, each after its pending shares have a response.
+//!
+//! A drained node still replicates the log and votes, so stopping it costs the cluster nothing
+//! more.
+//!
+//! A draining node abstains from elections only while another node leads. Without a leader it must
+//! stand, because it may be the only node that has all entries. It transfers leadership again as
+//! soon as another node can take over.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use parking_lot::Mutex;
+use raftpool_api::DrainControl;
+use raftpool_api::dto::cluster::ClusterStatus;
+use raftpool_api::dto::drain::DrainStatus;
+use raftpool_api::dto::enums::DrainPhase as Phase;
+use raftpool_api::dto::open_enum::{ApiEnum, OpenEnum};
+use raftpool_ledger::Cluster;
+use raftpool_ledger::cluster::BoxFuture;
+use raftpool_ledger::coin::CoinId;
+use raftpool_raft::RaftNode;
+use raftpool_stratum::DrainHandle;
+use tokio::task::JoinHandle;
+
+use super::cluster_admin::ClusterAdmin;
+use super::report::EXPIRED_FAULT;
+use crate::system::now_ms;
+
+/// Interval for checking leadership during a drain.
+const LEADER_POLL_INTERVAL: Duration = Duration::from_secs(1);
+/// Timeout for a majority to confirm that there is a leader.
+const LEADER_CONFIRM_TIMEOUT: Duration = Duration::from_secs(1);
+/// Number of consecutive checks without a leader after which the node stands for election again.
+const LEADERLESS_MAX: u32 = 2;
+
+/// Durations of the drain phases.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct DrainTimes {
+    /// Time for load balancers and resolvers to react, in a drain that an operator requests.
+    pub(super) wait: Duration,
+    /// Default period over which miners are disconnected, in a drain that an operator requests.
+    pub(super) over: Duration,
+    /// Replaces `wait` during a shutdown.
+    pub(super) stop_wait: Duration,
+    /// Replaces `over` during a shutdown.
+    pub(super) stop_over: Duration,
+}
+
+/// The current drain phase, shared with every component that reports it.
+#[derive(Clone, Default)]
+pub(super) struct DrainState(Arc<Mutex<Option<(Phase, u64)>>>);
+
+impl DrainState {
+    /// Returns the phase and its start time in milliseconds since the Unix epoch.
+    pub(super) fn get(&self) -> Option<(Phase, u64)> {
+        *self.0.lock()
+    }
+
+    /// Returns whether new miners should be directed to other nodes.
+    pub(super) fn is_draining(&self) -> bool {
+        self.get().is_some_and(|(phase, _)| phase != Phase::Asking)
+    }
+
+    fn set(&self, phase: Option<Phase>) {
+        *self.0.lock() = phase.map(|phase| (phase, now_ms()));
+        if let Some(phase) = phase {
+            tracing::info!(phase = phase.wire_name(), "draining");
+        }
+    }
+
+    /// Enters the precheck phase. Returns `None` if a drain has already begun.
+    fn begin(&self) -> Option<PrecheckGuard> {
+        let mut state = self.0.lock();
+        if state.is_some() {
+            return None;
+        }
+        *state = Some((Phase::Asking, now_ms()));
+        Some(PrecheckGuard(self.clone()))
+    }
+}
+
+/// Held while the node checks the other members, and clears that phase when dropped. Otherwise a
+/// cancelled request would leave the phase set and block every other node from draining.
+struct PrecheckGuard(DrainState);
+
+impl Drop for PrecheckGuard {
+    fn drop(&mut self) {
+        let mut state = self.0.0.lock();
+        state.take_if(|(phase, _)| *phase == Phase::Asking);
+    }
+}
+
+#[derive(Clone)]
+pub(super) struct Drainer {
+    raft: Arc<RaftNode>,
+    cluster_admin: Arc<ClusterAdmin>,
+    state: DrainState,
+    times: DrainTimes,
+    task: Arc<Mutex<Option<JoinHandle<()>>>>,
+}
+
+impl Drainer {
+    pub(super) fn new(
+        raft: Arc<RaftNode>,
+        cluster_admin: Arc<ClusterAdmin>,
+        state: DrainState,
+        times: DrainTimes,
+    ) -> Self {
+        Self { raft, cluster_admin, state, times, task: Arc::default() }
+    }
+
+    /// Completes any remaining drain before the process stops. Returns immediately if no other node
+    /// can take the miners.
+    pub(super) async fn drain_for_shutdown(&self) {
+        self.cancel();
+        let phase = self.state.get().map(|(phase, _)| phase);
+        if phase == Some(Phase::Drained) || !self.has_serving_peer().await {
+            return;
+        }
+        let wait = match phase {
+            Some(Phase::Leaving) => Duration::ZERO,
+            _ => self.times.stop_wait,
+        };
+        self.run_drain(wait, self.times.stop_over).await;
+    }
+
+    /// Aborts the background drain task, leaving the phase unchanged.
+    pub(super) fn cancel(&self) {
+        if let Some(task) = self.task.lock().take() {
+            task.abort();
+        }
+    }
+
+    /// Returns whether another node may be serving miners.
+    async fn has_serving_peer(&self) -> bool {
+        if self.raft.peer_address().is_none() || self.exits().is_empty() {
+            return false;
+        }
+        let statuses = self.cluster_admin.refresh_statuses().await;
+        statuses.values().any(may_be_served_elsewhere)
+    }
+
+    /// Returns a handle for each coin that this node mines.
+    fn exits(&self) -> Vec<DrainHandle> {
+        let coins = self.cluster_admin.coins.iter();
+        let exits =
+            coins.filter_map(|coin| coin.serving.inspect_mining(|it| it.stratum.drain_handle()));
+        exits.collect()
+    }
+
+    /// Runs the phases from "not ready" to "drained".
+    async fn run_drain(&self, wait: Duration, over: Duration) {
+        self.state.set(Some(Phase::Waiting));
+        tokio::time::sleep(wait).await;
+        self.state.set(Some(Phase::Leaving));
+        leave(&self.raft, &self.exits(), over).await;
+        self.state.set(Some(Phase::Drained));
+    }
+
+    /// Returns the reason why the node cannot be drained now, if any.
+    async fn blocker(&self) -> Option<String> {
+        let statuses = self.cluster_admin.refresh_statuses().await;
+        drain_blocker(&statuses[&CoinId::DEFAULT]).or_else(|| {
+            let mut coins = self.cluster_admin.coins.iter();
+            let coin = coins.find(|coin| is_served_only_here(&statuses[&coin.id]))?;
+            Some(format!("no other node serves {} miners", coin.name()))
+        })
+    }
+
+    fn current_status(&self) -> DrainStatus {
+        let leadership = self.raft.leadership();
+        let exits = self.exits();
+        let state = self.state.get();
+        DrainStatus {
+            node_id: leadership.node_id,
+            drain_phase: state.map(|(phase, _)| phase.into()),
+            since_ms: state.map(|(_, since_ms)| since_ms),
+            connections: exits.iter().map(|exit| exit.connections() as u64).sum(),
+            is_leader: leadership.is_leader(),
+            serving: !exits.is_empty(),
+        }
+    }
+}
+
+impl DrainControl for Drainer {
+    fn drain(
+        &self,
+        over: Option<Duration>,
+        is_forced: bool,
+    ) -> BoxFuture<'_, Result<DrainStatus, String>> {
+        Box::pin(async move {
+            // Set the phase first, so that two nodes that are drained concurrently see each other.
+            let Some(_guard) = self.state.begin() else {
+                return Ok(self.current_status());
+            };
+            let blocker = match is_forced {
+                true => None,
+                false => self.blocker().await,
+            };
+            if let Some(blocker) = blocker {
+                return Err(format!("{blocker}; use --force to drain this node anyway"));
+            }
+            let over = over.unwrap_or(self.times.over);
+            // Set the phase here as well, because the next request may arrive before the task
+            // starts.
+            self.state.set(Some(Phase::Waiting));
+            let drainer = self.clone();
+            let task = tokio::spawn(async move {
+                drainer.run_drain(drainer.times.wait, over).await;
+                avoid_leadership(&drainer.raft).await;
+            });
+            *self.task.lock() = Some(task);
+            Ok(self.current_status())
+        })
+    }
+
+    fn undrain(&self) -> DrainStatus {
+        self.cancel();
+        self.raft.stand_for_election(true);
+        // Clear the phase first: while it is set, a coin that starts concurrently closes its
+        // server.
+        self.state.set(None);
+        self.exits().iter().for_each(DrainHandle::open);
+        tracing::info!("node returned to service");
+        self.current_status()
+    }
+
+    fn status(&self) -> DrainStatus {
+        self.current_status()
+    }
+}
+
+/// Stops accepting miners, transfers leadership, and disconnects the miners within `over`.
+pub async fn leave(raft: &RaftNode, exits: &[DrainHandle], over: Duration) {
+    exits.iter().for_each(DrainHandle::close);
+    if !raft.hand_over().await {
+        tracing::warn!("draining, but no other voter is ready to take over leadership");
+    }
+    let disconnecting: Vec<_> = exits.iter().map(|exit| exit.disconnect_all(over)).collect();
+    tokio::select! {
+        _ = join_all(disconnecting) => {}
+        () = avoid_leadership(raft) => {}
+    }
+}
+
+/// Transfers leadership whenever this node gains it. Never returns.
+pub async fn avoid_leadership(raft: &RaftNode) {
+    let mut ticks = tokio::time::interval(LEADER_POLL_INTERVAL);
+    let mut leaderless = 0;
+    loop {
+        ticks.tick().await;
+        if raft.leadership().is_leader() {
+            if !raft.hand_over().await {
+                tracing::warn!(
+                    "draining, but still the leader because no other voter can take over"
+                );
+            }
+            continue;
+        }
+        let confirmed = tokio::time::timeout(LEADER_CONFIRM_TIMEOUT, raft.linearize()).await;
+        let has_leader = matches!(confirmed, Ok(Ok(_)));
+        leaderless = if has_leader { 0 } else { leaderless + 1 };
+        raft.stand_for_election(leaderless >= LEADERLESS_MAX);
+    }
+}
+
+/// Returns whether another node serves the miners of this status's coin.
+fn is_served_elsewhere(status: &ClusterStatus) -> bool {
+    let mut nodes = status.nodes.iter();
+    nodes.any(|node| node.id != status.node_id && node.serving && node.drain_phase.is_none())
+}
+
+/// Also counts a member that missed the status request, which may only be slow as long as the
+/// cluster has a leader.
+fn may_be_served_elsewhere(status: &ClusterStatus) -> bool {
+    let mut nodes = status.nodes.iter();
+    let is_unknown = nodes.any(|node| node.id != status.node_id && node.version.is_none());
+    is_served_elsewhere(status) || is_unknown && status.leader_id.is_some()
+}
+
+/// Returns whether draining would leave the miners of this status's coin without a node. A coin
+/// that has no jobs here either has no miners to lose, and its outage must not block maintenance or
+/// an upgrade.
+fn is_served_only_here(status: &ClusterStatus) -> bool {
+    let mut nodes = status.nodes.iter();
+    nodes.any(|node| node.id == status.node_id && node.serving) && !is_served_elsewhere(status)
+}
+
+/// Returns the reason why the node that produced `status` should not be drained, if any.
+fn drain_blocker(status: &ClusterStatus) -> Option<String> {
+    let others = || status.nodes.iter().filter(|node| node.id != status.node_id);
+    if others().next().is_none() {
+        return Some(
+            "this is the only node, so its miners have no other node to connect to".to_owned(),
+        );
+    }
+    let expired = rejoin_blocker(status);
+    let busy = others().find_map(|node| {
+        let phase = node.drain_phase.as_ref()?;
+        Some(match phase {
+            OpenEnum::Known(Phase::Drained) => {
+                format!("node {} is drained: undrain or start it first", node.id)
+            }
+            _ => format!("node {} is being drained: drain one node at a time", node.id),
+        })
+    });
+    let absent = others().find(|node| !node.reachable);
+    let absent = absent.map(|node| format!("node {} is unreachable", node.id));
+    // A node that serves nobody has no miners to lose, as when every daemon is down.
+    let is_serving = status.nodes.iter().any(|node| node.id == status.node_id && node.serving);
+    let idle = others().find(|node| is_serving && node.reachable && !node.serving);
+    let idle = idle.map(|node| format!("node {} is not serving miners yet", node.id));
+    expired.or(busy).or(absent).or(idle)
+}
+
+/// Returns the reason why a stopped node could not rejoin, if any. Existing connections survive a
+/// certificate's expiry, but new ones cannot be established.
+pub fn rejoin_blocker(status: &ClusterStatus) -> Option<String> {
+    let mut findings = status.findings.iter();
+    let expired = findings.find(|finding| finding.fault.as_deref() == Some(EXPIRED_FAULT))?;
+    Some(format!("the node could not rejoin; {}", expired.line()))
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+
+    use super::*;
+
+    fn status(nodes: &[(u64, bool, Option<&str>)]) -> ClusterStatus {
+        let node = |(id, is_up, phase): &(u64, bool, Option<&str>)| -> Value {
+            json!({
+                "id": id, "address": "a:1", "reachable": is_up, "serving": is_up,
+                "version": null, "role": "follower", "is_voter": true, "term": 1,
+                "applied_index": 1, "lag": 0, "digest": null, "digest_index": null,
+                "database_bytes": null, "daemon_height": null, "connections": null,
+                "shares_per_second": null, "hashrate": null, "payout_status": null, "api": null,
+                "started_at_ms": null, "drain_phase": phase, "errors": [],
+            })
+        };
+        let status = json!({
+            "cluster_id": "c1", "node_id": 1, "is_member": true, "waiting_for": null,
+            "health": "healthy", "leader_id": 1, "term": 1, "next_node_id": 4, "problems": [],
+            "nodes": nodes.iter().map(node).collect::<Vec<_>>(),
+        });
+        serde_json::from_value(status).unwrap()
+    }
+
+    #[test]
+    fn cancelled_precheck_resets_the_drain_state() {
+        let state = DrainState::default();
+        let guard = state.begin().unwrap();
+        assert!(state.begin().is_none() && !state.is_draining());
+        drop(guard);
+        assert_eq!(state.get(), None);
+        let guard = state.begin().unwrap();
+        state.set(Some(Phase::Waiting));
+        drop(guard);
+        assert!(state.is_draining());
+    }
+
+    #[test]
+    fn a_stopping_node_drains_unless_no_other_node_can_be_serving() {
+        let mut cluster = status(&[(1, true, None), (2, false, None), (3, false, None)]);
+        assert!(may_be_served_elsewhere(&cluster), "the peers are slow");
+        cluster.leader_id = None;
+        assert!(!may_be_served_elsewhere(&cluster), "the peers are gone");
+        cluster.leader_id = Some(1);
+        for node in &mut cluster.nodes {
+            node.version = Some("0.4.0".into());
+        }
+        assert!(!may_be_served_elsewhere(&cluster), "the peers are idle");
+    }
+
+    #[test]
+    fn a_coin_prevents_draining_only_on_the_last_node_that_serves_it() {
+        let prevents = |serving: [bool; 2]| {
+            let mut coin = status(&[(1, true, Some("asking")), (2, true, None)]);
+            for (node, serving) in coin.nodes.iter_mut().zip(serving) {
+                node.serving = serving;
+            }
+            is_served_only_here(&coin)
+        };
+        assert!(prevents([true, false]));
+        assert!(!prevents([true, true]));
+        assert!(!prevents([false, false]), "an outage on every node");
+    }
+
+    #[test]
+    fn a_node_is_drained_only_when_all_others_serve() {
+        let blocker = |others: &[(u64, bool, Option<&str>)]| {
+            let mut nodes = vec![(1, true, Some("asking"))];
+            nodes.extend(others);
+            drain_blocker(&status(&nodes)).unwrap_or_default()
+        };
+        assert_eq!(blocker(&[(2, true, None), (3, true, None)]), "");
+        let text = blocker(&[(2, true, None), (3, true, Some("leaving"))]);
+        assert!(text.contains("node 3 is being drained"), "{text}");
+        let text = blocker(&[(2, true, Some("drained")), (3, true, None)]);
+        assert!(text.contains("node 2 is drained"), "{text}");
+        let text = blocker(&[(2, false, None), (3, true, None)]);
+        assert!(text.contains("node 2 is unreachable"), "{text}");
+        assert!(blocker(&[]).contains("only node"));
+
+        let mut cluster = status(&[(1, true, Some("asking")), (2, true, None)]);
+        cluster.nodes[1].serving = false;
+        assert!(drain_blocker(&cluster).unwrap().contains("node 2 is not serving"));
+        cluster.nodes[0].serving = false;
+        assert_eq!(drain_blocker(&cluster), None, "an outage on every node");
+    }
+}
