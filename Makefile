@@ -116,16 +116,9 @@ bench-parts: release ## run the component benchmarks (optimised build)
 	$(cargo) bench --locked --workspace --bench commit
 	$(cargo) bench --locked --workspace --bench distance
 	$(cargo) bench --locked --workspace --bench connections
-	$(cargo) bench --locked --workspace --bench api
-	$(cargo) bench --locked --workspace --bench users
-	$(cargo) bench --locked --workspace --bench accounts
-	$(cargo) bench --locked --workspace --bench credits
 	$(cargo) bench --locked --workspace --bench archive
-	$(cargo) bench --locked --workspace --bench attack
-	$(cargo) bench --locked --workspace --bench vardiff
 	$(cargo) bench --locked --workspace --bench pool
 	$(cargo) bench --locked --workspace --bench cluster
-	$(cargo) bench --locked --workspace --bench catch_up
 
 soak: setup dashboard ## run the crash tests for many more rounds: make soak ROUNDS=200
 	RAFTPOOL_TEST_ROUNDS=$(or $(ROUNDS),200) $(cargo) test --locked --workspace --test system -- crash:: --nocapture

@@ -8,13 +8,13 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use anyhow::{Context, Result};
 use hickory_proto::rr::RecordType;
+use raftpool_testkit::free_address;
 use rcgen::{CertificateParams, KeyPair};
 use serde_json::json;
 use tempfile::TempDir;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::process::{Child, Command};
 
-use crate::cluster::free_address;
 use crate::processes::DEADLINE;
 use crate::{dns_client, wait};
 
@@ -45,7 +45,7 @@ impl AcmeServer {
         let listener = TcpListener::bind("127.0.0.1:0").await?;
         let listener_port = listener.local_addr()?.port();
         tokio::spawn(forward_connections(listener, hosts.clone()));
-        let address = free_address()?;
+        let address = free_address();
         let settings = json!({"pebble": {
             "listenAddress": address.to_string(),
             "managementListenAddress": "",
@@ -77,7 +77,7 @@ impl AcmeServer {
         let dns = match dns {
             Some(dns) => dns,
             None => {
-                let dns = free_address()?;
+                let dns = free_address();
                 children.push(run("pebble-challtestsrv", &name_server_arguments(dns)?)?);
                 dns
             }
@@ -145,7 +145,7 @@ async fn forward_connections(listener: TcpListener, hosts: Arc<Mutex<Vec<SocketA
 fn name_server_arguments(address: SocketAddr) -> Result<Vec<String>> {
     let options = [
         ("-dns01", address.to_string()),
-        ("-management", free_address()?.to_string()),
+        ("-management", free_address().to_string()),
         ("-defaultIPv4", "127.0.0.1".to_owned()),
         ("-defaultIPv6", String::new()),
         ("-http01", String::new()),

@@ -28,7 +28,7 @@ use crate::proxy::Links;
 use crate::wait;
 
 pub use commands::Health;
-pub use member::{Member, copy_all, free_address};
+pub use member::{Member, copy_all};
 
 /// Maximum time for a cluster to become healthy after all faults have ended.
 pub const HEALING_DEADLINE: Duration = Duration::from_secs(90);

@@ -10,6 +10,7 @@ use std::process::Stdio;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
+use raftpool_testkit::free_address;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 use tokio::process::{Child, Command};
@@ -55,7 +56,7 @@ impl Prometheus {
             }],
         });
         std::fs::write(at("prometheus.yml"), configuration.to_string())?;
-        let address = crate::cluster::free_address()?;
+        let address = free_address();
         let log = std::fs::File::create(at("prometheus.log"))?;
         let child = Command::new("prometheus")
             .arg(format!("--config.file={}", at("prometheus.yml").display()))

@@ -5,10 +5,10 @@ use std::process::Stdio;
 
 use anyhow::{Context, Result};
 use raftpool_storage::{Bucket, Storage};
+use raftpool_testkit::free_address;
 use tempfile::TempDir;
 use tokio::process::{Child, Command};
 
-use crate::cluster::free_address;
 use crate::processes::DEADLINE;
 use crate::{environment, wait};
 
@@ -37,7 +37,7 @@ impl S3Server {
         let directory = tempfile::tempdir()?;
         std::fs::create_dir_all(directory.path().join("buckets").join(BUCKET))?;
         std::fs::write(directory.path().join("secret"), SECRET_KEY)?;
-        let mut server = Self { child: None, directory, address: free_address()? };
+        let mut server = Self { child: None, directory, address: free_address() };
         server.resume().await?;
         Ok(Some(server))
     }

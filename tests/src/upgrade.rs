@@ -13,6 +13,7 @@ use anyhow::{Context, Result, bail, ensure};
 use flate2::Compression;
 use flate2::read::GzDecoder;
 use flate2::write::GzEncoder;
+use raftpool_testkit::is_updating;
 use tempfile::TempDir;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
@@ -95,7 +96,7 @@ impl Release {
     /// Returns whether `UPDATE_EXPECT` is set and the fixture is missing. Existing fixtures are
     /// never replaced.
     pub fn needs_recording(self, name: &str) -> bool {
-        std::env::var_os("UPDATE_EXPECT").is_some() && !self.fixture(name).exists()
+        is_updating() && !self.fixture(name).exists()
     }
 
     /// Returns the release's binary if the fixture [needs recording](Self::needs_recording).

@@ -5,8 +5,9 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 
 use anyhow::{Context, Result, ensure};
+use raftpool_testkit::free_address;
 use raftpool_tests::acme::AcmeServer;
-use raftpool_tests::cluster::{ClusterOptions, ClusterPool, Member, free_address};
+use raftpool_tests::cluster::{ClusterOptions, ClusterPool, Member};
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::{DEADLINE, Pool, PoolOptions, tail};
 use raftpool_tests::{tls, wait};
@@ -116,7 +117,7 @@ async fn nodes_share_one_certificate_and_next_leader_renews_it() -> Result<()> {
     // the name.
     let mut hosts = BTreeMap::new();
     for member in pool.members() {
-        hosts.insert(member.id, free_address()?);
+        hosts.insert(member.id, free_address());
     }
     let start = async |member: &Member| {
         let listen = format!("\"{}\"", hosts[&member.id]);
@@ -178,7 +179,7 @@ async fn nodes_share_one_certificate_and_next_leader_renews_it() -> Result<()> {
 async fn built_in_name_server_passes_dns_challenge() -> Result<()> {
     let mut pool = Pool::start(PoolOptions::default()).await?;
     pool.stop_node().await;
-    let dns = free_address()?;
+    let dns = free_address();
     let authority = AcmeServer::start(Some(dns)).await?;
     let names = ["pool.example", "*.pool.example"];
     let section = authority.section(&names);
@@ -204,7 +205,7 @@ async fn failed_validation_is_reported_and_plain_http_keeps_working() -> Result<
     let mut pool = Pool::start(PoolOptions::default()).await?;
     pool.stop_node().await;
     let authority = AcmeServer::start(None).await?;
-    authority.set_validation_hosts(vec![free_address()?]);
+    authority.set_validation_hosts(vec![free_address()]);
     let section = format!("{{ acme = {{ {} }} }}", authority.section(&[tls::NAME]));
     pool.start_node(&[(VARIABLE, &section)]).await?;
     let message = "domain validation failed";

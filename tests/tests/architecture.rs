@@ -4,10 +4,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
+use cargo_metadata::DependencyKind::Development;
 use cargo_metadata::{DependencyKind, Metadata, MetadataCommand, PackageId};
 
-/// Allowed dependencies of each crate (ARCHITECTURE, components). The node and the tests may use
-/// any crate.
+/// Allowed dependencies of each crate (ARCHITECTURE, components). The node and the tests,
+/// including those of each crate, may use any crate.
 const ALLOWED: &[(&str, &[&str])] = &[
     ("raftpool-proto", &[]),
     ("raftpool-ledger", &["raftpool-proto"]),
@@ -24,16 +25,8 @@ const ALLOWED: &[(&str, &[&str])] = &[
         &["raftpool-ledger", "raftpool-coin", "raftpool-stratum", "raftpool-chain", "raftpool-pow"],
     ),
     ("raftpool-payout", &["raftpool-ledger", "raftpool-coin"]),
-    (
-        "raftpool-xelis-payout",
-        // The payout service is only used in tests.
-        &["raftpool-ledger", "raftpool-coin", "raftpool-chain", "raftpool-payout"],
-    ),
-    (
-        "raftpool-monero-payout",
-        // The payout service is only used in tests.
-        &["raftpool-ledger", "raftpool-coin", "raftpool-monero-chain", "raftpool-payout"],
-    ),
+    ("raftpool-xelis-payout", &["raftpool-ledger", "raftpool-coin", "raftpool-chain"]),
+    ("raftpool-monero-payout", &["raftpool-ledger", "raftpool-coin", "raftpool-monero-chain"]),
     ("raftpool-randomx", &[]),
     (
         "raftpool-monero-mining",
@@ -64,6 +57,8 @@ const MAY_USE_ALL: &[&str] = &[
     "raftpool-client",
     "raftpool-demo",
     "raftpool-cli",
+    "raftpool-testkit",
+    "raftpool-xelis-testkit",
     "raftpool-tests",
     "raftpool-sim",
 ];
@@ -78,6 +73,8 @@ const UNREACHABLE: &[(&str, &[&str])] = &[
     ("raftpool-payout", &["rocksdb", "openraft"]),
     ("raftpool-api", &["rocksdb", "openraft"]),
     ("raftpool-pow", &["tokio"]),
+    ("raftpool-testkit", &["rocksdb", "openraft", "raftpool-coin"]),
+    ("raftpool", &["raftpool-testkit"]),
     ("raftpool-sim", &["raftpool-cli", "raftpool-client", "raftpool-demo"]),
     ("raftpool-randomx", &["tokio"]),
 ];
@@ -116,7 +113,7 @@ fn crates_depend_only_along_the_allowed_edges() {
         else {
             continue;
         };
-        for dependency in &package.dependencies {
+        for dependency in package.dependencies.iter().filter(|it| it.kind != Development) {
             if workspace.contains(&dependency.name) && !allowed.contains(&dependency.name.as_str())
             {
                 violations.push(format!("{} -> {}", package.name, dependency.name));
@@ -196,7 +193,7 @@ fn each_crate_has_one_integration_test_binary_that_includes_every_file() {
             let directory = main.parent().expect("a directory");
             for entry in directory.read_dir_utf8().expect("list a directory") {
                 let path = entry.expect("an entry").into_path();
-                let is_module = path.extension() == Some("rs") || path.join("mod.rs").exists();
+                let is_module = path.extension() == Some("rs");
                 let line = format!("mod {};", path.file_stem().expect("a name"));
                 if is_module && path != **main && !declared.contains(&line) {
                     violations.push(format!("{main} lacks `{line}`"));
@@ -213,7 +210,7 @@ fn source_files_follow_conventions() {
     for file in source_files() {
         let text = std::fs::read_to_string(&file).expect("read a source file");
         let name = file.strip_prefix(root()).expect("inside the root").display().to_string();
-        let is_test = name.contains("/tests") || is_tool(&name);
+        let is_test = name.contains("/tests") || name.contains("/testkit/") || is_tool(&name);
         let code = text.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default();
         let lines = code.lines().count();
         if !is_test && lines > 500 {

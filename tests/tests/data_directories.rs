@@ -14,6 +14,7 @@ use std::process::Command;
 use anyhow::{Context, Result, ensure};
 use raftpool_ledger::COMMAND_VERSION;
 use raftpool_store::FORMAT_VERSION;
+use raftpool_testkit::is_updating;
 use raftpool_tests::account::{PASSWORD, TestBrowser};
 use raftpool_tests::command::{ensure_contains, run, run_cli};
 use raftpool_tests::configuration;
@@ -139,8 +140,7 @@ async fn every_supported_version_has_a_small_recording() -> Result<()> {
     ensure!(is_current, "a released format is missing");
     let previous = format!("release-{}", Release::Previous.version());
     ensure!(newest.name == previous, "{previous} is missing");
-    if std::env::var_os("UPDATE_EXPECT").is_some() && !recording_path(&previous, "tar.gz").exists()
-    {
+    if is_updating() && !recording_path(&previous, "tar.gz").exists() {
         record::record(&previous).await?;
     }
     for Recording { name, .. } in RECORDED {

@@ -8,7 +8,6 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use raftpool_tests::account::TestBrowser;
-use raftpool_tests::cluster::free_address;
 use raftpool_tests::command::{ensure_contains, run_cli};
 use raftpool_tests::processes::{MINERS, executable};
 use raftpool_tests::wait;
@@ -169,7 +168,7 @@ impl Demo {
             // An unplanned election can leave the outcome of a setup step unknown.
             .env("RAFTPOOL__CLUSTER__ELECTION_TIMEOUT_MS", "1000")
             // Requests to the demo's nodes must bypass any proxy. This one refuses all connections.
-            .env("http_proxy", format!("http://{}", free_address()?))
+            .env("http_proxy", format!("http://{}", free_address()))
             .env_remove("no_proxy")
             .env_remove("NO_PROXY")
             .stdin(Stdio::null())

@@ -8,7 +8,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
-use raftpool_tests::cluster::{ClusterOptions, ClusterPool, Member, free_address};
+use raftpool_testkit::free_address;
+use raftpool_tests::cluster::{ClusterOptions, ClusterPool, Member};
 use raftpool_tests::command::{ensure_contains, run_cli};
 use raftpool_tests::configuration::{self, MemberSettings};
 use raftpool_tests::node::NodeProcess;
@@ -51,7 +52,7 @@ impl FreshNode {
     fn new(root: &Path, id: u64, through: PoolView<'_>, authority: &Path) -> Result<Self> {
         let directory = root.join(format!("fresh-{id}"));
         std::fs::create_dir_all(&directory)?;
-        let address = free_address()?;
+        let address = free_address();
         if !authority.exists() {
             run_cli(&["cluster", "ca", "init", &authority.display().to_string()])?;
         }

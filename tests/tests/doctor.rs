@@ -5,7 +5,6 @@ use std::os::unix::net::UnixDatagram;
 use std::process::Command;
 
 use anyhow::{Context, Result, ensure};
-use raftpool_tests::cluster::free_address;
 use raftpool_tests::command::{ensure_contains, run};
 use raftpool_tests::processes::{DEADLINE, Pool, executable};
 use raftpool_tests::scenario::hashing_options;
@@ -86,7 +85,7 @@ async fn fatal_problems_are_listed_first_with_advice() -> Result<()> {
     pool.stop_node().await;
     let taken = TcpListener::bind("127.0.0.1:0")?;
     let taken = format!("\"{}\"", taken.local_addr()?);
-    let unreachable = format!("[\"http://{}\"]", free_address()?);
+    let unreachable = format!("[\"http://{}\"]", free_address());
     let cases = [
         ("RAFTPOOL__API__LISTEN", taken.as_str(), "api.listen"),
         ("RAFTPOOL__DAEMON__URLS", unreachable.as_str(), "daemon"),

@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
+use raftpool_testkit::is_updating;
 use raftpool_tests::account::{PASSWORD, TestBrowser};
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool};
 use raftpool_tests::command::run_cli;
@@ -192,7 +193,7 @@ async fn metrics_reference_lists_every_exported_metric() -> Result<()> {
     .await?;
     let file = root().join("docs/reference/metrics.md");
     let mut page = parse_documented(&std::fs::read_to_string(&file).unwrap_or_default());
-    if std::env::var_os("UPDATE_EXPECT").is_some() {
+    if is_updating() {
         page.extend(seen.clone());
         std::fs::write(&file, render_page(&page))?;
     }

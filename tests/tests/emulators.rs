@@ -5,10 +5,6 @@
 //! Tests P1 and P2 (every accepted share is credited exactly once) and P7 (a worker keeps its
 //! difficulty and is not penalized for reconnecting).
 
-#[path = "../../node/xelis/mining/tests/emulators/mod.rs"]
-#[allow(dead_code)] // The single-server tests use more of this module.
-mod miners;
-
 use std::convert::Infallible;
 use std::net::SocketAddr;
 use std::path::Path;
@@ -17,13 +13,14 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail, ensure};
 use futures_util::future::try_join_all;
-use miners::{
-    Disconnected, Emulator, GetworkEmulator, GetworkKind, Kind, ShareResponse, Wire, XatumEmulator,
-};
 use raftpool_pow::Algorithm;
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool, Member};
 use raftpool_tests::processes::{DEADLINE, MINERS, PoolOptions};
 use raftpool_tests::{tls, wait};
+use raftpool_xelis_testkit::Wire;
+use raftpool_xelis_testkit::emulators::{
+    Disconnected, Emulator, GetworkEmulator, GetworkKind, Kind, ShareResponse, XatumEmulator,
+};
 use serde_json::json;
 use tokio::net::TcpStream;
 use tokio::sync::watch;

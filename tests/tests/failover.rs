@@ -4,9 +4,8 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
-use raftpool_tests::cluster::{
-    ClusterOptions, ClusterPool, HEALING_DEADLINE, copy_all, free_address,
-};
+use raftpool_testkit::free_address;
+use raftpool_tests::cluster::{ClusterOptions, ClusterPool, HEALING_DEADLINE, copy_all};
 use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::{DEADLINE, MINERS, PoolOptions};
@@ -144,7 +143,7 @@ async fn node_with_a_new_port_is_rediscovered_and_serves_miners() -> Result<()> 
     let pool = three_nodes(PoolOptions::default()).await?;
     let moved = pool.member(pool.leader().await? % 3 + 1)?;
     ensure!(moved.process.stop().await, "it did not stop cleanly");
-    let (before, now) = (moved.address().to_string(), free_address()?.to_string());
+    let (before, now) = (moved.address().to_string(), free_address().to_string());
     replace_in_config(&moved.process, &before, &now)?;
     moved.process.start(&[]).await?;
     wait::until("the cluster has the new address", DEADLINE, || async {
@@ -174,7 +173,7 @@ async fn duplicate_node_exits_and_both_report_the_conflict() -> Result<()> {
 
     let copy = NodeProcess::new("copy", &directory, Vec::new())?;
     let before = original.address().to_string();
-    replace_in_config(&copy, &before, &free_address()?.to_string())?;
+    replace_in_config(&copy, &before, &free_address().to_string())?;
     let log = copy.start_expecting_failure().await?;
     let id = original.id;
     ensure!(log.contains(&format!("node {id} is already running at {before}")), "{log}");

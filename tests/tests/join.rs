@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use anyhow::{Context, Result, ensure};
-use raftpool_tests::cluster::free_address;
+use raftpool_testkit::free_address;
 use raftpool_tests::command::ensure_contains;
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::{DEADLINE, Pool, PoolOptions};
@@ -38,7 +38,7 @@ fn join(host: &NodeProcess, invitation: &str, address: &str) -> Result<String> {
 }
 
 fn address() -> Result<String> {
-    Ok(free_address()?.to_string())
+    Ok(free_address().to_string())
 }
 
 /// Returns each member's ID, and whether it is a voter.

@@ -7,7 +7,8 @@ use std::process::{Child, Command, Stdio};
 
 use anyhow::{Context, Result, ensure};
 use raftpool::hasher::{SOCKET_VARIABLE, TUNABLES};
-use raftpool_tests::cluster::{ClusterOptions, ClusterPool, free_address};
+use raftpool_testkit::free_address;
+use raftpool_tests::cluster::{ClusterOptions, ClusterPool};
 use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::{DEADLINE, MINERS, executable};
@@ -159,7 +160,7 @@ impl Balancer {
     /// Starts HAProxy, changing only the addresses and the connection limit in the configuration.
     fn start(directory: &Path, nodes: &[(SocketAddr, SocketAddr)]) -> Result<Self> {
         let template = std::fs::read_to_string(repository().join("ops/haproxy/haproxy.cfg"))?;
-        let (miners, statistics) = (free_address()?, free_address()?);
+        let (miners, statistics) = (free_address(), free_address());
         let mut replacements = vec![
             ("maxconn 60000".to_owned(), "maxconn 100".to_owned()),
             ("bind :5077".to_owned(), format!("bind {miners}")),

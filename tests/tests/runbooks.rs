@@ -183,8 +183,8 @@ fn payout_states_page_lists_every_alarm_and_existing_tests() -> Result<()> {
         "tests/tests/credits",
         "tests/tests/runbooks",
         "node/payout/src",
-        "node/payout/src/tests",
-        "node/xelis/payout/src/tests",
+        "node/payout/tests/outputs",
+        "node/payout/tests/nonces",
         "node/monero/payout/src/tests",
     ] {
         let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");

@@ -6,7 +6,7 @@ use std::path::Path;
 
 use anyhow::{Context, Result, ensure};
 use flate2::read::GzDecoder;
-use raftpool_tests::cluster::free_address;
+use raftpool_testkit::free_address;
 use raftpool_tests::command::{ensure_contains, run};
 use raftpool_tests::processes::{DEADLINE, MINERS, Pool, executable};
 use raftpool_tests::scenario::{find_block, hashing_options};
@@ -37,7 +37,7 @@ fn dump(pool: &Pool, name: &str) -> Result<BTreeMap<String, String>> {
         .arg("--log")
         .arg(pool.directory().join("node.log"))
         // Requests to the node must bypass any proxy. This one refuses all connections.
-        .env("http_proxy", format!("http://{}", free_address()?))
+        .env("http_proxy", format!("http://{}", free_address()))
         .env_remove("no_proxy")
         .env_remove("NO_PROXY")
         .env("RAFTPOOL__LOG__FILTER", "\"info\"")
@@ -51,7 +51,7 @@ fn dump(pool: &Pool, name: &str) -> Result<BTreeMap<String, String>> {
 async fn support_dump_is_complete_and_contains_no_secrets() -> Result<()> {
     let mut pool = Pool::start(hashing_options()).await?;
     ensure!(pool.stop_node().await, "the node did not stop cleanly");
-    let health = free_address()?;
+    let health = free_address();
     let text = std::fs::read_to_string(pool.config_file())?;
     let changed = text.replace(
         "[health]\nlisten = \"127.0.0.1:0\"",

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use anyhow::{Context, Result, ensure};
 use raftpool::system::SystemClock;
 use raftpool_gateway::fake::{CLIENT_ID, Fake, SECRET};
-use raftpool_tests::cluster::free_address;
+use raftpool_testkit::free_address;
 use raftpool_tests::command::{ensure_contains, run};
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::DEADLINE;
@@ -57,7 +57,7 @@ client_id = {CLIENT_ID:?}
 secret_file = {secret:?}
 url = {url:?}
 "#,
-        daemon = free_address()?,
+        daemon = free_address(),
         url = paypal.url(),
     );
     std::fs::write(node.config_file(), text)?;

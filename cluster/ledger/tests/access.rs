@@ -27,10 +27,6 @@ const DAYS: u64 = 90;
 const UNPROTECTED: u32 = ACCESS_VERSION - 1;
 const OWNER: Capability = Capability::Operator(Role::Owner);
 
-fn first_seed() -> u64 {
-    std::env::var("RAFTPOOL_TEST_SEED").map_or(7, |text| text.parse().unwrap())
-}
-
 fn simulate(version: u32, capability: Capability, seeds: u64) -> Vec<Attacker> {
     let run = |seed: u64| {
         println!("seed {seed}");
@@ -41,7 +37,7 @@ fn simulate(version: u32, capability: Capability, seeds: u64) -> Vec<Attacker> {
         println!("{counts:?}, {receipts} receipts, {:?}", attacker.theft());
         attacker
     };
-    (first_seed()..first_seed() + seeds).map(run).collect()
+    (raftpool_testkit::seed(7)..raftpool_testkit::seed(7) + seeds).map(run).collect()
 }
 
 /// Asserts the property, and that the runs had enough coverage to detect a violation.
@@ -150,8 +146,12 @@ fn each_attack_plan_succeeds_only_before_version_12() {
     for plan in PLANS {
         for capability in plan.capabilities {
             let thefts = [UNPROTECTED, COMMAND_VERSION].map(|version| {
-                let mut attacker =
-                    Attacker::new(version, *capability, capability.is_operator(), first_seed());
+                let mut attacker = Attacker::new(
+                    version,
+                    *capability,
+                    capability.is_operator(),
+                    raftpool_testkit::seed(7),
+                );
                 attacker.steal();
                 (plan.run)(&mut attacker);
                 attacker.theft()

@@ -113,9 +113,7 @@ fn reference_average(published: &[(u64, u64)]) -> (u64, u64) {
 
 #[test]
 fn average_fee_matches_reference_after_every_sample() {
-    let seed: u64 =
-        std::env::var("RAFTPOOL_TEST_SEED").ok().and_then(|seed| seed.parse().ok()).unwrap_or(7);
-    println!("seed {seed}");
+    let seed = raftpool_testkit::seed(7);
     let mut random = seed;
     let mut ledger = Ledger::new();
     let (mut first, mut published) = (1_000, Vec::new());

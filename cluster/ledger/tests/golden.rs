@@ -36,6 +36,7 @@ use raftpool_ledger::{
     COMMAND_VERSION, EntryContext, FIRST_COMMAND_VERSION, apply, command_name, compose, verify,
     version_needed,
 };
+use raftpool_testkit::is_updating;
 
 use scenario::scenario;
 
@@ -78,7 +79,7 @@ fn replay(log: &[Command]) -> (MemoryState, Vec<String>) {
 
 #[test]
 fn golden_log_reproduces_golden_state() {
-    if std::env::var_os("UPDATE_EXPECT").is_some() {
+    if is_updating() {
         std::fs::create_dir_all(path("")).unwrap();
         let commands = scenario().into_iter().zip(1_u64..);
         let (mut day, mut was_step) = (0, false);
@@ -102,7 +103,7 @@ fn golden_log_reproduces_golden_state() {
     for (key, value) in state.pairs() {
         writeln!(text, "{} {}", hex(key), hex(value)).unwrap();
     }
-    if std::env::var_os("UPDATE_EXPECT").is_some() {
+    if is_updating() {
         std::fs::write(path("state.txt"), &text).unwrap();
     }
     let expected = std::fs::read_to_string(path("state.txt")).unwrap();
@@ -191,7 +192,7 @@ fn archiving_reproduces_golden_digest() {
     let (found, digest) = crate::archive::recorded();
     let kinds = RECORD_KINDS.iter().map(|(kind, _)| kind);
     assert!(kinds.filter(|kind| ARCHIVE_KINDS.contains(*kind)).all(|kind| found.contains(kind)));
-    if std::env::var_os("UPDATE_EXPECT").is_some() {
+    if is_updating() {
         std::fs::write(path("archive.txt"), &digest).unwrap();
     }
     assert_eq!(digest, std::fs::read_to_string(path("archive.txt")).unwrap());

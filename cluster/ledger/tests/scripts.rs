@@ -7,13 +7,15 @@
 
 use std::path::{Path, PathBuf};
 
+use raftpool_testkit::is_updating;
+
 use crate::script::Interpreter;
 
 #[test]
 fn script_output_matches_recorded_output() {
     let scripts = scripts();
     assert!(scripts.len() >= 8, "only {} scripts found", scripts.len());
-    let is_recording = std::env::var_os("UPDATE_EXPECT").is_some();
+    let is_recording = is_updating();
     let mut differences = Vec::new();
     for path in scripts {
         let recorded = std::fs::read_to_string(&path).unwrap();
@@ -49,7 +51,7 @@ fn documented_payment_examples_match_the_ledger() {
     }
     actual += rest;
     assert!(examples >= 8, "only {examples} examples found");
-    if std::env::var_os("UPDATE_EXPECT").is_some() {
+    if is_updating() {
         std::fs::write(&path, &actual).unwrap();
     } else {
         let difference = difference(&path, &recorded, &actual);

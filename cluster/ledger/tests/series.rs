@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use raftpool_base::time::DAY_MS;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{CreditShares, RejectCount, WorkerReport};
 use raftpool_ledger::series::Step;
@@ -15,7 +16,6 @@ use rand::{Rng, SeedableRng};
 const START_MS: u64 = 1_700_000_000_000;
 const MINERS: [&str; 2] = ["a", "b"];
 const WORKERS: [&str; 3] = ["", "w", "x"];
-const DAY_MS: u64 = 86_400_000;
 
 /// The work or rejects that one command recorded for one worker.
 struct Recorded {
@@ -143,11 +143,7 @@ fn pause_ms(random: &mut StdRng) -> u64 {
 
 #[test]
 fn every_span_equals_the_sum_of_its_recorded_work() {
-    let seed = match std::env::var("RAFTPOOL_TEST_SEED") {
-        Ok(text) => text.parse().unwrap(),
-        Err(_) => 7,
-    };
-    println!("seed {seed}");
+    let seed = raftpool_testkit::seed(7);
     let mut random = StdRng::seed_from_u64(seed);
     for _ in 0..20 {
         let mut pool = Pool::new();

@@ -109,12 +109,6 @@ fn mean(samples: &[f64]) -> (f64, f64) {
     (mean, (squares / (count - 1.0) / count).sqrt())
 }
 
-fn seed() -> u64 {
-    let seed = std::env::var("RAFTPOOL_TEST_SEED").map_or(7, |text| text.parse().unwrap());
-    println!("seed {seed}");
-    seed
-}
-
 /// Returns a network sample of 1,000 blocks, each with fees of `FEES`.
 fn fee_sample() -> Body {
     Body::PublishNetworkSample(PublishNetworkSample {
@@ -137,7 +131,7 @@ fn all_schemes() -> Settings {
 /// does not pay out.
 #[test]
 fn every_scheme_pays_the_expected_value_minus_its_fee() {
-    let seed = seed();
+    let seed = raftpool_testkit::seed(7);
     let schemes = [
         ("pplns", Scheme::Pplns, 1.125 * 0.99),
         ("solo", Scheme::Solo, 1.125 * 0.995),
@@ -176,7 +170,7 @@ fn every_scheme_pays_the_expected_value_minus_its_fee() {
 /// not hop. The network difficulty and the pool's hashrate vary throughout.
 #[test]
 fn hopping_gains_under_proportional_rewards_but_not_under_pplns() {
-    let seed = seed();
+    let seed = raftpool_testkit::seed(7);
     let (mut gain, mut gain_by_rounds) = (Vec::new(), Vec::new());
     for run in 0..30 {
         let mut pool = Pool::new(Settings { pplns_fee_bps: 0, ..sample_settings() }, seed + run);
@@ -229,7 +223,7 @@ fn reserve_ruin_rate_matches_the_formula() {
     /// A share's fraction of a block. `PAID` is the payment for it.
     const PART: f64 = 0.25;
     const PAID: f64 = PART * 0.9;
-    let seed = seed();
+    let seed = raftpool_testkit::seed(7);
     let settings = Settings {
         pps_fee_bps: 1_000,
         pps_offered: true,

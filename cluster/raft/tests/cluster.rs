@@ -7,11 +7,12 @@ use std::time::{Duration, Instant};
 
 use crate::common::cluster::*;
 use crate::common::*;
+use raftpool_ledger::Cluster;
 use raftpool_ledger::cluster::{ProposeError, read};
 use raftpool_ledger::command::Command;
 use raftpool_ledger::view::LedgerView;
-use raftpool_ledger::{Clock, Cluster};
 use raftpool_raft::{RaftNode, RaftNodeConfig, Role};
+use raftpool_testkit::{TestClock, assert_contains, eventually_async};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn cluster_grows_to_three_and_every_node_serves_proposals_and_reads() {
@@ -68,7 +69,7 @@ async fn load(node: Arc<RaftNode>, first: u64, stop: Arc<AtomicBool>) -> (Vec<u6
 }
 
 async fn wait_shares(node: &RaftNode, count: u64) {
-    wait_until("shares are credited", async || summary(node).1 >= count).await;
+    eventually_async("shares are credited", async || summary(node).1 >= count).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -184,7 +185,7 @@ async fn new_and_lagging_nodes_catch_up_from_a_snapshot() {
     nodes.add(&leader, 4).await;
     wait_credited(&new, 200).await;
     println!("caught up by a snapshot in {} ms", started.elapsed().as_millis());
-    wait_until("the new node knows what it is", async || {
+    eventually_async("the new node knows what it is", async || {
         let status = new.status();
         status.snapshot_index.is_some() && status.joined && status.learners == [4]
     })
@@ -199,7 +200,7 @@ async fn new_and_lagging_nodes_catch_up_from_a_snapshot() {
     // Received snapshots are installed and leave no temporary files.
     for id in [4, away] {
         let directory = nodes.directory(id).join("snapshots");
-        wait_until("nothing half received is left", async || {
+        eventually_async("nothing half received is left", async || {
             let mut names = std::fs::read_dir(&directory).unwrap();
             names.all(|name| {
                 let name = name.unwrap().file_name();
@@ -267,7 +268,7 @@ async fn membership_changes_are_idempotent_and_preserve_quorum() {
     assert_rejected(one.add_learner(3, "localhost").await, "expected a host and port");
     assert_rejected(one.add_learner(3, &nodes.address(2)).await, "node 2 already uses address");
     assert_rejected(one.transfer(2).await, "is not a voter");
-    wait_until("node 2 has caught up", async || {
+    eventually_async("node 2 has caught up", async || {
         let members = one.members().await;
         members.iter().all(|member| member.lag == Some(0))
     })
@@ -290,7 +291,7 @@ async fn membership_changes_are_idempotent_and_preserve_quorum() {
     through.remove(leader, false).await.unwrap();
     through.remove(leader, false).await.unwrap();
     nodes.stop(leader).await;
-    wait_until("three voters are left", async || {
+    eventually_async("three voters are left", async || {
         let voters = through.status().voters;
         voters.len() == 3 && !voters.contains(&leader)
     })
@@ -303,7 +304,7 @@ async fn membership_changes_are_idempotent_and_preserve_quorum() {
     nodes.stop(offline).await;
     let through = nodes.get(nodes.leader().await);
     let healthy = nodes.follower().await;
-    wait_until("the silence is noticed", async || {
+    eventually_async("the silence is noticed", async || {
         let members = through.members().await;
         members
             .iter()
@@ -382,19 +383,10 @@ async fn node_that_lost_its_disk_cannot_rejoin_with_its_old_id() {
     nodes.assert_converged().await;
 }
 
-/// A clock fixed at one second after the Unix epoch.
-struct FixedClock;
-
-impl Clock for FixedClock {
-    fn now_ms(&self) -> u64 {
-        1_000
-    }
-}
-
 #[tokio::test(flavor = "multi_thread")]
 async fn proposal_from_a_clock_far_ahead_is_rejected() {
     let nodes = Nodes::form_with(&[1, 2, 3], |config| {
-        config.clock = Some(Arc::new(FixedClock));
+        config.clock = Some(TestClock::at(1_000));
     })
     .await;
     let node = nodes.get(nodes.follower().await);

@@ -6,6 +6,7 @@ use raftpool_ledger::testing::{
     SAMPLE_COIN, add_coin, credit_shares, sample_coin, sample_coin_settings, sample_share,
 };
 use raftpool_ledger::{COINS_VERSION, Cluster, Outcome};
+use raftpool_testkit::assert_contains;
 
 use crate::common::*;
 

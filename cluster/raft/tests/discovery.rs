@@ -8,9 +8,11 @@ use crate::common::cluster::*;
 use crate::common::relay::relay;
 use crate::common::*;
 use futures_util::future::join_all;
+use raftpool_base::time::DAY_MS;
 use raftpool_ledger::Cluster;
 use raftpool_raft::certificates::CertificateStore;
 use raftpool_raft::{ChangeError, RaftNode};
+use raftpool_testkit::{assert_contains, eventually_async};
 
 /// Returns the address of node `id` in the membership known to `node`.
 async fn known_address(node: &RaftNode, id: u64) -> Option<String> {
@@ -37,7 +39,7 @@ async fn member_is_reached_at_its_new_address() {
     credit(&nodes.get(leader), 1).await.unwrap();
     wait_credited(&node, 1).await;
     for other in nodes.all() {
-        wait_until("all know the new address", async || {
+        eventually_async("all know the new address", async || {
             known_address(other, moved).await.as_ref() == Some(&now)
         })
         .await;
@@ -65,7 +67,7 @@ async fn nodes_reconnect_through_seeds_after_all_addresses_change() {
     }
     propose_with_retry(&nodes.get(2), &batch(2)).await;
     for (id, port) in (1..).zip(&ports) {
-        wait_until("the new addresses are written down", async || {
+        eventually_async("the new addresses are written down", async || {
             let known = known_address(&nodes.get(3), id).await;
             known == Some(format!("localhost:{}", port.port()))
         })
@@ -89,7 +91,7 @@ async fn duplicate_node_stops_and_the_original_reports_it() {
     let to = nodes.root.path().join("a-copy-of-it");
     crate::common::copy_all(&from, &to).unwrap();
     let original = nodes.start(copied).await;
-    wait_until("the original is back", async || {
+    eventually_async("the original is back", async || {
         original.wait_until_current(Duration::from_secs(5)).await
     })
     .await;
@@ -140,7 +142,7 @@ async fn idle_cluster_with_high_latency_keeps_its_leader() {
     let before = through.leadership();
     // An unresponsive leader would be replaced by then, so only heartbeats can have kept this one.
     let replaced_at = Instant::now() + Duration::from_millis(timing.election_timeout_ms * 7 / 2);
-    wait_until("both followers acknowledge a later heartbeat", async || {
+    eventually_async("both followers acknowledge a later heartbeat", async || {
         assert_eq!(through.leadership(), before);
         let now = Instant::now();
         let is_later = |idle_ms| now > replaced_at + Duration::from_millis(idle_ms);
@@ -151,7 +153,7 @@ async fn idle_cluster_with_high_latency_keeps_its_leader() {
     credit(&through, 2).await.unwrap();
     assert_eq!(through.leadership(), before);
     let is_sampled = async || through.status().round_trips.len() == 2;
-    wait_until("both round trips are measured", is_sampled).await;
+    eventually_async("both round trips are measured", is_sampled).await;
     let measured = through.status().round_trips;
     assert!(measured.values().all(|time| *time >= 2 * DELAY), "{measured:?}");
 }
@@ -221,7 +223,6 @@ async fn certificates_are_renewed_by_a_member_that_holds_the_ca() {
             now_ms()
         }
     }
-    const DAY_MS: u64 = 86_400_000;
     let mut nodes = Nodes::new();
     nodes.adjust = |config| {
         config.clock = Some(Arc::new(WallClock));
@@ -243,7 +244,7 @@ async fn certificates_are_renewed_by_a_member_that_holds_the_ca() {
     nodes.add(&one, 2).await;
     for id in [1, 2] {
         let node = nodes.get(id);
-        wait_until("the certificate is a new one", async || {
+        eventually_async("the certificate is a new one", async || {
             let peer = node.status().peer.unwrap();
             peer.certificate_expires_at_ms > now_ms() + 80 * DAY_MS
         })

@@ -12,6 +12,7 @@ use raftpool_ledger::state::Overlay;
 use raftpool_ledger::testing::corrupt_digest;
 use raftpool_raft::{RaftNode, RaftNodeConfig, Role};
 use raftpool_store::Fault;
+use raftpool_testkit::eventually_async;
 
 /// An index between two checkpoints, after the cluster has formed.
 const CORRUPT_INDEX: u64 = 70;
@@ -51,8 +52,10 @@ async fn load(node: &RaftNode, sequences: RangeInclusive<u64>) {
 }
 
 async fn wait_compared(node: &RaftNode, index: u64) {
-    wait_until("all nodes are compared", async || node.status().compared_index >= Some(index))
-        .await;
+    eventually_async("all nodes are compared", async || {
+        node.status().compared_index >= Some(index)
+    })
+    .await;
 }
 
 fn assert_healthy(node: &RaftNode) {
@@ -125,7 +128,7 @@ async fn healthy_nodes_agree_across_load_snapshots_and_restarts() {
     for id in [away, 4] {
         // Raft reports a snapshot only after the state has been replaced.
         let has_snapshot = async || nodes.get(id).status().snapshot_index > Some(200);
-        wait_until("the snapshot is reported", has_snapshot).await;
+        eventually_async("the snapshot is reported", has_snapshot).await;
     }
     load(&through, 301..=450).await;
     for node in nodes.all() {
@@ -144,7 +147,8 @@ async fn two_diverged_nodes_keep_running_until_a_third_breaks_the_tie() {
     let (right, wrong) = (nodes.get(1), nodes.get(3));
     load(&right, 1..=150).await;
     for node in [&right, &wrong] {
-        wait_until("the difference is told", async || node.status().divergence.is_some()).await;
+        eventually_async("the difference is told", async || node.status().divergence.is_some())
+            .await;
         let text = node.status().divergence.unwrap();
         assert!(text.contains("the correct one cannot be determined"), "{text}");
         assert!(text.contains("at index"), "{text}");
@@ -158,7 +162,8 @@ async fn two_diverged_nodes_keep_running_until_a_third_breaks_the_tie() {
     nodes.start(2).await;
     let reason = wait_stopped(&wrong).await;
     assert!(reason.contains("nodes 1 and 2, a majority"), "{reason}");
-    wait_until("nothing differs any more", async || right.status().divergence.is_none()).await;
+    eventually_async("nothing differs any more", async || right.status().divergence.is_none())
+        .await;
     load(&right, 161..=170).await;
     assert_healthy(&nodes.get(2));
 }

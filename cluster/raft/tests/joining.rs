@@ -7,6 +7,7 @@ use crate::common::*;
 use bytes::Bytes;
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_raft::{PeerRpcError, PeerService, RaftNodeError};
+use raftpool_testkit::{assert_contains, eventually_async};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn cluster_is_bootstrapped_only_once() {
@@ -21,7 +22,7 @@ async fn cluster_is_bootstrapped_only_once() {
     assert_rejected(result.clone(), "node 1");
     assert_rejected(result, "cluster add");
     nodes.add(&one, 2).await;
-    wait_until("node 2 has joined", async || two.status().joined).await;
+    eventually_async("node 2 has joined", async || two.status().joined).await;
     two.bootstrap_cluster().await.unwrap();
     assert_eq!(one.other_members(), [2]);
 }
@@ -44,7 +45,7 @@ async fn wiped_node_cannot_reuse_its_id_and_suggests_replace() {
     nodes.start(4).await;
     nodes.add(&through, 4).await;
     swap(&nodes, lost, 4).await;
-    wait_until("the swap is known", async || !through.other_members().contains(&lost)).await;
+    eventually_async("the swap is known", async || !through.other_members().contains(&lost)).await;
     std::fs::remove_dir_all(nodes.directory(lost)).unwrap();
     let error = nodes.try_start(lost).await.err().unwrap();
     assert_eq!(is_id_of_a_member(&error), Some(false), "{error}");
@@ -74,7 +75,7 @@ async fn leader_is_swapped_for_a_new_node_in_one_step() {
     nodes.get(1).swap(2, 4).await.unwrap();
     nodes.stop(2).await;
     let leader = nodes.get(nodes.leader().await);
-    wait_until("three voters", async || leader.status().voters == [1, 3, 4]).await;
+    eventually_async("three voters", async || leader.status().voters == [1, 3, 4]).await;
     credit(&leader, 1).await.unwrap();
     nodes.assert_converged().await;
     assert_eq!(leader.ids_up_to(), 4);

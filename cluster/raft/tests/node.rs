@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use crate::common::cluster::{wait_purged, wait_stopped, wait_until};
+use crate::common::cluster::{wait_purged, wait_stopped};
 use crate::common::*;
 use futures_util::StreamExt;
 use futures_util::future::join_all;
@@ -15,6 +15,7 @@ use raftpool_ledger::testing::{change_settings, sample_settings};
 use raftpool_ledger::{Cluster, Outcome};
 use raftpool_raft::{LogPolicy, RaftNode, RaftNodeConfig, RaftNodeError, Role};
 use raftpool_store::Fault;
+use raftpool_testkit::{assert_contains, eventually_async};
 
 const DEADLINE: Duration = Duration::from_secs(30);
 
@@ -223,7 +224,7 @@ async fn start_with_hanging_disk(mut config: RaftNodeConfig) -> (Arc<RaftNode>, 
 async fn release_disk_and_shut_down(node: &RaftNode, disk: &FaultyDisk) {
     disk.hangs.store(false, Ordering::SeqCst);
     let is_idle = async || node.status().in_flight == 0;
-    with_deadline(wait_until("none is in flight", is_idle)).await;
+    with_deadline(eventually_async("none is in flight", is_idle)).await;
     node.shutdown().await;
 }
 
@@ -256,7 +257,7 @@ async fn hanging_disk_stops_the_node() {
     credit(&node, 1).await.unwrap_err();
     with_deadline(wait_stopped(&node)).await;
     let is_reported = async || !fatal.lock().unwrap().is_empty();
-    with_deadline(wait_until("the failure is reported", is_reported)).await;
+    with_deadline(eventually_async("the failure is reported", is_reported)).await;
     assert!(fatal.lock().unwrap()[0].contains("the disk is stalled"));
     release_disk_and_shut_down(&node, &disk).await;
 }
@@ -275,7 +276,8 @@ async fn log_stays_bounded_and_purging_loses_no_state() {
     init_ledger(&node).await;
     credit_up_to(&node, 400).await;
     with_deadline(wait_purged(&node, 250)).await;
-    with_deadline(wait_until("the log is short", async || node.status().log.entries < 150)).await;
+    with_deadline(eventually_async("the log is short", async || node.status().log.entries < 150))
+        .await;
     let before = summary(&node);
     node.shutdown().await;
     let node = RaftNode::start(config).await.unwrap();
@@ -299,7 +301,7 @@ async fn concurrent_proposals_share_syncs() {
     disk.hangs.store(true, Ordering::SeqCst);
     let release = async {
         let is_queued = async || node.status().last_log_index >= Some(500);
-        wait_until("the proposals are queued", is_queued).await;
+        eventually_async("the proposals are queued", is_queued).await;
         disk.hangs.store(false, Ordering::SeqCst);
     };
     let proposals = join_all((1..=500).map(|sequence| node.propose(batch(sequence))));

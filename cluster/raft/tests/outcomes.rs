@@ -11,6 +11,7 @@ use crate::common::*;
 use raftpool_ledger::testing::{credit_shares, revoke_token, sample_share};
 use raftpool_ledger::{Cluster, Outcome, Rejection};
 use raftpool_store::Fault;
+use raftpool_testkit::eventually_async;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn every_node_reports_rejected_shares_and_commands() {
@@ -68,7 +69,7 @@ async fn committed_proposal_completes_when_applied_under_the_next_leader() {
         let proposer = proposer.clone();
         async move { proposer.propose(batch(7)).await }
     });
-    wait_until("the leader has committed and answered it", async || {
+    eventually_async("the leader has committed and answered it", async || {
         credited(&first, 7) == 1 && first.status().in_flight == 0
     })
     .await;

@@ -5,9 +5,10 @@ use std::time::Duration;
 
 use raftpool_ledger::Cluster;
 use raftpool_raft::Member;
+use raftpool_testkit::eventually_async;
 use tokio::time::sleep;
 
-use crate::common::cluster::{Nodes, default_timing, wait_credited, wait_until};
+use crate::common::cluster::{Nodes, default_timing, wait_credited};
 use crate::common::network::Network;
 use crate::common::{copy_all, credit, credit_up_to, credited};
 
@@ -52,7 +53,7 @@ async fn reverted_follower_is_repaired_and_counts_again() {
     assert_eq!(nodes.get(1).leadership().term, term);
     nodes.assert_converged().await;
     let floor = nodes.directory(2).join("vote-floor");
-    wait_until("the floor is lifted", async || !floor.exists()).await;
+    eventually_async("the floor is lifted", async || !floor.exists()).await;
     nodes.stop_all().await;
 }
 
@@ -62,7 +63,8 @@ async fn reverted_follower_elects_nobody_who_lacks_what_it_acknowledged() {
     nodes.stop(3).await;
     credit_up_to(&nodes.get(1), 5).await;
     restart_from_copy(&mut nodes).await;
-    wait_until("the loss is noticed", async || second_member(&nodes).await.lag.is_none()).await;
+    eventually_async("the loss is noticed", async || second_member(&nodes).await.lag.is_none())
+        .await;
     assert!(second_member(&nodes).await.is_stalled);
 
     // Only node 1 has the batches now. The floor must outlast a restart.
@@ -85,7 +87,7 @@ async fn deposed_leader_cannot_commit_with_a_follower_that_forgot_its_vote() {
     credit(&nodes.get(2), 1).await.unwrap();
     sleep(Duration::from_secs(1)).await;
     network.cut(1, &[2, 3]);
-    wait_until("node 3 leads", async || {
+    eventually_async("node 3 leads", async || {
         let _ = nodes.get(3).transfer(3).await;
         nodes.get(3).leadership().is_leader()
     })
@@ -116,10 +118,10 @@ async fn voter_that_stores_nothing_is_stalled_at_a_lag_of_one() {
     assert!(!second_member(&nodes).await.is_stalled, "an idle follower is not stalled");
     network.cut(2, &[1]);
     credit(&nodes.get(1), 1).await.unwrap();
-    wait_until("it is stalled", async || second_member(&nodes).await.is_stalled).await;
+    eventually_async("it is stalled", async || second_member(&nodes).await.is_stalled).await;
     let seen_by_third = nodes.get(3).members().await.remove(1);
     assert_eq!((seen_by_third.is_stalled, seen_by_third.lag), (true, Some(1)));
     network.heal();
-    wait_until("it recovers", async || !second_member(&nodes).await.is_stalled).await;
+    eventually_async("it recovers", async || !second_member(&nodes).await.is_stalled).await;
     nodes.stop_all().await;
 }

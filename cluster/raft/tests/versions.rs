@@ -10,6 +10,7 @@ use raftpool_ledger::command::FinalizeVersion;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::{COMMAND_VERSION, Cluster, FIRST_COMMAND_VERSION};
 use raftpool_raft::{ChangeError, RaftNode, RaftNodeConfig, RaftNodeError};
+use raftpool_testkit::eventually_async;
 
 const THREE_IS_OLD: &str = "node 3 supports command versions up to 1";
 
@@ -87,14 +88,15 @@ async fn old_learner_blocks_finalization_and_old_binary_cannot_rejoin() {
     nodes.stop(3).await;
     nodes.adjust = |_| {};
     nodes.start(3).await;
-    wait_until("the learner answers", async || finalize(&one).await.is_ok()).await;
+    eventually_async("the learner answers", async || finalize(&one).await.is_ok()).await;
 
     nodes.adjust = late_nodes_are_old;
     nodes.start(4).await;
     let added = one.add_learner(4, &nodes.address(4)).await;
     assert_rejected(added, "node 4 supports command versions up to 1");
     nodes.stop(4).await;
-    wait_until("the learner has it", async || finalized(&nodes.get(3)) == COMMAND_VERSION).await;
+    eventually_async("the learner has it", async || finalized(&nodes.get(3)) == COMMAND_VERSION)
+        .await;
     nodes.stop(3).await;
     match nodes.try_start(3).await.map(drop) {
         Err(error @ RaftNodeError::NewerCommands { .. }) => {
@@ -151,7 +153,7 @@ async fn leader_finalizes_automatically_once_all_members_are_upgraded() {
     nodes.stop(3).await;
     nodes.adjust = auto_finalize;
     nodes.start(3).await;
-    wait_until("it is finalized", async || {
+    eventually_async("it is finalized", async || {
         nodes.all().all(|node| finalized(node) == COMMAND_VERSION)
     })
     .await;

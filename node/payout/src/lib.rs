@@ -5,7 +5,7 @@
 //!
 //! # Control loops
 //!
-//! Each loop (`control_loop`) starts from the ledger and takes one step at a time.
+//! Each loop ([`raftpool_leader::ControlLoop`]) starts from the ledger and takes one step at a time.
 //!
 //! | Module | Loop |
 //! |---|---|
@@ -96,8 +96,6 @@ mod wait_reason;
 
 #[doc(hidden)]
 pub mod testing;
-#[cfg(test)]
-mod tests;
 
 pub use alarm::{Alarm, AlarmKind};
 pub use chain::slots::NonceInfo;

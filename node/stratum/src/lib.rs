@@ -6,7 +6,7 @@
 //!
 //! | Module | Contents |
 //! |---|---|
-//! | `server` | Listeners, the PROXY header and TLS (`server::handshake`), and one task per connection |
+//! | `server` | Listeners, the PROXY header and TLS (`server::handshake`), one task per connection, and the job broadcast |
 //! | `dialect` | The traits that a mining protocol implements, and line framing |
 //! | `login` | Looks the miner up in the ledger and checks its token; `server::tokens` rechecks every connection when tokens change |
 //! | `difficulty` | The difficulty of each worker's shares |
@@ -20,7 +20,7 @@
 //!
 //! This is also the suggested reading order.
 //!
-//! 1. `server::connection` reads a length-limited line through `dialect::lines`.
+//! 1. `server::slot` reads a length-limited line through `dialect::lines`.
 //! 2. The coin's session parses it and looks up the job.
 //! 3. `share::submit` checks that the share is not a duplicate, and that not too many are pending.
 //! 4. `share::verify` hashes it on a dedicated thread, fed by `share::fair_queue`.
@@ -60,13 +60,15 @@
 //!
 //! # Invariants
 //!
-//! Most tests of this crate are in `node/xelis/mining/tests`, and `docs/internals/testing.md` lists
+//! Most tests of this crate are in its `tests` directory, and `docs/internals/testing.md` lists
 //! those of the guarantees P1, P2, P6, P7, P9 and P11.
 //!
 //! - "Accepted" is sent only after the share's batch is committed and applied, and all share
 //!   responses are sent from `share::responder`.
 //! - A batch keeps its ID through all attempts to store it.
 //! - A share's difficulty is fixed before its hash can be known.
+//! - A job is registered with its session before it is written, and the broadcast never waits for a
+//!   miner.
 //! - Hashing never runs on the network runtime.
 //! - A share that meets the block target is submitted to the daemons before any other processing.
 //! - A share never counts against its miner if it cannot be hashed, its job was withdrawn, or a
@@ -105,7 +107,7 @@ pub use client::{Client, ConnectionInfo, SessionSnapshot, ShareResponse};
 pub use coin::{Coin, Handler, IncomingConnection};
 pub use config::{BanConfig, StratumConfig, Verification};
 pub use context::Context;
-pub use dialect::json::{RequestId, clean_agent, put_json};
+pub use dialect::json::{RequestId, clean_agent, put_hex, put_json};
 pub use dialect::lines::LineSession;
 pub use dialect::paced_lines::LinePacing;
 pub use dialect::rejection::{RejectionKind, RequestRejection};

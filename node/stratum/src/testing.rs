@@ -7,8 +7,9 @@ pub(crate) use coin::{NOT_READY, TestCoin, TestJob, WITHDRAWN};
 
 use std::sync::Arc;
 
+use raftpool_ledger::Cluster;
 use raftpool_ledger::testing::MemoryCluster;
-use raftpool_ledger::{Clock, Cluster};
+use raftpool_testkit::TestClock;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 
@@ -26,12 +27,8 @@ use crate::share::Share;
 use crate::share::submit::ShareKey;
 use crate::share::verify::Task;
 
-pub(crate) struct FixedClock;
-
-impl Clock for FixedClock {
-    fn now_ms(&self) -> u64 {
-        1_700_000_000_000
-    }
+pub(crate) fn clock() -> Arc<TestClock> {
+    TestClock::at(1_700_000_000_000)
 }
 
 /// Returns the default settings on a free port, with difficulties starting at 1.
@@ -47,7 +44,7 @@ pub(crate) fn config() -> StratumConfig {
 pub(crate) fn deps(cluster: Arc<dyn Cluster>) -> StratumDeps {
     StratumDeps {
         cluster,
-        clock: Arc::new(FixedClock),
+        clock: clock(),
         registry: prometheus::Registry::new(),
         identity: NodeIdentity { node_id: 1, epoch: 1 },
         availability: Availability::always(),
@@ -106,7 +103,7 @@ pub(crate) fn task(
     client: &Arc<Client>,
     nonce: u64,
 ) -> Task<TestCoin> {
-    let job = Arc::new(TestJob);
+    let job = Arc::new(TestJob(1));
     let share = Share {
         client: client.clone(),
         responder: context.shared.responder.clone(),

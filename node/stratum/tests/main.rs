@@ -1,6 +1,20 @@
-//! Tests of the vardiff algorithm. Each coin's mining crate tests the server over real connections.
+//! Tests the mining server with scripted miners over real connections. XELIS serves as the coin;
+//! each coin's mining crate tests its own protocols.
 
 #![forbid(unsafe_code)]
 #![allow(clippy::unwrap_used, reason = "a failed step is a failed test")]
 
+mod attacks;
+mod availability;
+mod bans;
+mod broad_bans;
+mod connection_limits;
+mod difficulty;
+mod durability;
+mod hostile;
+mod listeners;
+mod new_workers;
+mod referrals;
+mod shares;
+mod tokens;
 mod vardiff;

@@ -1,27 +1,20 @@
-//! Checks the documented claim about vardiff in the benchmark's simulation: no other pool's
-//! algorithm is better by more than a fifth in any metric, except that ckpool changes a steady
-//! worker's difficulty less often.
+//! Simulates workers under Raftpool's vardiff and under the algorithms of other pools.
 //!
-//! `RAFTPOOL_TEST_SEED` sets the random seed.
+//! The simulation does not model network latency, proxies with many devices, or stale shares.
+//! Raftpool's constants were tuned with it and the other pools' were not, which favours Raftpool.
 
-#[path = "../benches/vardiff/figures.rs"]
 mod figures;
-#[path = "../benches/vardiff/ours.rs"]
 mod ours;
-#[path = "../benches/vardiff/rules/mod.rs"]
 mod rules;
-#[path = "../benches/vardiff/simulation.rs"]
 mod simulation;
 
-// Runs the server's own code, not a copy.
-use raftpool_stratum::vardiff::{Vardiff, VardiffTarget};
+use raftpool_testkit::{seed, setting};
 
 use figures::Figures;
 use ours::Ours;
 use rules::{Ckpool, Miningcore, Nomp};
+use simulation::{JOB_S, Worker};
 
-/// Number of simulated workers per metric; the benchmark uses four times as many.
-const WORKERS: u64 = 100;
 /// Maximum factor by which another algorithm may be better.
 const BETTER_MAX: f64 = 1.2;
 /// ckpool changes a steady worker's difficulty less often, but takes at least this long to follow a
@@ -42,25 +35,24 @@ const COLUMNS: [Column; 7] = [
     ("seconds until ten times as slow", |one| one.slower_s),
 ];
 
+/// Checks the documented claim, in every metric except that ckpool changes a steady worker's
+/// difficulty less often. The published figures use 400 workers.
 #[test]
 fn no_other_algorithm_is_better_by_more_than_a_fifth() {
-    let seed = match std::env::var("RAFTPOOL_TEST_SEED") {
-        Ok(text) => text.parse().expect("RAFTPOOL_TEST_SEED is a number"),
-        Err(_) => 1,
-    };
-    println!("RAFTPOOL_TEST_SEED={seed}");
+    let (seed, workers) = (seed(1), setting("RAFTPOOL_TEST_WORKERS", 100));
     let mut beaten = Vec::new();
     for target_s in [5.0, 10.0, 30.0] {
-        let ours = Figures::measure(Ours::new, target_s, seed, WORKERS);
+        let ours = Figures::measure(Ours::new, target_s, seed, workers);
         let peers = [
-            ("ckpool", Figures::measure(Ckpool::new, target_s, seed, WORKERS)),
-            ("Miningcore", Figures::measure(Miningcore::new, target_s, seed, WORKERS)),
-            ("NOMP", Figures::measure(Nomp::new, target_s, seed, WORKERS)),
+            ("ckpool", Figures::measure(Ckpool::new, target_s, seed, workers)),
+            ("Miningcore", Figures::measure(Miningcore::new, target_s, seed, workers)),
+            ("NOMP", Figures::measure(Nomp::new, target_s, seed, workers)),
         ];
+        println!("{target_s} s, Raftpool: {ours:.2?}");
         for (name, peer) in &peers {
+            println!("{target_s} s, {name}: {peer:.2?}");
             for (column, figure) in COLUMNS {
                 let (own, other) = (figure(&ours), figure(peer));
-                println!("{target_s} s, {name}, {column}: {own:.2} and {other:.2}");
                 let is_explained = *name == "ckpool"
                     && column == "changes an hour"
                     && peer.slower_s > CKPOOL_SLOWER_S_MIN.max(BETTER_MAX * ours.slower_s);
@@ -71,4 +63,71 @@ fn no_other_algorithm_is_better_by_more_than_a_fifth() {
         }
     }
     assert!(beaten.is_empty(), "{beaten:#?}");
+}
+
+/// A small change can degrade the algorithm without failing any other test. The bounds allow for
+/// randomness.
+#[test]
+fn simulation_results_stay_within_the_tuned_bounds() {
+    for target_s in [5.0, 10.0, 30.0] {
+        let figures = Figures::measure(Ours::new, target_s, 7, 30);
+        println!("target {target_s} s: {figures:?}");
+        assert!(figures.changes_per_hour < 1.0);
+        assert!((0.93..1.07).contains(&figures.gap));
+        assert!(figures.deviation < 0.25);
+        // The algorithm cannot affect the shares that arrive before the next job.
+        let first_job = 1_000.0 / target_s * JOB_S / 2.0;
+        assert!(figures.ramp_shares < 1.25 * first_job + 40.0);
+        assert!(figures.recovery_s < 13.0 * target_s);
+        assert!(figures.faster_s < 4.0 * target_s + JOB_S);
+        assert!(figures.slower_s < 20.0 * target_s);
+    }
+}
+
+#[test]
+fn a_steady_worker_keeps_its_difficulty() {
+    for seed in 1..=20 {
+        let mut worker = worker(seed, 5_000);
+        run(&mut worker, 1_000.0, 4 * 3_600);
+        assert!(worker.changes <= 8, "{} changes in four hours", worker.changes);
+        let mean_gap_s = f64::from(4 * 3_600) / worker.shares as f64;
+        assert!((3.5..7.0).contains(&mean_gap_s), "{mean_gap_s} s between shares");
+    }
+}
+
+#[test]
+fn bad_starting_difficulty_is_corrected_in_both_directions() {
+    for seed in 1..=20 {
+        for start in [10, 500_000] {
+            let mut worker = worker(seed, start);
+            run(&mut worker, 1_000.0, 300);
+            let difficulty = worker.difficulty;
+            assert!((1_000.0..25_000.0).contains(&difficulty), "from {start} to {difficulty}");
+        }
+    }
+}
+
+#[test]
+fn difficulty_follows_hashrate_changes() {
+    for seed in 1..=20 {
+        let mut worker = worker(seed, 5_000);
+        run(&mut worker, 1_000.0, 1_800);
+        run(&mut worker, 10_000.0, 300);
+        let up = worker.difficulty;
+        assert!((20_000.0..125_000.0).contains(&up), "{up}");
+        run(&mut worker, 1_000.0, 1_800);
+        let down = worker.difficulty;
+        assert!((2_000.0..12_500.0).contains(&down), "{down}");
+    }
+}
+
+/// Creates a worker with 1,000 hashes per second, whose ideal difficulty is 5,000.
+fn worker(seed: u64, start: u64) -> Worker<Ours> {
+    println!("seed {seed}");
+    Worker::new(Ours::new(5.0, start as f64), 1_000.0, seed)
+}
+
+fn run(worker: &mut Worker<Ours>, hashes_per_s: f64, time_s: u32) {
+    worker.hashes_per_s = hashes_per_s;
+    worker.run_until(worker.now_s + f64::from(time_s));
 }

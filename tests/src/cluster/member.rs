@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use anyhow::{Context, Result};
+use raftpool_testkit::free_address;
 
 use super::ClusterOptions;
 use crate::configuration::{self, MemberSettings};
@@ -87,7 +88,7 @@ impl Member {
             address: match (&proxy, &host) {
                 (Some(proxy), _) => proxy.address(),
                 (None, Some(host)) => (host.ip, PEER_PORT).into(),
-                (None, None) => free_address()?,
+                (None, None) => free_address(),
             },
             proxy,
             process,
@@ -187,20 +188,6 @@ impl Member {
     pub fn data_directory(&self) -> PathBuf {
         self.directory.join("disk").join("data")
     }
-}
-
-/// Reserves a loopback address for a server that needs an explicit port, or must restart on the
-/// same one.
-///
-/// The port stays reserved until this process exits: Linux never assigns a bound port to another
-/// socket, but lets a server with `SO_REUSEADDR` listen on it.
-pub fn free_address() -> Result<SocketAddr> {
-    let socket = tokio::net::TcpSocket::new_v4()?;
-    socket.set_reuseaddr(true)?;
-    socket.bind(SocketAddr::from(([127, 0, 0, 1], 0)))?;
-    let address = socket.local_addr().context("find a free port");
-    std::mem::forget(socket);
-    address
 }
 
 /// Returns a lookup for the node's peer listener, whose address changes with each start.

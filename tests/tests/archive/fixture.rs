@@ -11,18 +11,18 @@ use anyhow::{Context, Result, ensure};
 use raftpool_archive::{
     ArchiveDirectory, Archiver, ArchiverDeps, Holdings, Members, Peers, Report, StepHook,
 };
+use raftpool_leader::ControlLoop;
 use raftpool_ledger::archive::{ArchivedState, Segment, Stage};
-use raftpool_ledger::cluster::{
-    BoxFuture, BoxStream, ClusterEvent, Committed, Leadership, ProposeError, Query, ReadError, read,
-};
+use raftpool_ledger::cluster::{BoxFuture, Leadership, read};
 use raftpool_ledger::coin::CoinId;
-use raftpool_ledger::command::{Command, Settings};
+use raftpool_ledger::command::Settings;
 use raftpool_ledger::state::MemoryState;
 use raftpool_ledger::testing::{MemoryCluster, sample_settings};
 use raftpool_ledger::view::LedgerView;
-use raftpool_ledger::{Clock, Cluster, compose};
+use raftpool_ledger::{Cluster, compose};
 use raftpool_proto::node::{ArchiveRequest, ArchiveResponse};
 use raftpool_storage::Storage;
+use raftpool_testkit::{ClusterHooks, TestClock};
 use raftpool_tests::history::{History, NEW_YEAR, address};
 use tempfile::TempDir;
 
@@ -92,8 +92,9 @@ impl ArchiveFixture {
         let archiver = Archiver::new(ArchiverDeps {
             coin: CoinId::DEFAULT,
             coin_name: "xelis".into(),
-            cluster: node.clone(),
-            clock: node.clone(),
+            cluster: node.handle(),
+            // Ledger time is monotonic, so a reading of 0 leaves it unchanged.
+            clock: TestClock::at(0),
             holdings,
             peers: node,
             remote: self.remote.clone().map(Storage::directory),
@@ -115,7 +116,7 @@ impl ArchiveFixture {
         let mut reports = BTreeMap::new();
         for _ in 0..count {
             for (node_id, mut archiver) in std::mem::take(&mut self.archivers) {
-                match tokio::spawn(async move { (archiver.round().await, archiver) }).await {
+                match tokio::spawn(async move { (archiver.step().await, archiver) }).await {
                     Ok((report, archiver)) => {
                         reports.insert(node_id, report);
                         self.archivers.insert(node_id, archiver);
@@ -171,13 +172,6 @@ struct Node {
     network: Arc<Network>,
 }
 
-impl Clock for Node {
-    /// Ledger time is monotonic, so returning 0 leaves it unchanged.
-    fn now_ms(&self) -> u64 {
-        0
-    }
-}
-
 impl Peers for Node {
     fn members(&self) -> Members {
         Members { voters: lock(&self.network.voters).clone(), learners: Vec::new() }
@@ -193,28 +187,13 @@ impl Peers for Node {
     }
 }
 
-impl Cluster for Node {
-    fn propose(&self, command: Command) -> BoxFuture<'_, Result<Committed, ProposeError>> {
-        self.network.ledger.propose(command)
+impl ClusterHooks for Node {
+    fn ledger(&self) -> &MemoryCluster {
+        &self.network.ledger
     }
 
-    fn read(&self, query: Query<'_>) -> Result<u64, ReadError> {
-        self.network.ledger.read(query)
-    }
-
-    fn linearize(&self) -> BoxFuture<'_, Result<u64, ReadError>> {
-        self.network.ledger.linearize()
-    }
-
-    fn leadership(&self) -> Leadership {
-        Leadership {
-            node_id: self.node_id,
-            term: 1,
-            leader_id: Some(self.network.leader_id.load(Ordering::SeqCst)),
-        }
-    }
-
-    fn watch(&self) -> BoxStream<ClusterEvent> {
-        self.network.ledger.watch()
+    fn known_leadership(&self) -> Leadership {
+        let leader_id = Some(self.network.leader_id.load(Ordering::SeqCst));
+        Leadership { node_id: self.node_id, term: 1, leader_id }
     }
 }

@@ -6,9 +6,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
-use raftpool_ledger::cluster::{
-    BoxFuture, BoxStream, ClusterEvent, Committed, Leadership, ProposeError, Query, ReadError,
-};
+use raftpool_ledger::cluster::Leadership;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Command, CreditMiners};
 use raftpool_ledger::incentives::start_ms;
@@ -19,6 +17,7 @@ use raftpool_ledger::testing::{
 use raftpool_ledger::view::LedgerView;
 use raftpool_ledger::{Cluster, compose};
 use raftpool_payout::{AlarmKind, PayoutConfig, PayoutPoint, PayoutService, StepHook};
+use raftpool_testkit::ClusterHooks;
 use raftpool_tests::credits::{SUNDAY, Writer, noon_ms};
 use tokio::time::{Instant, sleep};
 
@@ -173,7 +172,7 @@ async fn pause_after_step_is_four_times_its_duration_up_to_500_ms() -> Result<()
         let slow = SlowCluster(ledger, Duration::from_millis(step_ms));
         let (sender, times) = std::sync::mpsc::channel();
         let hook = Arc::new(move |_| sender.send(Instant::now()).expect("the test listens"));
-        let service = start(&Writer::new(Arc::new(slow), SUNDAY + 1), Some(hook))?;
+        let service = start(&Writer::new(Arc::new(slow).handle(), SUNDAY + 1), Some(hook))?;
         sleep(MINUTE).await;
         service.shutdown().await;
         // Measure from the end of each step to the start of the next.
@@ -188,27 +187,12 @@ async fn pause_after_step_is_four_times_its_duration_up_to_500_ms() -> Result<()
 /// An in-memory cluster that delays every commit by a fixed duration.
 struct SlowCluster(MemoryCluster, Duration);
 
-impl Cluster for SlowCluster {
-    fn propose(&self, command: Command) -> BoxFuture<'_, Result<Committed, ProposeError>> {
-        Box::pin(async move {
-            sleep(self.1).await;
-            self.0.propose_now(command)
-        })
+impl ClusterHooks for SlowCluster {
+    fn ledger(&self) -> &MemoryCluster {
+        &self.0
     }
 
-    fn read(&self, query: Query<'_>) -> Result<u64, ReadError> {
-        self.0.read(query)
-    }
-
-    fn linearize(&self) -> BoxFuture<'_, Result<u64, ReadError>> {
-        self.0.linearize()
-    }
-
-    fn leadership(&self) -> Leadership {
-        self.0.leadership()
-    }
-
-    fn watch(&self) -> BoxStream<ClusterEvent> {
-        self.0.watch()
+    async fn before_propose(&self, _: &Command) {
+        sleep(self.1).await;
     }
 }

@@ -5,7 +5,6 @@ use anyhow::{Context, Result, ensure};
 use raftpool_monero_chain::regtest::RegtestWallet;
 use raftpool_monero_chain::{COINBASE_LOCK_BLOCKS, regtest};
 use raftpool_monero_payout::PAYOUT_STABILITY_BLOCKS;
-use raftpool_tests::cluster::free_address;
 use raftpool_tests::command::ensure_contains;
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::DEADLINE;
@@ -71,7 +70,7 @@ async fn add(fixture: &MoneroFixture, node: &NodeProcess) -> Result<()> {
     restart(node).await?;
     wait_until_reported(node, &format!("but the wallet's address is {right}")).await?;
 
-    let (url, unreachable) = (fixture.daemon.url(), format!("http://{}", free_address()?));
+    let (url, unreachable) = (fixture.daemon.url(), format!("http://{}", free_address()));
     replace_in_config(node, wrong.as_str(), right)?;
     replace_in_config(node, &url, &unreachable)?;
     restart(node).await?;

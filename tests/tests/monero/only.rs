@@ -10,7 +10,7 @@ use raftpool_monero_chain::COINBASE_LOCK_BLOCKS;
 use raftpool_monero_chain::regtest::{self, RegtestDaemon, RegtestWallet};
 use raftpool_monero_mining::miner::Miner;
 use raftpool_monero_payout::PAYOUT_STABILITY_BLOCKS;
-use raftpool_tests::cluster::free_address;
+use raftpool_testkit::free_address;
 use raftpool_tests::command::{ensure_contains, run, run_cli};
 use raftpool_tests::devnet::SimulatedNetwork;
 use raftpool_tests::node::NodeProcess;
@@ -64,7 +64,7 @@ impl Pool {
         let ca = root.join("ca").display().to_string();
         run_cli(&["cluster", "ca", "init", &ca])?;
         for id in ["1", "2", "3"] {
-            let (name, address) = (format!("node-{id}"), free_address()?.to_string());
+            let (name, address) = (format!("node-{id}"), free_address().to_string());
             let directory = root.join(&name);
             std::fs::create_dir(&directory)?;
             let out = directory.join("certificates").display().to_string();

@@ -11,9 +11,10 @@ use prost::Message;
 use prost::encoding::{WireType, encode_key, encode_varint};
 use raftpool_ledger::command::Command;
 use raftpool_ledger::{COMMAND_VERSION, version_needed};
+use raftpool_testkit::is_updating;
 use raftpool_tests::upgrade::Release;
 
-use super::list::{Surface, add, is_recording, read, released};
+use super::list::{Surface, add, read, released};
 
 const PACKAGE: &str = "raftpool.command.v1.";
 /// The top-level message that wraps every command.
@@ -142,7 +143,7 @@ fn a_release_adds_at_most_one_command_version() -> Result<()> {
 fn unreleased_commands_and_fields_require_the_next_version() -> Result<()> {
     let text = read("proto/schema.txt")?;
     let schema = Schema::parse(&text)?;
-    if is_recording() {
+    if is_updating() {
         add(schema.surface())?;
     }
     let released_version = Release::Previous.command_version();

@@ -3,10 +3,11 @@
 use std::collections::BTreeMap;
 
 use anyhow::{Context, Result, ensure};
+use raftpool_testkit::is_updating;
 use raftpool_tests::account::create_key_file;
 use raftpool_tests::command::run_cli;
 
-use super::list::{Surface, add, compare, is_recording, read, released, repository};
+use super::list::{Surface, add, compare, read, released, repository};
 
 /// Parses the command reference, which is generated from the help text, into commands with their
 /// flags and positional arguments.
@@ -118,7 +119,7 @@ fn collect_keys(section: &str, value: &toml::Value, keys: &mut Surface) {
 /// Some keys are mutually exclusive, so a release has several files.
 #[test]
 fn the_released_configurations_together_set_every_released_key() -> Result<()> {
-    if is_recording() {
+    if is_updating() {
         add(documented_keys(&read("docs/reference/configuration.md")?))?;
     }
     let mut set = Surface::new();

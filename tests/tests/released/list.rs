@@ -6,6 +6,7 @@ use std::fs::File;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
+use raftpool_testkit::is_updating;
 
 /// Interface items by owner, such as fields by response or flags by command.
 pub type Surface = BTreeMap<String, BTreeSet<String>>;
@@ -32,14 +33,10 @@ pub fn released(kind: &str) -> Result<Surface> {
     Ok(surface)
 }
 
-pub fn is_recording() -> bool {
-    std::env::var_os("UPDATE_EXPECT").is_some()
-}
-
 /// Checks that `current` contains every released item. When recording, adds `current` to the list
 /// instead.
 pub fn compare(kind: &str, current: Surface) -> Result<()> {
-    if is_recording() {
+    if is_updating() {
         return add(current);
     }
     let mut missing = String::new();

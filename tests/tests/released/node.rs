@@ -4,12 +4,13 @@ use std::collections::BTreeSet;
 
 use anyhow::{Context, Result, ensure};
 use raftpool_monero_chain::regtest::{RegtestDaemon, RegtestWallet};
+use raftpool_testkit::is_updating;
 use raftpool_tests::processes::{DEADLINE, MINERS, Pool, PoolOptions};
 use raftpool_tests::wait;
 use reqwest::StatusCode;
 use serde_json::{Value, json};
 
-use super::list::{Surface, compare, is_recording, read, released, repository};
+use super::list::{Surface, compare, read, released, repository};
 
 /// Metric name prefixes. Only the remainder of a name appears in the source.
 const METRIC_PREFIXES: [&str; 4] =
@@ -49,7 +50,7 @@ async fn metrics(pool: &Pool) -> Result<Surface> {
     let mut current: Surface = declared.map(metric).collect();
     let sources = sources()?;
     let mut known = released("metric")?;
-    if is_recording() {
+    if is_updating() {
         let page = read("docs/reference/metrics.md")?;
         let rows = page.lines().filter_map(|line| {
             let (name, rest) = line.strip_prefix("| `")?.split_once("` | ")?;

@@ -18,7 +18,7 @@ use raftpool_ledger::COMMAND_VERSION;
 use raftpool_proto::command::Command;
 use raftpool_proto::node::{NodeRequest, NodeResponse};
 use raftpool_store::{Entry, decode_entry, encode_entry};
-use raftpool_tests::cluster::free_address;
+use raftpool_testkit::free_address;
 use raftpool_tests::command::{ensure_contains, run};
 use raftpool_tests::configuration::{self, MemberSettings};
 use raftpool_tests::devnet::SimulatedNetwork;
@@ -108,7 +108,7 @@ fn configure(
     id: u64,
     adjust: impl FnOnce(&mut MemberSettings),
 ) -> Result<NodeProcess> {
-    let address = free_address()?;
+    let address = free_address();
     let mut settings = MemberSettings {
         node_id: id,
         hosts: None,

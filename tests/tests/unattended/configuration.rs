@@ -3,7 +3,7 @@
 use std::process::Stdio;
 
 use anyhow::{Context, Result, ensure};
-use raftpool_tests::cluster::free_address;
+use raftpool_testkit::free_address;
 use raftpool_tests::command::ensure_contains;
 use raftpool_tests::processes::{DEADLINE, Pool};
 use raftpool_tests::scenario::{audit_payouts, find_block, hashing_options, mine_until_paid};
@@ -23,7 +23,7 @@ async fn a_daemon_behind_https_and_basic_authentication_is_used() -> Result<()> 
     let key = rcgen::KeyPair::generate()?;
     let certificate = rcgen::CertificateParams::new(["127.0.0.1".to_owned()])?.self_signed(&key)?;
     std::fs::write(&pem, certificate.pem() + &key.serialize_pem())?;
-    let (front, daemon) = (free_address()?, pool.network.addresses.daemon.clone());
+    let (front, daemon) = (free_address(), pool.network.addresses.daemon.clone());
     let upstream = daemon.trim_start_matches("http://");
     let text = format!(
         "userlist pools\n user pool insecure-password p@ss\n\

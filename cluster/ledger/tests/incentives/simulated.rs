@@ -4,6 +4,7 @@
 //!
 //! `--nocapture` prints the figures. `RAFTPOOL_TEST_SEED` sets the seed, which is printed.
 
+use raftpool_base::time::DAY_MS;
 use raftpool_ledger::command::Scheme::{Fpps, Pplns, Pps, Solo};
 use raftpool_ledger::incentives::{Cost, Forecast};
 use rand::rngs::StdRng;
@@ -74,7 +75,7 @@ impl Simulation {
     ) -> Self {
         let mut pool = Self {
             ledger: TestLedger::on(MONDAY, Incentives::default()),
-            random: StdRng::seed_from_u64(seed()),
+            random: StdRng::seed_from_u64(raftpool_testkit::seed(7)),
             schemes: schemes.to_vec(),
             extra_rigs,
         };
@@ -150,10 +151,6 @@ impl Simulation {
     }
 }
 
-fn seed() -> u64 {
-    std::env::var("RAFTPOOL_TEST_SEED").map_or(7, |text| text.parse().unwrap())
-}
-
 /// Mines each of six months without incentives, forecasts their cost, and mines the month again
 /// with them. The drop in income must match that month's forecast within `replayed`, and the
 /// previous month's within `following`.
@@ -183,7 +180,7 @@ fn check_forecast(schemes: &[Scheme], replayed: f64, following: f64) {
     println!(
         "seed {}, {schemes:?}: income fell by {overall:.4} of the forecast; worst month off by {:.2} % \
          replayed, {:.2} % following",
-        seed(),
+        raftpool_testkit::seed(7),
         100.0 * same,
         100.0 * next,
     );
@@ -242,7 +239,7 @@ fn incentive_percentages(
     let percent = sums.map(|sum| 100.0 * sum as f64 / fees as f64);
     println!(
         "seed {}, {scheme:?}, {label}: rebate, commission, bonus {percent:.3?} % of the fees",
-        seed()
+        raftpool_testkit::seed(7)
     );
     percent
 }

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 
 use proptest::strategy::{Strategy, ValueTree};
 use proptest::test_runner::{Config, RngAlgorithm, TestRng, TestRunner};
+use raftpool_base::time::DAY_MS;
 use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::manage_user::Action;
@@ -19,7 +20,6 @@ use rand::{Rng, SeedableRng};
 
 use super::Log;
 use super::model::{Model, summary};
-use super::rules::DAY_MS;
 use super::steps::{self, Step};
 
 const SCENARIOS: u64 = 250;
@@ -69,7 +69,7 @@ const REQUIRED_CASES: [(&str, u64); 33] = [
 
 #[test]
 fn incentives_equal_the_naive_model_over_100_000_commands() {
-    let seed: u64 = std::env::var("RAFTPOOL_TEST_SEED").map_or(7, |text| text.parse().unwrap());
+    let seed = raftpool_testkit::seed(7);
     let mut seen = BTreeMap::<String, u64>::new();
     let mut commands = 0;
     for seed in seed..seed + SCENARIOS {

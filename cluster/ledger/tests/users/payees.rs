@@ -1,5 +1,6 @@
 //! Tests of guarantee P13: a password alone cannot redirect referral commissions.
 
+use raftpool_base::time::DAY_MS;
 use raftpool_ledger::users::DELAY_MS;
 use raftpool_ledger::{ACCESS_VERSION, version_needed};
 
@@ -72,7 +73,7 @@ fn a_password_alone_redirects_commissions_only_before_the_upgrade() {
         let mut ledger = TestLedger::established(version);
         ledger.log_in("intruder");
         ledger.own("intruder", "b");
-        // The intruder's wallet can now reset the password, which ends the payee's delay.
+        // The attacker's wallet can now reset the password, which ends the payee's delay.
         ledger.advance(DELAY_MS);
         choose(&mut ledger, "b");
         ledger.advance(30 * DAY_MS);

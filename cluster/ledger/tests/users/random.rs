@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use prost::Message;
+use raftpool_base::time::{DAY_MS, MINUTE_MS};
 use raftpool_ledger::notifications::{CHANNELS, KINDS};
 use raftpool_ledger::{command_name, verify};
 use rand::rngs::StdRng;
@@ -191,7 +192,7 @@ fn run_scenario(seed: u64) -> BTreeSet<&'static str> {
 
 #[test]
 fn random_commands_preserve_indexes_an_owner_and_all_funds() {
-    let seed: u64 = std::env::var("RAFTPOOL_TEST_SEED").map_or(7, |text| text.parse().unwrap());
+    let seed = raftpool_testkit::seed(7);
     let done = BTreeSet::from_iter((seed..seed + 5).flat_map(run_scenario));
     // The fifteen user commands, plus the restore.
     assert_eq!(done.len(), 16, "{done:?}");

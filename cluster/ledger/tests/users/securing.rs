@@ -1,6 +1,7 @@
 //! Tests of the changes that securing an account reverts, and of those that it must not restore.
 //! Each flaw is also demonstrated at command version 11.
 
+use raftpool_base::time::{DAY_MS, HOUR_MS};
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::users::DELAY_MS;
 use raftpool_ledger::{ACCESS_VERSION, COMMAND_VERSION, version_needed};
@@ -62,7 +63,7 @@ fn removed_method_stays_removed_after_securing_or_reset() {
 }
 
 #[test]
-fn holder_can_use_and_restore_a_method_that_an_intruder_removed() {
+fn holder_can_use_and_restore_a_method_that_an_attacker_removed() {
     for (_, resets) in methods() {
         let mut ledger = TestLedger::established(COMMAND_VERSION);
         ledger.log_in("intruder");
@@ -128,7 +129,7 @@ fn securing_restores_a_removed_channel_that_cannot_reset_the_password() {
 }
 
 #[test]
-fn an_intruders_wallet_from_the_first_hour_does_not_survive_securing() {
+fn an_attackers_wallet_from_the_first_hour_does_not_survive_securing() {
     happens_only_before_version_12(|version| {
         let mut ledger = TestLedger::of_version(version);
         ledger.log_in("intruder");
@@ -198,7 +199,7 @@ fn in_both_coins<T>(
     })
 }
 
-fn intrude(ledger: &mut TestLedger) {
+fn take_over(ledger: &mut TestLedger) {
     ledger.log_in("intruder");
     in_both_coins(ledger, |ledger, miner| {
         for (threshold_atomic, label, revoked) in
@@ -217,11 +218,11 @@ fn intrude(ledger: &mut TestLedger) {
 #[test]
 fn securing_and_resets_revert_tokens_and_thresholds_in_every_coin() {
     let own = (500_000, Scheme::Unspecified, false, vec!["rig".to_owned()]);
-    let intruders = (3_000_000, Scheme::Solo, true, vec!["two".to_owned()]);
-    for (version, expected) in [(11, intruders), (ACCESS_VERSION, own)] {
+    let attackers = (3_000_000, Scheme::Solo, true, vec!["two".to_owned()]);
+    for (version, expected) in [(11, attackers), (ACCESS_VERSION, own)] {
         for is_reset in [false, true] {
             let mut ledger = with_terms(version);
-            intrude(&mut ledger);
+            take_over(&mut ledger);
             ledger.apply_ok(as_user("intruder", Change::UnfollowAddress("x".into())));
             ledger.advance(DELAY_MS - 1);
             match is_reset {
@@ -238,7 +239,7 @@ fn securing_and_resets_revert_tokens_and_thresholds_in_every_coin() {
 fn securing_keeps_later_changes_by_the_wallet() {
     for evicts_account in [false, true] {
         let mut ledger = with_terms(COMMAND_VERSION);
-        intrude(&mut ledger);
+        take_over(&mut ledger);
         let session_hash = ledger.sign("a").owner_session_hash;
         ledger.apply_ok(Body::ChangeByOwner(ChangeByOwner {
             miner: "a".into(),
@@ -257,7 +258,7 @@ fn securing_keeps_later_changes_by_the_wallet() {
 #[test]
 fn previous_threshold_below_the_pool_minimum_does_not_block_securing() {
     let mut ledger = with_terms(COMMAND_VERSION);
-    intrude(&mut ledger);
+    take_over(&mut ledger);
     ledger.apply_ok(change_settings(Settings {
         payout_threshold_atomic: 600_000,
         ..ledger.view().settings().unwrap().unwrap()

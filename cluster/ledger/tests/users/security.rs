@@ -1,13 +1,14 @@
 //! Tests of the policy for sensitive changes. Each weakness is also demonstrated under the earlier
 //! rules.
 
+use raftpool_base::time::{DAY_MS, HOUR_MS, MINUTE_MS};
 use raftpool_ledger::users::{DELAY_MS, password_locked_until_ms};
 use reset_password::By;
 
 use super::fixture::*;
 
 #[test]
-fn intruders_wallet_cannot_reset_a_password_the_owner_changed() {
+fn attackers_wallet_cannot_reset_a_password_the_owner_changed() {
     assert_fixed_in_v6(|version| {
         let mut ledger = TestLedger::established(version);
         ledger.log_in("intruder");

@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use openraft::raft::VoteRequest;
 use raftpool_store::{Checkpoint, Vote};
+use raftpool_testkit::eventually_async;
 use tokio::io::AsyncReadExt;
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
@@ -16,7 +17,7 @@ use tokio_rustls::rustls::{ClientConfig, RootCertStore};
 use tonic::metadata::MetadataMap;
 use tonic::{Code, Request};
 
-use self::fixture::{DEADLINE, TestClient, TestCluster, now_ms, wait_until};
+use self::fixture::{DEADLINE, TestClient, TestCluster, now_ms};
 use super::envelope::Caller;
 use super::{ANY_NODE, PeerClient, PeerRpcError, Purpose, convert, envelope, peer, service};
 use crate::Identity;
@@ -140,7 +141,8 @@ async fn certificates_are_reloaded_at_run_time() {
     let next = fixture.authority("next");
     let certificates = fixture.certificates(1);
     next.issue(&certificates, 1, &[], now_ms() + 1_800_000).unwrap();
-    let used = wait_until("they are used", async || peer_status().certificate_generation != 1);
+    let used =
+        eventually_async("they are used", async || peer_status().certificate_generation != 1);
     tokio::time::timeout(DEADLINE, used).await.unwrap();
     let after = peer_status();
     let longer_ms = after.certificate_expires_at_ms - before.certificate_expires_at_ms;

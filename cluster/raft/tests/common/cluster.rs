@@ -15,6 +15,7 @@ use raftpool_raft::{
     CertificateAuthority, ChangeError, Identity, LogPolicy, PeerSettings, RaftNode, RaftNodeConfig,
     RaftNodeError, Timing,
 };
+use raftpool_testkit::eventually_async;
 use tempfile::TempDir;
 
 use super::network::Network;
@@ -31,29 +32,19 @@ pub fn now_ms() -> u64 {
     now.as_millis() as u64
 }
 
-/// Polls until a condition holds.
-pub async fn wait_until(what: &str, condition: impl AsyncFn() -> bool) {
-    let polled = async {
-        while !condition().await {
-            tokio::time::sleep(Duration::from_millis(5)).await;
-        }
-    };
-    tokio::time::timeout(DEADLINE, polled).await.unwrap_or_else(|_| panic!("never: {what}"));
-}
-
 /// Waits until the node stops and returns the reason.
 pub async fn wait_stopped(node: &RaftNode) -> String {
-    wait_until("the node stops", async || node.status().stopped.is_some()).await;
+    eventually_async("the node stops", async || node.status().stopped.is_some()).await;
     node.status().stopped.unwrap()
 }
 
 pub async fn wait_credited(node: &RaftNode, sequence: u64) {
-    wait_until("it has the batch", async || credited(node, sequence) == 1).await;
+    eventually_async("it has the batch", async || credited(node, sequence) == 1).await;
 }
 
 pub async fn wait_purged(node: &RaftNode, beyond: u64) {
     let is_purged = async || node.status().purged_index > Some(beyond);
-    wait_until("the log is purged", is_purged).await;
+    eventually_async("the log is purged", is_purged).await;
 }
 
 /// Retries a change while it is rejected because a new voter has not caught up.
@@ -65,7 +56,7 @@ pub async fn retry_until_caught_up(change: impl AsyncFn() -> Result<(), ChangeEr
         }
         Err(error) => panic!("{error}"),
     };
-    wait_until("the new nodes have a vote", is_done).await;
+    eventually_async("the new nodes have a vote", is_done).await;
 }
 
 /// Restores the default timing, for tests that depend on the election timer. An election can then
@@ -77,7 +68,7 @@ pub fn default_timing(config: &mut RaftNodeConfig) {
 /// Retries a linearizable read, which can time out during an election, and returns its index.
 pub async fn wait_linearized(node: &RaftNode) -> u64 {
     let index = OnceLock::new();
-    wait_until("a read is confirmed", async || {
+    eventually_async("a read is confirmed", async || {
         let confirmed = node.linearize().await;
         confirmed.is_ok_and(|confirmed| index.set(confirmed).is_ok())
     })
@@ -287,7 +278,7 @@ impl Nodes {
         };
         let leader = OnceLock::new();
         let is_agreed = async || agreed().is_some_and(|id| leader.set(id).is_ok());
-        wait_until("all agree on a leader", is_agreed).await;
+        eventually_async("all agree on a leader", is_agreed).await;
         leader.into_inner().unwrap()
     }
 
@@ -298,7 +289,7 @@ impl Nodes {
     }
 
     async fn wait_applied(&self, index: Option<u64>) {
-        wait_until("all have applied everything", async || {
+        eventually_async("all have applied everything", async || {
             self.all().all(|node| node.status().applied_index >= index)
         })
         .await;

@@ -4,9 +4,11 @@
 use std::sync::Arc;
 
 use anyhow::{Context, ensure};
+use raftpool_base::time::MINUTE_MS;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{FinalizeVersion, MakeToken, PausePayouts};
 use raftpool_ledger::compose;
+use raftpool_testkit::ClusterHooks;
 use reqwest::Method;
 use serde_json::{Value, json};
 
@@ -15,8 +17,6 @@ use crate::owners::{
     challenge_text, change, create_session, miner_path, open, send, sign, status_and_code,
 };
 use crate::support::{ALICE, NOW_MS, TestPool};
-
-const MINUTE_MS: u64 = 60_000;
 
 fn finalize(pool: &TestPool) -> anyhow::Result<()> {
     pool.propose(Body::FinalizeVersion(FinalizeVersion {
@@ -205,7 +205,7 @@ async fn slow_downloads_do_not_block_summary_or_sign_in() -> anyhow::Result<()> 
         |inner| {
             let cluster = FaultyCluster::over(inner);
             slow = Some(cluster.clone());
-            cluster
+            cluster.handle()
         },
     );
     let (pool, slow) = (Arc::new(pool.await?), slow.context("it was wrapped")?);

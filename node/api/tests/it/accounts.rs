@@ -12,13 +12,11 @@ mod sessions;
 use std::sync::Arc;
 
 use anyhow::{Context, Result};
-use raftpool_ledger::cluster::{
-    BoxFuture, BoxStream, ClusterEvent, Committed, Leadership, ProposeError, Query, ReadError,
-};
+use raftpool_ledger::Clock;
 use raftpool_ledger::command::Command;
 use raftpool_ledger::testing::MemoryCluster;
-use raftpool_ledger::{Clock, Cluster};
 use raftpool_secrets::totp;
+use raftpool_testkit::ClusterHooks;
 use serde_json::{Value, json};
 use tokio::sync::Notify;
 
@@ -28,8 +26,6 @@ use crate::support::{TestPool, keys};
 const ACCOUNT: &str = "/api/v1/account";
 const NAME: &str = "farm";
 const NEW_PASSWORD: &str = "seven geese climb slowly";
-const MINUTE_MS: u64 = 60_000;
-const DAY_MS: u64 = 86_400_000;
 
 fn path(rest: &str) -> String {
     format!("{ACCOUNT}/{rest}")
@@ -94,7 +90,7 @@ async fn race_with(
         proposed: Notify::new(),
         resume: Notify::new(),
     });
-    let node = pool.add_node(keys(), |_| {}, |_| pausing.clone()).await?;
+    let node = pool.add_node(keys(), |_| {}, |_| pausing.handle()).await?;
     let mut request = std::pin::pin!(request(browser.moved_to(node.server.local_addr())));
     tokio::select! {
         early = &mut request => anyhow::bail!("nothing was proposed: {early:?}"),
@@ -111,28 +107,13 @@ struct PausingCluster {
     resume: Notify,
 }
 
-impl Cluster for PausingCluster {
-    fn propose(&self, command: Command) -> BoxFuture<'_, Result<Committed, ProposeError>> {
-        Box::pin(async move {
-            self.proposed.notify_one();
-            self.resume.notified().await;
-            self.inner.propose(command).await
-        })
+impl ClusterHooks for PausingCluster {
+    fn ledger(&self) -> &MemoryCluster {
+        &self.inner
     }
 
-    fn read(&self, query: Query<'_>) -> Result<u64, ReadError> {
-        self.inner.read(query)
-    }
-
-    fn linearize(&self) -> BoxFuture<'_, Result<u64, ReadError>> {
-        self.inner.linearize()
-    }
-
-    fn leadership(&self) -> Leadership {
-        self.inner.leadership()
-    }
-
-    fn watch(&self) -> BoxStream<ClusterEvent> {
-        self.inner.watch()
+    async fn before_propose(&self, _: &Command) {
+        self.proposed.notify_one();
+        self.resume.notified().await;
     }
 }

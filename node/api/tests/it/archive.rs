@@ -8,9 +8,7 @@ use raftpool_api::dto::export::{ExportRow, export};
 use raftpool_api::dto::selection::Selection;
 use raftpool_ledger::archive::{ArchivedCluster, ArchivedState, Table};
 use raftpool_ledger::coin::CoinId;
-use raftpool_ledger::testing::{
-    MemoryArchive, MemoryCluster, record_block, sample_share, settle_block,
-};
+use raftpool_ledger::testing::{MemoryArchive, record_block, sample_share, settle_block};
 use raftpool_ledger::view::LedgerView;
 
 use crate::support::{ALICE, BOB, TestPool, keys};
@@ -52,9 +50,13 @@ async fn archived_history_is_served_and_missing_file_is_reported() -> Result<()>
         first.clock.advance(86_400_000);
         first.credit(BOB, "rig", 10)?;
     }
-    let wrap =
-        |cluster: Arc<MemoryCluster>| Arc::new(ArchivedCluster::new(cluster, archive.clone()));
-    let pool = first.add_node(keys(), |_| {}, wrap).await?;
+    let pool = first
+        .add_node(
+            keys(),
+            |_| {},
+            |cluster| Arc::new(ArchivedCluster::new(cluster, archive.clone())),
+        )
+        .await?;
     let before = (responses(&pool).await?, exported(&pool, &archive)?);
     let yearly = before.0.last().context("no responses")?;
     assert!(yearly.contains("\n2027-01-15,block_settled,2,"), "{yearly}");

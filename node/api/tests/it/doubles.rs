@@ -20,13 +20,9 @@ use raftpool_api::{
     MemberChangeStatus, NodeInfo, NodeInfoSource, PayoutInfo, PayoutInspector, TemplateInfo,
     TokenIssuer,
 };
-use raftpool_ledger::Clock;
-use raftpool_ledger::cluster::{
-    BoxFuture, BoxStream, Cluster, ClusterEvent, Committed, Leadership, ProposeError, Query,
-    ReadError,
-};
-use raftpool_ledger::command::Command;
+use raftpool_ledger::cluster::{BoxFuture, ReadError};
 use raftpool_ledger::testing::MemoryCluster;
+use raftpool_testkit::ClusterHooks;
 use serde_json::json;
 use tokio::sync::watch;
 
@@ -327,14 +323,6 @@ impl PayoutInspector for TestPayouts {
 /// A miner that this node has rejected and that is not in the ledger.
 pub const REJECTED_MINER: &str = "xet:refused";
 
-pub struct TestClock;
-
-impl Clock for TestClock {
-    fn now_ms(&self) -> u64 {
-        NOW_MS
-    }
-}
-
 impl NodeInfoSource for TestNodeInfo {
     fn liveness(&self) -> Condition {
         self.liveness.lock().unwrap_or_else(PoisonError::into_inner).clone()
@@ -465,8 +453,12 @@ impl FaultyCluster {
     }
 }
 
-impl Cluster for FaultyCluster {
-    fn read(&self, query: Query<'_>) -> Result<u64, ReadError> {
+impl ClusterHooks for FaultyCluster {
+    fn ledger(&self) -> &MemoryCluster {
+        &self.inner
+    }
+
+    fn before_read(&self) -> Result<(), ReadError> {
         let mut reads = self.reads.lock().expect("lock");
         if reads.0 == ReadMode::Hang {
             self.hanging.send_modify(|hanging| *hanging += 1);
@@ -474,27 +466,9 @@ impl Cluster for FaultyCluster {
             let is_hanging = |now: &mut (ReadMode, usize)| now.1 == began;
             reads = self.released.wait_while(reads, is_hanging).expect("lock");
         }
-        let (mode, _) = *reads;
-        drop(reads);
-        match mode {
+        match reads.0 {
             ReadMode::Fail => Err(ReadError::NotCurrent("the disk is gone".into())),
-            _ => self.inner.read(query),
+            _ => Ok(()),
         }
-    }
-
-    fn propose(&self, command: Command) -> BoxFuture<'_, Result<Committed, ProposeError>> {
-        self.inner.propose(command)
-    }
-
-    fn linearize(&self) -> BoxFuture<'_, Result<u64, ReadError>> {
-        self.inner.linearize()
-    }
-
-    fn leadership(&self) -> Leadership {
-        self.inner.leadership()
-    }
-
-    fn watch(&self) -> BoxStream<ClusterEvent> {
-        self.inner.watch()
     }
 }

@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
+use raftpool_testkit::{ClusterHooks, hide_stalls};
 use serde_json::Value;
 
-use crate::clock::hide_stalls;
 use crate::doubles::{FaultyCluster, ReadMode};
 use crate::support::TestPool;
 
@@ -17,7 +17,7 @@ async fn faulty_pool(request_timeout_ms: u64) -> anyhow::Result<(TestPool, Arc<F
     let pool = TestPool::over(limits, |inner| {
         let cluster = FaultyCluster::over(inner);
         faulty = Some(cluster.clone());
-        cluster
+        cluster.handle()
     });
     let pool = pool.await?;
     pool.set_up()?;

@@ -10,8 +10,6 @@ mod block_delays;
 mod branding;
 mod browser;
 mod chain;
-#[path = "../../../../tests/shared/clock.rs"]
-mod clock;
 mod coins;
 mod compatibility;
 mod contract;

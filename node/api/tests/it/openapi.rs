@@ -1,8 +1,7 @@
 //! Checks that the OpenAPI document is served and matches the committed copy. `contract.rs` tests
 //! each endpoint against it.
 
-use std::path::Path;
-
+use raftpool_testkit::assert_up_to_date;
 use serde_json::Value;
 
 use crate::support::TestPool;
@@ -10,25 +9,9 @@ use crate::support::TestPool;
 /// The document is the dashboard's contract. An undocumented API change could break a page that
 /// shows users their balances (P8).
 #[test]
-fn committed_openapi_document_is_up_to_date() -> anyhow::Result<()> {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../dashboard/openapi.json");
-    let generated = raftpool_api::openapi_json();
-    if std::env::var_os("UPDATE_EXPECT").is_some() {
-        std::fs::write(&path, generated)?;
-        return Ok(());
-    }
-    let committed = std::fs::read_to_string(&path)?;
-    let first_difference = committed
-        .lines()
-        .zip(generated.lines())
-        .zip(1..)
-        .find(|((committed, generated), _)| committed != generated);
-    assert!(
-        committed == generated,
-        "dashboard/openapi.json is not what the program makes: run `make openapi` and commit it; \
-         the first difference is {first_difference:?}"
-    );
-    Ok(())
+fn committed_openapi_document_is_up_to_date() {
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../dashboard/openapi.json");
+    assert_up_to_date(path, &raftpool_api::openapi_json());
 }
 
 #[tokio::test]

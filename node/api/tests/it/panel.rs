@@ -11,19 +11,11 @@ mod permissions;
 mod search;
 mod settings;
 
-use std::path::Path;
+use raftpool_testkit::assert_up_to_date;
 
 /// The panel frontend's types are generated from this document.
 #[test]
-fn committed_panel_openapi_document_is_up_to_date() -> anyhow::Result<()> {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../dashboard/panel.openapi.json");
-    let generated = raftpool_api::panel::openapi_json();
-    if std::env::var_os("UPDATE_EXPECT").is_some() {
-        std::fs::write(&path, &generated)?;
-    }
-    assert!(
-        std::fs::read_to_string(&path)? == generated,
-        "dashboard/panel.openapi.json is not what the program makes: run `make openapi` and commit it"
-    );
-    Ok(())
+fn committed_panel_openapi_document_is_up_to_date() {
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../dashboard/panel.openapi.json");
+    assert_up_to_date(path, &raftpool_api::panel::openapi_json());
 }

@@ -9,7 +9,7 @@ use raftpool_ledger::archive::ArchivedCluster;
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::command::SignPayout;
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::testing::{MemoryArchive, MemoryCluster};
+use raftpool_ledger::testing::MemoryArchive;
 use raftpool_ledger::view::LedgerView;
 use reqwest::Method;
 use serde_json::Value;
@@ -102,9 +102,13 @@ async fn key_survives_pruning_and_operator_reads_it_without_archive() -> Result<
         first.credit(BOB, "rig", 10)?;
     }
     let archive = Arc::new(MemoryArchive::default());
-    let wrap =
-        |cluster: Arc<MemoryCluster>| Arc::new(ArchivedCluster::new(cluster, archive.clone()));
-    let pool = first.add_node(keys(), |_| {}, wrap).await?;
+    let pool = first
+        .add_node(
+            keys(),
+            |_| {},
+            |cluster| Arc::new(ArchivedCluster::new(cluster, archive.clone())),
+        )
+        .await?;
     let archived = archive.catch_up(&pool.cluster, CoinId::DEFAULT);
     archived.map_err(anyhow::Error::msg)?;
     let stored = LedgerView::new(&pool.cluster.state()).stored_payout(3)?;

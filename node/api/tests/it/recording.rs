@@ -3,9 +3,8 @@
 //! The recorded miner has two online workers, one that is offline and one that is banned. It was paid on
 //! chain and then through PayPal, and its latest PayPal payment awaits approval.
 
-use std::path::Path;
-
 use anyhow::{Context, Result, ensure};
+use raftpool_base::time::MINUTE_MS;
 use raftpool_ledger::Clock;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{
@@ -16,6 +15,7 @@ use raftpool_ledger::testing::{
     sample_share,
 };
 use raftpool_ledger::view::LedgerView;
+use raftpool_testkit::assert_up_to_date;
 use reqwest::Method;
 use serde_json::{Map, Value, json};
 
@@ -32,7 +32,6 @@ const BANNED_WORKER: &str = "laptop";
 /// The number of the last settled block, which is also every byte of its hash.
 const BLOCK: u8 = 10;
 const REWARD_ATOMIC: u64 = 43_867_692;
-const MINUTE_MS: u64 = 60_000;
 
 #[rustfmt::skip]
 const PUBLIC: [&str; 15] = [
@@ -52,14 +51,8 @@ async fn committed_response_fixtures_are_up_to_date() -> Result<()> {
     let fixture = PanelFixture::start().await?;
     fill(&fixture).await?;
     let recorded = format!("{:#}\n", record(&fixture).await?);
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../dashboard/responses.json");
-    if std::env::var_os("UPDATE_EXPECT").is_some() {
-        std::fs::write(&path, &recorded)?;
-    }
-    ensure!(
-        std::fs::read_to_string(&path)? == recorded,
-        "dashboard/responses.json is out of date: run `make openapi` and commit it"
-    );
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../dashboard/responses.json");
+    assert_up_to_date(path, &recorded);
     Ok(())
 }
 

@@ -10,13 +10,14 @@ use anyhow::{Context, ensure};
 use raftpool_api::{AdminCoinDeps, AdminDeps, AdminServer};
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::testing::MemoryCluster;
+use raftpool_testkit::TestClock;
 use reqwest::header::HeaderValue;
 use reqwest::{Method, StatusCode};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use crate::doubles::NoBackups;
-use crate::support::{TestBans, TestClock, TestControl, TestDrain, TestIssuer, TestPayouts};
+use crate::support::{NOW_MS, TestBans, TestControl, TestDrain, TestIssuer, TestPayouts};
 
 /// An admin socket in a temporary directory, with its mock dependencies and a client.
 pub struct AdminSocket {
@@ -132,7 +133,7 @@ pub fn admin_deps(cluster: &Arc<MemoryCluster>) -> AdminDeps {
     AdminDeps {
         default_coin: Default::default(),
         cluster: cluster.clone(),
-        clock: Arc::new(TestClock),
+        clock: TestClock::at(NOW_MS),
         drain: Arc::new(TestDrain::default()),
         coins: vec![admin_coin_deps(CoinId::DEFAULT)],
         backups: Arc::new(NoBackups),

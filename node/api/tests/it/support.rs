@@ -16,11 +16,12 @@ use raftpool_ledger::command::{Command, RejectReason};
 use raftpool_ledger::testing::{MemoryCluster, finalize_version};
 use raftpool_ledger::{Clock, Cluster, Outcome, compose};
 use raftpool_secrets::Keyring;
+use raftpool_testkit::TestClock;
 use reqwest::{Response, StatusCode};
 use serde_json::Value;
 
 use crate::doubles::TestNodeInfo;
-pub use crate::doubles::{TestBans, TestClock, TestControl, TestDrain, TestIssuer, TestPayouts};
+pub use crate::doubles::{TestBans, TestControl, TestDrain, TestIssuer, TestPayouts};
 use crate::gateways::TestGateways;
 use crate::notifications::TestSender;
 
@@ -38,7 +39,7 @@ pub struct TestPool {
     pub http: reqwest::Client,
     pub accounts: Option<Accounts>,
     pub sender: Arc<TestSender>,
-    pub clock: Arc<MovableClock>,
+    pub clock: Arc<TestClock>,
     pub issuer: Arc<TestIssuer>,
     tls: Option<ApiTls>,
     sequence: AtomicU64,
@@ -47,10 +48,9 @@ pub struct TestPool {
 }
 
 /// State shared by the nodes of one pool.
-#[derive(Default)]
 struct Shared {
     cluster: Arc<MemoryCluster>,
-    clock: Arc<MovableClock>,
+    clock: Arc<TestClock>,
     issuer: Arc<TestIssuer>,
     sender: Arc<TestSender>,
     keys: Option<Keyring>,
@@ -58,19 +58,17 @@ struct Shared {
     other_coin: Option<CoinDeps>,
 }
 
-/// A clock that stays at [`NOW_MS`] until a test advances it.
-#[derive(Default)]
-pub struct MovableClock(AtomicU64);
-
-impl MovableClock {
-    pub fn advance(&self, time_ms: u64) {
-        self.0.fetch_add(time_ms, Ordering::Relaxed);
-    }
-}
-
-impl Clock for MovableClock {
-    fn now_ms(&self) -> u64 {
-        NOW_MS + self.0.load(Ordering::Relaxed)
+impl Default for Shared {
+    fn default() -> Self {
+        Self {
+            cluster: Arc::default(),
+            clock: TestClock::at(NOW_MS),
+            issuer: Arc::default(),
+            sender: Arc::default(),
+            keys: None,
+            tls: None,
+            other_coin: None,
+        }
     }
 }
 
@@ -108,16 +106,16 @@ impl TestPool {
     }
 
     /// Starts an API over the cluster that `wrap` returns.
-    pub async fn over<C: Cluster>(
+    pub async fn over(
         change: impl FnOnce(&mut ApiConfig),
-        wrap: impl FnOnce(Arc<MemoryCluster>) -> Arc<C>,
+        wrap: impl FnOnce(Arc<MemoryCluster>) -> Arc<dyn Cluster>,
     ) -> anyhow::Result<Self> {
         Self::serve(change, wrap, axum::Router::new(), None).await
     }
 
-    async fn serve<C: Cluster>(
+    async fn serve(
         change: impl FnOnce(&mut ApiConfig),
-        wrap: impl FnOnce(Arc<MemoryCluster>) -> Arc<C>,
+        wrap: impl FnOnce(Arc<MemoryCluster>) -> Arc<dyn Cluster>,
         miners: axum::Router,
         tls: Option<ApiTls>,
     ) -> anyhow::Result<Self> {
@@ -156,11 +154,11 @@ impl TestPool {
     }
 
     /// Starts another node over the same ledger, with accounts that use `keys`.
-    pub async fn add_node<C: Cluster>(
+    pub async fn add_node(
         &self,
         keys: Keyring,
         change: impl FnOnce(&mut ApiConfig),
-        wrap: impl FnOnce(Arc<MemoryCluster>) -> Arc<C>,
+        wrap: impl FnOnce(Arc<MemoryCluster>) -> Arc<dyn Cluster>,
     ) -> anyhow::Result<Self> {
         let shared = Shared {
             cluster: self.cluster.clone(),
@@ -174,10 +172,10 @@ impl TestPool {
         Self::start(shared, change, wrap, axum::Router::new()).await
     }
 
-    async fn start<C: Cluster>(
+    async fn start(
         shared: Shared,
         change: impl FnOnce(&mut ApiConfig),
-        wrap: impl FnOnce(Arc<MemoryCluster>) -> Arc<C>,
+        wrap: impl FnOnce(Arc<MemoryCluster>) -> Arc<dyn Cluster>,
         miners: axum::Router,
     ) -> anyhow::Result<Self> {
         let Shared { cluster, clock, issuer, sender, keys, tls, other_coin } = shared;

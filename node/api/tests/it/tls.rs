@@ -19,6 +19,7 @@ use hyper::client::conn::http2::{self, SendRequest};
 use hyper_util::rt::{TokioExecutor, TokioIo};
 use raftpool_api::{ApiConfig, ApiTls};
 use raftpool_ledger::testing::finalize_version;
+use raftpool_testkit::hide_stalls;
 use rcgen::{CertificateParams, KeyPair};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
@@ -31,7 +32,6 @@ use tokio_rustls::rustls::sign::{CertifiedKey, SingleCertAndKey};
 use tokio_rustls::rustls::{ClientConfig, RootCertStore};
 use tokio_tungstenite::tungstenite::Message;
 
-use crate::clock::hide_stalls;
 use crate::support::{TestPool, keys};
 
 const NAME: &str = "pool.example";

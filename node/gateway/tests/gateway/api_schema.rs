@@ -3,6 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use raftpool_base::time::DAY_MS;
 use raftpool_gateway::fake::{Fake, Fault, SECRET};
 use raftpool_gateway::{Status, Stripe};
 use raftpool_ledger::Clock;
@@ -10,7 +11,7 @@ use raftpool_ledger::command::Provider;
 use raftpool_ledger::sales::PROVIDERS;
 use serde_json::Value;
 
-use crate::fixture::{DAY_MS, TestClock, connect, transport};
+use crate::fixture::{connect, new_clock, transport};
 use crate::providers::payment;
 
 /// The tokenized rows of `fields.txt`, keyed by section name.
@@ -88,7 +89,7 @@ fn conforms(row: &[&str], leaf: &Value, is_request: bool) -> bool {
 
 /// Makes every call and triggers every error.
 async fn exercise(id: Provider) -> Fake {
-    let clock = TestClock::start();
+    let clock = new_clock();
     let (fake, provider, destination) = connect(id, &clock).await;
     // The ledger's keys have at most 62 characters.
     let payment_of = |n: usize| payment(&format!("{n:062}"), &destination);

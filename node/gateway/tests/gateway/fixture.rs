@@ -1,18 +1,17 @@
 //! A pool with one miner who is paid through a fake provider, and a leader that can be crashed.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
 
 use parking_lot::Mutex;
 use prometheus::Registry;
+use raftpool_base::time::{DAY_MS, MINUTE_MS};
 use raftpool_gateway::fake::{CLIENT_ID, Fake, FakePayment, SECRET};
 use raftpool_gateway::{
     Alarm, AlarmKind, Driver, DriverDeps, Metrics, PayPal, Provider, REQUEST_TIMEOUT, Status,
     Stripe, Transport,
 };
-use raftpool_ledger::cluster::{
-    BoxFuture, BoxStream, ClusterEvent, Committed, Leadership, ProposeError, Query, ReadError,
-};
+use raftpool_leader::ControlLoop;
+use raftpool_ledger::cluster::Leadership;
 use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{
@@ -29,31 +28,15 @@ use raftpool_ledger::{
 };
 use raftpool_notify::http::Client;
 use raftpool_secrets::{Keyring, Purpose};
+use raftpool_testkit::{ClusterHooks, TestClock};
 use tokio::sync::Notify;
 
-pub const MINUTE_MS: u64 = 60_000;
-pub const HOUR_MS: u64 = 60 * MINUTE_MS;
-pub const DAY_MS: u64 = 24 * HOUR_MS;
 pub const MINER: &str = "miner";
 const USER_ID: u64 = 1;
 const SESSION: &str = "session";
 
-pub struct TestClock(AtomicU64);
-
-impl TestClock {
-    pub fn start() -> Arc<Self> {
-        Arc::new(Self(AtomicU64::new(1_800_000_000_000)))
-    }
-
-    pub fn advance(&self, by_ms: u64) {
-        self.0.fetch_add(by_ms, Ordering::Relaxed);
-    }
-}
-
-impl Clock for TestClock {
-    fn now_ms(&self) -> u64 {
-        self.0.load(Ordering::Relaxed)
-    }
+pub fn new_clock() -> Arc<TestClock> {
+    TestClock::at(1_800_000_000_000)
 }
 
 pub fn transport(fake: &Fake) -> Transport {
@@ -97,30 +80,21 @@ impl Leader {
     }
 }
 
-impl Cluster for Leader {
-    fn propose(&self, command: Command) -> BoxFuture<'_, Result<Committed, ProposeError>> {
-        Box::pin(async move {
-            self.pass_crash_point().await;
-            let committed = self.cluster.propose_now(command);
-            self.pass_crash_point().await;
-            committed
-        })
+impl ClusterHooks for Leader {
+    fn ledger(&self) -> &MemoryCluster {
+        &self.cluster
     }
 
-    fn read(&self, query: Query<'_>) -> Result<u64, ReadError> {
-        self.cluster.read(query)
+    async fn before_propose(&self, _: &Command) {
+        self.pass_crash_point().await;
     }
 
-    fn linearize(&self) -> BoxFuture<'_, Result<u64, ReadError>> {
-        self.cluster.linearize()
+    async fn after_propose(&self, _: &Command) {
+        self.pass_crash_point().await;
     }
 
-    fn leadership(&self) -> Leadership {
+    fn known_leadership(&self) -> Leadership {
         self.leadership
-    }
-
-    fn watch(&self) -> BoxStream<ClusterEvent> {
-        self.cluster.watch()
     }
 }
 
@@ -154,7 +128,7 @@ impl GatewayFixture {
         price: u64,
         version: u32,
     ) -> Self {
-        let (clock, registry) = (TestClock::start(), Registry::new());
+        let (clock, registry) = (new_clock(), Registry::new());
         let (fake, provider, destination) = connect(id, &clock).await;
         let keys = Arc::new(Keyring::parse(&Keyring::line(1, &[7; 32])).unwrap());
         let user = USER_ID.to_be_bytes();
@@ -249,12 +223,13 @@ impl GatewayFixture {
         let mut leadership = self.cluster.leadership();
         leadership.term += 1;
         self.cluster.set_leadership(leadership);
-        self.deps.cluster = Arc::new(Leader {
+        let leader = Arc::new(Leader {
             cluster: self.cluster.clone(),
             leadership,
             crash_point: self.crash_point.clone(),
             crashed: self.crashed.clone(),
         });
+        self.deps.cluster = leader.handle();
         std::mem::replace(&mut self.driver, Driver::new(self.deps.clone()))
     }
 

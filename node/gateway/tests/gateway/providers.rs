@@ -2,11 +2,12 @@
 
 use std::time::Duration;
 
+use raftpool_base::time::DAY_MS;
 use raftpool_gateway::fake::{CLIENT_ID, Fake, Fault, SECRET};
 use raftpool_gateway::{Money, PayPal, Payment, Provider, ProviderError, Stripe, Transport};
 use raftpool_ledger::command::Provider as ProviderId;
 
-use crate::fixture::{DAY_MS, TestClock, connect, transport};
+use crate::fixture::{connect, new_clock, transport};
 
 pub fn payment(key: &str, destination: &str) -> Payment {
     Payment {
@@ -20,7 +21,7 @@ pub fn payment(key: &str, destination: &str) -> Payment {
 #[tokio::test]
 async fn a_key_prevents_a_second_payment_only_until_it_expires() {
     for (id, lifetime_ms) in [(ProviderId::Paypal, 30 * DAY_MS), (ProviderId::Stripe, DAY_MS)] {
-        let clock = TestClock::start();
+        let clock = new_clock();
         let (_fake, provider, destination) = connect(id, &clock).await;
         let payment = payment("key", &destination);
         let first = provider.pay(&payment).await.unwrap();
@@ -35,7 +36,7 @@ async fn a_key_prevents_a_second_payment_only_until_it_expires() {
 
 #[tokio::test]
 async fn stripe_replays_an_internal_error_and_only_a_search_finds_the_transfer() {
-    let (fake, stripe, account) = connect(ProviderId::Stripe, &TestClock::start()).await;
+    let (fake, stripe, account) = connect(ProviderId::Stripe, &new_clock()).await;
     fake.fail_next(Fault::ErrorAfter);
     for _ in 0..2 {
         let response = stripe.pay(&payment("key", &account)).await;
@@ -49,7 +50,7 @@ async fn stripe_replays_an_internal_error_and_only_a_search_finds_the_transfer()
 
 #[tokio::test]
 async fn a_request_that_hangs_has_an_unknown_outcome() {
-    let fake = Fake::stripe(TestClock::start()).await.unwrap();
+    let fake = Fake::stripe(new_clock()).await.unwrap();
     fake.fail_next(Fault::HangAfter);
     let short_timeout = Transport { timeout: Duration::from_millis(100), ..transport(&fake) };
     let stripe = Stripe::new(short_timeout, SECRET);
@@ -59,7 +60,7 @@ async fn a_request_that_hangs_has_an_unknown_outcome() {
 
 #[tokio::test]
 async fn wrong_credentials_are_denied_and_not_leaked_in_error() {
-    let clock = TestClock::start();
+    let clock = new_clock();
     let paypal = Fake::paypal(clock.clone()).await.unwrap();
     let stripe = Fake::stripe(clock.clone()).await.unwrap();
     let paypal_client = PayPal::new(transport(&paypal), CLIENT_ID, "wrong", clock);
@@ -75,7 +76,7 @@ async fn wrong_credentials_are_denied_and_not_leaked_in_error() {
 
 #[tokio::test]
 async fn a_stripe_account_is_paid_only_after_onboarding() {
-    let fake = Fake::stripe(TestClock::start()).await.unwrap();
+    let fake = Fake::stripe(new_clock()).await.unwrap();
     let stripe = Stripe::new(transport(&fake), SECRET);
     for country in ["", "US", "DE"] {
         let account = stripe.create_account(country).await.unwrap().unwrap();

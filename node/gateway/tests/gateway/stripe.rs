@@ -1,14 +1,15 @@
 //! Stripe account creation, and attribution of Stripe's rejections.
 
+use raftpool_base::time::{DAY_MS, MINUTE_MS};
 use raftpool_gateway::fake::{Fake, Fault, SECRET};
 use raftpool_gateway::{AlarmKind, Provider, ProviderError, Stripe};
 use raftpool_ledger::command::{Provider as ProviderId, SaleState};
 
-use crate::fixture::{DAY_MS, GatewayFixture, MINER, MINUTE_MS, TestClock, transport};
+use crate::fixture::{GatewayFixture, MINER, new_clock, transport};
 use crate::providers::payment;
 
 async fn platform() -> (Fake, Stripe) {
-    let fake = Fake::stripe(TestClock::start()).await.unwrap();
+    let fake = Fake::stripe(new_clock()).await.unwrap();
     let stripe = Stripe::new(transport(&fake), SECRET);
     (fake, stripe)
 }

@@ -2,9 +2,10 @@
 
 use raftpool_ledger::cluster;
 use raftpool_ledger::view::LedgerView;
+use raftpool_testkit::eventually;
 
 use crate::fakes::BASE_REWARD;
-use crate::harness::{Pool, assert_rejected, wait_until};
+use crate::harness::{Pool, assert_rejected};
 
 const SUBMISSIONS: &str = "raftpool_stratum_block_submissions_total";
 
@@ -21,7 +22,7 @@ async fn block_is_retried_on_all_daemons_and_recorded_by_id() {
     let (mut blob, share) = (miner.job().blob.clone(), miner.find_share().await.unwrap());
     miner.submit(&share).await.unwrap();
     // The next job is published without a poll.
-    wait_until(|| pool.feed.template().unwrap().height == 3).await;
+    eventually("the next template arrives", || pool.feed.template().unwrap().height == 3).await;
     assert_eq!(pool.metric(SUBMISSIONS, "failed"), 2);
     assert_eq!(pool.metric(SUBMISSIONS, "accepted"), 1);
     blob[39..43].copy_from_slice(&share.nonce);
@@ -45,7 +46,7 @@ async fn sibling_of_tip_is_submitted_and_older_block_is_stale() {
     let older = miner.find_share().await.unwrap();
     pool.grow(|_| {}).await;
     miner.submit(&sibling).await.unwrap();
-    wait_until(|| pool.metric(SUBMISSIONS, "not_in_main_chain") == 1).await;
+    eventually("the block is counted", || pool.metric(SUBMISSIONS, "not_in_main_chain") == 1).await;
     assert_eq!(pool.metric(SUBMISSIONS, "accepted"), 0);
     pool.grow(|_| {}).await;
     assert_rejected(miner.submit(&older).await, "stale share");
@@ -70,7 +71,7 @@ async fn with_rejected_block(rejections: u32) -> Pool {
 async fn rejected_block_is_retried_while_tip_is_unchanged() {
     let pool = with_rejected_block(2).await;
     let count = |outcome| pool.metric(SUBMISSIONS, outcome);
-    wait_until(|| count("accepted") + count("refused") == 1).await;
+    eventually("the block is submitted", || count("accepted") + count("refused") == 1).await;
     assert_eq!((count("refused_for_now"), count("accepted")), (2, 1));
     assert_eq!(pool.daemons[0].chain.lock().ids.len(), 3);
 }
@@ -79,9 +80,9 @@ async fn rejected_block_is_retried_while_tip_is_unchanged() {
 async fn block_retries_stop_when_tip_changes() {
     let pool = with_rejected_block(u32::MAX).await;
     let count = |outcome| pool.metric(SUBMISSIONS, outcome);
-    wait_until(|| count("refused_for_now") >= 2).await;
+    eventually("the block is submitted again", || count("refused_for_now") >= 2).await;
     assert_eq!(count("refused"), 0);
     pool.grow(|_| {}).await;
-    wait_until(|| count("refused") == 1).await;
+    eventually("the block is rejected", || count("refused") == 1).await;
     assert_eq!(count("accepted"), 0);
 }

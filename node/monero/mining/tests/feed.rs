@@ -3,9 +3,10 @@
 use raftpool_monero_chain::TemplateError;
 use raftpool_monero_mining::FeedStatus;
 use raftpool_monero_mining::miner::{Miner, MinerError};
+use raftpool_testkit::eventually;
 
 use crate::fakes::BASE_REWARD;
-use crate::harness::{Pool, advance_clock, assert_rejected, wait_until};
+use crate::harness::{Pool, advance_clock, assert_rejected};
 
 const STOPPED: &str = "raftpool_monero_jobs_stopped";
 
@@ -24,7 +25,7 @@ async fn assert_stopped(pool: &Pool, mut miner: Miner, label: &str, reason: &str
 }
 
 async fn assert_recovered(pool: &Pool, label: &str) {
-    wait_until(|| pool.feed.status().is_mining()).await;
+    eventually("mining resumes", || pool.feed.status().is_mining()).await;
     assert_eq!(pool.metric(STOPPED, label), 0);
     pool.connect(4).await.unwrap();
 }
@@ -97,11 +98,14 @@ async fn jobs_stop_while_shares_cannot_be_verified() {
 async fn job_refreshes_for_new_fees_but_not_from_lagging_daemon() {
     let pool = Pool::start_with(|config, _| config.job_refresh_ms = 20).await;
     pool.change(|chain| chain.fees = 7).await;
-    wait_until(|| pool.feed.template().unwrap().reward_atomic == BASE_REWARD + 7).await;
+    eventually("the reward changes", || {
+        pool.feed.template().unwrap().reward_atomic == BASE_REWARD + 7
+    })
+    .await;
     pool.daemons[1].chain.lock().grow();
     pool.set.poll().await;
-    wait_until(|| pool.feed.template().unwrap().height == 2).await;
+    eventually("the height changes", || pool.feed.template().unwrap().height == 2).await;
     pool.daemons[1].chain.lock().is_down = true;
-    wait_until(|| pool.feed.template_age().unwrap().as_millis() > 100).await;
+    eventually("the template ages", || pool.feed.template_age().unwrap().as_millis() > 100).await;
     assert_eq!(pool.feed.template().unwrap().height, 2);
 }

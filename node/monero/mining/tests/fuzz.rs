@@ -1,9 +1,4 @@
-//! Fuzz target for Monero stratum requests. Reuses the fuzzer of the XELIS protocols.
-
-#[path = "../../../xelis/mining/tests/fuzz/engine.rs"]
-mod engine;
-#[path = "../../../xelis/mining/tests/fuzz/mutate.rs"]
-mod mutate;
+//! Fuzz target for Monero stratum requests.
 
 use crate::harness::{CONVERSATIONS, parse_conversation};
 
@@ -19,7 +14,7 @@ fn monero_request() {
     let recorded = CONVERSATIONS.into_iter().flat_map(parse_conversation);
     let recorded = recorded.map(|(_, line)| line.to_string());
     let corpus = recorded.chain(CORPUS.map(str::to_owned));
-    engine::fuzz(
+    raftpool_testkit::fuzz(
         "monero_request",
         corpus.map(String::into_bytes).collect(),
         raftpool_monero_mining::fuzzing::request,

@@ -2,7 +2,7 @@
 
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use raftpool_ledger::coin::CoinCluster;
 use raftpool_ledger::command::Share;
@@ -12,11 +12,12 @@ use raftpool_ledger::testing::{
     sample_settings,
 };
 use raftpool_ledger::view::LedgerView;
-use raftpool_ledger::{Clock, Cluster, Outcome, cluster, compose};
+use raftpool_ledger::{Cluster, Outcome, cluster, compose};
 use raftpool_monero_chain::{Address, Daemon, DaemonSet, Network, coin};
 use raftpool_monero_mining::miner::{Miner, MinerError};
 use raftpool_monero_mining::{Feed, Hasher, MoneroDeps, default_config, start};
 use raftpool_stratum::{Availability, NodeIdentity, StratumConfig, StratumDeps, StratumServer};
+use raftpool_testkit::{DEADLINE, TestClock, eventually};
 use serde_json::{Value, json};
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::net::TcpStream;
@@ -31,8 +32,6 @@ pub const CONVERSATIONS: [&str; 2] =
     [include_str!("../testdata/xmrig.jsonl"), include_str!("../testdata/xmrig-nicehash.jsonl")];
 
 const NOW_MS: u64 = 1_700_000_000_000;
-const DEADLINE: Duration = Duration::from_secs(60);
-
 /// Returns each line of a conversation and whether the miner sent it.
 pub fn parse_conversation(conversation: &str) -> Vec<(bool, Value)> {
     let entries = conversation.lines();
@@ -42,14 +41,6 @@ pub fn parse_conversation(conversation: &str) -> Vec<(bool, Value)> {
 
 pub fn decode_hex(text: &Value) -> Vec<u8> {
     hex::decode(text.as_str().unwrap()).unwrap()
-}
-
-pub async fn wait_until(mut condition: impl FnMut() -> bool) {
-    let started = Instant::now();
-    while !condition() {
-        assert!(started.elapsed() < DEADLINE, "timed out");
-        tokio::time::sleep(Duration::from_millis(2)).await;
-    }
 }
 
 /// Advances the tokio clock. Verifier threads are not affected.
@@ -64,14 +55,6 @@ pub fn assert_rejected<T>(result: Result<T, MinerError>, expected: &str) {
     match result {
         Err(MinerError::Rejected(message)) => assert!(message.contains(expected), "{message}"),
         other => panic!("expected `{expected}`, got {:?}", other.err()),
-    }
-}
-
-struct FixedClock;
-
-impl Clock for FixedClock {
-    fn now_ms(&self) -> u64 {
-        NOW_MS
     }
 }
 
@@ -122,14 +105,14 @@ impl Pool {
         let availability = Availability::always();
         let parts = StratumDeps {
             cluster: cluster.clone(),
-            clock: Arc::new(FixedClock),
+            clock: TestClock::at(NOW_MS),
             registry: registry.clone(),
             identity: NodeIdentity { node_id: 1, epoch: 1 },
             availability: availability.clone(),
         };
         let (server, feed) = start(config, parts, monero).await.unwrap();
         set.poll().await;
-        wait_until(|| feed.status().is_mining()).await;
+        eventually("mining starts", || feed.status().is_mining()).await;
         Self { server, feed, memory, cluster, daemons, set, hasher, registry, availability }
     }
 
@@ -160,7 +143,10 @@ impl Pool {
         })
         .await;
         let height = self.daemons[0].chain.lock().ids.len() as u64;
-        wait_until(|| self.feed.template().is_some_and(|job| job.height == height)).await;
+        eventually("the template arrives", || {
+            self.feed.template().is_some_and(|job| job.height == height)
+        })
+        .await;
     }
 
     /// Returns the number of shares credited to one of `MINER`'s workers.

@@ -4,8 +4,6 @@
 #![allow(clippy::unwrap_used, reason = "a failed step is a failed test")]
 
 mod blocks;
-#[path = "../../../../tests/shared/clock.rs"]
-mod clock;
 mod fakes;
 mod feed;
 mod fuzz;

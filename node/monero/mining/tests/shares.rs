@@ -5,8 +5,8 @@ use std::time::Duration;
 use raftpool_ledger::testing::Fault;
 use raftpool_monero_mining::miner::{Miner, Solution};
 use raftpool_randomx::HashError;
+use raftpool_testkit::hide_stalls;
 
-use crate::clock::hide_stalls;
 use crate::fakes::{BASE_REWARD, FakeHasher};
 use crate::harness::{MINER, Pool, assert_rejected};
 

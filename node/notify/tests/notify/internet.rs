@@ -5,7 +5,6 @@
 use std::collections::VecDeque;
 use std::io;
 use std::net::{IpAddr, SocketAddr};
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
@@ -16,12 +15,12 @@ use hyper::server::conn::http1;
 use hyper::{HeaderMap, Request, Response};
 use hyper_util::rt::TokioIo;
 use parking_lot::Mutex;
-use raftpool_ledger::Clock;
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_notify::http::Network;
 use raftpool_notify::{
     Config, Contact, Message, SmsConfig, SmsProvider, TelegramConfig, Transport, Transports,
 };
+use raftpool_testkit::TestClock;
 use rcgen::{CertifiedKey, KeyPair};
 use serde_json::Value;
 use tokio::net::{TcpListener, TcpStream};
@@ -45,14 +44,6 @@ pub static CERTIFICATE: LazyLock<CertifiedKey<KeyPair>> = LazyLock::new(|| {
     names.push("127.0.0.1".into());
     rcgen::generate_simple_self_signed(names).unwrap()
 });
-
-pub struct TestClock(pub AtomicU64);
-
-impl Clock for TestClock {
-    fn now_ms(&self) -> u64 {
-        self.0.load(Ordering::SeqCst)
-    }
-}
 
 #[derive(Debug, Clone)]
 pub struct RecordedRequest {
@@ -97,7 +88,7 @@ impl FakeInternet {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let internet = Arc::new(Self {
             server: listener.local_addr().unwrap(),
-            clock: Arc::new(TestClock(START_MS.into())),
+            clock: TestClock::at(START_MS),
             addresses: Mutex::default(),
             dialled: Mutex::default(),
             replies: Mutex::default(),

@@ -4,22 +4,18 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use raftpool_ledger::Cluster;
-use raftpool_ledger::cluster::{
-    BoxFuture, BoxStream, ClusterEvent, Committed, Leadership, ProposeError, Query, ReadError,
-};
 use raftpool_ledger::command::Command;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::testing::{Fault, MemoryCluster};
 use raftpool_ledger::view::NoticeState;
 use raftpool_notify::{Service, Transport};
+use raftpool_testkit::{ClusterHooks, setting};
 use rand::prelude::{IndexedRandom, Rng, SeedableRng, StdRng};
 use tokio::sync::Notify;
 
 use crate::internet::{config, contact};
 use crate::pool::{DAY_MINUTES, Pool, send};
 use crate::relay::Relay;
-use crate::setting;
 
 /// Number of crashes per transport.
 const KILLS: usize = 150;
@@ -50,7 +46,7 @@ impl PausingCluster {
             woken: Notify::new(),
         });
         let mut service = pool.service();
-        service.cluster = node.clone();
+        service.cluster = node.handle();
         (node, service)
     }
 
@@ -62,34 +58,19 @@ impl PausingCluster {
     }
 }
 
-impl Cluster for PausingCluster {
-    fn propose(&self, command: Command) -> BoxFuture<'_, Result<Committed, ProposeError>> {
-        let (before, after) = match command.body {
-            Some(Body::ClaimNotices(_)) => (CrashPoint::BeforeClaim, CrashPoint::Claimed),
-            _ => (CrashPoint::Sent, CrashPoint::Recorded),
-        };
-        Box::pin(async move {
-            self.pause_at(before).await;
-            let done = self.cluster.propose_now(command);
-            self.pause_at(after).await;
-            done
-        })
+impl ClusterHooks for PausingCluster {
+    fn ledger(&self) -> &MemoryCluster {
+        &self.cluster
     }
 
-    fn read(&self, query: Query<'_>) -> Result<u64, ReadError> {
-        self.cluster.read(query)
+    async fn before_propose(&self, command: &Command) {
+        let is_claim = matches!(command.body, Some(Body::ClaimNotices(_)));
+        self.pause_at(if is_claim { CrashPoint::BeforeClaim } else { CrashPoint::Sent }).await;
     }
 
-    fn linearize(&self) -> BoxFuture<'_, Result<u64, ReadError>> {
-        self.cluster.linearize()
-    }
-
-    fn leadership(&self) -> Leadership {
-        self.cluster.leadership()
-    }
-
-    fn watch(&self) -> BoxStream<ClusterEvent> {
-        self.cluster.watch()
+    async fn after_propose(&self, command: &Command) {
+        let is_claim = matches!(command.body, Some(Body::ClaimNotices(_)));
+        self.pause_at(if is_claim { CrashPoint::Claimed } else { CrashPoint::Recorded }).await;
     }
 }
 

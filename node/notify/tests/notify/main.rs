@@ -18,10 +18,3 @@ mod telegram;
 mod texts;
 mod transports;
 mod watcher;
-
-/// Reads a number from the environment and prints it so that the run can be reproduced.
-fn setting(name: &str, default: u64) -> u64 {
-    let value = std::env::var(name).map_or(default, |value| value.parse().unwrap());
-    println!("{name}={value}");
-    value
-}

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 
 use parking_lot::Mutex;
 use prometheus::{Registry, TextEncoder};
+use raftpool_base::time::MINUTE_MS;
 use raftpool_ledger::cluster::{self, BoxFuture, Leadership};
 use raftpool_ledger::coin::{Coin, CoinId};
 use raftpool_ledger::command::by_user::Change;
@@ -21,7 +21,6 @@ use raftpool_secrets::{Keyring, Purpose};
 
 use crate::internet::{DEADLINE, FakeInternet, config, contact};
 
-pub const MINUTE_MS: u64 = 60_000;
 pub const DAY_MINUTES: u64 = 1_440;
 
 #[derive(Default)]
@@ -98,7 +97,7 @@ impl Pool {
     }
 
     pub fn advance_minutes(&self, minutes: u64) {
-        self.internet.clock.0.fetch_add(minutes * MINUTE_MS, Ordering::SeqCst);
+        self.internet.clock.advance(minutes * MINUTE_MS);
     }
 
     /// Starts a new term with the given leader. This node has ID 1.

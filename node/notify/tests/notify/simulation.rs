@@ -2,16 +2,15 @@
 //! worker then stops or drops to a quarter of its speed. Set `RAFTPOOL_TEST_WORKERS=10000` for the
 //! full run.
 
+use raftpool_base::time::MINUTE_MS;
 use raftpool_ledger::view::Span;
 use raftpool_ledger::worker_state::{OFFLINE_AFTER_MIN_MS, max_gap_ms};
 use raftpool_notify::detector::{Evaluation, History, SPAN_MS, Tally, USUAL_SPANS};
-
-use crate::setting;
+use raftpool_testkit::setting;
 
 /// Seconds between shares, and the minutes within which a stop must be reported.
 const SPEEDS: [(u64, u64); 6] = [(5, 6), (10, 6), (30, 16), (60, 32), (300, 200), (1_800, 3_600)];
 const DAYS: usize = 30;
-const MINUTE_MS: u64 = 60_000;
 const DIFFICULTY: f64 = 100_000.0;
 /// Rejection rate of a healthy worker.
 const REJECTED_PERCENT: u64 = 2;

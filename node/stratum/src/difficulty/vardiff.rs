@@ -6,7 +6,7 @@
 //! difficulty. A timer checks workers that send nothing, since no share will arrive to lower their
 //! difficulty.
 //!
-//! The constants were chosen with the simulation in `benches/vardiff`, which compares this
+//! The constants were chosen with the simulation in `tests/vardiff`, which compares this
 //! algorithm with those of ckpool, Miningcore and NOMP at targets of 5, 10 and 30 seconds. None of
 //! them is better by more than a fifth, except in one metric: ckpool changes a steady worker's
 //! difficulty every 17 hours at 5 seconds and every four hours at 10, and this algorithm every two
@@ -109,6 +109,11 @@ impl Vardiff {
     /// Returns the difficulty for the next job on a node that is not overloaded.
     pub fn difficulty(&self) -> u64 {
         self.fixed.unwrap_or(self.difficulty)
+    }
+
+    /// Returns the difficulty that matches the worker's hashrate, even if it has a fixed one.
+    pub(crate) fn estimate(&self) -> u64 {
+        self.difficulty
     }
 
     pub(crate) fn is_fixed(&self) -> bool {

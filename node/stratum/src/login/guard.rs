@@ -154,12 +154,12 @@ impl LoginGuard {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::testing::{FixedClock, metrics};
+    use crate::testing::{clock, metrics};
 
     #[test]
     fn ipv6_addresses_of_one_host_share_the_rejection_limit() {
         let started = std::time::Instant::now();
-        let guard = LoginGuard::new(Arc::new(FixedClock), metrics());
+        let guard = LoginGuard::new(clock(), metrics());
         let rejection = RequestRejection::unauthorized("test");
         let is_over_limit = |number: u16, subnet: u16| {
             let ip = IpAddr::from([0x2001, 0xdb8, 0, subnet, 0, 0, 0, number]);

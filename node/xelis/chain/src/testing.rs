@@ -1,12 +1,8 @@
 //! Fake endpoints for tests, which replay recorded responses or inject faults.
 
-#[path = "../../../../tests/shared/clock.rs"]
-pub(crate) mod clock;
-
 use std::{
     collections::VecDeque,
     future::{self, Future},
-    net::SocketAddr,
     sync::Arc,
     time::Duration,
 };
@@ -20,13 +16,12 @@ use axum::{
 };
 use parking_lot::Mutex;
 use proptest::test_runner::{Config, RngSeed};
+use raftpool_testkit::eventually;
 use serde::Deserialize;
 use serde_json::{Value, json};
-use tokio::{
-    net::{TcpListener, TcpSocket},
-    task::JoinSet,
-    time,
-};
+use tokio::{net::TcpListener, task::JoinSet, time};
+
+pub(crate) use raftpool_testkit::assert_contains;
 
 use crate::{Address, BlockHeader, Hash, Network};
 
@@ -42,23 +37,6 @@ pub(crate) fn pool() -> Address {
 /// Returns a configuration with a fixed seed, which `PROPTEST_RNG_SEED` overrides.
 pub(crate) fn proptest_config() -> Config {
     Config { rng_seed: RngSeed::Fixed(7), ..Config::default() }
-}
-
-/// Asserts that `text`, usually an error, contains `part`.
-#[track_caller]
-pub(crate) fn assert_contains(text: impl ToString, part: &str) {
-    let text = text.to_string();
-    assert!(text.contains(part), "`{part}` is not in: {text}");
-}
-
-/// Waits until the condition holds.
-pub(crate) async fn eventually(what: &str, condition: impl Fn() -> bool) {
-    let waiting = async {
-        while !condition() {
-            time::sleep(Duration::from_millis(2)).await;
-        }
-    };
-    with_timeout(what, waiting).await;
 }
 
 /// Applies a timeout to a future, so that a test fails instead of hanging.
@@ -175,11 +153,7 @@ async fn handle(
 
 /// Returns the URL of a port that refuses connections and stays reserved while the tests run.
 pub(crate) fn unreachable_url() -> String {
-    let socket = TcpSocket::new_v4().expect("a socket");
-    let any = SocketAddr::from(([127, 0, 0, 1], 0));
-    socket.bind(any).expect("a free port");
-    let bound: &TcpSocket = Box::leak(Box::new(socket));
-    format!("http://{}", bound.local_addr().expect("bound"))
+    format!("http://{}", raftpool_testkit::free_address())
 }
 
 /// A recorded request and its response.

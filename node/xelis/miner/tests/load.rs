@@ -5,11 +5,10 @@ use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
 use raftpool_miner::load::{LoadConfig, LoadReport, LoadTest, Rate, ShareKind};
+use raftpool_testkit::{free_address, with_timeout};
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::net::TcpListener;
 use tokio::sync::watch;
-
-use crate::pool::{reserved_address, with_timeout};
 
 /// How long the scripted pool stalls.
 const STALL: Duration = Duration::from_secs(1);
@@ -128,7 +127,7 @@ async fn disconnect_leaves_shares_unanswered_and_miner_reconnects() {
 
 #[tokio::test]
 async fn unreachable_pool_is_reported_without_hanging() {
-    let mut config = LoadConfig::new(vec![reserved_address()], "xet:abc".into());
+    let mut config = LoadConfig::new(vec![free_address()], "xet:abc".into());
     config.rate = Rate::PerSecond(100.0);
     config.connections = 5;
     config.duration = Duration::from_millis(200);

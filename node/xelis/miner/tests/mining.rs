@@ -3,8 +3,9 @@
 use std::collections::HashSet;
 use std::time::Duration;
 
-use crate::pool::{Peer, Pool, config, wait_for, with_timeout};
+use crate::pool::{Peer, Pool, config};
 use raftpool_miner::{Miner, MinerEvent};
+use raftpool_testkit::{eventually, with_timeout};
 use serde_json::json;
 
 #[tokio::test(flavor = "multi_thread")]
@@ -20,7 +21,7 @@ async fn shares_meet_the_target_and_are_unique() {
         assert!(nonces.insert(share.nonce), "a nonce came twice");
         peer.accept_share(&share).await;
     }
-    wait_for("the answers", || miner.stats().accepted == 20).await;
+    eventually("the answers", || miner.stats().accepted == 20).await;
     let stats = miner.stats();
     assert!(stats.connected && stats.hashrate > 0.0 && stats.hashes >= 20, "{stats:?}");
     assert_eq!(stats.difficulty.unwrap().to_string(), "4");
@@ -41,7 +42,7 @@ async fn rejected_shares_are_counted_by_reason() {
         let share = peer.read_share().await;
         peer.send(json!({"id": share.id, "result": null, "error": error})).await;
     }
-    wait_for("the answers", || miner.stats().rejected_total() == 3).await;
+    eventually("the answers", || miner.stats().rejected_total() == 3).await;
     let stats = miner.stats();
     assert_eq!(stats.rejected["Low difficulty share"], 2);
     assert_eq!(stats.rejected["Stale"], 1);
@@ -133,20 +134,20 @@ async fn miner_fails_over_and_returns_to_primary() {
     let mut peer = first.accept_and_log_in(1).await;
     let share = peer.read_share().await;
     peer.accept_share(&share).await;
-    wait_for("a credited share", || miner.stats().accepted >= 1).await;
+    eventually("a credited share", || miner.stats().accepted >= 1).await;
     drop((peer, first));
 
     let mut peer = second.accept_and_log_in(1).await;
     let share = peer.read_share().await;
     peer.accept_share(&share).await;
-    wait_for("a share at the second pool", || miner.stats().accepted >= 2).await;
+    eventually("a share at the second pool", || miner.stats().accepted >= 2).await;
     assert_eq!(miner.stats().pool, Some(second.address()));
 
     let first = Pool::bind_to(&first_address).await;
     let mut returned = first.accept_and_log_in(1).await;
     let share = returned.read_share().await;
     returned.accept_share(&share).await;
-    wait_for("a share at the first pool", || miner.stats().pool == Some(first.address())).await;
+    eventually("a share at the first pool", || miner.stats().pool == Some(first.address())).await;
     assert!(miner.stats().accepted >= 2, "changing pools resets nothing");
     peer.expect_end().await;
 }
@@ -239,7 +240,7 @@ async fn shutting_down_without_a_pool_is_quick() {
     let config = config(&[&pool]);
     drop(pool);
     let miner = Miner::start(config).unwrap();
-    wait_for("a failure", || miner.stats().last_error.is_some()).await;
+    eventually("a failure", || miner.stats().last_error.is_some()).await;
     let stats = with_timeout(miner.shutdown()).await;
     assert_eq!(stats.hashes, 0);
     assert!(!stats.connected);

@@ -1,34 +1,20 @@
 //! A scripted pool for tests.
 
-use std::net::SocketAddr;
 use std::time::Duration;
 
 use raftpool_chain::MinerWork;
 use raftpool_miner::{MinerConfig, PoolAddress, Timing};
 use raftpool_pow::{Algorithm, Difficulty, Hasher};
+use raftpool_testkit::{free_address, with_timeout};
 use serde_json::{Value, json};
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader, Lines};
+use tokio::net::TcpListener;
 use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
-use tokio::net::{TcpListener, TcpSocket};
-use tokio::time::{Instant, sleep, timeout};
 
-/// Timeout for every operation.
-const DEADLINE: Duration = Duration::from_secs(30);
 const EXTRA_NONCE: [u8; 32] = [0x5a; 32];
 const POOL_KEY: [u8; 32] = [0xc3; 32];
 const WORK_HASH: [u8; 32] = [0x77; 32];
 const TIMESTAMP_MS: u64 = 0x0197_26d9_7f49;
-
-/// Returns an address that refuses connections unless a test listens on it. Its port stays reserved
-/// until the process exits.
-pub fn reserved_address() -> SocketAddr {
-    let socket = TcpSocket::new_v4().unwrap();
-    socket.set_reuseaddr(true).unwrap();
-    socket.bind(SocketAddr::from(([127, 0, 0, 1], 0))).unwrap();
-    let address = socket.local_addr().unwrap();
-    std::mem::forget(socket);
-    address
-}
 
 pub struct Pool {
     listener: TcpListener,
@@ -36,7 +22,7 @@ pub struct Pool {
 
 impl Pool {
     pub async fn bind() -> Self {
-        Self { listener: TcpListener::bind(reserved_address()).await.unwrap() }
+        Self { listener: TcpListener::bind(free_address()).await.unwrap() }
     }
 
     /// Listens on the address of a pool that was dropped.
@@ -85,20 +71,6 @@ pub fn config(pools: &[&Pool]) -> MinerConfig {
             return_interval: Duration::from_millis(20),
             ..Timing::default()
         },
-    }
-}
-
-/// Awaits `future`, and panics if it takes longer than `DEADLINE`.
-pub async fn with_timeout<T>(future: impl Future<Output = T>) -> T {
-    timeout(DEADLINE, future).await.expect("it ends in time")
-}
-
-/// Polls until `condition` is true.
-pub async fn wait_for(description: &str, condition: impl Fn() -> bool) {
-    let deadline = Instant::now() + DEADLINE;
-    while !condition() {
-        assert!(Instant::now() < deadline, "waited in vain for {description}");
-        sleep(Duration::from_millis(2)).await;
     }
 }
 

@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use raftpool_chain::{Address, BlockHeader, DaemonSet, Hash, Network, Template};
-use raftpool_ledger::Clock;
 use raftpool_ledger::testing::MemoryCluster;
 use raftpool_pow::{Algorithm, Difficulty};
 use raftpool_stratum::{Availability, NodeIdentity, StratumConfig, StratumDeps, StratumServer};
+use raftpool_testkit::TestClock;
 use tokio::sync::watch;
 
 use crate::XelisDeps;
@@ -25,19 +25,11 @@ pub(crate) fn deps() -> XelisDeps {
     }
 }
 
-struct StoppedClock;
-
-impl Clock for StoppedClock {
-    fn now_ms(&self) -> u64 {
-        1_700_000_000_000
-    }
-}
-
 /// Starts a server with an empty ledger.
 pub(crate) async fn server() -> StratumServer {
     let server_deps = StratumDeps {
         cluster: Arc::new(MemoryCluster::new()),
-        clock: Arc::new(StoppedClock),
+        clock: TestClock::at(1_700_000_000_000),
         registry: prometheus::Registry::new(),
         identity: NodeIdentity { node_id: 1, epoch: 1 },
         availability: Availability::always(),

@@ -7,17 +7,15 @@
 //! A failing input is minimized and printed. Add it to the corpus as a regression test.
 
 mod corpus;
-mod engine;
-mod mutate;
 mod oracle;
 mod sessions;
 
 use raftpool_stratum::Protocol;
+use raftpool_testkit::fuzz;
 use raftpool_xelis_mining::fuzzing;
 use raftpool_xelis_mining::{GETWORK, XATUM};
 
 use corpus::{bytes, files, lines};
-use engine::fuzz;
 
 #[test]
 fn line_codec() {

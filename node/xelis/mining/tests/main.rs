@@ -1,10 +1,15 @@
-//! Integration tests and fuzz targets for the mining protocols.
+//! Tests and fuzz targets of the XELIS mining protocols. `node/stratum/tests` covers the behaviour
+//! that all coins share.
 
 #![forbid(unsafe_code)]
 #![allow(clippy::unwrap_used, reason = "a failed step is a failed test")]
 
-mod emulators;
+mod blocks;
+mod client_quirks;
+mod clients;
 mod fuzz;
-mod stratum;
-
-use stratum::harness;
+mod getwork;
+mod getwork_port;
+mod integrated;
+mod sessions;
+mod xatum;

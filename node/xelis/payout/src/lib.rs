@@ -2,7 +2,7 @@
 //! XELIS daemons and wallets. Start reading at [`XelisPayouts`].
 //!
 //! A slot is a nonce of the pool's account. A block belongs to the pool if its miner is the pool's
-//! address.
+//! address. The tests in `node/payout/tests/nonces` run the payout service on this crate.
 
 #![forbid(unsafe_code)]
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]
@@ -12,9 +12,6 @@ mod daemon;
 mod errors;
 mod integrated;
 mod wallet;
-
-#[cfg(test)]
-mod tests;
 
 use std::sync::Arc;
 

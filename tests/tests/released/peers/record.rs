@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use anyhow::{Context, Result, ensure};
-use raftpool_tests::cluster::free_address;
+use raftpool_testkit::free_address;
 use raftpool_tests::command::ensure_contains;
 use raftpool_tests::devnet::SimulatedNetwork;
 use raftpool_tests::miner::ScriptedMiner;
@@ -80,14 +80,14 @@ pub async fn record(program: &Path, schema: &Schema) -> Result<Recording> {
 
 impl Recorder {
     async fn start(&self, id: u64, seeds: &[SocketAddr]) -> Result<Node> {
-        let listen = free_address()?;
+        let listen = free_address();
         let address = self.proxy(id, listen).await?;
         let process = configure(&self.certificates, &self.network, id, |settings| {
             (settings.listen, settings.address) = (listen, address);
             settings.peers = seeds.to_vec();
         })?;
         if id != 2 {
-            let closed = format!("http://{}", free_address()?);
+            let closed = format!("http://{}", free_address());
             let text = std::fs::read_to_string(process.config_file())?;
             let text = text.replace(&self.network.addresses.daemon, &closed);
             std::fs::write(process.config_file(), text)?;

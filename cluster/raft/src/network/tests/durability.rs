@@ -11,10 +11,11 @@ use openraft::type_config::async_runtime::watch::WatchReceiver;
 use raftpool_ledger::testing::{change_settings, sample_settings};
 use raftpool_ledger::{Cluster, compose};
 use raftpool_store::Fault;
+use raftpool_testkit::eventually_async;
 use tokio::sync::Mutex;
 use tokio::time::timeout;
 
-use super::fixture::{DEADLINE, TestCluster, wait_until};
+use super::fixture::{DEADLINE, TestCluster};
 use crate::network::snapshot;
 
 /// Much longer than an unblocked response takes.
@@ -44,16 +45,16 @@ async fn skipped_snapshot_is_acknowledged_only_after_the_log_is_durable() {
         let metrics = metrics();
         metrics.replication.unwrap()[&2] == metrics.last_applied
     };
-    wait_until("the learner has caught up", is_current).await;
+    eventually_async("the learner has caught up", is_current).await;
 
     let stalled = disk.0.lock().await;
     let command = compose("test", 1, change_settings(sample_settings()));
     let index = leader.propose(command).await.unwrap().index;
     let has_entry = async || learner.raft.metrics().borrow_watched().last_log_index >= Some(index);
-    wait_until("the learner has the entry in memory", has_entry).await;
+    eventually_async("the learner has the entry in memory", has_entry).await;
     leader.raft.trigger().snapshot().await.unwrap();
     let is_covered = async || metrics().snapshot.map(|last| last.index()) >= Some(index);
-    wait_until("a snapshot covers the entry", is_covered).await;
+    eventually_async("a snapshot covers the entry", is_covered).await;
     let files = leader.raft.get_snapshot().await.unwrap().unwrap();
 
     // The learner is notified that the entry is committed while its own fsync is still running.

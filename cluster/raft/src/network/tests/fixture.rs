@@ -9,6 +9,7 @@ use std::time::{Duration, UNIX_EPOCH};
 use raftpool_ledger::testing::{change_settings, sample_settings};
 use raftpool_ledger::{Cluster, compose};
 use raftpool_store::Fault;
+use raftpool_testkit::eventually_async;
 use tempfile::TempDir;
 
 use crate::certificates::CertificateStore;
@@ -17,9 +18,6 @@ use crate::testing::{CLUSTER, config, identity};
 use crate::{CertificateAuthority, PeerSettings, RaftNode};
 
 pub const DEADLINE: Duration = Duration::from_secs(10);
-/// Timeout for conditions that may require an election.
-const WAIT_TIMEOUT: Duration = Duration::from_secs(30);
-
 /// A call's target node ID and address.
 pub type Peer = (u64, String);
 
@@ -31,16 +29,6 @@ pub struct TestCluster {
 
 pub fn now_ms() -> u64 {
     UNIX_EPOCH.elapsed().unwrap().as_millis() as u64
-}
-
-pub async fn wait_until(description: &str, condition: impl AsyncFn() -> bool) {
-    let polled = async {
-        while !condition().await {
-            tokio::time::sleep(Duration::from_millis(5)).await;
-        }
-    };
-    let result = tokio::time::timeout(WAIT_TIMEOUT, polled).await;
-    result.unwrap_or_else(|_| panic!("never: {description}"));
 }
 
 impl TestCluster {
@@ -65,7 +53,7 @@ impl TestCluster {
             one.add_learner(id, &fixture.address(id)).await.unwrap();
         }
         let is_promoted = async || one.promote(&[2, 3], false).await.is_ok();
-        wait_until("all vote", is_promoted).await;
+        eventually_async("all vote", is_promoted).await;
         fixture
     }
 

@@ -5,8 +5,9 @@ use openraft::raft::{AppendEntriesRequest, TransferLeaderRequest, VoteRequest};
 use raftpool_ledger::testing::{change_settings, sample_settings};
 use raftpool_ledger::{Cluster, compose};
 use raftpool_store::{TypeConfig, Vote};
+use raftpool_testkit::eventually_async;
 
-use super::fixture::{Peer, TestClient, TestCluster, now_ms, wait_until};
+use super::fixture::{Peer, TestClient, TestCluster, now_ms};
 use crate::membership::Change;
 use crate::network::{PeerClient, PeerRpcError, convert, peer};
 use crate::testing::assert_contains;
@@ -88,9 +89,9 @@ async fn removed_nodes_certificate_only_allows_status_queries() {
     one.remove(3, true).await.unwrap();
     fixture.nodes[&3].shutdown().await;
     let two = fixture.nodes[&2].clone();
-    wait_until("node 2 knows", async || !two.status().voters.contains(&3)).await;
+    eventually_async("node 2 knows", async || !two.status().voters.contains(&3)).await;
     let applied = one.linearize().await.unwrap();
-    wait_until("node 2 has it", async || two.status().applied_index >= Some(applied)).await;
+    eventually_async("node 2 has it", async || two.status().applied_index >= Some(applied)).await;
 
     let before = one.leadership();
     for at in [1, 2] {
@@ -120,7 +121,7 @@ async fn removed_nodes_certificate_only_allows_status_queries() {
 
     one.add_learner(4, &fixture.address(4)).await.unwrap();
     let four = fixture.nodes[&4].clone();
-    wait_until("node 4 has joined", async || four.status().joined).await;
+    eventually_async("node 4 has joined", async || four.status().joined).await;
     fixture.shutdown().await;
 }
 
@@ -139,14 +140,14 @@ async fn revoked_certificates_are_rejected_everywhere_and_after_restart() {
     let issued = fixture.authority.issue(&directory, 2, &[], now_ms() + 60_000);
     issued.unwrap();
     let two = fixture.nodes[&2].clone();
-    wait_until("node 2 has taken it up", async || {
+    eventually_async("node 2 has taken it up", async || {
         two.status().peer.unwrap().certificate_generation > 1
     })
     .await;
     fixture.nodes[&3].revoke(2).await.unwrap();
     let applied = one.linearize().await.unwrap();
     let three = fixture.nodes[&3].clone();
-    wait_until("node 3 has it", async || three.status().applied_index >= Some(applied)).await;
+    eventually_async("node 3 has it", async || three.status().applied_index >= Some(applied)).await;
     for at in [1, 3] {
         let calls = call_all(&stolen, 2, fixture.peer(at)).await;
         assert_rejected(calls, at, "certificate of node 2 was revoked");
@@ -157,6 +158,6 @@ async fn revoked_certificates_are_rejected_everywhere_and_after_restart() {
     assert_contains(status.unwrap_err(), "was revoked");
     // The real node keeps working and stays reachable.
     two.linearize().await.unwrap();
-    wait_until("node 2 leads", async || one.transfer(2).await.is_ok()).await;
+    eventually_async("node 2 leads", async || one.transfer(2).await.is_ok()).await;
     fixture.shutdown().await;
 }

@@ -6,15 +6,13 @@ use std::sync::{Arc, Mutex};
 use anyhow::{Context, ensure};
 use raftpool_api::panel::{PanelConfig, PanelDeps, PanelServer};
 use raftpool_api::{AdminCoinDeps, AdminDeps, ApiTls};
-use raftpool_ledger::cluster::{
-    BoxFuture, BoxStream, ClusterEvent, Committed, Leadership, ProposeError, Query, ReadError,
-};
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{ChangeSettings, Command, CredentialKind, Role, Settings};
+use raftpool_ledger::compose;
 use raftpool_ledger::testing::{MemoryCluster, SAMPLE_COIN, create_user, log_in, register_user};
 use raftpool_ledger::view::LedgerView;
-use raftpool_ledger::{Cluster, compose};
+use raftpool_testkit::ClusterHooks;
 use reqwest::{Method, RequestBuilder};
 use serde_json::{Value, json};
 
@@ -54,7 +52,7 @@ impl PanelFixture {
         let default =
             AdminCoinDeps { issuer: pool.issuer.clone(), ..admin_coin_deps(CoinId::DEFAULT) };
         let parts = AdminDeps {
-            cluster: cluster.clone(),
+            cluster: cluster.handle(),
             clock: pool.clock.clone(),
             coins: vec![default, admin_coin_deps(SAMPLE_COIN)],
             accounts: pool.accounts.clone(),
@@ -159,28 +157,15 @@ struct InjectingCluster {
     injected: Mutex<Option<Body>>,
 }
 
-impl Cluster for InjectingCluster {
-    fn propose(&self, command: Command) -> BoxFuture<'_, Result<Committed, ProposeError>> {
+impl ClusterHooks for InjectingCluster {
+    fn ledger(&self) -> &MemoryCluster {
+        &self.inner
+    }
+
+    async fn before_propose(&self, _: &Command) {
         if let Some(body) = self.injected.lock().expect("no panic").take() {
             let injected = self.inner.propose_now(compose("test", NOW_MS, body));
             injected.expect("a cluster without faults");
         }
-        self.inner.propose(command)
-    }
-
-    fn read(&self, query: Query<'_>) -> Result<u64, ReadError> {
-        self.inner.read(query)
-    }
-
-    fn linearize(&self) -> BoxFuture<'_, Result<u64, ReadError>> {
-        self.inner.linearize()
-    }
-
-    fn leadership(&self) -> Leadership {
-        self.inner.leadership()
-    }
-
-    fn watch(&self) -> BoxStream<ClusterEvent> {
-        self.inner.watch()
     }
 }

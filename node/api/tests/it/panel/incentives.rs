@@ -107,8 +107,7 @@ async fn forecast_needs_owner_but_no_step_up_and_changes_nothing() -> anyhow::Re
 /// Set `RAFTPOOL_TEST_MINERS=100000` to test a larger pool.
 #[tokio::test]
 async fn interleaved_forecasts_of_many_miners_both_complete() -> anyhow::Result<()> {
-    let miners: u64 =
-        std::env::var("RAFTPOOL_TEST_MINERS").map_or(Ok(5_000), |text| text.parse())?;
+    let miners = raftpool_testkit::setting("RAFTPOOL_TEST_MINERS", 5_000);
     let fixture = PanelFixture::start().await?;
     for sequence in 1..=miners / 500 {
         let shares = (0..500).map(|number| Share {

@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use axum::Router;
 use axum::http::StatusCode;
 use axum::routing::get;
+use raftpool_base::time::MINUTE_MS;
 use raftpool_ledger::cluster::Leadership;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{FinalizeVersion, Settings};
@@ -12,24 +13,15 @@ use raftpool_ledger::testing::{
     MemoryCluster, change_settings, sample_gateway, sample_price, sample_settings,
 };
 use raftpool_ledger::{COMMAND_VERSION, Outcome, compose};
+use raftpool_testkit::TestClock;
 use tokio::net::{TcpListener, TcpSocket};
 
 use super::sources::agreed_price;
 use super::*;
 use crate::config::PriceSource;
 
-const MINUTE_MS: u64 = 60_000;
-
-struct TestClock(AtomicU64);
-
-impl Clock for TestClock {
-    fn now_ms(&self) -> u64 {
-        self.0.load(Ordering::Relaxed)
-    }
-}
-
 fn clock() -> Arc<TestClock> {
-    Arc::new(TestClock(AtomicU64::new(1_800_000_000_000)))
+    TestClock::at(1_800_000_000_000)
 }
 
 /// Starts the mock sources and returns their base URL.
@@ -100,7 +92,7 @@ async fn poll_for(feed: &mut PriceFeed, clock: &TestClock, minutes: u64) -> Vec<
     let mut faults = Vec::new();
     for step in 0..=minutes / 10 {
         let wait_ms = if step == 0 { 1 } else { 10 * MINUTE_MS };
-        clock.0.fetch_add(wait_ms, Ordering::Relaxed);
+        clock.advance(wait_ms);
         feed.poller.as_mut().unwrap().next_poll = Instant::now();
         faults = feed.step().await;
     }

@@ -1,29 +1,7 @@
-use figures::Figures;
-use ours::Ours;
-use simulation::{JOB_S, Worker};
-
 use super::*;
-
-#[path = "../../../benches/vardiff/figures.rs"]
-mod figures;
-#[path = "../../../benches/vardiff/ours.rs"]
-mod ours;
-#[path = "../../../benches/vardiff/simulation.rs"]
-mod simulation;
 
 const TARGET: VardiffTarget =
     VardiffTarget { interval_ms: 5_000, minimum: 10, maximum: 1_000_000_000 };
-
-/// Creates a worker with 1,000 hashes per second, whose ideal difficulty is 5,000.
-fn worker(seed: u64, start: u64) -> Worker<Ours> {
-    println!("seed {seed}");
-    Worker::new(Ours::new(5.0, start as f64), 1_000.0, seed)
-}
-
-fn run(worker: &mut Worker<Ours>, hashes_per_s: f64, time_s: u32) {
-    worker.hashes_per_s = hashes_per_s;
-    worker.run_until(worker.now_s + f64::from(time_s));
-}
 
 /// Creates a session that has just been sent its first job.
 fn started(difficulty: u64) -> (Vardiff, Instant) {
@@ -43,62 +21,6 @@ fn settled() -> (Vardiff, Instant) {
     }
     assert_eq!(vardiff.difficulty(), 1_000);
     (vardiff, now)
-}
-
-/// A small change can degrade the algorithm without failing any other test. The bounds allow for
-/// randomness; `cargo bench --bench vardiff` prints the actual figures.
-#[test]
-fn simulation_results_stay_within_the_tuned_bounds() {
-    for target_s in [5.0, 10.0, 30.0] {
-        let figures = Figures::measure(Ours::new, target_s, 7, 30);
-        println!("target {target_s} s: {figures:?}");
-        assert!(figures.changes_per_hour < 1.0);
-        assert!((0.93..1.07).contains(&figures.gap));
-        assert!(figures.deviation < 0.25);
-        // The algorithm cannot affect the shares that arrive before the next job.
-        let first_job = 1_000.0 / target_s * JOB_S / 2.0;
-        assert!(figures.ramp_shares < 1.25 * first_job + 40.0);
-        assert!(figures.recovery_s < 13.0 * target_s);
-        assert!(figures.faster_s < 4.0 * target_s + JOB_S);
-        assert!(figures.slower_s < 20.0 * target_s);
-    }
-}
-
-#[test]
-fn a_steady_worker_keeps_its_difficulty() {
-    for seed in 1..=20 {
-        let mut worker = worker(seed, 5_000);
-        run(&mut worker, 1_000.0, 4 * 3_600);
-        assert!(worker.changes <= 8, "{} changes in four hours", worker.changes);
-        let mean_gap_s = f64::from(4 * 3_600) / worker.shares as f64;
-        assert!((3.5..7.0).contains(&mean_gap_s), "{mean_gap_s} s between shares");
-    }
-}
-
-#[test]
-fn bad_starting_difficulty_is_corrected_in_both_directions() {
-    for seed in 1..=20 {
-        for start in [10, 500_000] {
-            let mut worker = worker(seed, start);
-            run(&mut worker, 1_000.0, 300);
-            let difficulty = worker.difficulty;
-            assert!((1_000.0..25_000.0).contains(&difficulty), "from {start} to {difficulty}");
-        }
-    }
-}
-
-#[test]
-fn difficulty_follows_hashrate_changes() {
-    for seed in 1..=20 {
-        let mut worker = worker(seed, 5_000);
-        run(&mut worker, 1_000.0, 1_800);
-        run(&mut worker, 10_000.0, 300);
-        let up = worker.difficulty;
-        assert!((20_000.0..125_000.0).contains(&up), "{up}");
-        run(&mut worker, 1_000.0, 1_800);
-        let down = worker.difficulty;
-        assert!((2_000.0..12_500.0).contains(&down), "{down}");
-    }
 }
 
 #[test]

@@ -3,14 +3,15 @@ use std::{
     time::Duration,
 };
 
+use raftpool_testkit::{eventually, hide_stalls};
 use serde_json::json;
 
 use super::*;
 use crate::{
     daemon_client::DaemonClient,
     testing::{
-        DEADLINE, FakeDaemon, FakeEndpoint, Reply, assert_contains, clock::hide_stalls, eventually,
-        exchange, pool, unreachable_url, with_timeout,
+        DEADLINE, FakeDaemon, FakeEndpoint, Reply, assert_contains, exchange, pool,
+        unreachable_url, with_timeout,
     },
 };
 

@@ -1,6 +1,7 @@
 use std::time::Duration;
 
 use futures_util::{SinkExt, StreamExt};
+use raftpool_testkit::eventually;
 use serde_json::{Value, json};
 use tokio::{
     net::TcpListener,
@@ -18,7 +19,7 @@ use crate::{
     hash::Hash,
     header::BlockHeader,
     network::Network,
-    testing::{FakeDaemon, Reply, eventually, pool, with_timeout},
+    testing::{FakeDaemon, Reply, pool, with_timeout},
 };
 
 type Receiver = watch::Receiver<Option<Arc<Template>>>;

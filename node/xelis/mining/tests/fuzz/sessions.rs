@@ -8,16 +8,16 @@ use base64::Engine;
 use base64::engine::general_purpose::{STANDARD, STANDARD_NO_PAD};
 use raftpool_chain::MinerWork;
 use raftpool_stratum::{BanConfig, Protocol, StratumConfig};
+use raftpool_testkit::fuzz;
 use raftpool_xelis_mining::GETWORK;
 use raftpool_xelis_mining::fuzzing::{Session, has_job};
+use raftpool_xelis_testkit::xatum::hash_of;
+use raftpool_xelis_testkit::{MINER, Pool, bytes32, config};
 use serde_json::Value;
 use serde_json::value::RawValue;
 use tokio::runtime::Runtime;
 
-use super::engine::fuzz;
 use super::oracle::Oracle;
-use crate::harness::xatum::hash_of;
-use crate::harness::{MINER, Pool, bytes32, config};
 
 /// Maximum number of lines per session.
 const LINES_MAX: usize = 48;

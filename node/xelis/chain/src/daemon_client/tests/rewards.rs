@@ -2,9 +2,10 @@
 
 use std::time::Duration;
 
+use raftpool_testkit::hide_stalls;
+
 use super::replay;
 use crate::daemon_client::DaemonClient;
-use crate::testing::clock::hide_stalls;
 use crate::testing::{FakeEndpoint, Reply, exchange, pool, with_timeout};
 use crate::{ChainReader, MiningDaemon, Network};
 

@@ -1,0 +1,29 @@
+//! Tests on a chain whose slots are nonces: a fake XELIS daemon and wallet behind the real adapter.
+
+mod chain;
+mod endpoints;
+mod fixtures;
+mod harness;
+mod node_cluster;
+
+mod crash_matrix;
+mod decision_table;
+mod isolation;
+mod kills;
+mod payees;
+mod preconditions;
+mod recovery;
+mod restore;
+mod rules;
+mod scanner;
+mod schedule;
+mod sellers;
+mod service;
+mod settler;
+mod simulation;
+mod stall;
+mod states;
+mod strays;
+mod trust;
+mod untrusted;
+mod wallet_watch;

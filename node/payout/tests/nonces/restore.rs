@@ -1,0 +1,101 @@
+//! Runs the shared restore property test with nonces and integrated addresses.
+
+use raftpool_coin::payout::PayoutCoin;
+
+use super::chain::{FOREIGN_SALT, Tx};
+use super::fixtures::miner;
+use super::harness::PayoutFixture;
+use super::payees::integrated;
+use crate::restore::{Income, Network, Transaction, check};
+
+impl Network for PayoutFixture {
+    const CREATED_AT_MS: u64 = 1_700_000_060_000;
+
+    fn new(has_history: bool) -> Self {
+        let fixture = Self::new();
+        let mut chain = fixture.chain.lock();
+        if has_history {
+            chain.mine_for_pool(900_000_000);
+            let past = Tx {
+                nonce: 0,
+                fee: 1,
+                salt: FOREIGN_SALT,
+                reference: 0,
+                transfers: vec![(miner(2), 100_000_000)],
+            };
+            chain.submit(&past.encode());
+            chain.mine(30);
+        }
+        for block in &mut chain.blocks {
+            block.is_old = true;
+        }
+        drop(chain);
+        fixture
+    }
+
+    fn coin(&self) -> PayoutCoin {
+        self.coin().into_coin()
+    }
+
+    fn addresses() -> Vec<String> {
+        vec![
+            miner(9),
+            miner(1),
+            miner(2),
+            integrated(&[0, 3, 0x12, 0x67]),
+            integrated(&[0, 5, 0, 0, 0, 0, 0, 0, 0x12, 0x67]),
+            integrated(&[2, 1, 1, 2, b'i', b'd', 0, 2, 9]),
+            integrated(&[0, 1, 2, b'i', b'd']),
+        ]
+    }
+
+    fn mine(&self, blocks: u64) {
+        self.mine(blocks);
+    }
+
+    fn height(&self) -> u64 {
+        self.chain.lock().top()
+    }
+
+    fn receive(&self, amount_atomic: u64) -> Income {
+        let mut chain = self.chain.lock();
+        let (hash, height) = chain.mine_for_pool(amount_atomic);
+        Income {
+            hash: hash.0,
+            height,
+            amount_atomic: amount_atomic + chain.visible(height).unwrap().fees,
+        }
+    }
+
+    fn drop_pending(&self) {
+        self.chain.lock().mempool.clear();
+    }
+
+    fn restore_wallet(&self, height: u64) {
+        self.wallet.lock().history_from = height;
+    }
+
+    fn transactions(&self) -> Vec<Transaction> {
+        let convert = |tx: &Tx| Transaction {
+            hash: tx.hash().0,
+            fee_atomic: tx.fee,
+            transfers: tx.transfers.clone(),
+        };
+        self.chain.lock().executed().map(convert).collect()
+    }
+
+    fn balance_atomic(&self) -> u64 {
+        self.chain.lock().balance()
+    }
+}
+
+#[tokio::test]
+async fn restore_never_pays_twice_or_charges_wrong_payee() {
+    let situations = [
+        "a right guess",
+        "a wrong guess",
+        "an ambiguous payee",
+        "an execution after the reconciliation",
+    ];
+    check::<PayoutFixture>(&situations).await;
+}

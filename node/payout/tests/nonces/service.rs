@@ -1,0 +1,85 @@
+//! Tests `PayoutService` as the binary uses it: startup, wakeups, status queries and shutdown.
+
+use std::time::Duration;
+
+use raftpool_ledger::Cluster;
+use raftpool_ledger::cluster::Leadership;
+use raftpool_testkit::eventually;
+
+use super::fixtures::miner;
+use super::harness::PayoutFixture;
+use raftpool_payout::{BlockStep, PayoutStep};
+use raftpool_payout::{PayoutConfig, PayoutService, StartError};
+
+#[tokio::test]
+async fn found_block_is_paid_out_and_shown_in_status_and_metrics() {
+    let fixture = PayoutFixture::new();
+    let (hash, height) = fixture.chain.lock().mine_for_pool(700_000);
+    fixture.record(hash, height, &miner(1));
+    let deps = fixture.deps(fixture.ledger.clone(), None);
+    let registry = deps.registry.clone();
+    let service = PayoutService::start(fixture.config.clone(), deps).unwrap();
+    eventually("the block is looked at", || {
+        let blocks = service.status().blocks;
+        blocks.is_some_and(|last| last.step == BlockStep::Maturing { blocks: 1 })
+    })
+    .await;
+    fixture.mine_to_stability();
+    eventually("the payout is sent", || !fixture.chain.lock().mempool.is_empty()).await;
+    fixture.mine_to_stability();
+    eventually("the payout is final", || fixture.is_all_paid() && fixture.confirmed().len() == 1)
+        .await;
+    eventually("the status tells", || {
+        let acted = service.status().payouts_acted;
+        acted.is_some_and(|last| matches!(last.step, PayoutStep::Confirmed { .. }))
+    })
+    .await;
+    let status = service.status();
+    assert!(status.running && status.alarms.is_empty(), "{status:?}");
+    let value = |name: &str| {
+        let families = registry.gather();
+        let family = families.iter().find(|family| family.name() == name).expect("is registered");
+        let metric = &family.get_metric()[0];
+        metric.get_counter().get_value() as u64 + metric.get_gauge().get_value() as u64
+    };
+    assert_eq!(value("raftpool_payout_confirmed_total"), 1);
+    assert_eq!(value("raftpool_payout_blocks_settled_total"), 1);
+    assert_eq!(value("raftpool_payout_leading"), 1);
+    // The gauge is updated at the start of the next step.
+    eventually("nothing is in flight", || value("raftpool_payout_in_flight_atomic") == 0).await;
+    fixture.check_ledger();
+    service.shutdown().await;
+}
+
+#[tokio::test]
+async fn leadership_change_wakes_service_before_its_timer() {
+    let mut fixture = PayoutFixture::new();
+    fixture.credit(&miner(1), 700_000);
+    fixture.config.step_interval = Duration::from_secs(3600);
+    let old = fixture.ledger.leadership();
+    fixture.ledger.set_leadership(Leadership { leader_id: Some(2), ..old });
+    let deps = fixture.deps(fixture.ledger.clone(), None);
+    let service = PayoutService::start(fixture.config.clone(), deps).unwrap();
+    eventually("the first look", || service.status().payouts.is_some()).await;
+    assert_eq!(service.status().payouts.unwrap().step, PayoutStep::NotLeading);
+    assert!(fixture.payouts().is_empty());
+    fixture.ledger.set_leadership(Leadership { term: 2, ..old });
+    eventually("the new leader reserves", || !fixture.payouts().is_empty()).await;
+    service.shutdown().await;
+}
+
+#[tokio::test]
+async fn start_rejects_duplicate_metrics_and_invalid_config() {
+    let fixture = PayoutFixture::new();
+    let deps = fixture.deps(fixture.ledger.clone(), None);
+    let registry = deps.registry.clone();
+    let service = PayoutService::start(PayoutConfig::default(), deps).unwrap();
+    let again =
+        raftpool_payout::PayoutDeps { registry, ..fixture.deps(fixture.ledger.clone(), None) };
+    let result = PayoutService::start(PayoutConfig::default(), again);
+    assert!(matches!(result, Err(StartError::Metrics(_))));
+    let config = PayoutConfig { fee_headroom_percent: 99, ..PayoutConfig::default() };
+    let result = PayoutService::start(config, fixture.deps(fixture.ledger.clone(), None));
+    assert!(matches!(result, Err(StartError::Config { field: "fee_headroom_percent", .. })));
+    service.shutdown().await;
+}

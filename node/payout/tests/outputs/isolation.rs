@@ -1,0 +1,122 @@
+//! No payee delays another's payout while several payouts are open (promise P9).
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use raftpool_coin::payout::{WalletError, WalletErrorKind};
+use raftpool_ledger::view::PayoutStatus;
+use raftpool_payout::AlarmKind;
+use tokio::time::sleep;
+
+use super::chain::{FakeChain, STABILITY};
+use super::fixture::{PayoutFixture, REWARD};
+
+/// A wallet failure caused by a payee.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Fault {
+    fails_estimate: bool,
+    kind: WalletErrorKind,
+    delay: Duration,
+    /// Fails only in a transaction that has other payees.
+    only_in_batch: bool,
+}
+
+/// Simulates the wallet failure of the first of these payees that has a fault.
+pub(super) async fn inject_fault(
+    fake: &FakeChain,
+    is_estimate: bool,
+    payees: Vec<String>,
+) -> Result<(), WalletError> {
+    let applies =
+        |it: &Fault| it.fails_estimate == is_estimate && (!it.only_in_batch || payees.len() > 1);
+    let fault_of = |payee: &String| fake.0.lock().faults.get(payee).copied().filter(applies);
+    let Some(fault) = payees.iter().find_map(fault_of) else {
+        return Ok(());
+    };
+    sleep(fault.delay).await;
+    Err(WalletError { kind: fault.kind, message: "no".into() })
+}
+
+/// Returns a number below `bound` from a linear congruential generator.
+fn draw(state: &mut u64, bound: u64) -> u64 {
+    *state = state.wrapping_mul(6_364_136_223_846_793_005);
+    *state = state.wrapping_add(1_442_695_040_888_963_407);
+    (*state >> 33) % bound
+}
+
+fn draw_fault(random: &mut u64) -> Fault {
+    let (kind, seconds) = [
+        (WalletErrorKind::Payee, 0),
+        (WalletErrorKind::Other, 0),
+        (WalletErrorKind::TooSlow, 0),
+        (WalletErrorKind::TooSlow, 15),
+    ][draw(random, 4) as usize];
+    Fault {
+        fails_estimate: draw(random, 2) == 0,
+        kind,
+        delay: Duration::from_secs(seconds),
+        only_in_batch: draw(random, 5) == 0,
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn healthy_payees_are_paid_once_despite_faulty_ones() {
+    let first = raftpool_testkit::seed(1);
+    for seed in first..first + 40 {
+        let random = &mut { seed };
+        let count = 2 + draw(random, 9);
+        let (healthy, percent) = (1 + draw(random, count), draw(random, 100));
+        let mut faults = BTreeMap::new();
+        for number in (1..=count).filter(|number| *number != healthy) {
+            if draw(random, 100) < percent {
+                faults.insert(format!("miner{number}"), draw_fault(random));
+            }
+        }
+        let fixture = PayoutFixture::with_miners(count);
+        fixture.chain().faults = faults.clone();
+        let mut leader = fixture.leader(None);
+        fixture.run(&mut leader, 15 * STABILITY).await;
+
+        let case = format!("seed {seed}: {faults:?}, {:?}", leader.alarm_details());
+        faults.retain(|_, fault| !fault.only_in_batch);
+        assert_eq!(fixture.open_payouts(), [], "{case}");
+        assert!(fixture.view(|view| view.verify()).is_empty(), "{case}");
+        let alarms = leader.alarm_details().concat();
+        for miner in fixture.view(|view| view.miners(None, usize::MAX)) {
+            let chain = fixture.chain();
+            let transfers = chain.executed.iter().flat_map(|(tx, _)| &tx.transfers);
+            let received = transfers.filter(|it| it.0 == miner.address);
+            let received = Vec::from_iter(received.map(|it| it.1));
+            let is_named = alarms.contains(&format!("{} (", miner.address));
+            let expected = match faults.contains_key(&miner.address) {
+                true => (vec![], true, true),
+                false => (vec![miner.paid_atomic], false, false),
+            };
+            let found = (received, miner.balance_atomic == REWARD, is_named);
+            assert_eq!(found, expected, "{} in {case}", miner.address);
+        }
+        let expected = (!faults.is_empty()).then_some(AlarmKind::PayeeQuarantined);
+        assert_eq!(leader.alarms(), Vec::from_iter(expected), "{case}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn broken_wallet_keeps_payouts_open_and_quarantines_no_payee() {
+    let fixture = PayoutFixture::with_miners(5);
+    let fault = Fault {
+        fails_estimate: false,
+        kind: WalletErrorKind::Payee,
+        delay: Duration::ZERO,
+        only_in_batch: false,
+    };
+    let faults = (1..=5).map(|number| (format!("miner{number}"), fault));
+    fixture.chain().faults = faults.collect();
+    let mut leader = fixture.leader(None);
+    fixture.run(&mut leader, STABILITY).await;
+    assert_eq!(leader.alarms(), [AlarmKind::BuildFailing]);
+    let payouts = fixture.view(|view| view.payouts(None, usize::MAX));
+    assert!(payouts.iter().all(|it| it.status == PayoutStatus::Reserved));
+    fixture.chain().faults.clear();
+    fixture.run(&mut leader, 2 * STABILITY).await;
+    fixture.assert_paid_once();
+}

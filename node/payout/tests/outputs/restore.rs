@@ -1,0 +1,97 @@
+//! Runs the shared restore property test on an output-based chain like Monero.
+
+use std::cell::Cell;
+use std::sync::Arc;
+
+use raftpool_coin::payout::PayoutCoin;
+
+use super::chain::{FakeChain, STABILITY, Tx};
+use crate::restore::{Income, Network, Transaction, check};
+
+#[derive(Default)]
+struct Outputs {
+    chain: FakeChain,
+    restore_height: Cell<u64>,
+    received_atomic: Cell<u64>,
+}
+
+impl Network for Outputs {
+    const CREATED_AT_MS: u64 = 1_700_000_000_000;
+
+    fn new(has_past: bool) -> Self {
+        let network = Self::default();
+        if has_past {
+            let income = network.receive(9_000_000_000_000);
+            let mut state = network.chain.0.lock();
+            let transfers = vec![("miner2".into(), 1_000_000_000_000)];
+            let past = state.build(vec![income.hash], transfers).unwrap();
+            state.submit(past.hash);
+        }
+        network.mine(2 * STABILITY);
+        let height = network.height();
+        network.chain.0.lock().created_height = height;
+        network
+    }
+
+    fn coin(&self) -> PayoutCoin {
+        let wallet = FakeChain(self.chain.0.clone(), self.restore_height.get());
+        PayoutCoin {
+            chain: Arc::new(self.chain.clone()),
+            wallet: Some(Arc::new(wallet)),
+            peer_wallets: Arc::new(Vec::new),
+        }
+    }
+
+    fn addresses() -> Vec<String> {
+        let miners = (1..=5).map(|number| format!("miner{number}"));
+        let others = ["operator", "alone"].map(String::from);
+        others.into_iter().chain(miners).collect()
+    }
+
+    fn mine(&self, blocks: u64) {
+        if blocks > 0 {
+            self.chain.0.lock().mine(blocks);
+        }
+    }
+
+    fn height(&self) -> u64 {
+        self.chain.0.lock().height
+    }
+
+    fn receive(&self, amount_atomic: u64) -> Income {
+        self.mine(1);
+        self.received_atomic.update(|sum| sum + amount_atomic);
+        let mut state = self.chain.0.lock();
+        Income { hash: state.receive(amount_atomic), height: state.height, amount_atomic }
+    }
+
+    fn drop_pending(&self) {
+        self.chain.0.lock().mempool.clear();
+    }
+
+    fn restore_wallet(&self, height: u64) {
+        self.restore_height.set(height);
+    }
+
+    fn transactions(&self) -> Vec<Transaction> {
+        let convert = |(tx, _): &(Tx, u64)| Transaction {
+            hash: tx.hash,
+            fee_atomic: tx.fee,
+            transfers: tx.transfers.clone(),
+        };
+        self.chain.0.lock().executed.iter().map(convert).collect()
+    }
+
+    fn balance_atomic(&self) -> u64 {
+        let spent = |tx: &Transaction| {
+            let amounts = tx.transfers.iter().map(|transfer| transfer.1);
+            tx.fee_atomic + amounts.sum::<u64>()
+        };
+        self.received_atomic.get() - self.transactions().iter().map(spent).sum::<u64>()
+    }
+}
+
+#[tokio::test]
+async fn no_restore_pays_twice_or_charges_another_payee() {
+    check::<Outputs>(&["unknown payees"]).await;
+}

@@ -1,0 +1,444 @@
+//! Property test for restoring from a backup (guarantees P3, P4 and P12), generic over the coin.
+//!
+//! A random history takes a backup at any point and loses its cluster at any later point. After a
+//! random delay, an operator follows the runbook and the pool resumes. The chain's transfers and
+//! balance must then show that no address received more than it earned or was charged for another's
+//! payment.
+//!
+//! Set `RAFTPOOL_TEST_SEED` to replay one history.
+
+mod outcome;
+mod runbook;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use raftpool_base::time::HOUR_MS;
+use raftpool_coin::payout::PayoutCoin;
+use raftpool_ledger::cluster::read;
+use raftpool_ledger::coin::{Coin, CoinCluster, CoinParams};
+use raftpool_ledger::command::by_user::Change;
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::*;
+use raftpool_ledger::sales::{PROVIDERS, SALES_VERSION, Sale};
+use raftpool_ledger::testing::*;
+use raftpool_ledger::view::LedgerView;
+use raftpool_ledger::{COMMAND_VERSION, Clock, Cluster, Outcome, StateError, compose};
+use raftpool_payout::testing::{
+    Context, ControlLoop, PayoutDriver, Scanner, new_alarms, queries, surplus_atomic,
+};
+use raftpool_payout::{PayoutConfig, PayoutDeps, Reconciliation, Statements};
+use raftpool_testkit::{Random, TestClock};
+
+const SEEDS: u64 = 100;
+/// Enough for an execution to become stable on every test chain.
+const STABLE_BLOCKS: u64 = 25;
+
+/// A chain with the pool's wallet.
+pub(super) trait Network {
+    /// Creation time of the pool. Must be over a minute after the wallet's prior history.
+    const CREATED_AT_MS: u64;
+
+    /// Creates a chain. With `has_prior_history`, the wallet paid one of the miners before the pool
+    /// existed.
+    fn new(has_past: bool) -> Self;
+    fn coin(&self) -> PayoutCoin;
+    /// Returns the operator's address, followed by the miners' addresses.
+    fn addresses() -> Vec<String>;
+    fn mine(&self, blocks: u64);
+    fn height(&self) -> u64;
+    /// Pays the wallet at least `amount_atomic` in a new block.
+    fn receive(&self, amount_atomic: u64) -> Income;
+    fn drop_pending(&self);
+    /// Makes the wallet returned by the next [`Self::coin`] lack all history below `height`.
+    fn restore_wallet(&self, height: u64);
+    /// Returns the wallet's executed transactions, oldest first.
+    fn transactions(&self) -> Vec<Transaction>;
+    /// Returns the on-chain balance of the wallet's address.
+    fn balance_atomic(&self) -> u64;
+}
+
+#[derive(Clone, Copy)]
+pub(super) struct Income {
+    pub(super) hash: [u8; 32],
+    pub(super) height: u64,
+    pub(super) amount_atomic: u64,
+}
+
+pub(super) struct Transaction {
+    pub(super) hash: [u8; 32],
+    pub(super) fee_atomic: u64,
+    pub(super) transfers: Vec<(String, u64)>,
+}
+
+/// Number of histories that hit each situation, used to detect a generator that misses one.
+type Coverage = BTreeMap<&'static str, u32>;
+
+pub(super) async fn check<N: Network>(also_expected: &[&str]) {
+    let chosen = std::env::var("RAFTPOOL_TEST_SEED").ok();
+    let chosen = chosen.map(|seed| seed.parse::<u64>().unwrap());
+    let mut coverage = Coverage::new();
+    for seed in chosen.map_or(0..=SEEDS - 1, |seed| seed..=seed) {
+        println!("seed {seed}");
+        let mut pool = Pool::<N>::new(seed);
+        pool.run().await;
+        for situation in pool.situations {
+            *coverage.entry(situation).or_default() += 1;
+        }
+    }
+    println!("{coverage:#?}");
+    let expected = [
+        "a backup of the very start",
+        "a backup of the previous version",
+        "a lost payout",
+        "a lost payment to the operator",
+        "a lost block",
+        "a lost import",
+        "a lost sale",
+        "an incomplete wallet",
+    ];
+    for situation in expected.iter().chain(also_expected) {
+        let is_covered = chosen.is_some() || coverage.contains_key(situation);
+        assert!(is_covered, "no history has {situation}");
+    }
+}
+
+/// The actual events, which the operator can look up outside the ledger.
+#[derive(Default)]
+struct Records {
+    /// Each block with its finder and the time it was found.
+    blocks: Vec<(Income, String, u64)>,
+    imports: BTreeMap<String, u64>,
+    reserve_atomic: u64,
+    sales: Vec<Sale>,
+}
+
+struct Leader {
+    driver: PayoutDriver,
+    scanner: Scanner,
+}
+
+struct Pool<N> {
+    network: N,
+    params: CoinParams,
+    addresses: Vec<String>,
+    ledger: Arc<MemoryCluster>,
+    time: Arc<TestClock>,
+    leader: Option<Leader>,
+    random: Random,
+    records: Records,
+    past_transactions: usize,
+    past_balance_atomic: u64,
+    situations: BTreeSet<&'static str>,
+}
+
+/// History generation.
+impl<N: Network> Pool<N> {
+    fn new(seed: u64) -> Self {
+        let network = N::new(seed.is_multiple_of(3));
+        let mut pool = Self {
+            params: network.coin().chain.params(),
+            addresses: N::addresses(),
+            ledger: Arc::default(),
+            time: TestClock::at(N::CREATED_AT_MS),
+            leader: None,
+            random: Random::new(seed),
+            records: Records::default(),
+            past_transactions: network.transactions().len(),
+            past_balance_atomic: network.balance_atomic(),
+            situations: BTreeSet::new(),
+            network,
+        };
+        let mut version = COMMAND_VERSION;
+        if pool.below(5) == 0 {
+            pool.situations.insert("a backup of the previous version");
+            version = SALES_VERSION;
+        }
+        pool.create(version);
+        pool
+    }
+
+    fn create(&self, version: u32) {
+        let chain = self.network.coin().chain;
+        let gateway = GatewaySettings {
+            max_minor: sample_gateway().approval_above_minor,
+            ..sample_gateway()
+        };
+        let settings = Settings {
+            network: chain.network(),
+            pool_address: chain.pool_address().into(),
+            solo_fee_bps: 1_000,
+            payout_threshold_atomic: self.coins(1) / 100,
+            payout_interval_ms: 1_000,
+            payout_payees_max: self.params.payees_max,
+            gateway: Some(gateway.into()),
+            ..sample_settings()
+        };
+        self.done(Body::FinalizeVersion(FinalizeVersion {
+            version,
+            reason: "test".into(),
+            term: 1,
+        }));
+        if self.params.id.is_default() {
+            return self.done(change_settings(settings));
+        }
+        let default = compose("test", self.now_ms(), change_settings(sample_settings()));
+        self.ledger.propose_now(default).unwrap();
+        let coin = Coin { name: "other".into(), display_name: "Other".into(), params: self.params };
+        self.done(add_coin(coin.to_definition(), settings));
+    }
+
+    async fn run(&mut self) {
+        let before = self.below(30).saturating_sub(5);
+        if before == 0 {
+            self.situations.insert("a backup of the very start");
+        }
+        for _ in 0..before {
+            self.event(true).await;
+        }
+        let backup = self.ledger.state();
+        for _ in 0..self.below(50) {
+            self.event(true).await;
+        }
+        if self.below(3) == 0 {
+            // Lose the cluster while a payout is in flight.
+            self.network.mine(STABLE_BLOCKS);
+            self.settle_blocks();
+            self.work(8).await;
+        }
+        self.leader = None;
+        self.wait_after_loss();
+        self.ledger = Arc::new(MemoryCluster::with_state(backup));
+        self.follow_runbook().await;
+        for _ in 0..self.below(15) {
+            self.event(false).await;
+        }
+        self.pay_everybody().await;
+        self.check_outcome();
+    }
+
+    async fn event(&mut self, may_sell: bool) {
+        let miner = 1 + self.below(self.addresses.len() as u64 - 1);
+        let miner = self.addresses[miner as usize].clone();
+        let amount_atomic = self.coins(1) + self.below(self.coins(3));
+        match self.below(20) {
+            0..=3 => self.find_block(miner, amount_atomic),
+            4..=5 if !self.records.imports.contains_key(&miner) => {
+                let amount_atomic = self.deposit(amount_atomic).await;
+                self.import(&miner, amount_atomic);
+                self.records.imports.insert(miner, amount_atomic);
+            }
+            6 => {
+                let amount_atomic = self.deposit(amount_atomic).await;
+                self.done(move_funds(Account::Deposits, Account::Reserve, amount_atomic));
+                self.records.reserve_atomic += amount_atomic;
+            }
+            7..=8 => self.withdraw(),
+            9..=10 if may_sell => self.sell(),
+            11..=13 => {
+                let blocks = 1 + self.below(2 * STABLE_BLOCKS);
+                self.network.mine(blocks);
+                self.settle_blocks();
+            }
+            _ => {
+                let steps = 1 + self.below(8);
+                self.work(steps).await;
+            }
+        }
+        self.time.advance(1_000);
+    }
+
+    fn find_block(&mut self, miner: String, amount_atomic: u64) {
+        let income = self.network.receive(amount_atomic);
+        let share = Share {
+            scheme: Scheme::Solo.into(),
+            height: income.height,
+            ..sample_share(&miner, 1_000, 10)
+        };
+        self.done(record_block(income.hash, income.height, share));
+        self.records.blocks.push((income, miner, self.now_ms()));
+    }
+
+    fn settle_blocks(&self) {
+        let maturing = self.view(|view| view.blocks_maturing());
+        for (income, ..) in &self.records.blocks {
+            let is_stable = income.height + STABLE_BLOCKS <= self.network.height();
+            if is_stable && maturing.iter().any(|block| block.hash == income.hash) {
+                let amount_atomic = income.amount_atomic;
+                self.done(settle_block(income.hash, amount_atomic, income.height));
+            }
+        }
+    }
+
+    /// The admin API compares a deposit with the wallet before it proposes it.
+    async fn deposit(&mut self, amount_atomic: u64) -> u64 {
+        let income = self.network.receive(amount_atomic);
+        let context = self.leader().driver.context();
+        surplus_atomic(&context).await.ok();
+        income.amount_atomic
+    }
+
+    fn import(&self, miner: &str, amount_atomic: u64) {
+        self.done(Body::ImportBalances(ImportBalances {
+            balances: vec![OpeningBalance {
+                miner: miner.into(),
+                amount_atomic,
+                threshold_atomic: 0,
+            }],
+            reason: "test".into(),
+            is_undo: false,
+        }));
+    }
+
+    /// The operator withdraws all fees and bought coins that the ledger shows. The ledger may
+    /// reject this.
+    fn withdraw(&self) {
+        let (fees, accounts) = self.view(|view| Ok((view.pool_fees()?, view.accounts()?)));
+        self.propose(Body::WithdrawFees(WithdrawFees {
+            miner: self.addresses[0].clone(),
+            amount_atomic: fees.available_atomic,
+            number: fees.next_withdrawal,
+            reason: "test".into(),
+        }));
+        self.propose(Body::MoveFunds(MoveFunds {
+            from: Account::Bought.into(),
+            to: Account::Mature.into(),
+            miner: self.addresses[0].clone(),
+            amount_atomic: accounts.bought_atomic.try_into().unwrap(),
+            reason: "test".into(),
+            allows_debt: false,
+        }));
+    }
+
+    /// The first miner with a balance chooses fiat payouts, and is the only seller from then on.
+    fn sell(&mut self) {
+        let miners = self.view(|view| view.miners(None, usize::MAX));
+        let sold = self.records.sales.first().map(|sale| &sale.miner);
+        let seller = miners.into_iter().find(|miner| {
+            miner.balance_atomic >= self.coins(1)
+                && miner.address != self.addresses[0]
+                && sold.is_none_or(|seller| *seller == miner.address)
+        });
+        let Some(seller) = seller.map(|miner| miner.address) else {
+            return;
+        };
+        if self.view(|view| view.user(1)).is_none() {
+            self.choose_fiat(&seller);
+        }
+        let now_ms = self.now_ms();
+        self.done(sample_price("USD", 10_000_000_000, now_ms));
+        if self.view(|view| view.sale_quote(&seller, now_ms)).is_ok() {
+            let id = self.view(|view| view.next_sale_id());
+            self.done(reserve_sale(id, &seller));
+            self.done(attempt_sale(id, 1));
+            self.done(note_sale(id, SaleResult::Paid));
+            self.records.sales.extend(self.view(|view| view.sale(id)));
+        }
+    }
+
+    fn choose_fiat(&self, miner: &str) {
+        self.done(register_user(1, "farm", "session"));
+        self.done(Body::OpenOwnerSession(OpenOwnerSession {
+            miner: miner.into(),
+            session_hash: vec![1; 32],
+            challenge: vec![1; 16],
+            expires_at_ms: self.now_ms() + 60_000,
+        }));
+        let proof = AddressProof { miner: miner.into(), owner_session_hash: vec![1; 32] };
+        self.done(as_user("session", Change::OwnAddress(proof)));
+        self.done(sample_destination("session", miner, Provider::Paypal, 1));
+        if self.view(|view| view.finalized_version()).version > SALES_VERSION {
+            self.done(sign_destination(miner, 1));
+        }
+        self.done(confirm_destination(miner, 1));
+    }
+
+    fn wait_after_loss(&mut self) {
+        if self.below(3) == 0 {
+            self.network.drop_pending();
+        }
+        let blocks = [0, 0, 1, 10, STABLE_BLOCKS, 200][self.below(6) as usize];
+        self.network.mine(blocks);
+        let hours = self.below(72);
+        self.time.advance(1_000 + hours * HOUR_MS);
+    }
+}
+
+impl<N: Network> Pool<N> {
+    fn below(&mut self, bound: u64) -> u64 {
+        self.random.below(bound)
+    }
+
+    fn coins(&self, count: u64) -> u64 {
+        count * self.params.currency.one_atomic()
+    }
+
+    fn now_ms(&self) -> u64 {
+        self.time.now_ms()
+    }
+
+    fn cluster(&self) -> Arc<dyn Cluster> {
+        CoinCluster::wrap(self.ledger.clone(), self.params.id)
+    }
+
+    fn view<T: Send>(
+        &self,
+        query: impl FnOnce(&LedgerView<'_>) -> Result<T, StateError> + Send,
+    ) -> T {
+        read(&*self.cluster(), |state| query(&LedgerView::new(state))).unwrap()
+    }
+
+    fn propose(&self, body: Body) -> Outcome {
+        let command =
+            Command { coin: self.params.id.field(), ..compose("test", self.now_ms(), body) };
+        self.ledger.propose_now(command).unwrap().outcome
+    }
+
+    #[track_caller]
+    fn done(&self, body: Body) {
+        assert_eq!(self.propose(body), Outcome::Done);
+    }
+
+    fn pause(&self, paused: bool, until_reconciled: bool) {
+        self.done(Body::PausePayouts(PausePayouts {
+            paused,
+            until_reconciled,
+            reason: "test".into(),
+            ..PausePayouts::default()
+        }));
+    }
+
+    fn leader(&mut self) -> &mut Leader {
+        let cluster = self.cluster();
+        self.leader.get_or_insert_with(|| {
+            let config = PayoutConfig {
+                observation_gap: Duration::ZERO,
+                resend_interval: Duration::ZERO,
+                retry_interval: Duration::ZERO,
+                ..PayoutConfig::default()
+            };
+            let parts = PayoutDeps {
+                cluster,
+                clock: self.time.clone(),
+                coin: self.network.coin(),
+                registry: prometheus::Registry::new(),
+                step_hook: None,
+            };
+            let context = Arc::new(Context::new(config, parts).unwrap());
+            let alarms = |name| Arc::new(new_alarms(name, &context));
+            Leader {
+                driver: PayoutDriver::new(context.clone(), alarms("payouts")),
+                scanner: Scanner::new(context.clone(), alarms("scans")),
+            }
+        })
+    }
+
+    async fn work(&mut self, steps: u64) {
+        let leader = self.leader();
+        leader.scanner.step().await;
+        for _ in 0..steps {
+            leader.driver.step().await;
+        }
+    }
+}

@@ -1,0 +1,199 @@
+//! The steps that an operator follows after a restore.
+
+use super::*;
+
+impl<N: Network> Pool<N> {
+    pub(super) async fn follow_runbook(&mut self) {
+        self.done(Body::BeginAnew(BeginAnew {
+            version: COMMAND_VERSION,
+            reason: "restored".into(),
+        }));
+        self.pause(true, true);
+        // For an output-based wallet, only the funding record can reveal a restore from too recent
+        // a height.
+        let has_funding = self.view(|view| view.wallet_history()).funding.is_some();
+        if self.below(3) == 0 && (has_funding || self.params.id.is_default()) {
+            self.situations.insert("an incomplete wallet");
+            let height = self.below(self.network.height() + 1);
+            self.network.restore_wallet(height);
+        }
+        let is_gateway_first = self.below(2) == 0;
+        if is_gateway_first {
+            self.reconcile_gateways();
+        }
+        self.reconcile().await;
+        if !is_gateway_first {
+            self.reconcile_gateways();
+        }
+        self.repeat_lost_credits();
+        self.pause(false, false);
+    }
+
+    fn reconcile_gateways(&mut self) {
+        for sale in self.records.sales.clone() {
+            if self.view(|view| view.sale_by_key(&sale.key)).is_none() {
+                self.situations.insert("a lost sale");
+                self.done(record_sale(&sale, SaleState::Paid));
+            }
+        }
+        for provider in PROVIDERS {
+            self.done(reconcile_gateway(provider, self.now_ms(), &[]));
+            self.done(pause_gateway(provider, false));
+        }
+    }
+
+    /// Repeats `payout reconcile` until it succeeds. If waiting does not help, the wallet is
+    /// restored in full.
+    async fn reconcile(&mut self) {
+        let mut last = None;
+        for attempt in 0..8 {
+            self.settle_blocks();
+            let steps = self.below(6);
+            self.work(steps).await;
+            let queries = queries(&self.leader().driver);
+            match queries.reconciliation().await {
+                Ok(preview) if preview.problems.is_empty() => {
+                    let statements = self.look_up_payees(&preview);
+                    let found = queries.reconciliation_with(&statements).await.unwrap();
+                    if self.record(found) {
+                        return;
+                    }
+                }
+                blocked => last = Some(blocked),
+            }
+            if attempt == 3 {
+                self.network.restore_wallet(0);
+                self.leader = None;
+            }
+            self.network.mine(STABLE_BLOCKS);
+        }
+        panic!("reconciliation stays blocked: {last:#?}");
+    }
+
+    /// The operator consults the logs only for transfers that the preview marks as uncertain.
+    fn look_up_payees(&mut self, preview: &Reconciliation) -> Statements {
+        let (mut statements, mut is_needed) = (Statements::default(), false);
+        for transaction in self.network.transactions() {
+            let hash = transaction.hash;
+            let Some(spend) = preview.spends.iter().find(|it| it.tx_hash == hash) else {
+                continue;
+            };
+            let marked = Vec::from_iter(preview.uncertain.iter().filter(|it| it.tx_hash == hash));
+            let is_unknown = spend.payees.is_empty() && marked.is_empty();
+            for (address, amount_atomic) in transaction.transfers {
+                let mark = marked.iter().find(|it| it.entry.amount_atomic == amount_atomic);
+                let situation = match mark.map(|it| it.guess.as_ref()) {
+                    None if !is_unknown => continue,
+                    None => "unknown payees",
+                    Some(None) => "an ambiguous payee",
+                    Some(Some(guess)) if *guess == address => "a right guess",
+                    Some(Some(_)) => "a wrong guess",
+                };
+                self.situations.insert(situation);
+                is_needed |= situation != "a right guess";
+                let paid = PaidTo { address, amount_atomic };
+                statements.paid.push((hex::encode(hash), paid));
+            }
+        }
+        match is_needed {
+            true => statements,
+            false => Statements::default(),
+        }
+    }
+
+    /// Records the reconciliation. Returns `false` if it was rejected and an unsigned payout had to
+    /// be cancelled first, as the rejection instructs.
+    fn record(&mut self, found: Reconciliation) -> bool {
+        assert!(found.payee_problems.is_empty(), "{found:#?}");
+        for spend in found.spends.into_iter().map(Some).chain([None]) {
+            if let Some(spend) = &spend {
+                self.situations.insert("a lost payout");
+                if spend.payees.iter().any(|it| it.address == self.addresses[0]) {
+                    self.situations.insert("a lost payment to the operator");
+                }
+            }
+            let outcome = self.propose(Body::ReconcilePayouts(ReconcilePayouts {
+                is_complete: spend.is_none(),
+                spend,
+                stable_height: found.stable_height,
+                reason: "test".into(),
+            }));
+            if outcome != Outcome::Done {
+                let open = self.view(|view| view.open_payouts());
+                let unsigned = open.iter().find(|it| it.variants.is_empty());
+                self.done(Body::ReleasePayout(ReleasePayout {
+                    payout_id: unsigned.unwrap_or_else(|| panic!("{outcome:?}")).id,
+                    reason: "test".into(),
+                    term: 1,
+                    is_manual: true,
+                }));
+                return false;
+            }
+        }
+        true
+    }
+
+    fn repeat_lost_credits(&mut self) {
+        for (income, miner, mined_at_ms) in self.records.blocks.clone() {
+            if self.view(|view| view.block(&income.hash)).is_some() {
+                continue;
+            }
+            self.situations.insert("a lost block");
+            self.done(Body::ReportBlock(ReportBlock {
+                hash: income.hash.to_vec(),
+                height: income.height,
+                topoheight: income.height,
+                amount_atomic: income.amount_atomic,
+            }));
+            self.done(Body::AdoptBlock(AdoptBlock {
+                hash: income.hash.to_vec(),
+                scheme: Scheme::Solo.into(),
+                miner,
+                mined_at_ms,
+                network_difficulty: vec![10],
+                reason: "test".into(),
+                ..AdoptBlock::default()
+            }));
+        }
+        self.settle_blocks();
+        for (miner, amount_atomic) in &self.records.imports {
+            if self.view(|view| view.opening_balance(miner)).is_none() {
+                self.situations.insert("a lost import");
+                self.import(miner, *amount_atomic);
+            }
+        }
+        let deposited = self.records.imports.values().sum::<u64>() + self.records.reserve_atomic;
+        let recorded = self.view(|view| view.accounts()).deposits_atomic;
+        let lost_atomic = deposited - u64::try_from(recorded).unwrap();
+        if lost_atomic > 0 {
+            self.done(move_funds(Account::Deposits, Account::Reserve, lost_atomic));
+        }
+    }
+
+    /// Runs until all balances are paid.
+    ///
+    /// A transaction from the lost cluster may execute after the reconciliation, which pauses
+    /// payouts again. The pool only detects this when a payout is due, so one last block is added.
+    pub(super) async fn pay_everybody(&mut self) {
+        self.network.mine(STABLE_BLOCKS);
+        self.find_block(self.addresses[0].clone(), self.coins(1));
+        for _ in 0..30 {
+            self.network.mine(STABLE_BLOCKS);
+            self.settle_blocks();
+            self.withdraw();
+            self.time.advance(1_000);
+            self.work(12).await;
+            if self.view(|view| view.payouts_paused()).is_some() {
+                self.situations.insert("an execution after the reconciliation");
+                self.reconcile().await;
+                self.pause(false, false);
+            }
+            let threshold_atomic = self.coins(1) / 100;
+            let payable = self.view(|view| view.payable(threshold_atomic, 1));
+            if payable.is_empty() && self.view(|view| view.open_payouts()).is_empty() {
+                return;
+            }
+        }
+        panic!("payouts do not end: {}", self.leader().driver.step().await);
+    }
+}

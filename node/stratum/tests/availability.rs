@@ -1,0 +1,64 @@
+//! A node that cannot serve the coin releases the miners of every protocol (guarantee P6).
+
+use std::future::ready;
+
+use raftpool_stratum::Availability;
+use raftpool_testkit::eventually;
+use raftpool_xelis_testkit::getwork::assert_upgrade_rejected;
+use raftpool_xelis_testkit::*;
+
+const REASON: &str = "cannot store shares at the moment, use another node";
+
+/// Runs a monitor until it has published the result of its commit check.
+async fn set_can_commit(availability: &Availability, can_commit: bool) {
+    let check_commit = || ready(can_commit.then_some(()).ok_or_else(|| "no leader".to_owned()));
+    tokio::select! {
+        () = availability.monitor(check_commit, || Ok(())) => {}
+        () = availability.until_available(), if can_commit => {}
+        _ = availability.until_unavailable(), if !can_commit => {}
+    }
+}
+
+#[tokio::test]
+async fn miners_of_every_protocol_are_released_and_rejected_until_the_node_can_commit() {
+    let pool = Pool::one_port().await;
+    let mut stratum = pool.miner(MINER, "x").await;
+    let mut xatum = pool.xatum_miner("xatum").await;
+    let mut getwork = pool.getwork_miner(MINER, "getwork").await;
+    let mut not_logged_in = pool.connect().await;
+    not_logged_in.send(r#"{"id":7,"method":"mining.ping"}"#).await;
+    not_logged_in.line().await;
+
+    set_can_commit(&pool.availability, false).await;
+    stratum.assert_closed_with(REASON).await;
+    not_logged_in.assert_closed_with(REASON).await;
+    xatum.assert_closed_with(REASON).await;
+    let message = getwork.close_reason().await;
+    assert!(message.contains(REASON), "{message}");
+    drop(getwork);
+    pool.until_disconnects("unavailable", 4.0).await;
+
+    pool.connect().await.assert_closed_with(REASON).await;
+    let path = format!("/getwork/{MINER}/w");
+    assert_upgrade_rejected(pool.serve_http().await, &path, 503, REASON).await;
+    assert_eq!(pool.rejected_connections("unavailable"), 2.0);
+
+    set_can_commit(&pool.availability, true).await;
+    assert!(is_accepted(&pool.miner(MINER, "x").await.share(1).await));
+}
+
+#[tokio::test]
+async fn block_of_a_released_miner_is_submitted_and_recorded_when_the_node_can_commit() {
+    let pool = Pool::start().await;
+    let mut client = pool.miner(MINER, "x").await;
+    pool.new_template(template_of(101, 1));
+    let job = client.next_job().await;
+    pool.cluster.hold_proposal(client.send_share(&job.id, 1)).await;
+
+    set_can_commit(&pool.availability, false).await;
+    client.assert_closed_with(REASON).await;
+    eventually("the block is submitted", || pool.daemon.blocks.lock().len() == 1).await;
+    assert_eq!(pool.totals().blocks, 0);
+    pool.cluster.open();
+    eventually("the block is recorded", || pool.totals().blocks == 1).await;
+}

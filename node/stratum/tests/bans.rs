@@ -1,0 +1,459 @@
+//! Bans by bad share ratio: their targets, their messages and the rejections that never count.
+
+use std::time::Duration;
+
+use raftpool_ledger::Outcome;
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::{BanWorker, LiftBan};
+use raftpool_stratum::{BanConfig, LocalBanTarget, StratumConfig};
+use raftpool_testkit::{DEADLINE, eventually};
+use raftpool_xelis_testkit::*;
+use serde_json::Value;
+use tokio::io::AsyncWriteExt;
+
+/// A difficulty that no test share meets.
+const TOO_HARD: &str = "d=1000000000";
+
+fn with_bans(change: impl FnOnce(&mut BanConfig)) -> StratumConfig {
+    let mut config = config();
+    config.bans.shares_min = 10;
+    change(&mut config.bans);
+    config
+}
+
+/// Sends low-difficulty shares until one triggers a ban. Returns its response and the connection's
+/// last line.
+async fn flood(client: &mut Client) -> (Value, String) {
+    let job = client.job.clone().unwrap();
+    for nonce in 0..200 {
+        let line = share_line(1_000 + nonce, &job.id, nonce);
+        if client.writer.write_all(line.as_bytes()).await.is_err() {
+            break;
+        }
+        match client.raw_line().await {
+            None => break,
+            Some(line) if line.contains("banned for") => {
+                let last = client.last_line().await.unwrap();
+                return (serde_json::from_str(&line).unwrap(), last);
+            }
+            Some(_) => {}
+        }
+    }
+    panic!("no ban");
+}
+
+fn ban_of(pool: &Pool, name: &str) -> Option<raftpool_ledger::view::Ban> {
+    pool.read(|view| view.ban(MINER, name, 0))
+}
+
+fn lift(pool: &Pool, name: &str) -> Outcome {
+    let lift =
+        Body::LiftBan(LiftBan { miner: MINER.into(), worker: name.into(), reason: "test".into() });
+    pool.cluster.command(1, lift)
+}
+
+fn ban_manually(pool: &Pool, name: &str, duration_ms: u64) {
+    let now_ms = 1_700_000_000_000;
+    let ban = Body::BanWorker(BanWorker {
+        miner: MINER.into(),
+        worker: name.into(),
+        reason: "by hand".into(),
+        until_ms: now_ms + duration_ms,
+    });
+    assert_eq!(pool.cluster.command(now_ms, ban), Outcome::Done);
+}
+
+/// Returns the response to a login that must be rejected.
+async fn rejected(pool: &Pool, name: &str) -> Value {
+    let mut client = pool.connect().await;
+    client.send_login(&worker(name), "x").await;
+    let response = client.response(2).await;
+    assert_eq!(client.raw_line().await, None, "closed at once");
+    response
+}
+
+#[tokio::test]
+async fn bad_shares_ban_only_that_worker_with_reason() {
+    let pool = Pool::with(with_bans(|_| {})).await;
+    let mut honest = pool.miner(&worker("honest"), "x").await;
+    let mut bad = pool.miner(&worker("bad"), TOO_HARD).await;
+    let mut second_connection = pool.miner(&worker("bad"), "x").await;
+    let (response, last) = flood(&mut bad).await;
+    assert_rejected(&response, 23, "low difficulty");
+    assert_rejected(&response, 23, "banned for another 600 s");
+    assert_rejected(&response, 23, "10 of its 10 shares");
+    assert!(last.contains("banned for another"), "{last}");
+    // The worker's other connection is also closed with the reason.
+    second_connection.assert_closed_with("10 of its 10 shares").await;
+    pool.until_disconnects("banned", 2.0).await;
+
+    assert_rejected(&rejected(&pool, "bad").await, 24, "banned for another");
+    assert_eq!(pool.metric("banned_refusals_total", Some("worker")), 1.0);
+    assert_eq!(pool.bans("worker"), 1.0);
+    assert_eq!(pool.bans("ip"), 0.0);
+
+    assert!(is_accepted(&honest.share(1).await));
+    let mut other = pool.miner(&worker("other"), "x").await;
+    assert!(is_accepted(&other.share(2).await));
+    eventually("the ledger has the ban", || ban_of(&pool, "bad").is_some()).await;
+    let ban = ban_of(&pool, "bad").unwrap();
+    assert_eq!(ban.author, "node 1");
+    eventually("it is no longer this node's alone", || pool.server.local_bans().is_empty()).await;
+}
+
+#[tokio::test]
+async fn invalid_shares_on_old_job_count_towards_ban() {
+    let pool = Pool::with(with_bans(|_| {})).await;
+    let mut bad = pool.miner(&worker("bad"), TOO_HARD).await;
+    pool.new_template(template(110));
+    eventually("the new template is out", || pool.metric("jobs_sent_total", None) > 1.0).await;
+    let job = bad.job.clone().unwrap();
+    assert_rejected(&bad.submit(&job.id, 1_000).await, 23, "low difficulty");
+    bad.job = Some(job);
+    let (_, last) = flood(&mut bad).await;
+    assert!(last.contains("10 of its 10 shares"), "{last}");
+}
+
+#[tokio::test]
+async fn ban_applies_and_is_lifted_on_all_nodes() {
+    let first = Pool::with(with_bans(|_| {})).await;
+    let second = Pool::over(with_bans(|_| {}), first.cluster.clone(), 2).await;
+    let mut remote_miner = second.miner(&worker("bad"), "x").await;
+    let mut bad = first.miner(&worker("bad"), TOO_HARD).await;
+    flood(&mut bad).await;
+    remote_miner.assert_closed_with("10 of its 10 shares").await;
+    for pool in [&first, &second] {
+        assert_rejected(&rejected(pool, "bad").await, 24, "banned for another");
+    }
+    assert_eq!(lift(&first, "bad"), Outcome::Done);
+    for pool in [&first, &second] {
+        eventually("the lifting is known", || {
+            pool.metric("bans_lifted_total", Some("worker")) == 1.0
+        })
+        .await;
+        pool.miner(&worker("bad"), "x").await;
+    }
+}
+
+#[tokio::test]
+async fn ban_expires() {
+    let pool = Pool::with(with_bans(|_| {})).await;
+    ban_manually(&pool, "rig", 200);
+    assert_rejected(&rejected(&pool, "rig").await, 24, "by hand");
+    // The test clock advances only when read, by one millisecond each time.
+    loop {
+        let mut client = pool.connect().await;
+        client.send_login(&worker("rig"), "x").await;
+        if client.next_job_or_end().await {
+            return;
+        }
+    }
+}
+
+#[tokio::test]
+async fn ban_without_quorum_is_local_and_can_be_lifted() {
+    let pool = Pool::with(with_bans(|_| {})).await;
+    let mut bad = pool.miner(&worker("bad"), TOO_HARD).await;
+    pool.cluster.close();
+    flood(&mut bad).await;
+    assert_rejected(&rejected(&pool, "bad").await, 24, "banned");
+    let bans = pool.server.local_bans();
+    let target = LocalBanTarget::Worker { address: MINER.into(), worker: "bad".into() };
+    assert!(bans.len() == 1 && bans[0].who == target, "{bans:?}");
+    assert!(pool.server.lift_local_ban(&target));
+    assert!(!pool.server.lift_local_ban(&target));
+    pool.miner(&worker("bad"), "x").await;
+    pool.cluster.open();
+}
+
+/// Guarantee P7: rejections caused by a lost node or quorum do not count against the miner.
+#[tokio::test]
+async fn failover_rejections_do_not_count_towards_ban() {
+    let pool = Pool::with(with_bans(|_| {})).await;
+    let mut miner = pool.miner(&worker("rig"), "x").await;
+    let job = miner.job.clone().unwrap();
+    // Shares for jobs from the miner's previous node.
+    for nonce in 0..30 {
+        let (code, _) = rejection(&miner.submit("00000bad00000001", nonce).await);
+        assert_eq!(code, 21);
+    }
+    // Resubmissions of a share that is waiting for a quorum.
+    let waiting = pool.cluster.hold_proposal(miner.send_share(&job.id, 1)).await;
+    for _ in 0..30 {
+        assert_eq!(rejection(&miner.submit(&job.id, 1).await).0, 22);
+    }
+    pool.cluster.open();
+    assert!(is_accepted(&miner.response(waiting).await));
+    // Stale shares.
+    pool.new_template(template(110));
+    eventually("the new template is out", || pool.metric("jobs_sent_total", None) > 1.0).await;
+    for nonce in 100..130 {
+        assert_rejected(&miner.submit(&job.id, nonce).await, 21, "stale");
+    }
+    let job = miner.job.clone().unwrap();
+    assert!(is_accepted(&miner.submit(&job.id, 2).await));
+    assert_eq!(pool.metric("bans_total", None), 0.0);
+}
+
+/// Guarantee P7: a miner may resend a share while the pool is slow to verify it.
+#[tokio::test]
+async fn duplicates_of_unverified_share_do_not_count_towards_ban() {
+    let pool = Pool::with(StratumConfig {
+        shares_in_flight_per_connection: 500,
+        unproven_requests_per_second: 1_000_000,
+        ..with_bans(|_| {})
+    })
+    .await;
+    let mut impatient = pool.miner(&worker("rig"), "x").await;
+    let mut flooder = pool.miner(OTHER_MINER, "x").await;
+    let job = flooder.job.clone().unwrap();
+    let flood = share_lines(&job.id, 0..200);
+    flooder.send_bytes(flood.as_bytes()).await;
+    eventually("the verifiers are busy", || pool.queued_or_hashed() > 150.0).await;
+    let copies: String = (1..=30).map(|id| share_line(id, &job.id, 1)).collect();
+    impatient.send_bytes(copies.as_bytes()).await;
+    let mut accepted = 0;
+    for _ in 0..30 {
+        let response = impatient.line().await;
+        match is_accepted(&response) {
+            true => accepted += 1,
+            false => assert_eq!(rejection(&response).0, 22, "{response}"),
+        }
+    }
+    assert_eq!(accepted, 1);
+    assert_eq!(pool.metric("bans_total", None), 0.0);
+    assert_eq!(pool.ledger_miner(MINER).unwrap().shares, 1);
+}
+
+#[tokio::test]
+async fn wrong_clock_does_not_count_towards_ban() {
+    let pool = Pool::with(with_bans(|_| {})).await;
+    let mut client = pool.getwork_miner(MINER, "rig").await;
+    let valid = client.job.clone().unwrap().work;
+    for nonce in 0..15 {
+        for (timestamp_ms, expected) in
+            [(valid.timestamp_ms - 2_000, "earlier"), (valid.timestamp_ms + 60_000, "ahead")]
+        {
+            let mut wrong = valid;
+            (wrong.nonce, wrong.timestamp_ms) = (nonce, timestamp_ms);
+            let reason = client.submit(&wrong).await.unwrap_err();
+            assert!(reason.contains(expected), "{reason}");
+        }
+    }
+    assert_eq!(client.submit(&valid).await, Ok(()));
+    assert_eq!(pool.metric("bans_total", None), 0.0);
+}
+
+#[tokio::test]
+async fn bad_share_ratio_survives_reconnect_and_good_shares_offset_it() {
+    let pool = Pool::with(with_bans(|bans| bans.shares_min = 20)).await;
+    let bad_shares = async |mut client: Client, count: u64| {
+        for nonce in 0..count {
+            assert_eq!(rejection(&client.share(nonce).await).0, 23);
+        }
+        client
+    };
+    drop(bad_shares(pool.miner(&worker("bad"), TOO_HARD).await, 12).await);
+    assert_eq!(pool.metric("bans_total", None), 0.0);
+    let mut again = pool.miner(&worker("bad"), TOO_HARD).await;
+    let (response, _) = flood(&mut again).await;
+    assert_rejected(&response, 23, "20 of its 20 shares");
+
+    // Thirty good shares offset twenty bad ones.
+    let mut good = pool.miner(&worker("good"), "x").await;
+    for nonce in 0..30 {
+        assert!(is_accepted(&good.share(nonce).await));
+    }
+    bad_shares(pool.miner(&worker("good"), TOO_HARD).await, 20).await;
+    assert!(is_accepted(&good.share(31).await));
+    assert_eq!(pool.metric("bans_total", None), 1.0);
+}
+
+#[tokio::test]
+async fn ip_is_banned_only_when_bad_workers_outnumber_good() {
+    let pool = Pool::with(with_bans(|bans| bans.workers_per_ip = 2)).await;
+    let mut good = Vec::new();
+    for number in 0..2 {
+        let mut miner = pool.miner(&worker(&format!("good{number}")), "x").await;
+        assert!(is_accepted(&miner.share(1).await));
+        good.push(miner);
+    }
+    for number in 0..2 {
+        let mut bad = pool.miner(&worker(&format!("bad{number}")), TOO_HARD).await;
+        flood(&mut bad).await;
+    }
+    assert_eq!(pool.bans("ip"), 0.0, "as many are good");
+    let mut bad = pool.miner(&worker("bad2"), TOO_HARD).await;
+    flood(&mut bad).await;
+    eventually("the address is refused", || pool.bans("ip") == 1.0).await;
+    let message = pool.connect().await.last_line().await.unwrap();
+    assert!(message.contains("several of its workers"), "{message}");
+    assert_eq!(pool.rejected_connections("banned"), 1.0);
+    // Existing connections stay open.
+    assert!(is_accepted(&good[0].share(2).await));
+    let ip = LocalBanTarget::Ip([127, 0, 0, 1].into());
+    assert!(pool.server.local_bans().iter().any(|ban| ban.who == ip));
+    assert!(pool.server.lift_local_ban(&ip));
+    pool.miner(&worker("good0"), "x").await;
+}
+
+#[tokio::test]
+async fn ip_sending_only_garbage_is_banned() {
+    let pool = Pool::with(with_bans(|bans| bans.garbage_per_ip = 3)).await;
+    for round in 0..3 {
+        let mut client = pool.connect().await;
+        client.send_bytes(b"\xff\xfe\xfd\n").await;
+        client.last_line().await;
+        pool.until_disconnects("binary", f64::from(round + 1)).await;
+    }
+    eventually("the address is refused", || pool.bans("ip") == 1.0).await;
+    let message = pool.connect().await.last_line().await.unwrap();
+    assert!(message.contains("sent malformed data"), "{message}");
+}
+
+#[tokio::test]
+async fn bans_can_be_disabled() {
+    let pool = Pool::with(with_bans(|bans| bans.bad_percent = 0)).await;
+    let mut bad = pool.miner(MINER, TOO_HARD).await;
+    for nonce in 0..30 {
+        assert_eq!(rejection(&bad.share(nonce).await).0, 23);
+    }
+    assert_eq!(pool.metric("bans_total", None), 0.0);
+}
+
+#[tokio::test]
+async fn last_connections_are_reserved_for_known_workers() {
+    let pool = Pool::with(StratumConfig {
+        connections_max: 10,
+        reserve_for_known_percent: 50,
+        ..config()
+    })
+    .await;
+    let mut known = pool.miner(&worker("known"), "x").await;
+    assert!(is_accepted(&known.share(1).await));
+    drop(known);
+    eventually("it is gone", || pool.server.connections() == 0).await;
+
+    let mut new_workers = Vec::new();
+    for number in 0..5 {
+        new_workers.push(pool.miner(&worker(&format!("new{number}")), "x").await);
+    }
+    let response = rejected(&pool, "late").await;
+    assert_rejected(&response, 20, "reserves its remaining connections for known workers");
+    assert_eq!(pool.metric("shed_total", Some("connections")), 1.0);
+    let mut known = pool.miner(&worker("known"), "x").await;
+    assert!(is_accepted(&known.share(2).await));
+}
+
+#[tokio::test]
+async fn rejected_sub_worker_does_not_close_proxy() {
+    let pool = Pool::with(StratumConfig {
+        connections_max: 10,
+        reserve_for_known_percent: 50,
+        ..config()
+    })
+    .await;
+    ban_manually(&pool, "bad", 600_000);
+    let mut proxy = pool.miner(&worker("proxy"), "x").await;
+    let mut others = Vec::new();
+    for number in 0..4 {
+        others.push(pool.miner(&worker(&format!("new{number}")), "x").await);
+    }
+    let _one_more = pool.connect().await;
+    eventually("the node is nearly full", || pool.server.connections() == 6).await;
+    assert_eq!(proxy.authorize(&worker("sub"), "x").await["result"], true);
+    assert_eq!(pool.metric("shed_total", None), 0.0);
+    assert_rejected(&proxy.authorize(&worker("bad"), "x").await, 24, "by hand");
+    for _ in 0..6 {
+        assert_eq!(rejection(&proxy.authorize("nobody", "x").await).0, 24);
+    }
+    assert!(is_accepted(&proxy.share(1).await));
+    let sessions = pool.server.sessions();
+    assert_eq!(sessions[0].worker, "proxy");
+}
+
+#[tokio::test]
+async fn only_known_workers_are_admitted_while_verifiers_are_busy() {
+    let pool = Pool::configured(|config| config.verification_queue_max = 40).await;
+    let mut known = pool.miner(&worker("known"), "x").await;
+    assert!(is_accepted(&known.share(1).await));
+    let mut flooder = pool.miner(OTHER_MINER, "x").await;
+    let job = flooder.job.clone().unwrap();
+    let mut shed_count = None;
+    let deadline = tokio::time::Instant::now() + DEADLINE;
+    let mut nonce = 0;
+    while shed_count.is_none() {
+        assert!(tokio::time::Instant::now() < deadline, "never busy");
+        let lines = share_lines(&job.id, nonce..nonce + 60);
+        nonce += 60;
+        flooder.send_bytes(lines.as_bytes()).await;
+        let mut new_worker = pool.connect().await;
+        new_worker.send_login(&worker("new"), "x").await;
+        if !new_worker.next_job_or_end().await {
+            shed_count = Some(pool.metric("shed_total", Some("verification")));
+        }
+    }
+    assert!(shed_count.is_some_and(|count| count > 0.0));
+    pool.miner(&worker("known"), "x").await;
+}
+
+#[tokio::test]
+async fn one_ip_cannot_fill_verification_queue() {
+    let pool = Pool::configured(|config| config.unverified_shares_per_ip_max = 5).await;
+    let mut flooder = pool.miner(MINER, "x").await;
+    let job = flooder.job.clone().unwrap();
+    let lines = share_lines(&job.id, 0..60);
+    flooder.send_bytes(lines.as_bytes()).await;
+    let (mut accepted, mut rejected) = (0, 0);
+    while accepted + rejected < 60 {
+        let line = flooder.line().await;
+        if !line["method"].is_null() {
+            continue;
+        }
+        if is_accepted(&line) {
+            accepted += 1;
+            continue;
+        }
+        assert_rejected(&line, 20, "from this IP address");
+        rejected += 1;
+    }
+    assert!(accepted >= 5 && rejected > 0, "{accepted} accepted");
+    let counted = pool.metric("verification_refused_total", Some("ip"));
+    assert_eq!(counted, f64::from(rejected));
+    // The limit is temporary, so later shares are accepted.
+    assert!(is_accepted(&flooder.submit(&job.id, 1_000).await));
+    tokio::time::timeout(Duration::from_secs(10), pool.server.shutdown()).await.unwrap();
+}
+
+/// Worker names are public, so bad shares from an impostor must not get the real worker banned.
+#[tokio::test]
+async fn impostor_is_banned_without_affecting_real_worker() {
+    let pool = Pool::with(with_bans(|_| {})).await;
+    let mut owner = pool.miner(&worker("rig"), "d=1").await;
+    for nonce in 1..=20 {
+        assert!(is_accepted(&owner.share(nonce).await));
+    }
+    let connect_from_other_ip = async || {
+        let stream = attack::connect(pool.address(), [127, 9, 9, 9].into()).await;
+        Client::over(stream.unwrap())
+    };
+    let mut impostor = connect_from_other_ip().await.logged_in(&worker("rig"), TOO_HARD).await;
+    let (response, last) = flood(&mut impostor).await;
+    assert_rejected(&response, 23, "at this IP address is banned");
+    assert!(last.contains("at this IP address is banned"), "{last}");
+
+    assert_eq!(ban_of(&pool, "rig"), None, "no other node hears of it");
+    assert!(is_accepted(&owner.share(100).await));
+    let mut again = pool.miner(&worker("rig"), "d=1").await;
+    assert!(is_accepted(&again.share(101).await));
+    let mut impostor = connect_from_other_ip().await;
+    impostor.send_login(&worker("rig"), "x").await;
+    impostor.assert_closed_with("at this IP address is banned").await;
+
+    let [local] = &pool.server.local_bans()[..] else {
+        panic!("one ban");
+    };
+    assert!(local.reason.contains("127.9.9.9"), "{}", local.reason);
+    let target = LocalBanTarget::Worker { address: MINER.into(), worker: "rig".into() };
+    assert!(pool.server.lift_local_ban(&target) && pool.server.local_bans().is_empty());
+}

@@ -1,0 +1,156 @@
+//! Difficulty adjustment as observed by miners.
+
+use raftpool_stratum::{StratumConfig, Verification};
+use raftpool_testkit::{eventually, with_timeout};
+use raftpool_xelis_testkit::*;
+
+fn config_with_interval(interval_ms: u64) -> StratumConfig {
+    StratumConfig {
+        target_share_interval_ms: interval_ms,
+        job_refresh_ms: 20,
+        starting_difficulty: 64,
+        ..config()
+    }
+}
+
+#[tokio::test]
+async fn idle_miner_gets_lower_difficulty_just_before_next_job() {
+    let pool = Pool::with(config_with_interval(10)).await;
+    let mut client = pool.miner(MINER, "x").await;
+    assert_eq!(client.difficulty, 64);
+    let mut previous = String::new();
+    loop {
+        let line = client.line().await;
+        let method = line["method"].as_str().unwrap().to_owned();
+        if previous == "mining.set_difficulty" {
+            assert_eq!(method, "mining.notify", "nothing comes between a difficulty and its job");
+        }
+        if line["params"] == serde_json::json!([1]) {
+            break;
+        }
+        previous = method;
+    }
+}
+
+#[tokio::test]
+async fn difficulty_persists_across_reconnect() {
+    let cluster = GatedCluster::new();
+    let slow_vardiff = StratumConfig { starting_difficulty: 1, ..config_with_interval(60_000) };
+    let pool = Pool::over(slow_vardiff.clone(), cluster.clone(), 1).await;
+    let mut client = pool.miner(&format!("{MINER}.rig1"), "x").await;
+    for nonce in 0..12 {
+        assert!(is_accepted(&client.share(nonce).await));
+    }
+    while client.difficulty == 1 {
+        client.next_job().await;
+    }
+    let raised = client.difficulty;
+    let stored = || pool.ledger_worker(MINER, "rig1").map_or(0, |worker| worker.difficulty);
+    eventually("the ledger knows the difficulty", || stored() >= raised).await;
+    let stored = stored();
+    drop(client);
+    pool.server.shutdown().await;
+
+    // Another process, as after a restart or on another node.
+    let next = Pool::over(slow_vardiff, cluster, 2).await;
+    let client = next.miner(&format!("{MINER}.rig1"), "x").await;
+    assert_eq!(client.difficulty, stored);
+    let new_worker = next.miner(&format!("{MINER}.rig2"), "x").await;
+    assert_eq!(new_worker.difficulty, 1);
+}
+
+#[tokio::test]
+async fn share_is_credited_at_its_jobs_difficulty() {
+    let pool = Pool::with(config_with_interval(10)).await;
+    let mut client = pool.miner(MINER, "x").await;
+    let first = client.job.clone().unwrap();
+    while client.difficulty == 64 {
+        client.next_job().await;
+    }
+    let nonce = client.find_nonce(&first, 64, true, 0);
+    assert!(is_accepted(&client.submit(&first.id, nonce).await));
+    assert_eq!(pool.ledger_miner(MINER).unwrap().work, 64);
+    let low = client.find_nonce(&first, 64, false, 0);
+    assert_eq!(rejection(&client.submit(&first.id, low).await).0, 23);
+}
+
+#[tokio::test]
+async fn requested_difficulty_is_clamped() {
+    let bounds = StratumConfig {
+        minimum_difficulty: 10,
+        maximum_difficulty: 100,
+        ..config_with_interval(60_000)
+    };
+    let pool = Pool::with(bounds).await;
+    assert_eq!(pool.miner(MINER, "d=1").await.difficulty, 10);
+    assert_eq!(pool.miner(MINER, "d=50").await.difficulty, 50);
+    assert_eq!(pool.miner(&format!("{MINER}+100000"), "x").await.difficulty, 100);
+    assert_eq!(pool.miner(MINER, "sd=70").await.difficulty, 70);
+}
+
+fn overloaded() -> StratumConfig {
+    StratumConfig {
+        verification: Verification::CostOnly,
+        verifier_threads: 1,
+        minimum_difficulty: 64,
+        ..config_with_interval(100)
+    }
+}
+
+#[tokio::test]
+async fn overload_raises_fixed_difficulty_and_credits_raised_value() {
+    let pool = Pool::with(overloaded()).await;
+    let mut client = pool.miner(MINER, "d=64").await;
+    let (mut work, mut nonces) = (0, 0..);
+    let flood = async {
+        while client.difficulty == 64 {
+            // Send in batches, so that the verifier is never idle.
+            let (job, mut ids) = (client.job.clone().unwrap(), Vec::new());
+            for nonce in nonces.by_ref().take(32) {
+                ids.push(client.send_share(&job.id, nonce).await);
+            }
+            while !ids.is_empty() {
+                let line = client.line().await;
+                client.handle_notification(&line);
+                if let Some(index) = ids.iter().position(|id| line["id"] == *id) {
+                    ids.swap_remove(index);
+                    work += 64 * u128::from(is_accepted(&line));
+                }
+            }
+        }
+    };
+    with_timeout(flood).await;
+    assert!(pool.metric("verification_capacity", None) > 0.0);
+    let job = client.next_job().await;
+    work += u128::from(client.difficulty);
+    assert!(is_accepted(&client.submit(&job.id, u64::MAX).await));
+    assert_eq!(pool.ledger_miner(MINER).unwrap().work, work);
+}
+
+#[tokio::test]
+async fn invalid_share_flood_does_not_raise_honest_difficulty() {
+    let mut config = overloaded();
+    config.verification = Verification::Full;
+    config.bans.bad_percent = 0;
+    config.unproven_requests_per_second = 100_000;
+    config.target_share_interval_ms = 2_000;
+    let pool = Pool::with(config).await;
+    let mut honest = pool.miner(MINER, "d=64").await;
+    let mut flooder = pool.miner(&worker("flood"), "d=1000000000").await;
+    let utilization = || pool.metric("verification_utilization_ratio", None);
+    let mut nonces = 0..;
+    // The gauge is smoothed, so the regulator has seen several seconds of overload by then.
+    while utilization() < 0.5 {
+        let (job, mut last) = (flooder.job.clone().unwrap(), 0);
+        for nonce in nonces.by_ref().take(32) {
+            last = flooder.send_share(&job.id, nonce).await;
+        }
+        assert!(!is_accepted(&flooder.response(last).await));
+    }
+    let interval_s = pool.metric("share_interval_seconds", None);
+    assert!((1.0..=2.0).contains(&interval_s), "{interval_s}");
+    pool.new_template(template(101));
+    let work_hash = honest.job.clone().unwrap().work_hash;
+    while honest.next_job().await.work_hash == work_hash {}
+    assert_eq!(honest.difficulty, 64);
+}

@@ -1,0 +1,37 @@
+//! Assertions on text and on generated files.
+
+use std::path::Path;
+
+/// Asserts that `text`, usually an error, contains `part`.
+#[track_caller]
+pub fn assert_contains(text: impl ToString, part: &str) {
+    let text = text.to_string();
+    assert!(text.contains(part), "`{part}` is not in: {text}");
+}
+
+/// Returns whether `UPDATE_EXPECT` is set, which makes tests record their expectations.
+pub fn is_updating() -> bool {
+    std::env::var_os("UPDATE_EXPECT").is_some()
+}
+
+/// Asserts that the file contains `generated`, or writes it if [`is_updating`].
+#[track_caller]
+pub fn assert_up_to_date(path: impl AsRef<Path>, generated: &str) {
+    let path = path.as_ref();
+    if is_updating() {
+        return std::fs::write(path, generated).unwrap();
+    }
+    let committed = std::fs::read_to_string(path).unwrap_or_default();
+    if committed == generated {
+        return;
+    }
+    let equal = committed.lines().zip(generated.lines()).take_while(|(a, b)| a == b).count();
+    panic!(
+        "{}:{} is out of date; if the change is intended, run this test with UPDATE_EXPECT=1\n\
+         committed: {:?}\ngenerated: {:?}",
+        path.display(),
+        equal + 1,
+        committed.lines().nth(equal),
+        generated.lines().nth(equal),
+    );
+}
