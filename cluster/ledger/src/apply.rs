@@ -16,7 +16,7 @@ use crate::reader::{LedgerView, Result as ViewResult};
 use crate::record::load;
 use crate::state::{Changes, Overlay};
 use crate::text::{RULE_VERSION, is_plain, sanitize};
-use crate::version::FinalizedVersion;
+use crate::version::finalized;
 use crate::version::supported::COMMAND_FORMAT;
 use crate::{Outcome, Rejection, StateError, StateRead, invariant, key};
 
@@ -112,8 +112,7 @@ fn sanitized(state: &dyn StateRead, command: &Command) -> Result<Option<Command>
     if is_plain(&command.author) && reason.is_none_or(|reason| is_plain(reason)) {
         return Ok(None);
     }
-    let finalized = FinalizedVersion::from_record(load(state, &key::finalized_version())?);
-    if finalized.version < RULE_VERSION {
+    if finalized(state)?.version < RULE_VERSION {
         return Ok(None);
     }
     let mut sanitized = command.clone();

@@ -3,19 +3,18 @@
 use std::ops::ControlFlow;
 
 use raftpool_proto::ledger as row;
-use row::audit::Change as Row;
+use row::audit::Change;
 
-use crate::bans::BanTarget;
-use crate::command::{MoveFunds, Scheme, SetPrice, Settings};
+use crate::command::Settings;
 use crate::draft::Draft;
 use crate::key;
 use crate::reader::{LedgerView, Result};
-use crate::record::{damaged, each, hash};
+use crate::record::{damaged, each};
 use crate::state::Direction;
 use crate::version::has_security_rules;
 
 /// Records a change in the audit log.
-pub(crate) fn audit(draft: &mut Draft<'_>, reason: &str, change: Row) -> Result<()> {
+pub(crate) fn audit(draft: &mut Draft<'_>, reason: &str, change: Change) -> Result<()> {
     let index = draft.entry.index;
     let mut audit = row::Audit {
         index,
@@ -52,135 +51,12 @@ pub struct Audit {
     pub more: Vec<Change>,
 }
 
-/// A manual change.
-#[derive(Debug, Clone, PartialEq)]
-pub enum Change {
-    /// The new settings.
-    Settings(Box<Settings>),
-    Branding(row::BrandingChanged),
-    /// An invitation for a node was created or redeemed.
-    NodeInvitation(row::NodeInvitationAudit),
-    Paused,
-    Resumed,
-    TokenCreated {
-        miner: String,
-        label: String,
-    },
-    TokenRevoked {
-        miner: String,
-        label: String,
-    },
-    /// The token requirement of an address was set or cleared.
-    TokenRequired {
-        miner: String,
-        is_required: bool,
-    },
-    FundsMoved(Box<MoveFunds>),
-    /// Opening balances were credited or taken back.
-    BalancesImported(row::BalancesImported),
-    /// The price was set, accepted or cleared.
-    PriceSet(SetPrice),
-    /// Ledger time was set back.
-    TimeRewound {
-        by_ms: u64,
-    },
-    /// A manual transfer was reversed.
-    MoveReversed {
-        /// Log index of the original transfer.
-        index: u64,
-        original: Box<MoveFunds>,
-    },
-    /// A stray block was recorded as a found block.
-    BlockAdopted {
-        hash: [u8; 32],
-        /// Reward paid by the chain.
-        amount_atomic: u64,
-    },
-    /// An operator discarded a block that could not be settled.
-    BlockDiscarded {
-        hash: [u8; 32],
-    },
-    /// A payout was approved for signing.
-    PayoutApproved {
-        payout_id: u64,
-    },
-    /// A payout was cancelled and payouts were paused.
-    PayoutRejected {
-        payout_id: u64,
-    },
-    /// A sale, a destination or a payment gateway was changed.
-    Gateway {
-        /// Name of the command.
-        action: String,
-        /// Description of the change.
-        summary: String,
-    },
-    /// All or part of a reconciliation with the chain was recorded.
-    PayoutsReconciled {
-        /// Whether the reconciliation ended, so that payouts may be resumed.
-        is_complete: bool,
-    },
-    /// A signed payout was abandoned.
-    PayoutAbandoned {
-        payout_id: u64,
-    },
-    /// An operator cancelled an unsigned payout.
-    PayoutReleased {
-        payout_id: u64,
-    },
-    /// A payout hold was placed on an address or lifted.
-    AddressHeld {
-        miner: String,
-        is_held: bool,
-    },
-    PreferencesSet {
-        miner: String,
-        /// Minimum balance for a payout; 0 means the pool's threshold.
-        threshold_atomic: u64,
-        /// Scheme for shares that specify none; unspecified means the pool's default.
-        scheme: Scheme,
-    },
-    /// A user was created or changed.
-    UserManaged(row::UserManaged),
-    /// A worker was banned by an operator.
-    WorkerBanned {
-        miner: String,
-        worker: String,
-        until_ms: u64,
-    },
-    /// An address or a network was banned.
-    BroadBanImposed {
-        target: BanTarget,
-        until_ms: u64,
-    },
-    /// The ban of an address or a network was lifted.
-    BroadBanLifted {
-        target: BanTarget,
-    },
-    /// A worker's ban was lifted.
-    BanLifted {
-        miner: String,
-        worker: String,
-    },
-    /// A block was settled because an operator confirmed its reward.
-    BlockConfirmed {
-        hash: [u8; 32],
-        amount_atomic: u64,
-    },
-    /// An operator acknowledged a stray block.
-    StrayAcknowledged {
-        hash: [u8; 32],
-        /// Reward paid by the chain.
-        amount_atomic: u64,
-    },
-}
-
 impl LedgerView<'_> {
     /// Returns audit entries below log index `before`, newest first.
     pub fn audits(&self, before: Option<u64>, limit: usize) -> Result<Vec<Audit>> {
         let range = key::audits_below(before.unwrap_or(u64::MAX));
         self.page_rev(range, limit, |_, audit| {
-            let change = |change: Option<Row>| read(change.ok_or_else(|| damaged("audit"))?);
+            let change = |change: Option<Change>| change.ok_or_else(|| damaged("audit"));
             let more = audit.more.into_iter().map(|further| change(further.change));
             Ok(Audit {
                 author_id: (audit.author_id > 0).then_some(audit.author_id),
@@ -200,7 +76,7 @@ impl LedgerView<'_> {
         let (mut found, mut count, range) = (None, 0, key::audits_below(index));
         each(self.state, range, Direction::Descending, |_, audit| {
             count += 1;
-            if let Some(Row::Settings(settings)) = audit.change {
+            if let Some(Change::Settings(settings)) = audit.change {
                 found = Some(settings);
             }
             Ok(match found.is_some() || count >= changes_max {
@@ -231,7 +107,7 @@ impl LedgerView<'_> {
             key::audits_below(u64::MAX),
             Direction::Descending,
             |_, audit| match audit.change {
-                Some(Row::Settings(settings)) if audit.time_ms <= time_ms => {
+                Some(Change::Settings(settings)) if audit.time_ms <= time_ms => {
                     found = Some(settings);
                     Ok(ControlFlow::Break(()))
                 }
@@ -240,66 +116,4 @@ impl LedgerView<'_> {
         )?;
         Ok(found)
     }
-}
-
-fn read(change: Row) -> Result<Change> {
-    Ok(match change {
-        Row::Settings(settings) => Change::Settings(Box::new(settings)),
-        Row::BrandingChanged(change) => Change::Branding(change),
-        Row::NodeInvitation(invitation) => Change::NodeInvitation(invitation),
-        Row::Paused(true) => Change::Paused,
-        Row::Paused(false) => Change::Resumed,
-        Row::TokenMade(created) => {
-            Change::TokenCreated { miner: created.miner, label: created.label }
-        }
-        Row::TokenRevoked(revoked) => {
-            Change::TokenRevoked { miner: revoked.miner, label: revoked.label }
-        }
-        Row::TokenRequired(rule) => {
-            Change::TokenRequired { miner: rule.miner, is_required: rule.is_required }
-        }
-        Row::UserManaged(managed) => Change::UserManaged(managed),
-        Row::WorkerBanned(ban) => {
-            Change::WorkerBanned { miner: ban.miner, worker: ban.worker, until_ms: ban.until_ms }
-        }
-        Row::BroadBanImposed(ban) => Change::BroadBanImposed {
-            target: BanTarget::read(&ban.miner, &ban.network)?,
-            until_ms: ban.until_ms,
-        },
-        Row::BroadBanLifted(lift) => {
-            Change::BroadBanLifted { target: BanTarget::read(&lift.miner, &lift.network)? }
-        }
-        Row::BanLifted(lift) => Change::BanLifted { miner: lift.miner, worker: lift.worker },
-        Row::StrayAcknowledged(stray) => Change::StrayAcknowledged {
-            hash: hash(&stray.hash)?,
-            amount_atomic: stray.amount_atomic,
-        },
-        Row::BlockConfirmed(block) => {
-            Change::BlockConfirmed { hash: hash(&block.hash)?, amount_atomic: block.amount_atomic }
-        }
-        Row::FundsMoved(funds) => Change::FundsMoved(Box::new(funds)),
-        Row::BalancesImported(summary) => Change::BalancesImported(summary),
-        Row::PriceSet(change) => Change::PriceSet(change),
-        Row::TimeRewound(by_ms) => Change::TimeRewound { by_ms },
-        Row::MoveReversed(reversed) => Change::MoveReversed {
-            index: reversed.index,
-            original: Box::new(reversed.original.unwrap_or_default()),
-        },
-        Row::BlockAdopted(block) => {
-            Change::BlockAdopted { hash: hash(&block.hash)?, amount_atomic: block.amount_atomic }
-        }
-        Row::BlockDiscarded(block) => Change::BlockDiscarded { hash: hash(&block)? },
-        Row::PayoutApproved(payout_id) => Change::PayoutApproved { payout_id },
-        Row::PayoutRejected(payout_id) => Change::PayoutRejected { payout_id },
-        Row::Gateway(row::GatewayAudit { action, summary }) => Change::Gateway { action, summary },
-        Row::PayoutsReconciled(is_complete) => Change::PayoutsReconciled { is_complete },
-        Row::PayoutAbandoned(payout_id) => Change::PayoutAbandoned { payout_id },
-        Row::PayoutReleased(payout_id) => Change::PayoutReleased { payout_id },
-        Row::AddressHeld(hold) => Change::AddressHeld { miner: hold.miner, is_held: hold.is_held },
-        Row::PreferencesSet(preferences) => Change::PreferencesSet {
-            scheme: preferences.scheme(),
-            miner: preferences.miner,
-            threshold_atomic: preferences.payout_threshold_atomic,
-        },
-    })
 }

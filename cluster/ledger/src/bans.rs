@@ -17,6 +17,7 @@ pub(crate) mod view;
 pub use broad::{BROAD_BANS_MAX, BanTarget};
 pub use ip_network::{IpNetwork, parse_ip};
 
+use raftpool_base::time::DAY_MS;
 use raftpool_proto::ledger as row;
 
 use crate::arithmetic::subtract;
@@ -34,7 +35,7 @@ pub const BANS_MAX: u64 = 10_000;
 /// must not be able to fill the table and shield established workers from bans.
 pub const BANS_RESERVED_FOR_KNOWN_WORKERS: u64 = 1_000;
 /// Maximum ban duration: one year.
-pub const BAN_MS_MAX: u64 = 366 * 86_400_000;
+pub const BAN_MS_MAX: u64 = 366 * DAY_MS;
 
 /// Maximum number of expired bans that one command removes.
 const EXPIRED_REMOVED_MAX: usize = 16;

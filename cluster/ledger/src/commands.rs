@@ -87,9 +87,9 @@ commands! { (draft, settings, command)
         8 if command.settings.as_ref().is_some_and(|it| !it.fee_recipients_bps.is_empty()),
         10 if command.settings.as_ref().is_some_and(archive::is_configured),
         11 if command.settings.as_ref().is_some_and(sales::settings::is_configured) =>
-        settings::change(draft, command);
+        settings::change::apply(draft, command);
     // This command raises the version, so its proposer checks with every member instead.
-    FinalizeVersion(reason) "finalize_version" 2 => version::finalize(draft, command);
+    FinalizeVersion(reason) "finalize_version" 2 => version::finalize::apply(draft, command);
     BeginAnew(reason) "begin_anew" 3 => restore::begin(draft, command);
     RewindTime(reason) "rewind_time" 5 => rewind::rewind(draft, command);
     AddCoin(reason) "add_coin" 9, 10 if command.settings.as_deref().is_some_and(archive::is_configured),
@@ -172,13 +172,13 @@ commands! { (draft, settings, command)
     CloseOwnerSession "close_owner_session" 1 => owners::close(draft, command);
     ChangeByOwner "change_by_owner" 1, 3 if !command.referral_code.is_empty(),
         6 if command.evicts_account, 12 if command.removes_destination =>
-        owners::change(draft, settings, command);
+        owners::change::apply(draft, settings, command);
     MakeToken(reason) "make_token" 1 => tokens::create(draft, command);
     RevokeToken(reason) "revoke_token" 1 => tokens::revoke(draft, command);
     RequireToken(reason) "require_token" 1 => tokens::require(draft, command);
     BanWorker(reason) "ban_worker" 1 => bans::ban(draft, command);
     LiftBan(reason) "lift_ban" 1 => bans::lift(draft, command);
-    ImposeBan(reason) "impose_ban" 8 => bans::broad::impose(draft, command);
+    ImposeBan(reason) "impose_ban" 8 => bans::broad::create(draft, command);
     LiftBroadBan(reason) "lift_broad_ban" 8 => bans::broad::lift(draft, command);
 
     RegisterUser "register_user" 3 => users::register(require_v3(draft)?, settings, command);

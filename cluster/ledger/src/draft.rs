@@ -4,7 +4,7 @@ use raftpool_proto::ledger::Reference;
 
 use crate::coin::{CoinId, CoinParams, CoinState};
 use crate::error::{CommandError, EntryContext};
-use crate::journal::Journal;
+use crate::journal::pending::Journal;
 use crate::key::{Key, Mark, Range};
 use crate::reader::LedgerView;
 use crate::record::{self, Record};

@@ -7,38 +7,25 @@ pub(crate) mod verify;
 pub(crate) mod view;
 pub(crate) mod workers;
 
+pub use view::group_of;
+
 pub use workers::{CHOICES_MAX, CHOICES_PER_USER_MAX, WORKERS_PER_CHANGE_MAX};
 
 use raftpool_proto::ledger::{self as row, User};
+use view::group_position;
 
 use crate::command::{Group, Prefix};
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::notifications::rules;
-use crate::users::addresses::check_followed;
 use crate::users::check::{check_count, check_id, check_label, require};
+use crate::users::following::check_followed;
 use crate::{UserRejection, key};
 
 /// Maximum number of groups per user.
 pub const GROUPS_MAX: usize = 64;
 /// Maximum number of prefixes per group.
 pub const PREFIXES_MAX: usize = 16;
-
-/// Returns the group with the longest prefix that matches a worker. On a tie, a prefix that
-/// specifies the address wins.
-pub fn group_of(groups: &[Group], miner: &str, worker: &str) -> Option<u64> {
-    let is_match = |prefix: &Prefix| {
-        let start = worker.get(..prefix.text.len());
-        start.is_some_and(|start| start.eq_ignore_ascii_case(&prefix.text))
-            && (prefix.miner.is_empty() || prefix.miner == miner)
-    };
-    groups
-        .iter()
-        .flat_map(|group| group.prefixes.iter().map(|prefix| (group.id, prefix)))
-        .filter(|(_, prefix)| is_match(prefix))
-        .max_by_key(|(_, prefix)| (prefix.text.len(), !prefix.miner.is_empty()))
-        .map(|(id, _)| id)
-}
 
 pub(crate) fn create(
     draft: &mut Draft<'_>,
@@ -104,10 +91,6 @@ pub(crate) fn remove_user(draft: &mut Draft<'_>, user: &User) -> Result<(), Comm
         draft.delete_all(key::worker_choices(user.id, &address.miner))?;
     }
     Ok(())
-}
-
-pub(crate) fn group_position(groups: &[Group], id: u64) -> Result<usize, UserRejection> {
-    groups.iter().position(|group| group.id == id).ok_or(UserRejection::Unknown("group"))
 }
 
 fn check_group(user: &User, groups: &[Group], group: &Group) -> Result<(), CommandError> {

@@ -7,11 +7,13 @@
 //! so they accumulate in one entry per hour, as do the debt repayments that follow them.
 
 pub(crate) mod income;
+pub(crate) mod pending;
 pub(crate) mod verify;
 pub(crate) mod view;
 
 use std::collections::BTreeMap;
 
+use pending::NewEntry;
 use raftpool_proto::ledger as row;
 use row::EntryKind;
 
@@ -28,17 +30,6 @@ use crate::record::{decode_u128, encode_u128};
 /// Period over which PPS and FPPS shares accumulate in one entry.
 const PAID_HOUR_MS: u64 = 3_600_000;
 
-/// The pending journal writes of one command.
-#[derive(Default)]
-pub(crate) struct Journal {
-    /// Loaded on first use.
-    accounts: Option<row::Accounts>,
-    drafts: BTreeMap<EntryKind, NewEntry>,
-    current: EntryKind,
-    /// Whether a single operator causes the transfers while two approvals are required.
-    pub(crate) is_marking: bool,
-}
-
 /// The subject of a journal entry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Subject {
@@ -46,12 +37,6 @@ pub(crate) enum Subject {
     Payout(u64),
     Day(u64),
     Pool,
-}
-
-#[derive(Default)]
-struct NewEntry {
-    entry: row::JournalEntry,
-    lines: BTreeMap<u64, row::JournalLine>,
 }
 
 /// Changes the miner's part of an account. Returns `false` if the account is not tracked per miner.
@@ -295,13 +280,6 @@ impl Draft<'_> {
             }
             Ok(existing.index)
         })
-    }
-}
-
-impl Journal {
-    fn line(&mut self, number: u64) -> &mut row::JournalLine {
-        let draft = self.drafts.entry(self.current).or_default();
-        draft.lines.entry(number).or_default()
     }
 }
 

@@ -3,6 +3,7 @@
 //! The ledger stores only the hash of an invitation's secret. A redeemed invitation stays on record,
 //! so that any leader can finish adding its node.
 
+use raftpool_base::time::DAY_MS;
 use raftpool_proto::ledger::audit::Change;
 use raftpool_proto::ledger::{NodeInvitation, NodeInvitationAudit, NodeInvitations};
 
@@ -11,7 +12,6 @@ use crate::check::{check_hash, check_reason, hex, invalid};
 use crate::command::{InviteNode, RedeemNodeInvitation};
 use crate::draft::Draft;
 use crate::error::CommandError;
-use crate::quota::DAY_MS;
 use crate::reader::{LedgerView, Result as ViewResult};
 use crate::{Outcome, Rejection, key};
 

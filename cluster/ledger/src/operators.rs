@@ -12,7 +12,7 @@ mod manage;
 pub use crate::names::role_name;
 pub use invitations::{INVITATION_TIME_MS, INVITATIONS_MAX};
 pub(crate) use limits::delay_first_factor;
-pub use manage::{OPERATORS_MAX, action_name};
+pub use manage::OPERATORS_MAX;
 pub(crate) use manage::{audit_user_action, create, manage};
 
 use raftpool_proto::ledger::{self as row, User};

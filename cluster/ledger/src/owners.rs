@@ -12,23 +12,18 @@
 //!
 //! Rules introduced in command version 3 apply once that version is finalized.
 
+pub(crate) mod change;
 pub(crate) mod view;
 
 use raftpool_proto::ledger as row;
 
-use crate::arithmetic::add;
 use crate::check::{check_hash, invalid};
-use crate::command::{
-    ChangeByOwner, CloseOwnerSession, MakeToken, OpenOwnerSession, RequireToken, RevokeToken,
-    SecurityEvent, SetMinerPreferences, Settings, WorkerLabel,
-};
+use crate::command::{CloseOwnerSession, OpenOwnerSession};
 use crate::draft::Draft;
 use crate::error::CommandError;
-use crate::incentives::referrals;
-use crate::miner_settings::{self, check_known};
-use crate::users::policy;
+use crate::miner_settings::check_known;
 use crate::version::is_finalized;
-use crate::{Outcome, Rejection, key, tokens, users};
+use crate::{Outcome, Rejection, key};
 
 /// Prefix of every session token, which makes it recognizable to people and tools.
 pub const SESSION_PREFIX: &str = "rps_";
@@ -46,16 +41,11 @@ pub const CHANGES_PER_SESSION_MAX: u64 = 200;
 /// Maximum number of changes per address and UTC day of ledger time. Exceeds the total of all
 /// sessions that can be open at once.
 pub const CHANGES_PER_DAY_MAX: u64 = (SESSIONS_MAX + 2) * CHANGES_PER_SESSION_MAX;
-/// The daily limit before version 3, when changes were not counted per session.
-const LEGACY_CHANGES_PER_DAY_MAX: u64 = 200;
 /// Maximum length of a worker label.
 pub const LABEL_BYTES_MAX: usize = 64;
 
 /// Domain separation context for session hashes.
 const HASH_CONTEXT: &str = "raftpool 2026-11 owner's session";
-/// Audit log reason for an owner's changes.
-const REASON: &str = "by the owner of the address";
-const DAY_MS: u64 = 86_400_000;
 
 /// Returns the hash that identifies a session.
 pub fn session_hash(session: &str) -> [u8; 32] {
@@ -160,108 +150,6 @@ pub(crate) fn use_challenge(
     close(ledger, &closing).map(drop)
 }
 
-/// Applies an owner's changes atomically.
-pub(crate) fn change(
-    draft: &mut Draft<'_>,
-    settings: &Settings,
-    command: &ChangeByOwner,
-) -> Result<Outcome, CommandError> {
-    let miner = &command.miner;
-    users::addresses::check_coin(draft, miner)?;
-    authorize_and_count(draft, command)?;
-    users::setting_changes::record(draft, command)?;
-    set_preferences(draft, settings, command)?;
-    if let Some(is_required) = command.is_token_required {
-        let rule = RequireToken { miner: miner.clone(), is_required, reason: REASON.into() };
-        tokens::require(draft, &rule)?;
-    }
-    if let Some(label) = &command.label {
-        set_label(draft, miner, label)?;
-    }
-    if let Some(token) = &command.token {
-        if token.miner != *miner {
-            return Err(invalid("token", "must belong to the same address").into());
-        }
-        let token = MakeToken { reason: REASON.into(), ..(**token).clone() };
-        tokens::create(draft, &token)?;
-    }
-    if !command.referral_code.is_empty() {
-        referrals::bind(draft, settings, miner, &command.referral_code)?;
-    }
-    if !command.revoked_token_id.is_empty() {
-        let token_id = command.revoked_token_id.clone();
-        let revoke = RevokeToken { miner: miner.clone(), token_id, reason: REASON.into() };
-        tokens::revoke(draft, &revoke)?;
-    }
-    if policy::changes_other_settings(command)
-        && let Some(user) = draft.view().owning_user(miner)?
-    {
-        let event = policy::address_security_payload(
-            SecurityEvent::TermsChanged,
-            draft.coin.id,
-            miner,
-            None,
-        );
-        policy::report(draft, &user, event)?;
-    }
-    if command.removes_destination {
-        crate::sales::destination::remove_by_owner(draft, miner)?;
-    }
-    if command.evicts_account {
-        users::addresses::disown(draft, miner, SecurityEvent::Evicted, false)?;
-    }
-    Ok(Outcome::Done)
-}
-
-/// Counts a change. Rejects it if there is no open session or a change limit is reached.
-fn authorize_and_count(draft: &mut Draft<'_>, command: &ChangeByOwner) -> Result<(), CommandError> {
-    let mut owner = load_owner(draft, &command.miner)?;
-    if !is_open(&owner, &command.session_hash, draft.time_ms) {
-        // A user account has a separate counter, so that it cannot exhaust the wallet holder's
-        // limit.
-        users::addresses::authorize_owner_change(draft, command)?;
-        if let Some(is_hidden) = command.is_hidden {
-            owner.is_hidden = is_hidden;
-            draft.put(key::owner(&command.miner), &owner);
-        }
-        return Ok(());
-    }
-    let day = draft.time_ms / DAY_MS;
-    if owner.day != day {
-        (owner.day, owner.changes) = (day, 0);
-    }
-    let is_by_session = is_finalized(draft, 3)?;
-    if is_by_session {
-        count_session_change(&mut owner, &command.session_hash)?;
-    }
-    let changes_max = match is_by_session {
-        true => CHANGES_PER_DAY_MAX,
-        false => LEGACY_CHANGES_PER_DAY_MAX,
-    };
-    if owner.changes >= changes_max {
-        return Err(Rejection::TooManyOwnerChanges { changes_max }.into());
-    }
-    owner.changes = add(owner.changes, 1, "changes per owner")?;
-    if let Some(is_hidden) = command.is_hidden {
-        owner.is_hidden = is_hidden;
-    }
-    draft.put(key::owner(&command.miner), &owner);
-    Ok(())
-}
-
-fn count_session_change(owner: &mut row::Owner, session_hash: &[u8]) -> Result<(), CommandError> {
-    let mut sessions = owner.sessions.iter_mut();
-    let Some(session) = sessions.find(|known| known.hash == session_hash) else {
-        return Err(Rejection::OwnerSessionExpired.into());
-    };
-    if session.changes >= CHANGES_PER_SESSION_MAX {
-        let changes_max = CHANGES_PER_SESSION_MAX;
-        return Err(Rejection::OwnerSessionUsedUp { changes_max }.into());
-    }
-    session.changes = add(session.changes, 1, "changes per session")?;
-    Ok(())
-}
-
 fn is_open(owner: &row::Owner, session_hash: &[u8], now_ms: u64) -> bool {
     expires_at_ms(owner, session_hash, now_ms).is_some()
 }
@@ -275,44 +163,6 @@ pub(crate) fn expires_at_ms(owner: &row::Owner, hash: &[u8], now_ms: u64) -> Opt
     };
     let session = owner.sessions.iter().find(is_match);
     session.map(|session| session.expires_at_ms)
-}
-
-fn set_preferences(
-    draft: &mut Draft<'_>,
-    settings: &Settings,
-    command: &ChangeByOwner,
-) -> Result<(), CommandError> {
-    if command.payout_threshold_atomic.is_none() && command.scheme.is_none() {
-        return Ok(());
-    }
-    let own = draft.get_or_default(&key::preferences(&command.miner))?;
-    let threshold_atomic = command.payout_threshold_atomic;
-    let preferences = SetMinerPreferences {
-        miner: command.miner.clone(),
-        payout_threshold_atomic: threshold_atomic.unwrap_or(own.payout_threshold_atomic),
-        scheme: command.scheme.unwrap_or(own.scheme),
-        reason: REASON.into(),
-    };
-    miner_settings::prefer(draft, settings, &preferences)?;
-    Ok(())
-}
-
-fn set_label(draft: &mut Draft<'_>, miner: &str, label: &WorkerLabel) -> Result<(), CommandError> {
-    let WorkerLabel { worker, label } = label;
-    if label.len() > LABEL_BYTES_MAX || label.chars().any(char::is_control) {
-        return Err(invalid("label", "must be one line of at most 64 bytes").into());
-    }
-    tokens::check_plain(draft, "label", label)?;
-    if draft.get(&key::worker(miner, worker))?.is_none() {
-        let (miner, worker) = (miner.to_owned(), worker.clone());
-        return Err(Rejection::UnknownWorker { miner, worker }.into());
-    }
-    let label_key = key::label(miner, worker);
-    match label.is_empty() {
-        true => draft.delete(label_key),
-        false => draft.put(label_key, &row::OwnLabel { label: label.clone() }),
-    }
-    Ok(())
 }
 
 fn load_owner(draft: &Draft<'_>, miner: &str) -> Result<row::Owner, CommandError> {

@@ -8,6 +8,7 @@ mod decimal;
 pub use decimal::{NANO, format_nano, parse_nano};
 pub use raftpool_proto::ledger::Prices;
 
+use raftpool_base::time::DAY_MS;
 use raftpool_proto::ledger as row;
 
 use crate::audits::audit;
@@ -15,7 +16,6 @@ use crate::check::{check_reason, invalid};
 use crate::command::{Price, PriceAction, SetPrice};
 use crate::draft::Draft;
 use crate::error::CommandError;
-use crate::quota::DAY_MS;
 use crate::reader::{LedgerView, Result as ViewResult};
 use crate::version::is_finalized;
 use crate::{ACCESS_VERSION, Outcome, Rejection, key};
@@ -25,7 +25,7 @@ pub const PRICE_VERSION: u32 = 8;
 /// Maximum price: a billion units of the currency per coin.
 pub const PRICE_NANO_MAX: u64 = NANO * NANO;
 /// Maximum validity period of a price.
-pub const LIFETIME_MS_MAX: u64 = 30 * 86_400_000;
+pub const LIFETIME_MS_MAX: u64 = 30 * DAY_MS;
 /// A report that differs by more than this from any feed price of the last hour is held for an
 /// operator's review.
 pub const JUMP_PERCENT_MAX: u64 = 20;

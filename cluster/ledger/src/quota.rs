@@ -1,11 +1,10 @@
 //! Cluster-wide daily quotas. Days are in UTC, by ledger time.
 
+use raftpool_base::time::DAY_MS;
+
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::{UserRejection, key};
-
-pub(crate) const HOUR_MS: u64 = 3_600_000;
-pub(crate) const DAY_MS: u64 = 24 * HOUR_MS;
 
 /// The subject of pool-wide quotas.
 pub(crate) const POOL: &[u8] = &[];

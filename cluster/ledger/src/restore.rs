@@ -20,7 +20,7 @@ use crate::error::{ApplyError, CommandError};
 use crate::reader::{LedgerView, Result as ViewResult};
 use crate::record::{each, text};
 use crate::state::Direction;
-use crate::version::raise;
+use crate::version::finalize::raise;
 use crate::version::supported::COMMAND_VERSION;
 use crate::{Outcome, key, notifications, owners, payouts, sales, users};
 

@@ -10,6 +10,7 @@ mod work;
 
 use std::ops::ControlFlow;
 
+use raftpool_base::time::DAY_MS;
 use raftpool_proto::ledger as row;
 
 use crate::audits::audit;
@@ -70,7 +71,7 @@ struct Now(u64);
 
 impl Now {
     fn day(self) -> u64 {
-        self.0 / crate::quota::DAY_MS
+        self.0 / DAY_MS
     }
 
     fn cap(self, time_ms: &mut u64) {

@@ -1,10 +1,11 @@
 //! The leader's housekeeping, in steps that are small enough not to delay shares.
 
+use raftpool_base::time::DAY_MS;
+
 use crate::command::Sweep;
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::notifications::{events, outbox, reports};
-use crate::quota::DAY_MS;
 use crate::reader::{LedgerView, Result as ViewResult};
 use crate::record::keys;
 use crate::{Outcome, key, sales, users};

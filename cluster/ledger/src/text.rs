@@ -83,6 +83,12 @@ pub fn sanitize(text: &str) -> Cow<'_, str> {
     Cow::Owned(sanitize.collect())
 }
 
+/// Sanitizes and truncates text from other programs, which must never make a command fail.
+pub(crate) fn sanitize_text(text: &str, bytes_max: usize) -> String {
+    let text = sanitize(text);
+    text[..text.floor_char_boundary(bytes_max)].to_owned()
+}
+
 /// Formats a count with a noun whose plural ends in "s": "1 payee", "2 payees".
 pub fn pluralize(count: impl Display, noun: &str) -> String {
     let count = count.to_string();
@@ -106,13 +112,6 @@ pub fn duration(duration_ms: u64) -> String {
         true => "0 seconds".into(),
         false => parts.join(" "),
     }
-}
-
-/// Normalizes PEM text for strict parsers. Removes byte-order marks, and inserts the missing line
-/// break between concatenated files.
-pub fn normalize_pem(pem: &[u8]) -> Vec<u8> {
-    let text = String::from_utf8_lossy(pem).replace('\u{feff}', "");
-    text.replace("----------BEGIN ", "-----\n-----BEGIN ").into()
 }
 
 #[cfg(test)]

@@ -9,10 +9,12 @@ pub(crate) mod addresses;
 mod changes;
 pub(crate) mod check;
 pub(crate) mod credentials;
+pub(crate) mod following;
 pub(crate) mod lifecycle;
 pub(crate) mod locks;
 pub(crate) mod policy;
 mod proof;
+pub(crate) mod recovery_methods;
 pub(crate) mod rejection;
 pub(crate) mod reseal;
 pub(crate) mod secrets;
@@ -22,7 +24,7 @@ pub(crate) mod store;
 pub(crate) mod verify;
 mod view;
 
-pub use addresses::{ADDRESSES_MAX, FOLLOWERS_MAX, addresses_in, followed};
+pub use addresses::{ADDRESSES_MAX, FOLLOWERS_MAX};
 pub use changes::by_user;
 pub(crate) use changes::{change, needs_version_6, needs_version_11};
 pub use check::{LABEL_BYTES_MAX, SEALED_BYTES_MAX, normalize_user_name};
@@ -30,6 +32,7 @@ pub use credentials::{
     PANEL_SESSION_TIME_MAX_MS, SESSION_TIME_MAX_MS, SESSIONS_MAX, STEP_UP_MS, TOKENS_MAX,
     credential_hash, credential_id, is_open, is_stepped_up,
 };
+pub use following::{addresses_in, followed};
 pub(crate) use lifecycle::register;
 pub use lifecycle::{IDLE_GRACE_MS, IDLE_MS, IDLE_WITHOUT_ADDRESS_MS, USERS_MAX};
 pub(crate) use locks::record_failure;
@@ -37,8 +40,8 @@ pub use locks::{code_locked_until_ms, latest_lock_end_ms, password_locked_until_
 pub use policy::{DELAY_MS, pending_until_ms};
 pub use proof::has_second_factor;
 pub(crate) use proof::log_in;
+pub use recovery_methods::{accepts_reset, check_wallet, restore_factors};
 pub use reseal::RESEALED_MAX;
 pub(crate) use secrets::reset_password;
 pub use secrets::{PASSKEYS_MAX, RECOVERY_CODES_MAX};
-pub use securing::{accepts_reset, check_wallet, restore_factors};
 pub(crate) use store::invalidate_all_credentials;

@@ -5,8 +5,8 @@
 
 pub use crate::accounts::pool_fees::PoolFees;
 pub use crate::accounts::{Accounts, MINERS_ACCOUNTS, account_by_name, account_name, accounts};
-pub use crate::audits::{Audit, Change};
-pub use crate::bans::view::{Ban, BroadBan};
+pub use crate::audits::Audit;
+pub use crate::bans::view::BroadBan;
 pub use crate::blocks::rewards::BlockPart;
 pub use crate::blocks::view::{Block, BlockStatus};
 pub use crate::blocks::weights::FrozenWeights;
@@ -23,19 +23,20 @@ pub use crate::journal::view::{
 pub use crate::miner_settings::view::{Hold, MinerSettings};
 pub use crate::miners::view::{Miner, Worker};
 pub use crate::names::{reject_reason_name, scheme_name};
-pub use crate::network::view::{NetworkFees, NetworkSample};
-pub use crate::payouts::view::{Approval, Payout, PayoutStatus, Variant};
+pub use crate::network::view::NetworkSample;
+pub use crate::payouts::view::{Payout, PayoutStatus, Variant};
 pub use crate::payouts::wallet_history::WalletHistory;
 pub use crate::reader::{LedgerView, Result};
 pub use crate::restore::RestoreInfo;
 pub use crate::series::view::{SPANS_MAX, SeriesQuery, Span};
 pub use crate::shares::view::Totals;
 pub use crate::strays::adoption::WeightsSource;
-pub use crate::strays::view::{Acknowledgement, StrayBlock, StrayCounts};
+pub use crate::strays::view::{StrayBlock, StrayCounts};
 pub use crate::tokens::view::{Admission, Token, TokenError, TokenPolicy, TokenRule};
 pub use crate::window::view::WindowEntry;
+pub use raftpool_proto::ledger::audit::Change;
 pub use raftpool_proto::ledger::{
-    Contact, ContactState, Credential, FollowedAddress, Invitation, Lock, NodeInvitation,
-    NodeInvitationAudit, Notice, NoticeSettings, NoticeState, Outbox, Passkey, Report, User,
-    UserAction, UserManaged, UserTotals,
+    Acknowledgement, Approval, Ban, Contact, ContactState, Credential, FollowedAddress, Invitation,
+    Lock, NetworkFees, NodeInvitation, NodeInvitationAudit, Notice, NoticeSettings, NoticeState,
+    Outbox, Passkey, Report, User, UserAction, UserManaged, UserTotals,
 };

@@ -12,10 +12,10 @@ use crate::check::{check_reason, invalid};
 use crate::command::{MoveWallet, Settings, WalletStart};
 use crate::draft::Draft;
 use crate::error::CommandError;
-use crate::payouts::wallet_history;
+use crate::payouts::{self, wallet_history};
 use crate::reader::{LedgerView, Result as ViewResult};
-use crate::settings::check_settings;
-use crate::{Outcome, key, payouts};
+use crate::settings::change::check_settings;
+use crate::{Outcome, key};
 
 const MOVES_MAX: usize = 100;
 /// A fixed text, because the pause reason is public whereas the reason for the move is not.

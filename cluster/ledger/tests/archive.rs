@@ -5,6 +5,7 @@ pub mod pool;
 
 use std::collections::BTreeSet;
 
+use raftpool_base::time::DAY_MS;
 use raftpool_ledger::archive::{PRUNING_NOTICE_DAYS, Projection, Stage, Table, month_name};
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::incentives::Forecast;

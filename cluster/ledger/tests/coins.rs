@@ -4,6 +4,7 @@ mod accounts;
 
 use std::collections::BTreeMap;
 
+use raftpool_base::time::DAY_MS;
 use raftpool_ledger::coin::{Coin, CoinId, CoinState};
 use raftpool_ledger::state::MemoryState;
 use raftpool_ledger::view::LedgerView;

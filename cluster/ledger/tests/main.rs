@@ -8,6 +8,7 @@ mod archive;
 mod chain;
 mod coins;
 mod golden;
+mod imports;
 mod incentives;
 mod integrity;
 mod memory_cluster;

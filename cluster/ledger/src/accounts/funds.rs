@@ -4,7 +4,7 @@
 use raftpool_proto::ledger as row;
 use row::EntryKind;
 
-use crate::accounts::{account_name, is_external};
+use super::{account_name, is_external};
 use crate::arithmetic::subtract;
 use crate::audits::audit;
 use crate::check::{check_address, check_reason, invalid};
@@ -15,8 +15,8 @@ use crate::error::CommandError;
 use crate::journal::Subject;
 use crate::miners::OpenMiner;
 use crate::notifications::events::announce;
+use crate::notifications::kinds::security_payload;
 use crate::payouts::recovery;
-use crate::users::policy;
 use crate::version::supported::WALLET_VERSION;
 use crate::version::{has_correction_rules, is_finalized};
 use crate::{ACCESS_VERSION, Outcome, Rejection, incentives, key};
@@ -152,7 +152,7 @@ pub(crate) fn debit(
         let event = Fact {
             miner: open.address.clone(),
             amount_atomic,
-            ..policy::security_payload(SecurityEvent::BalanceDebited)
+            ..security_payload(SecurityEvent::BalanceDebited)
         };
         announce(draft, event)?;
     }

@@ -40,7 +40,7 @@ impl BanTarget {
     }
 
     /// Parses the target of a stored record.
-    pub(crate) fn read(miner: &str, network: &str) -> Result<Self, StateError> {
+    pub fn read(miner: &str, network: &str) -> Result<Self, StateError> {
         if network.is_empty() {
             return Ok(Self::Address(miner.to_owned()));
         }
@@ -63,7 +63,7 @@ impl fmt::Display for BanTarget {
     }
 }
 
-pub(crate) fn impose(draft: &mut Draft<'_>, command: &ImposeBan) -> Result<Outcome, CommandError> {
+pub(crate) fn create(draft: &mut Draft<'_>, command: &ImposeBan) -> Result<Outcome, CommandError> {
     let target = check_target(draft, &command.miner, &command.network)?;
     check_reason(&command.reason)?;
     check_expiry(draft, command.until_ms)?;

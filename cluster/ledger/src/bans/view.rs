@@ -3,25 +3,13 @@
 use std::net::IpAddr;
 use std::ops::ControlFlow;
 
-use raftpool_proto::ledger as row;
+use raftpool_proto::ledger::Ban;
 
 use super::{BanTarget, IpNetwork};
 use crate::key;
 use crate::reader::{LedgerView, Result};
 use crate::record::{count, each};
 use crate::state::Direction;
-
-/// A temporary ban of a worker.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Ban {
-    pub miner: String,
-    pub worker: String,
-    pub reason: String,
-    /// Ledger time at which the ban began.
-    pub since_ms: u64,
-    pub until_ms: u64,
-    pub author: String,
-}
 
 /// A ban of every worker of an address, or of every miner in a network.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -46,6 +34,7 @@ impl LedgerView<'_> {
         let address_ban = address_ban.map(|ban| Ban {
             miner: address.to_owned(),
             worker: worker.to_owned(),
+            network: String::new(),
             reason: ban.reason,
             since_ms: ban.since_ms,
             until_ms: ban.until_ms,
@@ -94,7 +83,7 @@ impl LedgerView<'_> {
     pub fn worker_ban(&self, address: &str, worker: &str, now_ms: u64) -> Result<Option<Ban>> {
         let time_ms = self.time_ms()?.max(now_ms);
         let ban = self.load(key::ban(address, worker))?;
-        Ok(ban.filter(|ban| ban.until_ms > time_ms).map(read_ban))
+        Ok(ban.filter(|ban| ban.until_ms > time_ms))
     }
 
     /// Returns active worker bans after the worker `after`, in key order, which groups them by
@@ -107,7 +96,7 @@ impl LedgerView<'_> {
                 return Ok(ControlFlow::Break(()));
             }
             if ban.until_ms > time_ms {
-                bans.push(read_ban(ban));
+                bans.push(ban);
             }
             Ok(ControlFlow::Continue(()))
         })?;
@@ -128,7 +117,7 @@ impl LedgerView<'_> {
     }
 }
 
-fn read_broad_ban(ban: row::Ban) -> Result<BroadBan> {
+fn read_broad_ban(ban: Ban) -> Result<BroadBan> {
     Ok(BroadBan {
         target: BanTarget::read(&ban.miner, &ban.network)?,
         reason: ban.reason,
@@ -136,15 +125,4 @@ fn read_broad_ban(ban: row::Ban) -> Result<BroadBan> {
         until_ms: ban.until_ms,
         author: ban.author,
     })
-}
-
-fn read_ban(ban: row::Ban) -> Ban {
-    Ban {
-        miner: ban.miner,
-        worker: ban.worker,
-        reason: ban.reason,
-        since_ms: ban.since_ms,
-        until_ms: ban.until_ms,
-        author: ban.author,
-    }
 }

@@ -54,7 +54,7 @@ pub(crate) fn add(draft: &mut Draft<'_>, command: &AddCoin) -> Result<Outcome, C
     if is_new_ledger {
         draft.coin = coin.params;
     }
-    draft.in_coin(coin.params.id, |draft| settings::change(draft, &first_settings))
+    draft.in_coin(coin.params.id, |draft| settings::change::apply(draft, &first_settings))
 }
 
 fn check(definition: &CoinDefinition) -> Result<Coin, Rejection> {

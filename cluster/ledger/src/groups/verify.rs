@@ -1,6 +1,6 @@
 //! Verifies that groups and worker choices refer to existing users, followed addresses and groups.
 
-use super::group_position;
+use super::view::group_position;
 use crate::record::count;
 use crate::scan::Scan;
 use crate::users::followed;

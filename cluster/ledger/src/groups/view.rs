@@ -4,13 +4,12 @@ use std::collections::BTreeMap;
 
 use raftpool_proto::ledger::{User, WorkerChoice};
 
-use super::group_of;
-use crate::command::Group;
-use crate::key;
+use crate::command::{Group, Prefix};
 use crate::miners::view::Worker;
 use crate::reader::{LedgerView, Result};
 use crate::record::text;
 use crate::users::followed;
+use crate::{UserRejection, key};
 
 /// A worker with one user's choices for it.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
@@ -83,4 +82,27 @@ impl LedgerView<'_> {
         };
         Ok(workers.into_iter().map(apply_choice).collect())
     }
+}
+
+/// Returns the group with the longest prefix that matches a worker. On a tie, a prefix that
+/// specifies the address wins.
+pub fn group_of(groups: &[Group], miner: &str, worker: &str) -> Option<u64> {
+    let is_match = |prefix: &Prefix| {
+        let start = worker.get(..prefix.text.len());
+        start.is_some_and(|start| start.eq_ignore_ascii_case(&prefix.text))
+            && (prefix.miner.is_empty() || prefix.miner == miner)
+    };
+    groups
+        .iter()
+        .flat_map(|group| group.prefixes.iter().map(|prefix| (group.id, prefix)))
+        .filter(|(_, prefix)| is_match(prefix))
+        .max_by_key(|(_, prefix)| (prefix.text.len(), !prefix.miner.is_empty()))
+        .map(|(id, _)| id)
+}
+
+pub(crate) fn group_position(
+    groups: &[Group],
+    id: u64,
+) -> std::result::Result<usize, UserRejection> {
+    groups.iter().position(|group| group.id == id).ok_or(UserRejection::Unknown("group"))
 }

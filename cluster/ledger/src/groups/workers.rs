@@ -2,16 +2,16 @@
 
 use raftpool_proto::ledger::{self as row, User, WorkerChoice};
 
-use super::group_position;
+use super::view::group_position;
 use crate::Rejection;
 use crate::command::change_workers::Place;
 use crate::command::{ChangeWorkers, ClearWorkers, WorkerId};
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::key::{self, Key};
-use crate::users::addresses::{check_followed, coin_of};
 use crate::users::check::{check_count, check_label, check_total, require};
 use crate::users::followed;
+use crate::users::following::{check_followed, coin_of};
 use crate::users::store::adjust_count;
 
 /// Maximum number of workers per change.

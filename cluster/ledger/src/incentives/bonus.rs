@@ -4,7 +4,7 @@
 use raftpool_proto::ledger::{Bonus, BonusPart, CreditHead, EntryKind};
 
 use super::period::{Period, day_of};
-use super::rules::bonus_of;
+use super::rules::{bonus_of, was_bonus_due_at_restore};
 use super::tier_metrics::{DailyWork, Member};
 use crate::arithmetic::{add, add_wide, share_of};
 use crate::check::invalid;
@@ -42,24 +42,11 @@ pub(crate) fn check_uncommitted(
     Ok(())
 }
 
-/// Returns whether a period had ended without its bonus when the ledger was restored. The lost
-/// ledger may have paid that bonus.
-pub(crate) fn was_due_at_restore(
-    draft: &Draft<'_>,
-    settings: &Settings,
-) -> Result<bool, CommandError> {
-    let (Some(rules), Some(restore)) = (bonus_of(settings), draft.get(&key::beginning())?) else {
-        return Ok(false);
-    };
-    let running = Period::containing(rules.period(), day_of(restore.time_ms));
-    Ok(running.first_day > draft.get_or_default(&key::credit_head())?.bonus_from_day)
-}
-
 /// A bonus that was due at a restore waits until the operator has reconciled the bonus pool and
 /// resumed payouts.
 pub(super) fn is_held(draft: &Draft<'_>, settings: &Settings) -> Result<bool, CommandError> {
     let is_paused = draft.get(&key::pause())?.is_some();
-    Ok(is_paused && has_correction_rules(draft)? && was_due_at_restore(draft, settings)?)
+    Ok(is_paused && has_correction_rules(draft)? && was_bonus_due_at_restore(draft, settings)?)
 }
 
 /// Adds the bonus of the latest completed period to a starting run, unless that period already had

@@ -1,24 +1,24 @@
 //! Consent to a new commission payee (promise P13).
 //!
-//! From [`ACCESS_VERSION`] on, an account that has had a payee only proposes another one. The wallet of
+//! From `ACCESS_VERSION` on, an account that has had a payee only proposes another one. The wallet of
 //! the previous payee must sign for it, or an operator must confirm it on the admin socket. A payee that
 //! was removed remains the signer, because a password is enough to remove it.
 
 use raftpool_proto::ledger::{Referrer, User};
 
-use super::payees::{as_of, load};
+use super::payees::{as_of, load, needs_consent, report_awaited};
 use crate::check::invalid;
 use crate::coin::CoinId;
 use crate::command::{SecurityEvent, SignPayee};
 use crate::draft::Draft;
 use crate::error::CommandError;
+use crate::notifications::kinds::address_security_payload;
 use crate::reader::{LedgerView, Result as ViewResult};
 use crate::record::damaged;
-use crate::users::addresses::coin_of;
 use crate::users::check::require;
+use crate::users::following::coin_of;
 use crate::users::{policy, store};
-use crate::version::is_finalized;
-use crate::{ACCESS_VERSION, Outcome, key, owners};
+use crate::{Outcome, key, owners};
 
 /// A new payee that has no effect until a wallet signs for it.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -55,7 +55,11 @@ impl LedgerView<'_> {
 
     /// Returns the latest payee in a coin. One code earns in every coin, so a coin that never had a
     /// payee uses the payee of the first coin that had one.
-    fn payee_signer(&self, user_id: u64, coin: CoinId) -> ViewResult<Option<(CoinId, String)>> {
+    pub(super) fn payee_signer(
+        &self,
+        user_id: u64,
+        coin: CoinId,
+    ) -> ViewResult<Option<(CoinId, String)>> {
         let all = self.coins()?.into_iter().map(|it| it.params.id);
         for coin in std::iter::once(coin).chain(all) {
             let referrer = self.in_coin(coin, |view| view.referrer(user_id))?;
@@ -67,19 +71,6 @@ impl LedgerView<'_> {
         }
         Ok(None)
     }
-}
-
-/// Returns whether this payee needs consent in the draft's coin.
-pub(super) fn is_needed(
-    ledger: &Draft<'_>,
-    user_id: u64,
-    payee: &str,
-) -> Result<bool, CommandError> {
-    if !is_finalized(ledger, ACCESS_VERSION)? {
-        return Ok(false);
-    }
-    let signer = ledger.view().payee_signer(user_id, ledger.coin.id)?;
-    Ok(signer.is_some_and(|(_, signer)| signer != payee))
 }
 
 pub(crate) fn sign(ledger: &mut Draft<'_>, command: &SignPayee) -> Result<Outcome, CommandError> {
@@ -116,13 +107,12 @@ pub(crate) fn confirm(
             referrer.provisional_until_ms = 0;
         }
         draft.put(key::referrer(user.id), &as_of(referrer, draft.time_ms));
-        let event =
-            policy::address_security_payload(SecurityEvent::PayeeChanged, coin, payee, from_ms);
+        let event = address_security_payload(SecurityEvent::PayeeChanged, coin, payee, from_ms);
         policy::report(draft, user, event)
     })
 }
 
-/// Migrates existing records when [`ACCESS_VERSION`] is finalized: a pending change now needs
+/// Migrates existing records when `ACCESS_VERSION` is finalized: a pending change now needs
 /// consent, and a previously removed payee is recovered from its last commission.
 pub(crate) fn upgrade(ledger: &mut Draft<'_>) -> Result<(), CommandError> {
     let mut pending = Vec::new();
@@ -148,7 +138,7 @@ pub(crate) fn upgrade(ledger: &mut Draft<'_>) -> Result<(), CommandError> {
     })?;
     for (coin, user_id, mut referrer) in pending {
         ledger.in_coin(coin, |draft| {
-            referrer.awaits_consent = is_needed(draft, user_id, &referrer.next_payee)?;
+            referrer.awaits_consent = needs_consent(draft, user_id, &referrer.next_payee)?;
             if !referrer.awaits_consent {
                 return Ok(());
             }
@@ -158,14 +148,4 @@ pub(crate) fn upgrade(ledger: &mut Draft<'_>) -> Result<(), CommandError> {
         })?;
     }
     Ok(())
-}
-
-pub(super) fn report_awaited(
-    ledger: &mut Draft<'_>,
-    user: &User,
-    payee: &str,
-) -> Result<(), CommandError> {
-    let event =
-        policy::address_security_payload(SecurityEvent::PayeeAwaited, ledger.coin.id, payee, None);
-    policy::report(ledger, user, event)
 }

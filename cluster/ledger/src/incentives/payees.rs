@@ -3,14 +3,14 @@
 
 use raftpool_proto::ledger::{Reference, Referrer, User};
 
-use super::consent;
 use super::referrals::check_offered;
 use crate::command::{SecurityEvent, SetReferrer};
 use crate::draft::Draft;
 use crate::error::CommandError;
-use crate::users::addresses::{follows_in, owns};
+use crate::notifications::kinds::address_security_payload;
 use crate::users::check::require;
 use crate::users::check_wallet;
+use crate::users::following::{follows_in, owns};
 use crate::users::policy::{self, Subject};
 use crate::version::{has_security_rules, is_finalized};
 use crate::{ACCESS_VERSION, UserRejection, key};
@@ -51,7 +51,7 @@ pub(crate) fn set(
         let has_waited = owns(user, payee) && check_wallet(user, payee, draft.time_ms).is_ok();
         let until_ms = Subject::Payee.effective_at_ms(draft, user)?;
         let until_ms = until_ms.filter(|_| !has_waited);
-        referrer.awaits_consent = consent::is_needed(draft, user.id, payee)?;
+        referrer.awaits_consent = needs_consent(draft, user.id, payee)?;
         let from_ms = match referrer.awaits_consent {
             true => until_ms.or(Some(draft.time_ms)),
             // A code that was never used in this coin has no commissions to divert.
@@ -66,9 +66,9 @@ pub(crate) fn set(
             referrer.provisional_until_ms = until_ms.unwrap_or(0);
         }
         if referrer.awaits_consent {
-            consent::report_awaited(draft, user, payee)?;
+            report_awaited(draft, user, payee)?;
         } else {
-            let event = policy::address_security_payload(
+            let event = address_security_payload(
                 SecurityEvent::PayeeChanged,
                 draft.coin.id,
                 payee,
@@ -119,8 +119,7 @@ pub(crate) fn remove_address(
     }
     if referrer.payee == miner {
         remove_payee(draft, &mut referrer)?;
-        let event =
-            policy::address_security_payload(SecurityEvent::PayeeChanged, draft.coin.id, "", None);
+        let event = address_security_payload(SecurityEvent::PayeeChanged, draft.coin.id, "", None);
         policy::report(draft, user, event)?;
     }
     draft.put(key::referrer(user.id), &referrer);
@@ -154,4 +153,26 @@ fn drop_next(referrer: &mut Referrer) {
     referrer.next_payee.clear();
     referrer.awaits_consent = false;
     (referrer.next_payee_from_ms, referrer.next_payee_session_id) = (0, 0);
+}
+
+/// Returns whether this payee needs consent in the draft's coin.
+pub(super) fn needs_consent(
+    ledger: &Draft<'_>,
+    user_id: u64,
+    payee: &str,
+) -> Result<bool, CommandError> {
+    if !is_finalized(ledger, ACCESS_VERSION)? {
+        return Ok(false);
+    }
+    let signer = ledger.view().payee_signer(user_id, ledger.coin.id)?;
+    Ok(signer.is_some_and(|(_, signer)| signer != payee))
+}
+
+pub(super) fn report_awaited(
+    ledger: &mut Draft<'_>,
+    user: &User,
+    payee: &str,
+) -> Result<(), CommandError> {
+    let event = address_security_payload(SecurityEvent::PayeeAwaited, ledger.coin.id, payee, None);
+    policy::report(ledger, user, event)
 }

@@ -1,9 +1,9 @@
 //! UTC days, counted from the Unix epoch, and calendar weeks and months.
 
+use raftpool_base::time::DAY_MS;
 use time::Date;
 
 use crate::command::BonusPeriod;
-use crate::quota::DAY_MS;
 
 /// The Julian day of 1 January 1970.
 const EPOCH_JULIAN_DAY: u64 = 2_440_588;

@@ -5,6 +5,7 @@
 //!
 //! A user has one code for all coins. The payee, referred addresses and commissions are per coin.
 
+use raftpool_base::time::DAY_MS;
 use raftpool_proto::ledger::{Referral, Referrer, User};
 
 use super::period::day_of;
@@ -15,7 +16,6 @@ use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::miners::OpenMiner;
 use crate::payouts::recovery;
-use crate::quota::DAY_MS;
 use crate::reader::{LedgerView, Result as ViewResult};
 use crate::record::damaged;
 use crate::users::check::require;

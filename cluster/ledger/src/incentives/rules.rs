@@ -1,11 +1,14 @@
 //! Evaluates and validates the operator's incentive rules.
 
+use super::period::{Period, day_of};
 use super::tier_metrics::{LOYALTY_DAYS, TierMetrics};
-use crate::Rejection;
 use crate::arithmetic::WHOLE_BPS;
 use crate::check::{check_short_address, invalid};
 use crate::command::{BonusPeriod, BonusRules, Incentives, Settings};
+use crate::draft::Draft;
+use crate::error::CommandError;
 use crate::users::check::require;
+use crate::{Rejection, key};
 
 pub const TIERS_MAX: usize = 16;
 /// Maximum number of addresses with a manual rebate. Kept small because every command reads the
@@ -108,4 +111,17 @@ fn check_bonus(bonus: BonusRules) -> Result<(), Rejection> {
         "incentives.bonus.mark_bps",
         "must be at most 10000 (100%)",
     )
+}
+
+/// Returns whether a period had ended without its bonus when the ledger was restored. The lost
+/// ledger may have paid that bonus.
+pub(crate) fn was_bonus_due_at_restore(
+    draft: &Draft<'_>,
+    settings: &Settings,
+) -> Result<bool, CommandError> {
+    let (Some(rules), Some(restore)) = (bonus_of(settings), draft.get(&key::beginning())?) else {
+        return Ok(false);
+    };
+    let running = Period::containing(rules.period(), day_of(restore.time_ms));
+    Ok(running.first_day > draft.get_or_default(&key::credit_head())?.bonus_from_day)
 }

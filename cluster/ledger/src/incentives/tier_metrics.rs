@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 
+use raftpool_base::time::DAY_MS;
 use raftpool_proto::ledger as row;
 use ruint::aliases::U256;
 
@@ -12,11 +13,10 @@ use super::period::{Period, day_of, start_ms};
 use crate::arithmetic::WHOLE_BPS;
 use crate::command::{BonusRules, FeeTier};
 use crate::key;
-use crate::quota::DAY_MS;
 use crate::reader::{LedgerView, Result};
 use crate::series::step::{Owner, Step};
 use crate::series::view::{SeriesQuery, Span};
-use crate::users::addresses::{addresses_in, follows_in};
+use crate::users::following::{addresses_in, follows_in};
 
 /// Number of days over which the hashrate for a tier is averaged.
 pub const HASHRATE_DAYS: u64 = 30;

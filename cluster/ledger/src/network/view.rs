@@ -2,25 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use raftpool_proto::ledger as row;
+use raftpool_proto::ledger::{self as row, NetworkFees};
 
 use crate::reader::{LedgerView, Result};
 use crate::{key, network};
-
-/// A summary of the stored network samples.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct NetworkFees {
-    /// Published average per block, rounded down.
-    pub average_fees_atomic: u64,
-    /// Number of stored samples.
-    pub samples: u64,
-    /// Number of blocks that the samples cover.
-    pub blocks: u64,
-    /// First covered block.
-    pub first_topoheight: u64,
-    /// Last covered block, up to which the chain has been scanned.
-    pub last_topoheight: u64,
-}
 
 /// Sums over a range of the network's stable blocks.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -46,15 +31,7 @@ pub struct NetworkSample {
 impl LedgerView<'_> {
     /// Returns the summary, or `None` before the first sample.
     pub fn network_fees(&self) -> Result<Option<NetworkFees>> {
-        let average_fees_atomic = network::average_fees_atomic(self.state)?;
-        let fees = self.load(key::network_fees())?;
-        Ok(fees.map(|fees| NetworkFees {
-            average_fees_atomic,
-            samples: fees.samples,
-            blocks: fees.blocks,
-            first_topoheight: fees.first_topoheight,
-            last_topoheight: fees.last_topoheight,
-        }))
+        self.load(key::network_fees())
     }
 
     /// Returns all stored samples, newest first; at most [`network::NETWORK_SAMPLES_KEPT`].

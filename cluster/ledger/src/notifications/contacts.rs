@@ -2,8 +2,10 @@
 
 use raftpool_proto::ledger::{Contact, ContactState, NoticeSettings, Pending, User};
 
+use super::kinds::security_payload;
 use super::outbox::notify_user;
-use super::{CHANNELS, KINDS, change_settings};
+use super::settings::{all_contacts, change_settings, is_confirmed, is_mailbox, is_on};
+use super::{CHANNELS, KINDS};
 use crate::check::check_hash;
 use crate::command::{
     AddContact, ChangeContact, Channel, ConfirmContact, CountMessage, Fact, SecurityEvent,
@@ -11,17 +13,15 @@ use crate::command::{
 };
 use crate::draft::Draft;
 use crate::error::CommandError;
-use crate::quota::{self, DAY_MS};
 use crate::users::check::{check_count, check_id, check_sealed, require};
+use crate::users::pending_until_ms;
 use crate::users::policy::{self, Subject};
-use crate::users::{pending_until_ms, secrets, store};
+use crate::users::store::{self, check_not_operator};
 use crate::version::{has_security_rules, is_finalized};
-use crate::{ACCESS_VERSION, Outcome, UserRejection};
+use crate::{ACCESS_VERSION, Outcome, UserRejection, quota};
 
 /// Maximum number of contacts per user.
 pub const CONTACTS_MAX: usize = 5;
-/// Time allowed for confirming a contact.
-pub const CONFIRM_WITHIN_MS: u64 = DAY_MS;
 /// Number of wrong codes after which even the correct code is rejected.
 pub const WRONG_CODES_MAX: u32 = 5;
 
@@ -98,7 +98,7 @@ pub(crate) fn confirm(
     }
     // Notify before enabling the contact, because this notification is for the existing contacts.
     let effective_at_ms = Subject::Contacts.effective_at_ms(draft, &user)?;
-    let mut event = policy::security_payload(SecurityEvent::ContactAdded);
+    let mut event = security_payload(SecurityEvent::ContactAdded);
     if has_security_rules(draft)? {
         event.contact_id = command.contact_id;
         event.effective_at_ms = effective_at_ms.unwrap_or(0);
@@ -183,7 +183,7 @@ fn report(
     event: SecurityEvent,
     id: u64,
 ) -> Result<(), CommandError> {
-    let info = Fact { contact_id: id, ..policy::security_payload(event) };
+    let info = Fact { contact_id: id, ..security_payload(event) };
     policy::report(draft, user, info)
 }
 
@@ -255,7 +255,7 @@ pub(crate) fn count_message(
     if command.is_reset {
         count_reset(draft, &contact.fingerprint, user.id)?;
         check_mailbox(&settings, contact.id, draft.time_ms)?;
-        secrets::check_not_operator(draft, &user)?;
+        check_not_operator(draft, &user)?;
     } else {
         count_own_message(draft, user.id, contact.channel(), command.sms_per_day_max)?;
     }
@@ -308,36 +308,6 @@ pub(crate) fn check_mailbox(
         Some(until_ms) => Err(UserRejection::NewRecoveryMethod { until_ms }),
         None => Ok(()),
     }
-}
-
-/// Returns a user's current and recently removed contacts.
-pub fn all_contacts(settings: &NoticeSettings) -> impl Iterator<Item = &Contact> {
-    settings.contacts.iter().chain(&settings.former_contacts)
-}
-
-pub(super) fn drop_expired(settings: &mut NoticeSettings, now_ms: u64) {
-    settings.contacts.retain(|each| {
-        is_confirmed(each) || now_ms.saturating_sub(each.added_at_ms) < CONFIRM_WITHIN_MS
-    });
-    let former = &mut settings.former_contacts;
-    former.retain(|each| now_ms < each.kept_until_ms);
-}
-
-pub(super) fn is_mailbox(contact: &Contact) -> bool {
-    contact.channel() == Channel::Email && is_confirmed(contact)
-}
-
-/// Returns whether the contact receives security notifications, which cannot be turned off.
-pub(super) fn is_reachable(contact: &Contact) -> bool {
-    matches!(contact.state(), ContactState::On | ContactState::Off)
-}
-
-pub(super) fn is_on(contact: &Contact) -> bool {
-    contact.state() == ContactState::On
-}
-
-fn is_confirmed(contact: &Contact) -> bool {
-    contact.state() != ContactState::Unconfirmed
 }
 
 pub(super) fn find(settings: &mut NoticeSettings, id: u64) -> Result<&mut Contact, UserRejection> {

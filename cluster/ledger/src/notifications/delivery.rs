@@ -4,20 +4,21 @@
 //! A leader may crash in between. A claimed SMS leaves the outbox, so it is sent at most once. Any
 //! other notification becomes due again with the same ID and events, so it is sent at least once.
 
+use raftpool_base::time::HOUR_MS;
 use raftpool_proto::ledger::{Contact, ContactState, Notice, NoticeState};
 
-use super::contacts::{all_contacts, find, is_on, is_reachable};
+use super::contacts::find;
 use super::outbox::{discard, is_guaranteed, is_waiting, may_receive, replace};
-use super::{change_settings, sanitize_text};
-use crate::Outcome;
+use super::settings::{all_contacts, change_settings, is_on, is_reachable};
 use crate::check::invalid;
 use crate::command::{Channel, ClaimNotices, Delivery, NoteNotices, NoticeKind, NoticeResult};
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::payouts::check_term;
-use crate::quota::{self, HOUR_MS};
+use crate::text::sanitize_text;
 use crate::users::check::{check_count, check_id, require};
 use crate::version::has_security_rules;
+use crate::{Outcome, quota};
 
 /// Maximum number of notifications per claim, and of results per command.
 pub const BATCH_MAX: usize = 100;

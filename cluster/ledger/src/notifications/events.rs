@@ -12,7 +12,7 @@ use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::key::{self, Key};
 use crate::record::keys;
-use crate::users::addresses::{follows_in, owns};
+use crate::users::following::{follows_in, owns};
 use crate::version::has_security_rules;
 
 /// Maximum number of queued events. Further events are dropped.

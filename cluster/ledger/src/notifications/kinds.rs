@@ -1,7 +1,8 @@
-//! Notification kinds and channels.
+//! Notification kinds and channels, and the payloads of security notifications.
 
-use crate::command::Channel;
+use crate::coin::CoinId;
 use crate::command::NoticeKind::{self, *};
+use crate::command::{Channel, Fact, SecurityEvent};
 
 /// All kinds that a user can configure.
 pub const KINDS: [NoticeKind; 13] = [
@@ -60,15 +61,21 @@ pub fn kind_name(kind: NoticeKind) -> &'static str {
     }
 }
 
-/// Returns the name of a channel in the API and metrics.
-pub fn channel_name(channel: Channel) -> &'static str {
-    match channel {
-        Channel::Unspecified => "unspecified",
-        Channel::Email => "email",
-        Channel::Sms => "sms",
-        Channel::Webhook => "webhook",
-        Channel::Telegram => "telegram",
-        Channel::Discord => "discord",
-        Channel::Ntfy => "ntfy",
+pub(crate) fn security_payload(event: SecurityEvent) -> Fact {
+    Fact { kind: NoticeKind::Security.into(), security: event.into(), ..Fact::default() }
+}
+
+/// Builds the payload of a security event that concerns an address.
+pub(crate) fn address_security_payload(
+    event: SecurityEvent,
+    coin: CoinId,
+    miner: &str,
+    effective_at_ms: Option<u64>,
+) -> Fact {
+    Fact {
+        miner: miner.to_owned(),
+        coin: coin.field(),
+        effective_at_ms: effective_at_ms.unwrap_or(0),
+        ..security_payload(event)
     }
 }

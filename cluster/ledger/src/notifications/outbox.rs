@@ -3,19 +3,20 @@
 //! A notification about a payment destination is guaranteed: it is never merged, no quota applies
 //! to it, and it reaches a suspended account. The changes that cause one are limited instead.
 
+use raftpool_base::time::{DAY_MS, HOUR_MS};
 use raftpool_proto::ledger::{
     Contact, Notice, NoticeSettings, NoticeState, Outbox, Reference, User,
 };
 
-use super::contacts::{all_contacts, is_on, is_reachable};
-use super::{change_settings, is_mandatory, switch};
+use super::kinds::security_payload;
+use super::settings::{all_contacts, change_settings, is_on, is_reachable};
+use super::{is_mandatory, switch};
 use crate::check::invalid;
 use crate::command::{Channel, Fact, NoticeKind, Role, SecurityEvent, UserState};
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::key::{self, Key};
-use crate::quota::{self, DAY_MS, HOUR_MS, Quota};
-use crate::users::policy;
+use crate::quota::{self, Quota};
 use crate::users::store::adjust_count;
 use crate::version::supported::ACCESS_VERSION;
 use crate::version::{has_security_rules, is_finalized};
@@ -38,7 +39,7 @@ pub(crate) fn warn(
     user: &User,
     event: SecurityEvent,
 ) -> Result<(), CommandError> {
-    notify_user(draft, user, policy::security_payload(event))
+    notify_user(draft, user, security_payload(event))
 }
 
 /// Queues a final message to each contact of a deleted user.
@@ -47,7 +48,7 @@ pub(crate) fn report_deletion(
     user: &User,
     settings: &NoticeSettings,
 ) -> Result<(), CommandError> {
-    let event = Fact { time_ms: draft.time_ms, ..policy::security_payload(SecurityEvent::Deleted) };
+    let event = Fact { time_ms: draft.time_ms, ..security_payload(SecurityEvent::Deleted) };
     for contact in all_contacts(settings).filter(|each| is_reachable(each)) {
         let Some(id) = allocate_id(draft, NOTIFICATIONS_MAX)? else {
             return count_dropped(draft);

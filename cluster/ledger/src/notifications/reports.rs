@@ -1,19 +1,21 @@
 //! Conditions that a leader has reported, stored so that the next leader neither repeats a report
 //! nor omits its resolution.
 
+use raftpool_base::time::DAY_MS;
 use raftpool_proto::ledger::{Reference, Report, User};
 
+use super::KINDS;
 use super::outbox::{change_totals, count_dropped, notify_user};
-use super::{KINDS, change_settings, sanitize_text};
+use super::settings::change_settings;
 use crate::check::{ADDRESS_BYTES_MAX, WORKER_BYTES_MAX};
 use crate::coin::CoinId;
 use crate::command::{Fact, Finding, RaiseNotices};
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::payouts::check_term;
-use crate::quota::DAY_MS;
-use crate::users::addresses::follows_in;
+use crate::text::sanitize_text;
 use crate::users::check::{check_bytes, check_count, require};
+use crate::users::following::follows_in;
 use crate::users::store::adjust_count;
 use crate::{Outcome, Rejection, key};
 

@@ -1,16 +1,18 @@
 //! Notification rules, which enable kinds per address, group or worker, and quiet hours.
 
-use raftpool_proto::ledger::{NoticeSettings, User};
+use raftpool_proto::ledger::User;
 
+use super::KINDS;
 use super::outbox::{is_waiting, replace};
-use super::{KINDS, change_settings, is_on_by_default};
+use super::settings::{change_settings, scope};
 use crate::check::invalid;
 use crate::command::{Group, NoticeKind, NoticeRule, QuietHours, SetNoticeRules};
 use crate::draft::Draft;
 use crate::error::CommandError;
-use crate::groups::{group_position, workers};
-use crate::users::addresses::check_followed;
+use crate::groups::view::group_position;
+use crate::groups::workers;
 use crate::users::check::{check_count, require};
+use crate::users::following::check_followed;
 use crate::version::{has_security_rules, is_finalized};
 
 /// Maximum number of rules per user.
@@ -18,46 +20,6 @@ pub const RULES_MAX: usize = 200;
 
 /// The command version from which a new account starts with a rule.
 const INITIAL_RULES_VERSION: u32 = 8;
-
-/// The effective setting for one kind and subject.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Switch {
-    pub is_on: bool,
-    /// Threshold for low work or rejected shares; 0 for other kinds.
-    pub percent: u32,
-}
-
-/// Resolves the most specific rule, in the order worker, group, address, user, default.
-pub fn switch(
-    settings: &NoticeSettings,
-    kind: NoticeKind,
-    miner: &str,
-    group_id: Option<u64>,
-    worker: Option<&str>,
-) -> Switch {
-    let specificity = |rule: &NoticeRule| match scope(rule) {
-        ("", None, 0) => Some(0),
-        (address, None, 0) => (address == miner).then_some(1),
-        (_, None, id) => (Some(id) == group_id).then_some(2),
-        (address, name, _) => (address == miner && name == worker).then_some(3),
-    };
-    let mut rules = [None; 4];
-    for rule in settings.rules.iter().filter(|rule| rule.kind() == kind) {
-        if let Some(level) = specificity(rule) {
-            rules[level] = Some(rule);
-        }
-    }
-    let narrowest_first = || rules.iter().rev().flatten();
-    let percent = narrowest_first().map(|rule| rule.percent).find(|percent| *percent > 0);
-    Switch {
-        is_on: narrowest_first().next().map_or(is_on_by_default(kind), |rule| rule.is_on),
-        percent: match kind {
-            NoticeKind::LowWork => percent.unwrap_or(50),
-            NoticeKind::Refusals => percent.unwrap_or(5),
-            _ => 0,
-        },
-    }
-}
 
 /// Enables "back online" for a new account. Changing the default would also affect existing
 /// accounts.
@@ -136,10 +98,6 @@ pub(crate) fn remove_matching(
         settings.rules.retain(|rule| !is_obsolete(rule));
         Ok(())
     })
-}
-
-fn scope(rule: &NoticeRule) -> (&str, Option<&str>, u64) {
-    (&rule.miner, rule.worker.as_deref(), rule.group_id)
 }
 
 fn check_rule(

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use raftpool_proto::ledger::Outbox;
 
-use super::mailbox_keys;
 use super::outbox::{index_keys, is_waiting};
+use super::settings::mailbox_keys;
 use crate::record::{count, load};
 use crate::scan::Scan;
 use crate::{StateError, key};

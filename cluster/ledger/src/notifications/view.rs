@@ -5,7 +5,7 @@ use std::ops::ControlFlow;
 use raftpool_proto::ledger::{Notice, NoticeSettings, Outbox, Reference, Report, User};
 
 use super::RETENTION_MS;
-use super::contacts::{drop_expired, is_on};
+use super::settings::{drop_expired, is_on};
 use crate::command::UserState;
 use crate::key;
 use crate::reader::{LedgerView, Result};

@@ -4,6 +4,7 @@
 //! owner with unchanged secrets, so recovering a compromised account or restoring a backup
 //! invalidates it.
 
+use raftpool_base::time::HOUR_MS;
 use raftpool_proto::ledger::{self as row, Invitation, Invitations, UserAction};
 
 use super::manage::{audit_user_action, set_role};
@@ -12,7 +13,6 @@ use crate::check::{check_hash, check_reason, invalid};
 use crate::command::{AcceptInvitation, ChangeInvitation, Role, UserState};
 use crate::draft::Draft;
 use crate::error::CommandError;
-use crate::quota::HOUR_MS;
 use crate::reader::{LedgerView, Result as ViewResult};
 use crate::users::check::{check_count, check_name};
 use crate::users::{lifecycle, store};

@@ -1,5 +1,6 @@
 //! Limits on the actions of a single operator account (guarantee P13).
 
+use raftpool_base::time::HOUR_MS;
 use raftpool_proto::ledger::User;
 
 use crate::check::invalid;
@@ -8,12 +9,12 @@ use crate::command::command::Body;
 use crate::command::{ChangeSettings, Fact, Role, SecondFactorRule, SecurityEvent, Settings};
 use crate::draft::Draft;
 use crate::error::CommandError;
+use crate::notifications::kinds::security_payload;
 use crate::notifications::outbox::notify_user;
 use crate::payouts::moved::requires_two_approvals;
-use crate::quota::HOUR_MS;
 use crate::reader::{LedgerView, Result as ViewResult};
 use crate::sales::{self, are_terms_worse};
-use crate::users::{DELAY_MS, has_second_factor, policy};
+use crate::users::{DELAY_MS, has_second_factor};
 use crate::version::is_finalized;
 use crate::version::supported::SECURITY_VERSION;
 use crate::{ACCESS_VERSION, Rejection, UserRejection};
@@ -174,7 +175,7 @@ pub(crate) fn delay_first_factor(
     let event = Fact {
         name: user.name.clone(),
         effective_at_ms: user.factor_counts_from_ms,
-        ..policy::security_payload(SecurityEvent::OperatorFactorAdded)
+        ..security_payload(SecurityEvent::OperatorFactorAdded)
     };
     for operator in ledger.view().operators()? {
         notify_user(ledger, &operator, event.clone())?;

@@ -13,37 +13,19 @@ use crate::command::{
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::incentives::consent;
+use crate::notifications::kinds::security_payload;
 use crate::notifications::outbox::notify_user;
 use crate::payouts::approval;
 use crate::record::count;
 use crate::sales::destination;
 use crate::users::check::check_total;
 use crate::users::credentials::end_sessions;
-use crate::users::{DELAY_MS, lifecycle, locks, policy, secrets, securing, store};
+use crate::users::{DELAY_MS, lifecycle, locks, secrets, securing, store};
 use crate::version::{has_security_rules, is_finalized};
 use crate::{ACCESS_VERSION, Outcome, key};
 
 /// Maximum number of users with a role.
 pub const OPERATORS_MAX: u64 = 100;
-
-/// Returns the name of a user action in the API.
-pub fn action_name(action: UserAction) -> &'static str {
-    match action {
-        UserAction::Created => "created",
-        UserAction::RoleSet => "role_set",
-        UserAction::Activated => "activated",
-        UserAction::Suspended => "suspended",
-        UserAction::Unlocked => "unlocked",
-        UserAction::FactorsRemoved => "factors_removed",
-        UserAction::CredentialsEnded => "credentials_ended",
-        UserAction::Deleted => "deleted",
-        UserAction::PasswordSet => "password_set",
-        UserAction::FactorsChanged => "factors_changed",
-        UserAction::Invited => "invited",
-        UserAction::InvitationRevoked => "invitation_revoked",
-        UserAction::PayeeConfirmed => "payee_confirmed",
-    }
-}
 
 pub(crate) fn create(draft: &mut Draft<'_>, command: &CreateUser) -> Result<Outcome, CommandError> {
     check_reason(&command.reason)?;
@@ -161,7 +143,7 @@ pub(super) fn set_role(
         let event = Fact {
             name: user.name.clone(),
             effective_at_ms: user.approves_from_ms,
-            ..policy::security_payload(SecurityEvent::ApproverAdded)
+            ..security_payload(SecurityEvent::ApproverAdded)
         };
         for operator in draft.view().operators()? {
             notify_user(draft, &operator, event.clone())?;

@@ -1,6 +1,10 @@
+use raftpool_base::time::DAY_MS;
+
 use super::*;
 use crate::command::command::Body;
-use crate::command::{FinalizeVersion, PausePayouts, Scheme};
+use crate::command::{
+    ChangeByOwner, FinalizeVersion, MakeToken, PausePayouts, Scheme, WorkerLabel,
+};
 use crate::reader::LedgerView;
 use crate::state::{MemoryState, Overlay};
 use crate::testing::{change_settings, credit_shares, sample_settings, sample_share};

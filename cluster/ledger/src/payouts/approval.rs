@@ -3,6 +3,7 @@
 //! Whether a payout needs approval is decided by the settings at its reservation and stored in its
 //! record. Later settings do not affect it.
 
+use raftpool_base::time::DAY_MS;
 use raftpool_proto::ledger as row;
 use row::payout::End;
 
@@ -16,7 +17,6 @@ use crate::notifications::events;
 use crate::payouts::moved;
 use crate::payouts::open::{all_open, open, refund_payout};
 use crate::payouts::pause::pause_for;
-use crate::quota::DAY_MS;
 use crate::reader::{LedgerView, Result as ViewResult};
 use crate::version::has_security_rules;
 use crate::{Outcome, Rejection, UserRejection, key, sales};

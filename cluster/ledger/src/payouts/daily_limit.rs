@@ -4,6 +4,7 @@
 //! same day is refunded to the limit. An abandoned payout is not, because funds have left the
 //! wallet unintentionally.
 
+use raftpool_base::time::DAY_MS;
 use raftpool_proto::ledger as row;
 
 use crate::Rejection;
@@ -11,8 +12,6 @@ use crate::arithmetic::add;
 use crate::coin::Currency;
 use crate::command::Settings;
 use crate::error::CommandError;
-
-const DAY_MS: u64 = 86_400_000;
 
 /// Returns the number of days since the Unix epoch.
 pub(crate) fn day_of(time_ms: u64) -> u64 {

@@ -7,6 +7,7 @@
 //! Payouts and sales spend marked funds first. Without approval, they may spend marked funds up to
 //! the approval limit in any 24 hours; unmarked funds do not count.
 
+use raftpool_base::time::DAY_MS;
 use raftpool_proto::ledger::payout::End;
 use raftpool_proto::ledger::{EntryKind, Miner, MovedFunds, UnapprovedPayment};
 
@@ -16,7 +17,6 @@ use crate::command::command::Body;
 use crate::command::{Account, Payee, SaleState, Settings};
 use crate::draft::Draft;
 use crate::error::CommandError;
-use crate::quota::DAY_MS;
 use crate::reader::{LedgerView, Result as ViewResult};
 use crate::{key, sales};
 

@@ -14,14 +14,15 @@
 use raftpool_proto::ledger as row;
 use row::EntryKind;
 
+use super::fee_budget::SOURCES;
 use crate::command::{Account, Settings};
 use crate::draft::Draft;
 use crate::error::CommandError;
-use crate::incentives::{bonus, day_of};
+use crate::incentives::day_of;
+use crate::incentives::rules::was_bonus_due_at_restore;
 use crate::journal::Subject;
 use crate::key;
 use crate::miners::OpenMiner;
-use crate::payouts::fee_budget::SOURCES;
 use crate::version::is_finalized;
 use crate::version::supported::WALLET_VERSION;
 
@@ -40,7 +41,7 @@ pub(super) fn cover(
         sources.push(Account::Bought);
     }
     sources.insert(if is_restored { 0 } else { sources.len() }, Account::Reserve);
-    if is_restored && bonus::was_due_at_restore(draft, settings)? {
+    if is_restored && was_bonus_due_at_restore(draft, settings)? {
         sources.insert(0, Account::Bonus);
     }
     draft.begin_entry(EntryKind::FundsMoved, Subject::Pool, reason);

@@ -1,12 +1,12 @@
 //! Payout queries.
 
-use raftpool_proto::ledger as row;
+use raftpool_proto::ledger::{self as row, Approval};
 use row::payout::End;
 
+use super::daily_limit::{day_of, used_on};
+use super::open::open_ids;
 use crate::command::Payee;
 use crate::key;
-use crate::payouts::daily_limit::{day_of, used_on};
-use crate::payouts::open::open_ids;
 use crate::reader::{LedgerView, Result};
 use crate::record::{damaged, hash};
 
@@ -55,16 +55,6 @@ pub enum PayoutStatus {
         /// Hash of a variant that executed despite the abandonment and caused payouts to be paused.
         executed_tx_hash: Option<[u8; 32]>,
     },
-}
-
-/// An operator's approval to sign a payout.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Approval {
-    /// Name of the approving operator.
-    pub author: String,
-    pub reason: String,
-    /// Ledger time of the approval.
-    pub approved_at_ms: u64,
 }
 
 /// A payout: one chain nonce, one list of payees, one or more variants of the transaction.
@@ -272,23 +262,15 @@ impl LedgerView<'_> {
                 },
             },
             needs_approval: payout.needs_approval,
-            approval: payout.approval.map(read_approval),
+            approval: payout.approval,
             needs_two_approvals: payout.needs_two_approvals,
-            first_approval: payout.first_approval.map(read_approval),
+            first_approval: payout.first_approval,
             pool_fee_budget_atomic: payout.pool_fee_budget_atomic,
             inputs: payout.inputs.iter().map(|it| hash(it)).collect::<Result<_>>()?,
             reserved_height: payout.reserved_height,
             variants,
             reserved_at_ms: payout.reserved_at_ms,
         })
-    }
-}
-
-fn read_approval(approval: row::Approval) -> Approval {
-    Approval {
-        author: approval.author,
-        reason: approval.reason,
-        approved_at_ms: approval.approved_at_ms,
     }
 }
 

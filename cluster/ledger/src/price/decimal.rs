@@ -1,28 +1,22 @@
 //! Conversion between decimal text and billionths, without floating point.
 
+use raftpool_base::decimal::Decimal;
+
 /// Billionths in one unit of a currency.
 pub const NANO: u64 = 1_000_000_000;
 
-const DECIMALS: i64 = 9;
+const DECIMALS: i32 = 9;
 const TEXT_BYTES_MAX: usize = 64;
 
 /// Parses an unsigned decimal such as `0.05` or `5.1e-7` into billionths, rounded down.
 ///
 /// Returns `None` if the text is not such a number, or the result does not fit.
 pub fn parse_nano(text: &str) -> Option<u64> {
-    let (mantissa, exponent) = text.split_once(['e', 'E']).unwrap_or((text, "0"));
-    let (whole, fraction) = mantissa.split_once('.').unwrap_or((mantissa, "0"));
-    let is_digits = |part: &str| !part.is_empty() && part.bytes().all(|it| it.is_ascii_digit());
-    if text.len() > TEXT_BYTES_MAX || !is_digits(whole) || !is_digits(fraction) {
+    if text.len() > TEXT_BYTES_MAX {
         return None;
     }
-    let exponent = i64::from(exponent.parse::<i8>().ok()?);
-    let length = i64::try_from(whole.len()).ok()? + exponent + DECIMALS;
-    let digits = whole.bytes().chain(fraction.bytes());
-    digits
-        .chain(std::iter::repeat(b'0'))
-        .take(usize::try_from(length).unwrap_or(0))
-        .try_fold(0_u64, |value, digit| value.checked_mul(10)?.checked_add(u64::from(digit - b'0')))
+    let (mantissa, exponent) = text.split_once(['e', 'E']).unwrap_or((text, "0"));
+    Decimal::parse(mantissa)?.floor(DECIMALS + i32::from(exponent.parse::<i8>().ok()?))
 }
 
 /// Formats billionths as an exact decimal without trailing zeros.

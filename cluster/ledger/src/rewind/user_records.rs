@@ -1,5 +1,6 @@
 //! Rewinds the timestamps of accounts, sessions, tokens, bans and notifications.
 
+use raftpool_base::time::DAY_MS;
 use raftpool_proto::ledger::{self as row, Reference};
 
 use super::{Changed, Now, collect_changes, rewrite, rewrite_one};
@@ -8,7 +9,6 @@ use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::notifications::outbox;
 use crate::owners::SESSION_TIME_MAX_MS;
-use crate::quota::DAY_MS;
 use crate::record::damaged;
 use crate::sales::destination::RETRY_AFTER_MS;
 use crate::users::lifecycle::IDLE_WITHOUT_ADDRESS_MS;

@@ -6,6 +6,7 @@
 //! Guarantee P13: the account can only propose a destination. It takes effect once the address's
 //! wallet signs for it, and the signature lapses whenever the account may have been compromised.
 
+use raftpool_base::time::DAY_MS;
 use raftpool_proto::ledger::{Consent, Pending, User};
 
 use super::settings::is_offered;
@@ -16,10 +17,11 @@ use crate::command::{
 };
 use crate::draft::Draft;
 use crate::error::CommandError;
+use crate::notifications::kinds::address_security_payload;
 use crate::notifications::outbox;
-use crate::quota::{DAY_MS, DESTINATION_SIGNATURES, DESTINATIONS};
-use crate::users::addresses::{check_followed, coin_of, owns};
+use crate::quota::{DESTINATION_SIGNATURES, DESTINATIONS};
 use crate::users::check::{check_bytes, check_id, require};
+use crate::users::following::{check_followed, coin_of, owns};
 use crate::users::policy::{self, Subject};
 use crate::users::{pending_until_ms, store};
 use crate::version::is_finalized;
@@ -163,12 +165,8 @@ pub(super) fn report(
     miner: &str,
     effective_at_ms: Option<u64>,
 ) -> Result<(), CommandError> {
-    let payload = policy::address_security_payload(
-        event,
-        coin_of(ledger, user, miner),
-        miner,
-        effective_at_ms,
-    );
+    let payload =
+        address_security_payload(event, coin_of(ledger, user, miner), miner, effective_at_ms);
     policy::report(ledger, user, payload)
 }
 

@@ -1,5 +1,7 @@
 //! Fiat amounts, stored as integers in the smallest payable unit.
 
+use raftpool_base::decimal::Decimal;
+
 /// Currencies without a minor unit, and those in which PayPal or Stripe pays only whole amounts.
 pub const WHOLE_CURRENCIES: [&str; 19] = [
     "BIF", "CLP", "DJF", "GNF", "HUF", "ISK", "JPY", "KMF", "KRW", "MGA", "PYG", "RWF", "TWD",
@@ -28,14 +30,7 @@ pub fn format_fiat(minor: u64, currency: &str) -> String {
 /// Parses an unsigned decimal number. Returns `None` if it is malformed, too large or would need
 /// rounding.
 pub fn parse_fiat(text: &str, currency: &str) -> Option<u64> {
-    let text = text.trim();
-    let (whole, fraction) = text.split_once('.').unwrap_or((text, "0"));
-    let is_digits = |part: &str| !part.is_empty() && part.bytes().all(|it| it.is_ascii_digit());
-    let (significant, width) = (fraction.trim_end_matches('0'), fiat_decimals(currency) as usize);
-    if !is_digits(whole) || !is_digits(fraction) || significant.len() > width {
-        return None;
-    }
-    format!("{whole}{significant:0<width$}").parse().ok()
+    Decimal::parse(text.trim())?.exact(fiat_decimals(currency))
 }
 
 #[cfg(test)]

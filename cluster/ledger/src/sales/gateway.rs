@@ -1,5 +1,7 @@
 //! Pausing a payment provider and recording reconciliations with it.
 
+use raftpool_base::time::DAY_MS;
+
 use super::settings::is_offered;
 use super::{Gateway, PROVIDERS, check_provider, provider_title, record_audit};
 use crate::check::{REASON_BYTES_MAX, check_reason, invalid};
@@ -7,7 +9,6 @@ use crate::command::{PauseGateway, Provider, ReconcileGateway, WaiveReconciliati
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::payouts::pause_for;
-use crate::quota::DAY_MS;
 use crate::text::sanitize;
 use crate::users::check::require;
 use crate::version::is_finalized;

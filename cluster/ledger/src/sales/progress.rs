@@ -1,5 +1,7 @@
 //! Sale lifecycle after reservation: attempts, provider results and operator decisions.
 
+use raftpool_base::time::{DAY_MS, HOUR_MS};
+
 use super::settings::is_offered;
 use super::transition::{enter_state, find, save, set_reason};
 use super::{Sale, awaits_approval, describe, record_audit, refund, state_name};
@@ -8,7 +10,6 @@ use crate::command::{AttemptSale, NoteSale, Provider, ResolveSale, SaleResult, S
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::payouts::check_term;
-use crate::quota::{DAY_MS, HOUR_MS};
 use crate::reader::{LedgerView, Result as ViewResult};
 use crate::text::is_plain;
 use crate::users::check::require;

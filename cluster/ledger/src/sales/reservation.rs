@@ -1,5 +1,6 @@
 //! Sale reservation and approval. Approval follows the same rules as for payouts.
 
+use raftpool_base::time::DAY_MS;
 use raftpool_proto::ledger::UnapprovedPayment;
 
 use super::idempotency::new_key;
@@ -11,7 +12,6 @@ use crate::command::{ApproveSale, ReserveSale, SaleState, Settings};
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::payouts::{approval, check_term};
-use crate::quota::DAY_MS;
 use crate::users::check::require;
 
 /// How long the price of an unsent sale stays valid.

@@ -5,10 +5,11 @@ use crate::arithmetic::{WHOLE_BPS, basis_points, share_of};
 use crate::command::{GatewaySettings, Provider, SecurityEvent, Settings};
 use crate::draft::Draft;
 use crate::error::CommandError;
+use crate::notifications::kinds::address_security_payload;
 use crate::notifications::outbox::notify_user;
 use crate::price::is_currency;
 use crate::users::check::require;
-use crate::users::{DELAY_MS, policy, store};
+use crate::users::{DELAY_MS, store};
 use crate::version::is_finalized;
 use crate::{ACCESS_VERSION, Rejection, key};
 
@@ -55,8 +56,7 @@ pub(crate) fn announce_worse_terms(
         if let Some((user_id, _)) = ledger.view().destination(&miner)? {
             let holder = store::find(ledger, user_id)?;
             let event = SecurityEvent::SaleTermsChanged;
-            let payload =
-                policy::address_security_payload(event, ledger.coin.id, &miner, Some(from_ms));
+            let payload = address_security_payload(event, ledger.coin.id, &miner, Some(from_ms));
             notify_user(ledger, &holder, payload)?;
         }
     }

@@ -1,10 +1,10 @@
 //! Hashrate estimation from a bounded ring of per-minute integer work totals.
 
+use raftpool_base::time::MINUTE_MS;
 use raftpool_proto::ledger::Meter;
 
 /// The current minute plus ten full minutes.
 const BUCKETS: usize = 11;
-const MINUTE_MS: u64 = 60_000;
 
 /// Adds work at the ledger time `now_ms`.
 pub(crate) fn add(meter: &mut Meter, now_ms: u64, work: u64) {

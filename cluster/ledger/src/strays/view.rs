@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::ops::ControlFlow;
 
-use raftpool_proto::ledger as row;
+use raftpool_proto::ledger::{self as row, Acknowledgement};
 
 use crate::key;
 use crate::reader::{LedgerView, Result};
@@ -31,16 +31,6 @@ pub struct StrayBlock {
     /// Ledger time of the report.
     pub reported_at_ms: u64,
     pub acknowledgement: Option<Acknowledgement>,
-}
-
-/// An operator's acknowledgement of a stray block.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Acknowledgement {
-    pub author: String,
-    /// The operator's explanation.
-    pub reason: String,
-    /// Ledger time of the acknowledgement.
-    pub acknowledged_at_ms: u64,
 }
 
 /// Stray block queries.
@@ -76,10 +66,6 @@ fn read_stray(stray: row::StrayBlock) -> Result<StrayBlock> {
         topoheight: stray.topoheight,
         amount_atomic: stray.amount_atomic,
         reported_at_ms: stray.reported_at_ms,
-        acknowledgement: stray.acknowledgement.map(|by| Acknowledgement {
-            author: by.author,
-            reason: by.reason,
-            acknowledged_at_ms: by.acknowledged_at_ms,
-        }),
+        acknowledgement: stray.acknowledgement,
     })
 }

@@ -5,10 +5,11 @@
 
 use raftpool_proto::ledger::{FollowedAddress, FormerAddress, Pending, User};
 
-use super::check::{check_count, check_label, require};
+use super::check::{check_count, check_label};
+use super::following::{check_coin, check_followed, coin_of, followed, owns};
 use super::policy::{self, Subject};
-use super::{credentials, securing, store};
-use crate::coin::CoinId;
+use super::recovery_methods::{check_wallet, remove_expired};
+use super::{credentials, store};
 use crate::command::{
     AddressProof, ChangeByOwner, CloseOwnerSession, CredentialKind, FollowAddress, SecurityEvent,
 };
@@ -16,6 +17,7 @@ use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::incentives::payees;
 use crate::miner_settings::check_known;
+use crate::notifications::kinds::address_security_payload;
 use crate::notifications::{outbox, rules};
 use crate::version::has_security_rules;
 use crate::{Rejection, UserRejection, groups, key, owners, quota};
@@ -24,42 +26,6 @@ use crate::{Rejection, UserRejection, groups, key, owners, quota};
 pub const ADDRESSES_MAX: usize = 100;
 /// Maximum number of users who follow an address without owning it.
 pub const FOLLOWERS_MAX: usize = 20;
-
-/// Returns the user's entry for a followed address.
-pub fn followed<'u>(user: &'u User, miner: &str) -> Option<&'u FollowedAddress> {
-    user.addresses.iter().find(|each| each.miner == miner)
-}
-
-/// Returns the addresses that a user follows in one coin.
-pub fn addresses_in(user: &User, coin: CoinId) -> impl Iterator<Item = &FollowedAddress> {
-    let addresses = user.addresses.iter();
-    addresses.filter(move |each| each.coin == coin.field())
-}
-
-pub(crate) fn follows_in(user: &User, coin: CoinId, miner: &str) -> bool {
-    addresses_in(user, coin).any(|each| each.miner == miner)
-}
-
-/// Returns the coin of a followed address, or the command's coin for any other address.
-pub(crate) fn coin_of(draft: &Draft<'_>, user: &User, miner: &str) -> CoinId {
-    followed(user, miner).map_or(draft.coin.id, |address| CoinId::new(address.coin))
-}
-
-/// Rejects an address that users follow in another coin, so that a proof or an ownership in one coin
-/// never counts in another.
-pub(crate) fn check_coin(draft: &Draft<'_>, miner: &str) -> Result<(), CommandError> {
-    let follower = draft.view().users_in(key::followers(miner), 1)?.pop();
-    let is_same_coin = follower.is_none_or(|user| follows_in(&user, draft.coin.id, miner));
-    Ok(require(is_same_coin, "miner", "belongs to another coin")?)
-}
-
-pub(crate) fn owns(user: &User, miner: &str) -> bool {
-    followed(user, miner).is_some_and(|address| address.is_owned)
-}
-
-pub(crate) fn check_followed(user: &User, miner: &str) -> Result<(), UserRejection> {
-    followed(user, miner).map(drop).ok_or_else(|| UserRejection::NotFollowed(miner.to_owned()))
-}
 
 pub(super) fn follow(
     draft: &Draft<'_>,
@@ -86,8 +52,8 @@ pub(super) fn unfollow(
     check_followed(user, miner)?;
     if owns(user, miner) {
         let coin = coin_of(draft, user, miner);
-        securing::remove_expired(user, draft.time_ms);
-        if securing::check_wallet(user, miner, draft.time_ms).is_ok()
+        remove_expired(user, draft.time_ms);
+        if check_wallet(user, miner, draft.time_ms).is_ok()
             && !user.former_addresses.iter().any(|it| it.miner == miner)
             && let Some(until_ms) = Subject::Ownership.effective_at_ms(draft, user)?
         {
@@ -97,8 +63,7 @@ pub(super) fn unfollow(
                 coin: coin.field(),
             });
         }
-        let payload =
-            policy::address_security_payload(SecurityEvent::OwnershipGivenUp, coin, miner, None);
+        let payload = address_security_payload(SecurityEvent::OwnershipGivenUp, coin, miner, None);
         policy::report(draft, user, payload)?;
     }
     remove(draft, user, miner)
@@ -135,7 +100,7 @@ pub(super) fn claim_ownership(
     let address = entry(draft, user, miner)?;
     address.is_owned = true;
     address.pending = effective_at_ms.map(|until_ms| Pending { until_ms, session_id });
-    let payload = policy::address_security_payload(
+    let payload = address_security_payload(
         SecurityEvent::OwnershipGained,
         draft.coin.id,
         miner,
@@ -155,7 +120,7 @@ pub(crate) fn disown(
     let Some(mut former) = draft.view().owning_user(miner)? else {
         return Ok(());
     };
-    let payload = policy::address_security_payload(event, draft.coin.id, miner, None);
+    let payload = address_security_payload(event, draft.coin.id, miner, None);
     outbox::notify_user(draft, &former, payload)?;
     former.former_addresses.retain(|it| it.miner != miner);
     if is_follower_count_unchanged || non_owner_followers(draft, miner)? < FOLLOWERS_MAX {

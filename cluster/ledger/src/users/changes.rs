@@ -5,6 +5,7 @@ use raftpool_proto::ledger::{Credential, User, UserAction};
 use super::check::check_label;
 use super::credentials::{self, is_session, is_stepped_up};
 use super::policy::Subject;
+use super::recovery_methods::snapshot_factors;
 use super::{addresses, lifecycle, proof, secrets, securing, store};
 use crate::check::invalid;
 use crate::command::by_user::Change;
@@ -30,7 +31,7 @@ pub(crate) fn change(draft: &mut Draft<'_>, command: &ByUser) -> Result<Outcome,
     let subject = Subject::of(draft, &user, change)?;
     authorize(draft, &user, &credential, change, subject)?;
     if subject == Some(Subject::SecondFactors) {
-        securing::snapshot_factors(draft, &mut user)?;
+        snapshot_factors(draft, &mut user)?;
         operators::delay_first_factor(draft, &mut user, change)?;
     }
     apply_change(draft, &mut user, credential.id, change)?;

@@ -1,6 +1,7 @@
 //! Sessions, API tokens and read-only links. Each is a random secret of which the ledger stores
 //! only the hash.
 
+use raftpool_base::time::{DAY_MS, HOUR_MS};
 use raftpool_proto::ledger::{Credential, User};
 
 use super::check::{check_count, check_label, check_sealed, require};
@@ -9,7 +10,7 @@ use crate::check::check_hash;
 use crate::command::{CredentialKind, NewCredential, Role, SecurityEvent};
 use crate::draft::Draft;
 use crate::error::CommandError;
-use crate::quota::{DAY_MS, HOUR_MS};
+use crate::notifications::kinds::security_payload;
 use crate::text::is_plain;
 use crate::tokens::TOKEN_ENDING_BYTES_MAX;
 use crate::{UserRejection, key};
@@ -117,7 +118,7 @@ pub(super) fn create(
         false => ("API tokens", SecurityEvent::TokenCreated),
     };
     check_count(what, same_kind.count(), TOKENS_MAX)?;
-    policy::report(draft, user, policy::security_payload(event))
+    policy::report(draft, user, security_payload(event))
 }
 
 /// Returns whether the credential already exists, as on a retry after a lost response.

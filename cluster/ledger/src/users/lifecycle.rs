@@ -1,18 +1,21 @@
 //! Registration, deletion and expiry of user accounts.
 
+use raftpool_base::time::DAY_MS;
 use raftpool_proto::ledger::User;
 
 use super::check::{check_id, check_label, check_name, check_sealed, check_total};
-use super::{credentials, secrets, securing, store};
+use super::credentials;
+use super::recovery_methods::remove_expired;
+use super::store::{self, check_not_operator};
 use crate::check::check_hash;
 use crate::coin::CoinId;
 use crate::command::{RegisterUser, Registration, Role, Settings, UserState};
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::incentives::referrals;
-use crate::quota::{self, DAY_MS};
+use crate::notifications::settings::change_settings;
 use crate::version::{REWIND_VERSION, has_security_rules, is_finalized};
-use crate::{Outcome, UserRejection, groups, key, notifications};
+use crate::{Outcome, UserRejection, groups, key, notifications, quota};
 
 /// Registration stops at this number of users. Operator accounts can still be created.
 pub const USERS_MAX: u64 = 100_000;
@@ -100,7 +103,7 @@ pub(crate) fn delete(ledger: &mut Draft<'_>, user: &User) -> Result<(), CommandE
 
 /// Deletes a user at their own request and sends a final message to their contacts.
 pub(super) fn delete_own_account(draft: &mut Draft<'_>, user: &User) -> Result<(), CommandError> {
-    secrets::check_not_operator(draft, user)?;
+    check_not_operator(draft, user)?;
     let settings = draft.view().notification_settings(user.id)?;
     delete(draft, user)?;
     match has_security_rules(draft)? {
@@ -117,7 +120,7 @@ pub(crate) fn review(draft: &mut Draft<'_>) -> Result<(), CommandError> {
         // A suspended user cannot be active, and deletion would end the suspension.
         let is_exempt = user.state() == UserState::Suspended && has_security_rules(draft)?;
         let is_idle = idle_at_ms <= now_ms && user.role() == Role::None && !is_exempt;
-        securing::remove_expired(&mut user, now_ms);
+        remove_expired(&mut user, now_ms);
         if is_idle && (user.found_idle_at_ms >= idle_at_ms || !is_finalized(draft, REWIND_VERSION)?)
         {
             return delete(draft, &user);
@@ -132,7 +135,7 @@ pub(crate) fn review(draft: &mut Draft<'_>) -> Result<(), CommandError> {
         }
         store::save(draft, &user)?;
         // Drops contacts that were never confirmed.
-        notifications::change_settings(draft, user.id, |_, _| Ok(()))?;
+        change_settings(draft, user.id, |_, _| Ok(()))?;
     }
     Ok(())
 }

@@ -5,6 +5,7 @@
 //! Beyond [`SOURCES_MAX`] failing sources, further unknown sources on that listener share one lock,
 //! which bounds a distributed attack.
 
+use raftpool_base::time::HOUR_MS;
 use raftpool_proto::ledger::{Lock, SourceLock, User};
 
 use super::store;
@@ -12,7 +13,7 @@ use crate::command::{GuessSource, NoteFailedLogIn, SecurityEvent};
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::notifications::outbox::warn;
-use crate::quota::{HOUR_MS, LOCK_WARNINGS};
+use crate::quota::LOCK_WARNINGS;
 use crate::version::has_security_rules;
 use crate::{Outcome, UserRejection};
 

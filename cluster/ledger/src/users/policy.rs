@@ -4,17 +4,16 @@
 //! intruder keep access or receive payments take full effect only after [`DELAY_MS`]. Until then,
 //! `securing` can revert them.
 
+use raftpool_base::time::HOUR_MS;
 use raftpool_proto::ledger::{ContactState, Pending, User};
 
-use super::addresses::{coin_of, owns};
+use super::following::{coin_of, owns};
 use crate::ACCESS_VERSION;
-use crate::coin::CoinId;
 use crate::command::by_user::Change;
-use crate::command::{ChangeByOwner, Fact, NoticeKind, SecurityEvent};
+use crate::command::{ChangeByOwner, Fact};
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::notifications::outbox::notify_user;
-use crate::quota::HOUR_MS;
 use crate::version::{has_security_rules, is_finalized};
 
 /// Waiting period for a new recovery method or payee, and the time for which a removed recovery
@@ -150,25 +149,6 @@ fn is_being_set_up(draft: &Draft<'_>, user: &User) -> Result<bool, CommandError>
 pub fn pending_until_ms(pending: Option<Pending>, now_ms: u64) -> Option<u64> {
     let until_ms = pending?.until_ms;
     (now_ms < until_ms).then_some(until_ms)
-}
-
-pub(crate) fn security_payload(event: SecurityEvent) -> Fact {
-    Fact { kind: NoticeKind::Security.into(), security: event.into(), ..Fact::default() }
-}
-
-/// Builds the payload of a security event that concerns an address.
-pub(crate) fn address_security_payload(
-    event: SecurityEvent,
-    coin: CoinId,
-    miner: &str,
-    effective_at_ms: Option<u64>,
-) -> Fact {
-    Fact {
-        miner: miner.to_owned(),
-        coin: coin.field(),
-        effective_at_ms: effective_at_ms.unwrap_or(0),
-        ..security_payload(event)
-    }
 }
 
 /// Notifies a user of a change. Does nothing before command version 6, which introduced these

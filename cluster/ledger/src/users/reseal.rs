@@ -1,13 +1,14 @@
 //! Key rotation for sealed values. A node re-encrypts them, and the ledger only swaps the bytes.
 
 use super::check::{check_count, check_sealed};
+use super::recovery_methods::remove_expired;
 use super::store;
 use crate::Outcome;
 use crate::check::check_hash;
 use crate::command::{Reseal, Resealed};
 use crate::draft::Draft;
 use crate::error::CommandError;
-use crate::notifications::change_settings;
+use crate::notifications::settings::change_settings;
 use crate::sales::transition;
 
 /// Maximum number of values per command.
@@ -40,7 +41,7 @@ fn reseal_user(ledger: &mut Draft<'_>, value: &Resealed) -> Result<(), CommandEr
             sealed.clone_from(&value.after);
         }
     }
-    super::securing::remove_expired(&mut user, ledger.time_ms);
+    remove_expired(&mut user, ledger.time_ms);
     store::save(ledger, &user)?;
     ledger.in_each_coin(|draft| transition::reseal(draft, user.id, &value.before, &value.after))?;
     // Drop expired former contacts, which would otherwise still count as users of their key.

@@ -2,14 +2,17 @@
 
 use raftpool_proto::ledger::{Passkey, User};
 
+use super::addresses;
 use super::check::{check_bytes, check_count, check_label, check_sealed, require};
 use super::credentials::end_sessions;
 use super::proof::{has_second_factor, prove_second_factor};
-use super::{addresses, locks, securing, store};
+use super::recovery_methods::{accepts_reset, check_wallet, restore_factors};
+use super::securing::{self, replace_password};
+use super::store::{self, check_not_operator};
 use crate::check::{check_hash, invalid};
 use crate::command::reset_password::By;
 use crate::command::{
-    AddPasskey, CredentialKind, RecoveryCodes, ResetPassword, Role, SecurityEvent, SetTotp,
+    AddPasskey, CredentialKind, RecoveryCodes, ResetPassword, SecurityEvent, SetTotp,
 };
 use crate::draft::Draft;
 use crate::error::CommandError;
@@ -29,7 +32,7 @@ pub(crate) fn reset_password(
     let mut user = store::find(draft, command.user_id)?;
     let (now_ms, has_security) = (draft.time_ms, has_security_rules(draft)?);
     let is_current = match has_security {
-        true => securing::accepts_reset(&user, command.secrets_version),
+        true => accepts_reset(&user, command.secrets_version),
         false => user.secrets_version == command.secrets_version,
     };
     if !is_current {
@@ -47,12 +50,12 @@ pub(crate) fn reset_password(
         }
         Some(By::Address(proof)) => {
             addresses::use_proof(draft, proof)?;
-            securing::check_wallet(&user, &proof.miner, now_ms)?;
+            check_wallet(&user, &proof.miner, now_ms)?;
         }
     }
     store::check_active(&user)?;
     check_not_operator(draft, &user)?;
-    securing::restore_factors(&mut user, now_ms);
+    restore_factors(&mut user, now_ms);
     prove_second_factor(&mut user, &command.proof.clone().unwrap_or_default(), now_ms)?;
     if has_security {
         securing::recover(draft, &mut user, &command.sealed_password)?;
@@ -62,14 +65,6 @@ pub(crate) fn reset_password(
     }
     store::save(draft, &user)?;
     Ok(Outcome::Done)
-}
-
-/// Rejects operator accounts, which the public site must not reset or delete.
-pub(crate) fn check_not_operator(draft: &Draft<'_>, user: &User) -> Result<(), CommandError> {
-    match user.role() != Role::None && has_security_rules(draft)? {
-        true => Err(UserRejection::OperatorAccount.into()),
-        false => Ok(()),
-    }
 }
 
 /// Replaces the password and ends all sessions except the requesting one.
@@ -86,14 +81,6 @@ pub(crate) fn set_password(
         warn(draft, user, SecurityEvent::PendingCancelled)?;
     }
     warn(draft, user, SecurityEvent::PasswordChanged)
-}
-
-pub(super) fn replace_password(user: &mut User, sealed: &[u8]) -> Result<(), CommandError> {
-    check_sealed("sealed_password", sealed)?;
-    user.sealed_password = sealed.to_vec();
-    locks::clear_passwords(user);
-    user.secrets_version = user.secrets_version.saturating_add(1);
-    Ok(())
 }
 
 pub(super) fn set_totp(

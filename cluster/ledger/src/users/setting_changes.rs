@@ -8,7 +8,8 @@ use std::collections::BTreeMap;
 use raftpool_proto::ledger::{AddressTerms, TermsChange, User};
 
 use super::policy::{DELAY_MS, Subject};
-use super::{securing, store};
+use super::recovery_methods::remove_expired;
+use super::store;
 use crate::coin::CoinId;
 use crate::command::{
     ChangeByOwner, MakeToken, RequireToken, RevokeToken, Scheme, SetMinerPreferences,
@@ -16,9 +17,9 @@ use crate::command::{
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::settings::is_offered;
-use crate::tokens::TOKEN_ID_BYTES;
+use crate::tokens::{self, TOKEN_ID_BYTES};
 use crate::version::is_finalized;
-use crate::{ACCESS_VERSION, Outcome, key, miner_settings, tokens};
+use crate::{ACCESS_VERSION, Outcome, key, miner_settings};
 
 const REASON: &str = "reverted by securing the account";
 
@@ -44,7 +45,7 @@ pub(crate) fn record(ledger: &mut Draft<'_>, command: &ChangeByOwner) -> Result<
         _ => Vec::new(),
     };
     let revoked = ledger.get(&key::token(miner, &command.revoked_token_id))?;
-    securing::remove_expired(&mut user, now_ms);
+    remove_expired(&mut user, now_ms);
     user.terms_changes.push(TermsChange {
         miner: miner.clone(),
         coin: ledger.coin.id.field(),

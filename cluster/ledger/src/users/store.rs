@@ -8,6 +8,7 @@ use crate::command::{Role, UserState};
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::key::{self, Key};
+use crate::version::has_security_rules;
 
 pub(crate) fn find(draft: &Draft<'_>, id: u64) -> Result<User, CommandError> {
     Ok(draft.view().user(id)?.ok_or(UserRejection::Unknown("account"))?)
@@ -123,4 +124,12 @@ pub(crate) fn invalidate_all_credentials(draft: &mut Draft<'_>) -> Result<(), Co
         draft.put(key::user_totals(), &totals);
     }
     Ok(())
+}
+
+/// Rejects operator accounts, which the public site must not reset or delete.
+pub(crate) fn check_not_operator(draft: &Draft<'_>, user: &User) -> Result<(), CommandError> {
+    match user.role() != Role::None && has_security_rules(draft)? {
+        true => Err(UserRejection::OperatorAccount.into()),
+        false => Ok(()),
+    }
 }

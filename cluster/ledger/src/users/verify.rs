@@ -20,7 +20,7 @@ pub(crate) fn check(scan: &mut Scan<'_>) -> Result<(), StateError> {
         Ok(())
     })?;
     scan.each(key::notification_settings_after(None), |_, settings| {
-        sealed.extend(notifications::sealing_keys(&settings));
+        sealed.extend(notifications::settings::sealing_keys(&settings));
         Ok(())
     })?;
     sealed.extend(sales::verify::sealing_keys(&LedgerView::new(scan.state))?);

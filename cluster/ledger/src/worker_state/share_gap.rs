@@ -94,9 +94,9 @@ fn exp_m1(x: u128) -> u128 {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
+    use raftpool_base::time::HOUR_MS;
 
-    const HOUR_MS: u64 = 3_600_000;
+    use super::*;
 
     fn span(shares: u64, difficulty: u64) -> Span {
         Span { shares, work: u128::from(shares) * u128::from(difficulty), ..Span::default() }

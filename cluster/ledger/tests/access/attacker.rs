@@ -6,6 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use raftpool_base::time::{DAY_MS, HOUR_MS};
 use raftpool_ledger::access::{Access, Effect, PATHS, Path};
 use raftpool_ledger::sales::awaits_approval;
 use raftpool_ledger::users::{DELAY_MS, STEP_UP_MS, is_stepped_up};

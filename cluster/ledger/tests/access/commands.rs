@@ -3,6 +3,7 @@
 //! Node-only and neutral rows may have empty fields. Any other new row fails the property test
 //! until it has a command here.
 
+use raftpool_base::time::DAY_MS;
 use raftpool_ledger::access::{Access, Effect, Path};
 use raftpool_ledger::tokens::{token_hash, token_id};
 use raftpool_ledger::view::{Change as Audited, accounts};

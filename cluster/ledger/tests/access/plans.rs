@@ -1,5 +1,6 @@
 //! Attack plans that random commands would rarely produce. Each continues after a rejection.
 
+use raftpool_base::time::{DAY_MS, HOUR_MS};
 use raftpool_ledger::sales::SaleBlocker;
 use raftpool_ledger::users::DELAY_MS;
 use rand::Rng;

@@ -6,6 +6,7 @@
 
 use std::collections::BTreeSet;
 
+use raftpool_base::time::{DAY_MS, HOUR_MS, MINUTE_MS};
 use raftpool_ledger::access::{Access, Effect};
 use raftpool_ledger::version_needed;
 use raftpool_ledger::view::User;

@@ -4,6 +4,7 @@
 //! Each round leaves a block, its sales and sometimes a payout open, so that the attacker can act
 //! on them.
 
+use raftpool_base::time::{DAY_MS, HOUR_MS};
 use raftpool_ledger::sales::{Sale, SaleStep, awaits_approval};
 use raftpool_ledger::users::pending_until_ms;
 use raftpool_ledger::view::Payout;

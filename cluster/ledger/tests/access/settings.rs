@@ -1,6 +1,8 @@
 //! Two test values for each setting in the access table. If a setting has a safe direction, one
 //! value goes against it.
 
+use raftpool_base::time::DAY_MS;
+
 use super::pool::{COIN, LIMIT};
 use crate::users::fixture::*;
 

@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
 use prost::Message;
+use raftpool_base::time::HOUR_MS;
 use raftpool_ledger::access::{Access, Effect, PATHS, Path, path_of};
 use raftpool_ledger::state::{MemoryState, Overlay};
 use raftpool_ledger::view::{Accounts, LedgerView};

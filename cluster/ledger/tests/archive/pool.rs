@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use raftpool_base::time::DAY_MS;
 use raftpool_ledger::archive::{ARCHIVE_VERSION, ArchivedState, RECORDS_PER_STEP, Segment};
 use raftpool_ledger::coin::{CoinId, CoinState};
 use raftpool_ledger::series::Step;

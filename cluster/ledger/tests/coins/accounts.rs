@@ -1,5 +1,6 @@
 //! Accounts, operators, notifications and referrals, which all coins share.
 
+use raftpool_base::time::DAY_MS;
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::users::addresses_in;
 use raftpool_ledger::view;
@@ -107,7 +108,7 @@ fn suspension_withdraws_operator_approvals_in_every_coin() {
     let [first, second] = both(&ledger, |view| Ok(view.audits(None, 1)?.remove(0)));
     assert!(matches!(first.change, view::Change::UserManaged(_)));
     assert_eq!(first.author_id, Some(3));
-    assert_eq!(second.change, view::Change::PayoutApproved { payout_id: 1 });
+    assert_eq!(second.change, view::Change::PayoutApproved(1));
 }
 
 #[test]

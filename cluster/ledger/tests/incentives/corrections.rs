@@ -1,6 +1,7 @@
 //! Reversed deposits into the bonus pool (guarantee P12), and credits that a restore would repeat
 //! (guarantee P3).
 
+use raftpool_base::time::DAY_MS;
 use raftpool_ledger::COMMAND_VERSION;
 use raftpool_ledger::view::Miner;
 use rand::rngs::StdRng;

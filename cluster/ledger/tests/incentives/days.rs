@@ -1,5 +1,6 @@
 //! Day counting for fee tiers, referrals, and weekly and monthly bonuses.
 
+use raftpool_base::time::DAY_MS;
 use raftpool_ledger::command::BonusPeriod::{Month, Week};
 use raftpool_ledger::incentives::Period;
 

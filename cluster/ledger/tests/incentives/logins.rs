@@ -1,5 +1,6 @@
 //! Referral codes that arrive with a share.
 
+use raftpool_base::time::DAY_MS;
 use raftpool_ledger::version_needed;
 
 use super::pool::*;

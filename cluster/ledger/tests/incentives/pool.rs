@@ -2,6 +2,7 @@
 
 pub use raftpool_ledger::incentives::{Credit, CreditPhase};
 
+use raftpool_base::time::DAY_MS;
 use raftpool_ledger::state::MemoryState;
 use raftpool_ledger::view::{Accounts, EntryKind};
 

@@ -1,5 +1,6 @@
 //! Rejected commands, each tested next to the closest accepted one.
 
+use raftpool_base::time::{DAY_MS, MINUTE_MS};
 use raftpool_ledger::coin::CoinParams;
 use raftpool_ledger::command::BonusPeriod::{Month, Week};
 use raftpool_ledger::version_needed;

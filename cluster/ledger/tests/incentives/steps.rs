@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use raftpool_base::time::{DAY_MS, HOUR_MS};
 use raftpool_ledger::incentives::MINERS_PER_STEP;
 use raftpool_ledger::view::{EntryKind, JournalQuery};
 use raftpool_ledger::{verify, weights};

@@ -5,11 +5,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use raftpool_base::time::DAY_MS;
 use raftpool_ledger::command::{Account, BonusPeriod, BonusRules, Incentives, Scheme, Settings};
 use raftpool_ledger::incentives::Credit;
 use raftpool_ledger::view::LedgerView;
 
-use super::rules::DAY_MS;
 use super::users::UserModel;
 
 #[derive(Default)]

@@ -6,6 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use raftpool_base::time::DAY_MS;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{
     Account, BanWorker, Command, ConfirmPayout, CreditShares, ExecutedSpend, LiftBan, MakeToken,
@@ -19,7 +20,7 @@ use raftpool_ledger::{BLOCK_SCORE, Outcome};
 use ruint::aliases::U256;
 
 use super::incentives::IncentiveModel;
-use super::rules::{DAY_MS, Rules};
+use super::rules::Rules;
 
 const MAX_SUPPLY: u64 = 1_840_000_000_000_000;
 

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use proptest::prelude::*;
+use raftpool_base::time::DAY_MS;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{
     ChangeByOwner, HoldAddress, NetworkFeePayer, Payee, ReservePayout, Scheme, SetMinerPreferences,
@@ -11,8 +12,6 @@ use raftpool_ledger::command::{
 use raftpool_ledger::view::LedgerView;
 
 use super::owners::Owners;
-
-pub const DAY_MS: u64 = 86_400_000;
 
 /// The ledger's payout state other than funds.
 #[derive(Default)]

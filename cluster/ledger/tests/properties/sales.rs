@@ -2,6 +2,7 @@
 //! with and without cents. Each sale command is proposed twice.
 
 use proptest::prelude::*;
+use raftpool_base::time::{DAY_MS, HOUR_MS};
 use raftpool_ledger::command::{SaleResult as Told, SaleState as State};
 use raftpool_ledger::verify;
 

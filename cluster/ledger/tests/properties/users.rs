@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use raftpool_base::time::DAY_MS;
 use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::manage_user::Action;
@@ -12,7 +13,6 @@ use raftpool_ledger::command::{ByUser, CloseOwnerSession};
 use raftpool_ledger::view::LedgerView;
 
 use super::owners::Owners;
-use super::rules::DAY_MS;
 
 /// All user accounts, and all addresses that have submitted work.
 #[derive(Default)]

@@ -4,7 +4,8 @@ use std::fmt::Write;
 
 use raftpool_ledger::command::Account;
 use raftpool_ledger::view::{
-    BlockStatus, JournalQuery, LedgerView, PayoutStatus, account_name, entry_kind_name, scheme_name,
+    BlockStatus, Change, JournalQuery, LedgerView, PayoutStatus, account_name, entry_kind_name,
+    scheme_name,
 };
 use raftpool_ledger::{BLOCK_SCORE, Outcome};
 
@@ -380,15 +381,43 @@ fn strays(view: &LedgerView<'_>) -> String {
 fn audits(view: &LedgerView<'_>) -> String {
     let mut text = String::new();
     for audit in view.audits(None, 100).unwrap() {
-        let change = match audit.change {
-            raftpool_ledger::view::Change::Settings(settings) => {
-                format!("settings, window {}", settings.pplns_window_milli)
-            }
-            other => format!("{other:?}"),
-        };
+        let change = audit_change(audit.change);
         writeln!(text, "{}: {} {change}: {}", audit.index, audit.author, audit.reason).unwrap();
     }
     text
+}
+
+/// Formats a change without the fields that repeat the entry, such as its reason.
+fn audit_change(change: Change) -> String {
+    let payout = |name, id| format!("{name} {{ payout_id: {id} }}");
+    let token = |name, miner, label| format!("{name} {{ miner: {miner:?}, label: {label:?} }}");
+    match change {
+        Change::Settings(settings) => format!("settings, window {}", settings.pplns_window_milli),
+        Change::Paused(true) => "Paused".into(),
+        Change::Paused(false) => "Resumed".into(),
+        Change::PayoutApproved(id) => payout("PayoutApproved", id),
+        Change::PayoutRejected(id) => payout("PayoutRejected", id),
+        Change::PayoutAbandoned(id) => payout("PayoutAbandoned", id),
+        Change::PayoutsReconciled(it) => format!("PayoutsReconciled {{ is_complete: {it} }}"),
+        Change::TokenMade(it) => token("TokenCreated", it.miner, it.label),
+        Change::TokenRevoked(it) => token("TokenRevoked", it.miner, it.label),
+        Change::TokenRequired(it) => format!("{it:?}"),
+        Change::BlockConfirmed(it) => format!("{it:?}"),
+        Change::StrayAcknowledged(it) => format!("{it:?}"),
+        Change::AddressHeld(it) => {
+            format!("AddressHeld {{ miner: {:?}, is_held: {} }}", it.miner, it.is_held)
+        }
+        Change::BanLifted(it) => {
+            format!("BanLifted {{ miner: {:?}, worker: {:?} }}", it.miner, it.worker)
+        }
+        Change::PreferencesSet(it) => format!(
+            "PreferencesSet {{ miner: {:?}, threshold_atomic: {}, scheme: {:?} }}",
+            it.miner,
+            it.payout_threshold_atomic,
+            it.scheme()
+        ),
+        other => format!("{other:?}"),
+    }
 }
 
 fn tokens(view: &LedgerView<'_>, miner: &str) -> String {

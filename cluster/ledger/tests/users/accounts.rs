@@ -1,5 +1,6 @@
 //! Tests of registration, addresses, credentials and account deletion.
 
+use raftpool_base::time::{DAY_MS, MINUTE_MS};
 use raftpool_ledger::users::{credential_id, normalize_user_name};
 use raftpool_ledger::version_needed;
 

@@ -1,5 +1,6 @@
 //! Tests that two approvals require two people, and of other restrictions on operators.
 
+use raftpool_base::time::{DAY_MS, HOUR_MS};
 use raftpool_ledger::users::DELAY_MS;
 
 use super::fixture::*;

@@ -1,5 +1,6 @@
 //! Tests of contacts and notification rules.
 
+use raftpool_base::time::DAY_MS;
 use raftpool_ledger::notifications::switch;
 
 use super::fixture::*;

@@ -1,6 +1,7 @@
 //! Tests of guarantee P13: only an address's wallet can redirect its income.
 
 use prost::Message;
+use raftpool_base::time::{DAY_MS, MINUTE_MS};
 use raftpool_ledger::command::Provider::Paypal;
 use raftpool_ledger::command::SecurityEvent as Event;
 use raftpool_ledger::notifications::NOTIFICATIONS_MAX;

@@ -9,15 +9,12 @@ pub use raftpool_ledger::testing::*;
 pub use raftpool_ledger::view::{ContactState, Notice, NoticeState};
 pub use raftpool_ledger::{Outcome, Rejection};
 
+use raftpool_base::time::{DAY_MS, MINUTE_MS};
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::state::{MemoryState, Overlay};
 use raftpool_ledger::users::credential_hash;
 use raftpool_ledger::view::{LedgerView, User};
 use raftpool_ledger::{EntryContext, apply, compose, verify};
-
-pub const MINUTE_MS: u64 = 60_000;
-pub const HOUR_MS: u64 = 60 * MINUTE_MS;
-pub const DAY_MS: u64 = 24 * HOUR_MS;
 
 #[derive(Clone)]
 pub struct TestLedger {

@@ -1,5 +1,6 @@
 //! Tests of worker groups, private worker names and cleared workers.
 
+use raftpool_base::time::{DAY_MS, HOUR_MS};
 use raftpool_ledger::command::change_workers::Place;
 use raftpool_ledger::view::UserWorker;
 

@@ -1,5 +1,6 @@
 //! Tests of sessions, second factors, lockouts and password resets.
 
+use raftpool_base::time::{DAY_MS, HOUR_MS};
 use raftpool_ledger::command::reset_password::By;
 use raftpool_ledger::users::password_locked_until_ms;
 

@@ -1,6 +1,7 @@
 //! Tests that funds moved by a single owner remain subject to approval until they are paid
 //! (guarantee P13).
 
+use raftpool_base::time::DAY_MS;
 use raftpool_ledger::ACCESS_VERSION;
 use raftpool_ledger::command::Account::{Bonus, Deposits, FeesPplns, Mature};
 use raftpool_ledger::sales::awaits_approval;

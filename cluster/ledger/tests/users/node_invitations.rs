@@ -1,5 +1,6 @@
 //! Invitations with which nodes join the cluster.
 
+use raftpool_base::time::{DAY_MS, HOUR_MS};
 use raftpool_ledger::COMMAND_VERSION;
 use raftpool_ledger::node_invitations::{NODE_INVITATION_MS_MAX, NODE_INVITATIONS_MAX};
 use raftpool_ledger::view::Change as Audited;

@@ -1,5 +1,6 @@
 //! Tests of the changes that a single operator account cannot make on its own (guarantee P13).
 
+use raftpool_base::time::{DAY_MS, MINUTE_MS};
 use raftpool_ledger::ACCESS_VERSION;
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::sales::SaleBlocker;

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use prost::Message;
+use raftpool_base::time::{DAY_MS, HOUR_MS, MINUTE_MS};
 use raftpool_ledger::command_name;
 use raftpool_ledger::operators::{ROLES, by_operator_if_unchanged, role_name};
 use raftpool_ledger::view;

@@ -1,6 +1,7 @@
 //! Tests of the notification outbox: queuing, batching, delivery and expiry.
 
 use prost::Message;
+use raftpool_base::time::{DAY_MS, HOUR_MS, MINUTE_MS};
 use raftpool_ledger::notifications::NOTIFICATIONS_MAX;
 
 use super::fixture::*;

@@ -1,5 +1,6 @@
 //! Tests of the coin's price. An expired or held price is never the current price.
 
+use raftpool_base::time::{DAY_MS, MINUTE_MS};
 use raftpool_ledger::{ACCESS_VERSION, view};
 
 use super::fixture::*;

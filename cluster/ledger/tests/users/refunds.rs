@@ -1,5 +1,6 @@
 //! Tests of refunded payments and of attempts that had no effect.
 
+use raftpool_base::time::DAY_MS;
 use raftpool_ledger::ACCESS_VERSION;
 use raftpool_ledger::command::SaleState as State;
 use raftpool_ledger::sales::{SALES_VERSION, Sale};

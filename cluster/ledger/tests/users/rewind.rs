@@ -1,6 +1,7 @@
 //! Tests of rewinding a ledger whose time was advanced by an incorrect clock.
 
 use prost::encoding::encode_varint;
+use raftpool_base::time::{DAY_MS, HOUR_MS, MINUTE_MS};
 
 use super::fixture::*;
 

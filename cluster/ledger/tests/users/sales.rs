@@ -1,6 +1,7 @@
 //! Tests of destinations, approvals and restores for sales (guarantee P3: never paid in both fiat
 //! and coins).
 
+use raftpool_base::time::{DAY_MS, HOUR_MS, MINUTE_MS};
 use raftpool_ledger::command::Provider::{Paypal, Stripe};
 use raftpool_ledger::command::SaleState as State;
 use raftpool_ledger::sales::{SALES_VERSION, Sale, SaleBlocker, SaleStep, awaits_approval};

@@ -15,14 +15,14 @@ use super::fixture::*;
 const ATTACKER_ADDRESS: &str = "b";
 const CONTACTS: [u64; 2] = [2, 3];
 
-struct Intrusion {
+struct Takeover {
     ledger: TestLedger,
     random: StdRng,
     /// Every credential that the attacker has held, starting with the latest session.
     held: Vec<String>,
 }
 
-impl Intrusion {
+impl Takeover {
     /// Logs in with every factor on the account, all of which the attacker added.
     fn log_in(&mut self) {
         let (user, session) = (self.ledger.user(), format!("session {}", self.ledger.index));
@@ -116,7 +116,7 @@ impl Intrusion {
 }
 
 fn take_over(seed: u64, version: u32) {
-    let mut it = Intrusion {
+    let mut it = Takeover {
         ledger: TestLedger::established(version),
         random: StdRng::seed_from_u64(seed),
         held: Vec::new(),

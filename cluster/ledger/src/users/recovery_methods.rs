@@ -1,0 +1,77 @@
+//! The wallets, second factors and reset links with which an account can be recovered.
+
+use raftpool_proto::ledger::{FormerAddress, FormerFactors, User};
+
+use super::following::followed;
+use super::policy::{Subject, pending_until_ms};
+use super::view::VERSIONS_PER_GENERATION;
+use crate::UserRejection;
+use crate::draft::Draft;
+use crate::error::CommandError;
+
+/// Returns whether a reset requested at `secrets_version` is still valid. Only another reset
+/// invalidates it, because an intruder could otherwise keep cancelling resets by changing the
+/// secrets.
+pub fn accepts_reset(user: &User, secrets_version: u64) -> bool {
+    let restored = user.generation.saturating_mul(VERSIONS_PER_GENERATION);
+    (user.reset_floor.max(restored)..=user.secrets_version).contains(&secrets_version)
+}
+
+/// Checks that an address's wallet may reset the password.
+///
+/// # Errors
+///
+/// Fails if the account does not own the address, or its ownership is still in the waiting period.
+pub fn check_wallet(user: &User, miner: &str, now_ms: u64) -> Result<(), UserRejection> {
+    let is_former = |it: &FormerAddress| it.miner == miner && now_ms < it.until_ms;
+    if user.former_addresses.iter().any(is_former) {
+        return Ok(());
+    }
+    let owned = followed(user, miner).filter(|it| it.is_owned);
+    let owned = owned.ok_or_else(|| UserRejection::NotOwned(miner.to_owned()))?;
+    match pending_until_ms(owned.pending, now_ms) {
+        Some(until_ms) => Err(UserRejection::NewRecoveryMethod { until_ms }),
+        None => Ok(()),
+    }
+}
+
+/// Restores the second factors from before any recent change. A reset is checked against these.
+pub fn restore_factors(user: &mut User, now_ms: u64) {
+    let Some(mut former) = user.former_factors.take().filter(|it| now_ms < it.until_ms) else {
+        return;
+    };
+    for passkey in &mut former.passkeys {
+        // The current record has the newer counters.
+        let mut current = user.passkeys.iter();
+        if let Some(same) = current.find(|it| it.public_key == passkey.public_key) {
+            passkey.challenged_at_ms = passkey.challenged_at_ms.max(same.challenged_at_ms);
+        }
+    }
+    if user.sealed_totp != former.sealed_totp {
+        (user.code_lock, user.panel_code_lock) = (None, None);
+    }
+    user.sealed_totp = former.sealed_totp;
+    user.recovery_code_hashes = former.recovery_code_hashes;
+    user.passkeys = former.passkeys;
+}
+
+/// Saves the current second factors before they are changed.
+pub(super) fn snapshot_factors(draft: &Draft<'_>, user: &mut User) -> Result<(), CommandError> {
+    remove_expired(user, draft.time_ms);
+    if let Some(until_ms) = Subject::SecondFactors.effective_at_ms(draft, user)? {
+        let former = user.former_factors.get_or_insert_with(|| FormerFactors {
+            until_ms,
+            sealed_totp: user.sealed_totp.clone(),
+            recovery_code_hashes: user.recovery_code_hashes.clone(),
+            passkeys: user.passkeys.clone(),
+        });
+        former.until_ms = until_ms;
+    }
+    Ok(())
+}
+
+pub(super) fn remove_expired(user: &mut User, now_ms: u64) {
+    user.former_factors.take_if(|it| it.until_ms <= now_ms);
+    user.former_addresses.retain(|it| now_ms < it.until_ms);
+    user.terms_changes.retain(|it| now_ms < it.until_ms);
+}

@@ -1,0 +1,60 @@
+//! Finalizes a command version, and migrates the records that its rules affect.
+
+use super::{COMMAND_VERSION, FinalizedVersion, is_finalized, supported};
+use crate::check::{check_reason, invalid};
+use crate::command::FinalizeVersion;
+use crate::draft::Draft;
+use crate::error::{ApplyError, CommandError};
+use crate::{Outcome, Rejection, key, sales};
+
+/// Raises the finalized version.
+pub(crate) fn apply(
+    draft: &mut Draft<'_>,
+    command: &FinalizeVersion,
+) -> Result<Outcome, CommandError> {
+    let requested = command.version;
+    if requested > COMMAND_VERSION {
+        // Nodes that support this version will apply it, so this node must stop instead of
+        // diverging.
+        return Err(CommandError::Fatal(ApplyError::UnknownVersion { version: requested }));
+    }
+    if requested == 0 {
+        return Err(invalid("version", "must be above 0").into());
+    }
+    check_reason(&command.reason)?;
+    let (proposed, written) = (command.term, draft.entry.term);
+    if proposed != written {
+        return Err(Rejection::Fenced { proposed, written }.into());
+    }
+    let finalized = draft.view().finalized_version()?.version;
+    if requested < finalized {
+        return Err(Rejection::VersionLowered { provided: requested, finalized }.into());
+    }
+    raise(draft, requested, &command.reason)?;
+    sales::inherited::step(draft)?;
+    Ok(Outcome::Done)
+}
+
+/// Raises the finalized version to `version` if it is lower.
+pub(crate) fn raise(draft: &mut Draft<'_>, version: u32, reason: &str) -> Result<(), CommandError> {
+    if is_finalized(draft, version)? {
+        return Ok(());
+    }
+    let starts_access_rules =
+        version >= supported::ACCESS_VERSION && !is_finalized(draft, supported::ACCESS_VERSION)?;
+    if starts_access_rules {
+        sales::inherited::start(draft)?;
+    }
+    let record = FinalizedVersion {
+        version,
+        index: draft.entry.index,
+        time_ms: draft.time_ms,
+        author: draft.author.to_owned(),
+        reason: reason.to_owned(),
+    };
+    draft.put(key::finalized_version(), &record);
+    if starts_access_rules {
+        crate::incentives::consent::upgrade(draft)?;
+    }
+    Ok(())
+}
