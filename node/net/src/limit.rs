@@ -1,0 +1,127 @@
+//! Limits open connections, in total and per group of IP addresses.
+
+use std::collections::HashMap;
+use std::net::IpAddr;
+use std::sync::Arc;
+
+use ipnet::IpNet;
+use parking_lot::Mutex;
+
+/// Counts open connections. Clones share the counts.
+#[derive(Clone)]
+pub struct ConnectionLimiter {
+    counts: Arc<Mutex<Counts>>,
+    open_max: usize,
+    per_group_max: usize,
+    group_of: fn(IpAddr) -> IpAddr,
+}
+
+#[derive(Default)]
+struct Counts {
+    open: usize,
+    by_group: HashMap<IpAddr, usize>,
+}
+
+/// An open connection, which is counted until this is dropped.
+pub struct Slot {
+    counts: Arc<Mutex<Counts>>,
+    group: IpAddr,
+}
+
+impl ConnectionLimiter {
+    /// Limits connections in total and per client; see [`source_of`].
+    pub fn new(open_max: usize, per_client_max: usize) -> Self {
+        Self { open_max, ..Self::per_group(per_client_max, source_of) }
+    }
+
+    /// Limits only the connections from addresses that `group_of` maps to the same value.
+    pub fn per_group(per_group_max: usize, group_of: fn(IpAddr) -> IpAddr) -> Self {
+        Self { counts: Arc::default(), open_max: usize::MAX, per_group_max, group_of }
+    }
+
+    /// Acquires a slot unless a limit is reached.
+    pub fn admit(&self, ip: IpAddr) -> Option<Slot> {
+        self.admit_up_to(ip, self.per_group_max)
+    }
+
+    /// Acquires a slot for a proxy, to which only the total limit applies.
+    pub fn admit_proxy(&self, ip: IpAddr) -> Option<Slot> {
+        self.admit_up_to(ip, usize::MAX)
+    }
+
+    /// Returns the number of slots in use.
+    pub fn open(&self) -> usize {
+        self.counts.lock().open
+    }
+
+    fn admit_up_to(&self, ip: IpAddr, per_group_max: usize) -> Option<Slot> {
+        let group = (self.group_of)(ip);
+        let mut counts = self.counts.lock();
+        let group_count = counts.by_group.get(&group).copied().unwrap_or(0);
+        if counts.open >= self.open_max || group_count >= per_group_max {
+            return None;
+        }
+        counts.open += 1;
+        counts.by_group.insert(group, group_count + 1);
+        Some(Slot { counts: Arc::clone(&self.counts), group })
+    }
+}
+
+impl Drop for Slot {
+    fn drop(&mut self) {
+        let mut counts = self.counts.lock();
+        counts.open -= 1;
+        match counts.by_group.get_mut(&self.group) {
+            Some(group_count) if *group_count > 1 => *group_count -= 1,
+            _ => {
+                counts.by_group.remove(&self.group);
+            }
+        }
+    }
+}
+
+/// Returns the key that identifies a client in limits: its IPv4 address, or its IPv6 /64, because
+/// one host controls all of it.
+pub fn source_of(ip: IpAddr) -> IpAddr {
+    subnet_of(ip, 32, 64).addr()
+}
+
+/// Returns the network around `ip` with the prefix length for its family. An IPv4-mapped address
+/// counts as IPv4.
+pub fn subnet_of(ip: IpAddr, bits_v4: u8, bits_v6: u8) -> IpNet {
+    let ip = ip.to_canonical();
+    let bits = if ip.is_ipv4() { bits_v4 } else { bits_v6 };
+    IpNet::new(ip, bits).map_or_else(|_| ip.into(), |network| network.trunc())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn total_and_per_ip_limits_apply_until_slots_are_dropped() {
+        let connections = ConnectionLimiter::new(3, 2);
+        let (a, b) = (IpAddr::from([127, 0, 0, 1]), IpAddr::from([127, 0, 0, 2]));
+        let first = connections.admit(a).unwrap();
+        let _second = connections.admit(a).unwrap();
+        assert!(connections.admit(a).is_none(), "two of one address");
+        let third = connections.admit(b).unwrap();
+        assert!(connections.admit(b).is_none(), "three in all");
+        drop(first);
+        let _fourth = connections.admit(a).unwrap();
+        drop(third);
+        assert!(!connections.counts.lock().by_group.contains_key(&b), "forgotten when unused");
+        assert!(connections.admit(b).is_some());
+    }
+
+    #[test]
+    fn ipv6_addresses_in_one_network_share_a_limit() {
+        let connections = ConnectionLimiter::new(9, 1);
+        let ip = |text: &str| text.parse::<IpAddr>().unwrap();
+        let _first = connections.admit(ip("2001:db8::1")).unwrap();
+        assert!(connections.admit(ip("2001:db8::2")).is_none());
+        assert!(connections.admit(ip("2001:db8:0:1::1")).is_some());
+        let _mapped = connections.admit(ip("::ffff:192.0.2.1")).unwrap();
+        assert!(connections.admit(ip("192.0.2.1")).is_none());
+    }
+}
