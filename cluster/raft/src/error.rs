@@ -2,6 +2,7 @@
 
 use std::net::SocketAddr;
 
+use raftpool_base::error::causes;
 use raftpool_store::StoreError;
 
 use crate::certificates::CertificateError;
@@ -77,18 +78,14 @@ fn id_in_use(node_id: u64, is_member: bool, reported_by: u64, next_node_id: u64)
     )
 }
 
-/// Formats an error and its sources as one line.
-pub(crate) fn chain(error: &(dyn std::error::Error + 'static)) -> String {
+/// Like [`raftpool_base::error::chain`], but without repeats, because the transport's libraries
+/// include the source in their own message.
+pub(crate) fn chain(error: &dyn std::error::Error) -> String {
     let mut text = error.to_string();
-    let mut cause = error.source();
-    while let Some(error) = cause {
-        let next = error.to_string();
-        // Some libraries include the source in their own message.
-        if !text.ends_with(&next) {
-            text.push_str(": ");
-            text.push_str(&next);
+    for cause in causes(error).map(ToString::to_string) {
+        if !text.ends_with(&cause) {
+            text = format!("{text}: {cause}");
         }
-        cause = error.source();
     }
     text
 }

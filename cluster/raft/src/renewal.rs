@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use openraft::ChangeMembers;
 use parking_lot::Mutex;
+use raftpool_base::backoff::Backoff;
 use raftpool_store::PoolNode;
 use rcgen::{KeyPair, PublicKeyData};
 
@@ -39,9 +40,9 @@ pub(crate) struct Renewal {
 /// Renews the node's certificate once a third of its lifetime has passed. Runs until the node
 /// stops.
 pub(crate) async fn run_renewal(node: Weak<RaftNode>) {
-    let mut pause = CHECK_INTERVAL;
+    let mut backoff = Backoff::new(CHECK_INTERVAL, BACKOFF_MAX);
     loop {
-        tokio::time::sleep(pause).await;
+        tokio::time::sleep(backoff.next_delay()).await;
         let Some(node) = node.upgrade().filter(|node| node.stop_reason().is_none()) else {
             return;
         };
@@ -49,10 +50,9 @@ pub(crate) async fn run_renewal(node: Weak<RaftNode>) {
             Some(store) if node.is_renewal_due(store) => node.renew(store).await.err(),
             _ => None,
         };
-        pause = match &problem {
-            Some(_) => (pause * 2).min(BACKOFF_MAX),
-            None => CHECK_INTERVAL,
-        };
+        if problem.is_none() {
+            backoff.reset();
+        }
         *node.renewal.problem.lock() = problem;
         *node.renewal.authority_problem.lock() = node.authority().err();
     }

@@ -7,11 +7,12 @@
 //! including itself. The `replicas` module is the leader's side.
 
 use std::fs::File;
+use std::io;
 use std::io::ErrorKind::{NotADirectory, NotFound};
-use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
 use parking_lot::Mutex;
+use raftpool_base::durable;
 use raftpool_store::{LogId, decode_log_id, encode_log_id};
 
 use crate::node::RaftNode;
@@ -65,12 +66,9 @@ impl VoteFloor {
              its data; it catches up once the other voters are reachable, or after `raftpool \
              cluster transfer` if the leader runs an older version"
         );
-        let temporary = self.directory.join(FILE).with_extension("new");
-        let mut file = File::create(&temporary)?;
-        file.write_all(&encode_log_id(&raised))?;
-        file.sync_all()?;
-        std::fs::rename(temporary, self.directory.join(FILE))?;
-        File::open(&self.directory)?.sync_all()
+        let path = self.directory.join(FILE);
+        let temporary = path.with_extension("new");
+        Ok(durable::replace(File::create(&temporary)?, &temporary, &path, &encode_log_id(&raised))?)
     }
 }
 

@@ -25,6 +25,7 @@ use std::collections::BTreeMap;
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
+use raftpool_base::durable;
 use raftpool_ledger::StateRead;
 use raftpool_ledger::view::LedgerView;
 use serde::{Deserialize, Serialize};
@@ -211,9 +212,8 @@ fn publish(staging: &Path, info: BackupInfo, path: &Path) -> Result<(), StoreErr
     files::write_atomically(&staging.join(FILE_NAME), &text)?;
     // The metadata is read back, so that no backup is invalid from the start.
     Contents::check(staging)?;
-    files::sync(staging)?;
-    std::fs::rename(staging, path).map_err(StoreError::file("rename to", path))?;
-    files::sync_parent(path)
+    durable::sync(staging)?;
+    Ok(durable::rename(staging, path)?)
 }
 
 /// Writes the attachment list, if there are attachments, and returns its hash.
@@ -226,7 +226,7 @@ fn write_attached(staging: &Path, attached: &[BackupFile]) -> Result<Option<Stri
     let path = staging.join(ATTACHMENTS_NAME);
     let written = files::create(&path)?.write_all(&text);
     written.map_err(StoreError::file("write", &path))?;
-    files::sync(&path)?;
+    durable::sync(&path)?;
     Ok(Some(blake3::hash(&text).to_hex().to_string()))
 }
 

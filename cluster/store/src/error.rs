@@ -3,6 +3,9 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
+use raftpool_base::durable::FailedStep;
+use raftpool_base::error::chain;
+
 /// A failed store operation.
 #[derive(Debug, thiserror::Error)]
 pub enum StoreError {
@@ -184,24 +187,18 @@ impl StoreError {
         let (path, problem) = (path.into(), problem.to_string());
         Self::Snapshot { path, problem }
     }
+}
 
-    /// Formats the error and its sources as one line.
-    pub(crate) fn chain(&self) -> String {
-        let mut text = self.to_string();
-        let mut cause = std::error::Error::source(self);
-        while let Some(error) = cause {
-            text.push_str(": ");
-            text.push_str(&error.to_string());
-            cause = error.source();
-        }
-        text
+impl From<FailedStep> for StoreError {
+    fn from(FailedStep { action, path, source }: FailedStep) -> Self {
+        Self::File { action, path, source }
     }
 }
 
 impl From<StoreError> for io::Error {
     /// Includes the sources in the message, because openraft prints only the outermost error.
     fn from(error: StoreError) -> Self {
-        io::Error::other(error.chain())
+        io::Error::other(chain(&error))
     }
 }
 

@@ -2,6 +2,8 @@
 
 use std::sync::OnceLock;
 
+use raftpool_base::error::chain;
+
 use crate::error::StoreError;
 use crate::options::OnFatal;
 
@@ -40,7 +42,7 @@ impl FailStop {
     /// Trips if `result` is an error, and returns it unchanged.
     pub(crate) fn trip_on_error<T>(&self, result: Result<T, StoreError>) -> Result<T, StoreError> {
         if let Err(error) = &result {
-            self.trip(&error.chain());
+            self.trip(&chain(error));
         }
         result
     }

@@ -1,9 +1,10 @@
 //! Crash-safe file operations. Created files and directories are accessible only to their owner.
 
 use std::fs::{self, DirBuilder, File, OpenOptions, Permissions};
-use std::io::Write;
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt, PermissionsExt};
 use std::path::{Path, PathBuf};
+
+use raftpool_base::durable;
 
 use crate::error::StoreError;
 
@@ -17,12 +18,7 @@ const NON_OWNER_BITS: u32 = 0o077;
 /// Atomically replaces `path` by writing a temporary file next to it, syncing it and renaming it.
 pub(crate) fn write_atomically(path: &Path, content: &[u8]) -> Result<(), StoreError> {
     let temporary = path.with_extension("tmp");
-    let mut file = create(&temporary)?;
-    file.write_all(content).map_err(StoreError::file("write", &temporary))?;
-    file.sync_all().map_err(StoreError::file("sync", &temporary))?;
-    drop(file);
-    fs::rename(&temporary, path).map_err(StoreError::file("rename to", path))?;
-    sync_parent(path)
+    Ok(durable::replace(create(&temporary)?, &temporary, path, content)?)
 }
 
 /// Creates a file, or truncates an existing one.
@@ -32,26 +28,13 @@ pub(crate) fn create(path: &Path) -> Result<File, StoreError> {
     file.map_err(StoreError::file("create", path))
 }
 
-/// Syncs the parent directory of `path`, making creations, renames and removals in it durable.
-pub(crate) fn sync_parent(path: &Path) -> Result<(), StoreError> {
-    match path.parent() {
-        Some(parent) if !parent.as_os_str().is_empty() => sync(parent),
-        _ => sync(Path::new(".")),
-    }
-}
-
-/// Syncs a file's contents or a directory's entries.
-pub(crate) fn sync(path: &Path) -> Result<(), StoreError> {
-    File::open(path).and_then(|file| file.sync_all()).map_err(StoreError::file("sync", path))
-}
-
 /// Durably creates a directory if it does not exist.
 pub(crate) fn create_directory(path: &Path) -> Result<(), StoreError> {
     if path.is_dir() {
         return Ok(());
     }
     create_directory_unsynced(path)?;
-    sync_parent(path)
+    Ok(durable::sync_parent(path)?)
 }
 
 /// Creates a directory and its parents if they do not exist; the caller syncs them.
@@ -119,7 +102,7 @@ pub(crate) fn copy(from: &Path, to: &Path) -> Result<(), StoreError> {
     // The copy inherits the source's mode, which an older version may have left too permissive.
     fs::set_permissions(to, Permissions::from_mode(FILE_MODE))
         .map_err(StoreError::file("protect", to))?;
-    sync(to)
+    Ok(durable::sync(to)?)
 }
 
 /// A lock on a data directory. The OS releases it when the process exits for any reason.

@@ -18,6 +18,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use openraft::RaftSnapshotBuilder;
 use openraft::storage::Snapshot;
 use parking_lot::Mutex;
+use raftpool_base::durable;
+use raftpool_base::error::chain;
 use rocksdb::checkpoint::Checkpoint;
 
 pub use self::files::SnapshotFiles;
@@ -66,7 +68,7 @@ impl Snapshots {
                 Ok(files) => list.push(Arc::new(files)),
                 // The state does not depend on it, and the next snapshot replaces it.
                 Err(error) => {
-                    tracing::warn!(error = error.chain(), "ignoring an unreadable snapshot")
+                    tracing::warn!(error = chain(&error), "ignoring an unreadable snapshot")
                 }
             }
         }
@@ -146,9 +148,8 @@ impl Snapshots {
             return Ok(same);
         }
         disk::remove_directory(&path)?;
-        disk::sync(staged)?;
-        std::fs::rename(staged, &path).map_err(StoreError::file("rename to", &path))?;
-        disk::sync_parent(&path)?;
+        durable::sync(staged)?;
+        durable::rename(staged, &path)?;
         let files = Arc::new(SnapshotFiles::open(&path, self.identity.cluster_id)?);
         {
             let mut list = self.list.lock();

@@ -5,14 +5,13 @@ use std::fs;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
+use raftpool_base::time::DAY_MS;
 use raftpool_store::{
     Attachment, BackupRequest, Bootstrap, Checks, Store, backup_files, list_backups,
     restore_backup, verify_backup, verify_backup_with,
 };
 
 use crate::common::{apply_samples, command, files_of, open, options, paths_in, try_apply};
-
-const DAY_MS: u64 = 86_400_000;
 
 fn archive_in(root: &Path) -> Vec<Attachment> {
     vec![Attachment { name: "archive".to_owned(), directory: root.join("archive") }]

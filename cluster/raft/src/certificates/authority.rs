@@ -5,6 +5,7 @@ use std::io::Write;
 use std::os::unix::fs::{MetadataExt, OpenOptionsExt, PermissionsExt, fchown};
 use std::path::Path;
 
+use raftpool_base::durable;
 use rcgen::{
     BasicConstraints, CertificateParams, DistinguishedName, DnType, ExtendedKeyUsagePurpose, IsCa,
     Issuer, KeyPair, KeyUsagePurpose, PublicKeyData, SubjectPublicKeyInfo,
@@ -290,7 +291,9 @@ pub(super) fn write(path: &Path, content: &[u8], mode: u32) -> Result<(), Certif
     file.write_all(content)
         .and_then(|()| file.sync_all())
         .map_err(CertificateError::file("write", &temporary))?;
-    fs::rename(&temporary, path).map_err(CertificateError::file("rename to", path))
+    fs::rename(&temporary, path).map_err(CertificateError::file("rename to", path))?;
+    durable::sync_parent_if_readable(path)
+        .map_err(|step| CertificateError::file(step.action, &step.path)(step.source))
 }
 
 /// Copies ownership and group read access to `file`. Otherwise, a file written by root would be

@@ -7,8 +7,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use arc_swap::{ArcSwap, ArcSwapOption};
+use raftpool_base::pem::normalize_pem;
 use raftpool_ledger::Clock;
-use raftpool_ledger::text::normalize_pem;
 use tokio_rustls::rustls::crypto::ring;
 use tokio_rustls::rustls::pki_types::pem::PemObject;
 use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer, UnixTime};
@@ -351,6 +351,8 @@ impl Source {
 
 #[cfg(test)]
 mod tests {
+    use raftpool_base::time::DAY_MS;
+
     use super::*;
     use crate::CertificateAuthority;
 
@@ -421,7 +423,6 @@ mod tests {
 
     #[test]
     fn renewed_certificate_is_used_only_if_newer_and_trusted() {
-        const DAY_MS: u64 = 86_400_000;
         let root = tempfile::tempdir().unwrap();
         let (provisioned, data) = (root.path().join("given"), root.path().join("data"));
         fs::create_dir(&data).unwrap();

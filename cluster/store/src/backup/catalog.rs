@@ -2,6 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
+use raftpool_base::durable;
+
 use super::{Attachment, BackupInfo, PREFIX, REMOVING, STAGING};
 use crate::error::StoreError;
 use crate::files;
@@ -77,7 +79,7 @@ pub(super) fn prune(
         let path = directory.join(name);
         let removing = directory.join(format!("{REMOVING}{name}"));
         std::fs::rename(&path, &removing).map_err(StoreError::file("rename", &path))?;
-        files::sync(directory)?;
+        durable::sync(directory)?;
         for attachment in attachments {
             let spare = spare_of(directory, node, attachment);
             move_directory(&removing.join(&attachment.name), &spare);

@@ -9,6 +9,8 @@ use std::io::{Read, Write};
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
+use raftpool_base::error::chain;
+
 use super::contents::BackupFile;
 use super::damaged;
 use crate::error::StoreError;
@@ -69,7 +71,7 @@ impl Checks {
             return;
         };
         if let Err(error) = files::write_atomically(file, &text) {
-            tracing::warn!(error = error.chain(), "cannot record verified backup files");
+            tracing::warn!(error = chain(&error), "cannot record verified backup files");
         }
     }
 

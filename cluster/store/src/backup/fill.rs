@@ -12,6 +12,9 @@ use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
 pub(super) use self::attachments::Attached;
+use raftpool_base::durable;
+use raftpool_base::error::chain;
+
 use super::Progress;
 use super::checks::Checks;
 use super::contents::{Attachment, BackupFile, Contents};
@@ -86,7 +89,7 @@ impl<'a> Filler<'a> {
             return false;
         };
         if let Err(error) = self.checks.verify(previous, file) {
-            tracing::warn!(error = error.chain(), "a backup file is damaged");
+            tracing::warn!(error = chain(&error), "a backup file is damaged");
             return false;
         }
         fs::hard_link(previous, self.target.join(&file.name)).is_ok()
@@ -107,9 +110,9 @@ impl<'a> Filler<'a> {
         for path in paths.filter(|path| inode(path) == Some(damaged)) {
             let repaired = files::link_or_copy(&good, &link)
                 .and_then(|()| fs::rename(&link, &path).map_err(StoreError::file("replace", &path)))
-                .and_then(|()| files::sync_parent(&path));
+                .and_then(|()| Ok(durable::sync_parent(&path)?));
             if let Err(error) = repaired {
-                tracing::warn!(error = error.chain(), "cannot repair a backup file");
+                tracing::warn!(error = chain(&error), "cannot repair a backup file");
                 // Copying onto a leftover link would truncate the good file, so stop here.
                 let _ = fs::remove_file(&link);
                 return;

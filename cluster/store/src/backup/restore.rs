@@ -12,6 +12,7 @@ use std::sync::Arc;
 use openraft::EntryPayload;
 use openraft::alias::LeaderIdOf;
 use openraft::vote::RaftLeaderId;
+use raftpool_base::durable;
 use raftpool_ledger::command::Command;
 use rocksdb::WriteBatch;
 use tokio::sync::mpsc;
@@ -91,7 +92,7 @@ pub fn restore_backup(
         advance(size_bytes);
     }
     let skipped = restore_attachments(backup, &attached, &recorded, attachments, &mut advance)?;
-    files::sync(&current)?;
+    durable::sync(&current)?;
     generation::switch(&state, &current)?;
     bootstrap_new_cluster(options, bootstrap, old)?;
     Ok(skipped)

@@ -6,6 +6,8 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use raftpool_base::durable;
+
 use super::contents::{Attachment, BackupFile, location_of};
 use super::recorded::RecordedFile;
 use crate::error::StoreError;
@@ -60,6 +62,5 @@ fn replace(source: &Path, target: &Path, file: &BackupFile) -> Result<(), StoreE
     let temporary = target.with_file_name(".restoring");
     files::copy(source, &temporary)?;
     file.verify(&temporary)?;
-    std::fs::rename(&temporary, target).map_err(StoreError::file("rename to", target))?;
-    files::sync_parent(target)
+    Ok(durable::rename(&temporary, target)?)
 }

@@ -11,6 +11,7 @@ use std::time::Duration;
 
 use openraft::storage::IOFlushed;
 use parking_lot::Mutex;
+use raftpool_base::error::chain;
 use rocksdb::WriteBatch;
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::sync::oneshot;
@@ -247,7 +248,7 @@ fn sync_loop(core: &LogCore, pending: &mpsc::Receiver<Pending>) {
 fn sync_and_acknowledge(core: &LogCore, covered: Vec<Pending>) {
     let result = core.fail_stop.check().and_then(|()| sync(core));
     // Trip before notifying the callers, so that they find the store already stopped.
-    let result = core.fail_stop.trip_on_error(result).map_err(|error| error.chain());
+    let result = core.fail_stop.trip_on_error(result).map_err(|error| chain(&error));
     for waiting in covered {
         waiting.complete(result.clone().map_err(io::Error::other));
     }

@@ -5,6 +5,7 @@ use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 
 use hex::FromHex;
+use raftpool_base::durable;
 use serde::{Deserialize, Serialize};
 
 use super::SnapshotFiles;
@@ -62,7 +63,7 @@ impl Manifest {
                 continue;
             }
             let (size, blake3) = digest(&path)?;
-            files::sync(&path)?;
+            durable::sync(&path)?;
             entries.push(FileEntry { name, size, blake3 });
         }
         let last_log_id = meta.last_log_id.as_ref().map(record::encode_log_id);

@@ -7,6 +7,8 @@ use std::fs::File;
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
+use raftpool_base::error::chain;
+
 use super::files::SnapshotFiles;
 use super::manifest::Manifest;
 use super::meta_of;
@@ -121,7 +123,7 @@ impl Drop for StagedDirectory {
     fn drop(&mut self) {
         if let Err(error) = files::remove_directory(&self.0) {
             // It is removed at the next start.
-            tracing::warn!(error = error.chain(), "cannot remove a received snapshot from disk");
+            tracing::warn!(error = chain(&error), "cannot remove a received snapshot from disk");
         }
     }
 }

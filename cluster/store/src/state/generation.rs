@@ -4,6 +4,8 @@ use std::fs;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
+use raftpool_base::durable;
+
 use crate::error::StoreError;
 use crate::files;
 use crate::snapshot::SnapshotFiles;
@@ -60,7 +62,7 @@ pub(super) fn prepare(
     files::remove_directory(&path)?;
     files::create_directory(&path)?;
     snapshot.fill(&path)?;
-    files::sync(&path)?;
+    durable::sync(&path)?;
     Ok(path)
 }
 

@@ -9,6 +9,9 @@ use std::io;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
+use raftpool_base::durable;
+use raftpool_base::error::chain;
+
 use super::Filler;
 use crate::backup::contents::{Attachment, BackupFile, is_valid_segment, location_of};
 use crate::backup::recorded::RecordedFile;
@@ -134,7 +137,7 @@ impl Filler<'_> {
         }
         let parents = changed.iter().flat_map(|name| Path::new(name).ancestors().skip(1));
         for parent in BTreeSet::from_iter(parents) {
-            files::sync(&self.target.join(parent))?;
+            durable::sync(&self.target.join(parent))?;
         }
         Ok(attached)
     }
@@ -208,7 +211,7 @@ impl Filler<'_> {
             }
             match self.checks.verify(&path, file) {
                 Ok(_) => return Some(path),
-                Err(error) => tracing::warn!(error = error.chain(), "a backup file is damaged"),
+                Err(error) => tracing::warn!(error = chain(&error), "a backup file is damaged"),
             }
         }
         None
@@ -223,7 +226,7 @@ fn read_source(name: &str, source: &Path, planned: &PlannedFile) -> Option<Backu
         }
         Ok(_) => tracing::warn!(file = name, "the node's copy does not match the ledger"),
         Err(error) if planned.is_on_node => {
-            tracing::warn!(error = error.chain(), "cannot read a file to back up");
+            tracing::warn!(error = chain(&error), "cannot read a file to back up");
         }
         Err(_) => {}
     }
