@@ -13,15 +13,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use raftpool_base::time::HOUR_MS;
+use raftpool_leader::{ControlLoop, Next, leading_term, node_command};
 use raftpool_ledger::cluster::{ProposeError, ReadError, read};
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{PauseGateway, Provider as ProviderId, ReserveSale};
 use raftpool_ledger::sales::{Gateway, Sale, provider_name};
 use raftpool_ledger::view::LedgerView;
-use raftpool_ledger::{ACCESS_VERSION, Clock, Cluster, Outcome, StateError, command_name, compose};
+use raftpool_ledger::{ACCESS_VERSION, Clock, Cluster, Outcome, StateError, command_name};
 use raftpool_secrets::Keyring;
 
-use crate::{HOUR_MS, Metrics, Provider, ProviderError};
+use crate::{Metrics, Provider, ProviderError};
 
 pub use alarms::{Alarm, AlarmKind};
 
@@ -99,30 +101,19 @@ enum StepError {
 
 type Step<T = ()> = Result<T, StepError>;
 
-impl Driver {
-    pub fn new(deps: DriverDeps) -> Self {
-        Self { deps, leader_state: LeaderState::default() }
-    }
-
-    /// Runs a step every second and reports the current alarms after each. Never returns; the
-    /// future can be dropped at any point.
-    pub async fn run(mut self, mut report: impl FnMut(Vec<Alarm>) + Send) {
-        loop {
-            report(self.step().await);
-            tokio::time::sleep(TICK).await;
-        }
-    }
+impl ControlLoop for Driver {
+    type Step = Vec<Alarm>;
 
     /// Performs all due work and returns the current alarms. Does nothing unless this node is the
     /// leader.
-    pub async fn step(&mut self) -> Vec<Alarm> {
-        let (id, leadership) = (self.deps.id, self.deps.cluster.leadership());
-        if !leadership.is_leader() {
+    async fn step(&mut self) -> Vec<Alarm> {
+        let id = self.deps.id;
+        let Some(term) = leading_term(&*self.deps.cluster) else {
             self.leader_state = LeaderState::default();
             self.deps.metrics.observe(id, &Gateway::default(), &[]);
             return Vec::new();
-        }
-        if let Err(error) = self.lead(leadership.term).await {
+        };
+        if let Err(error) = self.lead(term).await {
             tracing::warn!(provider = provider_name(id), %error, "gateway step failed");
             if let StepError::Provider(error) = error {
                 self.record_failure(error);
@@ -132,6 +123,22 @@ impl Driver {
         let snapshot = self.snapshot().unwrap_or_default();
         self.deps.metrics.observe(id, &snapshot.gateway, &snapshot.open);
         self.alarms(&snapshot)
+    }
+}
+
+impl Driver {
+    pub fn new(deps: DriverDeps) -> Self {
+        Self { deps, leader_state: LeaderState::default() }
+    }
+
+    /// Runs a step every second and reports the current alarms after each. Never returns; the
+    /// future can be dropped at any point.
+    pub async fn run(mut self, mut report: impl FnMut(Vec<Alarm>) + Send) {
+        let finish = |alarms| {
+            report(alarms);
+            Next::After(TICK)
+        };
+        raftpool_leader::run(&mut self, finish).await;
     }
 
     async fn lead(&mut self, term: u64) -> Step {
@@ -236,8 +243,7 @@ impl Driver {
     /// Proposes a command and returns whether the ledger accepted it.
     async fn propose(&self, body: Body) -> Step<bool> {
         let (cluster, command) = (&self.deps.cluster, command_name(&body));
-        let author = format!("node {}", cluster.leadership().node_id);
-        let committed = cluster.propose(compose(author, self.now_ms(), body)).await?;
+        let committed = cluster.propose(node_command(&**cluster, self.now_ms(), body)).await?;
         if let Outcome::Rejected(rejection) = committed.outcome {
             tracing::warn!(command, %rejection, "gateway command rejected");
             return Ok(false);

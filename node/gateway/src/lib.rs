@@ -42,7 +42,3 @@ pub use provider::{
 };
 pub use stripe::Stripe;
 pub use transport::{REQUEST_TIMEOUT, Transport};
-
-const MINUTE_MS: u64 = 60_000;
-const HOUR_MS: u64 = 60 * MINUTE_MS;
-const DAY_MS: u64 = 24 * HOUR_MS;

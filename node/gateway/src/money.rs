@@ -3,6 +3,8 @@
 
 use std::fmt;
 
+use raftpool_base::decimal::Decimal;
+
 /// The maximum number of decimal places of any currency.
 const DECIMALS: u32 = 3;
 
@@ -34,12 +36,8 @@ impl Money {
     /// Parses an unsigned decimal number such as `12.50`.
     pub(crate) fn parse(currency: &str, text: &str) -> Option<Self> {
         let (whole, fraction) = text.split_once('.').unwrap_or((text, ""));
-        let digits = format!("{whole}{fraction}");
-        if !digits.bytes().all(|byte| byte.is_ascii_digit()) {
-            return None;
-        }
         let decimals = u32::try_from(fraction.len()).ok()?;
-        Self::from_minor(currency, digits.parse().ok()?, decimals)
+        Self::from_minor(currency, Decimal::from_parts(whole, fraction)?.exact(decimals)?, decimals)
     }
 
     /// Formats the amount with exactly `decimals` places. Returns `None` if that would require

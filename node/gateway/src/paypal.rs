@@ -12,17 +12,18 @@ use std::sync::Arc;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use parking_lot::Mutex;
+use raftpool_base::time::MINUTE_MS;
 use raftpool_ledger::Clock;
 use serde_json::{Value, json};
 
 use self::errors::{attribution, payment_error, success};
+use crate::Money;
 use crate::provider::{
     Attribution, Call, Listing, Payment, Provider, ProviderError, Record, Status,
 };
 use crate::transport::{
     FORM, Response, Transport, form, identifier, is_identifier, malformed, path_of,
 };
-use crate::{MINUTE_MS, Money};
 
 pub(crate) use history::{date, parse_date};
 

@@ -3,10 +3,9 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use http_body_util::Full;
 use hyper::header::HeaderValue;
 use hyper::{HeaderMap, Method, Request};
-use raftpool_notify::http::{Client, HttpError};
+use raftpool_net::http::{Client, HttpError};
 use serde_json::Value;
 
 use crate::ProviderError;
@@ -54,14 +53,16 @@ impl Transport {
             // An empty body would otherwise be sent without a length.
             request = request.header("content-length", body.len());
         }
-        let request = request.body(Full::new(Bytes::from(body.unwrap_or_default())));
+        let request = request.body(Bytes::from(body.unwrap_or_default()));
         let sending = self.client.send(request.map_err(|_| invalid())?);
         let (parts, body) = match tokio::time::timeout(self.timeout, sending).await {
             Ok(Ok(response)) => response.into_parts(),
-            Ok(Err(error @ HttpError::Exchange(_))) => {
+            Ok(Err(HttpError::OutcomeUnknown(error))) => {
                 return Err(ProviderError::Unknown(error.to_string()));
             }
-            Ok(Err(error)) => return Err(ProviderError::Unavailable(error.to_string())),
+            Ok(Err(HttpError::NotSent(error))) => {
+                return Err(ProviderError::Unavailable(error.to_string()));
+            }
             Err(_) => return Err(ProviderError::Unknown("timed out".into())),
         };
         Ok(Response {

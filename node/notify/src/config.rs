@@ -116,8 +116,8 @@ pub struct TelegramConfig {
 
 #[derive(Debug, thiserror::Error)]
 pub enum ConfigError {
-    #[error("no trusted CA certificates found")]
-    NoCaCertificates,
+    #[error(transparent)]
+    NoCaCertificates(#[from] raftpool_net::tls::NoCaCertificates),
     #[error("cannot set up TLS")]
     Tls(#[source] Box<dyn std::error::Error + Send + Sync>),
     /// An invalid setting: its name and the expected form.

@@ -3,6 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use raftpool_base::backoff::doubled_ms;
+use raftpool_base::time::HOUR_MS;
 use raftpool_ledger::coin::{Coin, CoinId};
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Channel, Delivery, NoteNotices, NoticeKind, NoticeResult};
@@ -20,7 +22,7 @@ const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(120);
 pub(crate) const LEASE_MS: u64 = 180_000;
 /// The backoff doubles with each attempt.
 const BACKOFF_FIRST_MS: u64 = 60_000;
-const BACKOFF_MAX_MS: u64 = 4 * 3_600_000;
+const BACKOFF_MAX_MS: u64 = 4 * HOUR_MS;
 /// Retry delay for a notification whose contact could not be decrypted.
 const NO_KEY_RETRY_MS: u64 = 600_000;
 
@@ -140,9 +142,8 @@ fn failure_result(
         FailureKind::Rejected => Delivery::Refused,
         FailureKind::Gone => Delivery::Gone,
     };
-    let doubled_ms =
-        BACKOFF_FIRST_MS.saturating_mul(2u64.saturating_pow(notification.tries.saturating_sub(1)));
-    let pause_ms = doubled_ms.max(failure.retry_after_s.saturating_mul(1_000));
+    let backoff_ms = doubled_ms(BACKOFF_FIRST_MS, notification.tries.saturating_sub(1));
+    let pause_ms = backoff_ms.max(failure.retry_after_s.saturating_mul(1_000));
     result(notification, delivery, now_ms + pause_ms.min(BACKOFF_MAX_MS), &failure.detail)
 }
 

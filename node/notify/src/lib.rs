@@ -23,7 +23,6 @@
 mod config;
 mod contact;
 mod guard;
-pub mod http;
 mod message;
 mod transports;
 

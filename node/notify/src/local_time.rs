@@ -2,9 +2,9 @@
 
 use jiff::Timestamp;
 use jiff::tz::{TimeZone, TimeZoneDatabase};
+use raftpool_base::time::MINUTE_MS;
 use raftpool_ledger::command::QuietHours;
 
-const MINUTE_MS: u64 = 60_000;
 const DAY_MINUTES: u64 = 1_440;
 
 pub(crate) struct Zone(TimeZone);

@@ -28,7 +28,7 @@ const QUEUE_MAX: usize = 1_000;
 
 /// Sends due notifications. Dropping it aborts the deliveries in flight.
 pub struct Sender {
-    service: Arc<Service>,
+    pub(crate) service: Arc<Service>,
     tasks: JoinSet<()>,
     slots: HashMap<task::Id, Slot>,
     claims: u64,

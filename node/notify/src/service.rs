@@ -3,13 +3,14 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use raftpool_leader::{ControlLoop, Next, leading_term, node_command, propose_until_known, run};
 use raftpool_ledger::cluster::{self, BoxFuture, ProposeError, ReadError};
 use raftpool_ledger::coin::{Coin, CoinCluster, CoinId};
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Finding, RaiseNotices, Sweep};
 use raftpool_ledger::notifications::FINDINGS_MAX;
 use raftpool_ledger::view::{self, LedgerView};
-use raftpool_ledger::{Clock, Cluster, Outcome, Rejection, compose};
+use raftpool_ledger::{Clock, Cluster, Outcome, Rejection};
 use raftpool_secrets::Keyring;
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
@@ -118,8 +119,7 @@ impl Service {
 
     /// Returns the current term if this node is the leader.
     pub(crate) fn term(&self) -> Option<u64> {
-        let leadership = self.cluster.leadership();
-        leadership.is_leader().then_some(leadership.term)
+        leading_term(&*self.cluster)
     }
 
     /// Returns the ledger's current coins, starting with the default coin.
@@ -151,19 +151,11 @@ impl Service {
     /// Proposes a command, retrying while its outcome is unknown. Every command of this crate is
     /// safe to apply twice.
     pub(crate) async fn propose(&self, body: Body) -> Result<(), NotifyError> {
-        let author = format!("node {}", self.cluster.leadership().node_id);
-        let command = compose(author, self.clock.now_ms(), body);
-        let mut attempts = 1;
-        loop {
-            match self.cluster.propose(command.clone()).await.map(|done| done.outcome) {
-                Ok(Outcome::Rejected(rejection)) => return Err(NotifyError::Rejected(rejection)),
-                Ok(_) => return Ok(()),
-                Err(ProposeError::Unknown(_) | ProposeError::NotAccepted(_))
-                    if attempts < PROPOSALS_MAX => {}
-                Err(error) => return Err(error.into()),
-            }
-            sleep(PROPOSAL_PAUSE * attempts).await;
-            attempts += 1;
+        let command = node_command(&*self.cluster, self.clock.now_ms(), body);
+        let pauses = (1..PROPOSALS_MAX).map(|attempts| PROPOSAL_PAUSE * attempts);
+        match propose_until_known(&*self.cluster, &command, pauses, None).await? {
+            Outcome::Rejected(rejection) => Err(NotifyError::Rejected(rejection)),
+            _ => Ok(()),
         }
     }
 
@@ -182,35 +174,47 @@ impl Service {
     }
 
     async fn run_as_leader(self: &Arc<Self>, sender: &mut Sender) {
-        let sending = async {
-            loop {
-                let next = Instant::now() + TICK;
-                log_failure("housekeeping", self.sweep().await);
-                log_failure("sender", sender.send_due(TICK).await);
-                tokio::time::sleep_until(next).await;
-            }
-        };
-        let watching = async {
-            let mut watcher = Watcher::new(self.clone());
-            loop {
-                let started = Instant::now();
-                log_failure("watcher", watcher.poll().await);
-                sleep(WATCH_INTERVAL.max(started.elapsed() * WATCHER_IDLE_FACTOR)).await;
-            }
-        };
-        let alarming = async {
-            let mut alarms = AlarmWatcher::new(self.clone());
-            loop {
-                log_failure("alarms", alarms.poll().await);
-                sleep(WATCH_INTERVAL).await;
-            }
-        };
+        let (mut watcher, mut alarms) =
+            (Watcher::new(self.clone()), AlarmWatcher::new(self.clone()));
+        let sending = run(sender, |()| Next::Every(TICK));
+        let watching = run(&mut watcher, |took: Duration| {
+            Next::After(WATCH_INTERVAL.max(took * WATCHER_IDLE_FACTOR))
+        });
+        let alarming = run(&mut alarms, |()| Next::After(WATCH_INTERVAL));
         let bot_updates = async {
             if let Some(bot) = &self.transports.telegram {
                 bot.run_updates(self).await;
             }
         };
         tokio::join!(sending, watching, alarming, bot_updates);
+    }
+}
+
+impl ControlLoop for Sender {
+    type Step = ();
+
+    async fn step(&mut self) {
+        log_failure("housekeeping", self.service.sweep().await);
+        log_failure("sender", self.send_due(TICK).await);
+    }
+}
+
+impl ControlLoop for Watcher {
+    /// The duration of the poll.
+    type Step = Duration;
+
+    async fn step(&mut self) -> Duration {
+        let started = Instant::now();
+        log_failure("watcher", self.poll().await);
+        started.elapsed()
+    }
+}
+
+impl ControlLoop for AlarmWatcher {
+    type Step = ();
+
+    async fn step(&mut self) {
+        log_failure("alarms", self.poll().await);
     }
 }
 

@@ -13,10 +13,11 @@ use std::time::Duration;
 use raftpool_ledger::Clock;
 use raftpool_ledger::command::Channel;
 use raftpool_ledger::text::sanitize;
+use raftpool_net::http::{Client, Network, SystemNetwork};
+use raftpool_net::tls::TrustRoots;
 
 use crate::contact::{self, CONTACT_BYTES_MAX};
 use crate::guard::Guard;
-use crate::http::{self, Client, Network, SystemNetwork, TrustRoots};
 use crate::throttle::Throttle;
 use crate::{
     Config, ConfigError, Contact, ContactError, Failure, FailureKind, Message, SmsConfig, Transport,
@@ -54,8 +55,11 @@ impl Transports {
         clock: Arc<dyn Clock>,
     ) -> Result<Self, ConfigError> {
         let pem = config.ca_certs_pem.as_deref();
-        let roots = http::roots(pem.map_or(TrustRoots::System, TrustRoots::SystemAnd))?;
-        let client = Client::with_network(network, roots)?;
+        let client = match pem {
+            Some(pem) => Client::new(TrustRoots::SystemAnd(pem))?,
+            None => Client::with_system_ca_certs(),
+        };
+        let client = client.with_network(network);
         let bot = config.telegram.map(|bot| telegram::Bot::new(bot, client.clone()));
         Ok(Self {
             pool_name: sanitize(&config.pool_name).into_owned(),

@@ -68,7 +68,7 @@ impl BucketClient {
         if !is_printable(&bucket.key_id) || !is_printable(&bucket.region) {
             return Err(invalid(format!("invalid key ID or region for {name}")));
         }
-        let transport = Transport::new(&bucket.url, bucket.ca_pem.as_deref()).map_err(invalid)?;
+        let transport = Transport::new(&bucket.url, bucket.ca_pem.as_deref())?;
         let retry = RetryConfig { max_retries: RETRIES_MAX, ..RetryConfig::default() };
         // Without both parts of the key, the library would query the instance metadata service.
         let mut builder = AmazonS3Builder::new()

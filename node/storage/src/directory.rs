@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 
 use bytes::Bytes;
 use futures_util::{StreamExt, TryStreamExt, stream};
+use raftpool_base::durable;
 use tempfile::NamedTempFile;
 use tokio::io::{AsyncReadExt, AsyncSeekExt};
 
@@ -76,7 +77,10 @@ impl Directory {
     pub(crate) async fn delete(&self, key: &str) -> Result<(), StorageError> {
         let path = self.path(key).await?;
         let file = path.clone();
-        let deleted = blocking(move || fs::remove_file(&file).and_then(|()| sync_parent(&file)));
+        let deleted = blocking(move || {
+            fs::remove_file(&file)?;
+            Ok(durable::sync_parent(&file)?)
+        });
         deleted.await.map_err(|error| classify(&path, error))
     }
 
@@ -110,9 +114,9 @@ pub(crate) struct PendingFile {
 
 impl PendingFile {
     pub(crate) fn create(path: PathBuf) -> io::Result<Self> {
-        create_directory(parent_of(&path))?;
+        create_directory(durable::parent(&path))?;
         // The name begins with a dot, so a file left by a crash is never listed.
-        let temporary = NamedTempFile::with_prefix_in(".writing-", parent_of(&path))?;
+        let temporary = NamedTempFile::with_prefix_in(".writing-", durable::parent(&path))?;
         Ok(Self { temporary, path })
     }
 
@@ -120,10 +124,10 @@ impl PendingFile {
         self.temporary.as_file()
     }
 
-    pub(crate) fn commit(self) -> io::Result<()> {
-        self.file().sync_all()?;
-        self.temporary.persist(&self.path)?;
-        sync_parent(&self.path)
+    pub(crate) fn commit(mut self) -> io::Result<()> {
+        durable::commit(self.file(), self.temporary.path(), &self.path)?;
+        self.temporary.disable_cleanup(true);
+        Ok(())
     }
 }
 
@@ -175,22 +179,13 @@ fn create_directory(path: &Path) -> io::Result<()> {
     if path.is_dir() {
         return Ok(());
     }
-    if parent_of(path) != path {
-        create_directory(parent_of(path))?;
+    if durable::parent(path) != path {
+        create_directory(durable::parent(path))?;
     }
     match DirBuilder::new().mode(0o700).create(path) {
         Err(error) if error.kind() != ErrorKind::AlreadyExists => Err(error),
-        _ => sync_parent(path),
+        _ => Ok(durable::sync_parent(path)?),
     }
-}
-
-fn sync_parent(path: &Path) -> io::Result<()> {
-    File::open(parent_of(path))?.sync_all()
-}
-
-fn parent_of(path: &Path) -> &Path {
-    let parent = path.parent().filter(|it| !it.as_os_str().is_empty());
-    parent.unwrap_or(Path::new("."))
 }
 
 /// Converts the error of an operation that expects the object to exist.

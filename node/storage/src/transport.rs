@@ -1,25 +1,21 @@
-//! The HTTP client under `object_store`: HTTP/1.1 with rustls, without redirects or proxies.
+//! Connects `object_store` to the node's HTTP client.
 
 use std::pin::Pin;
-use std::sync::Arc;
 use std::time::Duration;
 
-use http_body_util::{BodyExt, Limited};
+use http_body_util::BodyExt;
 use hyper::body::Incoming;
 use hyper::header::{CONTENT_RANGE, RANGE};
-use hyper::{Response, StatusCode, Uri};
-use hyper_rustls::{HttpsConnector, HttpsConnectorBuilder};
-use hyper_util::client::legacy::Client;
-use hyper_util::client::legacy::connect::HttpConnector as TcpConnector;
-use hyper_util::rt::{TokioExecutor, TokioTimer};
+use hyper::{Request, Response, StatusCode, Uri};
 use object_store::ClientOptions;
 use object_store::client::{
-    HttpClient, HttpConnector, HttpError, HttpErrorKind, HttpRequest, HttpRequestBody,
-    HttpResponse, HttpResponseBody, HttpService,
+    HttpClient, HttpConnector, HttpError, HttpErrorKind, HttpRequest, HttpResponse,
+    HttpResponseBody, HttpService,
 };
-use tokio_rustls::rustls::pki_types::CertificateDer;
-use tokio_rustls::rustls::pki_types::pem::PemObject;
-use tokio_rustls::rustls::{ClientConfig, RootCertStore, crypto};
+use raftpool_net::http::{self, Client, Pool};
+use raftpool_net::tls::TrustRoots;
+
+use crate::StorageError;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 /// Shorter than the 20 seconds after which S3 closes an idle connection.
@@ -33,56 +29,32 @@ const DENIAL_BYTES_MAX: usize = 16 << 10;
 pub(crate) struct Denial(String);
 
 #[derive(Debug, Clone)]
-pub(crate) struct Transport(Client<HttpsConnector<TcpConnector>, HttpRequestBody>);
+pub(crate) struct Transport(Pool);
 
 impl Transport {
     /// Trusts the CAs in `ca_pem`, or else the system's.
-    pub(crate) fn new(url: &str, ca_pem: Option<&[u8]>) -> Result<Self, String> {
+    pub(crate) fn new(url: &str, ca_pem: Option<&[u8]>) -> Result<Self, StorageError> {
+        let invalid = |problem: String| StorageError::Invalid { problem };
         let uri: Option<Uri> = url.parse().ok();
-        let has_tls = match uri.as_ref().and_then(Uri::scheme_str) {
-            Some("https") => true,
-            Some("http") => false,
-            _ => return Err("invalid URL: expected https://HOST".to_owned()),
+        let client = match uri.as_ref().and_then(Uri::scheme_str) {
+            Some("https") => Client::new(ca_pem.map_or(TrustRoots::System, TrustRoots::Only))
+                .map_err(|_| invalid(format!("cannot find a CA certificate to verify {url}")))?,
+            Some("http") => Client::without_ca_certs(),
+            _ => return Err(invalid("invalid URL: expected https://HOST".to_owned())),
         };
-        let certificates = match ca_pem {
-            Some(pem) => CertificateDer::pem_slice_iter(pem).flatten().collect(),
-            None if has_tls => rustls_native_certs::load_native_certs().certs,
-            None => Vec::new(),
-        };
-        let mut roots = RootCertStore::empty();
-        roots.add_parsable_certificates(certificates);
-        if has_tls && roots.is_empty() {
-            return Err(format!("cannot find a CA certificate to verify {url}"));
-        }
-        #[expect(deprecated, reason = "ring is the only provider that is built")]
-        let provider = Arc::new(crypto::ring::default_provider());
-        let tls = ClientConfig::builder_with_provider(provider)
-            .with_safe_default_protocol_versions()
-            .map_err(|error| format!("cannot configure TLS: {error}"))?
-            .with_root_certificates(roots)
-            .with_no_client_auth();
-        let mut tcp = TcpConnector::new();
-        tcp.enforce_http(false);
-        tcp.set_nodelay(true);
-        tcp.set_connect_timeout(Some(CONNECT_TIMEOUT));
-        let connector = HttpsConnectorBuilder::new()
-            .with_tls_config(tls)
-            .https_or_http()
-            .enable_http1()
-            .wrap_connector(tcp);
-        let client = Client::builder(TokioExecutor::new())
-            .pool_timer(TokioTimer::new())
-            .pool_idle_timeout(IDLE_TIMEOUT)
-            .build(connector);
-        Ok(Self(client))
+        Ok(Self(Pool::new(client.with_tcp_timeout(CONNECT_TIMEOUT), IDLE_TIMEOUT)))
     }
 
     async fn send(&self, request: HttpRequest) -> Result<HttpResponse, HttpError> {
         let has_range = request.headers().contains_key(RANGE);
-        let mut response = self.0.request(request).await.map_err(|error| {
-            let kind = match error.is_connect() {
-                true => HttpErrorKind::Connect,
-                false => HttpErrorKind::Interrupted,
+        let (head, body) = request.into_parts();
+        // The body is already in memory, in one piece, so this does not copy it.
+        let request = Request::from_parts(head, body.collect().await?.to_bytes());
+        let mut response = self.0.send(request).await.map_err(|error| {
+            // The library repeats an interrupted request only if it is idempotent.
+            let kind = match error {
+                http::HttpError::NotSent(_) => HttpErrorKind::Connect,
+                http::HttpError::OutcomeUnknown(_) => HttpErrorKind::Interrupted,
             };
             HttpError::new(kind, error)
         })?;
@@ -124,9 +96,7 @@ impl HttpService for Transport {
 /// Extracts the status and S3's error code, such as `RequestTimeTooSkewed`.
 async fn read_denial(response: Response<Incoming>) -> Denial {
     let status = response.status();
-    let body = Limited::new(response.into_body(), DENIAL_BYTES_MAX);
-    let body = body.collect().await.map(|body| body.to_bytes());
-    let body = body.unwrap_or_default();
+    let body = http::read_body(response, DENIAL_BYTES_MAX).await.unwrap_or_default().into_body();
     let text = String::from_utf8_lossy(&body);
     let Some((_, rest)) = text.split_once("<Code>") else {
         return Denial(status.to_string());

@@ -2,12 +2,13 @@
 
 use std::fmt::Display;
 
+use raftpool_base::time::{DAY_MS, HOUR_MS, MINUTE_MS};
 use raftpool_ledger::command::SaleState;
 use raftpool_ledger::sales::{Sale, awaits_approval, provider_title};
 use raftpool_ledger::text::pluralize;
 
 use super::{Driver, Snapshot};
-use crate::{DAY_MS, HOUR_MS, MINUTE_MS, ProviderError};
+use crate::ProviderError;
 
 /// Shorter provider outages are not reported.
 const OUTAGE_MS_MIN: u64 = 5 * MINUTE_MS;

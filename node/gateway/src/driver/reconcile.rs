@@ -10,6 +10,7 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
+use raftpool_base::time::{DAY_MS, MINUTE_MS};
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{NoteSale, ReconcileGateway, RecordSale, SaleResult, SaleState};
 use raftpool_ledger::sales::{
@@ -19,7 +20,7 @@ use raftpool_ledger::sales::{
 
 use super::send::{fee_minor, net_amount};
 use super::{Driver, Snapshot, Step, keyless};
-use crate::{Attribution, DAY_MS, ListedPayment, MINUTE_MS, Provider, Record, Status};
+use crate::{Attribution, ListedPayment, Provider, Record, Status};
 
 const INTERVAL_MS: u64 = DAY_MS;
 /// The interval after a failure, and while differences or a restore keep the gateway paused.

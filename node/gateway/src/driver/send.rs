@@ -5,16 +5,15 @@
 //! all other cases the request is retried with the same key while the provider retains that key,
 //! and is then left to an operator.
 
+use raftpool_base::backoff::doubled_ms;
+use raftpool_base::time::{DAY_MS, HOUR_MS, MINUTE_MS};
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{AttemptSale, NoteSale, SaleResult};
 use raftpool_ledger::sales::{Sale, SaleStep, fiat_decimals};
 use raftpool_secrets::Purpose;
 
 use super::{Driver, Step};
-use crate::{
-    Attribution, DAY_MS, HOUR_MS, MINUTE_MS, Money, Payment, Provider, ProviderError, Record,
-    Status,
-};
+use crate::{Attribution, Money, Payment, Provider, ProviderError, Record, Status};
 
 const RETRY_FIRST_MS: u64 = 5_000;
 const RETRY_MAX_MS: u64 = 10 * MINUTE_MS;
@@ -73,7 +72,8 @@ impl Driver {
         let (Some(provider), Some(payment)) = (self.working_provider(), self.payment(sale)) else {
             return Ok(());
         };
-        let backoff_ms = RETRY_MAX_MS.min(RETRY_FIRST_MS << sale.attempts.saturating_sub(1).min(8));
+        let backoff_ms =
+            RETRY_MAX_MS.min(doubled_ms(RETRY_FIRST_MS, sale.attempts.saturating_sub(1)));
         if sale.attempts > 0 && self.now_ms() < sale.last_attempt_ms + backoff_ms {
             return Ok(());
         }

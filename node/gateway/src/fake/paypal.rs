@@ -3,11 +3,12 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use raftpool_base::time::{DAY_MS, HOUR_MS};
 use serde_json::{Value, json};
 
 use super::{CLIENT_ID, FakePayment, FakeRequest, FakeResponse, Fault, SECRET, State};
 use crate::paypal::{date, parse_date};
-use crate::{DAY_MS, HOUR_MS, Money, Status};
+use crate::{Money, Status};
 
 const KEY_LIFETIME_MS: u64 = 30 * DAY_MS;
 const UNCLAIMED_LIFETIME_MS: u64 = 30 * DAY_MS;

@@ -3,10 +3,11 @@
 
 use std::collections::BTreeMap;
 
+use raftpool_base::time::DAY_MS;
 use serde_json::{Value, json};
 
 use super::{Fake, FakePayment, FakeRequest, FakeResponse, Fault, SECRET, State};
-use crate::{DAY_MS, Status};
+use crate::Status;
 
 const INVALID: &str = "invalid_request_error";
 const COUNTRY: &str = "US";

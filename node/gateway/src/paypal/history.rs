@@ -6,13 +6,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
+use raftpool_base::time::{DAY_MS, HOUR_MS, MINUTE_MS};
 use serde_json::Value;
 
 use super::errors::success;
 use super::{PayPal, TRANSACTION_PREFIX};
+use crate::Money;
 use crate::provider::{ListedPayment, Listing, ProviderError, Status};
 use crate::transport::{PAGES_MAX, Response, form, identifier, malformed, too_many_pages};
-use crate::{DAY_MS, HOUR_MS, MINUTE_MS, Money};
 
 /// The event code of a payout.
 const PAYOUT_EVENT: &str = "T0001";

@@ -1,10 +1,12 @@
 //! Crashes the leader at every step, combined with every provider fault.
 
+use raftpool_base::time::{DAY_MS, HOUR_MS, MINUTE_MS};
 use raftpool_gateway::fake::Fault;
+use raftpool_leader::ControlLoop;
 use raftpool_ledger::command::{Provider, SaleState};
 use raftpool_ledger::sales::PROVIDERS;
 
-use crate::fixture::{DAY_MS, GatewayFixture, HOUR_MS, MINUTE_MS};
+use crate::fixture::GatewayFixture;
 
 /// One before and one after each of the reservation, the attempt and two further commands.
 const CRASH_POINTS: u32 = 8;

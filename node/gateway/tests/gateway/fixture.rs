@@ -26,7 +26,7 @@ use raftpool_ledger::view::LedgerView;
 use raftpool_ledger::{
     ACCESS_VERSION, COMMAND_VERSION, Clock, Cluster, Outcome, StateError, compose,
 };
-use raftpool_notify::http::Client;
+use raftpool_net::http::Client;
 use raftpool_secrets::{Keyring, Purpose};
 use raftpool_testkit::{ClusterHooks, TestClock};
 use tokio::sync::Notify;
@@ -40,11 +40,7 @@ pub fn new_clock() -> Arc<TestClock> {
 }
 
 pub fn transport(fake: &Fake) -> Transport {
-    Transport {
-        client: Client::without_ca_certs().unwrap(),
-        base_url: fake.url(),
-        timeout: REQUEST_TIMEOUT,
-    }
+    Transport { client: Client::without_ca_certs(), base_url: fake.url(), timeout: REQUEST_TIMEOUT }
 }
 
 /// Returns a fake provider, a client for it, and a destination that it can pay.

@@ -1,11 +1,12 @@
 //! Reconciliation when PayPal's history omits the optional field that holds a payment's key.
 
+use raftpool_base::time::{DAY_MS, HOUR_MS, MINUTE_MS};
 use raftpool_gateway::fake::Fault;
 use raftpool_gateway::{AlarmKind, Status};
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Provider, RecordSale, ResolveSale, SaleState};
 
-use crate::fixture::{DAY_MS, GatewayFixture, HOUR_MS, MINER, MINUTE_MS};
+use crate::fixture::{GatewayFixture, MINER};
 use crate::reconciliation::{copy_with_key, differences};
 
 async fn start() -> GatewayFixture {

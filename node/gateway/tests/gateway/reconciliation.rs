@@ -1,11 +1,12 @@
 //! Differences between the ledger and the provider, and restored backups.
 
+use raftpool_base::time::{DAY_MS, HOUR_MS, MINUTE_MS};
 use raftpool_gateway::fake::{FakePayment, Fault};
 use raftpool_gateway::{AlarmKind, Status};
 use raftpool_ledger::command::{Provider, SaleState};
 use raftpool_ledger::sales::PROVIDERS;
 
-use crate::fixture::{DAY_MS, GatewayFixture, HOUR_MS, MINUTE_MS};
+use crate::fixture::GatewayFixture;
 
 pub fn differences(fixture: &GatewayFixture) -> Vec<String> {
     fixture.gateway().reconciliation.unwrap().differences

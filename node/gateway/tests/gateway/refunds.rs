@@ -1,11 +1,12 @@
 //! Refunds and reversals of completed payments.
 
+use raftpool_base::time::{DAY_MS, HOUR_MS, MINUTE_MS};
 use raftpool_gateway::{AlarmKind, Status};
 use raftpool_ledger::command::{Account, Provider, SaleState};
 use raftpool_ledger::sales::{PROVIDERS, SALES_VERSION, unsettled_refund};
 use raftpool_ledger::testing::{finalize_version, sample_gateway, settle_refund};
 
-use crate::fixture::{DAY_MS, GatewayFixture, HOUR_MS, MINUTE_MS};
+use crate::fixture::GatewayFixture;
 
 /// Returns a fixture whose only sale was paid ten days ago.
 async fn paid(provider: Provider) -> GatewayFixture {

@@ -1,12 +1,13 @@
 //! PayPal errors: which ones prove that nothing was paid, and which party they are attributed to.
 
+use raftpool_base::time::{DAY_MS, MINUTE_MS};
 use raftpool_gateway::fake::Fault;
 use raftpool_gateway::{AlarmKind, Status};
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Provider, SaleState, SetBranding};
 use raftpool_ledger::sales::PROVIDERS;
 
-use crate::fixture::{DAY_MS, GatewayFixture, MINER, MINUTE_MS};
+use crate::fixture::{GatewayFixture, MINER};
 
 /// Returns the number of returned payments attributed to the destination.
 fn returns(fixture: &GatewayFixture) -> u32 {

@@ -1,14 +1,16 @@
 //! The lifecycle of a sale, and the alarms together with their runbook steps.
 
+use raftpool_base::time::{DAY_MS, HOUR_MS, MINUTE_MS};
 use raftpool_gateway::fake::Fault;
 use raftpool_gateway::{AlarmKind, Driver, DriverDeps, Status};
+use raftpool_leader::ControlLoop;
 use raftpool_ledger::cluster::Leadership;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{ApproveSale, GatewaySettings, Provider, SaleState};
 use raftpool_ledger::sales::PROVIDERS;
 use raftpool_ledger::testing::sample_gateway;
 
-use crate::fixture::{DAY_MS, GatewayFixture, HOUR_MS, MINUTE_MS};
+use crate::fixture::GatewayFixture;
 
 #[tokio::test]
 async fn a_due_balance_is_paid_in_one_step_and_counted() {

@@ -117,12 +117,14 @@ impl Wallet {
     /// Returns the outputs that the wallet considers unspent, including locked and frozen ones and
     /// those spent by a mempool transaction.
     pub async fn unspent_outputs(&self) -> Result<Vec<Output>, ChainError> {
-        self.outputs("available").await
-    }
-
-    /// Returns the outputs that the wallet considers spent.
-    pub async fn spent_outputs(&self) -> Result<Vec<Output>, ChainError> {
-        self.outputs("unavailable").await
+        #[derive(Deserialize)]
+        struct Response {
+            #[serde(default)]
+            transfers: Vec<Output>,
+        }
+        let params = json!({"account_index": 0, "transfer_type": "available"});
+        let Response { transfers } = self.call("incoming_transfers", params).await?;
+        Ok(transfers)
     }
 
     /// Excludes an output from transactions. The flag is lost if the wallet crashes before
@@ -192,17 +194,6 @@ impl Wallet {
     /// Saves the wallet's state to its file.
     pub async fn store(&self) -> Result<(), ChainError> {
         self.command("store", json!({})).await
-    }
-
-    async fn outputs(&self, kind: &str) -> Result<Vec<Output>, ChainError> {
-        #[derive(Deserialize)]
-        struct Response {
-            #[serde(default)]
-            transfers: Vec<Output>,
-        }
-        let params = json!({"account_index": 0, "transfer_type": kind});
-        let Response { transfers } = self.call("incoming_transfers", params).await?;
-        Ok(transfers)
     }
 
     pub(crate) async fn address_from(

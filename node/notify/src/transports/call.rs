@@ -5,16 +5,15 @@ use std::error::Error;
 use std::time::Duration;
 
 use bytes::Bytes;
-use http_body_util::Full;
 use hyper::StatusCode;
-use hyper::header::{CONTENT_TYPE, RETRY_AFTER};
+use hyper::header::{CONTENT_TYPE, HOST, HeaderValue, RETRY_AFTER, USER_AGENT};
 use hyper::http::request::Builder;
+use raftpool_net::http::{self, Client, HttpError, NotSent, RESPONSE_BYTES_MAX};
 use serde_json::Value;
 use tokio::time::{Instant, timeout, timeout_at};
 use url::{Url, form_urlencoded};
 
 use crate::guard::Guard;
-use crate::http::{self, Client, HttpError};
 use crate::{Failure, FailureKind};
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
@@ -25,7 +24,7 @@ const RETRY_AFTER_DEFAULT_S: u64 = 60;
 pub(super) const JSON: &str = "application/json";
 pub(super) const FORM: &str = "application/x-www-form-urlencoded";
 
-pub(super) type Request = hyper::Request<Full<Bytes>>;
+pub(super) type Request = hyper::Request<Bytes>;
 
 pub(super) struct ProviderResponse {
     pub(super) status: StatusCode,
@@ -55,33 +54,38 @@ impl ProviderResponse {
     }
 }
 
+/// Sends a request. With a guard, TLS is required and every address of the host must be allowed.
 pub(super) async fn call(
     client: &Client,
     guard: Option<&Guard>,
-    request: Request,
+    mut request: Request,
 ) -> Result<ProviderResponse, Failure> {
-    let opened = timeout(CONNECT_TIMEOUT, client.open(request.uri(), guard)).await;
-    let stream =
+    if guard.is_some() && request.uri().scheme_str() != Some("https") {
+        return Err(NotSent::InvalidUrl.into());
+    }
+    // The URL determines the host, whatever headers an SMS gateway's settings list.
+    request.headers_mut().remove(HOST);
+    request.headers_mut().entry(USER_AGENT).or_insert(HeaderValue::from_static(http::USER_AGENT));
+    let is_allowed = |target| guard.is_none_or(|guard| guard.allows(target));
+    let opened = timeout(CONNECT_TIMEOUT, client.connect_checked(request.uri(), is_allowed)).await;
+    let mut connection =
         opened.map_err(|_| FailureKind::Transient.with_detail("connection timed out"))??;
     let deadline = Instant::now() + RESPONSE_TIMEOUT;
-    let head = timeout_at(deadline, http::exchange(stream, request)).await;
+    let head = timeout_at(deadline, connection.send(request)).await;
     let head =
         head.map_err(|_| FailureKind::Unknown.with_detail("timed out waiting for a response"))??;
-    let (head, body) = head.into_parts();
+    let retry_after = head.headers().get(RETRY_AFTER);
+    let retry_after_s = retry_after.and_then(|after| after.to_str().ok()?.parse().ok());
     // The status is valid even if reading the body fails.
-    let body = timeout_at(deadline, http::read(body)).await;
-    let body = body.ok().and_then(Result::ok).unwrap_or_default();
-    let retry_after = head.headers.get(RETRY_AFTER);
-    Ok(ProviderResponse {
-        status: head.status,
-        json: serde_json::from_slice(&body).unwrap_or_default(),
-        body,
-        retry_after_s: retry_after.and_then(|after| after.to_str().ok()?.parse().ok()),
-    })
+    let status = head.status();
+    let response = timeout_at(deadline, http::read_body(head, RESPONSE_BYTES_MAX)).await;
+    let body = response.ok().and_then(Result::ok).unwrap_or_default().into_body();
+    let json = serde_json::from_slice(&body).unwrap_or_default();
+    Ok(ProviderResponse { status, json, body, retry_after_s })
 }
 
 pub(super) fn parse(url: &str) -> Result<Url, Failure> {
-    Url::parse(url).map_err(|_| HttpError::Url.into())
+    Url::parse(url).map_err(|_| NotSent::InvalidUrl.into())
 }
 
 pub(super) fn post(url: &str, content_type: &str) -> Builder {
@@ -89,7 +93,7 @@ pub(super) fn post(url: &str, content_type: &str) -> Builder {
 }
 
 pub(super) fn with_body(head: Builder, body: String) -> Result<Request, Failure> {
-    head.body(Full::from(body)).map_err(|error| {
+    head.body(Bytes::from(body)).map_err(|error| {
         FailureKind::Failed.with_detail(format!("cannot build the request: {error}"))
     })
 }
@@ -100,16 +104,29 @@ pub(super) fn form(fields: &[(&str, &str)]) -> String {
 
 impl From<HttpError> for Failure {
     fn from(error: HttpError) -> Self {
-        let kind = match error {
-            HttpError::Url | HttpError::NotPublic => FailureKind::Rejected,
-            HttpError::Resolve(_) | HttpError::Connect(_) | HttpError::Tls(_) => {
-                FailureKind::Transient
+        match error {
+            HttpError::NotSent(error) => error.into(),
+            HttpError::OutcomeUnknown(error) => FailureKind::Unknown.with_detail(detail(&error)),
+        }
+    }
+}
+
+impl From<NotSent> for Failure {
+    fn from(error: NotSent) -> Self {
+        match error {
+            NotSent::AddressDenied => FailureKind::Rejected
+                .with_detail("the URL does not point to port 443 of a public address"),
+            NotSent::InvalidUrl => FailureKind::Rejected.with_detail(detail(&error)),
+            NotSent::Resolve(_) | NotSent::Connect(_) | NotSent::Tls(_) | NotSent::Closed(_) => {
+                FailureKind::Transient.with_detail(detail(&error))
             }
-            HttpError::Exchange(_) => FailureKind::Unknown,
-        };
-        kind.with_detail(match error.source() {
-            Some(cause) => format!("{error}: {cause}"),
-            None => error.to_string(),
-        })
+        }
+    }
+}
+
+fn detail(error: &dyn Error) -> String {
+    match error.source() {
+        Some(cause) => format!("{error}: {cause}"),
+        None => error.to_string(),
     }
 }

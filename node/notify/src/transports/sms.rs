@@ -3,12 +3,12 @@
 
 use base64::prelude::{BASE64_STANDARD, Engine};
 use hyper::header::AUTHORIZATION;
+use raftpool_net::http::Client;
 
 use super::call::{FORM, ProviderResponse, Request, call, form, post, with_body};
 use super::gateway;
 use crate::config::{require, require_url};
 use crate::contact::is_number;
-use crate::http::Client;
 use crate::message::truncate;
 use crate::{ConfigError, Failure, FailureKind, Message, SmsConfig, SmsProvider};
 

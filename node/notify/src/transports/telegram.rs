@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
+use raftpool_net::http::Client;
 use serde_json::{Value, json};
 
 use super::call::{JSON, call, post, with_body};
 use crate::config::{require, require_url};
 use crate::contact::is_alphanumeric_or;
-use crate::http::Client;
 use crate::{ConfigError, Failure, FailureKind, Service, TelegramConfig, chats};
 
 /// Long-polling timeout for updates. Must be shorter than the response timeout.

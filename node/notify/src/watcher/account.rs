@@ -3,6 +3,7 @@
 
 use std::collections::{BTreeMap, HashMap};
 
+use raftpool_base::time::DAY_MS;
 use raftpool_ledger::command::{Fact, Finding, NoticeKind, Role};
 use raftpool_ledger::notifications::{
     REPORTS_MAX, REPORTS_PER_USER_MAX, Switch, kind_name, switch,
@@ -12,7 +13,7 @@ use raftpool_ledger::users::addresses_in;
 use raftpool_ledger::view::{self, LedgerView, NoticeSettings, Report, User, Worker};
 use raftpool_ledger::worker_state::{LOW_PERCENT, OFFLINE_AFTER_MIN_MS, Presence, low_hashrate};
 
-use super::series::{self, DAY_MS, Day};
+use super::series::{self, Day};
 use super::{Counts, PollContext};
 use crate::detector::{Evaluation, History, SPAN_MS, Tally, USUAL_SPANS};
 

@@ -1,12 +1,11 @@
 //! Converts the ledger's time series to tallies for the detector.
 
+use raftpool_base::time::DAY_MS;
 use raftpool_ledger::command::RejectReason;
 use raftpool_ledger::series::Step;
 use raftpool_ledger::view::{self, LedgerView, SeriesQuery, Span};
 
 use crate::detector::{SPAN_MS, Tally, USUAL_SPANS};
-
-pub(super) const DAY_MS: u64 = Step::Day.length_ms();
 
 /// The completed spans of the last day, oldest first.
 pub(super) type Day = [Tally; USUAL_SPANS];

@@ -16,7 +16,7 @@ use hyper::{HeaderMap, Request, Response};
 use hyper_util::rt::TokioIo;
 use parking_lot::Mutex;
 use raftpool_ledger::cluster::BoxFuture;
-use raftpool_notify::http::Network;
+use raftpool_net::http::Network;
 use raftpool_notify::{
     Config, Contact, Message, SmsConfig, SmsProvider, TelegramConfig, Transport, Transports,
 };

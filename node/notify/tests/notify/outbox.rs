@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use raftpool_base::time::MINUTE_MS;
 use raftpool_ledger::command::QuietHours;
 use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::command::command::Body;
@@ -14,7 +15,7 @@ use serde_json::json;
 use tokio_util::sync::CancellationToken;
 
 use crate::internet::{Reply, START_MS, config, contact, contact_at};
-use crate::pool::{DAY_MINUTES, MINUTE_MS, Pool, keys, send, share};
+use crate::pool::{DAY_MINUTES, Pool, keys, send, share};
 use crate::relay::Relay;
 
 async fn with_notification(transport: Transport) -> Pool {

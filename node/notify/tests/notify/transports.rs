@@ -1,15 +1,13 @@
 //! Tests the requests of the HTTP transports and their classification of responses.
 
 use base64::prelude::{BASE64_STANDARD, Engine};
-use http_body_util::Full;
 use raftpool_notify::FailureKind::{self, Failed, Gone, Rejected, Transient, Unknown};
-use raftpool_notify::http::{Client, HttpError, TrustRoots};
 use raftpool_notify::{Config, Message, SmsProvider, Transport, webhook_signature};
 use serde_json::{Value, json};
 
 use crate::internet::{
-    CERTIFICATE, FakeInternet, RecordedRequest, Reply, START_MS, WEBHOOK_SECRET, config, contact,
-    message, twilio, with_sms,
+    FakeInternet, RecordedRequest, Reply, START_MS, WEBHOOK_SECRET, config, contact, message,
+    twilio, with_sms,
 };
 use crate::services::{BOT_TOKEN, TWILIO_SID};
 
@@ -211,15 +209,4 @@ async fn failure_keeps_retry_delay_and_redacts_secrets() {
             (format!("HTTP 429 {detail}"), pause_s)
         );
     }
-}
-
-#[tokio::test]
-async fn client_enforces_response_size_limit() {
-    let internet = FakeInternet::start().await;
-    let client = Client::new(TrustRoots::Only(CERTIFICATE.cert.pem().as_bytes())).unwrap();
-    let url = format!("https://{}", internet.server);
-    let request = || hyper::Request::get(&url).body(Full::new(&b""[..])).unwrap();
-    assert_eq!(client.send(request()).await.unwrap().body(), "{}");
-    internet.reply(Reply::Json(200, json!("a".repeat(1 << 20))));
-    assert!(matches!(client.send(request()).await, Err(HttpError::Exchange(_))));
 }

@@ -1,7 +1,5 @@
 //! Errors of calls to a daemon or wallet.
 
-use std::error::Error;
-
 use crate::network::Network;
 
 /// JSON-RPC code of an internal failure, which leaves the request's outcome unknown.
@@ -17,12 +15,6 @@ pub enum ChainError {
         /// The URL, without credentials.
         url: String,
         problem: String,
-    },
-    #[error("cannot set up the HTTP client for {endpoint}")]
-    ClientSetUp {
-        endpoint: String,
-        #[source]
-        source: Box<dyn std::error::Error + Send + Sync>,
     },
     /// No connection was established, so nothing was sent.
     #[error("cannot reach {endpoint} to call {method}")]
@@ -143,7 +135,6 @@ impl ChainError {
             Self::Rpc { code, .. } => *code == INTERNAL_ERROR,
             Self::OtherNode { is_ambiguous, .. } => *is_ambiguous,
             Self::InvalidUrl { .. }
-            | Self::ClientSetUp { .. }
             | Self::Unreachable { .. }
             | Self::WrongNetwork { .. }
             | Self::NoHealthyDaemon { .. }
@@ -156,13 +147,7 @@ impl ChainError {
 
     /// Formats the error and its chain of causes on one line.
     pub fn with_causes(&self) -> String {
-        let mut text = self.to_string();
-        let mut source = self.source();
-        while let Some(cause) = source {
-            text = format!("{text}: {cause}");
-            source = cause.source();
-        }
-        text
+        raftpool_base::error::chain(self)
     }
 }
 

@@ -13,17 +13,17 @@ use std::{
 
 use futures_util::{SinkExt, StreamExt};
 use hyper::header::AUTHORIZATION;
+use raftpool_base::backoff::Backoff;
+use raftpool_net::http::{NotSent, Stream};
 use serde_json::{Value, json};
-use tokio::io::{AsyncRead, AsyncWrite};
-use tokio::{net::TcpStream, sync::Notify, time};
-use tokio_rustls::{TlsConnector, rustls::pki_types::ServerName};
+use tokio::{sync::Notify, time};
 use tokio_tungstenite::{
     WebSocketStream, client_async_with_config,
     tungstenite::{self, Message, client::IntoClientRequest, protocol::WebSocketConfig},
 };
 use tracing::{debug, info};
 
-use crate::rpc::endpoint::{Endpoint, authority};
+use crate::rpc::endpoint::Endpoint;
 
 /// Events that indicate a new block template.
 const EVENTS: [&str; 2] = ["new_block_template", "new_block"];
@@ -70,14 +70,14 @@ impl Drop for ConnectionGuard<'_> {
 
 /// Follows one daemon's events, reconnecting with backoff.
 pub(crate) async fn follow(endpoint: Endpoint, hints: Arc<Hints>) {
-    let (url, mut delay) = (endpoint.websocket_url(), RECONNECT_DELAY_MIN);
+    let url = endpoint.websocket_url();
+    let mut backoff = Backoff::new(RECONNECT_DELAY_MIN, RECONNECT_DELAY_MAX);
     loop {
-        match listen(&endpoint, &hints, &mut delay).await {
+        match listen(&endpoint, &hints, &mut backoff).await {
             Ok(()) => info!(%url, "the daemon closed the event connection"),
             Err(error) => debug!(%url, %error, "no event connection to the daemon"),
         }
-        time::sleep(delay).await;
-        delay = (delay * 2).min(RECONNECT_DELAY_MAX);
+        time::sleep(backoff.next_delay()).await;
     }
 }
 
@@ -88,41 +88,30 @@ enum EventsError {
     ConnectTimedOut,
     #[error("nothing was received for {} seconds", IDLE_TIMEOUT.as_secs())]
     IdleTimedOut,
+    #[error("{}", raftpool_base::error::chain(.0))]
+    Connect(NotSent),
     #[error(transparent)]
     WebSocket(#[from] tungstenite::Error),
 }
 
-trait Transport: AsyncRead + AsyncWrite + Unpin + Send {}
-impl<T: AsyncRead + AsyncWrite + Unpin + Send> Transport for T {}
-
-async fn connect(
-    endpoint: &Endpoint,
-) -> Result<WebSocketStream<Box<dyn Transport>>, tungstenite::Error> {
+async fn connect(endpoint: &Endpoint) -> Result<WebSocketStream<Stream>, EventsError> {
     let mut request = endpoint.websocket_url().into_client_request()?;
     let authorization = endpoint.authorization.clone();
     let headers = request.headers_mut();
     headers.extend(authorization.map(|value| (AUTHORIZATION, value)));
-    let tcp = TcpStream::connect(authority(&endpoint.url)).await?;
-    tcp.set_nodelay(true)?;
-    let transport: Box<dyn Transport> = match endpoint.is_encrypted() {
-        true => {
-            let host = endpoint.url.host_str().unwrap_or_default();
-            let name = ServerName::try_from(host.trim_matches(['[', ']']).to_owned());
-            let tls = TlsConnector::from(endpoint.tls().map_err(std::io::Error::other)?);
-            Box::new(tls.connect(name.map_err(std::io::Error::other)?, tcp).await?)
-        }
-        false => Box::new(tcp),
-    };
+    let uri =
+        endpoint.url.as_str().parse().map_err(|_| EventsError::Connect(NotSent::InvalidUrl))?;
+    let stream = endpoint.client().open_stream(&uri).await.map_err(EventsError::Connect)?;
     let config = WebSocketConfig::default()
         .max_message_size(Some(MESSAGE_SIZE_MAX))
         .max_frame_size(Some(MESSAGE_SIZE_MAX));
-    Ok(client_async_with_config(request, transport, Some(config)).await?.0)
+    Ok(client_async_with_config(request, stream, Some(config)).await?.0)
 }
 
 async fn listen(
     endpoint: &Endpoint,
     hints: &Hints,
-    delay: &mut Duration,
+    backoff: &mut Backoff,
 ) -> Result<(), EventsError> {
     let mut socket = time::timeout(CONNECT_DEADLINE, connect(endpoint))
         .await
@@ -143,7 +132,7 @@ async fn listen(
             Some(Err(error)) => return Err(error.into()),
             Some(Ok(Message::Close(_))) => return Ok(()),
             Some(Ok(Message::Text(text))) => {
-                *delay = RECONNECT_DELAY_MIN;
+                backoff.reset();
                 if is_event(&text) {
                     hints.changed.notify_one();
                 }

@@ -13,12 +13,9 @@ use std::{
 };
 
 use bytes::Bytes;
-use http_body_util::{BodyExt, Full};
 use hyper::header::{AUTHORIZATION, CONTENT_TYPE};
 use hyper::{Request, StatusCode};
-use hyper_rustls::HttpsConnector;
-use hyper_util::client::legacy::{Client, connect::HttpConnector};
-use hyper_util::rt::{TokioExecutor, TokioTimer};
+use raftpool_net::http::{HttpError, Pool, read_body};
 use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::{Value, json};
 
@@ -55,7 +52,7 @@ pub(crate) struct Credentials {
 
 /// A client for one endpoint.
 pub(crate) struct RpcClient {
-    http: Client<HttpsConnector<HttpConnector>, Full<Bytes>>,
+    http: Pool,
     target: Endpoint,
     /// `daemon host:port` or `wallet host:port`.
     endpoint: String,
@@ -85,21 +82,10 @@ impl RpcClient {
             target.authorization = Some(endpoint::basic_auth(&username, &password));
         }
         let endpoint = format!("{role} {}", endpoint::authority(&target.url));
-        let tls = target.tls().map_err(|source| ChainError::ClientSetUp {
-            endpoint: endpoint.clone(),
-            source: source.into(),
-        })?;
-        let mut tcp = HttpConnector::new();
-        tcp.enforce_http(false);
-        tcp.set_nodelay(true);
         // At most half of the deadline, to distinguish an unreachable host from an unresponsive
         // one.
-        tcp.set_connect_timeout(Some(CONNECT_TIMEOUT_MAX.min(timeout / 2)));
-        // This client supports neither proxies nor redirects, so requests cannot be sent elsewhere.
-        let http = Client::builder(TokioExecutor::new())
-            .pool_timer(TokioTimer::new())
-            .pool_idle_timeout(IDLE_TIMEOUT)
-            .build(HttpsConnector::from((tcp, tls)));
+        let client = target.client().with_tcp_timeout(CONNECT_TIMEOUT_MAX.min(timeout / 2));
+        let http = Pool::new(client, IDLE_TIMEOUT);
         Ok(Self { http, target, endpoint, timeout, next_id: AtomicU64::new(1), transport: None })
     }
 
@@ -194,14 +180,14 @@ impl RpcClient {
         &self,
         method: &'static str,
         body: &Value,
-    ) -> Result<(StatusCode, Vec<u8>), ChainError> {
+    ) -> Result<(StatusCode, Bytes), ChainError> {
         let unsent =
             |source| ChainError::Unreachable { endpoint: self.endpoint.clone(), method, source };
         let lost =
             |source| ChainError::ConnectionLost { endpoint: self.endpoint.clone(), method, source };
         if let Some(transport) = &self.transport {
             return match transport.post(self.authority(), body.clone()).await {
-                Ok(response) => Ok((StatusCode::OK, response)),
+                Ok(response) => Ok((StatusCode::OK, response.into())),
                 Err(error) if error.kind() == io::ErrorKind::ConnectionRefused => {
                     Err(unsent(error.into()))
                 }
@@ -215,25 +201,20 @@ impl RpcClient {
         }
         let request = request.body(body.to_string().into());
         let request = request.map_err(|error| unsent(error.into()))?;
-        let mut response = match self.http.request(request).await {
+        let response = match self.http.send(request).await {
             Ok(response) => response,
-            Err(error) if error.is_connect() => return Err(unsent(error.into())),
-            Err(error) => return Err(lost(error.into())),
+            Err(HttpError::NotSent(error)) => return Err(unsent(error.into())),
+            Err(HttpError::OutcomeUnknown(error)) => return Err(lost(error.into())),
         };
-        let mut response_body = Vec::new();
-        while let Some(frame) = response.frame().await {
-            let frame = frame.map_err(|error| lost(error.into()))?;
-            let chunk = frame.into_data().unwrap_or_default();
-            if response_body.len() + chunk.len() > RESPONSE_SIZE_MAX {
-                return Err(ChainError::ResponseTooLarge {
-                    endpoint: self.endpoint.clone(),
-                    method,
-                    limit_bytes: RESPONSE_SIZE_MAX,
-                });
-            }
-            response_body.extend_from_slice(&chunk);
+        match read_body(response, RESPONSE_SIZE_MAX).await {
+            Ok(response) => Ok((response.status(), response.into_body())),
+            Err(error) if error.is_too_large() => Err(ChainError::ResponseTooLarge {
+                endpoint: self.endpoint.clone(),
+                method,
+                limit_bytes: RESPONSE_SIZE_MAX,
+            }),
+            Err(error) => Err(lost(error.into())),
         }
-        Ok((response.status(), response_body))
     }
 
     fn unexpected(&self, method: &'static str, problem: String, response: &str) -> ChainError {

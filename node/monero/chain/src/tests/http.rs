@@ -47,6 +47,13 @@ async fn errors_report_whether_request_may_have_executed() -> anyhow::Result<()>
 }
 
 #[test]
+fn host_that_no_certificate_can_name_is_rejected_for_https() {
+    let new = |url| HttpTransport::new(url, None, Duration::ZERO);
+    assert!(new("http://-node:18081").is_ok());
+    assert!(new("https://-node:18081").is_err());
+}
+
+#[test]
 fn passwords_are_never_shown() {
     let new = |url| HttpTransport::new(url, None, Duration::ZERO);
     assert_eq!(new("http://pool:secret@[::1]:18081/").unwrap().name(), "[::1]:18081");

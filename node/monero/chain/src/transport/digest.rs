@@ -6,6 +6,7 @@ use super::Login;
 
 /// A server challenge. Monero tracks the nonce and its count per connection, and requires the count
 /// to increase by exactly one.
+#[derive(Clone)]
 pub(super) struct Challenge {
     realm: String,
     nonce: String,

@@ -1,16 +1,12 @@
-//! The HTTP transport. It manages its own connections because digest authentication is per
+//! The HTTP transport. A call holds on to one connection, because digest authentication is per
 //! connection.
 
+use std::error::Error;
 use std::time::Duration;
 
-use http_body_util::{BodyExt, Full, Limited};
-use hyper::client::conn::http1::{SendRequest, handshake};
-use hyper::header::{AUTHORIZATION, CONTENT_TYPE, HOST, WWW_AUTHENTICATE};
-use hyper::{Request, Response, StatusCode};
-use hyper_util::rt::TokioIo;
-use parking_lot::Mutex;
-use tokio::io::{AsyncRead, AsyncWrite};
-use tokio::net::TcpStream;
+use hyper::header::{AUTHORIZATION, CONTENT_TYPE, WWW_AUTHENTICATE};
+use hyper::{Request, Response, StatusCode, Uri};
+use raftpool_net::http::{Client, Connection, HttpError, Pool, read_body};
 use tokio::sync::Semaphore;
 use tokio::time::{Instant, timeout_at};
 
@@ -30,12 +26,7 @@ pub struct HttpTransport {
     name: String,
     timeout: Duration,
     permits: Semaphore,
-    idle: Mutex<Vec<(Connection, Instant)>>,
-}
-
-struct Connection {
-    sender: SendRequest<Full<Bytes>>,
-    challenge: Option<Challenge>,
+    pool: Pool,
 }
 
 impl HttpTransport {
@@ -47,31 +38,37 @@ impl HttpTransport {
         timeout: Duration,
     ) -> Result<Self, InvalidEndpoint> {
         let endpoint = Endpoint::parse(url, login)?;
+        let client = match endpoint.has_tls {
+            true => Client::with_system_ca_certs(),
+            false => Client::without_ca_certs(),
+        };
         Ok(Self {
             name: format!("{}{}", endpoint.authority, endpoint.base_path),
             endpoint,
             timeout,
             permits: Semaphore::new(CONNECTIONS_MAX),
-            idle: Mutex::default(),
+            pool: Pool::new(client, IDLE_TIMEOUT),
         })
     }
 
     async fn call(&self, path: &str, body: Bytes) -> Result<Bytes, TransportError> {
-        let start = Instant::now();
-        let deadline = start + self.timeout;
+        let scheme = if self.endpoint.has_tls { "https" } else { "http" };
+        let path = format!("{}{path}", self.endpoint.base_path);
+        let uri = Uri::builder().scheme(scheme).authority(self.endpoint.authority.as_str());
+        let uri = uri.path_and_query(path.as_str()).build().map_err(invalid_request)?;
+        let deadline = Instant::now() + self.timeout;
         let _permit = timeout_at(deadline, self.permits.acquire())
             .await
             .map_err(|_| NotSent("all connections are busy".to_owned()))?;
         let connect_deadline = deadline.min(Instant::now() + CONNECT_TIMEOUT);
-        let mut connection = timeout_at(connect_deadline, self.connection())
+        let mut connection = timeout_at(connect_deadline, self.pool.acquire(&uri))
             .await
             .map_err(|_| NotSent("cannot connect: timed out".to_owned()))?
-            .map_err(|error| NotSent(format!("cannot connect: {error}")))?;
-        let path = format!("{}{path}", self.endpoint.base_path);
-        let response = timeout_at(deadline, self.authenticated(&mut connection, &path, body))
+            .map_err(|error| NotSent(format!("cannot connect: {}", cause(&error))))?;
+        let response = timeout_at(deadline, self.authenticated(&mut connection, &uri, body))
             .await
             .map_err(|_| OutcomeUnknown(format!("no response within {:?}", self.timeout)))??;
-        self.idle.lock().push((connection, Instant::now()));
+        self.pool.release(uri, connection);
         match response.status() {
             StatusCode::OK => Ok(response.into_body()),
             StatusCode::UNAUTHORIZED => Err(Denied),
@@ -80,46 +77,48 @@ impl HttpTransport {
         }
     }
 
-    async fn connection(&self) -> std::io::Result<Connection> {
-        while let Some(mut connection) = self.take_idle() {
-            if connection.sender.ready().await.is_ok() {
-                return Ok(connection);
-            }
-        }
-        let stream = TcpStream::connect(&self.endpoint.authority).await?;
-        stream.set_nodelay(true)?;
-        match &self.endpoint.tls {
-            Some((tls, name)) => {
-                Connection::from_stream(tls.connect(name.clone(), stream).await?).await
-            }
-            None => Connection::from_stream(stream).await,
-        }
-    }
-
-    fn take_idle(&self) -> Option<Connection> {
-        let mut idle = self.idle.lock();
-        idle.retain(|(_, since)| since.elapsed() < IDLE_TIMEOUT);
-        idle.pop().map(|(connection, _)| connection)
-    }
-
     /// Sends a request and retries once after an authentication challenge. The retry is safe
     /// because a challenged request has not been executed.
     async fn authenticated(
         &self,
         connection: &mut Connection,
-        path: &str,
+        uri: &Uri,
         body: Bytes,
     ) -> Result<Response<Bytes>, TransportError> {
-        let response = connection.send(&self.endpoint, path, body.clone()).await?;
+        let response = self.send(connection, uri, body.clone()).await?;
         if response.status() != StatusCode::UNAUTHORIZED {
             return Ok(response);
         }
         let mut offers = response.headers().get_all(WWW_AUTHENTICATE).iter();
-        connection.challenge = offers.find_map(|offer| Challenge::parse(offer.to_str().ok()?));
-        if connection.challenge.is_none() || self.endpoint.login.is_none() {
-            return Err(Denied);
+        let challenge = offers.find_map(|offer| Challenge::parse(offer.to_str().ok()?));
+        let challenge = challenge.filter(|_| self.endpoint.login.is_some()).ok_or(Denied)?;
+        connection.extensions.insert(challenge);
+        self.send(connection, uri, body).await
+    }
+
+    async fn send(
+        &self,
+        connection: &mut Connection,
+        uri: &Uri,
+        body: Bytes,
+    ) -> Result<Response<Bytes>, TransportError> {
+        let mut request = Request::post(uri).header(CONTENT_TYPE, "application/json");
+        let challenge = connection.extensions.get_mut::<Challenge>();
+        if let (Some(challenge), Some(login)) = (challenge, &self.endpoint.login) {
+            request = request.header(AUTHORIZATION, challenge.authorization(login, uri.path()));
         }
-        connection.send(&self.endpoint, path, body).await
+        let request = request.body(body).map_err(invalid_request)?;
+        let response = connection.send(request).await.map_err(|error| match error {
+            HttpError::NotSent(error) => {
+                NotSent(format!("the connection is closed: {}", cause(&error)))
+            }
+            HttpError::OutcomeUnknown(error) => {
+                OutcomeUnknown(format!("the connection was lost: {}", cause(&error)))
+            }
+        })?;
+        let response = read_body(response, RESPONSE_BYTES_MAX).await;
+        response
+            .map_err(|error| OutcomeUnknown(format!("cannot read the response: {}", cause(&error))))
     }
 }
 
@@ -137,42 +136,10 @@ impl Transport for HttpTransport {
     }
 }
 
-impl Connection {
-    async fn from_stream<S>(stream: S) -> std::io::Result<Self>
-    where
-        S: AsyncRead + AsyncWrite + Unpin + Send + 'static,
-    {
-        let opened = handshake(TokioIo::new(stream)).await;
-        let (sender, driver) = opened.map_err(std::io::Error::other)?;
-        // The driver exits when the sender is dropped. Its errors surface in the affected request.
-        tokio::spawn(driver);
-        Ok(Self { sender, challenge: None })
-    }
+fn invalid_request(error: hyper::http::Error) -> TransportError {
+    NotSent(format!("cannot create the request: {error}"))
+}
 
-    async fn send(
-        &mut self,
-        endpoint: &Endpoint,
-        path: &str,
-        body: Bytes,
-    ) -> Result<Response<Bytes>, TransportError> {
-        let mut request = Request::post(path)
-            .header(HOST, &endpoint.authority)
-            .header(CONTENT_TYPE, "application/json");
-        if let (Some(challenge), Some(login)) = (&mut self.challenge, &endpoint.login) {
-            request = request.header(AUTHORIZATION, challenge.authorization(login, path));
-        }
-        let request = request
-            .body(Full::new(body))
-            .map_err(|error| NotSent(format!("cannot create the request: {error}")))?;
-        let ready = self.sender.ready().await;
-        ready.map_err(|error| NotSent(format!("the connection is closed: {error}")))?;
-        let response = self.sender.send_request(request).await;
-        let (head, body) = response
-            .map_err(|error| OutcomeUnknown(format!("the connection was lost: {error}")))?
-            .into_parts();
-        let body = Limited::new(body, RESPONSE_BYTES_MAX).collect().await;
-        let body =
-            body.map_err(|error| OutcomeUnknown(format!("cannot read the response: {error}")))?;
-        Ok(Response::from_parts(head, body.to_bytes()))
-    }
+fn cause(error: &dyn Error) -> String {
+    error.source().map_or_else(|| error.to_string(), ToString::to_string)
 }

@@ -1,11 +1,11 @@
 //! URLs of daemons and wallets.
 
-use std::sync::{Arc, OnceLock};
+use std::sync::LazyLock;
 
 use base64::prelude::{BASE64_STANDARD, Engine};
 use hyper::header::HeaderValue;
 use percent_encoding::percent_decode_str;
-use tokio_rustls::rustls::{self, ClientConfig, RootCertStore};
+use raftpool_net::http::Client;
 use url::Url;
 
 use crate::error::ChainError;
@@ -65,24 +65,11 @@ impl Endpoint {
         self.url.as_str().replacen("http", "ws", 1)
     }
 
-    /// Returns a TLS configuration that trusts the system's root certificates, or those in
-    /// `SSL_CERT_FILE`. They are loaded once, and only for an encrypted endpoint.
-    pub(crate) fn tls(&self) -> Result<Arc<ClientConfig>, rustls::Error> {
-        static SYSTEM: OnceLock<Arc<RootCertStore>> = OnceLock::new();
-        let load = || {
-            let mut roots = RootCertStore::empty();
-            roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
-            Arc::new(roots)
-        };
-        let roots = match self.is_encrypted() {
-            true => SYSTEM.get_or_init(load).clone(),
-            false => Arc::new(RootCertStore::empty()),
-        };
-        #[expect(deprecated, reason = "ring is the only provider that is built")]
-        let provider = Arc::new(rustls::crypto::ring::default_provider());
-        let builder = ClientConfig::builder_with_provider(provider);
-        let builder = builder.with_safe_default_protocol_versions()?;
-        Ok(Arc::new(builder.with_root_certificates(roots).with_no_client_auth()))
+    /// Returns a client that trusts the system's root certificates. They are loaded once, and only
+    /// for an encrypted endpoint.
+    pub(crate) fn client(&self) -> Client {
+        static ENCRYPTED: LazyLock<Client> = LazyLock::new(Client::with_system_ca_certs);
+        if self.is_encrypted() { ENCRYPTED.clone() } else { Client::without_ca_certs() }
     }
 }
 
