@@ -12,6 +12,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use raftpool_leader::{ControlLoop, confirm_leadership};
 use raftpool_ledger::archive::PRUNING_NOTICE_DAYS;
 use raftpool_ledger::cluster::read;
 use raftpool_ledger::coin::CoinId;
@@ -116,6 +117,24 @@ pub struct Archiver {
     awaiting_nodes: ConditionTimer,
 }
 
+impl ControlLoop for Archiver {
+    type Step = Report;
+
+    /// Repairs the node's files and, on the leader, performs the next archiving step.
+    async fn step(&mut self) -> Report {
+        let mut report = Report::default();
+        let failure = self.try_round(&mut report).await.err();
+        if self.failing.exceeds(failure.is_some(), self.deps.grace_period) {
+            report.stalled = failure.as_ref().map(ArchiverError::describe);
+        }
+        if let Some(failure) = failure {
+            let (coin, error) = (&self.deps.coin_name, failure.describe());
+            tracing::debug!(coin, error, "archiving is delayed");
+        }
+        report
+    }
+}
+
 impl Archiver {
     pub fn new(deps: ArchiverDeps) -> Self {
         Self {
@@ -130,25 +149,10 @@ impl Archiver {
         }
     }
 
-    /// Repairs the node's files and, on the leader, performs the next archiving step. Call this in
-    /// a loop.
-    pub async fn round(&mut self) -> Report {
-        let mut report = Report::default();
-        let failure = self.try_round(&mut report).await.err();
-        if self.failing.exceeds(failure.is_some(), self.deps.grace_period) {
-            report.stalled = failure.as_ref().map(ArchiverError::describe);
-        }
-        if let Some(failure) = failure {
-            let (coin, error) = (&self.deps.coin_name, failure.describe());
-            tracing::debug!(coin, error, "archiving is delayed");
-        }
-        report
-    }
-
     async fn try_round(&mut self, report: &mut Report) -> Result<(), ArchiverError> {
         let cluster = self.deps.cluster.clone();
         // Without a quorum, a leader still repairs its own files.
-        let is_leader = cluster.leadership().is_leader() && cluster.linearize().await.is_ok();
+        let is_leader = confirm_leadership(&*cluster).await;
         let (segments, step, notice) = blocking(move || {
             Ok(read(&*cluster, |state| {
                 let view = LedgerView::new(state);

@@ -11,6 +11,7 @@ use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 
 use parking_lot::Mutex;
+use raftpool_base::durable;
 use raftpool_ledger::archive::{
     Archive, ArchiveError, ContentHash, Projection, ReserveRows, Row, Table, Value,
 };
@@ -122,14 +123,12 @@ impl ArchiveDirectory {
         if file.hash != hash {
             return Err(ArchiverError::damaged(&file.name, WRONG_HASH));
         }
-        opened.sync_all().map_err(ArchiverError::file("sync", partial))?;
         let path = self.path(&file.name)?;
-        std::fs::rename(partial, &path).map_err(ArchiverError::file("rename to", &path))?;
-        // Any directory up to the root may be newly created, so sync them all.
-        let parents = path.ancestors().skip(1).take(file.name.split('/').count() + 1);
+        durable::commit(&opened, partial, &path)?;
+        // Any directory up to the root may be newly created, so sync the others too.
+        let parents = path.ancestors().skip(2).take(file.name.split('/').count());
         for parent in parents.filter(|parent| !parent.as_os_str().is_empty()) {
-            let synced = File::open(parent).and_then(|directory| directory.sync_all());
-            synced.map_err(ArchiverError::file("sync", parent))?;
+            durable::sync(parent)?;
         }
         let metadata = opened.metadata().map_err(ArchiverError::file("inspect", &path))?;
         let known = (stamp_of(&metadata), hash);

@@ -1,9 +1,9 @@
 //! The archive's error type.
 
-use std::error::Error;
 use std::path::{Path, PathBuf};
 
 use parquet::errors::ParquetError;
+use raftpool_base::durable::FailedStep;
 use raftpool_ledger::Rejection;
 use raftpool_ledger::archive::ArchiveError;
 use raftpool_ledger::cluster::{ProposeError, ReadError};
@@ -57,6 +57,12 @@ pub enum ArchiverError {
     Interrupted,
 }
 
+impl From<FailedStep> for ArchiverError {
+    fn from(FailedStep { action, path, source }: FailedStep) -> Self {
+        Self::File { action, path, source }
+    }
+}
+
 impl From<StorageError> for ArchiverError {
     fn from(error: StorageError) -> Self {
         Self::Remote(Box::new(error))
@@ -66,9 +72,7 @@ impl From<StorageError> for ArchiverError {
 impl ArchiverError {
     /// Returns the message followed by its chain of causes.
     pub fn describe(&self) -> String {
-        let first: &(dyn Error + 'static) = self;
-        let chain = std::iter::successors(Some(first), |&error| error.source());
-        Vec::from_iter(chain.map(|error| error.to_string())).join(": ")
+        raftpool_base::error::chain(self)
     }
 
     pub(crate) fn file(action: &'static str, path: &Path) -> impl Fn(std::io::Error) -> Self {

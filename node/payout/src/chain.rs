@@ -10,13 +10,14 @@ pub(crate) mod wallet_watch;
 
 use std::sync::Arc;
 
+use raftpool_base::error;
 use raftpool_coin::payout::{
     ChainBlock, Daemon, PayoutChain, PayoutCoin, PeerWallets, Slots, Wallet,
 };
 use raftpool_ledger::coin::Currency;
 
 use crate::PayoutConfig;
-use crate::wait_reason::{WaitReason, with_causes};
+use crate::wait_reason::WaitReason;
 use crate::wallet_trust::Rescans;
 
 use outputs::Anchors;
@@ -92,7 +93,7 @@ impl Chain {
     /// Returns the stable topoheight without checking the daemon's network or sync status.
     pub(crate) async fn stable_topoheight(&self) -> Result<u64, String> {
         let info = self.daemons.info().await;
-        info.map(|info| info.tip.stable_topoheight).map_err(|error| with_causes(&error))
+        info.map(|info| info.tip.stable_topoheight).map_err(|error| error::chain(&error))
     }
 
     /// Looks up a block by hash. `None` means that the daemon does not know it, which does not

@@ -4,15 +4,17 @@
 use std::sync::Arc;
 
 use parking_lot::Mutex;
+use raftpool_base::error;
+use raftpool_leader::node_command;
 use raftpool_ledger::cluster::{Committed, ReadError, read};
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::view::LedgerView;
-use raftpool_ledger::{Clock, Cluster, Outcome, StateError, compose};
+use raftpool_ledger::{Clock, Cluster, Outcome, StateError};
 
 use crate::alarm::{AlarmKind, Alarms};
 use crate::chain::{Chain, Tip};
 use crate::metrics::Metrics;
-use crate::wait_reason::{WaitReason, with_causes};
+use crate::wait_reason::WaitReason;
 use crate::{PayoutConfig, PayoutPoint, StepHook};
 
 /// State shared by the control loops.
@@ -36,13 +38,6 @@ pub(crate) struct Proposal {
 }
 
 impl Context {
-    /// Returns the current term if this node is the leader. Each step captures it once and puts it
-    /// in its commands, so that the ledger rejects proposals from a deposed leader.
-    pub(crate) fn leading_term(&self) -> Option<u64> {
-        let leadership = self.cluster.leadership();
-        leadership.is_leader().then_some(leadership.term)
-    }
-
     pub(crate) fn now_ms(&self) -> u64 {
         self.clock.now_ms()
     }
@@ -70,7 +65,7 @@ impl Context {
 
     fn read_failed(&self, error: &ReadError) -> WaitReason {
         self.metrics.failed("read_ledger");
-        WaitReason::Ledger(with_causes(error))
+        WaitReason::Ledger(error::chain(error))
     }
 
     /// Proposes a command. An unknown outcome is an error; the next step reads the result from the
@@ -89,8 +84,7 @@ impl Context {
         step: &'static str,
         body: Body,
     ) -> Result<Committed, WaitReason> {
-        let author = format!("node {}", self.cluster.leadership().node_id);
-        let command = compose(author, self.now_ms(), body);
+        let command = node_command(&*self.cluster, self.now_ms(), body);
         match self.cluster.propose(command).await {
             Ok(Committed { outcome: Outcome::Rejected(rejection), .. }) => {
                 self.metrics.failed(step);
@@ -99,7 +93,7 @@ impl Context {
             Ok(committed) => Ok(committed),
             Err(error) => {
                 self.metrics.failed(step);
-                Err(WaitReason::NotCommitted { step, error: with_causes(&error) })
+                Err(WaitReason::NotCommitted { step, error: error::chain(&error) })
             }
         }
     }

@@ -1,33 +1,17 @@
-//! Runs a control loop on a timer, on leadership changes, and shortly after ledger changes.
+//! Spawns a control loop, and records its steps for the status, the metrics and the log.
 
 use std::fmt::Display;
-use std::future::Future;
-use std::ops::ControlFlow::{self, Break, Continue};
 use std::sync::Arc;
 
-use futures_util::StreamExt;
 use parking_lot::Mutex;
+use raftpool_leader::{ControlLoop, Next, run_with_events};
 use raftpool_ledger::Clock;
-use raftpool_ledger::cluster::{BoxStream, ClusterEvent};
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
-use tokio::time::Instant;
 
 use crate::alarm::{Alarm, Alarms};
 use crate::context::Context;
 use crate::status::StepRecord;
-
-/// Compares the ledger with the chain and takes one step at a time.
-pub trait ControlLoop: Send + 'static {
-    /// The result of a step.
-    type Step: Step;
-
-    /// The label used in metrics and logs.
-    const NAME: &'static str;
-
-    /// Inspects the current state and performs at most one action.
-    fn step(&mut self) -> impl Future<Output = Self::Step> + Send;
-}
 
 /// The result of one control loop step.
 pub trait Step: Clone + Display + PartialEq + Send + Sync + 'static {
@@ -46,14 +30,16 @@ pub(crate) struct LoopHandle<S> {
 }
 
 impl<S: Step> LoopHandle<S> {
-    /// Creates a control loop from the context and its alarms, and spawns it.
-    pub(crate) fn start<R: ControlLoop<Step = S>>(
+    /// Creates a control loop from the context and its alarms, and spawns it. `name` is its label
+    /// in metrics and logs.
+    pub(crate) fn start<R: ControlLoop<Step = S> + 'static>(
+        name: &'static str,
         ctx: &Arc<Context>,
         stopped: watch::Receiver<bool>,
         create: impl FnOnce(Arc<Context>, Arc<Alarms>) -> R,
     ) -> Self {
-        let alarms = Arc::new(Alarms::new(R::NAME, ctx.metrics.alarm.clone()));
-        let log = Arc::new(StepLog::new(R::NAME, ctx.clock.clone()));
+        let alarms = Arc::new(Alarms::new(name, ctx.metrics.alarm.clone()));
+        let log = Arc::new(StepLog::new(name, ctx.clock.clone()));
         let control_loop = create(ctx.clone(), alarms.clone());
         let task = tokio::spawn(run(ctx.clone(), control_loop, log.clone(), stopped));
         Self { log, alarms, task }
@@ -115,56 +101,22 @@ impl<S: Step> StepLog<S> {
     }
 }
 
-async fn run<R: ControlLoop>(
+async fn run<R: ControlLoop<Step: Step>>(
     ctx: Arc<Context>,
     mut control_loop: R,
     log: Arc<StepLog<R::Step>>,
     mut stopped: watch::Receiver<bool>,
 ) {
-    let mut pacer = Pacer::new(&ctx);
-    loop {
-        let step = tokio::select! {
-            step = control_loop.step() => step,
-            _ = stopped.wait_for(|stopped| *stopped) => return,
-        };
-        ctx.metrics.steps.with_label_values(&[R::NAME]).inc();
+    let finish = |step: R::Step| {
+        ctx.metrics.steps.with_label_values(&[log.name]).inc();
         ctx.metrics.leading.set(i64::from(step.is_leading()));
         log.record(&step);
-        if !step.has_acted() && pacer.wait(&mut stopped).await.is_break() {
-            return;
-        }
-    }
-}
-
-/// Decides when the next step runs.
-struct Pacer {
-    events: BoxStream<ClusterEvent>,
-    has_events: bool,
-    ctx: Arc<Context>,
-}
-
-impl Pacer {
-    fn new(ctx: &Arc<Context>) -> Self {
-        Self { events: ctx.cluster.watch(), has_events: true, ctx: ctx.clone() }
-    }
-
-    /// Waits for the timer or a cluster event. Applied entries are debounced, because a busy ledger
-    /// changes many times a second. A leadership change ends the wait immediately.
-    async fn wait(&mut self, stopped: &mut watch::Receiver<bool>) -> ControlFlow<()> {
-        let now = Instant::now();
-        let timer = now + self.ctx.config.step_interval;
-        let gap = (now + self.ctx.config.wake_debounce).min(timer);
-        let mut wake_at = timer;
-        loop {
-            tokio::select! {
-                _ = stopped.wait_for(|stopped| *stopped) => return Break(()),
-                () = tokio::time::sleep_until(wake_at) => return Continue(()),
-                event = self.events.next(), if self.has_events => match event {
-                    Some(ClusterEvent::Applied { .. }) => wake_at = gap,
-                    Some(ClusterEvent::Leadership(_)) => return Continue(()),
-                    None => self.has_events = false,
-                },
-            }
-        }
+        if step.has_acted() { Next::Now } else { Next::After(ctx.config.step_interval) }
+    };
+    let (events, debounce) = (ctx.cluster.watch(), ctx.config.wake_debounce);
+    tokio::select! {
+        biased;
+        _ = stopped.wait_for(|stopped| *stopped) => {}
+        () = run_with_events(&mut control_loop, events, debounce, finish) => {}
     }
 }

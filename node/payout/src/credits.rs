@@ -9,13 +9,14 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
+use raftpool_leader::{ControlLoop, leading_term};
 use raftpool_ledger::command::{CreditMiners, PayFeeRecipients, command::Body};
 use tokio::time::Instant;
 
 use crate::PayoutPoint;
 use crate::alarm::{AlarmKind, Alarms};
 use crate::context::{Context, Proposal};
-use crate::control_loop::{ControlLoop, Step};
+use crate::control_loop::Step;
 use crate::wait_reason::WaitReason;
 
 /// The pause after a step, as a multiple of the step's duration. Shares wait while a step is
@@ -46,11 +47,9 @@ pub(crate) struct CreditRunner {
 impl ControlLoop for CreditRunner {
     type Step = CreditStep;
 
-    const NAME: &'static str = "credits";
-
     /// Takes a step if one is due, then pauses.
     async fn step(&mut self) -> CreditStep {
-        let step = match self.ctx.leading_term() {
+        let step = match leading_term(&*self.ctx.cluster) {
             Some(_) => self.advance().await.unwrap_or_else(CreditStep::Waiting),
             None => CreditStep::NotLeading,
         };

@@ -23,6 +23,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use parking_lot::Mutex;
+use raftpool_leader::{ControlLoop, leading_term};
 use raftpool_ledger::command::{PausePayouts, Payee, ReleasePayout, command::Body};
 use raftpool_ledger::text::pluralize;
 use raftpool_ledger::view::{Payout, PayoutStatus};
@@ -33,7 +34,6 @@ use crate::alarm::{AlarmKind, Alarms};
 use crate::chain::PoolWallet;
 use crate::chain::slots::{NonceInfo, TakenSlot};
 use crate::context::{Context, Proposal};
-use crate::control_loop::ControlLoop;
 use crate::driver::isolation::AddressAudit;
 use crate::driver::lanes::{Lane, Turn};
 use crate::driver::snapshot::LedgerSnapshot;
@@ -86,8 +86,6 @@ impl VolatileState {
 impl ControlLoop for PayoutDriver {
     type Step = PayoutStep;
 
-    const NAME: &'static str = "payouts";
-
     /// Performs the next payout action, if any.
     async fn step(&mut self) -> PayoutStep {
         self.run_step().await
@@ -110,7 +108,7 @@ impl PayoutDriver {
     }
 
     async fn run_step(&mut self) -> PayoutStep {
-        let Some(term) = self.ctx.leading_term() else {
+        let Some(term) = leading_term(&*self.ctx.cluster) else {
             self.state = VolatileState::new(&self.ctx);
             self.lane = Lane::new(&self.ctx);
             self.alarms.clear_all();

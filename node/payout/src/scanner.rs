@@ -14,6 +14,7 @@ mod sums;
 use std::sync::Arc;
 
 use raftpool_coin::payout::ChainBlock;
+use raftpool_leader::{ControlLoop, leading_term};
 use raftpool_ledger::Rejection;
 use raftpool_ledger::command::{PublishNetworkSample, command::Body};
 use raftpool_ledger::view::NetworkFees;
@@ -22,7 +23,6 @@ use crate::PayoutPoint;
 use crate::alarm::{AlarmKind, Alarms};
 use crate::chain::Tip;
 use crate::context::{Context, Proposal};
-use crate::control_loop::ControlLoop;
 use crate::observations::ObservationCounter;
 use crate::scanner::reading::{BlockRange, RangeError};
 use crate::scanner::sums::RangeTotals;
@@ -47,11 +47,9 @@ pub struct Scanner {
 impl ControlLoop for Scanner {
     type Step = ScanStep;
 
-    const NAME: &'static str = "scans";
-
     /// Reads the next range, and either publishes its sample or reports one of its blocks.
     async fn step(&mut self) -> ScanStep {
-        if self.ctx.leading_term().is_none() {
+        if leading_term(&*self.ctx.cluster).is_none() {
             self.unreadable.clear();
             (self.orphans_checked_at, self.scanned_ahead) = (None, None);
             *self.ctx.scanned_up_to.lock() = None;

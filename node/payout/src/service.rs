@@ -71,12 +71,12 @@ impl PayoutService {
             driver_view = Some(driver.driver_view());
             driver
         };
-        let payouts = LoopHandle::start(&ctx, stopped.clone(), driver);
+        let payouts = LoopHandle::start("payouts", &ctx, stopped.clone(), driver);
         Ok(Self {
-            blocks: LoopHandle::start(&ctx, stopped.clone(), BlockSettler::new),
+            blocks: LoopHandle::start("blocks", &ctx, stopped.clone(), BlockSettler::new),
             payouts,
-            scans: LoopHandle::start(&ctx, stopped.clone(), Scanner::new),
-            credits: LoopHandle::start(&ctx, stopped.clone(), CreditRunner::new),
+            scans: LoopHandle::start("scans", &ctx, stopped.clone(), Scanner::new),
+            credits: LoopHandle::start("credits", &ctx, stopped.clone(), CreditRunner::new),
             wallet: WalletWatch::start(&ctx, stopped),
             queries: PayoutQueries::new(ctx, driver_view.unwrap_or_default()),
             stop,

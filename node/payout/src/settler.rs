@@ -11,6 +11,7 @@ mod payment;
 
 use std::sync::Arc;
 
+use raftpool_leader::{ControlLoop, leading_term};
 use raftpool_ledger::Rejection;
 use raftpool_ledger::command::{OrphanBlock, SettleBlock, command::Body};
 use raftpool_ledger::view::Block;
@@ -20,7 +21,6 @@ use crate::alarm::{AlarmKind, Alarms};
 use crate::chain::Tip;
 use crate::chain::blocks::{BlockObservation, BlockRules};
 use crate::context::{Context, Proposal};
-use crate::control_loop::ControlLoop;
 use crate::observations::ObservationCounter;
 use crate::settler::findings::Findings;
 use crate::status::BlockStep;
@@ -42,11 +42,9 @@ pub struct BlockSettler {
 impl ControlLoop for BlockSettler {
     type Step = BlockStep;
 
-    const NAME: &'static str = "blocks";
-
     /// Inspects the maturing blocks and settles or orphans at most one of them.
     async fn step(&mut self) -> BlockStep {
-        if self.ctx.leading_term().is_none() {
+        if leading_term(&*self.ctx.cluster).is_none() {
             self.missing.clear();
             self.alarms.clear_all();
             return BlockStep::NotLeading;

@@ -4,7 +4,9 @@ use std::sync::Arc;
 
 pub use crate::alarm::Alarms;
 pub use crate::context::Context;
-pub use crate::control_loop::{ControlLoop, Step};
+pub use raftpool_leader::ControlLoop;
+
+pub use crate::control_loop::Step;
 pub use crate::driver::PayoutDriver;
 pub use crate::driver::eviction::PENDING_BLOCKS_MAX;
 pub use crate::driver::view::DriverView;

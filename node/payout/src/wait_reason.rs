@@ -3,6 +3,7 @@
 
 use std::error::Error;
 
+use raftpool_base::error;
 use raftpool_ledger::Rejection;
 use raftpool_ledger::coin::Currency;
 use raftpool_ledger::text::duration;
@@ -160,25 +161,13 @@ impl WaitReason {
 
     /// Wraps a failed daemon call, which implies nothing about the chain.
     pub(crate) fn daemon<E: Error>(operation: &'static str) -> impl FnOnce(E) -> Self {
-        move |error| Self::Daemon { operation, error: with_causes(&error) }
+        move |error| Self::Daemon { operation, error: error::chain(&error) }
     }
 
     /// Wraps a failed wallet call.
     pub(crate) fn wallet<E: Error>(operation: &'static str) -> impl FnOnce(E) -> Self {
-        move |error| Self::Wallet { operation, error: with_causes(&error) }
+        move |error| Self::Wallet { operation, error: error::chain(&error) }
     }
-}
-
-/// Formats an error and its sources on one line.
-pub(crate) fn with_causes(error: &dyn Error) -> String {
-    let mut text = error.to_string();
-    let mut source = error.source();
-    while let Some(cause) = source {
-        text.push_str(": ");
-        text.push_str(&cause.to_string());
-        source = cause.source();
-    }
-    text
 }
 
 #[cfg(test)]

@@ -2,6 +2,8 @@
 //! ones.
 
 use futures_util::future::join_all;
+use raftpool_leader::node_command;
+use raftpool_ledger::Outcome;
 use raftpool_ledger::archive::{ArchiveStep, Segment, Stage, Table, month_name};
 use raftpool_ledger::cluster::read;
 use raftpool_ledger::command::command::Body;
@@ -9,7 +11,6 @@ use raftpool_ledger::command::{
     DiscardSegment, PruneSegment, SealSegment, SegmentRange, StoreSegment,
 };
 use raftpool_ledger::view::LedgerView;
-use raftpool_ledger::{Outcome, compose};
 use raftpool_proto::node::ArchiveRequest;
 use raftpool_proto::node::archive_request::Request;
 use tokio::time::Instant;
@@ -174,8 +175,7 @@ impl Archiver {
     /// Proposes a command. An unknown outcome is not retried, because the next round rereads the
     /// ledger.
     async fn propose(&self, body: Body, step: Step) -> Result<(), ArchiverError> {
-        let author = format!("node {}", self.node_id());
-        let command = compose(author, self.deps.clock.now_ms(), body);
+        let command = node_command(&*self.deps.cluster, self.deps.clock.now_ms(), body);
         if let Outcome::Rejected(rejection) = self.deps.cluster.propose(command).await?.outcome {
             return Err(ArchiverError::Rejected(Box::new(rejection)));
         }

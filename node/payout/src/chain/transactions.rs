@@ -2,11 +2,12 @@
 
 use std::sync::Arc;
 
+use raftpool_base::error;
 use raftpool_coin::payout::{Daemon, Execution, SubmitStatus};
 use raftpool_ledger::view::Payout;
 
 use super::Chain;
-use crate::wait_reason::{WaitReason, with_causes};
+use crate::wait_reason::WaitReason;
 
 /// Maximum number of daemons queried before a payout is confirmed.
 const CROSS_CHECKS_MAX: usize = 4;
@@ -73,7 +74,7 @@ impl Chain {
         match self.coin.submit(tx).await {
             Ok(response) => response,
             // The transaction may or may not have arrived. Later chain queries resolve that.
-            Err(error) => (SubmitStatus::Unknown, format!("unknown: {}", with_causes(&error))),
+            Err(error) => (SubmitStatus::Unknown, format!("unknown: {}", error::chain(&error))),
         }
     }
 

@@ -149,7 +149,7 @@ fn unreadable_data_is_unattributed_but_matches_any_address_of_its_key() {
     fixture.credit(&miner(1), 1_000_000);
     let transfer = SpentTo { address: miner(1), data: Some("null".into()), amount_atomic: 1 };
     let chain = fixture.coin().into_coin().chain;
-    let attribution = fixture.view(|view| chain.attribute(view, &transfer));
+    let attribution = fixture.view(|view| chain.payee_of(view, &transfer));
     assert_eq!(attribution, Attribution::Unknown(Vec::new()));
     let claims = [miner(1), integrated(WIDE), miner(2)];
     let fits = claims.map(|address| chain.may_have_paid(&transfer, &address));
