@@ -11,12 +11,12 @@ use std::sync::Arc;
 use std::sync::mpsc::{SyncSender, sync_channel};
 
 use parking_lot::{Mutex, RwLock};
+use raftpool_base::error::chain;
 
 use self::store::{BuildResult, Store};
 use crate::engine::{Engine, EngineError};
 use crate::protocol::{
-    HashRequest, HashResponse, REPORT_INTERVAL, RequestKind, ResponseKind, VERSION,
-    format_error_chain, invalid,
+    HashRequest, HashResponse, REPORT_INTERVAL, RequestKind, ResponseKind, VERSION, invalid,
 };
 use crate::seeds::Seeds;
 use crate::{Algorithm, Mode, Seed, THREADS_MAX};
@@ -76,7 +76,7 @@ pub fn serve(socket: &UnixStream, on_alive: impl Fn()) -> Result<(), ServeError>
     {
         return Ok(());
     }
-    let _ = ResponseKind::Failure(format_error_chain(&error)).send(socket);
+    let _ = ResponseKind::Failure(chain(&error)).send(socket);
     Err(error)
 }
 

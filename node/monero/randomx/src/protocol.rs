@@ -204,13 +204,6 @@ pub(crate) fn invalid(message: &str) -> io::Error {
     io::Error::new(ErrorKind::InvalidData, message)
 }
 
-/// Formats an error with its causes.
-pub(crate) fn format_error_chain(error: &dyn std::error::Error) -> String {
-    let chain = std::iter::successors(Some(error), |error| (*error).source());
-    let parts: Vec<String> = chain.map(ToString::to_string).collect();
-    parts.join(": ")
-}
-
 /// Sends one frame in a single write.
 ///
 /// Linux does not split a write of this size to a Unix socket, so threads send without a lock. A

@@ -2,6 +2,7 @@
 
 use std::time::{Duration, Instant};
 
+use raftpool_base::backoff::Backoff;
 use tokio::sync::mpsc;
 use tokio::time::sleep;
 
@@ -130,8 +131,8 @@ impl Failover<'_> {
         if rounds == 0 {
             return Duration::ZERO;
         }
-        let doubled = timing.backoff_min.saturating_mul(1 << (rounds - 1).min(16));
-        jittered(doubled.min(timing.backoff_max), self.shared.config.nonce_seed, self.failures)
+        let delay = Backoff::new(timing.backoff_min, timing.backoff_max).delay(rounds - 1);
+        jittered(delay, self.shared.config.nonce_seed, self.failures)
     }
 }
 

@@ -4,11 +4,13 @@ use std::sync::Arc;
 use std::sync::mpsc::SyncSender;
 use std::time::{Duration, Instant};
 
+use raftpool_base::error::chain;
+
 use super::plan::{self, Slot, Step};
 use super::{Event, ServeError, spawn};
 use crate::engine::{self, Engine, EngineError, Pages};
 use crate::memory::{self, Memory};
-use crate::protocol::{Report, format_error_chain};
+use crate::protocol::Report;
 use crate::seeds::{Role, Seeds};
 use crate::{Mode, Seed};
 
@@ -104,9 +106,7 @@ impl Store {
                     (Ok(engine), Some(entry)) => entry.fast = Some(Arc::new(engine)),
                     (Ok(_), None) => {}
                     (Err(_), _) if pages == Pages::Huge => self.have_huge_pages_failed = true,
-                    (Err(error), _) => {
-                        self.dataset_failure = Some((Instant::now(), format_error_chain(&error)))
-                    }
+                    (Err(error), _) => self.dataset_failure = Some((Instant::now(), chain(&error))),
                 }
             }
         }

@@ -8,10 +8,12 @@ use std::process::Child;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use raftpool_base::backoff::Backoff;
+use raftpool_base::error::chain;
+
 use super::{HashError, Launcher, Shared};
 use crate::protocol::{
     REPORT_INTERVAL, Report, RequestKind, ResponseKind, SeedList, Start, VERSION,
-    format_error_chain,
 };
 use crate::{Hash, Mode};
 
@@ -51,7 +53,7 @@ impl From<io::Error> for Failure {
 
 /// Runs until the pool is dropped.
 pub(super) fn run(shared: &Shared, mut launcher: Launcher) {
-    let mut delay = RESTART_DELAY_MIN;
+    let mut backoff = Backoff::new(RESTART_DELAY_MIN, RESTART_DELAY_MAX);
     let mut failed_starts = 0_u32;
     loop {
         let started = Instant::now();
@@ -67,8 +69,9 @@ pub(super) fn run(shared: &Shared, mut launcher: Launcher) {
         let error = reap(child, &failure);
         failed_starts = if was_up { 0 } else { failed_starts.wrapping_add(1) };
         if started.elapsed() >= STABLE_AFTER {
-            delay = RESTART_DELAY_MIN;
+            backoff.reset();
         }
+        let delay = backoff.next_delay();
 
         let mut state = shared.state.lock();
         if !state.is_stopping {
@@ -80,7 +83,6 @@ pub(super) fn run(shared: &Shared, mut launcher: Launcher) {
             return;
         }
         shared.metrics.restarts.inc();
-        delay = (delay * 2).min(RESTART_DELAY_MAX);
     }
 }
 
@@ -146,7 +148,7 @@ fn reap(child: Option<Child>, failure: &Failure) -> String {
     });
     match (failure, exit) {
         (Failure::Exited, Some(exit)) => format!("{failure} ({exit})"),
-        _ => format_error_chain(failure),
+        _ => chain(failure),
     }
 }
 

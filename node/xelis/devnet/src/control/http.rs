@@ -23,8 +23,6 @@
 //! | `send_blob` | none: a stranger sends the wallet a blob |
 //! | `lose_events` | `changes` whose events reach no subscriber |
 
-use std::error::Error;
-
 use axum::{
     Json, Router,
     body::Bytes,
@@ -33,6 +31,7 @@ use axum::{
     response::{IntoResponse, Response},
     routing::{get, post},
 };
+use raftpool_base::error::chain;
 use raftpool_chain::Hash;
 use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::{Value, json};
@@ -182,13 +181,7 @@ async fn call(State(control): State<Control>, Path(call): Path<String>, body: By
     match dispatch(&control, &call, &body).await {
         Ok(result) => Json(result).into_response(),
         Err(error) => {
-            let mut text = error.to_string();
-            let mut source = error.source();
-            while let Some(cause) = source {
-                text = format!("{text}: {cause}");
-                source = cause.source();
-            }
-            (StatusCode::BAD_REQUEST, Json(json!({ "error": text }))).into_response()
+            (StatusCode::BAD_REQUEST, Json(json!({ "error": chain(&error) }))).into_response()
         }
     }
 }

@@ -8,7 +8,7 @@ use tokio_rustls::rustls::client::danger::{
     HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier,
 };
 use tokio_rustls::rustls::crypto::{
-    CryptoProvider, ring, verify_tls12_signature, verify_tls13_signature,
+    CryptoProvider, verify_tls12_signature, verify_tls13_signature,
 };
 use tokio_rustls::rustls::pki_types::pem::PemObject;
 use tokio_rustls::rustls::pki_types::{CertificateDer, ServerName, UnixTime};
@@ -42,8 +42,7 @@ pub(super) struct Tls {
 
 impl LoadTls {
     pub(super) fn open(&self) -> Result<Tls, Error> {
-        #[expect(deprecated, reason = "ring is the only provider that is built")]
-        let provider = Arc::new(ring::default_provider());
+        let provider = raftpool_net::tls::crypto_provider();
         let builder = ClientConfig::builder_with_provider(provider.clone())
             .with_safe_default_protocol_versions()?;
         let mut config = match &self.trust {
