@@ -2,29 +2,30 @@
 //! file conventions.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use cargo_metadata::DependencyKind::Development;
 use cargo_metadata::{DependencyKind, Metadata, MetadataCommand, PackageId};
+use raftpool_tests::files::{files_under, repository};
 
 /// Allowed dependencies of each crate (ARCHITECTURE, components). The node and the tests,
-/// including those of each crate, may use any crate.
+/// including those of each crate, may use any crate. Every crate may use `raftpool-base`.
 const ALLOWED: &[(&str, &[&str])] = &[
     ("raftpool-proto", &[]),
     ("raftpool-ledger", &["raftpool-proto"]),
     ("raftpool-store", &["raftpool-proto", "raftpool-ledger"]),
     ("raftpool-raft", &["raftpool-proto", "raftpool-ledger", "raftpool-store"]),
     ("raftpool-pow", &[]),
-    ("raftpool-chain", &["raftpool-pow"]),
-    ("raftpool-monero-chain", &["raftpool-coin", "raftpool-ledger"]),
+    ("raftpool-chain", &["raftpool-net", "raftpool-pow"]),
+    ("raftpool-monero-chain", &["raftpool-net", "raftpool-coin", "raftpool-ledger"]),
     ("raftpool-devnet", &["raftpool-chain", "raftpool-pow"]),
     ("raftpool-coin", &["raftpool-ledger"]),
-    ("raftpool-stratum", &["raftpool-ledger", "raftpool-coin"]),
+    ("raftpool-stratum", &["raftpool-leader", "raftpool-net", "raftpool-ledger", "raftpool-coin"]),
     (
         "raftpool-xelis-mining",
         &["raftpool-ledger", "raftpool-coin", "raftpool-stratum", "raftpool-chain", "raftpool-pow"],
     ),
-    ("raftpool-payout", &["raftpool-ledger", "raftpool-coin"]),
+    ("raftpool-payout", &["raftpool-leader", "raftpool-ledger", "raftpool-coin"]),
     ("raftpool-xelis-payout", &["raftpool-ledger", "raftpool-coin", "raftpool-chain"]),
     ("raftpool-monero-payout", &["raftpool-ledger", "raftpool-coin", "raftpool-monero-chain"]),
     ("raftpool-randomx", &[]),
@@ -38,17 +39,25 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "raftpool-randomx",
         ],
     ),
+    ("raftpool-base", &[]),
+    ("raftpool-leader", &["raftpool-ledger"]),
+    ("raftpool-net", &[]),
     ("raftpool-secrets", &[]),
-    ("raftpool-storage", &[]),
-    ("raftpool-archive", &["raftpool-proto", "raftpool-ledger", "raftpool-storage"]),
-    ("raftpool-notify", &["raftpool-ledger", "raftpool-secrets"]),
+    ("raftpool-storage", &["raftpool-net"]),
+    (
+        "raftpool-archive",
+        &["raftpool-leader", "raftpool-proto", "raftpool-ledger", "raftpool-storage"],
+    ),
+    (
+        "raftpool-notify",
+        &["raftpool-leader", "raftpool-net", "raftpool-ledger", "raftpool-secrets"],
+    ),
     (
         "raftpool-gateway",
-        // The notify crate is only used for its HTTP client.
-        &["raftpool-ledger", "raftpool-secrets", "raftpool-notify"],
+        &["raftpool-leader", "raftpool-net", "raftpool-ledger", "raftpool-secrets"],
     ),
-    ("raftpool-api", &["raftpool-ledger", "raftpool-secrets"]),
-    ("raftpool-miner", &["raftpool-chain", "raftpool-pow"]),
+    ("raftpool-api", &["raftpool-net", "raftpool-ledger", "raftpool-secrets"]),
+    ("raftpool-miner", &["raftpool-net", "raftpool-chain", "raftpool-pow"]),
     ("raftpool", &["raftpool-cli", "raftpool-node"]),
 ];
 
@@ -79,13 +88,9 @@ const UNREACHABLE: &[(&str, &[&str])] = &[
     ("raftpool-randomx", &["tokio"]),
 ];
 
-fn root() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("tests lie in the root").to_owned()
-}
-
 fn metadata() -> Metadata {
     MetadataCommand::new()
-        .manifest_path(root().join("Cargo.toml"))
+        .manifest_path(repository().join("Cargo.toml"))
         .other_options(vec!["--locked".into(), "--offline".into()])
         .exec()
         .expect("cargo metadata")
@@ -114,8 +119,8 @@ fn crates_depend_only_along_the_allowed_edges() {
             continue;
         };
         for dependency in package.dependencies.iter().filter(|it| it.kind != Development) {
-            if workspace.contains(&dependency.name) && !allowed.contains(&dependency.name.as_str())
-            {
+            let name = dependency.name.as_str();
+            if workspace.contains(name) && name != "raftpool-base" && !allowed.contains(&name) {
                 violations.push(format!("{} -> {}", package.name, dependency.name));
             }
         }
@@ -209,7 +214,7 @@ fn source_files_follow_conventions() {
     let mut violations = Vec::new();
     for file in source_files() {
         let text = std::fs::read_to_string(&file).expect("read a source file");
-        let name = file.strip_prefix(root()).expect("inside the root").display().to_string();
+        let name = file.strip_prefix(repository()).expect("inside the root").display().to_string();
         let is_test = name.contains("/tests") || name.contains("/testkit/") || is_tool(&name);
         let code = text.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default();
         let lines = code.lines().count();
@@ -256,19 +261,7 @@ fn is_tool(name: &str) -> bool {
 }
 
 fn source_files() -> Vec<PathBuf> {
-    let mut files = Vec::new();
-    let mut pending: Vec<PathBuf> =
-        ["proto", "cluster", "node", "tests"].iter().map(|name| root().join(name)).collect();
-    while let Some(directory) = pending.pop() {
-        for entry in std::fs::read_dir(directory).expect("list a directory") {
-            let path = entry.expect("an entry").path();
-            if path.is_dir() {
-                pending.push(path);
-            } else if path.extension().is_some_and(|extension| extension == "rs") {
-                files.push(path);
-            }
-        }
-    }
-    files.sort();
-    files
+    let list = |name| files_under(&repository().join(name), |_| false).expect("list a directory");
+    let files = ["proto", "cluster", "node", "tests"].into_iter().flat_map(list);
+    files.filter(|path| path.extension().is_some_and(|extension| extension == "rs")).collect()
 }

@@ -1,6 +1,7 @@
 //! Parses amounts entered by the user.
 
 use raftpool_api::input::{NumberError, ParsedNumber, number, trimmed};
+use raftpool_base::decimal::Decimal;
 use raftpool_ledger::coin::Currency;
 
 /// A whole number of atomic units, or a number of coins with a symbol. Conversion is deferred
@@ -44,20 +45,21 @@ impl AmountInput {
     /// many decimals or is too large.
     pub(crate) fn atomic(&self, currency: Currency) -> Result<u64, AmountError> {
         let ParsedNumber { whole, fraction } = &self.number;
-        let (expected, decimals) = (currency.symbol(), currency.decimals() as usize);
-        let digits = match &self.symbol {
-            None => whole.clone(),
+        let (expected, decimals) = (currency.symbol(), currency.decimals());
+        let places = match &self.symbol {
+            None => 0,
             Some(symbol) if !symbol.eq_ignore_ascii_case(expected) => {
                 return Err(self.invalid(&format!(
                     "expected {expected}, the unit of the selected coin; correct the unit or --coin"
                 )));
             }
-            Some(_) if fraction.len() > decimals => {
+            Some(_) if fraction.len() > decimals as usize => {
                 return Err(self.invalid(&format!("expected at most {decimals} decimal places")));
             }
-            Some(_) => format!("{whole}{fraction:0<decimals$}"),
+            Some(_) => decimals,
         };
-        digits.parse().map_err(|_| self.invalid("the number is too large"))
+        let atomic = Decimal::from_parts(whole, fraction).and_then(|number| number.exact(places));
+        atomic.ok_or_else(|| self.invalid("the number is too large"))
     }
 
     fn invalid(&self, problem: &str) -> AmountError {

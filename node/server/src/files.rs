@@ -6,6 +6,7 @@ use std::os::unix::fs::{MetadataExt, PermissionsExt, fchown};
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
+use raftpool_base::durable;
 use rustix::fs::Mode;
 use rustix::process::umask;
 use tempfile::NamedTempFile;
@@ -83,7 +84,7 @@ impl AtomicFile {
 
     fn staged(target: PathBuf, mode: u32, may_replace: bool) -> io::Result<Self> {
         let file =
-            tempfile::Builder::new().prefix(".raftpool-").tempfile_in(parent_directory(&target))?;
+            tempfile::Builder::new().prefix(".raftpool-").tempfile_in(durable::parent(&target))?;
         file.as_file().set_permissions(Permissions::from_mode(mode))?;
         Ok(Self::Staged { file: BufWriter::new(file), target, may_replace })
     }
@@ -99,11 +100,7 @@ impl AtomicFile {
                     true => file.persist(&target)?,
                     false => file.persist_noclobber(&target)?,
                 };
-                match File::open(parent_directory(&target)) {
-                    Ok(directory) => directory.sync_all(),
-                    // A directory can be writable without being readable.
-                    Err(_) => Ok(()),
-                }
+                Ok(durable::sync_parent_if_readable(&target)?)
             }
         }
     }
@@ -137,13 +134,6 @@ pub fn write_new(path: &Path, content: &[u8]) -> io::Result<()> {
     let mut file = AtomicFile::new(path, default_mode())?;
     file.write_all(content)?;
     file.finish()
-}
-
-pub fn parent_directory(path: &Path) -> &Path {
-    match path.parent() {
-        Some(parent) if !parent.as_os_str().is_empty() => parent,
-        _ => Path::new("."),
-    }
 }
 
 #[cfg(test)]

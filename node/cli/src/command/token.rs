@@ -9,6 +9,7 @@ use clap::{Args, Subcommand};
 use raftpool::system::{now_ms, user_name};
 use raftpool_api::dto::token::{MakeTokenRequest, RequireTokenRequest, RevokeTokenRequest};
 use raftpool_api::paths;
+use raftpool_base::time::DAY_MS;
 use raftpool_client::admin_client::{AdminClient, encode_path_segment};
 use raftpool_client::coin_option::{Access, CoinOption};
 use serde_json::json;
@@ -16,8 +17,6 @@ use serde_json::json;
 use super::examples;
 use crate::arguments::{OutputFormat, reason};
 use list::ListTokensArgs;
-
-const DAY_MS: u64 = 86_400_000;
 
 /// Create, list and revoke the tokens that authorize mining to an address
 ///

@@ -6,11 +6,11 @@ use raftpool::config::{Config, certificate_check};
 use raftpool::finding::{Finding, error_chain};
 use raftpool::formatting::duration;
 use raftpool::system::now_ms;
+use raftpool_base::time::DAY_MS;
 use raftpool_raft::certificates::CertificateStore;
 use raftpool_raft::{CertificateError, Identity, certified_name, resolve_peer};
 use raftpool_stratum::ServerCertificate;
 
-const DAY_MS: u64 = 86_400_000;
 /// Matches the threshold of the `CertificateExpiring` alert.
 const EXPIRY_NEAR_MS: u64 = 14 * DAY_MS;
 

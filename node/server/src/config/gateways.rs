@@ -9,7 +9,8 @@ use hyper::Uri;
 use raftpool_api::input::trimmed;
 use raftpool_gateway::{PayPal, Provider, REQUEST_TIMEOUT, Stripe, Transport};
 use raftpool_ledger::command::Provider as ProviderId;
-use raftpool_notify::http::{Client, TrustRoots};
+use raftpool_net::http::Client;
+use raftpool_net::tls::TrustRoots;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -152,7 +153,7 @@ impl RawConfig {
 fn transport(url: &str) -> Result<Transport, ConfigError> {
     let base_url = trimmed(url).trim_end_matches('/').to_owned();
     let client = match base_url.starts_with("http://") {
-        true => Client::without_ca_certs(),
+        true => Ok(Client::without_ca_certs()),
         false => Client::new(TrustRoots::System),
     };
     Ok(Transport {

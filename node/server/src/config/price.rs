@@ -2,6 +2,7 @@
 
 use hyper::Uri;
 use raftpool_api::input::trimmed;
+use raftpool_base::time::DAY_MS;
 use raftpool_ledger::command::GatewaySettings;
 use raftpool_ledger::price::is_currency;
 use schemars::JsonSchema;
@@ -11,7 +12,6 @@ use super::sections::require;
 use super::{CoinConfig, ConfigError};
 
 const SOURCES_MAX: usize = 16;
-const DAY_MS: u64 = 86_400_000;
 
 /// `[price]`
 #[derive(Debug, Clone, Deserialize, JsonSchema)]

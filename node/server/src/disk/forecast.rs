@@ -6,6 +6,7 @@
 
 use std::collections::BTreeMap;
 
+use raftpool_base::time::DAY_MS;
 use serde::{Deserialize, Serialize};
 
 use crate::formatting::pluralize;
@@ -14,7 +15,6 @@ const PERIOD_MS: u64 = 6 * 3_600_000;
 const PERIODS_MAX: u64 = 14 * 4;
 /// Two days, so that a daily cycle is not mistaken for growth.
 const PERIODS_MIN: usize = 8;
-const DAY_MS: u64 = 86_400_000;
 const FORECAST_MS_MAX: u64 = 3_650 * DAY_MS;
 
 /// Formats the forecast for the named disk.
@@ -68,9 +68,10 @@ impl Usage {
 
 #[cfg(test)]
 mod tests {
+    use raftpool_base::time::HOUR_MS;
+
     use super::*;
 
-    const HOUR_MS: u64 = 3_600_000;
     const MIB: u64 = 1 << 20;
 
     /// Returns the forecast in days for 2,400 MiB of free space, given the usage in MiB at each

@@ -9,6 +9,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use governor::{DefaultKeyedRateLimiter, Quota, RateLimiter};
 use ipnet::IpNet;
+use raftpool_net::limit::subnet_of;
 
 /// Prefix lengths that identify one source.
 const SOURCE_BITS_V4: u8 = 24;
@@ -41,7 +42,8 @@ impl RateLimit {
 
     pub(super) fn check(&self, source: IpAddr) -> Decision {
         let is_full = self.rates.len() >= SOURCES_MAX;
-        if !is_full && self.rates.check_key(&network_of(source)).is_ok() {
+        let network = subnet_of(source, SOURCE_BITS_V4, SOURCE_BITS_V6);
+        if !is_full && self.rates.check_key(&network).is_ok() {
             return Decision::Answer;
         }
         match self.limited.fetch_add(1, Ordering::Relaxed) % 2 {
@@ -55,16 +57,6 @@ impl RateLimit {
         self.rates.retain_recent();
         self.rates.shrink_to_fit();
     }
-}
-
-fn network_of(source: IpAddr) -> IpNet {
-    let source = source.to_canonical();
-    let bits = match source {
-        IpAddr::V4(_) => SOURCE_BITS_V4,
-        IpAddr::V6(_) => SOURCE_BITS_V6,
-    };
-    // Both prefix lengths are valid for their address family.
-    IpNet::new(source, bits).map_or_else(|_| source.into(), |network| network.trunc())
 }
 
 #[cfg(test)]

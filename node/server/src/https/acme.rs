@@ -20,7 +20,7 @@ use futures_util::future::join_all;
 use instant_acme::{Account, CertificateIdentifier, Order};
 use parking_lot::Mutex;
 use prost::Message;
-use raftpool_ledger::Cluster;
+use raftpool_leader::{ControlLoop, Next, confirm_leadership};
 use raftpool_proto::node::node_request::Request;
 use raftpool_proto::node::node_response::Response;
 use raftpool_proto::node::{
@@ -30,7 +30,6 @@ use raftpool_raft::RaftNode;
 use rand::Rng;
 use tokio::sync::Notify;
 use tokio::task::JoinHandle;
-use tokio::time::MissedTickBehavior;
 
 use crate::config::AcmeSection;
 use crate::system::now_ms;
@@ -64,7 +63,8 @@ impl AcmeManager {
         raft: Arc<RaftNode>,
     ) -> anyhow::Result<Self> {
         let transport = Transport::new(section.trust.as_deref()).context("api.tls.acme.ca_file")?;
-        let renewal = RenewalTask { section, store, failure, raft, transport };
+        let schedule = RenewalSchedule::default();
+        let renewal = RenewalTask { section, store, failure, raft, transport, schedule };
         let listening = Arc::new(Notify::new());
         let task = tokio::spawn(renewal.run(listening.clone()));
         Ok(Self { task, listening })
@@ -90,55 +90,58 @@ struct RenewalTask {
     failure: Arc<Mutex<Option<String>>>,
     raft: Arc<RaftNode>,
     transport: Transport,
+    schedule: RenewalSchedule,
+}
+
+impl ControlLoop for RenewalTask {
+    type Step = ();
+
+    async fn step(&mut self) {
+        if !confirm_leadership(&*self.raft).await {
+            // The current leader reports failures. The backoff is kept, so that flapping
+            // leadership does not contact the CA each time.
+            *self.failure.lock() = None;
+            return;
+        }
+        self.sync_members(&[]).await;
+        if self.schedule.is_paused(self.transport.pause_until()) || !self.is_due().await {
+            return;
+        }
+        // The other members receive a new certificate in the next step.
+        match self.renew().await {
+            Ok(issued) => {
+                self.schedule.succeeded(&issued);
+                *self.failure.lock() = None;
+                tracing::info!(names = ?self.section.names, "obtained a new API certificate");
+            }
+            Err(error) => {
+                let pause_s = self.schedule.failed().as_secs();
+                let reason = format!("{error:#}");
+                tracing::error!(reason, pause_s, "cannot obtain a new API certificate");
+                *self.failure.lock() = Some(reason);
+            }
+        }
+    }
 }
 
 impl RenewalTask {
-    async fn run(self, listening: Arc<Notify>) {
+    async fn run(mut self, listening: Arc<Notify>) {
         listening.notified().await;
-        let mut interval = tokio::time::interval(ROUND_INTERVAL);
-        interval.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        let mut schedule = RenewalSchedule::default();
-        loop {
-            interval.tick().await;
-            if !self.raft.leadership().is_leader() || self.raft.linearize().await.is_err() {
-                // The current leader reports failures. The backoff is kept, so that flapping
-                // leadership does not contact the CA each time.
-                *self.failure.lock() = None;
-                continue;
-            }
-            self.sync_members(&[]).await;
-            if schedule.is_paused(self.transport.pause_until()) || !self.is_due(&mut schedule).await
-            {
-                continue;
-            }
-            match self.renew().await {
-                Ok(issued) => {
-                    schedule.succeeded(&issued);
-                    *self.failure.lock() = None;
-                    tracing::info!(names = ?self.section.names, "obtained a new API certificate");
-                }
-                Err(error) => {
-                    let pause = schedule.failed();
-                    let reason = format!("{error:#}");
-                    let pause_s = pause.as_secs();
-                    tracing::error!(reason, pause_s, "cannot obtain a new API certificate");
-                    *self.failure.lock() = Some(reason);
-                }
-            }
-            // The other members receive it in the next round, which starts at once if this node
-            // still leads.
-        }
+        raftpool_leader::run(&mut self, |()| Next::Every(ROUND_INTERVAL)).await;
     }
 
     /// Returns whether no certificate covers all names, or renewal is due.
-    async fn is_due(&self, schedule: &mut RenewalSchedule) -> bool {
+    async fn is_due(&mut self) -> bool {
         let issued = self.with_store(AcmeStore::issued).await.flatten();
         let Some(issued) = issued.filter(|issued| issued.covers(&self.section.names)) else {
             return true;
         };
-        let renew_at_ms = match schedule.cached_renewal_ms(&issued) {
+        let renew_at_ms = match self.schedule.cached_renewal_ms(&issued) {
             Some(renew_at_ms) => renew_at_ms,
-            None => schedule.cache_renewal(&issued, self.renewal_time_ms(&issued).await),
+            None => {
+                let renew_at_ms = self.renewal_time_ms(&issued).await;
+                self.schedule.cache_renewal(&issued, renew_at_ms)
+            }
         };
         now_ms() >= renew_at_ms
     }

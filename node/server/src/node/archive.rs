@@ -13,6 +13,7 @@ use raftpool_api::Verifier;
 use raftpool_archive::{
     ArchiveDirectory, Archiver, ArchiverDeps, Holdings, Members, Peers, Report,
 };
+use raftpool_leader::Next;
 use raftpool_ledger::Cluster;
 use raftpool_ledger::archive::ArchivedCluster;
 use raftpool_ledger::cluster::{BoxFuture, read};
@@ -138,14 +139,12 @@ impl NodeArchive {
             grace_period: self.check_interval * TIMEOUT_CHECKS,
             step_hook: None,
         });
-        loop {
-            let report = archiver.round().await;
-            let is_busy = report.is_busy;
+        let finish = |report: Report| {
+            let next = if report.is_busy { Next::Now } else { Next::After(self.check_interval) };
             self.publish(&coin.name, report);
-            if !is_busy {
-                sleep(self.check_interval).await;
-            }
-        }
+            next
+        };
+        raftpool_leader::run(&mut archiver, finish).await;
     }
 
     fn publish(&self, coin: &str, report: Report) {

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use anyhow::{Context, bail};
 use futures_util::StreamExt;
+use raftpool_leader::confirm_leadership;
 use raftpool_ledger::cluster::{ProposeError, read};
 use raftpool_ledger::command::{AddCoin, ChangeSettings, Settings, command::Body};
 use raftpool_ledger::view::LedgerView;
@@ -99,7 +100,7 @@ pub async fn wait_for_settings(
     let has_settings = || read(raft, |state| Ok(LedgerView::new(state).settings()?.is_some()));
     while !has_settings()? {
         // The settings may be in entries that the leader has not applied yet.
-        if raft.leadership().is_leader() && raft.linearize().await.is_ok() {
+        if confirm_leadership(raft).await {
             if !has_settings()? {
                 finalize_latest_version(raft).await;
                 propose_initial_settings(raft, config, now_ms()).await?;

@@ -80,9 +80,9 @@ impl DiskWatch {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
+    use raftpool_base::time::DAY_MS;
 
-    const DAY_MS: u64 = 86_400_000;
+    use super::*;
 
     fn watch(directory: &Path) -> (DiskWatch, IntGauge) {
         let gauge = IntGauge::new("until_full_seconds", "help").unwrap();

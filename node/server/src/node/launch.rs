@@ -14,6 +14,7 @@ use prometheus::Registry;
 use prometheus::core::{Collector, Desc};
 use prometheus::proto::MetricFamily;
 use raftpool_api::dto::enums::DrainPhase;
+use raftpool_base::backoff::Backoff;
 use raftpool_ledger::cluster::ProposeError;
 use raftpool_ledger::coin::{CoinCluster, CoinParams};
 use raftpool_ledger::command::command::Body;
@@ -118,15 +119,16 @@ impl Launcher {
     }
 
     async fn start_added(&self, coin: &NodeCoin, params: CoinParams, settings: &Settings) {
-        let mut backoff = Backoff(RETRY_MIN);
+        let mut backoff = Backoff::new(RETRY_MIN, RETRY_MAX);
         // Without a usable section the node can still lead, so it must be able to pay.
         let usable = usable_config(coin, settings);
         let config = usable.as_ref().ok().copied().flatten();
         let chain = loop {
             match self.start_paying(coin, config, params, settings) {
                 Ok(chain) => break chain,
-                Err(error) => backoff.after(coin, error).await,
+                Err(error) => coin.record_failure(&error),
             }
+            sleep(backoff.next_delay()).await;
         };
         let Some(config) = config else {
             match &usable {
@@ -137,7 +139,8 @@ impl Launcher {
         };
         coin.record_waiting("starting the mining server".into());
         while let Err(error) = self.try_mining(coin, &chain, config).await {
-            backoff.after(coin, error).await;
+            coin.record_failure(&error);
+            sleep(backoff.next_delay()).await;
         }
         self.listening.notify_one();
     }
@@ -304,17 +307,6 @@ async fn until_moved(coin: &NodeCoin, started: &Settings) -> Settings {
             return current;
         }
         sleep(POLL_INTERVAL).await;
-    }
-}
-
-/// The next delay after a failure.
-struct Backoff(Duration);
-
-impl Backoff {
-    async fn after(&mut self, coin: &NodeCoin, error: anyhow::Error) {
-        coin.record_failure(&error);
-        sleep(self.0).await;
-        self.0 = (self.0 * 2).min(RETRY_MAX);
     }
 }
 

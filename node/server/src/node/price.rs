@@ -12,6 +12,7 @@ use std::time::Duration;
 
 use raftpool_api::dto::panel::Fault;
 use raftpool_api::panel::{PRICE_FAULT, PRICE_SOURCE_FAULT};
+use raftpool_leader::{ControlLoop, Next};
 use raftpool_ledger::cluster::read;
 use raftpool_ledger::command::Price;
 use raftpool_ledger::price::{
@@ -19,7 +20,7 @@ use raftpool_ledger::price::{
 };
 use raftpool_ledger::view::LedgerView;
 use raftpool_ledger::{Clock, Cluster, StateError};
-use tokio::time::{Instant, sleep};
+use tokio::time::Instant;
 
 use super::coin::NodeCoin;
 use crate::config::PriceSection;
@@ -52,31 +53,8 @@ struct Snapshot {
     sale_currency: Option<String>,
 }
 
-impl PriceFeed {
-    /// Fails if there are sources and the system has no trusted CA certificates.
-    pub(super) fn new(
-        config: Option<PriceSection>,
-        cluster: Arc<dyn Cluster>,
-        clock: Arc<dyn Clock>,
-    ) -> anyhow::Result<Self> {
-        Ok(Self {
-            poller: config.map(Poller::new).transpose()?,
-            cluster,
-            clock,
-            grace: GRACE,
-            available_at: Instant::now(),
-        })
-    }
-
-    /// Never returns.
-    pub(super) async fn run(mut self, coin: Arc<NodeCoin>) {
-        coin.until_added().await;
-        loop {
-            let faults = self.step().await;
-            *coin.price_faults.lock() = faults;
-            sleep(TICK).await;
-        }
-    }
+impl ControlLoop for PriceFeed {
+    type Step = Vec<Fault>;
 
     /// Polls if this node is the leader and a poll is due. Returns the faults that need an
     /// operator.
@@ -111,6 +89,33 @@ impl PriceFeed {
             Some(Fault { kind, detail })
         };
         faults.into_iter().filter_map(fault).collect()
+    }
+}
+
+impl PriceFeed {
+    /// Fails if there are sources and the system has no trusted CA certificates.
+    pub(super) fn new(
+        config: Option<PriceSection>,
+        cluster: Arc<dyn Cluster>,
+        clock: Arc<dyn Clock>,
+    ) -> anyhow::Result<Self> {
+        Ok(Self {
+            poller: config.map(Poller::new).transpose()?,
+            cluster,
+            clock,
+            grace: GRACE,
+            available_at: Instant::now(),
+        })
+    }
+
+    /// Never returns.
+    pub(super) async fn run(mut self, coin: Arc<NodeCoin>) {
+        coin.until_added().await;
+        let finish = |faults| {
+            *coin.price_faults.lock() = faults;
+            Next::After(TICK)
+        };
+        raftpool_leader::run(&mut self, finish).await;
     }
 
     fn snapshot(&self) -> Option<Snapshot> {

@@ -10,6 +10,7 @@ use parking_lot::Mutex;
 use raftpool_api::dto::open_enum::ApiEnum;
 use raftpool_api::dto::panel::{Fault, Vitals};
 use raftpool_api::panel::{JOBS_FAULT, TEST_MODE_FAULT};
+use raftpool_base::time::DAY_MS;
 use raftpool_ledger::coin::CoinId;
 use raftpool_proto::node::{DaemonReport, NodeReport, PublicFacts};
 use raftpool_raft::{PeerStatus, RaftNode, RaftStatus};
@@ -35,8 +36,6 @@ const SAMPLES: usize = 13;
 const CLOCK_AHEAD_MAX_MS: u64 = 60_000;
 /// Certificates that expire sooner are reported as an error.
 const CERTIFICATE_DAYS_MIN: u64 = 21;
-
-const DAY_MS: u64 = 86_400_000;
 
 /// Fault kind for an expired peer certificate or CA certificate.
 pub(crate) const EXPIRED_FAULT: &str = "certificate_expired";

@@ -146,7 +146,7 @@ fn check_host(file: &Path, data_directory: &Path) -> anyhow::Result<()> {
     }
     let certificates = file.with_file_name(CERTIFICATES_DIRECTORY);
     let existing = certificates.exists().then_some(certificates.as_path());
-    for directory in existing.into_iter().chain([raftpool::files::parent_directory(file)]) {
+    for directory in existing.into_iter().chain([raftpool_base::durable::parent(file)]) {
         tempfile::tempfile_in(directory)
             .with_context(|| format!("cannot write to {}", directory.display()))?;
     }

@@ -5,6 +5,7 @@
 //! separator.
 
 use raftpool_api::input::{NumberError, ParsedNumber, number, trimmed};
+use raftpool_base::decimal::Decimal;
 use raftpool_ledger::coin::Currency;
 
 use crate::amount::AmountInput;
@@ -58,18 +59,16 @@ impl AmountParser {
         };
         let shift = match exponent.map(str::parse::<i8>) {
             None => 0,
-            Some(Ok(exponent @ ..=0)) => usize::from(exponent.unsigned_abs()),
+            Some(Ok(exponent @ ..=0)) => i32::from(exponent),
             Some(_) => {
                 return Err(format!(
                     "`{shown}` has probably been rounded by a spreadsheet; write all digits"
                 ));
             }
         };
-        let decimals = self.currency.decimals() as usize;
-        let digits = format!("0{whole}{fraction:0<decimals$.decimals$}");
-        let digits = &digits[..digits.len().saturating_sub(shift).max(1)];
-        let amount = digits.parse().map_err(|_| format!("`{shown}` is too large"));
-        amount.map(Some)
+        let places = self.currency.decimals().cast_signed() + shift;
+        let amount = Decimal::from_parts(&whole, &fraction).and_then(|number| number.floor(places));
+        amount.map(Some).ok_or_else(|| format!("`{shown}` is too large"))
     }
 }
 

@@ -102,7 +102,7 @@ impl Recorder {
             step_hook: None,
         };
         let context = Arc::new(Context::new(PayoutConfig::default(), parts)?);
-        let alarms = Arc::new(new_alarms(PayoutDriver::NAME, &context));
+        let alarms = Arc::new(new_alarms("payouts", &context));
         Ok(Self {
             raft,
             chain,

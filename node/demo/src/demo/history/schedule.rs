@@ -2,16 +2,12 @@
 
 use std::f64::consts::TAU;
 
+use raftpool_base::time::{DAY_MS, HOUR_MS, MINUTE_MS, WEEK_MS};
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
 use rand::{Rng, SeedableRng};
 
 use crate::demo::miners::{SAMPLE_WORKERS, Speed, Worker};
-
-const MINUTE_MS: u64 = 60_000;
-const HOUR_MS: u64 = 60 * MINUTE_MS;
-const DAY_MS: u64 = 24 * HOUR_MS;
-const WEEK_MS: u64 = 7 * DAY_MS;
 
 /// Average time between the pool's blocks at its final hashrate. The running demo maintains this
 /// interval, so that estimated earnings match those of the last day.

@@ -1,13 +1,12 @@
 //! Parses a PEM bundle of certificate chain and key, and checks its names and validity period.
 
 use anyhow::{Context, ensure};
+use raftpool_net::tls::{crypto_provider, validity_ms};
 use tokio_rustls::rustls::client::verify_server_name;
-use tokio_rustls::rustls::crypto::ring;
 use tokio_rustls::rustls::pki_types::pem::PemObject;
 use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
 use tokio_rustls::rustls::server::ParsedCertificate;
 use tokio_rustls::rustls::sign::CertifiedKey;
-use x509_parser::prelude::{FromDer, X509Certificate};
 
 pub(super) struct IssuedCertificate {
     pub(super) certificate: CertificateDer<'static>,
@@ -23,9 +22,7 @@ impl IssuedCertificate {
         let key =
             PrivateKeyDer::from_pem_slice(pem.as_bytes()).context("cannot read the private key")?;
         let certificate = chain.first().context("no certificate found")?.clone();
-        #[expect(deprecated, reason = "ring is the only provider that is built")]
-        let provider = ring::default_provider();
-        CertifiedKey::from_der(chain, key, &provider)
+        CertifiedKey::from_der(chain, key, &crypto_provider())
             .context("invalid private key for this certificate")?;
         let (from_ms, until_ms) =
             validity_ms(&certificate).context("cannot read the certificate's validity period")?;
@@ -49,14 +46,6 @@ impl IssuedCertificate {
     pub(super) fn renew_by_ms(&self) -> u64 {
         self.until_ms - (self.until_ms - self.from_ms) / 3
     }
-}
-
-/// Returns the start and end of the validity period.
-fn validity_ms(certificate: &CertificateDer<'_>) -> anyhow::Result<(u64, u64)> {
-    let (_, parsed) = X509Certificate::from_der(certificate)?;
-    let in_ms = |seconds: i64| u64::try_from(seconds).unwrap_or(0).saturating_mul(1_000);
-    let validity = parsed.validity();
-    Ok((in_ms(validity.not_before.timestamp()), in_ms(validity.not_after.timestamp())))
 }
 
 #[cfg(test)]

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use raftpool_base::backoff::Backoff;
 use tokio::time::Instant;
 
 use super::pem::IssuedCertificate;
@@ -67,8 +68,7 @@ impl RenewalSchedule {
 
     /// Records a failure and returns the backoff.
     pub(super) fn failed(&mut self) -> Duration {
-        let pause = PAUSE_FIRST.saturating_mul(2_u32.saturating_pow(self.failures));
-        let pause = pause.min(PAUSE_MAX);
+        let pause = Backoff::new(PAUSE_FIRST, PAUSE_MAX).delay(self.failures);
         self.failures += 1;
         self.not_before = Some(Instant::now() + pause);
         pause

@@ -1,5 +1,5 @@
-//! The HTTPS client for `instant_acme`. It uses the same client as notifications, with limits and
-//! one connection per request.
+//! The HTTPS client for `instant_acme`. It limits each request's duration, and honours the CA's
+//! `Retry-After`.
 
 use std::path::Path;
 use std::pin::Pin;
@@ -8,11 +8,13 @@ use std::time::Duration;
 
 use anyhow::{Context, ensure};
 use bytes::Bytes;
+use http_body_util::BodyExt;
 use hyper::header::RETRY_AFTER;
 use hyper::{Request, Response, StatusCode};
 use instant_acme::{BodyWrapper, BytesResponse, Error, HttpClient};
 use parking_lot::Mutex;
-use raftpool_notify::http::{Client, TrustRoots};
+use raftpool_net::http::Client;
+use raftpool_net::tls::TrustRoots;
 use tokio::time::Instant;
 
 /// Timeout for one request.
@@ -49,6 +51,8 @@ impl Transport {
     async fn send(self, request: Request<BodyWrapper<Bytes>>) -> anyhow::Result<Response<Bytes>> {
         let url = request.uri().clone();
         ensure!(url.scheme_str() == Some("https"), "{url} is not an https:// URL");
+        let (head, body) = request.into_parts();
+        let request = Request::from_parts(head, body.collect().await?.to_bytes());
         let response = self.client.send(request).await?;
         if let Some(pause) = retry_after(&response) {
             *self.pause.lock() = Some(Instant::now() + pause);

@@ -3,11 +3,13 @@
 use std::time::Duration;
 
 use futures_util::future::join_all;
+use raftpool_leader::node_command;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Price, PriceAction, SetPrice};
 use raftpool_ledger::price::Prices;
-use raftpool_ledger::{Clock, Cluster, Outcome, compose};
-use raftpool_notify::http::{Client, TrustRoots};
+use raftpool_ledger::{Clock, Cluster, Outcome};
+use raftpool_net::http::Client;
+use raftpool_net::tls::TrustRoots;
 use tokio::time::Instant;
 
 use super::source;
@@ -110,8 +112,7 @@ impl Poller {
             }),
             reason: String::new(),
         });
-        let author = format!("node {}", cluster.leadership().node_id);
-        let command = compose(author, clock.now_ms().max(set_at_ms), body);
+        let command = node_command(cluster, clock.now_ms().max(set_at_ms), body);
         let proposed = cluster.propose(command).await;
         match proposed.map(|committed| committed.outcome) {
             Ok(Outcome::Rejected(rejection)) => Err(rejection.to_string()),

@@ -3,10 +3,11 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use bytes::Bytes;
 use hyper::Request;
 use hyper::header::ACCEPT;
 use raftpool_ledger::price::{PRICE_NANO_MAX, parse_nano};
-use raftpool_notify::http::Client;
+use raftpool_net::http::Client;
 use serde_json::value::RawValue;
 
 use crate::config::PriceSource;
@@ -23,7 +24,7 @@ pub(super) async fn fetch(
 ) -> Result<u64, String> {
     let request = Request::get(source.url.as_str())
         .header(ACCEPT, "application/json")
-        .body(String::new())
+        .body(Bytes::new())
         .map_err(|_| "invalid URL")?;
     let response = tokio::time::timeout(timeout, client.send(request))
         .await
