@@ -11,7 +11,7 @@ use super::open_enum::one_of;
 /// Declares marker types that only provide a schema.
 macro_rules! schemas {
     ($($name:ident = $schema:expr;)+) => {$(
-        pub(super) enum $name {}
+        pub(crate) enum $name {}
 
         impl PartialSchema for $name {
             fn schema() -> RefOr<Schema> {

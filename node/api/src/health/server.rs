@@ -22,9 +22,9 @@ use tower_http::set_header::SetResponseHeaderLayer;
 use super::{Checks, respond_livez, respond_readyz};
 use crate::cluster::node_info::NodeInfoSource;
 use crate::coins::{Coins, Unserved, by_coin};
+use crate::http::common::method_not_allowed;
 use crate::http::problem::Problem;
 use crate::http::reading::Reader;
-use crate::http::routes;
 use crate::http::server::accept::{Acceptor, Listener, ListenerLimits};
 use crate::http::server::serving::ConnectionTimeouts;
 use crate::metrics::MetricsScraper;
@@ -126,7 +126,7 @@ fn coin_router(health: Health) -> Router {
         .route("/readyz", get(readyz))
         .route("/metrics", get(show_metrics))
         .fallback(unknown_path)
-        .method_not_allowed_fallback(routes::method_not_allowed)
+        .method_not_allowed_fallback(method_not_allowed)
         .layer(SetResponseHeaderLayer::if_not_present(header::CACHE_CONTROL, no_store))
         .with_state(health)
 }

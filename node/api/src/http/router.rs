@@ -8,7 +8,7 @@ use tower_http::CompressionLevel;
 use tower_http::compression::CompressionLayer;
 
 use super::app::App;
-use super::{guard, openapi, routes};
+use super::{common, guard, openapi, routes};
 use crate::coins::{Coins, by_coin};
 use crate::{compatibility, health, metrics, site};
 
@@ -39,7 +39,7 @@ fn coin_router(app: App, compatible: Router<App>, miners: Router) -> Router {
         .layer(CompressionLayer::new().quality(CompressionLevel::Fastest))
         .merge(miners.with_state(()))
         .fallback(site::show)
-        .method_not_allowed_fallback(routes::method_not_allowed)
+        .method_not_allowed_fallback(common::method_not_allowed)
         .layer(middleware::from_fn_with_state(app.clone(), guard::guard))
         .with_state(app)
 }

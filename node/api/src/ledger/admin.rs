@@ -23,7 +23,6 @@ use crate::admin::changes::Admin;
 use crate::http::parameters::shared::Parts;
 use crate::http::parameters::{QueryParams, query_params};
 use crate::http::reading::At;
-use crate::http::routes;
 
 /// Size at which buffered lines are sent as a chunk.
 const CHUNK_BYTES: usize = 64 * 1024;
@@ -147,5 +146,5 @@ pub(crate) async fn simulate_block(
     State(admin): State<Admin>,
     params: QueryParams<Parts>,
 ) -> AdminResult<At<BlockProof>> {
-    routes::simulate_block(&admin.reader, params).await
+    super::public::simulate_block(&admin.reader, params).await
 }
