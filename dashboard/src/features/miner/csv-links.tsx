@@ -1,6 +1,10 @@
+import { useMutation } from "@tanstack/react-query";
 import { Download } from "lucide-react";
+import { readCsv } from "@/api/csv";
 import { forCoin } from "@/lib/coin";
+import { download } from "@/lib/download";
 import { buttonClass } from "@/ui/button";
+import { Problem } from "@/ui/form";
 
 /** Downloads of a miner's records for spreadsheets. */
 export function CsvLinks({
@@ -10,18 +14,35 @@ export function CsvLinks({
   address: string;
   files: (readonly [file: string, label: string])[];
 }) {
+  // A browser would save only the newest part of a long history.
+  const save = useMutation({
+    mutationFn: async (path: string) => {
+      const { name, parts } = await readCsv(path);
+      download(name, "text/csv", ...parts);
+    },
+  });
   return (
-    <div className="flex flex-wrap justify-end border-t border-line px-3 py-2">
-      {files.map(([file, label]) => (
-        <a
-          key={file}
-          href={forCoin(`/api/v1/miners/${address}/${file}`)}
-          download
-          className={buttonClass("quiet")}
-        >
-          <Download size={15} aria-hidden /> {label}
-        </a>
-      ))}
+    <div className="flex flex-wrap items-center justify-end border-t border-line px-3 py-2">
+      <Problem>{save.error?.message}</Problem>
+      {files.map(([file, label]) => {
+        const path = forCoin(`/api/v1/miners/${address}/${file}`);
+        const isBusy = save.isPending && save.variables === path;
+        return (
+          <a
+            key={file}
+            href={path}
+            download
+            aria-busy={isBusy}
+            className={buttonClass("quiet", "aria-busy:animate-pulse")}
+            onClick={(event) => {
+              event.preventDefault();
+              if (!isBusy) save.mutate(path);
+            }}
+          >
+            <Download size={15} aria-hidden /> {label}
+          </a>
+        );
+      })}
     </div>
   );
 }
