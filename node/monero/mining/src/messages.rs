@@ -3,13 +3,17 @@
 //! XMRig disconnects on an error that begins with "Unauthenticated" or "Invalid job id", so share
 //! rejections must not begin with either.
 
+use std::fmt::Write;
+
 use bytes::{BufMut, BytesMut};
-use raftpool_monero_chain::Algorithm;
-use raftpool_monero_chain::template::Nonce;
-use raftpool_stratum::{RequestId, clean_agent, put_json};
+use raftpool_monero_chain::template::{ExtraNonce, Nonce};
+use raftpool_monero_chain::{Algorithm, BlockTemplate};
+use raftpool_stratum::{RequestId, clean_agent, put_hex, put_json};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use serde_json::value::{RawValue, Value};
+
+use crate::work::share_difficulty;
 
 /// Maximum number of characters echoed from an unknown method name.
 pub(crate) const METHOD_CHARS_MAX: usize = 64;
@@ -59,18 +63,15 @@ pub(crate) struct Submit {
     pub(crate) result: Option<[u8; 32]>,
 }
 
-/// The wire format of a job. Binary fields are hex-encoded.
-#[derive(Debug, Serialize, Deserialize)]
-pub(crate) struct JobMessage {
-    pub(crate) blob: String,
-    pub(crate) job_id: String,
-    pub(crate) target: String,
-    pub(crate) algo: String,
-    pub(crate) height: u64,
-    pub(crate) seed_hash: String,
-    /// The session's ID.
-    #[serde(default)]
-    pub(crate) id: String,
+/// A job for one miner.
+pub(crate) struct IssuedJob<'a> {
+    pub(crate) template: &'a BlockTemplate,
+    pub(crate) extra_nonce: ExtraNonce,
+    pub(crate) difficulty: u64,
+    /// The prefix of both IDs.
+    pub(crate) tag: &'a str,
+    pub(crate) job_id: u64,
+    pub(crate) session_id: u64,
 }
 
 #[derive(Deserialize)]
@@ -145,27 +146,63 @@ fn begin_response(out: &mut BytesMut, id: &RequestId) {
     out.put_slice(br#","jsonrpc":"2.0","#);
 }
 
-pub(crate) fn write_result(out: &mut BytesMut, id: &RequestId, result: &impl Serialize) {
+fn write_result(out: &mut BytesMut, id: &RequestId, put_result: impl FnOnce(&mut BytesMut)) {
     begin_response(out, id);
     out.put_slice(br#""error":null,"result":"#);
-    put_json(out, result);
+    put_result(out);
     out.put_slice(b"}\n");
 }
 
 pub(crate) fn write_status(out: &mut BytesMut, id: &RequestId, status: &str) {
-    write_result(out, id, &json!({"status": status}));
+    write_result(out, id, |out| put_json(out, &json!({"status": status})));
 }
 
 /// Writes the login response. The `nicehash` extension is not offered: it would reserve the last
 /// nonce byte, which xmrig-proxy uses to split a job among its miners.
-pub(crate) fn write_login(out: &mut BytesMut, id: &RequestId, job: &JobMessage) {
-    let result = json!({
-        "id": job.id,
-        "job": job,
-        "extensions": ["algo", "keepalive"],
-        "status": "OK",
+pub(crate) fn write_login(out: &mut BytesMut, id: &RequestId, job: &IssuedJob<'_>) {
+    write_result(out, id, |out| {
+        out.put_slice(br#"{"id":"#);
+        put_id(out, job.tag, job.session_id);
+        out.put_slice(br#","job":"#);
+        put_job(out, job);
+        out.put_slice(br#","extensions":["algo","keepalive"],"status":"OK"}"#);
     });
-    write_result(out, id, &result);
+}
+
+/// Writes the response to `getjob`.
+pub(crate) fn write_requested_job(out: &mut BytesMut, id: &RequestId, job: &IssuedJob<'_>) {
+    write_result(out, id, |out| put_job(out, job));
+}
+
+/// Writes a job notification.
+pub(crate) fn write_job(out: &mut BytesMut, job: &IssuedJob<'_>) {
+    out.put_slice(br#"{"jsonrpc":"2.0","method":"job","params":"#);
+    put_job(out, job);
+    out.put_slice(b"}\n");
+}
+
+/// Appends a job object. A broadcast encodes one for every miner, so it builds no strings.
+fn put_job(out: &mut BytesMut, job: &IssuedJob<'_>) {
+    let template = job.template;
+    out.put_slice(br#"{"blob":""#);
+    put_hex(out, template.work(&job.extra_nonce).blob());
+    out.put_slice(br#"","job_id":"#);
+    put_id(out, job.tag, job.job_id);
+    out.put_slice(br#","target":""#);
+    put_hex(out, &share_difficulty(job.difficulty).target());
+    out.put_slice(br#"","algo":"#);
+    put_json(out, &template.algorithm.name());
+    out.put_slice(br#","height":"#);
+    put_json(out, &template.height);
+    out.put_slice(br#","seed_hash":""#);
+    put_hex(out, &template.seed_hash.0);
+    out.put_slice(br#"","id":"#);
+    put_id(out, job.tag, job.session_id);
+    out.put_u8(b'}');
+}
+
+fn put_id(out: &mut BytesMut, tag: &str, number: u64) {
+    write!(out, "\"{tag}{number:x}\"").expect("the buffer grows as needed");
 }
 
 pub(crate) fn write_error(out: &mut BytesMut, id: &RequestId, message: &str) {

@@ -15,7 +15,7 @@ use tokio::time::{sleep, timeout};
 use tokio_util::codec::{Framed, LinesCodec, LinesCodecError};
 
 use crate::hasher::Hasher;
-use crate::messages::{JobMessage, from_hex};
+use crate::messages::from_hex;
 use crate::work::NONCE_OFFSET;
 
 const LINE_BYTES_MAX: usize = 16 * 1024;
@@ -71,16 +71,15 @@ impl MinerJob {
         u64::MAX / self.target.max(1)
     }
 
-    fn parse(job: Value) -> Option<Self> {
-        let job: JobMessage = serde_json::from_value(job).ok()?;
-        let blob = hex::decode(&job.blob).ok()?;
-        let is_valid = job.algo == "rx/0" && blob.len() >= NONCE_OFFSET + NONCE_BYTES;
+    fn parse(job: &Value) -> Option<Self> {
+        let blob = hex::decode(job["blob"].as_str()?).ok()?;
+        let is_valid = job["algo"] == "rx/0" && blob.len() >= NONCE_OFFSET + NONCE_BYTES;
         is_valid.then_some(Self {
-            target: u64::from_le_bytes(from_hex(&job.target)?),
-            seed: from_hex(&job.seed_hash)?,
-            id: job.job_id,
+            target: u64::from_le_bytes(from_hex(job["target"].as_str()?)?),
+            seed: from_hex(job["seed_hash"].as_str()?)?,
+            id: job["job_id"].as_str()?.to_owned(),
             blob,
-            height: job.height,
+            height: job["height"].as_u64()?,
         })
     }
 }
@@ -132,7 +131,7 @@ impl Miner {
         let params = json!({"login": login, "pass": "x", "agent": agent, "algo": ["rx/0"]});
         let result = miner.call("login", params).await?;
         miner.session_id = result["id"].clone();
-        miner.set_job(result["job"].clone())?;
+        miner.set_job(&result["job"])?;
         Ok(miner)
     }
 
@@ -218,7 +217,7 @@ impl Miner {
         let message: Value =
             serde_json::from_str(&line?).map_err(|_| MinerError::Protocol("it is not JSON"))?;
         if message["method"] == "job" {
-            self.set_job(message["params"].clone())?;
+            self.set_job(&message["params"])?;
         }
         if message["id"].is_null()
             && let Some(reason) = message["error"]["message"].as_str()
@@ -228,7 +227,7 @@ impl Miner {
         Ok(message)
     }
 
-    fn set_job(&mut self, job: Value) -> Result<(), MinerError> {
+    fn set_job(&mut self, job: &Value) -> Result<(), MinerError> {
         let job = MinerJob::parse(job).ok_or(MinerError::Protocol("the job is invalid"))?;
         if job == self.job {
             return Err(MinerError::Protocol("the job is a duplicate"));

@@ -12,7 +12,7 @@ use raftpool_stratum::{
 
 use crate::coin::{Context, Monero};
 use crate::jobs::{JOBS_KEPT, Job};
-use crate::messages::{self, Call, JobMessage, Login, Request, Submit};
+use crate::messages::{self, Call, IssuedJob, Login, Request, Submit};
 use crate::work::{Work, extra_nonce, share_difficulty};
 
 /// Close reason for connections that are dropped because the node has no jobs.
@@ -81,12 +81,11 @@ impl LineSession<Monero> for Session {
     }
 
     fn job(&mut self, job: &Arc<Job>, context: &Context, out: &mut BytesMut) {
-        let Some(message) = self.issue_job(job, context) else {
-            return;
-        };
-        match self.login_id.take() {
-            Some(id) => messages::write_login(out, &id, &message),
-            None => messages::write_notification(out, "job", &message),
+        let login_id = self.login_id.take();
+        match (self.issue_job(job, context), login_id) {
+            (Some(job), Some(id)) => messages::write_login(out, &id, &job),
+            (Some(job), None) => messages::write_job(out, &job),
+            (None, _) => {}
         }
     }
 
@@ -142,7 +141,7 @@ impl Session {
             Call::GetJob => match context.coin().board().current() {
                 None => messages::write_error(out, &id, no_jobs(context)),
                 Some(job) => match self.issue_job(&job, context) {
-                    Some(message) => messages::write_result(out, &id, &message),
+                    Some(job) => messages::write_requested_job(out, &id, &job),
                     None => messages::write_error(out, &id, NOT_LOGGED_IN),
                 },
             },
@@ -234,23 +233,20 @@ impl Session {
 
     /// Issues `job` with a new ID and extra nonce, because XMRig disconnects on a duplicate job.
     /// Returns `None` before login.
-    fn issue_job(&mut self, job: &Arc<Job>, context: &Context) -> Option<JobMessage> {
+    fn issue_job<'a>(&'a mut self, job: &'a Arc<Job>, context: &Context) -> Option<IssuedJob<'a>> {
         let difficulty = context.difficulty_for(&self.client, job)?;
         let number = context.unique_number();
         if self.sent.len() >= JOBS_KEPT {
             self.sent.pop_front();
         }
         self.sent.push_back(SentJob { number, job: job.clone(), difficulty });
-        let template = &job.template;
-        let work = template.work(&extra_nonce(context.coin().identity, number));
-        Some(JobMessage {
-            blob: hex::encode(work.blob()),
-            job_id: format!("{}{number:x}", self.tag),
-            target: hex::encode(share_difficulty(difficulty).target()),
-            algo: template.algorithm.name().to_owned(),
-            height: template.height,
-            seed_hash: hex::encode(template.seed_hash.0),
-            id: format!("{}{:x}", self.tag, self.client.id()),
+        Some(IssuedJob {
+            template: &job.template,
+            extra_nonce: extra_nonce(context.coin().identity, number),
+            difficulty,
+            tag: &self.tag,
+            job_id: number,
+            session_id: self.client.id(),
         })
     }
 

@@ -43,6 +43,13 @@ pub fn clean_agent(agent: &str) -> String {
     agent.chars().filter(is_shown).take(64).collect()
 }
 
+/// Appends bytes as hexadecimal digits, without allocating a string.
+pub fn put_hex(out: &mut BytesMut, bytes: &[u8]) {
+    let start = out.len();
+    out.resize(start + 2 * bytes.len(), 0);
+    hex::encode_to_slice(bytes, &mut out[start..]).expect("there are two digits for each byte");
+}
+
 /// Appends a value as compact JSON.
 pub fn put_json(out: &mut BytesMut, value: &impl Serialize) {
     let start = out.len();

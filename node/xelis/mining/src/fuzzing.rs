@@ -94,7 +94,7 @@ pub fn getwork_message(data: &[u8]) -> String {
     };
     match Work::from_hex(&work) {
         Ok(parsed) => {
-            assert_eq!(parsed.to_hex(), work.to_ascii_lowercase());
+            assert_eq!(hex::encode(parsed.0.to_bytes()), work.to_ascii_lowercase());
             "work".to_owned()
         }
         Err(error) => error.to_owned(),

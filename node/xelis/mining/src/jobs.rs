@@ -7,9 +7,9 @@
 //! Old jobs are kept while the chain could still accept a block on them, so that a late share that
 //! meets the block target is not lost.
 
-use std::borrow::Cow;
 use std::collections::VecDeque;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
@@ -51,6 +51,8 @@ pub(crate) struct Job {
     block_target: Target,
     /// The network difficulty, saturated to `u64`. No share needs to be harder than a block.
     share_difficulty_max: u64,
+    /// The algorithm's name in the daemon's spelling.
+    algorithm: String,
     frame: Bytes,
     legacy_frame: Bytes,
 }
@@ -75,6 +77,7 @@ impl Job {
             );
             line.freeze()
         };
+        let algorithm = template.algorithm.to_string();
         let network_difficulty = template.difficulty.to_u128().unwrap_or(u128::MAX);
         Self {
             number,
@@ -85,8 +88,9 @@ impl Job {
             miner_key,
             block_target: template.difficulty.target(),
             share_difficulty_max: u64::try_from(network_difficulty).unwrap_or(u64::MAX),
-            frame: frame(&template.algorithm.to_string()),
+            frame: frame(&algorithm),
             legacy_frame: frame(template.algorithm.legacy_name()),
+            algorithm,
             template,
         }
     }
@@ -100,11 +104,10 @@ impl Job {
     }
 
     /// Returns the algorithm's name in the given spelling.
-    pub(crate) fn algorithm(&self, spelling: Spelling) -> Cow<'static, str> {
-        let algorithm = self.template.algorithm;
+    pub(crate) fn algorithm(&self, spelling: Spelling) -> &str {
         match spelling {
-            Spelling::Daemon => algorithm.to_string().into(),
-            Spelling::Legacy => algorithm.legacy_name().into(),
+            Spelling::Daemon => &self.algorithm,
+            Spelling::Legacy => self.template.algorithm.legacy_name(),
         }
     }
 
@@ -178,6 +181,8 @@ pub(crate) struct JobBoard {
     newest: watch::Sender<Option<Arc<Job>>>,
     pub(crate) known: RwLock<RecentJobs>,
     first_number: u64,
+    /// The number of the oldest job in `known`, which a broadcast reads for every miner.
+    oldest_number: AtomicU64,
     miner_key: [u8; 32],
     /// The parents of the newest template. A subscriber fetches their timestamps.
     pub(crate) parents: watch::Sender<Option<Arc<Parents>>>,
@@ -189,10 +194,12 @@ impl JobBoard {
     /// `process_tag` distinguishes this process's job IDs, so that a share for a job of another
     /// node or an earlier run is rejected as "unknown job" without being hashed.
     pub(crate) fn new(process_tag: u32, miner_key: [u8; 32]) -> Self {
+        let first_number = (u64::from(process_tag) << 32) | 1;
         Self {
             newest: watch::Sender::new(None),
             known: RwLock::default(),
-            first_number: (u64::from(process_tag) << 32) | 1,
+            first_number,
+            oldest_number: AtomicU64::new(first_number),
             miner_key,
             parents: watch::Sender::new(None),
         }
@@ -266,7 +273,7 @@ impl JobBoard {
 
     /// Returns the number of the oldest retained job.
     pub(crate) fn oldest_number(&self) -> u64 {
-        self.known.read().jobs.front().map_or(self.first_number, |job| job.number)
+        self.oldest_number.load(Ordering::Acquire)
     }
 
     /// Returns how many heights `job` is behind the newest job.
@@ -294,6 +301,7 @@ impl JobBoard {
         while known.jobs.len() > JOBS_MAX || known.jobs.front().is_some_and(is_expired) {
             if let Some(dropped) = known.jobs.pop_front() {
                 known.dropped_height = known.dropped_height.max(dropped.template.height);
+                self.oldest_number.store(dropped.number + 1, Ordering::Release);
             }
         }
         drop(guard);

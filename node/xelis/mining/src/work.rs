@@ -16,6 +16,9 @@ const BASE64: GeneralPurpose = GeneralPurpose::new(
     GeneralPurposeConfig::new().with_decode_padding_mode(DecodePaddingMode::Indifferent),
 );
 
+/// Length of the work in padded base64.
+const BASE64_SIZE: usize = WORK_SIZE.div_ceil(3) * 4;
+
 /// The bytes that a miner hashed for one share.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Work(pub(crate) MinerWork);
@@ -32,14 +35,10 @@ impl Work {
         Ok(Self(MinerWork::from_bytes(&bytes)))
     }
 
-    pub(crate) fn to_hex(self) -> String {
-        hex::encode(self.0.to_bytes())
-    }
-
     /// Parses base64-encoded work. The error is a message for the miner.
     pub(crate) fn from_base64(text: &str) -> Result<Self, &'static str> {
         const ERROR: &str = "the data must be 112 bytes in base64";
-        if text.len() > WORK_SIZE.div_ceil(3) * 4 {
+        if text.len() > BASE64_SIZE {
             return Err(ERROR);
         }
         let bytes = BASE64.decode(text).map_err(|_| ERROR)?;
@@ -47,8 +46,10 @@ impl Work {
         Ok(Self(MinerWork::from_bytes(&bytes)))
     }
 
-    pub(crate) fn to_base64(self) -> String {
-        BASE64.encode(self.0.to_bytes())
+    pub(crate) fn to_base64(self) -> [u8; BASE64_SIZE] {
+        let mut text = [0; BASE64_SIZE];
+        BASE64.encode_slice(self.0.to_bytes(), &mut text).expect("the size includes the padding");
+        text
     }
 
     /// Returns a unique identifier for the work: the first half of its block hash, which is not the
@@ -109,7 +110,7 @@ mod tests {
         for text in ["", "5a", &"5a".repeat(111), &"zz".repeat(112)] {
             assert!(Work::from_hex(text).is_err(), "{text}");
         }
-        let padded = work.to_base64();
+        let padded = String::from_utf8(work.to_base64().into()).unwrap();
         let bare = padded.trim_end_matches('=');
         assert_ne!(padded, bare);
         for text in [&padded, bare] {

@@ -1,30 +1,23 @@
 //! Getwork messages, in the official daemon's format.
 
+use axum::extract::ws::Utf8Bytes;
+use bytes::{BufMut, BytesMut};
 use raftpool_coin::Job as _;
+use raftpool_stratum::{put_hex, put_json};
 use serde::{Deserialize, Serialize};
 
 use crate::jobs::Job;
 use crate::spelling::Spelling;
 use crate::work::Work;
 
+/// Enough for any job message.
+const JOB_BYTES: usize = 400;
+
 #[derive(Serialize)]
 #[serde(rename_all = "snake_case")]
 enum Message<'a> {
-    NewJob(NewJob),
     BlockAccepted,
     BlockRejected(&'a str),
-}
-
-/// The field order matches the daemon's.
-#[derive(Serialize)]
-struct NewJob {
-    algorithm: String,
-    miner_work: String,
-    /// At least one miner ignores a job of height 0.
-    height: u64,
-    /// A decimal string, because the network difficulty does not fit into a JSON number.
-    difficulty: String,
-    topoheight: u64,
 }
 
 #[derive(Deserialize)]
@@ -34,15 +27,23 @@ struct Submission {
     miner_work: String,
 }
 
-/// Encodes a job with one miner's work.
-pub(crate) fn new_job(job: &Job, work: Work, difficulty: u64) -> String {
-    write(&Message::NewJob(NewJob {
-        algorithm: job.algorithm(Spelling::Daemon).into_owned(),
-        miner_work: work.to_hex(),
-        height: job.height(),
-        difficulty: difficulty.to_string(),
-        topoheight: job.topoheight(),
-    }))
+/// Encodes a job with one miner's work, with the fields in the daemon's order.
+pub(crate) fn new_job(job: &Job, work: Work, difficulty: u64) -> Utf8Bytes {
+    let out = &mut BytesMut::with_capacity(JOB_BYTES);
+    out.put_slice(br#"{"new_job":{"algorithm":"#);
+    put_json(out, &job.algorithm(Spelling::Daemon));
+    out.put_slice(br#","miner_work":""#);
+    put_hex(out, &work.0.to_bytes());
+    // At least one miner ignores a job of height 0.
+    out.put_slice(br#"","height":"#);
+    put_json(out, &job.height());
+    // A string, because the network difficulty does not fit into a JSON number.
+    out.put_slice(br#","difficulty":""#);
+    put_json(out, &difficulty);
+    out.put_slice(br#"","topoheight":"#);
+    put_json(out, &job.topoheight());
+    out.put_slice(b"}}");
+    Utf8Bytes::try_from(std::mem::take(out).freeze()).expect("JSON is text")
 }
 
 /// Encodes the response to an accepted share.

@@ -100,13 +100,6 @@ fn split(line: &str) -> Option<(&str, &str)> {
 }
 
 #[derive(Serialize)]
-struct Job<'a> {
-    algo: &'a str,
-    diff: u64,
-    blob: String,
-}
-
-#[derive(Serialize)]
 struct Success<'a> {
     msg: &'a str,
 }
@@ -119,8 +112,13 @@ struct Print<'a> {
 
 /// Appends a job with one miner's work.
 pub(crate) fn write_job(out: &mut BytesMut, algorithm: &str, work: Work, difficulty: u64) {
-    let job = Job { algo: algorithm, diff: difficulty, blob: work.to_base64() };
-    write(out, "job", &job);
+    out.put_slice(br#"job~{"algo":"#);
+    put_json(out, &algorithm);
+    out.put_slice(br#","diff":"#);
+    put_json(out, &difficulty);
+    out.put_slice(br#","blob":""#);
+    out.put_slice(&work.to_base64());
+    out.put_slice(b"\"}\n");
 }
 
 /// Appends the response to an accepted share. Miners match this exact text.

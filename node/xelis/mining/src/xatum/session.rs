@@ -79,8 +79,7 @@ impl LineSession<Xelis> for Session {
         let Some((work, difficulty)) = self.work_tracker.issue(job, context) else {
             return;
         };
-        let algorithm = job.algorithm(self.spelling);
-        messages::write_job(out, &algorithm, work, difficulty);
+        messages::write_job(out, job.algorithm(self.spelling), work, difficulty);
     }
 
     fn remarks(&mut self, out: &mut BytesMut) {
