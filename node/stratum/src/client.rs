@@ -192,6 +192,11 @@ impl Client {
         Some(difficulty)
     }
 
+    /// Returns a measure of the worker's hashrate; 0 until the client is authorized.
+    pub(crate) fn estimated_difficulty(&self) -> u64 {
+        self.vardiff.lock().as_ref().map_or(0, Vardiff::estimate)
+    }
+
     /// Returns whether a difficulty change is waiting for the next job.
     pub(crate) fn is_difficulty_outdated(&self, shortest: Duration) -> bool {
         let vardiff = self.vardiff.lock();

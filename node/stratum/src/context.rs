@@ -16,6 +16,7 @@ use crate::client::{Client, ConnectionInfo};
 use crate::coin::Coin;
 use crate::dialect::rejection::{RejectionKind, RequestRejection};
 use crate::login::authorize::Grant;
+use crate::server::broadcast::NewRecipients;
 use crate::share::responder::low_difficulty_message;
 use crate::share::verify::{Task, Validator, Verifier};
 use crate::shared::Shared;
@@ -27,6 +28,7 @@ pub struct Context<C: Coin> {
     /// `None` if shares are not hashed on threads.
     pub(crate) verifier: Option<Verifier<Task<C>>>,
     pub(crate) validator: Arc<Validator<C>>,
+    pub(crate) new_recipients: NewRecipients<C>,
 }
 
 /// A [`Context`] of any coin, so that the server's own type does not depend on the coin.

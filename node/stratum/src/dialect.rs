@@ -9,6 +9,7 @@ pub(crate) mod rejection;
 use std::future::Future;
 use std::io;
 use std::sync::Arc;
+use std::task::{self, Poll};
 
 use tokio::time::Instant;
 
@@ -24,9 +25,9 @@ pub enum Next {
     Close(&'static str),
 }
 
-/// A miner's socket and the protocol spoken over it. Writes are buffered; only `flush` and `close`
-/// wait for the miner.
-pub trait Dialect<C: Coin>: Send {
+/// A miner's socket and the protocol spoken over it. Writes are buffered; only `poll_flush` and
+/// `close` wait for the miner.
+pub trait Dialect<C: Coin>: Send + 'static {
     /// The result of one read, which may be the end of the connection.
     type Input: Send;
 
@@ -44,15 +45,15 @@ pub trait Dialect<C: Coin>: Send {
         false
     }
 
-    /// Waits for the next input. Must be cancel safe.
-    fn read(&mut self) -> impl Future<Output = Self::Input> + Send;
+    /// Polls for the next input.
+    fn poll_read(&mut self, cx: &mut task::Context<'_>) -> Poll<Self::Input>;
 
     fn handle_input(&mut self, input: Self::Input, context: &Context<C>) -> Next;
 
     /// Writes the response to a share.
     fn response(&mut self, response: ShareResponse);
 
-    /// Writes a job.
+    /// Writes a job. It runs for every miner during a broadcast, so it must be fast and not block.
     fn job(&mut self, job: &Arc<C::Job>, context: &Context<C>);
 
     /// Called when the coin withdraws its jobs.
@@ -75,8 +76,8 @@ pub trait Dialect<C: Coin>: Send {
         None
     }
 
-    /// Sends the buffered output that is due.
-    fn flush(&mut self) -> impl Future<Output = io::Result<()>> + Send;
+    /// Sends the buffered output that is due. More output may be added before the flush completes.
+    fn poll_flush(&mut self, cx: &mut task::Context<'_>) -> Poll<io::Result<()>>;
 
     /// Closes the connection; `reason` is the metric label of the disconnect.
     fn close(&mut self, reason: &'static str) -> impl Future<Output = ()> + Send;

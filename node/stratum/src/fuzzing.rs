@@ -16,8 +16,8 @@ use tokio::io::{AsyncRead, Empty, ReadBuf, empty};
 use tokio::sync::mpsc;
 
 use crate::abuse::eviction::Ticket;
-use crate::dialect::lines::{Lines, ReadError, next_line, reader};
-use crate::server::proxy_header as introduction;
+use crate::dialect::lines::{Lines, ReadError, poll_line, reader};
+use crate::server::proxy_header;
 use crate::{Client, Coin, ConnectionInfo, Context, LineSession, Next, ShareResponse};
 
 /// Maximum line length in the `lines` target.
@@ -49,7 +49,7 @@ fn read_lines(pieces: VecDeque<Vec<u8>>) -> (Vec<String>, &'static str) {
     let mut reader = reader(ChunkedReader(pieces), LINE_BYTES_MAX, 16);
     let mut lines = Vec::new();
     loop {
-        let next = next_line(&mut reader).now_or_never();
+        let next = std::future::poll_fn(|cx| poll_line(&mut reader, cx)).now_or_never();
         match next.expect("the reader is ready") {
             Ok(line) => {
                 assert!(line.chars().count() <= LINE_BYTES_MAX && !line.contains('\n'));
@@ -78,7 +78,7 @@ pub fn lines(data: &[u8]) -> String {
 /// Checks that the PROXY protocol v2 parser reads the header and nothing after it.
 pub fn proxy_header(data: &[u8]) -> String {
     let mut rest = data;
-    let read = introduction::read(&mut rest);
+    let read = proxy_header::read(&mut rest);
     let read = read.now_or_never().expect("the reader is ready");
     let consumed = data.len() - rest.len();
     match read {
@@ -96,7 +96,7 @@ pub fn proxy_header(data: &[u8]) -> String {
             format!("{:?}", source.map(|source| source.is_ipv4()))
         }
         Err(reason) => {
-            assert!(consumed <= 16 + introduction::REST_BYTES_MAX);
+            assert!(consumed <= 16 + raftpool_net::proxy::REST_BYTES_MAX);
             reason.to_owned()
         }
     }

@@ -2,10 +2,10 @@
 //!
 //! `start` wires up the components. Each listener has a task that accepts connections (`accept`).
 //! After the PROXY header and the TLS handshake (`handshake`, `proxy_header`), each connection is
-//! served by its own task (`serve`, `connection`).
+//! served by its own task (`serve`, `slot`, `connection`). New jobs bypass that task (`broadcast`).
 
 mod accept;
-pub(crate) mod certificate;
+pub(crate) mod broadcast;
 pub(crate) mod connected_workers;
 pub(crate) mod connection;
 pub(crate) mod disconnect;
@@ -16,6 +16,7 @@ pub(crate) mod proxy_header;
 mod regulation;
 pub(crate) mod rejection_limiter;
 mod serve;
+mod slot;
 mod start;
 mod tokens;
 mod upkeep;

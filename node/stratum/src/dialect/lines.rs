@@ -3,11 +3,14 @@
 //! Lines are UTF-8, but miners on old systems encode the rig name in their local code page. Such a
 //! line is decoded byte by byte, which garbles the name but lets the miner work.
 
+use std::future::poll_fn;
 use std::io;
+use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
+use std::task::{self, Poll, ready};
 
-use bytes::BytesMut;
+use bytes::{Buf, BytesMut};
 use futures_util::StreamExt;
 use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt};
 use tokio::time::Instant;
@@ -83,6 +86,9 @@ pub(crate) struct Lines<C: Coin, S> {
     is_first: bool,
     lines: Reader<S>,
     pub(crate) out: BytesMut,
+    /// Number of bytes at the start of `out` that a full socket has left over. They are already
+    /// paced.
+    unwritten: usize,
     /// Set for a miner that reads one line at a time.
     paced: Option<PacedLines>,
 }
@@ -107,15 +113,16 @@ pub(crate) fn reader<S: AsyncRead>(stream: S, line_bytes_max: usize, capacity: u
     FramedRead::with_capacity(stream, codec, capacity)
 }
 
-/// Reads the next line, without its terminator. Cancel safe.
-pub(crate) async fn next_line<S: AsyncRead + Unpin>(
+/// Polls for the next line, without its terminator.
+pub(crate) fn poll_line<S: AsyncRead + Unpin>(
     lines: &mut Reader<S>,
-) -> Result<String, ReadError> {
-    match lines.next().await {
+    cx: &mut task::Context<'_>,
+) -> Poll<Result<String, ReadError>> {
+    lines.poll_next_unpin(cx).map(|line| match line {
         Some(Ok(line)) => decode_line(line.strip_suffix(b"\r").unwrap_or(&line)),
         Some(Err(AnyDelimiterCodecError::MaxChunkLengthExceeded)) => Err(ReadError::TooLong),
         Some(Err(AnyDelimiterCodecError::Io(_))) | None => Err(ReadError::Ended),
-    }
+    })
 }
 
 fn decode_line(line: &[u8]) -> Result<String, ReadError> {
@@ -146,6 +153,7 @@ impl<C: Coin, S: AsyncRead> Lines<C, S> {
             is_first: true,
             lines: reader(stream, line_bytes_max, READ_BYTES),
             out: BytesMut::new(),
+            unwritten: 0,
             paced: None,
         }
     }
@@ -169,29 +177,36 @@ impl<C: Coin, S: AsyncRead> Lines<C, S> {
 }
 
 impl<C: Coin, S: AsyncRead + AsyncWrite + Unpin> Lines<C, S> {
-    async fn write(&mut self) -> io::Result<()> {
-        if self.out.is_empty() {
-            return Ok(());
+    fn poll_write(&mut self, cx: &mut task::Context<'_>) -> Poll<io::Result<()>> {
+        let mut stream = Pin::new(self.lines.get_mut());
+        loop {
+            self.unwritten = self.out.len();
+            if self.out.is_empty() {
+                break;
+            }
+            match ready!(stream.as_mut().poll_write(cx, &self.out))? {
+                0 => return Poll::Ready(Err(io::ErrorKind::WriteZero.into())),
+                written if written == self.out.len() => self.out.clear(),
+                written => self.out.advance(written),
+            }
         }
-        let stream = self.lines.get_mut();
-        stream.write_all_buf(&mut self.out).await?;
-        stream.flush().await?;
         if self.out.capacity() > WRITE_BYTES_KEPT {
             self.out = BytesMut::new();
         }
-        Ok(())
+        // TLS may hold output from an earlier call.
+        stream.poll_flush(cx)
     }
 }
 
-impl<C: Coin, S: AsyncRead + AsyncWrite + Unpin + Send> Dialect<C> for Lines<C, S> {
+impl<C: Coin, S: AsyncRead + AsyncWrite + Unpin + Send + 'static> Dialect<C> for Lines<C, S> {
     type Input = Result<String, ReadError>;
 
     fn is_ready(&self) -> bool {
         self.session.is_ready()
     }
 
-    async fn read(&mut self) -> Self::Input {
-        next_line(&mut self.lines).await
+    fn poll_read(&mut self, cx: &mut task::Context<'_>) -> Poll<Self::Input> {
+        poll_line(&mut self.lines, cx)
     }
 
     fn handle_input(&mut self, line: Self::Input, context: &Context<C>) -> Next {
@@ -257,12 +272,12 @@ impl<C: Coin, S: AsyncRead + AsyncWrite + Unpin + Send> Dialect<C> for Lines<C, 
         self.paced.as_ref().and_then(PacedLines::due)
     }
 
-    async fn flush(&mut self) -> io::Result<()> {
+    fn poll_flush(&mut self, cx: &mut task::Context<'_>) -> Poll<io::Result<()>> {
         if let Some(paced) = &mut self.paced {
-            paced.others(self.out.split());
+            paced.others(self.out.split_off(self.unwritten));
             self.out.extend(paced.next(Instant::now()));
         }
-        self.write().await
+        self.poll_write(cx)
     }
 
     async fn close(&mut self, _reason: &'static str) {
@@ -270,7 +285,7 @@ impl<C: Coin, S: AsyncRead + AsyncWrite + Unpin + Send> Dialect<C> for Lines<C, 
             self.out.extend_from_slice(&paced.rest());
         }
         // The miner may have closed first.
-        let _ = self.write().await;
+        let _ = poll_fn(|cx| self.poll_write(cx)).await;
         let _ = self.lines.get_mut().shutdown().await;
     }
 }

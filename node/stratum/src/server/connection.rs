@@ -1,23 +1,23 @@
-//! The per-connection task, which drives the protocol's reads and writes and runs the timers.
+//! One connection's reaction to input, responses, jobs and timers. `slot` waits for these events.
 //!
 //! Reads and writes alternate, so a miner that stops reading is not read from either, and is
 //! disconnected after the write timeout without affecting others (guarantee P9, tested by
-//! `slow_reader_does_not_block_others`). Jobs come from a watch channel that holds only the newest
-//! one.
+//! `slow_reader_does_not_block_others`). Meanwhile it skips all jobs but the newest.
 
-use std::pin::{Pin, pin};
+use std::future::poll_fn;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
+use std::task::{self, Poll, Waker};
 use std::time::Duration;
 
 use prometheus::IntGauge;
+use raftpool_coin::Job;
 use tokio::sync::{mpsc, watch};
-use tokio::time::{Instant, Sleep};
-use tokio_util::sync::CancellationToken;
+use tokio::time::Instant;
 
 use crate::abuse::bans::BANNED;
 use crate::abuse::reputation::BanInfo;
-use crate::availability::{Availability, UNAVAILABLE};
+use crate::availability::UNAVAILABLE;
 use crate::client::{Client, ShareResponse};
 use crate::coin::Coin;
 use crate::config::StratumConfig;
@@ -62,9 +62,10 @@ const RELEASE_DRAIN: Duration = Duration::from_secs(2);
 pub(crate) const DRAINED_REASON: &str = "drained";
 
 /// An event that wakes the connection task.
-enum Event<I> {
+pub(super) enum Event<I> {
     Response(Option<ShareResponse>),
     Input(I),
+    /// The broadcast has left a job, its remaining output or a withdrawal to the task.
     Job,
     Timer,
     Drain,
@@ -75,16 +76,27 @@ enum Event<I> {
     Banned,
 }
 
-/// The state that is private to a connection's task.
-pub(crate) struct Connection<C: Coin, D> {
+/// The result of offering a job to an idle connection.
+pub(super) enum Delivery {
+    /// The miner is not ready, or already has this job or a newer one.
+    Skipped,
+    Written,
+    /// The task must write the rest, because the socket is full or broken, or output is paced.
+    Buffered,
+}
+
+/// The state of a connection, which belongs to either its task or its slot.
+pub(super) struct Connection<C: Coin, D> {
     context: Arc<Context<C>>,
     client: Arc<Client>,
     dialect: D,
     responses: mpsc::UnboundedReceiver<ShareResponse>,
     jobs: watch::Receiver<Option<Arc<C::Job>>>,
+    /// The number of the newest job sent.
+    newest_job: Option<u64>,
     timeouts: Timeouts,
     /// `None` until the connection is authorized.
-    ban: Option<watch::Receiver<Option<BanInfo>>>,
+    pub(super) ban: Option<watch::Receiver<Option<BanInfo>>>,
     /// `None` until the connection is ready.
     worker_guards: Option<(GaugeGuard, ListingGuard)>,
     hello_until: Instant,
@@ -96,7 +108,7 @@ pub(crate) struct Connection<C: Coin, D> {
 }
 
 impl<C: Coin, D: Dialect<C>> Connection<C, D> {
-    pub(crate) fn new(
+    pub(super) fn new(
         dialect: D,
         context: Arc<Context<C>>,
         client: Arc<Client>,
@@ -107,6 +119,7 @@ impl<C: Coin, D: Dialect<C>> Connection<C, D> {
         let timeouts = context.shared.timeouts;
         Self {
             jobs: context.coin.subscribe(),
+            newest_job: None,
             dialect,
             context,
             client,
@@ -122,85 +135,78 @@ impl<C: Coin, D: Dialect<C>> Connection<C, D> {
         }
     }
 
-    /// Serves the connection until it closes, and returns the reason as a metric label.
-    pub(crate) async fn serve(mut self, drain: CancellationToken) -> &'static str {
-        let reason = self.run(&drain).await.err().unwrap_or(DRAINED_REASON);
-        let _ = tokio::time::timeout(self.timeouts.write, self.dialect.close(reason)).await;
-        reason
-    }
-
-    async fn run(&mut self, drain: &CancellationToken) -> Result<(), &'static str> {
-        // In some protocols a miner is ready before it sends anything.
+    /// Sends the first job if the miner is ready before it sends anything, as in some protocols.
+    /// An error is the reason for closing the connection.
+    pub(super) async fn start(&mut self) -> Result<(), &'static str> {
         self.start_if_ready();
+        self.flush().await
+    }
+
+    /// Handles an event and writes the output. An error is the reason for closing the connection.
+    pub(super) async fn handle(&mut self, event: Event<D::Input>) -> Result<(), &'static str> {
+        let next = match event {
+            Event::Drain => return self.send_away(STOPPING).await.and(Err(DRAINED_REASON)),
+            Event::Unavailable(message) => {
+                self.timeouts.drain = self.timeouts.drain.min(RELEASE_DRAIN);
+                return self.send_away(message).await.and(Err(UNAVAILABLE));
+            }
+            Event::Disconnect => return Err(self.disconnect().await),
+            Event::Response(response) => {
+                self.write_responses(response);
+                Next::Continue
+            }
+            Event::Input(input) => {
+                self.last_input = Instant::now();
+                let next = self.dialect.handle_input(input, &self.context);
+                self.throttle();
+                self.start_if_ready();
+                next
+            }
+            Event::Job => self.catch_up(),
+            Event::Timer => self.timer(),
+            Event::Banned => return self.banned().await,
+        };
+        if self.dialect.needs_job() || self.has_outdated_target() {
+            self.send_job();
+        }
         self.flush().await?;
-        // Reused across events, because recreating either future takes locks that all connections
-        // share.
-        let availability = self.context.shared.availability.clone();
-        let mut end = pin!(wait_for_close(self.client.clone(), drain.child_token(), availability));
-        let mut timer = pin!(tokio::time::sleep_until(self.next_timer()));
-        loop {
-            let event = self.next_event(end.as_mut(), timer.as_mut()).await;
-            let next = match event {
-                Event::Drain => return self.send_away(STOPPING).await,
-                Event::Unavailable(message) => {
-                    self.timeouts.drain = self.timeouts.drain.min(RELEASE_DRAIN);
-                    return self.send_away(message).await.and(Err(UNAVAILABLE));
-                }
-                Event::Disconnect => return Err(self.disconnect().await),
-                Event::Response(response) => {
-                    self.write_responses(response);
-                    Next::Continue
-                }
-                Event::Input(input) => {
-                    self.last_input = Instant::now();
-                    let next = self.dialect.handle_input(input, &self.context);
-                    self.throttle();
-                    self.start_if_ready();
-                    next
-                }
-                Event::Job => match self.send_job() {
-                    true => Next::Continue,
-                    false => self.dialect.jobs_withdrawn(&self.context),
-                },
-                Event::Timer => self.timer(),
-                Event::Banned => return self.banned().await,
-            };
-            if self.dialect.needs_job() || self.has_outdated_target() {
-                self.send_job();
-            }
-            self.flush().await?;
-            if let Next::Close(reason) = next {
-                return Err(reason);
-            }
+        match next {
+            Next::Continue => Ok(()),
+            Next::Close(reason) => Err(reason),
         }
     }
 
-    /// Waits for the next event. Responses take priority over input, so that they cannot pile up
-    /// behind it.
-    async fn next_event(
+    /// Sends a job on behalf of the broadcast, without waiting.
+    pub(super) fn deliver(&mut self, job: &Arc<C::Job>) -> Delivery {
+        if !self.lacks(job) {
+            return Delivery::Skipped;
+        }
+        self.write_job(job);
+        // No waker is needed: the task repeats an unfinished flush with its own.
+        match self.dialect.poll_flush(&mut task::Context::from_waker(Waker::noop())) {
+            Poll::Ready(Ok(())) if self.dialect.due().is_none() => Delivery::Written,
+            _ => Delivery::Buffered,
+        }
+    }
+
+    pub(super) fn poll_response(
         &mut self,
-        end: Pin<&mut impl Future<Output = Event<D::Input>>>,
-        mut timer: Pin<&mut Sleep>,
-    ) -> Event<D::Input> {
-        let is_ready = self.dialect.is_ready();
-        let due = self.next_timer();
-        if timer.deadline() != due {
-            timer.as_mut().reset(due);
-        }
-        let delayed_until = Some(self.read_from).filter(|at| *at > self.last_input);
-        let read = read_from::<C, D>(delayed_until, &mut self.dialect);
-        tokio::select! {
-            biased;
-            event = end => event,
-            response = self.responses.recv() => Event::Response(response),
-            () = wait_for_ban(&mut self.ban) => Event::Banned,
-            changed = self.jobs.changed(), if is_ready => match changed {
-                Ok(()) => Event::Job,
-                Err(_) => Event::Drain,
-            },
-            () = timer => Event::Timer,
-            input = read => Event::Input(input),
-        }
+        cx: &mut task::Context<'_>,
+    ) -> Poll<Option<ShareResponse>> {
+        self.responses.poll_recv(cx)
+    }
+
+    pub(super) fn poll_input(&mut self, cx: &mut task::Context<'_>) -> Poll<D::Input> {
+        self.dialect.poll_read(cx)
+    }
+
+    /// Returns the time before which no input may be read, if the connection is throttled.
+    pub(super) fn reads_delayed_until(&self) -> Option<Instant> {
+        Some(self.read_from).filter(|at| *at > self.last_input)
+    }
+
+    pub(super) async fn close(&mut self, reason: &'static str) {
+        let _ = tokio::time::timeout(self.timeouts.write, self.dialect.close(reason)).await;
     }
 
     /// Delays the next read if the connection has no accepted share or a bad reputation and sends
@@ -233,22 +239,40 @@ impl<C: Coin, D: Dialect<C>> Connection<C, D> {
         }
     }
 
-    /// Sends the newest job and returns whether there was one.
-    fn send_job(&mut self) -> bool {
-        let Some(job) = self.jobs.borrow_and_update().clone() else {
-            return false;
-        };
-        self.dialect.job(&job, &self.context);
-        self.context.shared.metrics.jobs.inc();
-        true
+    /// Returns whether the miner needs this job. Resending a job could change the difficulty of
+    /// shares that the miner has already found.
+    fn lacks(&self, job: &C::Job) -> bool {
+        self.worker_guards.is_some() && self.newest_job < Some(job.number())
+    }
+
+    /// Sends the job or withdrawal that the miner has missed, if any.
+    fn catch_up(&mut self) -> Next {
+        let job = self.jobs.borrow().clone();
+        match job {
+            None if self.dialect.is_ready() => return self.dialect.jobs_withdrawn(&self.context),
+            Some(job) if self.lacks(&job) => self.send_job(),
+            _ => {}
+        }
+        Next::Continue
+    }
+
+    /// Sends the newest job, if there is one, even if the miner already has it.
+    fn send_job(&mut self) {
+        let job = self.jobs.borrow().clone();
+        if let Some(job) = job {
+            self.write_job(&job);
+            self.context.shared.metrics.jobs.inc();
+        }
+    }
+
+    fn write_job(&mut self, job: &Arc<C::Job>) {
+        self.newest_job = Some(job.number());
+        self.dialect.job(job, &self.context);
     }
 
     fn has_outdated_target(&self) -> bool {
         let shortest = &self.context.shared.shortest_interval;
-        // A pending change of the feed is left to its own event, which a withdrawal must not miss.
-        self.dialect.sends_job_on_retarget()
-            && self.client.is_difficulty_outdated(shortest.get())
-            && !self.jobs.has_changed().unwrap_or(true)
+        self.dialect.sends_job_on_retarget() && self.client.is_difficulty_outdated(shortest.get())
     }
 
     /// Returns the idle timeout. It grows with the share interval, because a miner that ignores
@@ -258,7 +282,7 @@ impl<C: Coin, D: Dialect<C>> Connection<C, D> {
         self.timeouts.idle.max(interval * IDLE_INTERVALS)
     }
 
-    fn next_timer(&self) -> Instant {
+    pub(super) fn next_timer(&self) -> Instant {
         let idle = self.last_input + self.idle_max();
         let next = match self.dialect.is_ready() {
             true => idle.min(self.next_ping).min(self.next_vardiff),
@@ -301,7 +325,8 @@ impl<C: Coin, D: Dialect<C>> Connection<C, D> {
     }
 
     async fn flush(&mut self) -> Result<(), &'static str> {
-        match tokio::time::timeout(self.timeouts.write, self.dialect.flush()).await {
+        let flush = poll_fn(|cx| self.dialect.poll_flush(cx));
+        match tokio::time::timeout(self.timeouts.write, flush).await {
             Err(_) => Err("slow"),
             Ok(Err(_)) => Err("client"),
             Ok(Ok(())) => Ok(()),
@@ -379,39 +404,4 @@ fn burst_start() -> Instant {
     let now = Instant::now();
     // The subtraction can underflow right after the machine boots.
     now.checked_sub(UNPROVEN_BURST).unwrap_or(now)
-}
-
-/// Reads the next input, but not before `at`. Cancel safe.
-async fn read_from<C: Coin, D: Dialect<C>>(at: Option<Instant>, dialect: &mut D) -> D::Input {
-    match at {
-        Some(at) => tokio::time::sleep_until(at).await,
-        // A buffer full of lines must not starve the other connections on this thread (guarantee
-        // P9).
-        None => tokio::task::coop::consume_budget().await,
-    }
-    dialect.read().await
-}
-
-/// Waits for a shutdown, a disconnect request, or the node to become unavailable.
-async fn wait_for_close<I>(
-    client: Arc<Client>,
-    drain: CancellationToken,
-    availability: Availability,
-) -> Event<I> {
-    tokio::select! {
-        biased;
-        () = drain.cancelled() => Event::Drain,
-        _ = client.disconnect_signal().wait() => Event::Disconnect,
-        reason = availability.until_unavailable() => Event::Unavailable(reason.message()),
-    }
-}
-
-/// Waits until the connection's worker is banned.
-async fn wait_for_ban(ban: &mut Option<watch::Receiver<Option<BanInfo>>>) {
-    if let Some(ban) = ban
-        && ban.wait_for(Option::is_some).await.is_ok()
-    {
-        return;
-    }
-    std::future::pending().await
 }

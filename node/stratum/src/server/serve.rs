@@ -12,10 +12,8 @@ use crate::context::Context;
 use crate::dialect::Dialect;
 use crate::dialect::lines::{LineSession, Lines};
 use crate::server::connection::Connection;
+use crate::server::slot::{PANICKED, Slot};
 use crate::shared::Shared;
-
-/// Disconnect reason for a task that ends without reporting one.
-const PANICKED: &str = "panic";
 
 impl Shared {
     /// Counts and logs a rejected connection.
@@ -30,18 +28,18 @@ impl Shared {
 
 impl<C: Coin> Context<C> {
     /// Serves a connection of a line protocol until it closes; `open` creates its session.
-    pub async fn serve_lines(
+    pub fn serve_lines(
         self: Arc<Self>,
         incoming: IncomingConnection,
         open: fn(Arc<Client>, &Self) -> Box<dyn LineSession<C>>,
-    ) {
+    ) -> impl Future<Output = ()> + Send {
         let IncomingConnection { stream, info, permit, hello_until } = incoming;
         let context = self.clone();
         let lines = move |client: &Arc<Client>| {
             let session = open(client.clone(), &context);
             Lines::new(stream, client.clone(), session, context.shared.line_bytes_max)
         };
-        self.serve(info, permit, hello_until, lines).await;
+        self.serve(info, permit, hello_until, lines)
     }
 
     /// Serves a connection until it closes; `open` creates its dialect. The miner must log in by
@@ -66,9 +64,10 @@ impl<C: Coin> Context<C> {
             reason: PANICKED,
             _permit: permit,
         };
-        let dialect = open(&client);
-        let connection = Connection::new(dialect, self.clone(), client, responses, hello_until);
-        guard.reason = connection.serve(shared.drain.clone()).await;
+        let slot = Slot::register(client.clone(), &self);
+        let connection =
+            Box::new(Connection::new(open(&client), self.clone(), client, responses, hello_until));
+        guard.reason = slot.serve(connection, shared).await;
         if guard.client.account.get().is_none() {
             shared.bans.record_malformed(remote.ip(), guard.reason);
         }
@@ -102,6 +101,7 @@ impl Drop for ConnectionGuard {
 #[cfg(test)]
 mod tests {
     use std::io;
+    use std::task::{self, Poll};
 
     use super::*;
     use crate::client::ShareResponse;
@@ -117,7 +117,9 @@ mod tests {
         fn is_ready(&self) -> bool {
             true
         }
-        async fn read(&mut self) {}
+        fn poll_read(&mut self, _: &mut task::Context<'_>) -> Poll<()> {
+            Poll::Ready(())
+        }
         fn handle_input(&mut self, (): (), _: &Context<TestCoin>) -> Next {
             panic!("made to panic by the test");
         }
@@ -125,8 +127,8 @@ mod tests {
         fn job(&mut self, _: &Arc<TestJob>, _: &Context<TestCoin>) {}
         fn ping(&mut self) {}
         fn close_message(&mut self, _: &str) {}
-        async fn flush(&mut self) -> io::Result<()> {
-            Ok(())
+        fn poll_flush(&mut self, _: &mut task::Context<'_>) -> Poll<io::Result<()>> {
+            Poll::Ready(Ok(()))
         }
         async fn close(&mut self, _: &'static str) {}
     }

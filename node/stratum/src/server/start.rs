@@ -8,12 +8,14 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use raftpool_coin::Payees;
 use raftpool_ledger::{Clock, Cluster};
+use raftpool_net::tls::server_config;
 use tokio::net::TcpListener;
 use tokio::runtime::Handle;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
 use super::accept::Acceptor;
+use super::broadcast::Broadcast;
 use super::connection::Timeouts;
 use super::handshake::Port;
 use super::listener::Listener;
@@ -103,6 +105,7 @@ impl StratumServer {
 
         let shared = context.shared.clone();
         let (connections, drain) = (shared.connections.clone(), shared.drain.clone());
+        connections.spawn(Broadcast::new(context.clone()).run());
         let acceptors = ports.into_iter().map(|port| Acceptor::new(shared.clone(), port));
         let acceptors: Vec<_> = acceptors.collect();
         for (index, (listener, address)) in listeners.into_iter().enumerate() {
@@ -149,9 +152,7 @@ fn open_ports<C: Coin>(
     config: &StratumConfig,
     context: &Arc<Context<C>>,
 ) -> Result<Vec<Port>, StratumError> {
-    let tls = config.certificate.as_ref();
-    let tls = tls.map(|certificate| certificate.server_config());
-    let tls = tls.transpose().map_err(StratumError::Tls)?;
+    let tls = config.certificate.clone().map(|certificate| Arc::new(server_config(certificate)));
     let port = |listener: &Listener| {
         let Listener { address, protocol, .. } = listener;
         let handler =
@@ -224,7 +225,8 @@ fn build<C: Coin>(
         requests_before_authorization_max: config.requests_before_authorization_max,
         shares_in_flight_max: config.shares_in_flight_per_connection,
     });
-    let context = Arc::new(Context { shared, coin, verifier, validator });
+    let new_recipients = Mutex::default();
+    let context = Arc::new(Context { shared, coin, verifier, validator, new_recipients });
     Ok((context, batcher, ban_proposer))
 }
 

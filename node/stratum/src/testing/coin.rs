@@ -1,5 +1,5 @@
-//! A test coin with a single job. A share's work is a number, which is also the difficulty that it
-//! achieves.
+//! A test coin whose jobs differ only in their number. A share's work is a number, which is also
+//! the difficulty that it achieves.
 //!
 //! Its miners send `login USER` and `share NUMBER`. They receive `job DIFFICULTY`, `ok`, `error
 //! MESSAGE` and `reconnect`.
@@ -23,11 +23,11 @@ pub(crate) const WITHDRAWN: &str = "unsupported fork";
 pub(crate) const NOT_READY: &str = "the hasher is not ready";
 const NETWORK_DIFFICULTY: u64 = 1 << 56;
 
-pub(crate) struct TestJob;
+pub(crate) struct TestJob(pub(crate) u64);
 
 impl Job for TestJob {
     fn number(&self) -> u64 {
-        1
+        self.0
     }
     fn height(&self) -> u64 {
         100
@@ -51,9 +51,13 @@ pub(crate) struct TestCoin {
 impl TestCoin {
     pub(crate) fn new() -> Arc<Self> {
         Arc::new(Self {
-            job: watch::Sender::new(Some(Arc::new(TestJob))),
+            job: watch::Sender::new(Some(Arc::new(TestJob(1)))),
             is_hasher_ready: Arc::new(AtomicBool::new(true)),
         })
+    }
+
+    pub(crate) fn publish(&self, number: u64) {
+        self.job.send_replace(Some(Arc::new(TestJob(number))));
     }
 
     pub(crate) fn withdraw(&self) {
@@ -169,7 +173,7 @@ impl Session {
             Some(("share", work)) => {
                 let share = SubmittedShare {
                     id: RequestId::null(),
-                    job: Arc::new(TestJob),
+                    job: Arc::new(TestJob(1)),
                     work: work.parse().unwrap(),
                     difficulty: self.difficulty,
                 };

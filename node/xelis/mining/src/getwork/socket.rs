@@ -3,10 +3,11 @@
 use std::error::Error;
 use std::io;
 use std::sync::Arc;
+use std::task::{self, Poll, ready};
 use std::time::Duration;
 
 use axum::extract::ws::{CloseFrame, Message, WebSocket, close_code};
-use futures_util::SinkExt;
+use futures_util::{SinkExt, StreamExt};
 use raftpool_stratum::{Dialect, Next, ShareResponse};
 use tokio_tungstenite::tungstenite;
 
@@ -26,12 +27,14 @@ pub(crate) struct Socket {
     socket: WebSocket,
     session: Session,
     out: Vec<Message>,
+    /// Whether the socket has taken messages that it has not written yet.
+    needs_flush: bool,
     close_message: Option<String>,
 }
 
 impl Socket {
     pub(crate) fn new(socket: WebSocket, session: Session) -> Self {
-        Self { socket, session, out: Vec::new(), close_message: None }
+        Self { socket, session, out: Vec::new(), needs_flush: false, close_message: None }
     }
 }
 
@@ -47,8 +50,8 @@ impl Dialect<Xelis> for Socket {
         self.session.needs_job()
     }
 
-    async fn read(&mut self) -> Self::Input {
-        self.socket.recv().await
+    fn poll_read(&mut self, cx: &mut task::Context<'_>) -> Poll<Self::Input> {
+        self.socket.poll_next_unpin(cx)
     }
 
     fn handle_input(&mut self, message: Self::Input, context: &Context) -> Next {
@@ -88,14 +91,17 @@ impl Dialect<Xelis> for Socket {
         self.close_message = Some(message.to_owned());
     }
 
-    async fn flush(&mut self) -> io::Result<()> {
-        if self.out.is_empty() {
-            return Ok(());
+    fn poll_flush(&mut self, cx: &mut task::Context<'_>) -> Poll<io::Result<()>> {
+        while !self.out.is_empty() {
+            ready!(self.socket.poll_ready_unpin(cx)).map_err(io::Error::other)?;
+            self.needs_flush = true;
+            self.socket.start_send_unpin(self.out.remove(0)).map_err(io::Error::other)?;
         }
-        for message in self.out.drain(..) {
-            self.socket.feed(message).await.map_err(io::Error::other)?;
+        if self.needs_flush {
+            ready!(self.socket.poll_flush_unpin(cx)).map_err(io::Error::other)?;
+            self.needs_flush = false;
         }
-        self.socket.flush().await.map_err(io::Error::other)
+        Poll::Ready(Ok(()))
     }
 
     async fn close(&mut self, reason: &'static str) {
