@@ -61,7 +61,7 @@ impl Status {
             open_payout,
             open_payouts: open.into_iter().map(OpenPayout::new).collect(),
             settings: view.settings()?.map(AdminSettings::from),
-            changes: changes.into_iter().map(ChangeByHand::from).collect(),
+            changes: changes.iter().map(ChangeByHand::brief).collect::<Result<_, _>>()?,
         })
     }
 }

@@ -85,41 +85,13 @@ impl Incident {
     /// operators or a single miner.
     pub(crate) fn of(audit: Audit) -> Option<Self> {
         let (kind, payout_id) = match audit.change {
-            Change::Paused => (IncidentKind::PayoutsPaused, None),
-            Change::Resumed => (IncidentKind::PayoutsResumed, None),
-            Change::PayoutsReconciled { is_complete: true } => {
-                (IncidentKind::PayoutsReconciled, None)
-            }
-            Change::PayoutRejected { payout_id } => (IncidentKind::PayoutRejected, Some(payout_id)),
-            Change::PayoutAbandoned { payout_id } => {
-                (IncidentKind::PayoutAbandoned, Some(payout_id))
-            }
+            Change::Paused(true) => (IncidentKind::PayoutsPaused, None),
+            Change::Paused(false) => (IncidentKind::PayoutsResumed, None),
+            Change::PayoutsReconciled(true) => (IncidentKind::PayoutsReconciled, None),
+            Change::PayoutRejected(id) => (IncidentKind::PayoutRejected, Some(id)),
+            Change::PayoutAbandoned(id) => (IncidentKind::PayoutAbandoned, Some(id)),
             Change::Settings(_) => (IncidentKind::SettingsChanged, None),
-            Change::TokenCreated { .. }
-            | Change::TokenRevoked { .. }
-            | Change::TokenRequired { .. }
-            | Change::Branding(_)
-            | Change::NodeInvitation(_)
-            | Change::FundsMoved(_)
-            | Change::BalancesImported(_)
-            | Change::MoveReversed { .. }
-            | Change::TimeRewound { .. }
-            | Change::PriceSet(_)
-            | Change::Gateway { .. }
-            | Change::BlockAdopted { .. }
-            | Change::BlockDiscarded { .. }
-            | Change::PayoutsReconciled { is_complete: false }
-            | Change::PayoutApproved { .. }
-            | Change::PayoutReleased { .. }
-            | Change::AddressHeld { .. }
-            | Change::PreferencesSet { .. }
-            | Change::UserManaged(_)
-            | Change::WorkerBanned { .. }
-            | Change::BanLifted { .. }
-            | Change::BroadBanImposed { .. }
-            | Change::BroadBanLifted { .. }
-            | Change::StrayAcknowledged { .. }
-            | Change::BlockConfirmed { .. } => return None,
+            _ => return None,
         };
         // The reason for a pause is already public while payouts are paused.
         let is_public = kind == IncidentKind::PayoutsPaused;

@@ -54,7 +54,7 @@ pub(crate) async fn incidents(
             PageBack::filtered(page.before, page.limit, SCAN_MAX, read, |audit| {
                 let is_wanted = |of: &Incident| what.is_none_or(|what| of.what == what);
                 let after = match &audit.change {
-                    Change::Settings(after) => Some(after.as_ref().clone()),
+                    Change::Settings(after) => Some(after.clone()),
                     _ => None,
                 };
                 let mut incident = Incident::of(audit).filter(is_wanted);

@@ -5,7 +5,7 @@ use raftpool_ledger::bans::BanTarget;
 use raftpool_ledger::command::MoveFunds;
 use raftpool_ledger::operators::role_name;
 use raftpool_ledger::price::format_price;
-use raftpool_ledger::view::{self, Audit, LedgerView, UserAction, account_name};
+use raftpool_ledger::view::{self, Audit, Change, LedgerView, UserAction, account_name};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -44,27 +44,49 @@ pub struct ChangeByHand {
 }
 
 impl ChangeByHand {
-    /// Returns one row per change made by a command, last change first.
+    /// Returns one row per change made by a command, last change first. Rows use the affected
+    /// account's current name if the account still exists.
     pub(crate) fn rows(view: &LedgerView<'_>, mut audit: Audit) -> Result<Vec<Self>, StateError> {
         let mut changes = std::mem::take(&mut audit.more);
         changes.insert(0, audit.change.clone());
-        let row = |change| Self::read(view, Audit { change, ..audit.clone() });
+        let row = |mut change| {
+            if let Change::UserManaged(managed) = &mut change
+                && let Some(user) = view.user(managed.user_id)?
+            {
+                managed.name = user.name;
+            }
+            let (kind, about, amount) = describe(&change)?;
+            Ok(Self {
+                reversed_at_index: view.reversal_of(audit.index)?,
+                amount_atomic: amount.read(view)?.map(Decimal::from),
+                ..Self::new(&audit, &change, kind, about)
+            })
+        };
         changes.into_iter().rev().map(row).collect()
     }
 
-    /// Converts an audit record, using the affected account's current name if the account still
-    /// exists.
-    fn read(view: &LedgerView<'_>, mut audit: Audit) -> Result<Self, StateError> {
-        if let view::Change::UserManaged(managed) = &mut audit.change
-            && let Some(user) = view.user(managed.user_id)?
-        {
-            managed.name = user.name;
+    /// Returns the first change of a command, without its amount and reversal.
+    pub(crate) fn brief(audit: &Audit) -> Result<Self, StateError> {
+        let (kind, about, _) = describe(&audit.change)?;
+        Ok(Self::new(audit, &audit.change, kind, about))
+    }
+
+    fn new(audit: &Audit, change: &Change, kind: ChangeKind, about: Option<String>) -> Self {
+        Self {
+            index: audit.index,
+            time_ms: audit.time_ms,
+            author: audit.author.clone(),
+            author_id: audit.author_id.map(|id| format!("{id:016x}")),
+            amount_atomic: None,
+            reason: audit.reason.clone(),
+            change: kind.into(),
+            about,
+            reversed_at_index: None,
+            settings: match change {
+                Change::Settings(settings) => Some(settings.clone().into()),
+                _ => None,
+            },
         }
-        Ok(Self {
-            reversed_at_index: view.reversal_of(audit.index)?,
-            amount_atomic: amount(view, &audit.change)?.map(Decimal::from),
-            ..audit.into()
-        })
     }
 
     /// Returns whether every search term occurs in the author, kind, subject or reason, ignoring
@@ -77,148 +99,131 @@ impl ChangeByHand {
     }
 }
 
-impl From<Audit> for ChangeByHand {
-    fn from(audit: Audit) -> Self {
-        Self {
-            index: audit.index,
-            time_ms: audit.time_ms,
-            author: audit.author,
-            author_id: audit.author_id.map(|id| format!("{id:016x}")),
-            amount_atomic: None,
-            reason: audit.reason,
-            about: about(&audit.change),
-            reversed_at_index: None,
-            settings: match &audit.change {
-                view::Change::Settings(settings) => Some(settings.as_ref().clone().into()),
-                _ => None,
-            },
-            change: ChangeKind::from(&audit.change).into(),
-        }
+/// The amount that a change concerns.
+enum Amount {
+    None,
+    Atomic(u64),
+    /// The total of the payout with this ID.
+    OfPayout(u64),
+}
+
+impl Amount {
+    fn read(self, view: &LedgerView<'_>) -> Result<Option<u64>, StateError> {
+        Ok(match self {
+            Self::None => None,
+            Self::Atomic(amount_atomic) => Some(amount_atomic),
+            Self::OfPayout(id) => {
+                view.payout(id)?.map(|it| it.payees.iter().map(|payee| payee.debit_atomic).sum())
+            }
+        })
     }
 }
 
-impl From<&view::Change> for ChangeKind {
-    fn from(change: &view::Change) -> Self {
-        match change {
-            view::Change::PayoutApproved { .. } => Self::PayoutApproved,
-            view::Change::PayoutRejected { .. } => Self::PayoutRejected,
-            view::Change::PayoutsReconciled { .. } => Self::PayoutsReconciled,
-            view::Change::PayoutAbandoned { .. } => Self::PayoutAbandoned,
-            view::Change::PayoutReleased { .. } => Self::PayoutReleased,
-            view::Change::AddressHeld { is_held: true, .. } => Self::AddressHeld,
-            view::Change::AddressHeld { .. } => Self::AddressNotHeld,
-            view::Change::PreferencesSet { .. } => Self::PreferencesSet,
-            view::Change::Settings(_) => Self::SettingsChanged,
-            view::Change::Branding(_) => Self::BrandingChanged,
-            view::Change::NodeInvitation(it) if it.node_id == 0 => Self::NodeInvited,
-            view::Change::NodeInvitation(_) => Self::NodeJoined,
-            view::Change::Paused => Self::PayoutsPaused,
-            view::Change::Resumed => Self::PayoutsResumed,
-            view::Change::TokenCreated { .. } => Self::TokenMade,
-            view::Change::TokenRevoked { .. } => Self::TokenRevoked,
-            view::Change::TokenRequired { is_required: true, .. } => Self::TokenRequired,
-            view::Change::TokenRequired { .. } => Self::TokenNotRequired,
-            view::Change::FundsMoved(_) => Self::FundsMoved,
-            view::Change::MoveReversed { .. } => Self::MoveReversed,
-            view::Change::BalancesImported(summary) if summary.is_undone => Self::ImportUndone,
-            view::Change::BalancesImported(_) => Self::BalancesImported,
-            view::Change::TimeRewound { .. } => Self::TimeRewound,
-            view::Change::Gateway { .. } => Self::GatewayChanged,
-            view::Change::PriceSet(change) => change.action().into(),
-            view::Change::BlockAdopted { .. } => Self::BlockDistributed,
-            view::Change::BlockDiscarded { .. } => Self::BlockDiscarded,
-            view::Change::BanLifted { .. } | view::Change::BroadBanLifted { .. } => Self::BanLifted,
-            view::Change::BroadBanImposed { target, .. } => match target {
-                BanTarget::Address(_) => Self::AddressBanned,
-                BanTarget::Network(_) => Self::NetworkBanned,
-            },
-            view::Change::StrayAcknowledged { .. } => Self::BlockAcknowledged,
-            view::Change::BlockConfirmed { .. } => Self::BlockConfirmed,
-            view::Change::WorkerBanned { .. } => Self::WorkerBanned,
-            view::Change::UserManaged(managed) => match managed.action() {
-                UserAction::Created => Self::AccountCreated,
-                UserAction::RoleSet => Self::RoleSet,
-                UserAction::Activated => Self::AccountActivated,
-                UserAction::Suspended => Self::AccountSuspended,
-                UserAction::Unlocked => Self::AccountUnlocked,
-                UserAction::FactorsRemoved => Self::FactorsRemoved,
-                UserAction::CredentialsEnded => Self::AccountLoggedOut,
-                UserAction::Deleted => Self::AccountDeleted,
-                UserAction::PasswordSet => Self::PasswordSet,
-                UserAction::PayeeConfirmed => Self::PayeeConfirmed,
-                UserAction::FactorsChanged => Self::FactorsChanged,
-                UserAction::Invited => Self::OperatorInvited,
-                UserAction::InvitationRevoked => Self::InvitationRevoked,
-            },
-        }
-    }
-}
-
-fn amount(view: &LedgerView<'_>, change: &view::Change) -> Result<Option<u64>, StateError> {
-    use view::Change as C;
+/// Returns the kind of a change, a short description of its subject, and its amount.
+fn describe(change: &Change) -> Result<(ChangeKind, Option<String>, Amount), StateError> {
+    use ChangeKind as Kind;
+    let bare = |kind| (kind, None, Amount::None);
+    let about = |kind, subject: &str| (kind, Some(subject.to_owned()), Amount::None);
+    let funds = |kind, subject, atomic| (kind, Some(subject), Amount::Atomic(atomic));
+    let payout = |kind, id| (kind, Some(format!("payout {id}")), Amount::OfPayout(id));
     Ok(match change {
-        C::PayoutApproved { payout_id }
-        | C::PayoutRejected { payout_id }
-        | C::PayoutReleased { payout_id }
-        | C::PayoutAbandoned { payout_id } => {
-            let payout = view.payout(*payout_id)?;
-            payout.map(|it| it.payees.iter().map(|payee| payee.debit_atomic).sum())
+        Change::Settings(_) => bare(Kind::SettingsChanged),
+        Change::BrandingChanged(it) => {
+            about(Kind::BrandingChanged, &crate::branding::types::summary(it))
         }
-        C::PreferencesSet { threshold_atomic: atomic, .. }
-        | C::StrayAcknowledged { amount_atomic: atomic, .. }
-        | C::BlockConfirmed { amount_atomic: atomic, .. }
-        | C::BlockAdopted { amount_atomic: atomic, .. } => Some(*atomic),
-        C::FundsMoved(funds) | C::MoveReversed { original: funds, .. } => Some(funds.amount_atomic),
-        C::BalancesImported(summary) => Some(summary.amount_atomic),
-        _ => None,
+        Change::NodeInvitation(it) => {
+            let kind = if it.node_id == 0 { Kind::NodeInvited } else { Kind::NodeJoined };
+            about(kind, &invitation_summary(it))
+        }
+        Change::TimeRewound(by_ms) => about(Kind::TimeRewound, &format!("by {} s", by_ms / 1_000)),
+        Change::UserManaged(it) => about(user_change_kind(it.action()), &user_summary(it)),
+
+        Change::Paused(true) => bare(Kind::PayoutsPaused),
+        Change::Paused(false) => bare(Kind::PayoutsResumed),
+        Change::PayoutsReconciled(_) => bare(Kind::PayoutsReconciled),
+        Change::PayoutApproved(id) => payout(Kind::PayoutApproved, *id),
+        Change::PayoutRejected(id) => payout(Kind::PayoutRejected, *id),
+        Change::PayoutReleased(id) => payout(Kind::PayoutReleased, *id),
+        Change::PayoutAbandoned(id) => payout(Kind::PayoutAbandoned, *id),
+        Change::Gateway(it) => about(Kind::GatewayChanged, &it.summary),
+        Change::PriceSet(it) => {
+            (it.action().into(), it.price.as_ref().map(format_price), Amount::None)
+        }
+
+        Change::FundsMoved(it) => funds(Kind::FundsMoved, move_summary(it), it.amount_atomic),
+        Change::MoveReversed(it) => {
+            let original = it.original.clone().unwrap_or_default();
+            let subject = format!("move {}: {}", it.index, move_summary(&original));
+            funds(Kind::MoveReversed, subject, original.amount_atomic)
+        }
+        Change::BalancesImported(it) => {
+            let kind = if it.is_undone { Kind::ImportUndone } else { Kind::BalancesImported };
+            funds(kind, format!("addresses: {}", it.miners), it.amount_atomic)
+        }
+
+        Change::StrayAcknowledged(it) => {
+            funds(Kind::BlockAcknowledged, hex::encode(&it.hash), it.amount_atomic)
+        }
+        Change::BlockConfirmed(it) => {
+            funds(Kind::BlockConfirmed, hex::encode(&it.hash), it.amount_atomic)
+        }
+        Change::BlockAdopted(it) => {
+            funds(Kind::BlockDistributed, hex::encode(&it.hash), it.amount_atomic)
+        }
+        Change::BlockDiscarded(hash) => about(Kind::BlockDiscarded, &hex::encode(hash)),
+
+        Change::AddressHeld(it) if it.is_held => about(Kind::AddressHeld, &it.miner),
+        Change::AddressHeld(it) => about(Kind::AddressNotHeld, &it.miner),
+        Change::PreferencesSet(it) => {
+            funds(Kind::PreferencesSet, it.miner.clone(), it.payout_threshold_atomic)
+        }
+        Change::TokenMade(it) => about(Kind::TokenMade, &it.miner),
+        Change::TokenRevoked(it) => about(Kind::TokenRevoked, &it.miner),
+        Change::TokenRequired(it) if it.is_required => about(Kind::TokenRequired, &it.miner),
+        Change::TokenRequired(it) => about(Kind::TokenNotRequired, &it.miner),
+
+        Change::WorkerBanned(it) => {
+            about(Kind::WorkerBanned, &format!("{}.{}", it.miner, it.worker))
+        }
+        Change::BanLifted(it) => about(Kind::BanLifted, &it.miner),
+        Change::BroadBanImposed(it) => match BanTarget::read(&it.miner, &it.network)? {
+            BanTarget::Address(address) => about(Kind::AddressBanned, &address),
+            BanTarget::Network(network) => about(Kind::NetworkBanned, &network.to_string()),
+        },
+        Change::BroadBanLifted(it) => {
+            about(Kind::BanLifted, &BanTarget::read(&it.miner, &it.network)?.to_string())
+        }
     })
 }
 
-/// Returns a short description of the subject of a change.
-fn about(change: &view::Change) -> Option<String> {
-    use view::Change as C;
-    match change {
-        C::PayoutApproved { payout_id }
-        | C::PayoutRejected { payout_id }
-        | C::PayoutReleased { payout_id }
-        | C::PayoutAbandoned { payout_id } => Some(format!("payout {payout_id}")),
-        C::AddressHeld { miner, .. }
-        | C::PreferencesSet { miner, .. }
-        | C::TokenCreated { miner, .. }
-        | C::TokenRevoked { miner, .. }
-        | C::TokenRequired { miner, .. }
-        | C::BanLifted { miner, .. } => Some(miner.clone()),
-        C::StrayAcknowledged { hash, .. }
-        | C::BlockConfirmed { hash, .. }
-        | C::BlockAdopted { hash, .. }
-        | C::BlockDiscarded { hash } => Some(hex::encode(hash)),
-        C::Branding(change) => Some(crate::branding::types::summary(change)),
-        C::FundsMoved(funds) => Some(move_summary(funds)),
-        C::NodeInvitation(invitation) => Some(invitation_summary(invitation)),
-        C::BalancesImported(summary) => Some(format!("addresses: {}", summary.miners)),
-        C::Gateway { summary, .. } => Some(summary.clone()),
-        C::PriceSet(change) => change.price.as_ref().map(format_price),
-        C::TimeRewound { by_ms } => Some(format!("by {} s", by_ms / 1_000)),
-        C::MoveReversed { index, original } => {
-            Some(format!("move {index}: {}", move_summary(original)))
+fn user_change_kind(action: UserAction) -> ChangeKind {
+    match action {
+        UserAction::Created => ChangeKind::AccountCreated,
+        UserAction::RoleSet => ChangeKind::RoleSet,
+        UserAction::Activated => ChangeKind::AccountActivated,
+        UserAction::Suspended => ChangeKind::AccountSuspended,
+        UserAction::Unlocked => ChangeKind::AccountUnlocked,
+        UserAction::FactorsRemoved => ChangeKind::FactorsRemoved,
+        UserAction::CredentialsEnded => ChangeKind::AccountLoggedOut,
+        UserAction::Deleted => ChangeKind::AccountDeleted,
+        UserAction::PasswordSet => ChangeKind::PasswordSet,
+        UserAction::PayeeConfirmed => ChangeKind::PayeeConfirmed,
+        UserAction::FactorsChanged => ChangeKind::FactorsChanged,
+        UserAction::Invited => ChangeKind::OperatorInvited,
+        UserAction::InvitationRevoked => ChangeKind::InvitationRevoked,
+    }
+}
+
+fn user_summary(managed: &view::UserManaged) -> String {
+    let name = match managed.name.as_str() {
+        "" => format!("account {:016x}", managed.user_id),
+        name => name.to_owned(),
+    };
+    match managed.action() {
+        UserAction::Created | UserAction::RoleSet | UserAction::Invited => {
+            format!("{name}, role {}", role_name(managed.role()))
         }
-        C::BroadBanImposed { target, .. } | C::BroadBanLifted { target } => {
-            Some(target.to_string())
-        }
-        C::WorkerBanned { miner, worker, .. } => Some(format!("{miner}.{worker}")),
-        C::UserManaged(managed) => {
-            let name = match managed.name.as_str() {
-                "" => format!("account {:016x}", managed.user_id),
-                name => name.to_owned(),
-            };
-            Some(match managed.action() {
-                UserAction::Created | UserAction::RoleSet | UserAction::Invited => {
-                    format!("{name}, role {}", role_name(managed.role()))
-                }
-                _ => name,
-            })
-        }
-        C::Settings(_) | C::Paused | C::Resumed | C::PayoutsReconciled { .. } => None,
+        _ => name,
     }
 }
 
