@@ -92,11 +92,11 @@ impl TestBrowser {
 
     /// Sends a request, retrying until the deadline on 429 and 503, which occur during elections.
     pub async fn request(&mut self, method: &str, path: &str, body: Value) -> Result<Reply> {
-        let (browser, reply) = wait::until(path, DEADLINE, || async {
+        let (browser, reply) = wait::until_ok(path, || async {
             let mut browser = self.clone();
             let reply = browser.request_once(method, path, &body).await?;
             ensure!(![429, 503].contains(&reply.status), "{reply:?}");
-            Ok(Some((browser, reply)))
+            Ok((browser, reply))
         })
         .await?;
         *self = browser;

@@ -3,12 +3,10 @@
 //! Membership can change while other tasks use the cluster, so all methods take shared references.
 //! Call [`ClusterPool::members`] each time instead of caching its result.
 
-mod clock;
 mod commands;
-mod crash;
+mod faults;
 mod in_process;
 mod member;
-mod strays;
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -86,6 +84,13 @@ impl Default for ClusterOptions {
     }
 }
 
+impl ClusterOptions {
+    /// Returns the default options without proxies and fault injection.
+    pub fn plain() -> Self {
+        Self { is_plain: true, ..Self::default() }
+    }
+}
+
 /// A simulated network and the nodes of a cluster.
 pub struct ClusterPool {
     // Field order matters: processes must exit before their files are removed.
@@ -149,9 +154,9 @@ impl ClusterPool {
         }
         self.wait_healthy(HEALING_DEADLINE).await?;
         let initial_members = &initial_members;
-        wait::until("every node serves miners", DEADLINE, || async move {
+        wait::until_true("every node serves miners", || async move {
             let mut all = initial_members.iter();
-            Ok(all.all(|member| member.process.stratum().is_some()).then_some(()))
+            Ok(all.all(|member| member.process.stratum().is_some()))
         })
         .await
     }

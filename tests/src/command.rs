@@ -66,9 +66,7 @@ impl NodeProcess {
     /// Adds `lines` to `[settings]` in the node's configuration, runs `pool apply`, and returns its
     /// stdout.
     pub fn apply_settings(&self, lines: &str) -> Result<String> {
-        let file = std::fs::read_to_string(self.config_file())?;
-        let changed = file.replace("[settings]", &format!("[settings]\n{lines}"));
-        std::fs::write(self.config_file(), changed)?;
+        self.replace_in_config("[settings]", &format!("[settings]\n{lines}"))?;
         self.run_cli(&["pool", "apply"], &["--yes"])
     }
 

@@ -79,8 +79,12 @@ impl SimulatedNetwork {
     pub async fn advance_time(&self, time_ms: u64) -> Result<()> {
         let offset_ms = time_ms.cast_signed() - now_ms().cast_signed();
         write_clock_file(&self.clock_file(), offset_ms)?;
-        let blocks = json!({"count": self.stable_depth + 2});
-        self.control("produce_blocks", blocks).await.map(drop)
+        self.produce_blocks(self.stable_depth + 2).await
+    }
+
+    /// Adds blocks that pay somebody else.
+    pub async fn produce_blocks(&self, count: u64) -> Result<()> {
+        self.control("produce_blocks", json!({"count": count})).await.map(drop)
     }
 
     /// Sends a request to the network's control endpoint.
@@ -98,7 +102,7 @@ impl SimulatedNetwork {
     /// Produces a block, and waits until each running node in `nodes` has a job on top of it. If
     /// the chain grows only this way, a stalled node cannot fall behind and make its shares stale.
     pub async fn produce_block_for(&self, nodes: &[&NodeProcess]) -> Result<()> {
-        self.control("produce_blocks", json!({"count": 1})).await?;
+        self.produce_blocks(1).await?;
         let height = self.state().await?["height"].as_u64();
         for node in nodes {
             wait::until("the node has the new job", DEADLINE, || async {

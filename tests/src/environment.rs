@@ -1,6 +1,8 @@
 //! Environment variables that configure tests and benchmarks.
 
 use anyhow::{Context, Result, ensure};
+use rand::SeedableRng;
+use rand::rngs::StdRng;
 
 /// Parses a numeric environment variable, or returns `default` if it is unset.
 pub fn number(variable: &str, default: u64) -> Result<u64> {
@@ -17,4 +19,14 @@ pub fn skip(reason: &str) -> Result<()> {
     ensure!(!is_ci, "this test must run in CI, but {reason}");
     println!("skipped: {reason}");
     Ok(())
+}
+
+/// Returns a generator seeded from `RAFTPOOL_TEST_SEED` or a fixed seed.
+pub fn seeded() -> StdRng {
+    StdRng::seed_from_u64(raftpool_testkit::seed(7))
+}
+
+/// Returns the number of rounds for a crash test: `RAFTPOOL_TEST_ROUNDS`, or `default`.
+pub fn rounds(default: u32) -> u32 {
+    raftpool_testkit::setting("RAFTPOOL_TEST_ROUNDS", default.into()) as u32
 }

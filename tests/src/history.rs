@@ -1,5 +1,6 @@
 //! Writes months of pool history directly into a ledger.
 
+mod measurement;
 mod month;
 
 use std::sync::Arc;
@@ -14,7 +15,8 @@ use rand::prelude::*;
 use crate::credits::{Writer, noon_ms, pps_share};
 use crate::processes::MINERS;
 
-pub use month::{BusyMonth, Sizes, archive_due_months};
+pub use measurement::{Cost, Measurement};
+pub use month::{Sizes, Standalone, archive_due_months, on_fatal};
 
 /// 1 January 2024.
 pub const NEW_YEAR: u64 = 19_723;

@@ -8,58 +8,31 @@
 
 #![forbid(unsafe_code)]
 
-pub mod processes;
-
-pub mod devnet;
-
-pub mod node;
-
-pub mod switches;
-
-pub mod command;
-
-pub mod configuration;
-
-pub mod miner;
-
-pub mod owner;
-
 pub mod account;
-
-pub mod loadgen;
-
-pub mod logins;
-
-pub mod tls;
-
 pub mod acme;
-
-pub mod dns_client;
-
-pub mod hosts;
-
-pub mod prometheus;
-
-pub mod s3;
-
-pub mod scenario;
-
-pub mod credits;
-
-pub mod history;
-
 pub mod cluster;
-
-pub mod proxy;
-
+pub mod command;
+pub mod configuration;
+pub mod credits;
+pub mod devnet;
 pub mod disk;
-
-pub mod upgrade;
-
-pub mod load;
-
-pub mod random;
-
+pub mod dns_client;
 pub mod environment;
-
+pub mod files;
+pub mod history;
+pub mod hosts;
+pub mod load;
+pub mod loadgen;
+pub mod logins;
+pub mod miner;
+pub mod node;
+pub mod owner;
+pub mod processes;
+pub mod prometheus;
+pub mod proxy;
+pub mod s3;
+pub mod scenario;
+pub mod switches;
+pub mod tls;
+pub mod upgrade;
 pub mod wait;

@@ -1,11 +1,11 @@
 //! Scripted miners that are spread over the nodes and reconnect after every disconnect, like real
 //! mining sites.
 
-mod locations;
 mod tally;
 
-use std::net::SocketAddr;
-use std::sync::Arc;
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::{IpAddr, SocketAddr};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
@@ -17,13 +17,11 @@ use tokio::task::JoinSet;
 use tokio::time::Instant;
 
 use crate::cluster::{ClusterPool, Member};
-use crate::dns_client;
 use crate::miner::ScriptedMiner;
-use crate::processes::{DEADLINE, MINERS};
+use crate::processes::MINERS;
 use crate::scenario::credited_by_worker;
-use crate::wait;
+use crate::{dns_client, wait};
 
-pub use locations::MinerLocations;
 pub use tally::{Tallies, Tally};
 
 /// Maximum time to connect and receive the first job.
@@ -120,14 +118,14 @@ impl Load {
     pub async fn stop_and_compare(self, nodes: &[Arc<Member>]) -> Result<Tally> {
         let tallies = self.stop().await;
         for node in nodes {
-            wait::until("the books have every share", DEADLINE, || async {
+            wait::until_ok("the books have every share", || async {
                 let mut violations = Vec::new();
                 for miner in MINERS {
                     let credited = credited_by_worker(&node.process, miner).await?;
                     violations.extend(tallies.check(miner, &credited));
                 }
                 ensure!(violations.is_empty(), "node {}: {violations:?}", node.id);
-                Ok(Some(()))
+                Ok(())
             })
             .await?;
         }
@@ -294,5 +292,59 @@ impl ResponseCursor {
         }
         (self.accepted, self.errors) = (miner.accepted, miner.rejected.len());
         tally
+    }
+}
+
+/// The current node of each miner. Clones share their state.
+#[derive(Debug, Clone, Default)]
+pub struct MinerLocations(Arc<Mutex<BTreeMap<u64, Location>>>);
+
+#[derive(Debug, Clone, Copy)]
+struct Location {
+    node: SocketAddr,
+    /// Time of the first accepted share on this node.
+    since: Instant,
+}
+
+impl MinerLocations {
+    /// Records that `node` accepted a share from `miner`.
+    pub fn record(&self, miner: u64, node: SocketAddr) {
+        let now = Instant::now();
+        let mut locations = self.lock();
+        let location = locations.entry(miner).or_insert(Location { node, since: now });
+        if location.node != node {
+            *location = Location { node, since: now };
+        }
+    }
+
+    /// Returns the miners whose latest accepted share was on `node`.
+    pub fn miners_at(&self, node: IpAddr) -> BTreeSet<u64> {
+        let locations = self.lock();
+        let on_node = locations.iter().filter(|(_, location)| location.node.ip() == node);
+        on_node.map(|(miner, _)| *miner).collect()
+    }
+
+    /// Returns the time from `start` until the last of `miners` had a share accepted on a node
+    /// other than `node`, or `None` if one of them has not yet.
+    pub fn time_to_move(
+        &self,
+        miners: &BTreeSet<u64>,
+        node: IpAddr,
+        start: Instant,
+    ) -> Option<Duration> {
+        let locations = self.lock();
+        let mut longest = Duration::ZERO;
+        for miner in miners {
+            let location = locations.get(miner)?;
+            if location.node.ip() == node || location.since < start {
+                return None;
+            }
+            longest = longest.max(location.since - start);
+        }
+        Some(longest)
+    }
+
+    fn lock(&self) -> MutexGuard<'_, BTreeMap<u64, Location>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -97,6 +97,12 @@ impl ScriptedMiner {
         Ok(())
     }
 
+    /// Submits `count` fresh nonces and reads their responses.
+    pub async fn submit_and_wait(&mut self, count: u64) -> Result<()> {
+        self.submit_fresh(count).await?;
+        self.read_responses().await
+    }
+
     /// Finds a share that meets `difficulty`, submits it and reads the response. Switches to new
     /// jobs as they arrive, because an unlucky search can outlast its job.
     pub async fn mine(&mut self, difficulty: u64) -> Result<()> {

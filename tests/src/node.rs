@@ -12,6 +12,7 @@ use serde_json::Value;
 use tokio::sync::Mutex;
 
 use crate::hosts::Host;
+use crate::miner::ScriptedMiner;
 use crate::processes::{DEADLINE, executable, strings};
 
 /// Timeout of an API request; a suspended node never responds.
@@ -168,16 +169,10 @@ impl NodeProcess {
 
     /// Waits for the node to exit.
     pub async fn wait_for_exit(&self) -> Result<()> {
-        let mut slot = self.process.lock().await;
-        let Some(mut process) = slot.take() else {
-            return Ok(());
-        };
-        let ended = tokio::time::timeout(DEADLINE, process.wait()).await;
-        self.remove_addresses_file();
-        match ended {
-            Ok(_) => Ok(()),
-            Err(_) => bail!("the node did not end; its log:\n{}", process.log_text()),
+        if self.is_running().await {
+            self.exit_code().await?;
         }
+        Ok(())
     }
 
     /// Returns whether the node is running, and cleans up if it has exited.
@@ -225,6 +220,17 @@ impl NodeProcess {
             None => &addresses.stratum,
         };
         listeners.first().copied()
+    }
+
+    /// Logs a miner in and waits for its first job.
+    pub async fn connect_miner(
+        &self,
+        address: &str,
+        worker: &str,
+        password: &str,
+    ) -> Result<ScriptedMiner> {
+        let stratum = self.stratum().context("the node serves no miners")?;
+        ScriptedMiner::connect(stratum, address, worker, password).await
     }
 
     /// Returns the API's JSON response to `GET path`. Fails on an error status.
@@ -288,6 +294,18 @@ impl NodeProcess {
 
     pub fn config_file(&self) -> PathBuf {
         self.directory.join("pool.toml")
+    }
+
+    /// Replaces `from`, which must occur, in the configuration file.
+    pub fn replace_in_config(&self, from: &str, to: &str) -> Result<()> {
+        let text = std::fs::read_to_string(self.config_file())?;
+        ensure!(text.contains(from), "`{from}` is not in {text}");
+        Ok(std::fs::write(self.config_file(), text.replace(from, to))?)
+    }
+
+    pub fn append_to_config(&self, sections: &str) -> Result<()> {
+        let text = std::fs::read_to_string(self.config_file())?;
+        Ok(std::fs::write(self.config_file(), text + sections)?)
     }
 
     /// Returns the node's output across all its starts.

@@ -23,8 +23,7 @@ impl Owner {
         let address = Address::from_key(key.public_key(), Network::Devnet)?.to_string();
         let mut miner = ScriptedMiner::connect(stratum, &address, "rig", "x").await?;
         // Some test pools accept any nonce; the others need a real solution.
-        miner.submit_fresh(1).await?;
-        miner.read_responses().await?;
+        miner.submit_and_wait(1).await?;
         if miner.accepted == 0 {
             miner.mine(miner.difficulty).await?;
         }

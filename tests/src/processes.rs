@@ -167,11 +167,6 @@ impl Pool {
         self.node.log()
     }
 
-    /// Returns the simulated network's output.
-    pub fn network_log(&self) -> String {
-        self.network.log()
-    }
-
     /// Returns the directory with the processes' files, which is removed on drop.
     pub fn directory(&self) -> &Path {
         self.directory.path()
@@ -199,8 +194,12 @@ pub fn tail(text: &str, count: usize) -> String {
 }
 
 /// Returns the path of `raftpool-under-test`, which is `raftpool` with the test hooks of
-/// [`crate::switches`]. It is next to the directory of the test binary.
+/// [`crate::switches`]. It is next to the directory of the test binary. For benchmarks,
+/// `RAFTPOOL_BENCH_BINARY` can name another binary, such as a release build.
 pub fn executable() -> Result<PathBuf> {
+    if let Some(binary) = std::env::var_os("RAFTPOOL_BENCH_BINARY") {
+        return Ok(binary.into());
+    }
     let test = std::env::current_exe().context("find this test's file")?;
     let path = test
         .parent()

@@ -16,7 +16,6 @@ use tempfile::TempDir;
 use tokio::process::{Child, Command};
 
 use crate::node::NodeProcess;
-use crate::processes::DEADLINE;
 use crate::wait;
 
 /// The shortened rate window.
@@ -75,8 +74,8 @@ impl Prometheus {
             url: format!("http://{address}"),
             targets: BTreeMap::new(),
         };
-        wait::until("Prometheus is up", DEADLINE, || async {
-            prometheus.get("/api/v1/status/buildinfo").await.map(Some)
+        wait::until_ok("Prometheus is up", || async {
+            prometheus.get("/api/v1/status/buildinfo").await
         })
         .await
         .with_context(|| prometheus.log())?;
@@ -100,11 +99,11 @@ impl Prometheus {
     /// Waits until every target has been scraped for a whole window.
     pub async fn wait_for_scrapes(&self) -> Result<()> {
         let query = "min(count_over_time(up[1h]))";
-        wait::until("every node was asked again and again", DEADLINE, || async {
+        wait::until_true("every node was asked again and again", || async {
             let response = self.get(&format!("/api/v1/query?query={query}")).await?;
             let value = response["data"]["result"][0]["value"][1].as_str();
             let times: u32 = value.context("no node was asked")?.parse()?;
-            Ok((times > 15).then_some(()))
+            Ok(times > 15)
         })
         .await
         .with_context(|| self.log())
@@ -121,11 +120,11 @@ impl Prometheus {
 
     /// Waits until all of these alerts are firing.
     pub async fn wait_firing(&self, wanted: &[&str]) -> Result<()> {
-        wait::until(&format!("{wanted:?} fire"), DEADLINE, || async {
+        wait::until_ok(&format!("{wanted:?} fire"), || async {
             let firing = self.firing().await?;
             let fire = wanted.iter().all(|name| firing.contains(*name));
             ensure!(fire, "only {firing:?} fire");
-            Ok(Some(()))
+            Ok(())
         })
         .await?;
         println!("{wanted:?} fired");
@@ -134,11 +133,11 @@ impl Prometheus {
 
     /// Waits until none of these alerts is firing.
     pub async fn wait_resolved(&self, ended: &[&str]) -> Result<()> {
-        wait::until(&format!("{ended:?} end"), DEADLINE, || async {
+        wait::until_ok(&format!("{ended:?} end"), || async {
             let firing = self.firing().await?;
             let fire = ended.iter().any(|name| firing.contains(*name));
             ensure!(!fire, "{firing:?} fire");
-            Ok(Some(()))
+            Ok(())
         })
         .await
     }

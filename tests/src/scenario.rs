@@ -6,7 +6,6 @@ use anyhow::{Context, Result, ensure};
 use serde_json::{Value, json};
 
 use crate::devnet::SimulatedNetwork;
-use crate::miner::ScriptedMiner;
 use crate::node::NodeProcess;
 use crate::processes::{DEADLINE, MINERS, Pool, PoolOptions, tail};
 use crate::wait;
@@ -47,11 +46,11 @@ pub async fn wait_for_current_template<'a>(pool: impl Into<PoolView<'a>>) -> Res
     let PoolView { network, node } = pool.into();
     let tip = network.state().await?["height"].as_u64();
     let tip = tip.context("the chain's height")?;
-    wait::until("the template is current", DEADLINE, || async {
+    wait::until_ok("the template is current", || async {
         let template = &node.api("/api/v1/pool").await?["node"]["template"];
         let is_current = template["height"].as_u64() > Some(tip);
         ensure!(is_current, "the tip is {tip}, the template {template}");
-        Ok(Some(()))
+        Ok(())
     })
     .await
 }
@@ -64,8 +63,7 @@ pub async fn find_block<'a>(pool: impl Into<PoolView<'a>>) -> Result<String> {
     let before = number_of_blocks(node).await?;
     let submissions = async || node.metric(BLOCK_SUBMISSIONS).await;
     let submitted = submissions().await?;
-    let stratum = node.stratum().context("the node serves no miners")?;
-    let mut miner = ScriptedMiner::connect(stratum, MINERS[0], "finder", "x").await?;
+    let mut miner = node.connect_miner(MINERS[0], "finder", "x").await?;
     miner.mine(NETWORK_DIFFICULTY).await?;
     ensure!(miner.accepted == 1, "the solving share was refused: {:?}", miner.rejected);
     // The share is acknowledged only after the block is committed, so there is no need to wait.
@@ -74,9 +72,9 @@ pub async fn find_block<'a>(pool: impl Into<PoolView<'a>>) -> Result<String> {
     let hash = blocks["items"][0]["hash"].as_str().context("hash")?;
     // Submission and recording are concurrent, so the ledger can have the block before the daemon
     // does.
-    wait::until("the block is submitted", DEADLINE, || async {
+    wait::until_true("the block is submitted", || async {
         let is_in_chain = network.has_block(hash).await.unwrap_or(false);
-        Ok((is_in_chain || submissions().await? > submitted).then_some(()))
+        Ok(is_in_chain || submissions().await? > submitted)
     })
     .await?;
     Ok(hash.to_owned())
@@ -96,7 +94,7 @@ pub async fn mine_until<'a, T>(
 ) -> Result<T> {
     let (probe, PoolView { network, node }) = (&probe, pool.into());
     wait::until(description, DEADLINE, || async move {
-        network.control("produce_blocks", json!({"count": 1})).await?;
+        network.produce_blocks(1).await?;
         Ok(probe(&node.api(path).await?))
     })
     .await

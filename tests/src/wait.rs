@@ -1,10 +1,13 @@
 //! Polls for a condition with a deadline, so that tests never sleep for a guessed time.
 
-use std::fmt::Debug;
-use std::future::Future;
+use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
-use anyhow::{Result, bail};
+use anyhow::{Result, bail, ensure};
+use futures_util::TryFutureExt;
+
+use crate::node::NodeProcess;
+use crate::processes::DEADLINE;
 
 const PAUSE_MIN: Duration = Duration::from_millis(20);
 const PAUSE_MAX: Duration = Duration::from_millis(200);
@@ -21,11 +24,11 @@ where
     let start = Instant::now();
     loop {
         let probe_start = Instant::now();
-        let result = probe().await;
-        match result {
+        match probe().await {
             Ok(Some(value)) => return Ok(value),
-            other if start.elapsed() > deadline => {
-                bail!("{description}: not within {deadline:?}; last answer: {}", describe(&other))
+            last if start.elapsed() > deadline => {
+                let last = last.map_or_else(|error| format!("{error:?}"), |_| "not yet".into());
+                bail!("{description}: not within {deadline:?}; last result: {last}")
             }
             // Back off for slow probes: one that spawns a process would otherwise starve the work
             // it is waiting for.
@@ -34,13 +37,45 @@ where
     }
 }
 
-fn describe<T>(result: &Result<Option<T>>) -> String {
-    match result {
-        Ok(_) => "not yet".into(),
-        Err(error) => describe_error(error),
-    }
+/// Calls `probe` until it succeeds, for at most [`DEADLINE`].
+pub async fn until_ok<T, F>(description: &str, mut probe: impl FnMut() -> F) -> Result<T>
+where
+    F: Future<Output = Result<T>>,
+{
+    until(description, DEADLINE, || probe().map_ok(Some)).await
 }
 
-fn describe_error(error: &(impl Debug + ?Sized)) -> String {
-    format!("{error:?}")
+/// Calls `probe` until it returns true, for at most [`DEADLINE`].
+pub async fn until_true<F>(description: &str, mut probe: impl FnMut() -> F) -> Result<()>
+where
+    F: Future<Output = Result<bool>>,
+{
+    until(description, DEADLINE, || probe().map_ok(|is_met| is_met.then_some(()))).await
+}
+
+impl NodeProcess {
+    /// Waits until the node listens for miners, and returns the address.
+    pub async fn wait_for_stratum(&self) -> Result<SocketAddr> {
+        until("the node listens for miners", DEADLINE, || async { Ok(self.stratum()) }).await
+    }
+
+    /// Waits until the health listener responds to `path` with `status`.
+    pub async fn wait_for_probe(&self, path: &str, status: u16) -> Result<()> {
+        let description = format!("{path} of {} returns {status}", self.name());
+        until_true(&description, || async { Ok(self.probe(path).await? == status) }).await
+    }
+
+    pub async fn wait_for_metric(&self, name: &str, condition: impl Fn(f64) -> bool) -> Result<()> {
+        until_ok(name, || async {
+            let value = self.metric(name).await?;
+            ensure!(condition(value), "it is {value} on {}", self.name());
+            Ok(())
+        })
+        .await
+    }
+
+    /// Runs a command until it succeeds, and returns its stdout.
+    pub async fn retry_cli(&self, command: &[&str], options: &[&str]) -> Result<String> {
+        until_ok(&command.join(" "), || async { self.run_cli(command, options) }).await
+    }
 }

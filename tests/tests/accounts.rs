@@ -2,7 +2,6 @@
 //! files, and crashes.
 
 mod commands;
-mod credentials;
 pub(crate) mod fixture;
 pub(crate) mod mail;
 mod notifications;

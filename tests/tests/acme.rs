@@ -8,6 +8,7 @@ use anyhow::{Context, Result, ensure};
 use raftpool_testkit::free_address;
 use raftpool_tests::acme::AcmeServer;
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool, Member};
+use raftpool_tests::files::files_containing;
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::{DEADLINE, Pool, PoolOptions, tail};
 use raftpool_tests::{tls, wait};
@@ -38,22 +39,6 @@ async fn serves_certificate(node: &NodeProcess, pem: &str) -> Result<bool> {
     let shown = stream.get_ref().1.peer_certificates();
     let shown = shown.and_then(|chain| chain.first());
     Ok(shown == Some(&CertificateDer::from_pem_slice(pem.as_bytes())?))
-}
-
-/// Collects all files under `directory` that contain `text`.
-fn files_with(directory: &Path, text: &str, found: &mut Vec<String>) -> Result<()> {
-    // Snapshot files can disappear during the walk.
-    for entry in std::fs::read_dir(directory).into_iter().flatten() {
-        let path = entry?.path();
-        if path.is_dir() {
-            files_with(&path, text, found)?;
-        } else if path.is_file() {
-            let bytes = std::fs::read(&path).unwrap_or_default();
-            let has_text = bytes.windows(text.len()).any(|window| window == text.as_bytes());
-            found.extend(has_text.then(|| path.display().to_string()));
-        }
-    }
-    Ok(())
 }
 
 /// Returns the certificate that all members store and serve without faults, or `None` if there is
@@ -89,8 +74,7 @@ fn check_secrets(pool: &ClusterPool, members: &[&Member]) -> Result<()> {
     let data_directory = members[0].data_directory();
     let names = ["api-certificate.pem", "api-account.json"];
     for (key, name) in keys_of(&data_directory)?.iter().zip(names) {
-        let mut found = Vec::new();
-        files_with(pool.root(), key, &mut found)?;
+        let found = files_containing(pool.root(), key)?;
         let is_expected = found.len() == members.len()
             && found.iter().all(|file| file.ends_with(&format!("/{name}")));
         ensure!(is_expected, "the key of {name} is in {found:?}");
@@ -105,10 +89,9 @@ fn check_secrets(pool: &ClusterPool, members: &[&Member]) -> Result<()> {
 #[tokio::test(flavor = "multi_thread")]
 async fn nodes_share_one_certificate_and_next_leader_renews_it() -> Result<()> {
     let options = ClusterOptions {
-        is_plain: true,
         // A stalled process must not cause an election.
         election_timeout_ms: 1_500,
-        ..ClusterOptions::default()
+        ..ClusterOptions::plain()
     };
     let pool = ClusterPool::start(options).await?;
     let authority = AcmeServer::start(None).await?;
@@ -142,10 +125,7 @@ async fn nodes_share_one_certificate_and_next_leader_renews_it() -> Result<()> {
             authority.set_validation_hosts(validated.clone());
         }
         // Wait for readiness, not health: the cluster is degraded until the certificate arrives.
-        wait::until("the node is ready", DEADLINE, || async {
-            Ok((member.process.probe("/readyz").await? == 200).then_some(()))
-        })
-        .await?;
+        member.process.wait_for_probe("/readyz", 200).await?;
     }
     let message = || {
         let logs = members.iter().map(|member| tail(&member.process.log(), 20));
@@ -194,10 +174,7 @@ async fn built_in_name_server_passes_dns_challenge() -> Result<()> {
     let data = pool.directory().join("data");
     let pem = wait::until("there is a certificate", DEADLINE, || async { Ok(stored_pem(&data)) });
     let pem = pem.await.with_context(|| pool.node_log() + &authority.log())?;
-    wait::until("the node shows it", DEADLINE, || async {
-        Ok(serves_certificate(&pool.node, &pem).await?.then_some(()))
-    })
-    .await
+    wait::until_true("the node shows it", || serves_certificate(&pool.node, &pem)).await
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -209,8 +186,8 @@ async fn failed_validation_is_reported_and_plain_http_keeps_working() -> Result<
     let section = format!("{{ acme = {{ {} }} }}", authority.section(&[tls::NAME]));
     pool.start_node(&[(VARIABLE, &section)]).await?;
     let message = "domain validation failed";
-    wait::until("the node says why it has none", DEADLINE, || async {
-        Ok(pool.node_log().contains(message).then_some(()))
+    wait::until_true("the node says why it has none", || async {
+        Ok(pool.node_log().contains(message))
     })
     .await
     .with_context(|| pool.node_log() + &authority.log())?;

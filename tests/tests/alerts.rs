@@ -6,7 +6,6 @@ use std::sync::Arc;
 use anyhow::{Context, Result, ensure};
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool, HEALING_DEADLINE};
 use raftpool_tests::load::{Load, LoadOptions, NodeSelection};
-use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::{DEADLINE, MINERS, Pool, PoolOptions};
 use raftpool_tests::prometheus::Prometheus;
@@ -28,9 +27,8 @@ struct AlertFixture {
 impl AlertFixture {
     async fn begin() -> Result<Self> {
         let pool = ClusterPool::start(ClusterOptions {
-            is_plain: true,
             election_timeout_ms: ELECTION_TIMEOUT_MS,
-            ..ClusterOptions::default()
+            ..ClusterOptions::plain()
         })
         .await?;
         // Templates only stay fresh while the chain advances.
@@ -57,9 +55,7 @@ impl AlertFixture {
     }
 
     async fn bad_shares(&self) -> Result<()> {
-        let stratum = self.pool.member(1)?.process.stratum();
-        let stratum = stratum.context("no listener")?;
-        let mut miner = ScriptedMiner::connect(stratum, MINERS[0], "bad", "d=1").await?;
+        let mut miner = self.pool.member(1)?.process.connect_miner(MINERS[0], "bad", "d=1").await?;
         // An unknown job does not cause a ban, so the share can be repeated indefinitely.
         let share = json!({"id": 9, "method": "mining.submit",
             "params": ["bad", "ffffffffffff", "00000000000000ff"]});
@@ -181,7 +177,7 @@ async fn diverged_node_exits_and_raises_alerts_after_restart() -> Result<()> {
 
 async fn monitored_pool(options: PoolOptions) -> Result<(Pool, Prometheus)> {
     let pool = Pool::start(options).await?;
-    pool.control("produce_blocks", json!({"count": 2})).await?;
+    pool.network.produce_blocks(2).await?;
     let mut prometheus = Prometheus::start().await?;
     prometheus.set_targets(&[&pool.node])?;
     prometheus.wait_for_scrapes().await?;
@@ -241,9 +237,7 @@ async fn underfunded_wallet_and_stray_block_raise_alerts() -> Result<()> {
     let uncovered =
         [MINERS[1], "--credit", "5000 XEL", "--account", "deposits", "--force", "--reason", "test"];
     node.run_cli(&["miner", "adjust"], &uncovered)?;
-    let file = std::fs::read_to_string(node.config_file())?;
-    let low = file.replace(&UNREACHABLE_THRESHOLD.to_string(), "1000000");
-    std::fs::write(node.config_file(), low)?;
+    node.replace_in_config(&UNREACHABLE_THRESHOLD.to_string(), "1000000")?;
     node.run_cli(&["pool", "apply"], &["--yes"])?;
     let firing = prometheus.wait_firing(&["WalletBelowLiabilities"]);
     mine_during(&pool, firing).await?;

@@ -11,14 +11,12 @@ use raftpool_tests::wait;
 const REASON: &str = "this node cannot store shares at the moment, use another node";
 
 async fn connect(member: &Member) -> Result<ScriptedMiner> {
-    let stratum = member.process.stratum().context("the node has no mining listener")?;
-    ScriptedMiner::connect(stratum, MINERS[0], "rig", "x").await
+    member.process.connect_miner(MINERS[0], "rig", "x").await
 }
 
 async fn expect_accepted_share(miner: &mut ScriptedMiner) -> Result<()> {
     let before = miner.accepted;
-    miner.submit_fresh(1).await?;
-    miner.read_responses().await?;
+    miner.submit_and_wait(1).await?;
     ensure!(miner.accepted > before, "{:?}", miner.rejected);
     Ok(())
 }
@@ -38,24 +36,24 @@ async fn expect_release(mut miner: ScriptedMiner) -> Result<()> {
 
 /// Checks that logins, readiness and the status agree, and returns the status text.
 async fn expect_unavailable(pool: &ClusterPool, member: &Member) -> Result<String> {
-    wait::until("logins are rejected with the reason", DEADLINE, || async {
+    wait::until_ok("logins are rejected with the reason", || async {
         let error = connect(member).await.err().context("a login succeeded")?;
-        ensure_contains(&format!("{error:#}"), REASON).map(Some)
+        ensure_contains(&format!("{error:#}"), REASON)
     })
     .await?;
     ensure!(member.process.probe("/readyz?for=stratum").await? == 503);
-    wait::until("the status gives the reason", DEADLINE, || async {
+    wait::until_ok("the status gives the reason", || async {
         let output = pool.run_command_on(member, &["status"], &[]).await?;
         let text = String::from_utf8_lossy(&output.stdout).into_owned();
         ensure_contains(&text, "not serving miners: cannot store shares")?;
-        Ok(Some(text))
+        Ok(text)
     })
     .await
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn leader_that_loses_its_majority_releases_its_miners_until_it_can_commit() -> Result<()> {
-    let options = ClusterOptions { is_plain: true, ..ClusterOptions::default() };
+    let options = ClusterOptions::plain();
     let pool = ClusterPool::start(options).await?;
     let survivor = pool.member(pool.leader().await?)?;
     let mut miner = connect(&survivor).await?;

@@ -4,7 +4,6 @@ use std::process::Output;
 
 use anyhow::{Context, Result, ensure};
 use raftpool_tests::command::run;
-use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::processes::{MINERS, Pool, PoolOptions};
 use serde_json::json;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -93,8 +92,8 @@ async fn wrong_network_and_incompatible_data_directory_are_rejected() -> Result<
 #[tokio::test(flavor = "multi_thread")]
 async fn garbage_on_the_stratum_port_does_not_affect_other_miners() -> Result<()> {
     let pool = Pool::start(PoolOptions::default()).await?;
-    pool.control("produce_blocks", json!({"count": 1})).await?;
-    let mut honest = ScriptedMiner::connect(pool.stratum(), MINERS[0], "honest", "x").await?;
+    pool.network.produce_blocks(1).await?;
+    let mut honest = pool.node.connect_miner(MINERS[0], "honest", "x").await?;
     let mut half_open = Vec::new();
     let payloads: [Vec<u8>; 6] = [
         vec![b'x'; 1 << 20],
@@ -113,11 +112,10 @@ async fn garbage_on_the_stratum_port_does_not_affect_other_miners() -> Result<()
     for address in
         ["xel:vs3mfyywt0fjys0rgslue7mm4wr23xdgejsjk0ld7f2kxng4d4nqqnkdufz", "xet:broken", ""]
     {
-        let login = ScriptedMiner::connect(pool.stratum(), address, "w", "x").await;
+        let login = pool.node.connect_miner(address, "w", "x").await;
         ensure!(login.is_err(), "{address} was let in");
     }
-    honest.submit_fresh(20).await?;
-    honest.read_responses().await?;
+    honest.submit_and_wait(20).await?;
     ensure!(honest.accepted == 20, "an honest miner suffered: {:?}", honest.rejected);
     let shares = pool.api(&format!("/api/v1/miners/{}", MINERS[0])).await?["shares"].clone();
     ensure!(shares == json!(20), "{shares} shares are in the ledger");

@@ -4,15 +4,12 @@
 //! Nodes 1 and 2 are configured for the second coin. Node 3 never has a usable section for it, and
 //! as leader pays that coin through the other nodes' daemons and wallets.
 
-mod commands;
-
 use std::collections::BTreeSet;
 
 use anyhow::{Context, Result, ensure};
 use hickory_proto::rr::RecordType;
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool, HEALING_DEADLINE};
-use raftpool_tests::command::ensure_contains;
-use raftpool_tests::configuration;
+use raftpool_tests::command::{ensure_contains, run, run_cli};
 use raftpool_tests::devnet::SimulatedNetwork;
 use raftpool_tests::dns_client::{query, texts};
 use raftpool_tests::node::NodeProcess;
@@ -21,7 +18,7 @@ use raftpool_tests::scenario::{
     PoolView, atomic, audit_payouts, find_block, hashing_options, mine_until, mine_until_paid,
 };
 use raftpool_tests::switches::SIMCOIN;
-use raftpool_tests::wait;
+use raftpool_tests::{configuration, wait};
 use serde_json::{Value, json};
 
 #[tokio::test(flavor = "multi_thread")]
@@ -36,8 +33,7 @@ async fn a_coin_added_to_a_running_cluster_is_mined_and_paid_independently() -> 
         // Only the test changes the leader. A killed leader is replaced without waiting for this
         // timeout.
         election_timeout_ms: 2_000,
-        is_plain: true,
-        ..ClusterOptions::default()
+        ..ClusterOptions::plain()
     })
     .await?;
     let directory = pool.root().join(SIMCOIN);
@@ -47,14 +43,10 @@ async fn a_coin_added_to_a_running_cluster_is_mined_and_paid_independently() -> 
         let blocks = json!({"count": 2});
         network.control("produce_blocks", blocks).await?;
     }
-    let result = run(&pool, &sim).await;
-    if result.is_err() {
-        pool.keep_files();
-    }
-    result
+    scenario(&pool, &sim).await.inspect_err(|_| pool.keep_files())
 }
 
-async fn run(pool: &ClusterPool, sim: &SimulatedNetwork) -> Result<()> {
+async fn scenario(pool: &ClusterPool, sim: &SimulatedNetwork) -> Result<()> {
     add_coin(pool, sim).await?;
     let (first, third) = (pool.member(1)?, pool.member(3)?);
     let first_sim = first.process.for_coin(SIMCOIN)?;
@@ -77,11 +69,11 @@ async fn run(pool: &ClusterPool, sim: &SimulatedNetwork) -> Result<()> {
 
     // It restarts with a section that has the wrong address, while the coin's daemon is down.
     sim.control("daemon", json!({"on": false})).await?;
-    append(&third.process, &coin_section(sim, MINERS[1]))?;
+    third.process.append_to_config(&coin_section(sim, MINERS[1]))?;
     third.process.start(&[]).await?;
-    wait::until("node 3 reports the contradiction", DEADLINE, || async {
+    wait::until_true("node 3 reports the contradiction", || async {
         ensure_contains(&third.process.log(), "coins.simcoin.pool.address is")?;
-        Ok((third.process.probe("/readyz").await? == 200).then_some(()))
+        Ok(third.process.probe("/readyz").await? == 200)
     })
     .await?;
     let third_sim = third.process.for_coin(SIMCOIN)?;
@@ -89,7 +81,7 @@ async fn run(pool: &ClusterPool, sim: &SimulatedNetwork) -> Result<()> {
     let paid_xelis = mine_and_pay(xelis).await?;
     ensure!(paid_atomic(simcoin.node).await? == paid_later);
     pool.wait_for_same_ledger().await?;
-    commands::inspect(&first.process)?;
+    inspect(&first.process)?;
 
     let restored = restore(pool, sim).await?;
     ensure!(paid_atomic(&restored).await? == paid_xelis);
@@ -99,10 +91,10 @@ async fn run(pool: &ClusterPool, sim: &SimulatedNetwork) -> Result<()> {
         let summary = node.api("/api/v1/pool").await?;
         ensure!(summary["payouts"]["paused_reason"].is_string(), "{summary}");
     }
-    commands::change(&restored)?;
+    change(&restored)?;
     restored.verify_ledger()?;
     ensure!(restored.stop().await, "the restored node ended badly");
-    commands::export(&restored)
+    export(&restored)
 }
 
 /// Restarts nodes 1 and 2 in turn with the coin's section, and checks how the cluster reports the
@@ -114,16 +106,16 @@ async fn add_coin(pool: &ClusterPool, sim: &SimulatedNetwork) -> Result<()> {
     for id in [1, 2] {
         let member = pool.member(id)?;
         ensure!(member.process.stop().await, "node {id} ended badly");
-        append(&member.process, &coin_section(sim, &sim.addresses.pool_address))?;
+        member.process.append_to_config(&coin_section(sim, &sim.addresses.pool_address))?;
         member.process.start(&[]).await?;
         wait_for_listeners(&member.process).await?;
     }
     pool.wait_healthy(HEALING_DEADLINE).await?;
-    wait::until("node 3 lists the coin", DEADLINE, || async {
+    wait::until_ok("node 3 lists the coin", || async {
         let coins = list_coins(third).await?;
         let expected = json!([SIMCOIN, "SIM", 12, false]);
         ensure!(coins.get(1) == Some(&expected), "{coins:?}");
-        Ok(Some(()))
+        Ok(())
     })
     .await?;
     let third_sim = third.for_coin(SIMCOIN)?;
@@ -178,7 +170,7 @@ async fn restore(pool: &ClusterPool, sim: &SimulatedNetwork) -> Result<NodeProce
     let text = configuration::standalone(&hashing_options(), addresses, password);
     let text = text.replace("[node]\n", "[node]\nid = 9\n");
     std::fs::write(node.config_file(), text)?;
-    append(&node, &coin_section(sim, &sim.addresses.pool_address))?;
+    node.append_to_config(&coin_section(sim, &sim.addresses.pool_address))?;
     let steps = node.run_cli(&["backup", "restore"], &[&backup.display().to_string()])?;
     ensure_contains(&steps, "payout reconcile CONFIG --coin xelis")?;
     ensure_contains(&steps, "payout reconcile CONFIG --coin simcoin")?;
@@ -209,12 +201,6 @@ pplns_fee_bps = 300
     )
 }
 
-fn append(node: &NodeProcess, text: &str) -> Result<()> {
-    let file = node.config_file();
-    let before = std::fs::read_to_string(&file)?;
-    Ok(std::fs::write(file, before + text)?)
-}
-
 async fn wait_for_listeners(node: &NodeProcess) -> Result<()> {
     let sim = node.for_coin(SIMCOIN)?;
     wait::until("both coins have listeners", DEADLINE, || async {
@@ -234,4 +220,65 @@ async fn list_coins(node: &NodeProcess) -> Result<Vec<Value>> {
 async fn paid_atomic(node: &NodeProcess) -> Result<u128> {
     let miner = node.api(&format!("/api/v1/miners/{}", MINERS[0])).await?;
     atomic(&miner["paid_atomic"]).context("paid")
+}
+
+const SIM: &str = "--coin=SIM";
+
+/// Runs read-only commands for both coins on a running node that has paid both.
+fn inspect(node: &NodeProcess) -> Result<()> {
+    ensure_contains(&node.run_cli(&["coin", "list"], &[])?, "simcoin  SIM     12")?;
+    let history = node.run_cli(&["payout", "history"], &["--coin", "Simcoin"])?;
+    ensure_contains(&history, " SIM, reserved")?;
+    ensure!(!history.contains("nonce") && !history.contains("XEL"), "{history}");
+    ensure_contains(&node.run_cli(&["payout", "history"], &[])?, " XEL, reserved")?;
+    let unknown = node.cli_error(&["payout", "status"], &["--coin", "doge"])?;
+    ensure_contains(&unknown, "the pool has xelis, simcoin")?;
+
+    // The coin's daemon is down, so these two commands report it and fail.
+    let config = node.config_file().display().to_string();
+    let status = run(&["cluster", "status", config.as_str()])?;
+    ensure_contains(&String::from_utf8(status.stdout)?, "\nsimcoin  2  ")?;
+    let doctor = run(&["doctor", config.as_str()])?;
+    let findings = String::from_utf8(doctor.stdout)?;
+    ensure_contains(&findings, "PROBLEM  coins.simcoin.daemon: ")?;
+    export(node)
+}
+
+/// Changes the second coin on a running node, and checks that the first one is untouched.
+fn change(node: &NodeProcess) -> Result<()> {
+    let accounts = node.run_cli(&["pool", "accounts"], &[])?;
+    let fees = ["--from=fees_pplns", "--to=reserve", "--reason=test"];
+    let args = |more: &[&'static str]| [&fees[..], more].concat();
+    let unnamed = node.cli_error(&["pool", "move"], &args(&["--amount=1"]))?;
+    ensure_contains(&unnamed, "requires --coin")?;
+    let other_unit = node.cli_error(&["pool", "move"], &args(&[SIM, "--amount=1 XEL"]))?;
+    ensure_contains(&other_unit, "expected SIM")?;
+    let moved = node.run_cli(&["pool", "move"], &args(&[SIM, "--amount=0.000000000007 sim"]))?;
+    ensure_contains(&moved, "0.000000000007 SIM moved")?;
+    ensure!(node.run_cli(&["pool", "accounts"], &[])? == accounts);
+
+    let file = node.config_file();
+    let text = std::fs::read_to_string(&file)?;
+    let text = text.replace("pplns_fee_bps = 300", "pplns_fee_bps = 250");
+    std::fs::write(&file, text)?;
+    let applied = node.run_cli(&["pool", "apply"], &[SIM, "--yes"])?;
+    ensure_contains(&applied, "+ coins.simcoin.settings.pplns_fee_bps = 250")?;
+    let default = node.run_cli(&["pool", "show"], &[])?;
+    ensure!(!default.contains("pplns_fee_bps = 250"), "{default}");
+
+    let table = file.with_file_name("balances.csv");
+    let rows = format!("address,amount (SIM)\n{},0.000000000123\n", MINERS[1]);
+    std::fs::write(&table, rows)?;
+    let table = table.display().to_string();
+    let imported = node.run_cli(&["import"], &[&table, SIM, "--force", "--reason=test"])?;
+    ensure_contains(&imported, "Imported 0.000000000123 SIM")
+}
+
+/// Exports and replays the second coin, whether or not the node is running.
+fn export(node: &NodeProcess) -> Result<()> {
+    let file = node.config_file().with_file_name("simcoin.jsonl");
+    let file = file.display().to_string();
+    node.run_cli(&["ledger", "export"], &[SIM, "--output", &file])?;
+    let replayed = run_cli(&["ledger", "replay", file.as_str()])?;
+    ensure_contains(&replayed, "ledger of simcoin at log index")
 }

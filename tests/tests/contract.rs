@@ -35,7 +35,7 @@ bonus = { fee_part_bps = 1000 }
 #[tokio::test(flavor = "multi_thread")]
 async fn responses_match_openapi_schema() -> Result<()> {
     let pool = Pool::start(options()).await?;
-    pool.control("produce_blocks", json!({"count": 2})).await?;
+    pool.network.produce_blocks(2).await?;
     let paid = find_block(&pool).await?;
     mine_until_paid(&pool).await?;
     let maturing = find_block(&pool).await?;

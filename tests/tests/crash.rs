@@ -13,9 +13,8 @@ use raftpool_tests::cluster::{ClusterOptions, ClusterPool, HEALING_DEADLINE};
 use raftpool_tests::load::{Load, LoadOptions, NodeSelection};
 use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::processes::{DEADLINE, MINERS, Pool, PoolOptions};
-use raftpool_tests::random;
 use raftpool_tests::scenario::credited_by_worker;
-use raftpool_tests::wait;
+use raftpool_tests::{environment, wait};
 use rand::Rng;
 
 /// Share outcomes of one connection.
@@ -58,8 +57,8 @@ async fn wait_until_acknowledged(pool: &Pool, depth: u64) -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn acknowledged_shares_survive_kills_at_random_moments() -> Result<()> {
-    let mut random = random::seeded();
-    let rounds = random::rounds(8);
+    let mut random = environment::seeded();
+    let rounds = environment::rounds(8);
     let mut pool = Pool::start(PoolOptions::default()).await?;
     pool.control("produce_blocks", serde_json::json!({"count": 1})).await?;
     let mut tallies = Vec::new();
@@ -102,8 +101,7 @@ async fn acknowledged_shares_survive_kills_at_random_moments() -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn acknowledged_shares_survive_killing_the_leader_and_then_every_node() -> Result<()> {
-    let pool =
-        ClusterPool::start(ClusterOptions { is_plain: true, ..ClusterOptions::default() }).await?;
+    let pool = ClusterPool::start(ClusterOptions::plain()).await?;
     let selection = NodeSelection::Roaming;
     let options =
         LoadOptions { miners: 6, depth: 4, shares_per_second: 20, password: "d=1", selection };

@@ -21,7 +21,7 @@ use raftpool_tests::configuration;
 use raftpool_tests::devnet::SimulatedNetwork;
 use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::node::NodeProcess;
-use raftpool_tests::processes::{DEADLINE, MINERS, PoolOptions};
+use raftpool_tests::processes::{MINERS, PoolOptions};
 use raftpool_tests::upgrade::Release;
 use raftpool_tests::wait;
 use serde_json::Value;
@@ -115,7 +115,7 @@ async fn extract(
 /// Starts the node and returns its stratum address.
 async fn serve(node: &NodeProcess) -> Result<SocketAddr> {
     node.start(&[]).await?;
-    wait::until("miners are served", DEADLINE, || async { Ok(node.stratum()) }).await
+    node.wait_for_stratum().await
 }
 
 fn latest_backup(directory: &Path) -> Result<String> {
@@ -178,14 +178,14 @@ async fn wait_until_settled(node: &NodeProcess, contents: Contents) -> Result<Va
         ],
     };
     let config = node.config_file().display().to_string();
-    wait::until("the node has no other findings", DEADLINE, || async {
+    wait::until_ok("the node has no other findings", || async {
         let output = run(&["cluster", "status", &config, "--output=json"])?;
         let status: Value = serde_json::from_slice(&output.stdout)?;
         let mut findings = status["findings"].as_array().into_iter().flatten();
         let is_expected = findings.all(|it| expected.iter().any(|key| it["key"] == *key));
         let is_settled = output.status.success() || (!expected.is_empty() && is_expected);
         ensure!(is_settled, "{status}");
-        Ok(Some(status))
+        Ok(status)
     })
     .await
 }
@@ -207,8 +207,7 @@ async fn every_recorded_ledger_opens_and_accepts_new_shares() -> Result<()> {
         ensure!(has_history, "{totals}");
         let history = oldest_history_rows(&node).await?;
         let mut miner = ScriptedMiner::connect(stratum, MINERS[1], "late", "x").await?;
-        miner.submit_fresh(3).await?;
-        miner.read_responses().await?;
+        miner.submit_and_wait(3).await?;
         ensure!(miner.accepted == 3, "{:?}", miner.rejected);
         let status = wait_until_settled(&node, contents).await?;
         let finalized = recording.finalized_version;

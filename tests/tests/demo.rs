@@ -7,6 +7,7 @@ use std::process::Stdio;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
+use raftpool_testkit::free_address;
 use raftpool_tests::account::TestBrowser;
 use raftpool_tests::command::{ensure_contains, run_cli};
 use raftpool_tests::processes::{MINERS, executable};
@@ -39,10 +40,10 @@ async fn the_printed_urls_and_logins_survive_a_killed_node_and_a_restart() -> Re
     let killed = get(&mut miner, "/api/v1/pool").await?["node"]["id"].to_string();
     let directory = demo.directory.display().to_string();
     run_cli(&["demo", "kill", &killed, "--directory", &directory])?;
-    wait::until("a response from another node", DEADLINE, || async {
+    wait::until_true("a response from another node", || async {
         let pool = get(&mut miner.clone(), "/api/v1/pool").await?;
         let serving = pool["node"]["id"].to_string();
-        Ok((serving != killed).then_some(()))
+        Ok(serving != killed)
     })
     .await?;
     assert_eq!(miner.get("").await?.expect(200)?["name"], "demo");
@@ -95,7 +96,7 @@ async fn check_history(demo: &Demo, browser: &mut TestBrowser) -> Result<()> {
     // The last sample payout is hours old. The running nodes settle the last sample blocks.
     let config = demo.directory.join("node-1/raftpool.toml");
     let config = config.display().to_string();
-    wait::until("a payout by the running pool", DEADLINE, || async {
+    wait::until_ok("a payout by the running pool", || async {
         demo.produce_blocks(5).await?;
         let payouts = get(&mut browser.clone(), "/api/v1/payouts?limit=1").await?;
         let payout = &payouts["items"][0];
@@ -104,16 +105,16 @@ async fn check_history(demo: &Demo, browser: &mut TestBrowser) -> Result<()> {
         let later = get(&mut browser.clone(), "/api/v1/pool").await?;
         let settled = later["totals"]["blocks_settled"].as_u64();
         ensure!(settled >= pool["totals"]["blocks"].as_u64(), "{later}");
-        Ok(Some(()))
+        Ok(())
     })
     .await?;
-    wait::until("a pool without findings", DEADLINE, || async {
+    wait::until_ok("a pool without findings", || async {
         let status = run_cli(&["cluster", "status", &config, "--output=json"])?;
         let status: Value = serde_json::from_str(&status)?;
         let mut findings = status["findings"].as_array().context("no list")?.iter();
         // The demo has no backups, which is only an informational finding.
         ensure!(findings.all(|it| it["severity"] == "info"), "{status}");
-        Ok(Some(()))
+        Ok(())
     })
     .await?;
     ensure_contains(&run_cli(&["ledger", "verify", &config])?, "every invariant holds")

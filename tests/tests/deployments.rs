@@ -6,21 +6,17 @@ mod container;
 mod kubernetes;
 
 use std::net::IpAddr;
-use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
+use raftpool_tests::files::repository;
 use raftpool_tests::scenario::atomic;
 use raftpool_tests::wait;
 use serde_json::{Value, json};
 
 /// The shipped configurations use production timing for payouts.
 const PAYOUT_DEADLINE: Duration = Duration::from_secs(180);
-
-fn repository() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("..")
-}
 
 /// Parses all documents in a YAML file.
 fn read_yaml(path: &str) -> Result<Vec<Value>> {

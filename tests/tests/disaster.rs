@@ -12,10 +12,10 @@ use raftpool_testkit::free_address;
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool, Member};
 use raftpool_tests::command::{ensure_contains, run_cli};
 use raftpool_tests::configuration::{self, MemberSettings};
+use raftpool_tests::environment::{rounds, seeded};
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::owner::Owner;
-use raftpool_tests::processes::{DEADLINE, MINERS, Pool, executable};
-use raftpool_tests::random::{rounds, seeded};
+use raftpool_tests::processes::{MINERS, Pool, executable};
 use raftpool_tests::scenario::{PoolView, audit_payouts, find_block, hashing_options};
 use raftpool_tests::scenario::{mine_until, mine_until_paid};
 use raftpool_tests::wait;
@@ -126,14 +126,14 @@ impl Credentials {
 }
 
 async fn wait_for_stratum(node: &NodeProcess) -> Result<()> {
-    wait::until("the node serves miners", DEADLINE, || async { Ok(node.stratum().map(drop)) }).await
+    node.wait_for_stratum().await.map(drop)
 }
 
 /// Retries until the ledger is reconciled with the chain and the missing transactions are recorded.
 async fn reconcile(through: PoolView<'_>) -> Result<String> {
     let PoolView { network, node } = through;
     wait::until("the books are reconciled", RECOVERY_TIMEOUT, || async {
-        network.control("produce_blocks", json!({"count": 1})).await?;
+        network.produce_blocks(1).await?;
         let args = ["--apply", "--reason", "restore drill"];
         node.run_cli(&["payout", "reconcile"], &args).map(Some)
     })
@@ -142,14 +142,9 @@ async fn reconcile(through: PoolView<'_>) -> Result<String> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn payout_sent_after_backup_is_not_repeated_after_restore() -> Result<()> {
-    let options =
-        ClusterOptions { pool: hashing_options(), is_plain: true, ..ClusterOptions::default() };
+    let options = ClusterOptions { pool: hashing_options(), ..ClusterOptions::plain() };
     let pool = ClusterPool::start(options).await?;
-    let result = restore_drill(&pool).await;
-    if result.is_err() {
-        pool.keep_files();
-    }
-    result
+    restore_drill(&pool).await.inspect_err(|_| pool.keep_files())
 }
 
 async fn restore_drill(pool: &Arc<ClusterPool>) -> Result<()> {
@@ -160,7 +155,7 @@ async fn restore_drill(pool: &Arc<ClusterPool>) -> Result<()> {
     first.process.start(&[]).await?;
     wait_for_stratum(&first.process).await?;
     let through = PoolView { network, node: &first.process };
-    network.control("produce_blocks", json!({"count": 2})).await?;
+    network.produce_blocks(2).await?;
     find_block(through).await?;
     mine_until_paid(through).await?;
     ensure!(audit_payouts(through).await? == 1, "the first payout");
@@ -240,20 +235,15 @@ async fn wipe_all_nodes(pool: &ClusterPool) -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn survivor_of_quorum_loss_continues_as_a_new_cluster() -> Result<()> {
-    let options =
-        ClusterOptions { pool: hashing_options(), is_plain: true, ..ClusterOptions::default() };
+    let options = ClusterOptions { pool: hashing_options(), ..ClusterOptions::plain() };
     let pool = ClusterPool::start(options).await?;
-    let result = force_new(&pool).await;
-    if result.is_err() {
-        pool.keep_files();
-    }
-    result
+    force_new(&pool).await.inspect_err(|_| pool.keep_files())
 }
 
 async fn force_new(pool: &Arc<ClusterPool>) -> Result<()> {
     let survivor: Arc<Member> = pool.member(2)?;
     let through = PoolView { network: &pool.network, node: &survivor.process };
-    through.network.control("produce_blocks", json!({"count": 2})).await?;
+    through.network.produce_blocks(2).await?;
     find_block(through).await?;
     mine_until_paid(through).await?;
     for id in [1, 3] {
@@ -304,37 +294,27 @@ async fn backups_run_on_schedule_and_after_payouts_and_are_rotated() -> Result<(
     );
     configure_backups(&pool.node, &backups, &copy)?;
     pool.start_node(&[]).await?;
-    pool.control("produce_blocks", json!({"count": 2})).await?;
+    pool.network.produce_blocks(2).await?;
     let newest = || async { pool.node.metric("raftpool_backup_newest_bytes").await };
-    wait::until("the first backup, which was due", DEADLINE, || async {
-        Ok((newest().await? > 0.0).then_some(()))
-    })
-    .await?;
+    wait::until_true("the first backup, which was due", || async { Ok(newest().await? > 0.0) })
+        .await?;
     let node = &pool.node;
-    wait::until("it was not brought elsewhere", DEADLINE, || async {
-        let failures = node.metric("raftpool_backup_copy_failures_total");
-        Ok((failures.await? > 0.0).then_some(()))
-    })
-    .await?;
+    node.wait_for_metric("raftpool_backup_copy_failures_total", |value| value > 0.0).await?;
     std::fs::create_dir(&elsewhere)?;
     let before = complete_backups(&pool.node)?;
     find_block(&pool).await?;
     mine_until_paid(&pool).await?;
-    wait::until("a backup after the payout", DEADLINE, || async {
+    wait::until_true("a backup after the payout", || async {
         let after = complete_backups(&pool.node)?;
-        Ok((after.last() != before.last()).then_some(()))
+        Ok(after.last() != before.last())
     })
     .await?;
-    wait::until("it was brought elsewhere", DEADLINE, || async {
-        let copied = node.metric("raftpool_backup_copied_timestamp_seconds");
-        Ok((copied.await? > 0.0).then_some(()))
-    })
-    .await?;
+    node.wait_for_metric("raftpool_backup_copied_timestamp_seconds", |value| value > 0.0).await?;
     let newest = complete_backups(node)?.pop().context("no backup")?;
     let copied = elsewhere.join(newest).display().to_string();
     node.run_cli(&["backup", "verify"], &[&copied])?;
     for _ in 0..3 {
-        pool.control("produce_blocks", json!({"count": 1})).await?;
+        pool.network.produce_blocks(1).await?;
         pool.node.run_cli(&["backup", "create"], &[])?;
     }
     let kept = complete_backups(&pool.node)?;
@@ -390,7 +370,7 @@ async fn interrupted_backup_is_never_listed_as_complete() -> Result<()> {
     configure_backups(&pool.node, &backups, "keep = 3\nafter_payouts = false")?;
     for _ in 0..rounds(6) {
         pool.start_node(&[]).await?;
-        pool.control("produce_blocks", json!({"count": 2})).await?;
+        pool.network.produce_blocks(2).await?;
         let config = pool.config_file();
         let mut create = tokio::process::Command::new(executable()?)
             .args(["backup", "create"])

@@ -21,8 +21,7 @@ const ALL: [&str; 3] = ["192.0.2.1", "192.0.2.2", "192.0.2.3"];
 async fn three_nodes() -> Result<Arc<ClusterPool>> {
     ClusterPool::start(ClusterOptions {
         pool: PoolOptions { has_dns: true, ..PoolOptions::default() },
-        is_plain: true,
-        ..ClusterOptions::default()
+        ..ClusterOptions::plain()
     })
     .await
 }
@@ -73,10 +72,10 @@ async fn truncated_in_burst(server: SocketAddr) -> Result<Vec<Message>> {
 }
 
 async fn wait_for_addresses(server: SocketAddr, expected: &[&str]) -> Result<()> {
-    wait::until("the name points to the right nodes", DEADLINE, || async {
+    wait::until_true("the name points to the right nodes", || async {
         let response = query(server, "pool.example.", RecordType::A).await?;
         let seen = texts(&response.context("no answer")?);
-        Ok(seen.iter().eq(expected).then_some(()))
+        Ok(seen.iter().eq(expected))
     })
     .await
 }

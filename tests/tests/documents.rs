@@ -1,17 +1,16 @@
 //! Documentation checks: every link and path resolves, and the metrics reference is up to date.
 
 mod figures;
-mod index;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use anyhow::{Context, Result, ensure};
 use raftpool_testkit::is_updating;
 use raftpool_tests::account::{PASSWORD, TestBrowser};
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool};
 use raftpool_tests::command::run_cli;
-use raftpool_tests::miner::ScriptedMiner;
+use raftpool_tests::files::{files_under, read, repository};
 use raftpool_tests::processes::{DEADLINE, MINERS, PoolOptions};
 use raftpool_tests::wait;
 
@@ -19,32 +18,12 @@ use raftpool_tests::wait;
 const FOLDERS: [&str; 8] =
     ["cluster/", "dashboard/", "docker/", "docs/", "node/", "ops/", "proto/", "tests/"];
 
-fn root() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("..")
-}
-
-/// Reads a file relative to the repository root.
-fn read(file: &str) -> Result<String> {
-    std::fs::read_to_string(root().join(file)).with_context(|| format!("cannot read {file}"))
-}
-
 /// Returns all Markdown files in the repository, excluding those of dependencies.
 fn pages() -> Result<Vec<PathBuf>> {
-    let mut pages = Vec::new();
-    let mut directories = vec![root()];
-    while let Some(directory) = directories.pop() {
-        for entry in std::fs::read_dir(&directory)? {
-            let path = entry?.path();
-            let name = path.file_name().unwrap_or_default().to_string_lossy();
-            if path.is_dir() {
-                if !name.starts_with('.') && !["node_modules", "target", "dist"].contains(&&*name) {
-                    directories.push(path);
-                }
-            } else if name.ends_with(".md") {
-                pages.push(path);
-            }
-        }
-    }
+    let skip =
+        |name: &str| name.starts_with('.') || ["node_modules", "target", "dist"].contains(&name);
+    let mut pages = files_under(&repository(), skip)?;
+    pages.retain(|path| path.extension().is_some_and(|extension| extension == "md"));
     ensure!(pages.len() > 50, "only {pages:?}");
     Ok(pages)
 }
@@ -115,7 +94,7 @@ fn every_path_mentioned_in_a_page_exists() -> Result<()> {
                 && span.chars().all(|c| c.is_ascii_alphanumeric() || "_./-".contains(c))
         };
         for path in quoted.filter(is_path) {
-            ensure!(root().join(path).exists(), "{}: there is no {path}", page.display());
+            ensure!(repository().join(path).exists(), "{}: there is no {path}", page.display());
             named += 1;
         }
     }
@@ -177,8 +156,7 @@ async fn metrics_reference_lists_every_exported_metric() -> Result<()> {
     let pool = ClusterPool::start(options).await?;
     let member = pool.member(1)?;
     let process = &member.process;
-    let stratum = process.stratum().context("no listener")?;
-    let mut miner = ScriptedMiner::connect(stratum, MINERS[0], "rig", "x").await?;
+    let mut miner = process.connect_miner(MINERS[0], "rig", "x").await?;
     for nonce in 1..=6 {
         miner.submit(nonce).await?;
         miner.read_responses().await?;
@@ -191,7 +169,7 @@ async fn metrics_reference_lists_every_exported_metric() -> Result<()> {
         Ok(seen.contains_key("raftpool_shares_accepted_total").then_some(seen))
     })
     .await?;
-    let file = root().join("docs/reference/metrics.md");
+    let file = repository().join("docs/reference/metrics.md");
     let mut page = parse_documented(&std::fs::read_to_string(&file).unwrap_or_default());
     if is_updating() {
         page.extend(seen.clone());
@@ -219,5 +197,72 @@ fn help_lists_every_topic_and_no_command_shadows_one() -> Result<()> {
     let source = read("docs/mining/connect.md")?;
     ensure!(run_cli(&["help", "mining"])? == source);
     ensure!(run_cli(&["help", "groups"])? == run_cli(&["help", "miner-account"])?);
+    Ok(())
+}
+
+/// Common tasks, with the section that the index must link for each.
+const TASKS: [(&str, &str); 13] = [
+    ("Mine XELIS with a GPU", "mining/connect.md#xelis-with-a-gpu"),
+    ("Mine Monero", "mining/connect.md#monero"),
+    ("Find out why a share was rejected", "mining/connect.md#rejected-shares"),
+    ("Find out when you are paid", "mining/payments.md#when-you-are-paid"),
+    ("Start a node", "setup/single-node.md"),
+    ("Grow to three nodes", "operations/cluster.md#expand-a-single-node-to-a-cluster"),
+    ("Choose hardware", "operations/sizing.md#sizing"),
+    ("Upgrade", "operations/upgrading.md"),
+    ("Respond to an alert", "operations/monitoring.md#alerts"),
+    ("Replace a failed node", "operations/cluster.md#replace-a-failed-node"),
+    ("Restore from a backup", "../ops/runbooks/recovery/RestoreFromBackup.md"),
+    ("Replace a stolen wallet", "../ops/runbooks/ForeignSpend.md#fix"),
+    ("Add an endpoint", "internals/recipes.md#add-an-endpoint"),
+];
+
+/// Returns the pages in the given folders of `docs`, relative to `docs`. An empty name selects all
+/// pages.
+fn pages_in(folders: &[&str]) -> Result<Vec<String>> {
+    let docs = repository().join("docs");
+    let relative = |page: &PathBuf| Some(page.strip_prefix(&docs).ok()?.to_str()?.to_owned());
+    let mut found: Vec<String> = pages()?.iter().filter_map(relative).collect();
+    found.retain(|page| folders.iter().any(|folder| page.starts_with(folder)));
+    ensure!(!found.is_empty(), "no pages in {folders:?}");
+    Ok(found)
+}
+
+#[test]
+fn every_page_and_common_task_is_two_links_from_the_readme() -> Result<()> {
+    let readme = links(&read("README.md")?);
+    ensure!(readme.iter().any(|link| link == "docs/README.md"));
+    let index = read("docs/README.md")?;
+    let linked = links(&index);
+    for page in pages_in(&[""])? {
+        let is_linked = page == "README.md" || linked.contains(&page);
+        ensure!(is_linked, "the index does not link {page}");
+    }
+    for (task, target) in TASKS {
+        let link = format!("[{task}]({target})");
+        ensure!(index.contains(&link), "the index lacks {link}");
+    }
+    Ok(())
+}
+
+#[test]
+fn every_guide_for_miners_and_operators_is_a_help_topic() -> Result<()> {
+    let manual = raftpool_embedded::embedded().manual;
+    for page in pages_in(&["mining/", "setup/", "operations/", "features/"])? {
+        let text = read(&format!("docs/{page}"))?;
+        let is_embedded = manual.iter().any(|topic| topic.text == text);
+        ensure!(is_embedded, "add {page} to node/bin/src/manual.rs");
+    }
+    Ok(())
+}
+
+#[test]
+fn miner_pages_contain_no_operator_configuration() -> Result<()> {
+    for page in pages_in(&["mining/"])? {
+        let text = read(&format!("docs/{page}"))?;
+        for mark in ["CONFIG", "raftpool.toml", "```toml"] {
+            ensure!(!text.contains(mark), "{page} contains {mark}");
+        }
+    }
     Ok(())
 }

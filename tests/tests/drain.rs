@@ -30,12 +30,7 @@ impl DrainFixture {
     }
 
     async fn start_with(pool: PoolOptions) -> Result<Self> {
-        let pool = ClusterPool::start(ClusterOptions {
-            pool,
-            is_plain: true,
-            ..ClusterOptions::default()
-        })
-        .await?;
+        let pool = ClusterPool::start(ClusterOptions { pool, ..ClusterOptions::plain() }).await?;
         let options = LoadOptions {
             miners: 12,
             depth: 4,
@@ -61,8 +56,8 @@ impl DrainFixture {
     }
 
     async fn wait_for_miners(&self, id: u64) -> Result<()> {
-        wait::until("miners come to the node", DEADLINE, || async {
-            Ok((self.connections(id).await? > 0).then_some(()))
+        wait::until_true("miners come to the node", || async {
+            Ok(self.connections(id).await? > 0)
         })
         .await
     }
@@ -85,19 +80,13 @@ impl DrainFixture {
 
     async fn wait_for_status(&self, id: u64, path: &str, expected: u16) -> Result<()> {
         let process = &self.member(id)?.process;
-        wait::until("readiness follows", DEADLINE, || async {
-            Ok((process.probe(path).await? == expected).then_some(()))
-        })
-        .await
+        process.wait_for_probe(path, expected).await
     }
 
     /// Readiness alone is no evidence of a drain: it also fails while a quorum responds slowly.
     async fn wait_until_draining(&self, id: u64) -> Result<()> {
         let process = &self.member(id)?.process;
-        wait::until("the node drains", DEADLINE, || async {
-            Ok((process.metric("raftpool_node_draining").await? == 1.0).then_some(()))
-        })
-        .await?;
+        process.wait_for_metric("raftpool_node_draining", |value| value == 1.0).await?;
         ensure!(process.probe(READY).await? == 503, "node {id} is ready");
         Ok(())
     }
@@ -164,11 +153,11 @@ async fn drain_commands_are_reflected_in_readiness_status_and_metrics() -> Resul
     ensure!(process.probe("/readyz?for=api").await? == 200);
     ensure!(process.metric("raftpool_node_draining").await? == 1.0);
     fixture.wait_for_miners(other).await?;
-    wait::until("the others tell of it", DEADLINE, || async {
+    wait::until_true("the others tell of it", || async {
         let table = fixture.pool.health().await?;
         ensure_contains(&table.status.to_string(), "\"drain_phase\":\"drained\"")?;
         let phase = fixture.drain_phase(drained, other).await?;
-        Ok((phase == "drained").then_some(()))
+        Ok(phase == "drained")
     })
     .await?;
     let new_miner = ScriptedMiner::connect(address.expect("it serves"), MINERS[0], "late", "x");

@@ -16,10 +16,10 @@ use hickory_proto::rr::RecordType;
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool, HEALING_DEADLINE};
 use raftpool_tests::configuration::{DNS_PORT, STRATUM_PORT};
 use raftpool_tests::dns_client::{query, texts};
+use raftpool_tests::environment::seeded;
 use raftpool_tests::hosts::{Hosts, in_namespace};
 use raftpool_tests::load::{Load, LoadOptions, NodeSelection};
 use raftpool_tests::processes::{DEADLINE, PoolOptions};
-use raftpool_tests::random::seeded;
 use raftpool_tests::wait;
 use rand::Rng;
 use tokio::task::JoinHandle;
@@ -52,8 +52,7 @@ impl Drill {
                 ..PoolOptions::default()
             },
             hosts: Some(hosts.clone()),
-            is_plain: true,
-            ..ClusterOptions::default()
+            ..ClusterOptions::plain()
         })
         .await?;
         let options = LoadOptions {
@@ -72,9 +71,9 @@ impl Drill {
         let load = Load::start(&pool, &options, seed);
         let drill = Self { hosts, pool, load };
         drill.wait_for_dns(&[1, 2, 3], 1).await?;
-        wait::until("every miner works", DEADLINE, || async {
+        wait::until_true("every miner works", || async {
             let working: usize = (1..=3).map(|id| drill.miners_at(id).len()).sum();
-            Ok((working as u64 == MINERS_COUNT).then_some(()))
+            Ok(working as u64 == MINERS_COUNT)
         })
         .await?;
         Ok(drill)
@@ -89,10 +88,10 @@ impl Drill {
         let expected: BTreeSet<String> =
             expected.iter().map(|id| self.hosts.host(*id).ip.to_string()).collect();
         let server: SocketAddr = (self.hosts.host(via).ip, DNS_PORT).into();
-        wait::until("the name points to the right nodes", DEADLINE, || async {
+        wait::until_true("the name points to the right nodes", || async {
             let response = query(server, "pool.example.", RecordType::A).await?;
             let seen = texts(&response.context("no answer")?);
-            Ok((seen == expected).then_some(()))
+            Ok(seen == expected)
         })
         .await
     }
@@ -216,10 +215,6 @@ fn miners_fail_over_through_dns_without_losing_shares() -> Result<()> {
             drill.upgrade_node().await?;
             drill.assert_no_share_lost().await
         };
-        let result = scenario.await;
-        if result.is_err() {
-            pool.keep_files();
-        }
-        result
+        scenario.await.inspect_err(|_| pool.keep_files())
     })
 }

@@ -168,9 +168,9 @@ async fn mine(
     let survivor = pool.members().into_iter().find(|member| member.id != leader);
     let survivor = survivor.context("another node")?;
     let stored = tokio::spawn(async move {
-        wait::until("the difficulty is in the books", DEADLINE, || async {
+        wait::until_true("the difficulty is in the books", || async {
             let known = stored_difficulty(&survivor, &transport.worker()).await?;
-            Ok((transport.is_fixed() || known >= reached).then_some(()))
+            Ok(transport.is_fixed() || known >= reached)
         })
         .await
     });
@@ -276,8 +276,7 @@ async fn run_failover(algorithm: Algorithm, transports: Vec<Transport>) -> Resul
             has_tls: true,
             ..PoolOptions::default()
         },
-        is_plain: true,
-        ..ClusterOptions::default()
+        ..ClusterOptions::plain()
     })
     .await?;
     let counts = tokio::select! {

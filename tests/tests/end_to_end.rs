@@ -1,7 +1,6 @@
 //! End-to-end tests from a share to a confirmed payout with real processes, including a restart.
 
 use anyhow::{Context, Result, ensure};
-use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::processes::{DEADLINE, MINERS, Pool};
 use raftpool_tests::scenario::{
     atomic, audit_payouts, find_block, hashing_options, mine_until, mine_until_paid,
@@ -13,10 +12,10 @@ use crate::runbooks::mine_block;
 #[tokio::test(flavor = "multi_thread")]
 async fn share_becomes_a_confirmed_payout_before_and_after_restart() -> Result<()> {
     let mut pool = Pool::start(hashing_options()).await?;
-    pool.control("produce_blocks", json!({"count": 2})).await?;
+    pool.network.produce_blocks(2).await?;
 
     // A second miner has work in the window, so that the block is shared.
-    let mut other = ScriptedMiner::connect(pool.stratum(), MINERS[1], "other", "x").await?;
+    let mut other = pool.node.connect_miner(MINERS[1], "other", "x").await?;
     other.mine(other.difficulty).await?;
     ensure!(other.accepted == 1, "refused: {:?}", other.rejected);
 
@@ -55,8 +54,8 @@ async fn share_becomes_a_confirmed_payout_before_and_after_restart() -> Result<(
 #[tokio::test(flavor = "multi_thread")]
 async fn solo_block_pays_only_its_finder_and_orphan_pays_nothing() -> Result<()> {
     let pool = Pool::start(hashing_options()).await?;
-    pool.control("produce_blocks", json!({"count": 2})).await?;
-    let mut solo = ScriptedMiner::connect(pool.stratum(), MINERS[1], "w", "scheme=solo").await?;
+    pool.network.produce_blocks(2).await?;
+    let mut solo = pool.node.connect_miner(MINERS[1], "w", "scheme=solo").await?;
     mine_block(&pool, &mut solo).await?;
     ensure!(solo.accepted == 1, "refused: {:?}", solo.rejected);
     let blocks = pool.api("/api/v1/blocks").await?;

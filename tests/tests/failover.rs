@@ -19,7 +19,7 @@ const BLOCK_EVERY_MS: u64 = 150;
 /// Starts a cluster on an idle chain. On a growing chain, a half-second stall would make a share
 /// stale or orphan a block.
 async fn three_nodes(pool: PoolOptions) -> Result<std::sync::Arc<ClusterPool>> {
-    ClusterPool::start(ClusterOptions { pool, is_plain: true, ..ClusterOptions::default() }).await
+    ClusterPool::start(ClusterOptions { pool, ..ClusterOptions::plain() }).await
 }
 
 async fn auto_mine(pool: &ClusterPool) -> Result<()> {
@@ -28,9 +28,7 @@ async fn auto_mine(pool: &ClusterPool) -> Result<()> {
 }
 
 async fn connect(pool: &ClusterPool, node: u64, worker: &str) -> Result<ScriptedMiner> {
-    let stratum = pool.member(node)?.process.stratum();
-    let stratum = stratum.context("the node serves no miners")?;
-    ScriptedMiner::connect(stratum, MINERS[0], worker, "x").await
+    pool.member(node)?.process.connect_miner(MINERS[0], worker, "x").await
 }
 
 /// Returns the difficulty that a node has stored for the worker "mover".
@@ -64,16 +62,15 @@ async fn worker_keeps_difficulty_and_gets_unique_extra_nonce_on_any_node() -> Re
     let first = miner.difficulty;
     // Without hashing, shares can be sent very quickly, so the difficulty rises.
     while miner.difficulty < 4 * first {
-        miner.submit_fresh(20).await?;
-        miner.read_responses().await?;
+        miner.submit_and_wait(20).await?;
         miner.read_within(Duration::from_millis(50)).await?;
     }
     let reached = miner.difficulty;
     // The difficulty is reported within seconds of a share, and is then replicated to all nodes.
-    wait::until("the difficulty is in the ledger", DEADLINE, || async {
+    wait::until_true("the difficulty is in the ledger", || async {
         let second = stored_difficulty(&pool, 2).await?;
         let third = stored_difficulty(&pool, 3).await?;
-        Ok((second.min(third) >= reached).then_some(()))
+        Ok(second.min(third) >= reached)
     })
     .await?;
     nonces.insert(miner.extra_nonce.clone());
@@ -100,7 +97,7 @@ async fn worker_keeps_difficulty_and_gets_unique_extra_nonce_on_any_node() -> Re
 async fn node_without_a_daemon_mines_through_its_peers() -> Result<()> {
     let pool = three_nodes(hashing_options()).await?;
     let network = &pool.network;
-    network.control("produce_blocks", json!({"count": 1})).await?;
+    network.produce_blocks(1).await?;
     let cut_off = pool.member(3)?;
     ensure!(cut_off.process.stop().await, "node 3 did not stop cleanly");
     let file = cut_off.process.config_file();
@@ -109,8 +106,7 @@ async fn node_without_a_daemon_mines_through_its_peers() -> Result<()> {
     ensure!(text.contains(own), "node 3 has another daemon");
     std::fs::write(&file, text.replace(own, "http://127.0.0.1:1"))?;
     cut_off.process.start(&[]).await?;
-    wait::until("node 3 serves miners", DEADLINE, || async { Ok(cut_off.process.stratum()) })
-        .await?;
+    cut_off.process.wait_for_stratum().await?;
 
     let node = &cut_off.process;
     find_block(PoolView { network, node }).await?;
@@ -122,20 +118,12 @@ async fn node_without_a_daemon_mines_through_its_peers() -> Result<()> {
     })
     .await?;
     ensure!(settled["height"].is_u64(), "{settled}");
-    wait::until("the missing daemon is reported", DEADLINE, || async {
+    wait::until_ok("the missing daemon is reported", || async {
         let problems = pool.health().await?.status["problems"].to_string();
         ensure!(problems.contains("no local daemon is usable"), "{problems}");
-        Ok(Some(()))
+        Ok(())
     })
     .await
-}
-
-/// Replaces text in a node's configuration. Fails if the text is absent.
-fn replace_in_config(node: &NodeProcess, from: &str, to: &str) -> Result<()> {
-    let file = node.config_file();
-    let text = std::fs::read_to_string(&file)?;
-    ensure!(text.contains(from), "`{from}` is not in {text}");
-    Ok(std::fs::write(&file, text.replace(from, to))?)
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -144,14 +132,14 @@ async fn node_with_a_new_port_is_rediscovered_and_serves_miners() -> Result<()> 
     let moved = pool.member(pool.leader().await? % 3 + 1)?;
     ensure!(moved.process.stop().await, "it did not stop cleanly");
     let (before, now) = (moved.address().to_string(), free_address().to_string());
-    replace_in_config(&moved.process, &before, &now)?;
+    moved.process.replace_in_config(&before, &now)?;
     moved.process.start(&[]).await?;
-    wait::until("the cluster has the new address", DEADLINE, || async {
+    wait::until_true("the cluster has the new address", || async {
         let nodes = pool.health().await?.status["nodes"].clone();
         let nodes = nodes.as_array().context("nodes")?.clone();
         let is_updated =
             nodes.iter().any(|node| node["id"] == json!(moved.id) && node["address"] == json!(now));
-        Ok(is_updated.then_some(()))
+        Ok(is_updated)
     })
     .await?;
     pool.wait_healthy(HEALING_DEADLINE).await?;
@@ -173,14 +161,14 @@ async fn duplicate_node_exits_and_both_report_the_conflict() -> Result<()> {
 
     let copy = NodeProcess::new("copy", &directory, Vec::new())?;
     let before = original.address().to_string();
-    replace_in_config(&copy, &before, &free_address().to_string())?;
+    copy.replace_in_config(&before, &free_address().to_string())?;
     let log = copy.start_expecting_failure().await?;
     let id = original.id;
     ensure!(log.contains(&format!("node {id} is already running at {before}")), "{log}");
-    wait::until("the other one says it too", DEADLINE, || async {
+    wait::until_true("the other one says it too", || async {
         let problems = pool.health().await?.status["problems"].to_string();
         let is_reported = problems.contains(&format!("node {id} is running twice"));
-        Ok(is_reported.then_some(()))
+        Ok(is_reported)
     })
     .await?;
     let mut miner = connect(&pool, id, "stayer").await?;

@@ -16,7 +16,7 @@ type Socket = WebSocketStream<MaybeTlsStream<TcpStream>>;
 #[tokio::test(flavor = "multi_thread")]
 async fn getwork_share_is_credited_and_shutdown_sends_a_close_frame() -> Result<()> {
     let mut pool = Pool::start(hashing_options()).await?;
-    pool.control("produce_blocks", json!({"count": 2})).await?;
+    pool.network.produce_blocks(2).await?;
     let api = pool.node.addresses().context("the node runs")?.api;
     let (mut socket, _) = connect_async(format!("ws://{api}/getwork/{}/rig1", MINERS[0])).await?;
 

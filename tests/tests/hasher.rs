@@ -62,10 +62,10 @@ fn start(launcher: Launcher, timeout: Duration, registry: &Registry) -> Result<H
 }
 
 async fn wait_for(pool: &HasherPool, condition: impl Fn(&Status) -> bool) -> Result<Status> {
-    wait::until("the hasher reaches the state", DEADLINE, || async {
+    wait::until_ok("the hasher reaches the state", || async {
         let status = pool.status();
         ensure!(condition(&status), "{status:?}");
-        Ok(Some(status))
+        Ok(status)
     })
     .await
 }
@@ -217,8 +217,7 @@ impl Activator {
             .spawn()
             .context("run systemd-socket-activate; `make test-tools` installs systemd")?;
         let activator = Self(child);
-        wait::until("the socket exists", DEADLINE, || async { Ok(socket.exists().then_some(())) })
-            .await?;
+        wait::until_true("the socket exists", || async { Ok(socket.exists()) }).await?;
         Ok(activator)
     }
 }

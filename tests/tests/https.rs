@@ -77,10 +77,7 @@ async fn certificate_is_reloaded_and_its_problems_are_reported() -> Result<()> {
     write_certificate(elsewhere.path())?;
     let [_, foreign] = tls::paths(elsewhere.path());
     std::fs::copy(foreign, &key)?;
-    wait::until("the foreign key is noticed", DEADLINE, || async {
-        Ok((pool.node.metric(FAULTS).await? > 0.0).then_some(()))
-    })
-    .await?;
+    pool.node.wait_for_metric(FAULTS, |value| value > 0.0).await?;
     check_livez(&mut connect(&pool).await?).await?;
     let found = findings(&pool, variable)?;
     ensure!(found.contains("does not match the certificate"), "{found}");

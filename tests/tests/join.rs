@@ -6,7 +6,7 @@ use anyhow::{Context, Result, ensure};
 use raftpool_testkit::free_address;
 use raftpool_tests::command::ensure_contains;
 use raftpool_tests::node::NodeProcess;
-use raftpool_tests::processes::{DEADLINE, Pool, PoolOptions};
+use raftpool_tests::processes::{Pool, PoolOptions};
 use raftpool_tests::wait;
 use serde_json::Value;
 
@@ -55,10 +55,10 @@ async fn members(node: &NodeProcess) -> Result<Vec<(u64, bool)>> {
 }
 
 async fn wait_for_members(node: &NodeProcess, expected: &[(u64, bool)]) -> Result<()> {
-    wait::until("the expected members", DEADLINE, || async {
+    wait::until_ok("the expected members", || async {
         let found = members(node).await?;
         ensure!(found == expected, "{found:?}");
-        Ok(Some(()))
+        Ok(())
     })
     .await
 }
@@ -82,10 +82,7 @@ async fn nodes_join_in_any_order_and_a_dead_one_is_replaced_at_its_address() -> 
     ensure_contains(&join(&second, &invitations[0], &second_address)?, "for node 2")?;
     ensure_contains(&join(&third, &invitations[1], &address()?)?, "for node 3")?;
     third.start(&[]).await?;
-    wait::until("node 3 serves miners", DEADLINE, || async {
-        Ok((third.probe("/readyz?for=stratum").await? == 200).then_some(()))
-    })
-    .await?;
+    third.wait_for_probe("/readyz?for=stratum", 200).await?;
     wait_for_members(&pool.node, &[(1, true), (2, false), (3, false)]).await?;
     second.start(&[]).await?;
     wait_for_members(&pool.node, &[(1, true), (2, true), (3, true)]).await?;
@@ -98,8 +95,8 @@ async fn nodes_join_in_any_order_and_a_dead_one_is_replaced_at_its_address() -> 
     let error = second.cli_error(&["cluster", "join"], &arguments)?;
     ensure_contains(&error, "contains the ledger of node 2")?;
     // The leader needs a moment to notice that node 2 has gone.
-    wait::until("the replacement joins", DEADLINE, || async {
-        join(&fourth, &replacement, &second_address).map(Some)
+    wait::until_ok("the replacement joins", || async {
+        join(&fourth, &replacement, &second_address)
     })
     .await?;
     // Whichever node leads next finishes the replacement.

@@ -2,7 +2,6 @@
 
 use anyhow::{Context, Result, ensure};
 use raftpool_tests::command::{cli_error, ensure_contains, run_cli};
-use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::processes::{MINERS, Pool, PoolOptions};
 use raftpool_tests::scenario::{atomic, find_block, hashing_options, mine_until};
 use serde_json::{Value, json};
@@ -23,8 +22,7 @@ fn offer_pps(pool: &Pool) -> Result<()> {
 
 /// Mines PPS shares, which are credited immediately.
 async fn mine_pps_shares(pool: &Pool, shares: u64) -> Result<()> {
-    let mut miner =
-        ScriptedMiner::connect(pool.stratum(), MINERS[1], "paid", "scheme=pps,d=4").await?;
+    let mut miner = pool.node.connect_miner(MINERS[1], "paid", "scheme=pps,d=4").await?;
     for _ in 0..shares {
         miner.mine(4).await?;
     }
@@ -70,7 +68,7 @@ async fn pps_earnings_are_journaled_and_exports_replay() -> Result<()> {
         ..hashing_options()
     })
     .await?;
-    pool.control("produce_blocks", json!({"count": 2})).await?;
+    pool.network.produce_blocks(2).await?;
     offer_pps(&pool)?;
     mine_pps_shares(&pool, 3).await?;
     let hash = find_block(&pool).await?;

@@ -44,10 +44,7 @@ async fn rejections_by_code(node: &NodeProcess) -> Result<BTreeMap<i64, u64>> {
 
 async fn wait_for_more_shares(node: &NodeProcess, count: u32) -> Result<()> {
     let target = node.metric(ACCEPTED).await? + f64::from(count);
-    wait::until("shares are accepted", DEADLINE, || async {
-        Ok((node.metric(ACCEPTED).await? >= target).then_some(()))
-    })
-    .await
+    node.wait_for_metric(ACCEPTED, |value| value >= target).await
 }
 
 /// Grows the chain in step with the load, until its stale shares refer to real jobs and every kind
@@ -58,9 +55,9 @@ async fn wait_for_every_kind(pool: &Pool) -> Result<()> {
         pool.network.produce_block_for(&[&pool.node]).await?;
     }
     wait_for_more_shares(&pool.node, 30).await?;
-    wait::until("every kind is rejected", DEADLINE, || async {
+    wait::until_true("every kind is rejected", || async {
         let codes = rejections_by_code(&pool.node).await?;
-        Ok(codes.values().all(|count| *count > 0).then_some(()))
+        Ok(codes.values().all(|count| *count > 0))
     })
     .await
 }
@@ -82,7 +79,7 @@ async fn load_report_matches_the_ledger() -> Result<()> {
         ..options()
     })
     .await?;
-    pool.control("produce_blocks", json!({"count": 2})).await?;
+    pool.network.produce_blocks(2).await?;
     let load = Loadgen::start(
         &[pool.stratum()],
         MINERS[0],
@@ -129,7 +126,7 @@ async fn load_report_matches_the_ledger() -> Result<()> {
 #[tokio::test(flavor = "multi_thread")]
 async fn load_generator_supports_tls_and_getwork() -> Result<()> {
     let pool = Pool::start(PoolOptions { has_tls: true, ..options() }).await?;
-    pool.control("produce_blocks", json!({"count": 2})).await?;
+    pool.network.produce_blocks(2).await?;
     let [certificate, _] = tls::paths(pool.directory());
     let authority = format!("--tls-ca={}", certificate.display());
     let name = format!("--tls-name={}", tls::NAME);
@@ -169,11 +166,10 @@ async fn load_generator_supports_tls_and_getwork() -> Result<()> {
 async fn simulated_miners_fail_over_when_their_node_dies() -> Result<()> {
     let pool = ClusterPool::start(ClusterOptions {
         pool: PoolOptions { hashing: false, ..options() },
-        is_plain: true,
-        ..ClusterOptions::default()
+        ..ClusterOptions::plain()
     })
     .await?;
-    pool.network.control("produce_blocks", json!({"count": 2})).await?;
+    pool.network.produce_blocks(2).await?;
     let nodes = pool.members();
     let nodes = nodes.iter().map(|member| member.process.stratum());
     let nodes: Option<Vec<_>> = nodes.collect();

@@ -49,5 +49,4 @@ mod test_modes;
 mod tokens;
 mod unattended;
 mod upgrade;
-mod version;
 mod walk;

@@ -31,10 +31,10 @@ async fn start_with_used_wallet() -> Result<(Pool, String)> {
     std::fs::remove_dir_all(pool.directory().join("data"))?;
     let own = json!({"count": 10, "miner": pool.network.addresses.pool_address});
     pool.control("produce_blocks", own).await?;
-    pool.control("produce_blocks", json!({"count": 10})).await?;
+    pool.network.produce_blocks(10).await?;
     let spend = json!({"amount_atomic": 30_000_000});
     pool.control("foreign_spend", spend).await?;
-    pool.control("produce_blocks", json!({"count": 10})).await?;
+    pool.network.produce_blocks(10).await?;
     pool.start_node(&[]).await?;
     let state = pool.network_state().await?;
     let mut accounts = state["accounts"].as_array().context("accounts")?.iter();
@@ -190,10 +190,9 @@ async fn every_balance_is_imported_once_although_the_leader_is_killed() -> Resul
     let rows = usize::try_from(environment::number("RAFTPOOL_TEST_ROWS", 20_000)?)?;
     let pool = ClusterPool::start(ClusterOptions {
         pool: PoolOptions { backends: 3, ..PoolOptions::default() },
-        is_plain: true,
         // The import saturates the CPU, which must not trigger an election.
         election_timeout_ms: 1_500,
-        ..ClusterOptions::default()
+        ..ClusterOptions::plain()
     })
     .await?;
     pool.member(1)?.process.run_cli(&["payout", "pause"], &[])?;
@@ -300,10 +299,10 @@ async fn postgres(directory: &Path) -> Result<tokio::process::Child> {
     let mut server = tokio::process::Command::from(command("postgres"));
     server.args(["-F", "-h", "", "-k"]).arg(directory);
     let server = server.stdout(Stdio::null()).stderr(Stdio::null()).kill_on_drop(true).spawn()?;
-    wait::until("PostgreSQL is ready", DEADLINE, || async {
+    wait::until_true("PostgreSQL is ready", || async {
         let mut probe = Command::new(programs.join("pg_isready"));
         let probe = probe.arg("--host").arg(directory).output()?;
-        Ok(probe.status.success().then_some(()))
+        Ok(probe.status.success())
     })
     .await?;
     Ok(server)

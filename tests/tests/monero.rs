@@ -5,7 +5,6 @@
 //! storing the payout's transaction. Node 2 has no Monero section, and completes the payout.
 
 mod address;
-mod browser;
 mod fixture;
 mod mining;
 mod only;
@@ -43,7 +42,7 @@ async fn run(fixture: &mut MoneroFixture) -> Result<()> {
     let payout = pay(fixture, &block).await?;
     prove_payment(fixture, &session, &payout).await?;
     fixture.step("verify, export, replay, doctor and the site");
-    let browsing = browser::switch_coins(fixture)?;
+    let browsing = operations::switch_coins(fixture)?;
     let inspected = operations::inspect(fixture).await;
     inspected.and(browsing.await?)?;
     fixture.step("restore and reconcile");
@@ -57,14 +56,14 @@ async fn run(fixture: &mut MoneroFixture) -> Result<()> {
 async fn check_readiness(fixture: &MoneroFixture) -> Result<()> {
     let (first, second) = (fixture.pool.member(1)?, fixture.pool.member(2)?);
     let path = "/api/v1/coins/monero/readyz?for=stratum";
-    wait::until("only node 1 is ready for Monero", DEADLINE, || async {
+    wait::until_ok("only node 1 is ready for Monero", || async {
         let seen = [
             first.process.probe(path).await?,
             second.process.probe(path).await?,
             second.process.probe("/readyz?for=stratum").await?,
         ];
         ensure!(seen == [200, 503, 200], "the probes returned {seen:?}");
-        Ok(Some(()))
+        Ok(())
     })
     .await
 }
@@ -136,12 +135,12 @@ async fn pay(fixture: &MoneroFixture, block: &Value) -> Result<Value> {
     pool.retry_command(&["transfer"], &["2"]).await?;
 
     fixture.step("node 2 finishes the payout");
-    wait::until("the payee's wallet has the payout", DEADLINE, || async {
+    wait::until_true("the payee's wallet has the payout", || async {
         fixture.generate(1).await?;
         let has_balance = fixture.payee_balance().await? > 0;
         // The balance can include an unconfirmed transaction, but the outputs cannot.
         let outputs = fixture.payee.client().unspent_outputs().await?;
-        Ok((has_balance && !outputs.is_empty()).then_some(()))
+        Ok(has_balance && !outputs.is_empty())
     })
     .await?;
     fixture.generate(PAYOUT_STABILITY_BLOCKS + 1).await?;

@@ -11,8 +11,7 @@ use std::process::Command;
 use anyhow::{Context, Result, ensure};
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool};
 use raftpool_tests::command::run_cli;
-use raftpool_tests::miner::ScriptedMiner;
-use raftpool_tests::processes::{DEADLINE, MINERS};
+use raftpool_tests::processes::MINERS;
 use raftpool_tests::wait;
 use serde_json::{Value, json};
 
@@ -184,8 +183,7 @@ async fn rules_and_dashboards_use_only_exported_metrics() -> Result<()> {
     let member = pool.member(1)?;
     let process = &member.process;
     process.apply_settings("schemes = [\"pplns\", \"solo\", \"pps\"]\npps_fee_bps = 200")?;
-    let stratum = process.stratum().context("no listener")?;
-    let mut miner = ScriptedMiner::connect(stratum, MINERS[0], "rig", "x").await?;
+    let mut miner = process.connect_miner(MINERS[0], "rig", "x").await?;
     for nonce in 1..=6 {
         miner.submit(nonce).await?;
         miner.read_responses().await?;
@@ -193,11 +191,11 @@ async fn rules_and_dashboards_use_only_exported_metrics() -> Result<()> {
     // Send one API request, so that the request metrics appear.
     process.api("/api/v1/pool").await?;
     let queried = &queried;
-    wait::until("every metric is there", DEADLINE, || async move {
+    wait::until_ok("every metric is there", || async move {
         let exported = identifiers(&process.metrics().await?, "raftpool_");
         let missing: Vec<_> = queried.difference(&exported).collect();
         ensure!(missing.is_empty(), "missing: {missing:?}");
-        Ok(Some(()))
+        Ok(())
     })
     .await
 }

@@ -1,7 +1,5 @@
 //! Operator CLI commands against running and stopped nodes.
 
-mod branding;
-mod incentives;
 mod settings;
 
 use std::collections::BTreeMap;
@@ -14,7 +12,7 @@ use std::process::{Command, Output, Stdio};
 
 use anyhow::{Context, Result, ensure};
 use raftpool_tests::command::{ensure_contains, run};
-use raftpool_tests::processes::{DEADLINE, MINERS, Pool, PoolOptions, executable};
+use raftpool_tests::processes::{MINERS, Pool, PoolOptions, executable};
 use raftpool_tests::scenario::{
     atomic, audit_payouts, find_block, hashing_options, mine_until, mine_until_paid,
 };
@@ -36,7 +34,7 @@ const COMMANDS: [&[&str]; 7] = [
 async fn paused_payouts_wait_and_resumed_ones_are_paid_once() -> Result<()> {
     let pool = Pool::start(hashing_options()).await?;
     let node = &pool.node;
-    pool.control("produce_blocks", json!({"count": 2})).await?;
+    pool.network.produce_blocks(2).await?;
     let status = node.run_cli(&["payout", "status"], &[])?;
     ensure!(status.starts_with("payouts   running\n"), "{status}");
 
@@ -55,7 +53,7 @@ async fn paused_payouts_wait_and_resumed_ones_are_paid_once() -> Result<()> {
         (is_payable && status.contains(reason)).then_some(())
     })
     .await?;
-    pool.control("produce_blocks", json!({"count": 10})).await?;
+    pool.network.produce_blocks(10).await?;
     let payouts = pool.api("/api/v1/payouts").await?;
     ensure!(payouts["items"] == json!([]), "paid though paused: {payouts}");
 
@@ -77,7 +75,7 @@ async fn paused_payouts_wait_and_resumed_ones_are_paid_once() -> Result<()> {
 async fn signed_payout_cannot_be_cancelled_and_shows_its_transaction() -> Result<()> {
     let pool = Pool::start(hashing_options()).await?;
     let node = &pool.node;
-    pool.control("produce_blocks", json!({"count": 2})).await?;
+    pool.network.produce_blocks(2).await?;
     let nothing = node.cli_error(&["payout", "cancel"], &[])?;
     ensure_contains(&nothing, "no payout is open")?;
 
@@ -108,7 +106,7 @@ async fn stray_block_is_reported_until_acknowledged_and_never_credited() -> Resu
     let address = &settings["pool_address"];
     pool.control("produce_blocks", json!({"count": 1, "miner": address})).await?;
     // More stable blocks than one fee sample covers.
-    pool.control("produce_blocks", json!({"count": 150})).await?;
+    pool.network.produce_blocks(150).await?;
     let fees = pool
         .api_until("a sample is published", "/api/v1/network/fees", |fees| {
             fees["last_topoheight"].is_u64().then(|| fees.clone())
@@ -150,7 +148,7 @@ async fn stray_block_is_reported_until_acknowledged_and_never_credited() -> Resu
 async fn fee_change_is_shown_and_applies_from_the_next_block() -> Result<()> {
     let mut pool = Pool::start(hashing_options()).await?;
     let node = &pool.node;
-    pool.control("produce_blocks", json!({"count": 2})).await?;
+    pool.network.produce_blocks(2).await?;
     let unchanged = node.run_cli(&["pool", "apply"], &[])?;
     ensure_contains(&unchanged, "nothing to change")?;
     let before = find_block(&pool).await?;
@@ -253,8 +251,7 @@ fn file_metadata(folders: &[&Path]) -> Result<BTreeMap<PathBuf, (i64, i64, u32)>
 async fn stopped_pool() -> Result<(Pool, PathBuf, PathBuf)> {
     let mut pool = Pool::start(PoolOptions::default()).await?;
     ensure!(pool.stop_node().await, "the node did not stop cleanly");
-    let text = fs::read_to_string(pool.config_file())?;
-    fs::write(pool.config_file(), text + "[backup]\ndirectory = \"backups\"\n")?;
+    pool.node.append_to_config("[backup]\ndirectory = \"backups\"\n")?;
     let (data, backups) = (pool.directory().join("data"), pool.directory().join("backups"));
     fs::create_dir(&backups)?;
     Ok((pool, data, backups))
@@ -317,10 +314,10 @@ async fn root_writes_files_as_the_data_directory_owner() -> Result<()> {
     let restored = pool.directory().join("restored");
     fs::create_dir(&restored)?;
     chown(&restored, Some(UNPRIVILEGED_UID), Some(UNPRIVILEGED_UID))?;
-    let text = fs::read_to_string(pool.config_file())?;
-    let text =
-        text.replace("data_directory = \"data\"", "id = 2\ndata_directory = \"restored/data\"");
-    fs::write(pool.config_file(), text)?;
+    pool.node.replace_in_config(
+        "data_directory = \"data\"",
+        "id = 2\ndata_directory = \"restored/data\"",
+    )?;
     run_for_unprivileged_user(&pool, ["backup", "restore"], &[name])?;
     let found = file_metadata(&[&data, &backups, &restored])?;
     ensure!(found.len() > 30, "too little: {found:?}");
@@ -381,9 +378,8 @@ async fn non_utf8_paths_and_variables_are_tolerated() -> Result<()> {
         .env("NOTE", non_utf8_name())
         .stdin(Stdio::piped())
         .spawn()?;
-    let listens = wait::until("the node listens", DEADLINE, || async {
-        Ok(folder.join("node.json").exists().then_some(()))
-    });
+    let listens =
+        wait::until_true("the node listens", || async { Ok(folder.join("node.json").exists()) });
     let listened = listens.await;
     drop(node.stdin.take());
     ensure!(node.wait()?.success(), "the node ended badly");

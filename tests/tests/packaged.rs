@@ -11,9 +11,10 @@ use std::time::Duration;
 use anyhow::{Context, Result, ensure};
 use raftpool_tests::command::ensure_contains;
 use raftpool_tests::devnet::SimulatedNetwork;
+use raftpool_tests::files::repository;
 use raftpool_tests::hosts::{Hosts, PROGRAM, in_namespace};
 use raftpool_tests::miner::ScriptedMiner;
-use raftpool_tests::processes::{DEADLINE, MINERS, PoolOptions, executable};
+use raftpool_tests::processes::{MINERS, PoolOptions, executable};
 use raftpool_tests::wait;
 use serde_json::json;
 use tokio::io::{AsyncBufReadExt, BufReader};
@@ -23,10 +24,6 @@ const CONFIG: &str = "/etc/raftpool/raftpool.toml";
 const COMMAND_TIMEOUT: Duration = Duration::from_secs(180);
 /// The default minimum share difficulty, so that every share is a block.
 const DIFFICULTY: u64 = 1_000;
-
-fn repository() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("..")
-}
 
 /// Returns the commands under a heading of the manual, each with the host that its block names.
 fn commands(page: &str, heading: &str) -> Result<Vec<(String, String)>> {
@@ -163,10 +160,10 @@ impl Operator {
 
     /// Repeats a command until it succeeds.
     async fn until(&self, host: usize, command: &str) -> Result<()> {
-        wait::until(command, DEADLINE, || async {
+        wait::until_ok(command, || async {
             let output = self.output(host, command).await?;
             ensure!(output.status.success(), "{}", text_of(&output));
-            Ok(Some(()))
+            Ok(())
         })
         .await
     }
@@ -174,14 +171,14 @@ impl Operator {
     /// Waits until the cluster is healthy and has exactly these voters.
     async fn wait_for_voters(&self, expected: &[u64]) -> Result<()> {
         let command = format!("raftpool cluster status {CONFIG} --output json");
-        wait::until("the cluster is healthy", DEADLINE, || async {
+        wait::until_ok("the cluster is healthy", || async {
             let output = self.output(1, &command).await?;
             let status: serde_json::Value = serde_json::from_slice(&output.stdout)?;
             let nodes = status["nodes"].as_array().context("nodes")?.iter();
             let voters = nodes.filter(|node| node["is_voter"] == true);
             let is_expected = voters.filter_map(|node| node["id"].as_u64()).eq(expected.to_vec());
             ensure!(is_expected && output.status.success(), "{status}");
-            Ok(Some(()))
+            Ok(())
         })
         .await
     }
@@ -221,7 +218,7 @@ async fn operate(mut operator: Operator) -> Result<()> {
     const CLUSTER: &str = "operations/cluster.md";
     operator.release_package(1).await?;
     operator.provision(1).await?;
-    operator.network.control("produce_blocks", json!({"count": 2})).await?;
+    operator.network.produce_blocks(2).await?;
     operator.follow("setup/single-node.md", "Run as a systemd service", 1).await?;
     operator.mine(1).await?;
     operator.network.control("auto_mine", json!({"every_ms": 300})).await?;

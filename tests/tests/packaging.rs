@@ -2,25 +2,23 @@
 //! real nodes.
 
 use std::net::SocketAddr;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::{Child, Command, Stdio};
 
 use anyhow::{Context, Result, ensure};
 use raftpool::hasher::{SOCKET_VARIABLE, TUNABLES};
 use raftpool_testkit::free_address;
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool};
+use raftpool_tests::command::{ensure_contains, run_cli};
+use raftpool_tests::files::repository;
 use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::node::NodeProcess;
-use raftpool_tests::processes::{DEADLINE, MINERS, executable};
-use raftpool_tests::wait;
+use raftpool_tests::processes::{DEADLINE, MINERS, Pool, PoolOptions, executable};
+use raftpool_tests::{environment, wait};
 use serde_json::Value;
 
 /// The address from which the load balancer connects to the nodes.
 const BALANCER: &str = "127.0.0.1";
-
-fn repository() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("..")
-}
 
 #[test]
 fn everything_that_operators_install_is_valid() -> Result<()> {
@@ -205,10 +203,10 @@ impl Balancer {
     }
 
     async fn wait_for(&self, number: u64, expected: &str) -> Result<()> {
-        wait::until("HAProxy sees the node's state", DEADLINE, || async move {
+        wait::until_ok("HAProxy sees the node's state", || async move {
             let state = self.node_state(number).await?;
             ensure!(state == expected, "node {number} is {state}, not {expected}");
-            Ok(Some(()))
+            Ok(())
         })
         .await
     }
@@ -264,8 +262,7 @@ async fn connect_miners(pool: &ClusterPool, balancer: &Balancer) -> Result<Vec<S
     let mut miners = Vec::new();
     for number in 0..6 {
         let mut miner = balancer.connect(&format!("rig{number}")).await?;
-        miner.submit_fresh(1).await?;
-        miner.read_responses().await?;
+        miner.submit_and_wait(1).await?;
         ensure!(miner.accepted == 1, "{:?}", miner.rejected);
         miners.push(miner);
     }
@@ -281,10 +278,9 @@ async fn connect_miners(pool: &ClusterPool, balancer: &Balancer) -> Result<Vec<S
 #[tokio::test(flavor = "multi_thread")]
 async fn behind_the_haproxy_config_failover_loses_no_accepted_share() -> Result<()> {
     let pool = ClusterPool::start(ClusterOptions {
-        is_plain: true,
         // A stalled process must not cause an election.
         election_timeout_ms: 1_000,
-        ..ClusterOptions::default()
+        ..ClusterOptions::plain()
     })
     .await?;
     let mut nodes = Vec::new();
@@ -314,8 +310,7 @@ async fn behind_the_haproxy_config_failover_loses_no_accepted_share() -> Result<
                 Ok(Some(balancer.connect(&format!("rig{number}")).await?))
             })
             .await?;
-            miner.submit_fresh(1).await?;
-            miner.read_responses().await?;
+            miner.submit_and_wait(1).await?;
         }
         // For a miner that stayed connected, the first share is already counted.
         acknowledged += miner.accepted - u64::from(is_connected);
@@ -325,10 +320,33 @@ async fn behind_the_haproxy_config_failover_loses_no_accepted_share() -> Result<
     balancer.wait_for(leader, "DOWN").await?;
     ensure!(acknowledged == 12, "{acknowledged} shares were acknowledged");
     let survivor = pool.member(if leader == 1 { 2 } else { 1 })?;
-    wait::until("every acknowledged share is in the books", DEADLINE, || async {
+    wait::until_ok("every acknowledged share is in the books", || async {
         let credited = credited(&survivor.process).await?;
         ensure!(credited >= acknowledged, "{credited} of {acknowledged}");
-        Ok(Some(()))
+        Ok(())
     })
     .await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_commit_is_in_the_version_the_status_the_api_and_the_build_metric() -> Result<()> {
+    let head = Command::new("git").args(["rev-parse", "HEAD"]).output()?;
+    let head = String::from_utf8(head.stdout)?;
+    let Some(commit) = head.get(..9) else {
+        return environment::skip("these sources are not a git clone");
+    };
+    let version = env!("CARGO_PKG_VERSION");
+    let printed = run_cli(&["--version"])?;
+    ensure!(printed == format!("raftpool {version} ({commit})\n"), "{printed}");
+
+    let pool = Pool::start(PoolOptions::default()).await?;
+    let status = raftpool_tests::command::run(&[
+        "cluster".as_ref(),
+        "status".as_ref(),
+        pool.config_file().as_os_str(),
+    ])?;
+    ensure_contains(&String::from_utf8(status.stdout)?, &format!(" {version}+{commit} "))?;
+    ensure!(pool.api("/api/v1/pool").await?["node"]["revision"] == commit);
+    let metric = format!("raftpool_build_info{{revision=\"{commit}\",version=\"{version}\"}} 1");
+    ensure_contains(&pool.node.metrics().await?, &metric)
 }

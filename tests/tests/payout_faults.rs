@@ -27,16 +27,16 @@ fn happy_path_points() -> impl Iterator<Item = PayoutPoint> {
 #[tokio::test(flavor = "multi_thread")]
 async fn payout_executes_once_despite_a_crash_around_each_step() -> Result<()> {
     let mut pool = Pool::start(hashing_options()).await?;
-    pool.control("produce_blocks", json!({"count": 2})).await?;
+    pool.network.produce_blocks(2).await?;
     for (round, point) in happy_path_points().enumerate() {
         pool.stop_node().await;
         pool.start_node(&[("RAFTPOOL_TEST_CRASH_AT", point.as_str())]).await?;
         find_block(&pool).await.with_context(|| format!("{point}: find a block"))?;
         // The chain grows only from here on, so it cannot orphan the block or trigger the crash too
         // early.
-        let exited = wait::until("the node ends", DEADLINE, || async {
-            pool.control("produce_blocks", json!({"count": 1})).await?;
-            Ok((!pool.node.is_running().await).then_some(()))
+        let exited = wait::until_true("the node ends", || async {
+            pool.network.produce_blocks(1).await?;
+            Ok(!pool.node.is_running().await)
         });
         exited.await.with_context(|| format!("the node passed no {point}"))?;
         pool.start_node(&[]).await?;
@@ -65,7 +65,7 @@ async fn payout_executes_once_despite_wallet_and_daemon_faults() -> Result<()> {
         ("daemon", "get_block_by_hash", "time_out_before_doing"),
     ];
     let pool = Pool::start(hashing_options()).await?;
-    pool.control("produce_blocks", json!({"count": 2})).await?;
+    pool.network.produce_blocks(2).await?;
     for (round, (endpoint, method, kind)) in faults.into_iter().enumerate() {
         let fault = json!({"endpoint": endpoint, "method": method, "kind": kind, "count": 1});
         find_block(&pool).await?;
@@ -83,7 +83,7 @@ async fn payout_executes_once_despite_wallet_and_daemon_faults() -> Result<()> {
 #[tokio::test(flavor = "multi_thread")]
 async fn payout_executes_once_despite_mempool_loss_and_rewind() -> Result<()> {
     let pool = Pool::start(hashing_options()).await?;
-    pool.control("produce_blocks", json!({"count": 2})).await?;
+    pool.network.produce_blocks(2).await?;
 
     // The daemon drops the transaction after it was sent, so the stored bytes are resent.
     pool.control("stall_execution", json!({"on": true})).await?;
@@ -92,8 +92,8 @@ async fn payout_executes_once_despite_mempool_loss_and_rewind() -> Result<()> {
         (response["payouts"]["open"]["status"] == json!("signed")).then_some(())
     })
     .await?;
-    wait::until("it is in the mempool", DEADLINE, || async {
-        Ok((pool.network_state().await?["mempool"] != json!([])).then_some(()))
+    wait::until_true("it is in the mempool", || async {
+        Ok(pool.network_state().await?["mempool"] != json!([]))
     })
     .await?;
     pool.control("drop_mempool", json!({})).await?;
@@ -106,9 +106,9 @@ async fn payout_executes_once_despite_mempool_loss_and_rewind() -> Result<()> {
     let is_executed = |state: &serde_json::Value| {
         state["executed"].as_array().is_some_and(|executed| executed.len() == 2)
     };
-    wait::until("an execution", DEADLINE, || async {
-        pool.control("produce_blocks", json!({"count": 1})).await?;
-        Ok(is_executed(&pool.network_state().await?).then_some(()))
+    wait::until_true("an execution", || async {
+        pool.network.produce_blocks(1).await?;
+        Ok(is_executed(&pool.network_state().await?))
     })
     .await?;
     pool.control("rewind", json!({"count": 2})).await?;
@@ -121,7 +121,7 @@ async fn payout_executes_once_despite_mempool_loss_and_rewind() -> Result<()> {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_payout_that_does_not_move_is_reported_with_its_cause() -> Result<()> {
     let pool = Pool::start(hashing_options()).await?;
-    pool.control("produce_blocks", json!({"count": 2})).await?;
+    pool.network.produce_blocks(2).await?;
     let fault = json!({"endpoint": "wallet", "method": "get_topoheight", "kind": "refuse",
         "error_kind": "UNSPECIFIED", "error_message": "lost", "count": 1_000_000});
     pool.control("fault", fault).await?;
@@ -141,9 +141,9 @@ async fn a_payout_that_does_not_move_is_reported_with_its_cause() -> Result<()> 
     .await?;
     let node = &pool.node;
     // The status that nodes exchange can be up to a second old.
-    wait::until("the status says why", DEADLINE, || async {
+    wait::until_true("the status says why", || async {
         let output = node.run_cli(&["payout", "status"], &[])?;
-        Ok(output.contains(reason).then_some(()))
+        Ok(output.contains(reason))
     })
     .await?;
     let ready = node.api("/readyz").await?;

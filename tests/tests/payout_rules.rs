@@ -12,7 +12,7 @@ use serde_json::json;
 async fn payout_waits_for_approval_and_appears_in_history() -> Result<()> {
     let pool = Pool::start(hashing_options()).await?;
     let node = &pool.node;
-    pool.control("produce_blocks", json!({"count": 2})).await?;
+    pool.network.produce_blocks(2).await?;
     let difference = node.apply_settings("payout_approval_above_atomic = 0")?;
     ensure_contains(&difference, "- settings.payout_approval_above_atomic = never\n")?;
     ensure_contains(&difference, "+ settings.payout_approval_above_atomic = 0\n")?;
@@ -52,7 +52,7 @@ async fn payout_waits_for_approval_and_appears_in_history() -> Result<()> {
 async fn held_address_is_not_paid_and_custom_threshold_is_shown() -> Result<()> {
     let pool = Pool::start(hashing_options()).await?;
     let node = &pool.node;
-    pool.control("produce_blocks", json!({"count": 2})).await?;
+    pool.network.produce_blocks(2).await?;
     let unknown = node.cli_error(&["payout", "hold"], &[MINERS[0]])?;
     ensure_contains(&unknown, "has no accepted shares on this pool")?;
     let hash = find_block(&pool).await?;
@@ -95,7 +95,7 @@ async fn held_address_is_not_paid_and_custom_threshold_is_shown() -> Result<()> 
 async fn payout_that_may_still_execute_cannot_be_abandoned() -> Result<()> {
     let pool = Pool::start(hashing_options()).await?;
     let node = &pool.node;
-    pool.control("produce_blocks", json!({"count": 2})).await?;
+    pool.network.produce_blocks(2).await?;
     pool.control("stall_execution", json!({"on": true})).await?;
     find_block(&pool).await?;
     mine_until(&pool, "a payout is signed", "/api/v1/pool", |response| {

@@ -18,4 +18,3 @@ mod node;
 pub(crate) mod paid_twice;
 mod peers;
 pub(crate) mod settings;
-mod version;

@@ -32,11 +32,7 @@ async fn remote_backups_survive_outage_corruption_and_host_loss() -> Result<()> 
     s3.stop().await?;
     pool.start_node(&[]).await?;
     let node = &pool.node;
-    wait::until("the upload fails", DEADLINE, || async {
-        let failures = node.metric("raftpool_backup_copy_failures_total").await?;
-        Ok((failures > 0.0).then_some(()))
-    })
-    .await?;
+    node.wait_for_metric("raftpool_backup_copy_failures_total", |value| value > 0.0).await?;
     node.run_cli(&["backup", "create"], &[])?;
     ensure_contains(&node.cli_error(&["backup", "list"], &[])?, "cannot access")?;
     s3.resume().await?;
@@ -105,7 +101,7 @@ async fn doctor_reports_unusable_remote_storage() -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn node_creates_no_scheduled_backup_before_it_has_caught_up() -> Result<()> {
-    let options = ClusterOptions { is_plain: true, ..ClusterOptions::default() };
+    let options = ClusterOptions::plain();
     let pool = ClusterPool::start(options).await?;
     let leader = pool.member(pool.leader().await?)?;
     let behind = pool.member(leader.id % 3 + 1)?;
@@ -215,11 +211,11 @@ async fn check_no_unreferenced_files(storage: &Storage) -> Result<()> {
 async fn back_up(node: &NodeProcess) -> Result<String> {
     let created = node.run_cli(&["backup", "create"], &[])?;
     let name = created.split(':').next().context("no name")?;
-    wait::until("the backup is uploaded", DEADLINE, || async {
+    wait::until_true("the backup is uploaded", || async {
         let log = node.log();
         let mut lines = log.lines().filter(|line| line.contains(name));
         let is_copied = lines.any(|line| line.contains("backup copied off the host"));
-        Ok(is_copied.then_some(()))
+        Ok(is_copied)
     })
     .await
     .with_context(|| node.log())?;

@@ -6,24 +6,20 @@
 
 mod abandoned;
 mod blocks;
-mod daemons;
 mod failover;
-mod fees;
 mod funds;
-mod payees;
 mod restore;
 mod sales;
-mod stale_wallet;
 mod theft;
 
 use std::collections::BTreeMap;
-use std::path::Path;
 
 use anyhow::{Context, Result, ensure};
 use raftpool_payout::AlarmKind;
 use raftpool_tests::command::run_cli;
+use raftpool_tests::files::{read, repository};
 use raftpool_tests::miner::ScriptedMiner;
-use raftpool_tests::processes::{DEADLINE, Pool, PoolOptions};
+use raftpool_tests::processes::{Pool, PoolOptions};
 use raftpool_tests::scenario::{
     PoolView, atomic, audit_payouts, hashing_options, mine_until, mine_until_paid,
     wait_for_current_template,
@@ -31,14 +27,9 @@ use raftpool_tests::scenario::{
 use raftpool_tests::wait;
 use serde_json::{Value, json};
 
-fn read(path: &str) -> Result<String> {
-    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("..").join(path);
-    std::fs::read_to_string(file).with_context(|| format!("read {path}"))
-}
-
 async fn start(options: PoolOptions) -> Result<Pool> {
     let pool = Pool::start(options).await?;
-    pool.control("produce_blocks", json!({"count": 2})).await?;
+    pool.network.produce_blocks(2).await?;
     Ok(pool)
 }
 
@@ -50,10 +41,8 @@ pub(crate) async fn mine_block(pool: &Pool, miner: &mut ScriptedMiner) -> Result
     ensure!(miner.rejected.is_empty(), "{:?}", miner.rejected);
     let blocks = pool.api("/api/v1/blocks?limit=1").await?;
     let hash = blocks["items"][0]["hash"].as_str().context("hash")?;
-    wait::until("the daemon has the block", DEADLINE, || async {
-        Ok(pool.network.has_block(hash).await?.then_some(()))
-    })
-    .await
+    wait::until_true("the daemon has the block", || async { pool.network.has_block(hash).await })
+        .await
 }
 
 /// Runs the commands in the steps after the paragraph that contains `case`, and returns their
@@ -86,12 +75,12 @@ async fn run_all(
         let args = command.split_whitespace().skip(1);
         let args = args.map(|arg| values.get(arg).copied().unwrap_or(arg));
         let args: Vec<&str> = args.collect();
-        printed += &wait::until(command, DEADLINE, || async {
+        printed += &wait::until_ok(command, || async {
             let result = run_cli(&args);
             if result.is_err() {
-                pool.network.control("produce_blocks", json!({"count": 1})).await?;
+                pool.network.produce_blocks(1).await?;
             }
-            result.map(Some)
+            result
         })
         .await?;
     }
@@ -113,9 +102,9 @@ async fn alarm<'a>(pool: impl Into<PoolView<'a>>, kind: AlarmKind) -> Result<Str
 async fn hold_next_payout(pool: PoolView<'_>) -> Result<()> {
     let network = pool.network;
     network.control("stall_execution", json!({"on": true})).await?;
-    wait::until("a payout is pending", DEADLINE, || async {
-        network.control("produce_blocks", json!({"count": 1})).await?;
-        Ok((network.state().await?["mempool"] != json!([])).then_some(()))
+    wait::until_true("a payout is pending", || async {
+        network.produce_blocks(1).await?;
+        Ok(network.state().await?["mempool"] != json!([]))
     })
     .await
 }
@@ -187,8 +176,7 @@ fn payout_states_page_lists_every_alarm_and_existing_tests() -> Result<()> {
         "node/payout/tests/nonces",
         "node/monero/payout/src/tests",
     ] {
-        let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
-        for entry in std::fs::read_dir(root.join(directory))? {
+        for entry in std::fs::read_dir(repository().join(directory))? {
             sources += &std::fs::read_to_string(entry?.path()).unwrap_or_default();
         }
     }

@@ -8,10 +8,9 @@ use anyhow::{Context, Result, ensure};
 use flate2::read::GzDecoder;
 use raftpool_testkit::free_address;
 use raftpool_tests::command::{ensure_contains, run};
-use raftpool_tests::processes::{DEADLINE, MINERS, Pool, executable};
+use raftpool_tests::processes::{MINERS, Pool, executable};
 use raftpool_tests::scenario::{find_block, hashing_options};
-use raftpool_tests::wait;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 /// Returns the files in an archive, by name.
 fn read(archive: &Path) -> Result<BTreeMap<String, String>> {
@@ -64,11 +63,8 @@ copy_command = ["false", "--user", "backup:hunter2", "{path}"]
 "#;
     std::fs::write(pool.config_file(), changed + backup)?;
     pool.start_node(&[]).await?;
-    pool.control("produce_blocks", json!({"count": 2})).await?;
-    wait::until("the node has work", DEADLINE, || async {
-        Ok((pool.node.probe("/readyz").await? == 200).then_some(()))
-    })
-    .await?;
+    pool.network.produce_blocks(2).await?;
+    pool.node.wait_for_probe("/readyz", 200).await?;
     find_block(&pool).await?;
     let created = pool.node.run_cli(&["token", "make"], &[MINERS[0], "--label", "garage"])?;
     let token = created.split_whitespace().find(|word| word.starts_with("rpt_"));

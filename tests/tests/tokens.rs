@@ -6,10 +6,11 @@ use std::time::Duration;
 use anyhow::{Context, Result, ensure};
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool};
 use raftpool_tests::command::ensure_contains;
+use raftpool_tests::files::files_containing;
 use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::owner::Owner;
-use raftpool_tests::processes::{DEADLINE, MINERS, Pool, PoolOptions};
+use raftpool_tests::processes::{MINERS, Pool, PoolOptions};
 use raftpool_tests::wait;
 use serde_json::{Value, json};
 
@@ -22,14 +23,12 @@ fn list_tokens(node: &NodeProcess) -> Result<Vec<Value>> {
 }
 
 async fn connect(node: &NodeProcess, password: &str) -> Result<ScriptedMiner> {
-    let stratum = node.stratum().context("the node serves no miners")?;
-    ScriptedMiner::connect(stratum, MINERS[0], "rig", password).await
+    node.connect_miner(MINERS[0], "rig", password).await
 }
 
 async fn is_accepted(miner: &mut ScriptedMiner) -> Result<bool> {
     let before = miner.accepted;
-    miner.submit_fresh(1).await?;
-    miner.read_responses().await?;
+    miner.submit_and_wait(1).await?;
     Ok(miner.accepted > before)
 }
 
@@ -45,10 +44,9 @@ async fn last_message(miner: &mut ScriptedMiner) -> Value {
 #[tokio::test(flavor = "multi_thread")]
 async fn token_is_valid_on_all_nodes_and_revocation_disconnects_miners() -> Result<()> {
     let pool = ClusterPool::start(ClusterOptions {
-        is_plain: true,
         // A stalled process must not cause an election.
         election_timeout_ms: 1_500,
-        ..ClusterOptions::default()
+        ..ClusterOptions::plain()
     })
     .await?;
     let blocks = json!({"count": 2});
@@ -68,8 +66,8 @@ async fn token_is_valid_on_all_nodes_and_revocation_disconnects_miners() -> Resu
     // The token is valid on a node as soon as that node has applied the change.
     let mut miners = Vec::new();
     for node in [one, two, three] {
-        let known = wait::until("the node knows the token", DEADLINE, || async move {
-            Ok((list_tokens(node)?.len() == 1).then_some(()))
+        let known = wait::until_true("the node knows the token", || async move {
+            Ok(list_tokens(node)?.len() == 1)
         });
         known.await?;
         let mut miner = connect(node, &format!("d=1,token={secret}")).await?;
@@ -92,7 +90,7 @@ async fn token_and_session_secrets_are_never_written_to_disk() -> Result<()> {
     let mut pool = Pool::start(PoolOptions::default()).await?;
     ensure!(pool.stop_node().await, "the node did not stop cleanly");
     pool.start_node(&[("RAFTPOOL__LOG__FILTER", "trace")]).await?;
-    pool.control("produce_blocks", json!({"count": 2})).await?;
+    pool.network.produce_blocks(2).await?;
     let node = &pool.node;
 
     let none = node.run_cli(&["token", "list"], &[])?;
@@ -138,24 +136,8 @@ async fn token_and_session_secrets_are_never_written_to_disk() -> Result<()> {
     }
     pool.verify_ledger()?;
     for text in [&secret, &session] {
-        let found = files_with(pool.directory(), text.as_bytes())?;
+        let found = files_containing(pool.directory(), text)?;
         ensure!(found.is_empty(), "{text} is in {found:?}");
     }
     Ok(())
-}
-
-/// Returns the files under `directory` that contain `bytes`.
-fn files_with(directory: &std::path::Path, bytes: &[u8]) -> Result<Vec<std::path::PathBuf>> {
-    let mut found = Vec::new();
-    for entry in std::fs::read_dir(directory)? {
-        let path = entry?.path();
-        if path.is_dir() {
-            found.append(&mut files_with(&path, bytes)?);
-        } else if path.is_file()
-            && std::fs::read(&path)?.windows(bytes.len()).any(|part| part == bytes)
-        {
-            found.push(path);
-        }
-    }
-    Ok(found)
 }

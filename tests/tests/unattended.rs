@@ -2,7 +2,6 @@
 
 mod certificates;
 mod clocks;
-mod configuration;
 mod health;
 mod poison;
 mod price;
@@ -15,8 +14,6 @@ use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::DEADLINE;
 use raftpool_tests::wait;
 use serde_json::Value;
-
-const DAY_MS: u64 = 86_400_000;
 
 /// Runs a command for a node, and returns its exit code and combined output.
 fn run_command(node: &NodeProcess, command: &[&str], options: &[&str]) -> Result<(i32, String)> {
@@ -51,8 +48,8 @@ async fn alert(node: &NodeProcess, alert: &str) -> Result<String> {
 }
 
 async fn wait_until_alert_clears(node: &NodeProcess, alert: &str) -> Result<()> {
-    wait::until(&format!("{alert} ends"), DEADLINE, || async {
-        Ok(alert_summary(node, alert)?.is_none().then_some(()))
+    wait::until_true(&format!("{alert} ends"), || async {
+        Ok(alert_summary(node, alert)?.is_none())
     })
     .await
 }

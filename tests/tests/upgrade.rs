@@ -17,7 +17,7 @@ use raftpool_tests::cluster::{ClusterOptions, ClusterPool, HEALING_DEADLINE, Mem
 use raftpool_tests::command::ensure_contains;
 use raftpool_tests::load::{Load, LoadOptions, NodeSelection, Tally};
 use raftpool_tests::miner::ScriptedMiner;
-use raftpool_tests::processes::{DEADLINE, MINERS, executable};
+use raftpool_tests::processes::{MINERS, executable};
 use raftpool_tests::upgrade::{JobWatch, Release, UpgradeBinaries, run_script_with, script};
 use raftpool_tests::{configuration, wait};
 use serde_json::{Value, json};
@@ -40,10 +40,9 @@ impl UpgradeFixture {
     async fn start(release: Release, program: &Path) -> Result<Self> {
         let pool = ClusterPool::start(ClusterOptions {
             program: Some(program.to_owned()),
-            is_plain: true,
             // The tests choose the leader, so a busy machine must not cause an election.
             election_timeout_ms: 1_500,
-            ..ClusterOptions::default()
+            ..ClusterOptions::plain()
         })
         .await?;
         let auto_mine = json!({"every_ms": BLOCK_EVERY_MS});
@@ -136,11 +135,10 @@ impl UpgradeFixture {
         for pair in pairs {
             let member = self.pool.member(pair.node)?;
             // The shares of a node that is several blocks behind would be stale once it catches up.
-            wait::until("the node has reached the tip", DEADLINE, || async {
-                let height = member.process.metric("raftpool_template_height").await?;
-                Ok((height >= top).then_some(()))
-            })
-            .await?;
+            member
+                .process
+                .wait_for_metric("raftpool_template_height", |value| value >= top)
+                .await?;
             pair.check_responses().await?;
             let token = "00112233445566ff";
             let revoke = ["token", "revoke"];
@@ -296,16 +294,16 @@ async fn an_upgrade_from_the_first_release_is_lossless_and_finalizes() -> Result
     ensure_contains(&output, &format!("version {COMMAND_VERSION} is finalized"))?;
     // A follower applies the entry after the command returns, and the status is cached for a
     // second.
-    wait::until("the status has the version", DEADLINE, || async {
+    wait::until_ok("the status has the version", || async {
         ensure!(fixture.versions(&via).await? == (vec![known; 3], known));
-        Ok(Some(()))
+        Ok(())
     })
     .await?;
     let expected = f64::from(COMMAND_VERSION);
     for member in pool.members() {
-        wait::until("every node knows", DEADLINE, || async {
+        wait::until_true("every node knows", || async {
             let metric = "raftpool_raft_finalized_version";
-            Ok((member.process.metric(metric).await? == expected).then_some(()))
+            Ok(member.process.metric(metric).await? == expected)
         })
         .await?;
     }
@@ -394,10 +392,9 @@ async fn accounts_begin_only_when_the_upgrade_is_finalized() -> Result<()> {
     };
     let pool = ClusterPool::start(ClusterOptions {
         program: Some(old),
-        is_plain: true,
         // The test chooses the leader, so a busy machine must not cause an election.
         election_timeout_ms: 1_500,
-        ..ClusterOptions::default()
+        ..ClusterOptions::plain()
     })
     .await?;
     create_key_file(pool.root())?;
@@ -419,9 +416,9 @@ async fn accounts_begin_only_when_the_upgrade_is_finalized() -> Result<()> {
     }
     pool.retry_command(&["finalize"], &[]).await?;
     for api in &apis {
-        wait::until("the node has heard of it", DEADLINE, || async {
+        wait::until_true("the node has heard of it", || async {
             let service = TestBrowser::new(*api).get("/service").await?.expect(200)?;
-            Ok((service["state"] == "on").then_some(()))
+            Ok(service["state"] == "on")
         })
         .await?;
     }

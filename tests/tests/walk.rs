@@ -11,9 +11,10 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, bail, ensure};
 use raftpool_tests::devnet::SimulatedNetwork;
+use raftpool_tests::files::repository;
 use raftpool_tests::hosts::{Hosts, PROGRAM, in_namespace};
 use raftpool_tests::miner::ScriptedMiner;
-use raftpool_tests::processes::{DEADLINE, MINERS, PoolOptions, executable};
+use raftpool_tests::processes::{MINERS, PoolOptions, executable};
 use raftpool_tests::wait;
 use serde_json::json;
 use tokio::process::{Child, Command};
@@ -27,10 +28,6 @@ struct Block {
     location: String,
     is_background: bool,
     script: String,
-}
-
-fn repository() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("..")
 }
 
 fn blocks() -> Result<Vec<Block>> {
@@ -182,10 +179,10 @@ impl Walkthrough {
         };
         for id in locations {
             let location = format!("node-{id}");
-            let ready = wait::until(check, DEADLINE, || async {
+            let ready = wait::until_ok(check, || async {
                 let output = self.command(&location, check)?.output().await?;
                 ensure!(output.status.success(), "{location}: {output:?}");
-                Ok(Some(()))
+                Ok(())
             });
             ready.await.with_context(|| {
                 std::fs::read_to_string(self.home.join(&location).join("node.log"))

@@ -86,7 +86,7 @@ async fn one_port_serves_plaintext_and_tls() {
 
 #[tokio::test]
 async fn certificate_is_replaced_without_restart() {
-    let mut files = CertificateFiles::new();
+    let mut files = CertificateFiles::generate();
     let config = over_tls(Encryption::Both, &files);
     let certificate = config.certificate.clone().unwrap();
     let pool = Pool::with(config).await;
@@ -118,14 +118,14 @@ async fn certificate_is_replaced_without_restart() {
 
 #[test]
 fn unusable_certificate_is_rejected_with_cause() {
-    let files = CertificateFiles::new();
+    let files = CertificateFiles::generate();
     let [certificate, key] = files.paths();
     let missing = files.directory.path().join("missing.crt");
     let error = ServerCertificate::open(&missing, &key).unwrap_err();
     assert!(error.to_string().contains("missing.crt"));
     let error = ServerCertificate::open(&key, &key).unwrap_err();
     assert!(error.to_string().contains("no usable certificate"), "{error}");
-    let other = CertificateFiles::new();
+    let other = CertificateFiles::generate();
     let [_, other_key] = other.paths();
     let error = ServerCertificate::open(&certificate, &other_key).unwrap_err();
     assert!(error.to_string().contains("does not match"), "{error}");

@@ -8,7 +8,7 @@ use serde_json::Value;
 
 use super::{ClusterPool, Member};
 use crate::command::ensure_contains;
-use crate::processes::{DEADLINE, executable, strings};
+use crate::processes::{executable, strings};
 use crate::wait;
 
 /// Timeout of one command. Membership changes wait for the cluster, but only for a bounded time.
@@ -127,14 +127,13 @@ impl ClusterPool {
 
     /// Waits until the ledgers of all nodes verify with the same digest at the same index.
     pub async fn wait_for_same_ledger(&self) -> Result<()> {
-        wait::until("all nodes have the same books", DEADLINE, || async {
+        wait::until_ok("all nodes have the same books", || async {
             let mut reports = Vec::new();
             for member in self.members() {
                 reports.push(member.process.run_cli(&["ledger", "verify"], &[])?);
             }
             ensure!(reports.iter().all(|each| *each == reports[0]), "{reports:?}");
-            ensure_contains(&reports[0], "every invariant holds")?;
-            Ok(Some(()))
+            ensure_contains(&reports[0], "every invariant holds")
         })
         .await
     }

@@ -58,11 +58,11 @@ impl Member {
             environment.push((FAULT_FILE_VARIABLE.to_owned(), fault_file));
         }
         if options.has_crash_file {
-            let crash_file = super::crash::crash_file(root).display().to_string();
+            let crash_file = super::faults::crash_file(root).display().to_string();
             environment.push((CRASH_FILE_VARIABLE.to_owned(), crash_file));
         }
         if options.has_clock_file {
-            let [shared, own] = [root, &directory].map(super::clock::clock_file);
+            let [shared, own] = [root, &directory].map(super::faults::clock_file);
             let files = format!("{}:{}", shared.display(), own.display());
             environment.push((CLOCK_FILE_VARIABLE.to_owned(), files));
         }
@@ -133,11 +133,6 @@ impl Member {
     /// Returns the address at which peers reach the node.
     pub fn address(&self) -> SocketAddr {
         self.address
-    }
-
-    /// Returns the path of the admin socket.
-    pub fn admin_socket(&self) -> PathBuf {
-        self.data_directory().join("admin.sock")
     }
 
     /// Returns the binary used at the next start, if the cluster was created with a custom one.

@@ -6,10 +6,12 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
 use raftpool_archive::{ArchiveDirectory, Archiver, ArchiverDeps, Holdings, Members, Peers};
-use raftpool_ledger::archive::{Archive, ArchivedCluster, Segment};
+use raftpool_leader::ControlLoop;
+use raftpool_ledger::archive::{Archive, ArchiveStep, ArchivedCluster, Segment, Table};
 use raftpool_ledger::cluster::{BoxFuture, read};
 use raftpool_ledger::coin::CoinId;
-use raftpool_ledger::command::Settings;
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::{PruneSegment, Settings};
 use raftpool_ledger::testing::{change_settings, sample_settings};
 use raftpool_ledger::view::LedgerView;
 use raftpool_ledger::{COMMAND_VERSION, Cluster};
@@ -29,13 +31,13 @@ const IDENTITY: Identity = Identity { cluster_id: [0xa5; 16], node_id: 1 };
 const COMPACTION_DEADLINE: Duration = Duration::from_secs(200);
 
 /// A standalone node whose January has all the blocks and is due for pruning.
-pub struct BusyMonth {
+pub(super) struct BusyMonth {
     root: TempDir,
     node: Arc<RaftNode>,
     state_bytes: u64,
 }
 
-/// The result of [`BusyMonth::prune`].
+/// The result of pruning a month.
 #[derive(Debug)]
 pub struct Sizes {
     /// The compacted state before pruning.
@@ -43,13 +45,19 @@ pub struct Sizes {
     /// The compacted state after pruning.
     pub state_after_bytes: u64,
     pub segment: Segment,
-    /// Time taken to write, compare and prune the segment.
-    pub elapsed: Duration,
+    /// Time taken to write the files and compare them with the ledger.
+    pub archiving: Duration,
+    /// Time taken by the pruning steps, without the leader's pauses.
+    pub pruning: Duration,
 }
 
 impl Sizes {
     pub fn archive_bytes(&self) -> u64 {
         self.segment.files.iter().map(|file| file.size_bytes).sum()
+    }
+
+    pub fn table_bytes(&self, table: Table) -> u64 {
+        self.segment.file(table).map_or(0, |file| file.size_bytes)
     }
 
     /// Returns the archive's size relative to the state that it replaced.
@@ -60,7 +68,7 @@ impl Sizes {
 
 impl BusyMonth {
     /// Writes `blocks` blocks, in each of which all `miners` have a part.
-    pub async fn write(miners: u64, blocks: u64, has_incentives: bool) -> Result<Self> {
+    pub(super) async fn write(miners: u64, blocks: u64, has_incentives: bool) -> Result<Self> {
         ensure!(blocks <= 31 * BLOCKS_PER_DAY, "{blocks} blocks do not fit into one month");
         let root = tempfile::tempdir()?;
         let data = root.path().join("data");
@@ -87,22 +95,28 @@ impl BusyMonth {
     }
 
     /// Archives and prunes January. Fails unless the node then frees most of its state by itself.
-    pub async fn prune(self) -> Result<(Self, Sizes)> {
+    pub(super) async fn prune(self) -> Result<(Self, Sizes)> {
         let Self { root, node, state_bytes: state_before_bytes } = self;
         let started = Instant::now();
-        archive_due_months(node.clone(), &root.path().join("archive")).await?;
-        let elapsed = started.elapsed();
-        let mut segments = read(&*node, |state| LedgerView::new(state).segments())?;
-        let segment = segments.pop().context("nothing was archived")?;
+        let segment = store_segment(node.clone(), &root.path().join("archive")).await?;
+        let archiving = started.elapsed();
+        // The archiver would pause for three quarters of the time.
+        let writer = Writer::new(node.clone(), 0);
+        let prune = PruneSegment { number: segment.range.number, hash: segment.hash.clone() };
+        while let Some(ArchiveStep::Prune(_)) = writer.view(|view| view.archive_step())? {
+            writer.propose(Body::PruneSegment(prune.clone())).await?;
+        }
+        let pruning = started.elapsed().saturating_sub(archiving);
         let freed = wait::until("the space is freed", COMPACTION_DEADLINE, || async {
-            let bytes = table_bytes(&root.path().join("data/state"))?;
+            let bytes = sst_bytes(&root.path().join("data/state"))?;
             ensure!(bytes < state_before_bytes / 2, "{bytes} of {state_before_bytes} bytes");
             Ok(Some(()))
         })
         .await;
         let month = Self::restart_compacted(root, node).await?;
         let state_after_bytes = month.state_bytes;
-        freed.map(|()| (month, Sizes { state_before_bytes, state_after_bytes, segment, elapsed }))
+        let sizes = Sizes { state_before_bytes, state_after_bytes, segment, archiving, pruning };
+        freed.map(|()| (month, sizes))
     }
 
     async fn restart_compacted(root: TempDir, node: Arc<RaftNode>) -> Result<Self> {
@@ -114,28 +128,57 @@ impl BusyMonth {
         store.close().await?;
         // Opening the database removes the replaced tables.
         Store::open(&StoreOptions::new(&data, IDENTITY, on_fatal()))?.close().await?;
-        let state_bytes = table_bytes(&data.join("state"))?;
+        let state_bytes = sst_bytes(&data.join("state"))?;
         Ok(Self { root, node: start(&data).await?, state_bytes })
     }
 
     /// Returns the archive, with empty caches.
-    pub fn archive(&self) -> Arc<ArchiveDirectory> {
+    pub(super) fn archive(&self) -> Arc<ArchiveDirectory> {
         Arc::new(ArchiveDirectory::new(self.root.path().join("archive")))
     }
 
     /// Returns a handle that reads pruned history from `archive`.
-    pub fn reader(&self, archive: Arc<dyn Archive>) -> Arc<dyn Cluster> {
+    pub(super) fn reader(&self, archive: Arc<dyn Archive>) -> Arc<dyn Cluster> {
         ArchivedCluster::wrap(self.node.clone(), archive)
     }
 
-    pub async fn stop(self) {
+    pub(super) async fn stop(self) {
         self.node.shutdown().await;
     }
 }
 
 /// Archives and prunes the default coin's months that are due on a standalone node with ID 1.
 pub async fn archive_due_months(cluster: Arc<dyn Cluster>, directory: &Path) -> Result<()> {
-    let mut archiver = Archiver::new(ArchiverDeps {
+    let mut archiver = standalone_archiver(&cluster, directory);
+    while next_step(&*cluster)?.is_some() {
+        run_step(&mut archiver).await?;
+    }
+    Ok(())
+}
+
+/// Archives the first month that is due, and returns it before its pruning begins.
+async fn store_segment(cluster: Arc<dyn Cluster>, directory: &Path) -> Result<Segment> {
+    let mut archiver = standalone_archiver(&cluster, directory);
+    loop {
+        match next_step(&*cluster)?.context("no month is due")? {
+            ArchiveStep::Prune(segment) => return Ok(segment),
+            ArchiveStep::Seal(_) | ArchiveStep::Store(_) => run_step(&mut archiver).await?,
+        }
+    }
+}
+
+fn next_step(cluster: &dyn Cluster) -> Result<Option<ArchiveStep>> {
+    Ok(read(cluster, |state| LedgerView::new(state).archive_step())?)
+}
+
+async fn run_step(archiver: &mut Archiver) -> Result<()> {
+    let report = archiver.step().await;
+    ensure!(report.stalled.is_none() && report.unusable_files.is_empty(), "{report:?}");
+    Ok(())
+}
+
+fn standalone_archiver(cluster: &Arc<dyn Cluster>, directory: &Path) -> Archiver {
+    Archiver::new(ArchiverDeps {
         coin: CoinId::DEFAULT,
         coin_name: "xelis".into(),
         cluster: cluster.clone(),
@@ -147,21 +190,16 @@ pub async fn archive_due_months(cluster: Arc<dyn Cluster>, directory: &Path) -> 
         scrub_interval: Duration::MAX,
         grace_period: Duration::ZERO,
         step_hook: None,
-    });
-    while read(&*cluster, |state| LedgerView::new(state).archive_step())?.is_some() {
-        let report = archiver.round().await;
-        ensure!(report.stalled.is_none() && report.unusable_files.is_empty(), "{report:?}");
-    }
-    Ok(())
+    })
 }
 
 /// Returns the size of the RocksDB tables below a directory.
-fn table_bytes(directory: &Path) -> Result<u64> {
+fn sst_bytes(directory: &Path) -> Result<u64> {
     let mut bytes = 0;
     for entry in std::fs::read_dir(directory)? {
         let path = entry?.path();
         if path.is_dir() {
-            bytes += table_bytes(&path)?;
+            bytes += sst_bytes(&path)?;
         } else if path.extension().is_some_and(|extension| extension == "sst") {
             bytes += path.metadata()?.len();
         }
@@ -175,11 +213,12 @@ async fn start(data: &Path) -> Result<Arc<RaftNode>> {
     Ok(node)
 }
 
-fn on_fatal() -> OnFatal {
+pub fn on_fatal() -> OnFatal {
     Arc::new(|reason: &str| panic!("the store stopped: {reason}"))
 }
 
-struct Standalone;
+/// The peers of a single node.
+pub struct Standalone;
 
 impl Peers for Standalone {
     fn members(&self) -> Members {

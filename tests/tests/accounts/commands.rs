@@ -4,8 +4,7 @@ use anyhow::{Context, Result, ensure};
 use raftpool_tests::account::{KEY_FILE, PASSWORD, TestBrowser, create_key_file};
 use raftpool_tests::command::{ensure_contains, run_cli};
 use raftpool_tests::node::NodeProcess;
-use raftpool_tests::processes::{DEADLINE, Pool};
-use raftpool_tests::wait;
+use raftpool_tests::processes::Pool;
 use serde_json::json;
 
 use super::fixture::{TotpApp, api, options, panel};
@@ -146,9 +145,5 @@ async fn restart(node: &NodeProcess) -> Result<()> {
 }
 
 async fn wait_for_key_alarm(node: &NodeProcess, wanted: f64) -> Result<()> {
-    wait::until(&format!("the alarm is {wanted}"), DEADLINE, || async {
-        let alarm = node.metric("raftpool_accounts_key_mismatch").await?;
-        Ok((alarm == wanted).then_some(()))
-    })
-    .await
+    node.wait_for_metric("raftpool_accounts_key_mismatch", |value| value == wanted).await
 }

@@ -6,7 +6,7 @@ use anyhow::{Context, Result, ensure};
 use raftpool_tests::account::{KEY_FILE, PASSWORD, TestBrowser, create_key_file};
 use raftpool_tests::cluster::{ClusterPool, Member};
 use raftpool_tests::command::{ensure_contains, run};
-use raftpool_tests::processes::{DEADLINE, MINERS};
+use raftpool_tests::processes::MINERS;
 use raftpool_tests::scenario::{PoolView, audit_payouts, find_block, mine_until, mine_until_paid};
 use raftpool_tests::wait;
 use serde_json::{Value, json};
@@ -24,7 +24,7 @@ async fn next_leader_mails_payout_notification_and_node_alarm() -> Result<()> {
     let leader = pool.member(pool.leader().await?)?;
     let (network, node) = (&pool.network, &leader.process);
     let view = PoolView { network, node };
-    network.control("produce_blocks", json!({"count": 2})).await?;
+    network.produce_blocks(2).await?;
     node.apply_settings("payout_approval_above_atomic = 0\npayout_two_approvals = true")?;
 
     let mut operator = TestBrowser::register(api(node)?, "cashier").await?;
@@ -67,11 +67,11 @@ async fn replace_key(pool: &ClusterPool, member: &Member) -> Result<()> {
 
 async fn check_key_mismatch(member: &Member) -> Result<()> {
     let node = &member.process;
-    wait::until("metric and doctor tell of the key", DEADLINE, || async {
+    wait::until_ok("metric and doctor tell of the key", || async {
         ensure!(node.metric("raftpool_accounts_key_mismatch").await? == 1.0);
         let stdout = run(&["doctor".as_ref(), node.config_file().as_os_str()])?.stdout;
         let problem = "PROBLEM  accounts: accounts are encrypted with key";
-        ensure_contains(&String::from_utf8(stdout)?, problem).map(Some)
+        ensure_contains(&String::from_utf8(stdout)?, problem)
     })
     .await?;
     let body = json!({"name": "newcomer", "password": PASSWORD});
@@ -111,14 +111,14 @@ async fn approve_twice(view: PoolView<'_>) -> Result<()> {
 }
 
 async fn check_history_and_unsubscribe(miner: &mut TestBrowser, mail: &Value) -> Result<()> {
-    wait::until("the notice is noted as sent", DEADLINE, || async {
+    wait::until_ok("the notice is noted as sent", || async {
         let history = miner.clone().get("/notices").await?.expect(200)?;
         let notifications = history["items"].as_array().context("items")?.iter();
         let payouts_sent =
             notifications.filter(|notification| notification["kind"] == "payout_sent");
         let states: Vec<_> = payouts_sent.map(|notification| &notification["state"]).collect();
         ensure!(states == ["sent"], "{history}");
-        Ok(Some(()))
+        Ok(())
     })
     .await?;
     let link = text(&mail["headers"]["list-unsubscribe"])?;

@@ -1,6 +1,7 @@
 //! Tests that the secrets of users and operators appear in nothing that the nodes write.
 
-use std::io::Read;
+use std::io::{ErrorKind, Read};
+use std::net::TcpListener;
 use std::ops::ControlFlow;
 use std::path::Path;
 
@@ -11,9 +12,10 @@ use raftpool_ledger::{StateError, StateRead};
 use raftpool_store::{OfflineLedger, list_backups, verify_backup};
 use raftpool_tests::account::{KEY_FILE, PASSWORD, TestBrowser};
 use raftpool_tests::cluster::Member;
-use raftpool_tests::processes::{DEADLINE, MINERS};
+use raftpool_tests::command::{ensure_contains, run};
+use raftpool_tests::files::files_under;
+use raftpool_tests::processes::{MINERS, Pool, PoolOptions};
 use raftpool_tests::scenario::{PoolView, find_block, mine_until_paid};
-use raftpool_tests::wait;
 use serde_json::{Value, json};
 
 use super::fixture::{TotpApp, api, panel, text, three_nodes};
@@ -32,7 +34,7 @@ async fn secrets_and_contacts_never_appear_in_node_output() -> Result<()> {
     let pool = three_nodes(server.sections() + backup).await?;
     let member = pool.member(1)?;
     let (network, node) = (&pool.network, &member.process);
-    network.control("produce_blocks", json!({"count": 2})).await?;
+    network.produce_blocks(2).await?;
     let mut browser = TestBrowser::register(api(node)?, NAME).await?;
     let mut secrets = submit_secrets(&mut browser, &mut server, &member).await?;
     let keys = std::fs::read_to_string(pool.root().join(KEY_FILE))?;
@@ -55,10 +57,7 @@ async fn secrets_and_contacts_never_appear_in_node_output() -> Result<()> {
         // Reading an account forces the node's ledger to catch up.
         browser.with_node(api(&member.process)?).get("").await?.expect(200)?;
     }
-    wait::until("a backup is made", DEADLINE, || async {
-        node.run_cli(&["backup", "create"], &[]).map(Some)
-    })
-    .await?;
+    node.retry_cli(&["backup", "create"], &[]).await?;
     for member in pool.members() {
         ensure!(member.process.stop().await, "it did not stop cleanly");
         let log = member.process.log();
@@ -143,16 +142,8 @@ fn records(state: &dyn StateRead) -> Result<Vec<u8>, StateError> {
 }
 
 fn files(directory: &Path) -> Result<Vec<u8>> {
-    let mut all = Vec::new();
-    for entry in std::fs::read_dir(directory)? {
-        let path = entry?.path();
-        if path.is_dir() {
-            all.extend(files(&path)?);
-        } else if path.is_file() {
-            all.extend(std::fs::read(path)?);
-        }
-    }
-    Ok(all)
+    let contents = files_under(directory, |_| false)?.into_iter().map(std::fs::read);
+    Ok(contents.collect::<Result<Vec<_>, _>>()?.concat())
 }
 
 /// Returns an unpacked support dump of a log that has leaked the relay's password.
@@ -165,4 +156,42 @@ fn support_archive(member: &Member) -> Result<Vec<u8>> {
     let mut unpacked = Vec::new();
     GzDecoder::new(std::fs::File::open(archive)?).read_to_end(&mut unpacked)?;
     Ok(unpacked)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn wallet_password_is_never_sent_to_mail_server() -> Result<()> {
+    let server = TcpListener::bind("127.0.0.1:0")?;
+    server.set_nonblocking(true)?;
+    let pool = Pool::start(PoolOptions {
+        has_accounts: true,
+        sections: format!(
+            "[notices.mail]\nhost = \"127.0.0.1\"\nport = {}\nfrom = \"pool@pool.example\"\n\
+             username = \"pool\"\npassword_file = \"wallet-password\"\n",
+            server.local_addr()?.port()
+        ),
+        ..PoolOptions::default()
+    })
+    .await?;
+    ensure_contains(&pool.node_log(), "notification channel disabled")?;
+
+    let file = pool.config_file().display().to_string();
+    for args in [
+        &["config", "check", &file][..],
+        &["doctor", &file],
+        &["notice", "test", &file, "--to=miner@example.org"],
+    ] {
+        let output = run(args)?;
+        ensure!(!output.status.success(), "{args:?} succeeded");
+        let printed = String::from_utf8([output.stdout, output.stderr].concat())?;
+        ensure_contains(&printed, "the same secret as wallet.password_file")?;
+    }
+
+    let api = pool.node.addresses().context("no API")?.api;
+    let mut browser = TestBrowser::register(api, "miner").await?;
+    let contact = json!({"way": "mail", "to": "miner@example.org"});
+    let reply = browser.send("POST", "/contacts", contact).await?;
+    ensure!((400..500).contains(&reply.status), "{reply:?}");
+    let connection = server.accept().map(drop).map_err(|error| error.kind());
+    ensure!(connection == Err(ErrorKind::WouldBlock), "{connection:?}");
+    Ok(())
 }

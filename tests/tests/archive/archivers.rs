@@ -1,6 +1,5 @@
 //! Tests archivers under faults (guarantee P8: no line of history is lost or duplicated).
 
-use std::path::Path;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, mpsc};
 use std::time::Duration;
@@ -16,7 +15,7 @@ use raftpool_ledger::testing::Fault;
 use raftpool_ledger::{Outcome, compose};
 use raftpool_tests::command::ensure_contains;
 
-use super::fixture::{ArchiveFixture, due_state};
+use super::fixture::{ArchiveFixture, due_state, flip_a_bit};
 
 /// Enough to discard, seal, copy, store and prune a segment, and to repair every node.
 const ROUNDS: usize = 6;
@@ -27,12 +26,6 @@ fn started(state: MemoryState, has_remote: bool) -> Result<ArchiveFixture> {
         fixture.start(node_id, None);
     }
     Ok(fixture)
-}
-
-fn flip_a_bit(path: &Path) -> Result<()> {
-    let mut bytes = std::fs::read(path)?;
-    bytes[10] ^= 1;
-    Ok(std::fs::write(path, bytes)?)
 }
 
 fn lines_file(fixture: &ArchiveFixture) -> Result<String> {

@@ -6,22 +6,24 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
-use raftpool_archive::{ArchiveDirectory, Archiver, ArchiverDeps, Holdings, Members, Peers};
+use raftpool_archive::{ArchiveDirectory, Archiver, ArchiverDeps, Holdings};
+use raftpool_leader::ControlLoop;
 use raftpool_ledger::archive::{ArchivedState, Segment, Stage, Table};
-use raftpool_ledger::cluster::{BoxFuture, read};
+use raftpool_ledger::cluster::read;
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::command::Settings;
 use raftpool_ledger::testing::sample_settings;
 use raftpool_ledger::view::LedgerView;
 use raftpool_ledger::{COMMAND_VERSION, Cluster, StateError, StateRead};
-use raftpool_proto::node::{ArchiveRequest, ArchiveResponse};
 use raftpool_raft::{RaftNode, RaftNodeConfig};
 use raftpool_store::{
-    ARCHIVE_ATTACHMENT, Attachment, BackupRequest, Bootstrap, Identity, OfflineLedger, OnFatal,
-    SkippedFile, StoreOptions, restore_backup, verify_backup,
+    ARCHIVE_ATTACHMENT, Attachment, BackupRequest, Bootstrap, Identity, OfflineLedger, SkippedFile,
+    StoreOptions, restore_backup, verify_backup,
 };
-use raftpool_tests::history::{History, NEW_YEAR, address};
+use raftpool_tests::history::{History, NEW_YEAR, Standalone, address, on_fatal};
 use tempfile::TempDir;
+
+use super::fixture::flip_a_bit;
 
 const MINERS: u64 = 3;
 
@@ -117,7 +119,7 @@ impl Pool {
             step_hook: None,
         });
         while days.writer.view(|view| view.archive_step())?.is_some() {
-            let report = archiver.round().await;
+            let report = archiver.step().await;
             ensure!(report.stalled.is_none(), "{report:?}");
         }
         let segment = days.writer.view(|view| view.segment(1))?;
@@ -207,28 +209,6 @@ fn skip(name: &str, is_present: bool) -> SkippedFile {
     SkippedFile { name, is_present }
 }
 
-fn flip_a_bit(path: &Path) -> Result<()> {
-    let mut bytes = fs::read(path)?;
-    bytes[10] ^= 1;
-    Ok(fs::write(path, bytes)?)
-}
-
 fn identity(number: u8) -> Identity {
     Identity { cluster_id: [number; 16], node_id: number.into() }
-}
-
-fn on_fatal() -> OnFatal {
-    Arc::new(|reason: &str| panic!("the store stopped: {reason}"))
-}
-
-struct Standalone;
-
-impl Peers for Standalone {
-    fn members(&self) -> Members {
-        Members { voters: vec![1], learners: Vec::new() }
-    }
-
-    fn request(&self, _: u64, _: ArchiveRequest) -> BoxFuture<'_, Option<ArchiveResponse>> {
-        Box::pin(async { None })
-    }
 }

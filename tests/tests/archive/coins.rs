@@ -5,9 +5,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
-use raftpool_archive::{ArchiveDirectory, Archiver, ArchiverDeps, Holdings, Members, Peers};
+use raftpool_archive::{ArchiveDirectory, Archiver, ArchiverDeps, Holdings};
+use raftpool_leader::ControlLoop;
 use raftpool_ledger::archive::{ArchivedState, Segment, Stage, Table};
-use raftpool_ledger::cluster::{BoxFuture, read};
+use raftpool_ledger::cluster::read;
 use raftpool_ledger::coin::{CoinCluster, CoinId, CoinState};
 use raftpool_ledger::command::Settings;
 use raftpool_ledger::testing::{
@@ -15,8 +16,7 @@ use raftpool_ledger::testing::{
 };
 use raftpool_ledger::view::LedgerView;
 use raftpool_ledger::{Cluster, compose};
-use raftpool_proto::node::{ArchiveRequest, ArchiveResponse};
-use raftpool_tests::history::{History, NEW_YEAR, address};
+use raftpool_tests::history::{History, NEW_YEAR, Standalone, address};
 
 const COINS: [(CoinId, &str); 2] = [(CoinId::DEFAULT, "xelis"), (SAMPLE_COIN, "monero")];
 /// Enough days for January and February to be due for archiving.
@@ -51,7 +51,7 @@ async fn each_coin_has_its_own_files_hash_chain_and_balances() -> Result<()> {
         // The first coin's archiver runs again, and must not touch the second coin's files.
         for _ in 0..ROUNDS {
             for archiver in &mut archivers {
-                let report = archiver.round().await;
+                let report = archiver.step().await;
                 let is_healthy = report.stalled.is_none() && report.unusable_files.is_empty();
                 ensure!(is_healthy, "{report:?}");
             }
@@ -126,16 +126,4 @@ fn served_history(
         }
         Ok(text)
     })?)
-}
-
-struct Standalone;
-
-impl Peers for Standalone {
-    fn members(&self) -> Members {
-        Members { voters: vec![1], learners: Vec::new() }
-    }
-
-    fn request(&self, _: u64, _: ArchiveRequest) -> BoxFuture<'_, Option<ArchiveResponse>> {
-        Box::pin(async { None })
-    }
 }

@@ -2,7 +2,7 @@
 //! ledger.
 
 use std::collections::BTreeMap;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -196,4 +196,10 @@ impl ClusterHooks for Node {
         let leader_id = Some(self.network.leader_id.load(Ordering::SeqCst));
         Leadership { node_id: self.node_id, term: 1, leader_id }
     }
+}
+
+pub fn flip_a_bit(path: &Path) -> Result<()> {
+    let mut bytes = std::fs::read(path)?;
+    bytes[10] ^= 1;
+    Ok(std::fs::write(path, bytes)?)
 }

@@ -10,7 +10,7 @@ use raftpool_ledger::view::LedgerView;
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool, Member};
 use raftpool_tests::command::{ensure_contains, run};
 use raftpool_tests::history::History;
-use raftpool_tests::processes::{DEADLINE, MINERS, PoolOptions};
+use raftpool_tests::processes::{MINERS, PoolOptions};
 use raftpool_tests::s3::S3Server;
 use raftpool_tests::wait;
 use serde_json::Value;
@@ -28,14 +28,13 @@ async fn pruned_history_survives_outages_and_leader_replacement() -> Result<()> 
     };
     let options = ClusterOptions {
         nodes: 1,
-        is_plain: true,
         // Prevents unplanned elections on a busy machine.
         election_timeout_ms: 1_500,
         pool: PoolOptions {
             sections: format!("{SECTIONS}{}", s3.section("archive.remote", "history")),
             ..PoolOptions::default()
         },
-        ..ClusterOptions::default()
+        ..ClusterOptions::plain()
     };
     let pool = ClusterPool::start(options).await?;
     let first = pool.member(1)?;
@@ -50,10 +49,10 @@ async fn pruned_history_survives_outages_and_leader_replacement() -> Result<()> 
 
     s3.stop().await?;
     first.process.apply_settings("history_days = 100")?;
-    wait::until("the unreachable bucket is reported", DEADLINE, || async {
+    wait::until_ok("the unreachable bucket is reported", || async {
         let status = pool.health().await?.status.to_string();
         ensure_contains(&status, "cannot use the remote archive")?;
-        ensure_contains(&status, "ArchiveStalled").map(Some)
+        ensure_contains(&status, "ArchiveStalled")
     })
     .await?;
     ensure!(segment_stages(&first)? == ["sealed"]);
@@ -196,9 +195,9 @@ fn export_csv(member: &Member, first_day: u64) -> Result<Value> {
 
 /// Waits until the node has every file, then checks that it serves `history`.
 async fn check_served_history(member: &Member, first_day: u64, history: &[Value]) -> Result<()> {
-    wait::until("the node has every file", DEADLINE, || async {
+    wait::until_true("the node has every file", || async {
         let stages = segment_stages(member)?;
-        Ok((stages.len() >= 2 && stages.iter().all(|it| it == "pruned")).then_some(()))
+        Ok(stages.len() >= 2 && stages.iter().all(|it| it == "pruned"))
     })
     .await?;
     member.process.run_cli(&["ledger", "verify"], &["--full"])?;

@@ -1,4 +1,4 @@
-//! Tests the size of the archive, and files of both layouts in one directory.
+//! Tests the size of the archive, the rows that queries decode, and files of both layouts in one directory.
 
 use std::sync::Arc;
 
@@ -11,20 +11,27 @@ use raftpool_ledger::command::{FinalizeVersion, Settings};
 use raftpool_ledger::testing::{MemoryCluster, sample_settings};
 use raftpool_ledger::view::LedgerView;
 use raftpool_ledger::{Cluster, compose};
-use raftpool_tests::history::{BusyMonth, History, NEW_YEAR, address, archive_due_months};
+use raftpool_tests::environment::number;
+use raftpool_tests::history::{History, Measurement, NEW_YEAR, address, archive_due_months};
 
 use super::queries;
 
+/// The history benchmark at a small size.
 #[tokio::test(flavor = "multi_thread")]
-async fn pruning_frees_the_state_and_the_archive_is_smaller() -> Result<()> {
-    let month = BusyMonth::write(200, 300, false).await?;
-    let (month, sizes) = month.prune().await?;
-    month.stop().await;
-    let (before, after) = (sizes.state_before_bytes, sizes.state_after_bytes);
-    let files = Vec::from_iter(sizes.segment.files.iter().map(|it| (&it.table, it.size_bytes)));
-    let found = format!("{:.2}: {before} bytes became {after} and {files:?}", sizes.ratio());
+async fn pruning_frees_the_state_and_queries_decode_only_their_rows() -> Result<()> {
+    const PAGE_ROWS: u64 = 8_192;
+    let (miners, blocks) = (number("RAFTPOOL_BENCH_MINERS", 200)?, 300);
+    let found = Measurement::run(miners, blocks, false).await?;
     println!("{found}");
-    ensure!(sizes.ratio() < 0.8, "{found}");
+    ensure!(found.sizes.ratio() < 0.8, "the archive is too large");
+    let rows = |table| found.sizes.segment.file(table).map_or(0, |file| file.rows);
+    for [_, pruned] in &found.miner_queries {
+        let rows_max = 2 * PAGE_ROWS + rows(Table::Entries);
+        ensure!(pruned.lines >= 50 && pruned.decoded_rows <= rows_max, "{}", pruned.name);
+    }
+    let others = [Table::Entries, Table::DailyWork, Table::Credits].map(rows);
+    let rows_max = rows(Table::Lines) + others.iter().sum::<u64>();
+    ensure!(found.full_export[1].decoded_rows <= rows_max, "an export decodes rows twice");
     Ok(())
 }
 

@@ -24,8 +24,7 @@ async fn credits_are_paid_once_when_leader_crashes_around_every_step() -> Result
         pool: PoolOptions { stable_depth: 6, ..PoolOptions::default() },
         has_crash_file: true,
         has_clock_file: true,
-        is_plain: true,
-        ..ClusterOptions::default()
+        ..ClusterOptions::plain()
     })
     .await?;
     scenario(&pool).await.inspect_err(|_| pool.keep_files())

@@ -114,9 +114,7 @@ async fn backup_restores_both_coins_and_their_archives() -> Result<()> {
     for name in recording_names() {
         let (directory, _network, node) = extract(name, true).await?;
         std::fs::remove_dir_all(directory.path().join("data"))?;
-        let config = std::fs::read_to_string(node.config_file())?;
-        let config = config.replace("[node]\n", "[node]\nid = 2\n");
-        std::fs::write(node.config_file(), config)?;
+        node.replace_in_config("[node]\n", "[node]\nid = 2\n")?;
         let backup = latest_backup(directory.path())?;
         let manifest = read_json(&Path::new(&backup).join("backup.json"))?;
         ensure!(manifest["version"] == 2, "{manifest}");
@@ -125,8 +123,7 @@ async fn backup_restores_both_coins_and_their_archives() -> Result<()> {
         let stratum = serve(&node).await?;
         check_responses(&node, name).await?;
         let mut miner = ScriptedMiner::connect(stratum, MINERS[1], "late", "x").await?;
-        miner.submit_fresh(3).await?;
-        miner.read_responses().await?;
+        miner.submit_and_wait(3).await?;
         let credited = credited_by_worker(&node, MINERS[1]).await?;
         ensure!(credited.get("late") == Some(&3), "{credited:?}");
     }

@@ -19,7 +19,6 @@ use raftpool_monero_mining::miner::Miner;
 use raftpool_tests::account::TestBrowser;
 use raftpool_tests::credits::noon_ms;
 use raftpool_tests::devnet::SimulatedNetwork;
-use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::owner::Owner;
 use raftpool_tests::processes::{DEADLINE, MINERS, PoolOptions};
@@ -263,8 +262,7 @@ payout_interval_ms = 200
     }
 
     async fn mine_xelis_share(&self, address: &str, worker: &str) -> Result<()> {
-        let stratum = self.node.stratum().context("no listener")?;
-        let mut miner = ScriptedMiner::connect(stratum, address, worker, "x").await?;
+        let mut miner = self.node.connect_miner(address, worker, "x").await?;
         miner.mine(miner.difficulty).await?;
         ensure!(miner.accepted == 1, "{:?}", miner.rejected);
         Ok(())
@@ -296,12 +294,12 @@ payout_interval_ms = 200
     /// Waits for a job on the daemon's tip, and returns its height.
     async fn wait_for_monero_job(&self, difficulty: u64) -> Result<u64> {
         let height = self.daemon.client().tip().await?.height + 1;
-        wait::until("the Monero job is current", DEADLINE, || async {
+        wait::until_ok("the Monero job is current", || async {
             let template = &self.monero.api("/api/v1/pool").await?["node"]["template"];
             let is_current = template["height"] == height
                 && atomic(&template["network_difficulty"]) == Some(difficulty.into());
             ensure!(is_current, "{template}");
-            Ok(Some(height))
+            Ok(height)
         })
         .await
     }
@@ -327,11 +325,11 @@ payout_interval_ms = 200
             self.mine_xelis_share(MINERS[1], "cellar").await?;
             self.mine_monero_share(1).await?;
         }
-        wait::until("the first month is pruned", DEADLINE, || async {
+        wait::until_ok("the first month is pruned", || async {
             let status = self.run(&["ledger", "archive"], &["--output=json"])?;
             let is_pruned = pruned_coins(&serde_json::from_str(&status)?) == COINS;
             ensure!(is_pruned, "{status}");
-            Ok(Some(()))
+            Ok(())
         })
         .await
     }
@@ -340,16 +338,12 @@ payout_interval_ms = 200
     async fn advance_to(&self, day: u64) -> Result<()> {
         let time_ms = noon_ms(FIRST_DAY + day);
         self.network.advance_time(time_ms).await?;
-        wait::until("the node accepts the time", DEADLINE, || async {
+        wait::until_true("the node accepts the time", || async {
             let pool = self.node.api("/api/v1/pool").await?;
-            Ok((pool["node"]["now_ms"].as_u64() >= Some(time_ms)).then_some(()))
+            Ok(pool["node"]["now_ms"].as_u64() >= Some(time_ms))
         })
         .await?;
-        wait::until("the daily run is complete", DEADLINE, || async {
-            let due = self.node.metric("raftpool_credits_due").await?;
-            Ok((due == 0.0).then_some(()))
-        })
-        .await?;
+        self.node.wait_for_metric("raftpool_credits_due", |value| value == 0.0).await?;
         wait_for_current_template(self.xelis()).await
     }
 

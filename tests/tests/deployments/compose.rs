@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use anyhow::{Context, Result, bail, ensure};
+use raftpool_tests::files::repository;
 use raftpool_tests::hosts::{Hosts, in_namespace};
 use raftpool_tests::processes::DEADLINE;
 use raftpool_tests::wait;
@@ -12,7 +13,7 @@ use serde_json::Value;
 use tokio::process::Child;
 
 use super::container::{Container, HOME, USER, set_owner, start_dns_server, with_logs};
-use super::{get, items, read_yaml, repository, set_pace, text, wait_for_payout};
+use super::{get, items, read_yaml, set_pace, text, wait_for_payout};
 
 const SERVICES: u8 = 8;
 
@@ -58,10 +59,8 @@ async fn scenario(hosts: &Hosts, directory: &Path) -> Result<()> {
     let pool = get(&format!("http://{node}:8000/api/v1/pool")).await?;
     ensure!(items(&pool["node"]["payout_alarms"]).count() == 0, "{pool}");
     let status = ["raftpool", "cluster", "status", "/etc/raftpool/raftpool.toml"];
-    wait::until("the cluster is healthy", DEADLINE, || async {
-        containers["node-1"].run(&status).await.map(Some)
-    })
-    .await
+    wait::until_ok("the cluster is healthy", || async { containers["node-1"].run(&status).await })
+        .await
 }
 
 fn configure(

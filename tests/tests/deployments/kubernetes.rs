@@ -11,6 +11,7 @@ use anyhow::{Context, Result, bail, ensure};
 use raftpool_tests::account::{PASSWORD, create_key_file};
 use raftpool_tests::command::run_cli;
 use raftpool_tests::devnet::SimulatedNetwork;
+use raftpool_tests::files::repository;
 use raftpool_tests::hosts::{Hosts, in_namespace};
 use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::processes::{DEADLINE, MINERS, PoolOptions};
@@ -20,7 +21,7 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::process::Child;
 
 use super::container::{Container, USER, set_owner, start_dns_server, with_logs};
-use super::{items, read_yaml, repository, set_pace, text, wait_for_payout};
+use super::{items, read_yaml, set_pace, text, wait_for_payout};
 
 const MANIFEST: &str = "ops/kubernetes/raftpool.yaml";
 const PODS: u8 = 3;
@@ -218,7 +219,7 @@ async fn form_cluster(pod: &Container) -> Result<()> {
     for line in manifest.lines().filter_map(|line| line.strip_prefix("#   $in_pod ")) {
         let line = line.replace("$file", "/etc/raftpool/raftpool.toml");
         let args: Vec<_> = ["raftpool", "cluster"].into_iter().chain(line.split(' ')).collect();
-        wait::until(&line, DEADLINE, || async { pod.run(&args).await.map(Some) }).await?;
+        wait::until_ok(&line, || async { pod.run(&args).await }).await?;
     }
     Ok(())
 }
@@ -231,7 +232,7 @@ async fn post_through_ingress(
     scheme: &str,
     expected: u16,
 ) -> Result<()> {
-    let (status, body) = wait::until("the node responds", DEADLINE, || async {
+    let (status, body) = wait::until_ok("the node responds", || async {
         let response = reqwest::Client::new()
             .post(format!("http://{pod}:8000/api/v1/account{subpath}"))
             .header("host", "pool.example")
@@ -244,7 +245,7 @@ async fn post_through_ingress(
             .await?;
         let (status, body) = (response.status(), response.text().await?);
         ensure!(status != 503, "{body}");
-        Ok(Some((status, body)))
+        Ok((status, body))
     })
     .await?;
     ensure!(status == expected, "{scheme} {subpath}: {status} {body}");

@@ -6,9 +6,8 @@
 use anyhow::{Context, Result, ensure};
 use raftpool_ledger::COMMAND_VERSION;
 use raftpool_store::FORMAT_VERSION;
+use raftpool_tests::files::read;
 use raftpool_tests::upgrade::Release;
-
-use super::read;
 
 const NUMBER_WORDS: [&str; 11] =
     ["zero", "one", "two", "three", "four", "five", "six", "seven", "eight", "nine", "ten"];

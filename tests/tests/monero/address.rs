@@ -5,9 +5,9 @@ use anyhow::{Context, Result, ensure};
 use raftpool_monero_chain::regtest::RegtestWallet;
 use raftpool_monero_chain::{COINBASE_LOCK_BLOCKS, regtest};
 use raftpool_monero_payout::PAYOUT_STABILITY_BLOCKS;
+use raftpool_testkit::free_address;
 use raftpool_tests::command::ensure_contains;
 use raftpool_tests::node::NodeProcess;
-use raftpool_tests::processes::DEADLINE;
 use raftpool_tests::scenario::atomic;
 use raftpool_tests::wait;
 
@@ -44,10 +44,7 @@ async fn run(fixture: &MoneroFixture) -> Result<()> {
     move_wallet(fixture, node, &second, &third).await?;
     drop(second);
     let apply = [&CHANGE[..], &["--apply"]].concat();
-    wait::until("the new wallet is reconciled", DEADLINE, || async {
-        node.run_cli(&["payout", "reconcile"], &apply).map(Some)
-    })
-    .await?;
+    node.retry_cli(&["payout", "reconcile"], &apply).await?;
     node.run_cli(&["payout", "resume"], &CHANGE)?;
     let total = pay(fixture, node, &third, 2).await?;
     ensure!(paid < total && total <= 2 * CREDIT_ATOMIC, "{paid} {total}");
@@ -78,8 +75,8 @@ async fn add(fixture: &MoneroFixture, node: &NodeProcess) -> Result<()> {
 
     replace_in_config(node, &unreachable, &url)?;
     restart_and_mine(fixture, node).await?;
-    wait::until("node 3 reports its address", DEADLINE, || async {
-        ensure_contains(&third.log(), &format!("but the ledger has {right}")).map(Some)
+    wait::until_ok("node 3 reports its address", || async {
+        ensure_contains(&third.log(), &format!("but the ledger has {right}"))
     })
     .await?;
     ensure!(third.for_coin(COIN)?.stratum().is_none(), "node 3 mines");
@@ -90,9 +87,9 @@ async fn add(fixture: &MoneroFixture, node: &NodeProcess) -> Result<()> {
 /// mined.
 async fn wait_until_reported(node: &NodeProcess, cause: &str) -> Result<()> {
     let config = node.config_file().display().to_string();
-    wait::until(cause, DEADLINE, || async {
+    wait::until_ok(cause, || async {
         let status = raftpool_tests::command::run(&["cluster", "status", &config])?;
-        ensure_contains(&String::from_utf8(status.stdout)?, cause).map(Some)
+        ensure_contains(&String::from_utf8(status.stdout)?, cause)
     })
     .await?;
     let coins = node.api("/api/v1/coins").await?;
@@ -112,14 +109,14 @@ async fn move_wallet(
     replace_in_config(node, &old.url(), &new.url())?;
     let password_file = node.config_file().with_file_name("monero-password");
     std::fs::write(password_file, &new.login().password)?;
-    wait::until("the coin moves", DEADLINE, || async {
+    wait::until_ok("the coin moves", || async {
         acknowledge_strays(node)?;
-        node.run_cli(&MOVE, &CHANGE).map(Some)
+        node.run_cli(&MOVE, &CHANGE)
     })
     .await?;
-    wait::until("node 1 stops mining", DEADLINE, || async {
+    wait::until_true("node 1 stops mining", || async {
         ensure_contains(&node.log(), &format!("moved from {}", old.address()))?;
-        Ok(fixture.first.stratum().is_none().then_some(()))
+        Ok(fixture.first.stratum().is_none())
     })
     .await?;
     restart_and_mine(fixture, node).await
@@ -149,12 +146,12 @@ async fn pay(
     let before = fixture.payee_balance().await?;
     let adjustment = [payee, "--credit", &credit, "--account=deposits", "--force"];
     node.run_cli(&["miner", "adjust"], &[&adjustment[..], &CHANGE].concat())?;
-    wait::until("the payee's wallet has the payout", DEADLINE, || async {
+    wait::until_true("the payee's wallet has the payout", || async {
         fixture.generate(1).await?;
         fixture.payee_balance().await?;
         let outputs = fixture.payee.client().unspent_outputs().await?;
         let in_blocks: u64 = outputs.iter().map(|it| it.amount_atomic).sum();
-        Ok((in_blocks > before).then_some(()))
+        Ok(in_blocks > before)
     })
     .await?;
     fixture.generate(PAYOUT_STABILITY_BLOCKS + 1).await?;
@@ -171,10 +168,7 @@ async fn pay(
 }
 
 fn replace_in_config(node: &NodeProcess, old: &str, new: &str) -> Result<()> {
-    let (text, old) = (std::fs::read_to_string(node.config_file())?, format!("\"{old}\""));
-    ensure_contains(&text, &old)?;
-    let text = text.replace(&old, &format!("\"{new}\""));
-    Ok(std::fs::write(node.config_file(), text)?)
+    node.replace_in_config(&format!("\"{old}\""), &format!("\"{new}\""))
 }
 
 async fn restart(node: &NodeProcess) -> Result<()> {
@@ -185,9 +179,6 @@ async fn restart(node: &NodeProcess) -> Result<()> {
 /// Restarts node 1 and makes it the leader, because the other nodes are not restarted after a move.
 async fn restart_and_mine(fixture: &MoneroFixture, node: &NodeProcess) -> Result<()> {
     restart(node).await?;
-    wait::until("node 1 listens for Monero miners", DEADLINE, || async {
-        Ok(fixture.first.stratum().map(drop))
-    })
-    .await?;
+    fixture.first.wait_for_stratum().await?;
     fixture.pool.retry_command(&["transfer"], &["1"]).await
 }

@@ -7,7 +7,7 @@ use anyhow::{Context, Result, ensure};
 use raftpool_monero_chain::regtest::{self, RegtestDaemon, RegtestWallet};
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool};
 use raftpool_tests::node::NodeProcess;
-use raftpool_tests::processes::{DEADLINE, PoolOptions, tail};
+use raftpool_tests::processes::{PoolOptions, tail};
 use raftpool_tests::{tls, wait};
 use serde_json::Value;
 use tempfile::TempDir;
@@ -42,8 +42,7 @@ impl MoneroFixture {
             heartbeat_ms: 300,
             election_timeout_ms: 3_000,
             has_crash_file: true,
-            is_plain: true,
-            ..ClusterOptions::default()
+            ..ClusterOptions::plain()
         });
         let chain = async {
             let paths = ["daemon", "wallet", "payee"].map(|name| directory.path().join(name));
@@ -73,10 +72,7 @@ impl MoneroFixture {
             self.configure(&member.process, id == 1)?;
             member.process.start(&[]).await?;
         }
-        wait::until("node 1 listens for Monero miners", DEADLINE, || async {
-            Ok(self.first.stratum().map(drop))
-        })
-        .await
+        self.first.wait_for_stratum().await.map(drop)
     }
 
     /// Appends the coin's sections to a node's configuration, and writes the passwords next to it.
@@ -151,10 +147,10 @@ payout_interval_ms = 200
         path: &str,
         condition: impl Fn(&Value) -> bool,
     ) -> Result<Value> {
-        wait::until(description, DEADLINE, || async {
+        wait::until_ok(description, || async {
             let response = self.first.api(path).await?;
             ensure!(condition(&response), "{path} is {response}");
-            Ok(Some(response))
+            Ok(response)
         })
         .await
     }
@@ -188,9 +184,9 @@ payout_interval_ms = 200
 
 /// Refreshes a wallet with retries, because its first call to a restarted daemon fails.
 pub async fn refresh(wallet: &RegtestWallet) -> Result<()> {
-    wait::until("a wallet scans the chain", DEADLINE, || async {
+    wait::until_ok("a wallet scans the chain", || async {
         wallet.client().refresh().await?;
-        Ok(Some(()))
+        Ok(())
     })
     .await
 }

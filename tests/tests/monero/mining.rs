@@ -95,11 +95,7 @@ async fn mine_share(
     worker: &str,
     hasher: &Arc<dyn Hasher>,
 ) -> Result<()> {
-    wait::until("node 1 admits Monero miners", DEADLINE, || async {
-        let status = fixture.first.probe("/api/v1/coins/monero/readyz?for=stratum").await?;
-        Ok((status == 200).then_some(()))
-    })
-    .await?;
+    fixture.first.wait_for_probe("/api/v1/coins/monero/readyz?for=stratum", 200).await?;
     let login = format!("{}.{worker}", fixture.payee.address());
     let mining = async {
         let mut miner = Miner::connect(pool, &login, Some(hasher.clone())).await?;
@@ -151,11 +147,11 @@ async fn kill_hasher(fixture: &MoneroFixture) -> Result<()> {
     ensure!(children.len() == 1, "node 1 has the children {children:?}");
     let hasher = Pid::from_raw(children[0]).context("process 0")?;
     kill_process(hasher, Signal::KILL)?;
-    wait::until("node 1 restarts its hasher", DEADLINE, || async {
+    wait::until_ok("node 1 restarts its hasher", || async {
         let restarts = fixture.first.metric("raftpool_hasher_restarts_total").await?;
         let seeds = fixture.first.metric("raftpool_hasher_seeds_ready").await?;
         ensure!(restarts > 0.0 && seeds > 0.0, "{restarts} restarts, {seeds} seeds");
-        Ok(Some(()))
+        Ok(())
     })
     .await
 }

@@ -82,10 +82,7 @@ impl Pool {
     }
 
     async fn change_members(&self, command: &str, arguments: &[&str]) -> Result<()> {
-        wait::until(command, DEADLINE, || async {
-            self.nodes[0].run_cli(&["cluster", command], arguments).map(|_| Some(()))
-        })
-        .await
+        self.nodes[0].retry_cli(&["cluster", command], arguments).await.map(drop)
     }
 
     /// Generates the file, and adds the daemon's login, free ports and the timing of a test.
@@ -136,10 +133,7 @@ impl Pool {
             ensure!(coins["coins"] == json!([monero]), "{coins}");
         }
         let node = &self.nodes[0];
-        wait::until("the cluster is healthy", DEADLINE, || async {
-            node.run_cli(&["cluster", "status"], &[]).map(|_| Some(()))
-        })
-        .await?;
+        node.retry_cli(&["cluster", "status"], &[]).await?;
         let api = node.addresses().context("node 1 is down")?.api;
         let page = reqwest::get(format!("http://{api}/")).await?.text().await?;
         ensure_contains(&page, r#"id="default-coin">{"name":"monero""#)?;
@@ -161,10 +155,10 @@ impl Pool {
         self.daemon.wait_for_height(height).await?;
         self.generate(COINBASE_LOCK_BLOCKS + 3).await?;
         let block = until_first_item(node, "/api/v1/blocks", "settled").await?;
-        wait::until("the payee's wallet has the payout", DEADLINE, || async {
+        wait::until_true("the payee's wallet has the payout", || async {
             self.generate(1).await?;
             refresh(&self.payee).await?;
-            Ok((!self.payee.client().unspent_outputs().await?.is_empty()).then_some(()))
+            Ok(!self.payee.client().unspent_outputs().await?.is_empty())
         })
         .await?;
         self.generate(PAYOUT_STABILITY_BLOCKS + 1).await?;
@@ -187,8 +181,8 @@ impl Pool {
 
     async fn check_commands(&self, root: &Path) -> Result<()> {
         let node = &self.nodes[0];
-        wait::until("the history has the payout", DEADLINE, || async {
-            ensure_contains(&node.run_cli(&["payout", "history"], &[])?, " XMR").map(Some)
+        wait::until_ok("the history has the payout", || async {
+            ensure_contains(&node.run_cli(&["payout", "history"], &[])?, " XMR")
         })
         .await?;
         for command in [["payout", "status"], ["pool", "accounts"], ["pool", "show"]] {
@@ -252,18 +246,15 @@ impl Pool {
 }
 
 async fn until_ready(node: &NodeProcess, path: &str) -> Result<()> {
-    wait::until(&format!("{path} of {} is ready", node.name()), DEADLINE, || async {
-        Ok((node.probe(path).await? == 200).then_some(()))
-    })
-    .await
+    node.wait_for_probe(path, 200).await
 }
 
 /// Waits until the first item of a list has the status, and returns that item.
 async fn until_first_item(node: &NodeProcess, path: &str, status: &str) -> Result<Value> {
-    wait::until(&format!("{path} has an item that is {status}"), DEADLINE, || async {
+    wait::until_ok(&format!("{path} has an item that is {status}"), || async {
         let item = node.api(path).await?["items"][0].clone();
         ensure!(item["status"] == status, "{item}");
-        Ok(Some(item))
+        Ok(item)
     })
     .await
 }

@@ -1,14 +1,16 @@
-//! Operator commands for Monero.
+//! Operator commands for Monero, and the dashboard's coin switcher in Chromium
+//! (`dashboard/e2e/coins.mjs`), which needs a pool with two coins.
 
 use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
 
 use anyhow::{Context, Result, ensure};
 use raftpool_tests::command::{ensure_contains, run, run_cli};
-use raftpool_tests::configuration;
 use raftpool_tests::node::NodeProcess;
-use raftpool_tests::processes::{DEADLINE, PoolOptions, tail};
-use raftpool_tests::wait;
+use raftpool_tests::processes::{PoolOptions, tail};
+use raftpool_tests::{configuration, wait};
 use serde_json::Value;
+use tokio::task::{JoinHandle, spawn_blocking};
 
 use super::fixture::{COIN, MoneroFixture};
 
@@ -73,9 +75,8 @@ async fn reconcile(fixture: &MoneroFixture, node: &NodeProcess, payout: &Value) 
     let hash = payout["tx_hash"].as_str().context("the payout's hash")?;
     let amount = payout["transfer_atomic"].as_str().context("its amount")?;
     let (command, payee) = (["payout", "reconcile"], fixture.payee.address());
-    wait::until("reconciliation finds the payout", DEADLINE, || async {
-        ensure_contains(&node.run_cli(&command, &["--coin", COIN])?, hash)?;
-        Ok(Some(()))
+    wait::until_ok("reconciliation finds the payout", || async {
+        ensure_contains(&node.run_cli(&command, &["--coin", COIN])?, hash)
     })
     .await?;
     // The wallet does not know the transaction's recipients.
@@ -89,4 +90,20 @@ async fn reconcile(fixture: &MoneroFixture, node: &NodeProcess, payout: &Value) 
     let found = node.run_cli(&command, &["--coin", COIN])?;
     ensure_contains(&found, "no executed transaction is missing")?;
     node.verify_ledger()
+}
+
+/// Starts the browser in the background, against node 1.
+pub fn switch_coins(fixture: &MoneroFixture) -> Result<JoinHandle<Result<()>>> {
+    let api = fixture.first.addresses().context("node 1 is down")?.api;
+    let url = format!("http://{api}");
+    Ok(spawn_blocking(move || {
+        let status = Command::new("node")
+            .args(["--test-reporter=spec", "e2e/coins.mjs", &url, "--quick"])
+            .current_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../dashboard"))
+            .stdin(Stdio::null())
+            .status()
+            .context("cannot run node")?;
+        ensure!(status.success(), "the coin switch failed: {status}");
+        Ok(())
+    }))
 }

@@ -7,7 +7,7 @@ use raftpool_monero_chain::regtest::{self, RegtestDaemon, RegtestWallet};
 use raftpool_monero_chain::{Address, COINBASE_LOCK_BLOCKS};
 use raftpool_monero_payout::PAYOUT_STABILITY_BLOCKS;
 use raftpool_tests::command::{ensure_contains, run};
-use raftpool_tests::processes::{DEADLINE, Pool, PoolOptions};
+use raftpool_tests::processes::{Pool, PoolOptions};
 use raftpool_tests::wait;
 use serde_json::Value;
 
@@ -127,10 +127,10 @@ impl Setup {
         text: &str,
     ) -> Result<String> {
         let options = [options, &["--coin", COIN]].concat();
-        wait::until(text, DEADLINE, || async {
+        wait::until_ok(text, || async {
             let printed = self.printed(command, &options)?;
             ensure_contains(&printed, text)?;
-            Ok(Some(printed))
+            Ok(printed)
         })
         .await
     }

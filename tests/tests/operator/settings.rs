@@ -1,9 +1,12 @@
-//! Tests of `pool set`, and of files whose settings differ from the ledger's.
+//! Commands that change settings, incentives and branding, and files whose settings differ from the
+//! ledger's.
 
-use anyhow::{Result, ensure};
+use std::fs;
+
+use anyhow::{Context, Result, ensure};
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool};
 use raftpool_tests::command::ensure_contains;
-use raftpool_tests::processes::{Pool, PoolOptions};
+use raftpool_tests::processes::{MINERS, Pool, PoolOptions};
 
 const SET: &[&str] = &["pool", "set"];
 const SHOW: &[&str] = &["pool", "show"];
@@ -30,8 +33,7 @@ async fn only_settings_written_in_the_file_are_reported_as_different() -> Result
 
 #[tokio::test(flavor = "multi_thread")]
 async fn concurrent_changes_on_different_nodes_all_take_effect() -> Result<()> {
-    let options =
-        ClusterOptions { is_plain: true, election_timeout_ms: 3_000, ..ClusterOptions::default() };
+    let options = ClusterOptions { election_timeout_ms: 3_000, ..ClusterOptions::plain() };
     let pool = ClusterPool::start(options).await?;
     let keys = ["pplns_fee", "solo_fee", "pps_fee", "fpps_fee", "gateway.fee", "gateway.spread"];
     let mut commands = Vec::new();
@@ -48,5 +50,81 @@ async fn concurrent_changes_on_different_nodes_all_take_effect() -> Result<()> {
     for key in keys {
         ensure_contains(&shown, &format!("settings.{key}_bps = 777\n"))?;
     }
+    Ok(())
+}
+
+const APPLY: &[&str] = &["pool", "apply"];
+
+#[tokio::test(flavor = "multi_thread")]
+async fn incentives_are_previewed_applied_funded_and_disabled() -> Result<()> {
+    let pool = Pool::start(PoolOptions::default()).await?;
+    let (node, miner) = (&pool.node, MINERS[0]);
+    let plain = fs::read_to_string(node.config_file())?;
+    let write = |rules: &str| {
+        fs::write(node.config_file(), format!("{plain}\n[settings.incentives]\n{rules}\n"))
+    };
+    for (rules, cause) in [
+        ("tiers = [{ rebate_bps = 10001 }]", "could exceed fee income"),
+        ("address_rebates_bps = { \"xet:abc\" = 1 }", "\"xet:abc\": "),
+        ("referal_bps = 1", "did you mean `referral_bps`?"),
+    ] {
+        write(rules)?;
+        let error = node.run_cli(APPLY, &["--dry-run"]).err().context(rules)?;
+        ensure_contains(&error.to_string(), cause)?;
+    }
+
+    write(&format!("address_rebates_bps.\" {miner}\" = 5000\nbonus = {{}}"))?;
+    let rebate = format!("settings.incentives.address_rebates_bps.\"{miner}\" = 5000\n");
+    let preview = node.run_cli(APPLY, &["--dry-run", "--yes"])?;
+    ensure_contains(&preview, &format!("+ {rebate}"))?;
+    ensure_contains(&preview, "+ settings.incentives.bonus.days_min = 5\n")?;
+    ensure_contains(&preview, "the pool collected no fees")?;
+    ensure!(!node.run_cli(&["pool", "show"], &[])?.contains(&rebate));
+    ensure_contains(&node.run_cli(APPLY, &["--yes"])?, "Estimated cost")?;
+    ensure_contains(&node.run_cli(&["pool", "show"], &[])?, &rebate)?;
+    ensure!(node.run_cli(APPLY, &[])?.starts_with("nothing to change"));
+
+    let move_args =
+        |from, to| ["--from", from, "--to", to, "--amount=2.5 XEL", "--force", "--reason=a try"];
+    node.run_cli(&["pool", "move"], &move_args("deposits", "bonus"))?;
+    let accounts = node.run_cli(&["pool", "accounts"], &[])?.replace(' ', "");
+    ensure_contains(&accounts, "\nbonus2.50000000XEL")?;
+    ensure_contains(&accounts, "\nincentives0.00000000XEL")?;
+    node.cli_error(&["pool", "move"], &move_args("bonus", "reserve"))?;
+
+    write("")?;
+    node.run_cli(APPLY, &["--yes"])?;
+    ensure_contains(&node.run_cli(&["pool", "history"], &[])?, &format!("- {rebate}"))
+}
+
+const BRANDING_SET: &[&str] = &["branding", "set"];
+const BRANDING_SHOW: &[&str] = &["branding", "show"];
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_branding_is_set_shown_and_cleared() -> Result<()> {
+    let pool = Pool::start(PoolOptions::default()).await?;
+    let (node, file) = (&pool.node, pool.directory().join("logo.png"));
+    let logo = format!("--logo={}", file.display());
+    for (image, cause) in [
+        (b"<svg/>".to_vec(), "must be a PNG, JPEG or WebP image"),
+        (vec![0; 65_537], "is larger than 64 KiB"),
+    ] {
+        fs::write(&file, image)?;
+        let error = node.run_cli(BRANDING_SET, &[logo.as_str()]).err().context(cause)?;
+        ensure_contains(&error.to_string(), cause)?;
+    }
+
+    fs::write(&file, b"\x89PNG\r\n\x1a\n")?;
+    let link = "--link=Chat=chat.example/?room=1";
+    node.run_cli(BRANDING_SET, &["--name=Acme Hash", logo.as_str(), link])?;
+    ensure!(pool.api("/api/v1/branding").await?["name"] == "Acme Hash");
+    let shown = node.run_cli(BRANDING_SHOW, &[])?;
+    ensure_contains(&shown, "logo           image/png\n")?;
+    ensure_contains(&shown, "Chat=https://chat.example/?room=1\n")?;
+
+    node.run_cli(BRANDING_SET, &["--clear=logo,links"])?;
+    let shown = node.run_cli(BRANDING_SHOW, &[])?;
+    ensure_contains(&shown, "name           Acme Hash\nlogo           (not set)\n")?;
+    ensure_contains(&shown, "links          (not set)\n")?;
     Ok(())
 }

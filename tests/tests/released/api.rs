@@ -3,9 +3,10 @@
 use std::collections::BTreeSet;
 
 use anyhow::{Context, Result};
+use raftpool_tests::files::read;
 use serde_json::Value;
 
-use super::list::{Surface, compare, read};
+use super::list::{Surface, compare};
 
 /// Recursion limit for self-referential schemas. Greater than the depth of any response.
 const DEPTH_MAX: usize = 8;

@@ -12,9 +12,13 @@ use prost::encoding::{WireType, encode_key, encode_varint};
 use raftpool_ledger::command::Command;
 use raftpool_ledger::{COMMAND_VERSION, version_needed};
 use raftpool_testkit::is_updating;
+use raftpool_tests::cluster::{ClusterOptions, ClusterPool, HEALING_DEADLINE};
+use raftpool_tests::command::ensure_contains;
+use raftpool_tests::files::read;
 use raftpool_tests::upgrade::Release;
+use serde_json::json;
 
-use super::list::{Surface, add, read, released};
+use super::list::{Surface, add, released};
 
 const PACKAGE: &str = "raftpool.command.v1.";
 /// The top-level message that wraps every command.
@@ -176,4 +180,13 @@ fn unlisted_command_or_field_is_detected_with_its_version() -> Result<()> {
         ensure!(versions.get(path) == Some(&version), "{path}: {versions:?}");
     }
     Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn new_cluster_starts_with_the_latest_command_version() -> Result<()> {
+    let pool = ClusterPool::start(ClusterOptions::plain()).await?;
+    let status = pool.wait_healthy(HEALING_DEADLINE).await?.status;
+    ensure!(status["finalized_version"] == json!(COMMAND_VERSION), "{status}");
+    let output = pool.member(3)?.process.run_cli(&["cluster", "finalize"], &[])?;
+    ensure_contains(&output, &format!("version {COMMAND_VERSION} is finalized"))
 }

@@ -6,8 +6,9 @@ use anyhow::{Context, Result, ensure};
 use raftpool_testkit::is_updating;
 use raftpool_tests::account::create_key_file;
 use raftpool_tests::command::run_cli;
+use raftpool_tests::files::{read, repository};
 
-use super::list::{Surface, add, compare, read, released, repository};
+use super::list::{Surface, add, compare, released};
 
 /// Parses the command reference, which is generated from the help text, into commands with their
 /// flags and positional arguments.

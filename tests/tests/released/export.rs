@@ -8,10 +8,9 @@ use raftpool_tests::command::{cli_error, ensure_contains, run_cli};
 use raftpool_tests::configuration;
 use raftpool_tests::devnet::SimulatedNetwork;
 use raftpool_tests::node::NodeProcess;
-use raftpool_tests::processes::{DEADLINE, Pool};
+use raftpool_tests::processes::Pool;
 use raftpool_tests::scenario::{PoolView, find_block, hashing_options, mine_until_paid};
 use raftpool_tests::upgrade::{Release, run_cli_with};
-use raftpool_tests::wait;
 use serde_json::{Value, json};
 
 use super::admin::check_fields;
@@ -25,7 +24,7 @@ const INCENTIVES: &str = "export-incentives.jsonl";
 pub(crate) async fn fill_ledger(pool: PoolView<'_>) -> Result<()> {
     let blocks = json!({"count": 2});
     pool.network.control("produce_blocks", blocks).await?;
-    wait::until("miners are served", DEADLINE, || async { Ok(pool.node.stratum()) }).await?;
+    pool.node.wait_for_stratum().await?;
     find_block(pool).await?;
     mine_until_paid(pool).await
 }

@@ -3,21 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 use std::fs::File;
-use std::path::{Path, PathBuf};
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Result, ensure};
 use raftpool_testkit::is_updating;
+use raftpool_tests::files::{read, repository};
 
 /// Interface items by owner, such as fields by response or flags by command.
 pub type Surface = BTreeMap<String, BTreeSet<String>>;
-
-pub fn repository() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("..")
-}
-
-pub fn read(path: &str) -> Result<String> {
-    std::fs::read_to_string(repository().join(path)).with_context(|| format!("read {path}"))
-}
 
 /// Returns the entries of the list that start with `kind`.
 pub fn released(kind: &str) -> Result<Surface> {

@@ -5,12 +5,13 @@ use std::collections::BTreeSet;
 use anyhow::{Context, Result, ensure};
 use raftpool_monero_chain::regtest::{RegtestDaemon, RegtestWallet};
 use raftpool_testkit::is_updating;
+use raftpool_tests::files::{files_under, read, repository};
 use raftpool_tests::processes::{DEADLINE, MINERS, Pool, PoolOptions};
 use raftpool_tests::wait;
 use reqwest::StatusCode;
 use serde_json::{Value, json};
 
-use super::list::{Surface, compare, read, released, repository};
+use super::list::{Surface, compare, released};
 
 /// Metric name prefixes. Only the remainder of a name appears in the source.
 const METRIC_PREFIXES: [&str; 4] =
@@ -19,15 +20,11 @@ const METRIC_PREFIXES: [&str; 4] =
 /// Returns the concatenated first-party sources of the binary.
 fn sources() -> Result<String> {
     let mut text = String::new();
-    let mut directories = vec![repository().join("node"), repository().join("cluster")];
-    while let Some(directory) = directories.pop() {
-        for entry in std::fs::read_dir(&directory)? {
-            let path = entry?.path();
-            if path.is_dir() {
-                if !path.ends_with("tests") {
-                    directories.push(path);
-                }
-            } else if path.extension().is_some_and(|extension| extension == "rs") {
+    for directory in ["node", "cluster"] {
+        for path in
+            files_under(&repository().join(directory), |name| name == "tests" || name == "testkit")?
+        {
+            if path.extension().is_some_and(|extension| extension == "rs") {
                 text.push_str(&std::fs::read_to_string(path)?);
             }
         }

@@ -251,8 +251,7 @@ async fn check_membership(release: Release, replay: &Replay) -> Result<()> {
         }
     }
     let mut miner = ScriptedMiner::connect(stratum, MINERS[0], "current", "d=1").await?;
-    miner.submit_fresh(1).await?;
-    miner.read_responses().await?;
+    miner.submit_and_wait(1).await?;
     check_effects(replay).await?;
     check_sent_requests(&replay.peers)?;
     check_every_rpc_is_served(replay).await
@@ -271,14 +270,14 @@ async fn check_node_requests(replay: &Replay) -> Result<()> {
             continue;
         }
         // The node connects to its daemon in the background.
-        wait::until(&kind, DEADLINE, || async {
+        wait::until_ok(&kind, || async {
             let response = bytes(&replay.send(&exchange.call).await?, "response")?;
             let response = schema.decode(NODE_RESPONSE, &response)?;
             // Deeper variants depend on the chain, which differs from the recorded one.
             let actual = variant(&response);
             let is_same = actual.split('.').take(2).eq(expected.split('.').take(2));
             ensure!(is_same, "expected {expected}, got {}", describe(&response));
-            Ok(Some(()))
+            Ok(())
         })
         .await?;
         kinds.insert(kind);
@@ -293,14 +292,14 @@ async fn check_versions(release: Release, replay: &Replay) -> Result<()> {
     let (own, known) = (replay.status().await?, release.command_version());
     ensure!(field(&own, "command_version")?.as_u32() == Some(COMMAND_VERSION));
     ensure!(field(&own, "finalized_version")?.as_u32() == Some(known));
-    wait::until("the status has the released node", DEADLINE, || async {
+    wait::until_ok("the status has the released node", || async {
         let config = replay.node.config_file().display().to_string();
         let output = run(&["cluster", "status", &config, "--output=json"])?;
         let status: serde_json::Value = serde_json::from_slice(&output.stdout)?;
         let third = &status["nodes"][2];
         let is_read = third["command_version"] == known && third["version"].is_string();
         ensure!(third["id"] == 3 && is_read, "{status}");
-        Ok(Some(()))
+        Ok(())
     })
     .await?;
     if known < COMMAND_VERSION {

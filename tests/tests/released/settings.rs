@@ -11,9 +11,8 @@ use raftpool_tests::command::{ensure_contains, run};
 use raftpool_tests::configuration;
 use raftpool_tests::devnet::SimulatedNetwork;
 use raftpool_tests::node::NodeProcess;
-use raftpool_tests::processes::{DEADLINE, Pool, PoolOptions};
+use raftpool_tests::processes::{Pool, PoolOptions};
 use raftpool_tests::upgrade::{Release, run_cli_with};
-use raftpool_tests::wait;
 
 use super::admin::{Exchange, Exchanges, check_fields, send};
 
@@ -35,10 +34,7 @@ async fn start_current_node() -> Result<(Pool, String)> {
 }
 
 async fn wait_until_healthy(node: &NodeProcess) -> Result<()> {
-    wait::until("the node is healthy", DEADLINE, || async {
-        node.run_cli(&["cluster", "status"], &[]).map(|_| Some(()))
-    })
-    .await
+    node.retry_cli(&["cluster", "status"], &[]).await.map(drop)
 }
 
 fn check_change_kept_newer_settings(pool: &Pool) -> Result<()> {

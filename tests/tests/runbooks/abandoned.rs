@@ -69,7 +69,7 @@ impl PaidTwice {
 
 async fn pay_twice(pool: PoolView<'_>) -> Result<()> {
     let PoolView { network, node } = pool;
-    network.control("produce_blocks", json!({"count": 2})).await?;
+    network.produce_blocks(2).await?;
     // Add funds beyond the miner's balance, so that the wallet can pay twice.
     let amount = super::send_coins(pool).await?;
     let deposit =
@@ -117,11 +117,11 @@ async fn rising_base_fee_is_covered_by_margin_or_higher_fee_variant() -> Result<
     let fill = async |blocks: u64, bytes: u64| {
         for _ in 0..blocks {
             pool.control("traffic", json!({"once_bytes": bytes})).await?;
-            pool.control("produce_blocks", json!({"count": 1})).await?;
+            pool.network.produce_blocks(1).await?;
         }
         pool.control("stall_execution", json!({"on": false})).await?;
         let base_fee = pool.network_state().await?["base_fee_atomic"].as_u64();
-        pool.control("produce_blocks", json!({"count": 1})).await?;
+        pool.network.produce_blocks(1).await?;
         let is_executed = pool.network_state().await?["mempool"] == json!([]);
         anyhow::Ok((base_fee.context("base fee")?, is_executed))
     };
@@ -135,8 +135,8 @@ async fn rising_base_fee_is_covered_by_margin_or_higher_fee_variant() -> Result<
     let (base_fee, is_executed) = fill(5, 1_300_000).await?;
     ensure!(base_fee > 15_000 && !is_executed, "{base_fee}");
     pool.control("drop_mempool", json!({})).await?;
-    wait::until("a dearer variant is pending", DEADLINE, || async {
-        Ok((pool.network_state().await?["mempool"] != json!([])).then_some(()))
+    wait::until_true("a dearer variant is pending", || async {
+        Ok(pool.network_state().await?["mempool"] != json!([]))
     })
     .await?;
     ensure!(fill(0, 0).await?.1, "the next block left the variant out");
@@ -161,7 +161,7 @@ async fn a_payout_that_its_daemon_does_not_announce_is_paid_after_a_restart() ->
         pool.control(action, body).await?;
     }
     wait::until("the alarm advises a restart", 2 * DEADLINE, || async {
-        pool.control("produce_blocks", json!({"count": 1})).await?;
+        pool.network.produce_blocks(1).await?;
         let alarms = pool.api("/api/v1/pool").await?["node"]["payout_alarms"].to_string();
         ensure_contains(&alarms, "restart the daemon").map(Some)
     })

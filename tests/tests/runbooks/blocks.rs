@@ -87,7 +87,7 @@ async fn a_discarded_block_is_reopened_when_the_chain_pays_it() -> Result<()> {
 async fn operator_confirms_a_high_reward_reported_by_one_daemon() -> Result<()> {
     let pool = start(hashing_options()).await?;
     // The contract's caller must first mine enough to pay for gas.
-    pool.control("produce_blocks", json!({"count": 200})).await?;
+    pool.network.produce_blocks(200).await?;
     pool.control("call_contract", json!({"gas_atomic": 7_500_000_000_u64})).await?;
     // The next template includes the call, but the current job may predate it.
     while pool.network_state().await?["mempool"] != json!([]) {

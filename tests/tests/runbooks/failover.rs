@@ -1,16 +1,21 @@
 //! Failing wallets and daemons, and leaders that lack a resource that they need (guarantee P10).
+//! Also covers daemons that report being synced, but are stuck or on a minority fork.
 
 use std::time::Instant;
 
 use anyhow::{Result, ensure};
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool};
-use raftpool_tests::command::ensure_contains;
-use raftpool_tests::processes::{DEADLINE, PoolOptions};
-use raftpool_tests::scenario::{PoolView, find_block, hashing_options, mine_until_paid};
+use raftpool_tests::command::{ensure_contains, run};
+use raftpool_tests::node::NodeProcess;
+use raftpool_tests::processes::{MINERS, PoolOptions};
+use raftpool_tests::scenario::{
+    PoolView, find_block, hashing_options, mine_until_paid, wait_for_current_template,
+};
+use raftpool_tests::switches::{CLOCK_FILE_VARIABLE, write_clock_file};
 use raftpool_tests::wait;
 use serde_json::json;
 
-use super::{check_paid_exactly, start};
+use super::{check_paid_exactly, follow_runbook, start};
 
 /// Restarts a node without the given configuration sections, and makes it the leader.
 async fn lead_without(pool: &ClusterPool, node_id: u64, sections: &[&str]) -> Result<()> {
@@ -26,7 +31,7 @@ async fn lead_without(pool: &ClusterPool, node_id: u64, sections: &[&str]) -> Re
     });
     std::fs::write(node.config_file(), lines.collect::<String>())?;
     node.start(&[]).await?;
-    wait::until("it serves", DEADLINE, || async { Ok(node.stratum().map(drop)) }).await?;
+    node.wait_for_stratum().await?;
     pool.retry_command(&["transfer"], &[&node_id.to_string()]).await
 }
 
@@ -34,8 +39,7 @@ async fn lead_without(pool: &ClusterPool, node_id: u64, sections: &[&str]) -> Re
 async fn payouts_continue_without_the_leaders_wallet_or_daemon() -> Result<()> {
     let pool = ClusterPool::start(ClusterOptions {
         pool: PoolOptions { backends: 3, ..hashing_options() },
-        is_plain: true,
-        ..ClusterOptions::default()
+        ..ClusterOptions::plain()
     })
     .await?;
     let (network, third) = (&pool.network, pool.member(3)?);
@@ -47,7 +51,7 @@ async fn payouts_continue_without_the_leaders_wallet_or_daemon() -> Result<()> {
         println!("without {without}: found, settled and paid in {:?}", started.elapsed());
         anyhow::Ok(())
     };
-    network.control("produce_blocks", json!({"count": 2})).await?;
+    network.produce_blocks(2).await?;
     // Only node 3 keeps this backend, so that an election between the others changes nothing.
     for backend in ["wallet", "daemon"] {
         pool.retry_command(&["transfer"], &["1"]).await?;
@@ -71,15 +75,14 @@ async fn payouts_continue_without_the_leaders_wallet_or_daemon() -> Result<()> {
 async fn leader_without_a_wallet_probes_payees_through_a_peer() -> Result<()> {
     let pool = ClusterPool::start(ClusterOptions {
         pool: PoolOptions { backends: 3, ..hashing_options() },
-        is_plain: true,
         // A change of leader would discard the progress of the probe.
         election_timeout_ms: 3_000,
-        ..ClusterOptions::default()
+        ..ClusterOptions::plain()
     })
     .await?;
     let (network, node) = (&pool.network, &pool.member(1)?.process);
     let through = PoolView { network, node };
-    network.control("produce_blocks", json!({"count": 2})).await?;
+    network.produce_blocks(2).await?;
     lead_without(&pool, 1, &["[wallet]"]).await?;
     let fault = json!({"endpoint": "wallet", "method": "build_transaction",
         "kind": "answer_lost_before_doing", "count": 3});
@@ -96,18 +99,17 @@ async fn leader_without_a_wallet_probes_payees_through_a_peer() -> Result<()> {
 async fn a_leader_without_the_accounts_key_hands_over_to_a_voter_that_has_it() -> Result<()> {
     let pool = ClusterPool::start(ClusterOptions {
         pool: PoolOptions { has_accounts: true, ..PoolOptions::default() },
-        is_plain: true,
         // An unplanned election must not be the cause of the handover.
         election_timeout_ms: 2_000,
-        ..ClusterOptions::default()
+        ..ClusterOptions::plain()
     })
     .await?;
     let node = &pool.member(2)?.process;
     node.run_cli(&["account", "create"], &["boss", "--role", "owner"])?;
     lead_without(&pool, 2, &["[accounts]", "[panel]"]).await?;
-    wait::until("it has handed over", DEADLINE, || async {
+    wait::until_true("it has handed over", || async {
         let has_moved = node.log().contains("leadership moved to a node with the accounts key");
-        Ok(has_moved.then_some(()))
+        Ok(has_moved)
     })
     .await?;
     ensure!(pool.leader().await? != 2);
@@ -129,4 +131,55 @@ async fn a_wallet_that_lost_its_daemon_or_started_before_it_is_reconnected() -> 
     }
     ensure!(pool.node_log().matches("wallet is online again").count() == 2);
     Ok(())
+}
+
+const CASE: &str = "If the daemon is stuck";
+
+/// Waits until `doctor` prints all of `expected`.
+async fn doctor_reports(node: &NodeProcess, expected: &[&str]) -> Result<()> {
+    let config = node.config_file().display().to_string();
+    wait::until_ok("doctor reports the daemon", || async {
+        let printed = String::from_utf8(run(&["doctor", &config])?.stdout)?;
+        expected.iter().try_for_each(|text| ensure_contains(&printed, text))
+    })
+    .await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_node_whose_daemon_is_behind_the_other_nodes_uses_theirs() -> Result<()> {
+    let options = PoolOptions { backends: 3, ..PoolOptions::default() };
+    let options = ClusterOptions { pool: options, ..ClusterOptions::plain() };
+    let pool = ClusterPool::start(options).await?;
+    let third = pool.member(3)?;
+    let view = PoolView { network: &pool.network, node: &third.process };
+    // On a devnet, a daemon needs no peers, so only the other nodes show that it is behind.
+    pool.network.control("peers", json!({"daemon": 2, "count": 0})).await?;
+    pool.network.produce_blocks(30).await?;
+    wait_for_current_template(view).await?;
+    let expected = ["stuck or on a minority fork", "DaemonUnhealthy.md", "DaemonsApart.md"];
+    doctor_reports(&pool.member(1)?.process, &expected).await?;
+
+    pool.network.control("peers", json!({"daemon": 2, "count": 8})).await?;
+    ensure_contains(&follow_runbook(view, "DaemonUnhealthy", CASE, &[]).await?, "is healthy")
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_lone_node_releases_its_miners_while_its_daemon_is_stuck() -> Result<()> {
+    let mut pool = start(PoolOptions::default()).await?;
+    pool.stop_node().await;
+    let clock = pool.directory().join("node-clock");
+    let clock_name = clock.display().to_string();
+    write_clock_file(&clock, 240_000)?;
+    let variables =
+        [(CLOCK_FILE_VARIABLE, clock_name.as_str()), ("RAFTPOOL__DAEMON__PEERS_NEEDED", "true")];
+    pool.start_node(&variables).await?;
+    doctor_reports(&pool.node, &["it is stuck: its newest block", "DaemonUnhealthy.md"]).await?;
+    ensure!(pool.node.probe("/readyz?for=stratum").await? == 503);
+    let connect = || async { pool.node.connect_miner(MINERS[0], "rig", "x").await };
+    ensure!(connect().await.is_err(), "a miner got a job from the stuck daemon");
+
+    // The node's clock is still ahead, which must not matter once blocks arrive.
+    pool.network.produce_blocks(1).await?;
+    follow_runbook(&pool, "DaemonUnhealthy", CASE, &[]).await?;
+    connect().await.map(drop)
 }

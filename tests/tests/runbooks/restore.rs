@@ -3,13 +3,13 @@
 use anyhow::{Context, Result, ensure};
 use raftpool_chain::{Address, Network};
 use raftpool_payout::AlarmKind;
-use raftpool_tests::miner::ScriptedMiner;
+use raftpool_tests::files::read;
 use raftpool_tests::processes::{MINERS, Pool};
 use raftpool_tests::scenario::{PoolView, atomic, find_block, hashing_options, mine_until_paid};
 use serde_json::json;
 
 use super::{
-    alarm, check_paid_exactly, follow_runbook, mine_block, read, run_all, send_coins, start,
+    alarm, check_paid_exactly, follow_runbook, mine_block, run_all, send_coins, start,
     wallet_atomic,
 };
 
@@ -28,7 +28,7 @@ async fn mine(pool: &Pool, password: &str) -> Result<()> {
 
 async fn mine_with(pool: &Pool, addresses: &[String], password: &str) -> Result<()> {
     for address in addresses {
-        let mut miner = ScriptedMiner::connect(pool.stratum(), address, "rig", password).await?;
+        let mut miner = pool.node.connect_miner(address, "rig", password).await?;
         mine_block(pool, &mut miner).await?;
         ensure!(miner.accepted == 1, "{:?}", miner.rejected);
     }
@@ -59,7 +59,7 @@ async fn integrated_addresses_keep_their_data_and_separate_balances() -> Result<
     ensure!(paid[0] > paid[1] && paid[1] > paid[2] && paid[2] > 0, "{paid:?}");
     let own = Address::parse(&pool.network.addresses.pool_address, Network::Devnet)?;
     let own = own.with_json(&json!(7), Network::Devnet).context("an address")?;
-    let login = ScriptedMiner::connect(pool.stratum(), own.as_str(), "rig", "x").await;
+    let login = pool.node.connect_miner(own.as_str(), "rig", "x").await;
     ensure!(login.is_err(), "the pool would have to pay itself");
     Ok(())
 }
@@ -143,9 +143,8 @@ async fn guessed_payees_are_marked_and_ambiguous_ones_must_be_named() -> Result<
 async fn start_with_backups() -> Result<Pool> {
     let mut pool = start(hashing_options()).await?;
     let backups = pool.directory().join("backups");
-    let text = std::fs::read_to_string(pool.config_file())?;
     let section = format!("[backup]\ndirectory = {backups:?}\nafter_payouts = false\n");
-    std::fs::write(pool.config_file(), text + &section)?;
+    pool.node.append_to_config(&section)?;
     pool.stop_node().await;
     pool.start_node(&[]).await?;
     Ok(pool)
@@ -165,9 +164,8 @@ async fn back_up(pool: &mut Pool) -> Result<String> {
 /// restore`.
 async fn lose_and_restore(pool: &mut Pool, backup: &str) -> Result<String> {
     pool.kill_node().await;
-    let text = std::fs::read_to_string(pool.config_file())?;
-    let text = text.replace("data_directory = \"data\"", "id = 2\ndata_directory = \"restored\"");
-    std::fs::write(pool.config_file(), text)?;
+    pool.node
+        .replace_in_config("data_directory = \"data\"", "id = 2\ndata_directory = \"restored\"")?;
     let printed = pool.node.run_cli(&["backup", "restore"], &[backup])?;
     pool.start_node(&[]).await?;
     Ok(printed)

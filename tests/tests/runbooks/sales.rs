@@ -7,7 +7,6 @@ use raftpool::system::SystemClock;
 use raftpool_gateway::fake::{CLIENT_ID, Fake, Fault, SECRET};
 use raftpool_tests::account::TestBrowser;
 use raftpool_tests::command::ensure_contains;
-use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::owner::Owner;
 use raftpool_tests::processes::{DEADLINE, Pool};
 use raftpool_tests::scenario::{atomic, hashing_options, mine_until};
@@ -158,7 +157,7 @@ async fn earn(pool: &Pool, address: &str) -> Result<()> {
         if pool.api("/api/v1/pool").await?["totals"]["blocks"] != 0 {
             return Ok(Some(()));
         }
-        let mut miner = ScriptedMiner::connect(pool.stratum(), address, "finder", "x").await?;
+        let mut miner = pool.node.connect_miner(address, "finder", "x").await?;
         miner.mine(hashing_options().network_difficulty).await?;
         Ok(None)
     })
@@ -167,10 +166,8 @@ async fn earn(pool: &Pool, address: &str) -> Result<()> {
     // would orphan it.
     let blocks = pool.api("/api/v1/blocks?limit=1").await?;
     let hash = blocks["items"][0]["hash"].as_str().context("hash")?;
-    wait::until("the daemon has the block", DEADLINE, || async {
-        Ok(pool.network.has_block(hash).await?.then_some(()))
-    })
-    .await?;
+    wait::until_true("the daemon has the block", || async { pool.network.has_block(hash).await })
+        .await?;
     mine_until(pool, "the block is settled", "/api/v1/pool", |response| {
         (response["totals"]["blocks_maturing"] == 0).then_some(())
     })

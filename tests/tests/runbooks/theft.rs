@@ -37,15 +37,10 @@ async fn after_a_theft_the_miner_is_paid_from_the_new_wallet_exactly_once() -> R
         },
         // Prevents unplanned elections.
         election_timeout_ms: 3_000,
-        is_plain: true,
-        ..ClusterOptions::default()
+        ..ClusterOptions::plain()
     })
     .await?;
-    let result = recover(&pool, &chain_file).await;
-    if result.is_err() {
-        pool.keep_files();
-    }
-    result
+    recover(&pool, &chain_file).await.inspect_err(|_| pool.keep_files())
 }
 
 async fn recover(pool: &ClusterPool, chain_file: &Path) -> Result<()> {
@@ -90,7 +85,7 @@ async fn recover(pool: &ClusterPool, chain_file: &Path) -> Result<()> {
 /// has force-abandoned.
 async fn steal(old: PoolView<'_>, chain_file: &Path) -> Result<()> {
     let PoolView { network, node } = old;
-    network.control("produce_blocks", json!({"count": 2})).await?;
+    network.produce_blocks(2).await?;
     find_block(old).await?;
     mine_until_paid(old).await?;
     find_block(old).await?;
@@ -168,9 +163,9 @@ fn check_doctor_reports_the_address(node: &NodeProcess) -> Result<()> {
 }
 
 async fn wait_until_not_mining(node: &NodeProcess, message_count: usize) -> Result<()> {
-    wait::until("the node stops mining", DEADLINE, || async {
+    wait::until_true("the node stops mining", || async {
         let has_logged_reason = node.log().matches(MOVED).count() >= message_count;
-        Ok((has_logged_reason && node.stratum().is_none()).then_some(()))
+        Ok(has_logged_reason && node.stratum().is_none())
     })
     .await?;
     ensure!(node.probe("/readyz?for=stratum").await? == 503);
@@ -200,10 +195,7 @@ async fn restart_each_node(pool: &ClusterPool, new: PoolView<'_>) -> Result<()> 
         }
         switch_network(&member.process, &pool.network, new.network)?;
         member.process.start(&[]).await?;
-        wait::until("the node mines again", DEADLINE, || async {
-            Ok(member.process.stratum().map(drop))
-        })
-        .await?;
+        member.process.wait_for_stratum().await?;
     }
     pool.retry_command(&["transfer"], &["1"]).await
 }

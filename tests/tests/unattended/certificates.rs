@@ -6,12 +6,13 @@ use std::process::Command;
 
 use anyhow::{Result, ensure};
 use raftpool::system::now_ms;
+use raftpool_base::time::DAY_MS;
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool, HEALING_DEADLINE, Member};
 use raftpool_tests::command::ensure_contains;
 use raftpool_tests::processes::executable;
 use raftpool_tests::switches::CLOCK_FILE_VARIABLE;
 
-use super::{DAY_MS, alert, run_command, wait_until_alert_clears};
+use super::{alert, run_command, wait_until_alert_clears};
 
 fn issue(pool: &ClusterPool, member: &Member) -> Result<()> {
     let issued = Command::new(executable()?)
@@ -29,8 +30,7 @@ async fn expired_certificate_is_reported_everywhere_until_reissued() -> Result<(
     let pool = ClusterPool::start(ClusterOptions {
         renews_certificates: false,
         has_clock_file: true,
-        is_plain: true,
-        ..ClusterOptions::default()
+        ..ClusterOptions::plain()
     })
     .await?;
     pool.set_clock(now_ms() + 91 * DAY_MS).await?;
@@ -59,12 +59,7 @@ async fn expired_certificate_is_reported_everywhere_until_reissued() -> Result<(
 
 #[tokio::test(flavor = "multi_thread")]
 async fn reissue_preserves_ownership_and_failed_reload_raises_an_alert() -> Result<()> {
-    let pool = ClusterPool::start(ClusterOptions {
-        nodes: 1,
-        is_plain: true,
-        ..ClusterOptions::default()
-    })
-    .await?;
+    let pool = ClusterPool::start(ClusterOptions { nodes: 1, ..ClusterOptions::plain() }).await?;
     let member = pool.member(1)?;
     let key = member.certificates().join("node.key");
     // Only root can change a file's owner. For other users, only the group permission is tested.

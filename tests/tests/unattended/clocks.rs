@@ -3,15 +3,16 @@
 
 use anyhow::{Context, Result, ensure};
 use raftpool::system::now_ms;
+use raftpool_base::time::DAY_MS;
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool};
 use raftpool_tests::command::ensure_contains;
-use raftpool_tests::processes::{DEADLINE, Pool, PoolOptions};
+use raftpool_tests::processes::{Pool, PoolOptions};
 use raftpool_tests::scenario::{audit_payouts, find_block, hashing_options, mine_until_paid};
 use raftpool_tests::switches::{CLOCK_FILE_VARIABLE, write_clock_file};
 use raftpool_tests::wait;
 use serde_json::json;
 
-use super::{DAY_MS, alert, wait_until_alert_clears, wait_until_serving};
+use super::{alert, wait_until_alert_clears, wait_until_serving};
 use crate::runbooks::follow_runbook;
 
 const YEAR_MS: i64 = 365 * 86_400_000;
@@ -19,7 +20,7 @@ const YEAR_MS: i64 = 365 * 86_400_000;
 async fn start() -> Result<Pool> {
     let mut pool =
         Pool::start(PoolOptions { payout_interval_ms: 1_000, ..hashing_options() }).await?;
-    pool.control("produce_blocks", json!({"count": 10})).await?;
+    pool.network.produce_blocks(10).await?;
     restart(&mut pool).await?;
     Ok(pool)
 }
@@ -77,18 +78,18 @@ async fn real_downtime_of_months_is_accepted() -> Result<()> {
     let later_ms = now_ms() + 200 * DAY_MS;
     pool.network.advance_time(later_ms).await?;
     restart(&mut pool).await?;
-    wait::until("the node accepts the time", DEADLINE, || async {
+    wait::until_true("the node accepts the time", || async {
         let time_ms = pool.api("/api/v1/pool").await?["node"]["now_ms"].as_u64();
-        Ok((time_ms >= Some(later_ms)).then_some(()))
+        Ok(time_ms >= Some(later_ms))
     })
     .await?;
     // The command fails while the overdue backup is missing, unless it gets a status from before
     // the node accepted the time.
-    let status = wait::until("the node is healthy", DEADLINE, || async {
+    let status = wait::until_ok("the node is healthy", || async {
         let status = pool.node.run_cli_json(&["cluster", "status"], &[])?;
         let backup_at_ms = status["nodes"][0]["vitals"]["gauges"]["backup_at_ms"].as_u64();
         ensure!(backup_at_ms > Some(later_ms - DAY_MS), "{status}");
-        Ok(Some(status))
+        Ok(status)
     })
     .await?;
     let started_at_ms = status["nodes"][0]["started_at_ms"].as_u64();
@@ -110,8 +111,8 @@ async fn runbook_repairs_a_ledger_that_is_a_year_ahead() -> Result<()> {
     node.run_cli(&["payout", "resume"], &[])?;
     skew(&pool, 0)?;
     pool.control("daemon", json!({"on": true})).await?;
-    wait::until("the ledger is reported to be ahead", DEADLINE, || async {
-        ensure_contains(&alert(node, "ClockWrong").await?, "the ledger's time").map(Some)
+    wait::until_ok("the ledger is reported to be ahead", || async {
+        ensure_contains(&alert(node, "ClockWrong").await?, "the ledger's time")
     })
     .await?;
     wait_until_serving(node).await?;
@@ -127,16 +128,15 @@ async fn runbook_repairs_a_ledger_that_is_a_year_ahead() -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn member_that_restarts_a_year_ahead_serves_with_the_time_of_its_peers() -> Result<()> {
-    let options =
-        ClusterOptions { has_clock_file: true, is_plain: true, ..ClusterOptions::default() };
+    let options = ClusterOptions { has_clock_file: true, ..ClusterOptions::plain() };
     let pool = ClusterPool::start(options).await?;
     let member = pool.member(pool.leader().await?)?;
     member.process.kill().await;
-    member.skew_clock((365 * super::DAY_MS).cast_signed())?;
+    member.skew_clock((365 * DAY_MS).cast_signed())?;
     member.process.start(&[]).await?;
     super::wait_until_serving(&member.process).await?;
     let node_ms = member.process.api("/api/v1/pool").await?["node"]["now_ms"].as_u64();
     let error_ms = node_ms.context("now_ms")?.abs_diff(raftpool::system::now_ms());
-    ensure!(error_ms < super::DAY_MS, "the node's time is off by {error_ms} ms");
+    ensure!(error_ms < DAY_MS, "the node's time is off by {error_ms} ms");
     Ok(())
 }

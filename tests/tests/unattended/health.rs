@@ -6,7 +6,7 @@ use raftpool_tests::account::{PASSWORD, TestBrowser};
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool, HEALING_DEADLINE};
 use raftpool_tests::command::ensure_contains;
 use raftpool_tests::node::NodeProcess;
-use raftpool_tests::processes::{DEADLINE, MINERS, Pool};
+use raftpool_tests::processes::{MINERS, Pool};
 use raftpool_tests::scenario::{find_block, mine_until, mine_until_paid};
 use raftpool_tests::wait;
 use serde_json::{Value, json};
@@ -73,8 +73,8 @@ async fn a_filling_disk_is_reported_and_its_node_drained_until_space_is_freed() 
     ensure!(node.probe("/readyz?for=stratum").await? == 200);
     disk.leave_free(20 << 20)?;
     alert(node, "DiskFull").await?;
-    wait::until("the node has drained itself", DEADLINE, || async {
-        Ok((node.probe("/readyz?for=stratum").await? != 200).then_some(()))
+    wait::until_true("the node has drained itself", || async {
+        Ok(node.probe("/readyz?for=stratum").await? != 200)
     })
     .await?;
     disk.free_space()?;
@@ -95,7 +95,7 @@ async fn a_filling_disk_is_reported_and_its_node_drained_until_space_is_freed() 
 async fn a_relay_that_rejects_everything_is_reported_and_disables_no_contact() -> Result<()> {
     let mut relay = MailServer::start().await?;
     let pool = Pool::start(options(relay.sections())).await?;
-    pool.control("produce_blocks", json!({"count": 2})).await?;
+    pool.network.produce_blocks(2).await?;
     find_block(&pool).await?;
     mine_until_paid(&pool).await?;
     let mut miners = Vec::new();

@@ -16,15 +16,13 @@ use crate::runbooks::follow_runbook;
 
 async fn connect(node: &NodeProcess, address: &str) -> Result<ScriptedMiner> {
     wait_until_serving(node).await?;
-    let stratum = node.stratum().context("it serves no miners")?;
-    ScriptedMiner::connect(stratum, address, "rig", "x").await
+    node.connect_miner(address, "rig", "x").await
 }
 
 /// Submits ten shares, and returns how many were acknowledged.
 async fn submit_shares(node: &NodeProcess, address: &str) -> Result<u64> {
     let mut miner = connect(node, address).await?;
-    miner.submit_fresh(10).await?;
-    miner.read_responses().await?;
+    miner.submit_and_wait(10).await?;
     Ok(miner.accepted)
 }
 
@@ -91,9 +89,9 @@ async fn poison_command_fails_its_dry_run_and_committed_one_is_skipped() -> Resu
     acknowledged += submit_shares(leader, MINERS[0]).await?;
     ensure!(acknowledged == 30, "{acknowledged} shares");
     for member in &members {
-        wait::until("every acknowledged share is credited", DEADLINE, || async {
+        wait::until_true("every acknowledged share is credited", || async {
             let credited = credited_by_worker(&member.process, MINERS[0]).await?;
-            Ok((credited.get("rig") == Some(&acknowledged)).then_some(()))
+            Ok(credited.get("rig") == Some(&acknowledged))
         })
         .await?;
     }

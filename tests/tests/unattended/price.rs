@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use anyhow::{Result, ensure};
 use raftpool_tests::command::ensure_contains;
 use raftpool_tests::node::NodeProcess;
-use raftpool_tests::processes::{DEADLINE, Pool};
+use raftpool_tests::processes::Pool;
 use raftpool_tests::wait;
 use serde_json::json;
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
@@ -43,9 +43,9 @@ async fn respond(mut stream: TcpStream, cents: u64) -> std::io::Result<()> {
 }
 
 async fn wait_for_price(node: &NodeProcess, nano: &str) -> Result<()> {
-    wait::until("the API has the price", DEADLINE, || async {
+    wait::until_true("the API has the price", || async {
         let pool = node.api("/api/v1/pool").await?;
-        Ok((pool["price"]["price_nano"] == nano).then_some(()))
+        Ok(pool["price"]["price_nano"] == nano)
     })
     .await
 }
@@ -67,10 +67,7 @@ async fn a_held_or_expired_price_is_hidden_and_reported_until_an_operator_acts()
     ensure!(public["health"] == "healthy", "{public}");
     ensure_contains(&node.run_cli(&["price", "show"], &[])?, "held     0.09 USD")?;
     // The command is rejected if a poll replaces the held price while it runs.
-    wait::until("the price is accepted", DEADLINE, || async {
-        node.run_cli(&["price", "accept"], &[]).map(Some)
-    })
-    .await?;
+    node.retry_cli(&["price", "accept"], &[]).await?;
     wait_for_price(node, "90000000").await?;
     wait_until_alert_clears(node, ALERT).await?;
 

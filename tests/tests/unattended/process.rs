@@ -1,18 +1,20 @@
 //! A node's process environment: signals, its log reader, its file limit and its data volume.
+//! Also covers common deployment configurations.
 
 use std::io::{Read, Write};
 use std::process::Stdio;
 
 use anyhow::{Context, Result, ensure};
+use raftpool_testkit::free_address;
 use raftpool_tests::command::ensure_contains;
-use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::processes::{DEADLINE, MINERS, Pool, PoolOptions, executable};
+use raftpool_tests::scenario::{audit_payouts, find_block, hashing_options, mine_until_paid};
 use raftpool_tests::wait;
 use rustix::process::{Pid, Signal, kill_process};
 use tokio::net::TcpStream;
 use tokio::process::Command;
 
-use super::{run_command, wait_until_serving};
+use super::{alert, run_command, status, wait_until_serving};
 
 const FILES: usize = 600;
 
@@ -46,9 +48,8 @@ async fn a_node_serves_despite_an_unread_log_a_low_file_limit_and_sighup() -> Re
     drop(run);
     let pid = Pid::from_raw(node.id().context("no process")?.try_into()?).context("no process")?;
     wait_until_serving(&pool.node).await?;
-    let mut miner = ScriptedMiner::connect(pool.stratum(), MINERS[0], "rig", "x").await?;
-    miner.submit_fresh(1).await?;
-    miner.read_responses().await?;
+    let mut miner = pool.node.connect_miner(MINERS[0], "rig", "x").await?;
+    miner.submit_and_wait(1).await?;
 
     kill_process(pid, Signal::HUP)?;
     let _ = raftpool::system::raise_open_file_limit(2 * FILES as u64);
@@ -56,8 +57,7 @@ async fn a_node_serves_despite_an_unread_log_a_low_file_limit_and_sighup() -> Re
     for _ in 0..FILES {
         crowd.push(TcpStream::connect(pool.stratum()).await?);
     }
-    miner.submit_fresh(1).await?;
-    miner.read_responses().await?;
+    miner.submit_and_wait(1).await?;
     ensure!(miner.accepted == 2, "{:?}", miner.rejected);
     pool.node.run_cli(&["node", "status"], &[])?;
 
@@ -84,11 +84,9 @@ async fn a_node_with_backups_creates_no_pool_in_an_empty_directory() -> Result<(
         remote.path()
     );
     let mut pool = Pool::start(PoolOptions { sections, ..PoolOptions::default() }).await?;
-    wait::until("a backup is copied", DEADLINE, || async {
-        Ok((pool.node.metric("raftpool_backup_copied_timestamp_seconds").await? > 0.0)
-            .then_some(()))
-    })
-    .await?;
+    pool.node
+        .wait_for_metric("raftpool_backup_copied_timestamp_seconds", |value| value > 0.0)
+        .await?;
     pool.stop_node().await;
     let root = pool.directory().to_owned();
     std::fs::rename(root.join("data"), root.join("volume"))?;
@@ -106,5 +104,56 @@ async fn a_node_with_backups_creates_no_pool_in_an_empty_directory() -> Result<(
     std::fs::rename(root.join("volume"), root.join("data"))?;
     pool.start_node(&[]).await?;
     ensure!(pool.node_log().matches("created a new pool").count() == 1);
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_daemon_behind_https_and_basic_authentication_is_used() -> Result<()> {
+    let mut pool = Pool::start(hashing_options()).await?;
+    pool.network.produce_blocks(2).await?;
+    let directory = pool.directory().display().to_string();
+    let (pem, config) = (format!("{directory}/proxy.pem"), format!("{directory}/proxy.cfg"));
+    let key = rcgen::KeyPair::generate()?;
+    let certificate = rcgen::CertificateParams::new(["127.0.0.1".to_owned()])?.self_signed(&key)?;
+    std::fs::write(&pem, certificate.pem() + &key.serialize_pem())?;
+    let (front, daemon) = (free_address(), pool.network.addresses.daemon.clone());
+    let upstream = daemon.trim_start_matches("http://");
+    let text = format!(
+        "userlist pools\n user pool insecure-password p@ss\n\
+         listen daemon\n mode http\n bind {front} ssl crt {pem}\n\
+         timeout client 1m\n timeout server 1m\n timeout connect 5s\n\
+         http-request auth unless {{ http_auth(pools) }}\n server daemon {upstream}\n"
+    );
+    std::fs::write(&config, text)?;
+    let mut proxy = Command::new("haproxy");
+    proxy.args(["-db", "-n", "100", "-f", &config]).stdin(Stdio::null());
+    let started = proxy.kill_on_drop(true).spawn();
+    let _proxy = started.context("start haproxy; `make test-tools` installs it")?;
+    wait::until("the proxy listens", DEADLINE, || async {
+        Ok(TcpStream::connect(front).await.ok())
+    })
+    .await?;
+
+    let mut restart = async |password: &str| {
+        pool.stop_node().await;
+        let url = format!("https://pool:{password}@{front}");
+        let variables = [("RAFTPOOL__DAEMON__URLS", url.as_str()), ("SSL_CERT_FILE", &pem)];
+        pool.start_node(&variables).await?;
+        match password {
+            "wrong" => {
+                alert(&pool.node, "DaemonUnhealthy").await?;
+                ensure_contains(&status(&pool.node)?["problems"].to_string(), "401")
+            }
+            _ => wait_until_serving(&pool.node).await,
+        }
+    };
+    restart("wrong").await?;
+    restart("p%40ss").await?;
+    find_block(&pool).await?;
+    mine_until_paid(&pool).await?;
+    ensure!(audit_payouts(&pool).await? == 1);
+    let shown = pool.node_log() + &pool.api("/api/v1/pool").await?.to_string();
+    ensure_contains(&shown, &format!("wss://{front}"))?;
+    ensure!(!shown.contains("p%40ss") && !shown.contains("p@ss"));
     Ok(())
 }

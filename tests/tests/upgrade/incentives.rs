@@ -9,7 +9,6 @@ use raftpool_ledger::incentives::{Period, day_of};
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool, Member};
 use raftpool_tests::command::ensure_contains;
 use raftpool_tests::credits::{Writer, noon_ms};
-use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::processes::{DEADLINE, MINERS, PoolOptions, executable};
 use raftpool_tests::scenario::atomic;
 use raftpool_tests::upgrade::Release;
@@ -32,10 +31,9 @@ async fn incentives_start_after_finalization_and_count_older_work() -> Result<()
         pool: PoolOptions { payout_threshold_atomic: 1_000_000_000, ..PoolOptions::default() },
         program: Some(old),
         has_clock_file: true,
-        is_plain: true,
         // The test chooses the leader, so a busy machine must not cause an election.
         election_timeout_ms: 1_500,
-        ..ClusterOptions::default()
+        ..ClusterOptions::plain()
     })
     .await?;
     scenario(&pool).await.inspect_err(|_| pool.keep_files())
@@ -122,10 +120,8 @@ fn assert_incentives_rejected(member: &Member) -> Result<()> {
 
 /// Submits one share, which must be accepted.
 async fn submit_share(member: &Member, address: &str, password: &str) -> Result<()> {
-    let node = member.process.stratum().context("it serves no miners")?;
-    let mut miner = ScriptedMiner::connect(node, address, "rig", password).await?;
-    miner.submit_fresh(1).await?;
-    miner.read_responses().await?;
+    let mut miner = member.process.connect_miner(address, "rig", password).await?;
+    miner.submit_and_wait(1).await?;
     ensure!(miner.accepted == 1, "refused: {:?}", miner.rejected);
     Ok(())
 }

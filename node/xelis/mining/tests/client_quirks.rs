@@ -232,7 +232,7 @@ async fn non_utf8_worker_name_is_accepted() {
 /// Covers every protocol, every encryption mode and both header versions.
 #[tokio::test]
 async fn unlisted_proxy_is_rejected_but_never_banned() {
-    let files = CertificateFiles::new();
+    let files = CertificateFiles::generate();
     let mut config = over_tls(Encryption::Plain, &files);
     config.listeners.clear();
     for encryption in [Encryption::Plain, Encryption::Both, Encryption::Tls] {

@@ -2,7 +2,7 @@
 
 use raftpool_pow::Algorithm;
 use raftpool_xelis_testkit::emulators::{
-    Emulator, GetworkEmulator, GetworkKind, Kind, ShareResponse, Wire, XatumEmulator,
+    Emulator, GetworkEmulator, GetworkKind, Kind, ShareResponse, XatumEmulator,
 };
 use raftpool_xelis_testkit::tls::*;
 use raftpool_xelis_testkit::*;

@@ -29,7 +29,7 @@ async fn raw_request(pool: &Pool, request: &[u8]) -> String {
 
 #[tokio::test]
 async fn official_miner_mines_over_tls_with_listener_settings() {
-    let files = CertificateFiles::new();
+    let files = CertificateFiles::generate();
     let mut config = port(Encryption::Tls);
     config.certificate = Some(files.open());
     config.listeners[0].starting_difficulty = Some(7);
@@ -53,7 +53,7 @@ async fn official_miner_mines_over_tls_with_listener_settings() {
 
 #[tokio::test]
 async fn one_port_serves_plain_and_tls() {
-    let files = CertificateFiles::new();
+    let files = CertificateFiles::generate();
     let mut config = port(Encryption::Both);
     config.certificate = Some(files.open());
     let pool = Pool::with(config).await;

@@ -6,13 +6,12 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use futures_util::{FutureExt, SinkExt, StreamExt};
+use raftpool_chain::Template;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::{TcpSocket, TcpStream};
 use tokio::task::JoinSet;
-use tokio_rustls::rustls::pki_types::CertificateDer;
 use tokio_tungstenite::tungstenite::Message;
 
-use crate::tls::handshake;
 use crate::{MINER, OTHER_MINER, Wire, share_line};
 
 /// Number of shares that an attacker sends without waiting for responses.
@@ -227,25 +226,10 @@ impl HonestMiner {
 
     /// Like `connect`, but returns `None` if the node rejects the miner.
     pub async fn try_connect(server: SocketAddr, number: u8) -> Option<Self> {
-        Self::connect_as(server, number, &format!("honest-{number}"), None).await
-    }
-
-    /// Connects from a unique IP address as `worker` and submits one share. Uses TLS if `trusted`
-    /// is set. Returns `None` if the node rejects the miner.
-    pub async fn connect_as(
-        server: SocketAddr,
-        number: u8,
-        worker: &str,
-        trusted: Option<&CertificateDer<'static>>,
-    ) -> Option<Self> {
         let source = Ipv4Addr::new(127, 2, number, 1);
         let stream = connect(server, source).await?;
-        let wire: Box<dyn Wire> = match trusted {
-            None => Box::new(stream),
-            Some(trusted) => Box::new(handshake(stream, trusted).await.ok()?),
-        };
-        let mut wire = BufReader::new(wire);
-        log_in(&mut wire, OTHER_MINER, worker, "d=1").await?;
+        let mut wire: BufReader<Box<dyn Wire>> = BufReader::new(Box::new(stream));
+        log_in(&mut wire, OTHER_MINER, &format!("honest-{number}"), "d=1").await?;
         let (job, last) = next_job(&mut wire).await?;
         assert!(last.contains("set_difficulty"), "{last}");
         let mut honest = Self { wire, line: Vec::new(), job, nonce: 0 };
@@ -275,6 +259,18 @@ impl HonestMiner {
                     true => Ok(started.elapsed()),
                     false => Err(line),
                 };
+            }
+        }
+    }
+
+    /// Reads until the job for `template` arrives.
+    pub async fn wait_for_job(&mut self, template: &Template) -> Result<(), String> {
+        let work_hash = template.work_hash.to_string();
+        loop {
+            let line = self.next_line().await?;
+            self.update_job(&line);
+            if line.contains(&work_hash) {
+                return Ok(());
             }
         }
     }

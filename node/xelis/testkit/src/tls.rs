@@ -21,7 +21,7 @@ pub struct CertificateFiles {
 }
 
 impl CertificateFiles {
-    pub fn new() -> Self {
+    pub fn generate() -> Self {
         let directory = tempfile::tempdir().unwrap();
         let trusted = write_certificate(&directory);
         Self { directory, trusted }
@@ -65,10 +65,10 @@ pub fn over_tls(encryption: Encryption, files: &CertificateFiles) -> StratumConf
     }
 }
 
-pub async fn handshake(
-    stream: TcpStream,
+pub async fn handshake<S: Wire>(
+    stream: S,
     trusted: &CertificateDer<'static>,
-) -> std::io::Result<TlsStream<TcpStream>> {
+) -> std::io::Result<TlsStream<S>> {
     let mut roots = RootCertStore::empty();
     roots.add(trusted.clone()).unwrap();
     #[expect(deprecated, reason = "ring is the only provider that is built")]
@@ -96,7 +96,7 @@ impl Pool {
 
     /// Starts a pool with a new certificate.
     pub async fn with_tls(encryption: Encryption, change: impl FnOnce(&mut StratumConfig)) -> Self {
-        let files = CertificateFiles::new();
+        let files = CertificateFiles::generate();
         let mut config = over_tls(encryption, &files);
         change(&mut config);
         let mut pool = Self::with(config).await;

@@ -88,9 +88,7 @@ impl Recorder {
         })?;
         if id != 2 {
             let closed = format!("http://{}", free_address());
-            let text = std::fs::read_to_string(process.config_file())?;
-            let text = text.replace(&self.network.addresses.daemon, &closed);
-            std::fs::write(process.config_file(), text)?;
+            process.replace_in_config(&self.network.addresses.daemon, &closed)?;
         }
         let process = process.with_program(self.program.clone());
         process.start(&[]).await?;
@@ -152,8 +150,7 @@ impl Recorder {
         std::fs::write(&config, text)?;
         self.run(node, "pool apply --yes").await?;
         submit(&mut paid, 2).await?;
-        unpaid.submit_fresh(1).await?;
-        unpaid.read_responses().await?;
+        unpaid.submit_and_wait(1).await?;
         ensure_contains(&unpaid.rejected.concat(), "scheme solo is not offered")?;
         let revoke = format!("token revoke {} 00112233445566ff", MINERS[0]);
         let rejection = run_cli_with(&self.program, &revoke, &config).err();
@@ -188,18 +185,14 @@ impl Recorder {
 }
 
 async fn connect(node: &Node, worker: &str, password: &str) -> Result<ScriptedMiner> {
-    let stratum =
-        wait::until("miners are served", DEADLINE, || async { Ok(node.process.stratum()) })
-            .await
-            .with_context(|| node.process.log())?;
+    let stratum = node.process.wait_for_stratum().await.with_context(|| node.process.log())?;
     ScriptedMiner::connect(stratum, MINERS[0], worker, password).await
 }
 
 /// Submits shares one at a time, so that each is a log entry.
 async fn submit(miner: &mut ScriptedMiner, count: u64) -> Result<()> {
     for _ in 0..count {
-        miner.submit_fresh(1).await?;
-        miner.read_responses().await?;
+        miner.submit_and_wait(1).await?;
     }
     ensure!(miner.rejected.is_empty(), "{:?}", miner.rejected);
     Ok(())

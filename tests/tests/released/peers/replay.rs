@@ -158,11 +158,11 @@ impl Replay {
         }
         let (index, digest) = digests.pop_last().context("no digest was recorded")?;
         ensure!(index > 0, "the recorded ledger is empty");
-        wait::until("the node has the recorded digest", DEADLINE, || async {
+        wait::until_ok("the node has the recorded digest", || async {
             let status = self.status().await?;
             let own = (number(&status, "digest_index")?, bytes(&status, "digest")?);
             ensure!((own.0, &own.1) == (index, &digest), "{own:?}, not at {index}");
-            Ok(Some(()))
+            Ok(())
         })
         .await
     }

@@ -10,9 +10,8 @@ use protox::prost_reflect::{
     DescriptorPool, DynamicMessage, Kind, MessageDescriptor, MethodDescriptor, ReflectMessage,
     Value,
 };
+use raftpool_tests::files::repository;
 use raftpool_tests::upgrade::Release;
-
-use crate::released::list::repository;
 
 pub const SERVICE: &str = "raftpool.peer.v1.Peer";
 pub const COMMAND: &str = "raftpool.command.v1.Command";
