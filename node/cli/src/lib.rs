@@ -8,6 +8,8 @@
 //! |---|---|
 //! | `arguments`, `amount` | Arguments and parsers that several commands share |
 //! | `doctor` | Checks a host and a node from outside |
+//!
+//! Log events set a `raftpool::command` target explicitly, because operators' filters name it.
 
 #![forbid(unsafe_code)]
 

@@ -19,6 +19,9 @@ use rustix::process::{DumpableBehavior, set_dumpable_behavior};
 use super::TestHooksLoader;
 use super::examples;
 
+/// Operators name this target in log filters, so it does not follow the module path.
+const LOG_TARGET: &str = "raftpool::command::run";
+
 /// Start a pool node
 ///
 /// The node stores its ledger in the configured data directory, accepts miner connections, serves
@@ -51,7 +54,7 @@ pub(super) fn execute(args: &RunArgs, interfere: TestHooksLoader) -> anyhow::Res
     log_as_configured(&config.raw.log)
         .map_err(|problem| ConfigError::Value { key: "log.filter".into(), problem })?;
     for warning in config.warnings() {
-        tracing::warn!(doubt = warning, "possible configuration mistake");
+        tracing::warn!(target: LOG_TARGET, doubt = warning, "possible configuration mistake");
     }
     raftpool::owner::ensure_owner(&config.raw.node.data_directory)?;
     raftpool::files::restrict_umask();
@@ -90,7 +93,7 @@ async fn serve(
     };
     node.shutdown().await;
     result?;
-    tracing::info!("stopped");
+    tracing::info!(target: LOG_TARGET, "stopped");
     Ok(ExitCode::SUCCESS)
 }
 
@@ -101,13 +104,16 @@ async fn wait_for_shutdown(node: &Node, stop: &mut ShutdownSignal) {
     supervisor::notify_stopping();
     match request {
         ShutdownRequest::StdinClosed => {
-            tracing::info!(reason = "standard input closed", "stopping")
+            tracing::info!(target: LOG_TARGET, reason = "standard input closed", "stopping")
         }
         ShutdownRequest::BySignal(reason) => {
-            tracing::info!(reason, "stopping; send another signal to stop immediately");
+            tracing::info!(
+                target: LOG_TARGET,
+                reason, "stopping; send another signal to stop immediately"
+            );
             tokio::select! {
                 () = node.drain_for_shutdown() => {}
-                _ = stop.received() => tracing::info!("stopping immediately"),
+                _ = stop.received() => tracing::info!(target: LOG_TARGET, "stopping immediately"),
             }
         }
     }
@@ -142,6 +148,7 @@ async fn serve_miners(args: &RunArgs, node: &Node) -> anyhow::Result<()> {
 fn publish_addresses(args: &RunArgs, node: &Node) -> anyhow::Result<()> {
     let addresses = node.addresses();
     tracing::info!(
+        target: LOG_TARGET,
         stratum = ?addresses.stratum,
         api = %addresses.api,
         peer = addresses.peer.map(tracing::field::display),

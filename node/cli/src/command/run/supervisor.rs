@@ -38,7 +38,10 @@ async fn send_heartbeats(interval: Duration) {
 
 fn send(state: &[NotifyState]) {
     if let Err(error) = notify(state) {
-        tracing::warn!(%error, "cannot notify the service manager");
+        tracing::warn!(
+            target: "raftpool::command::run::supervisor",
+            %error, "cannot notify the service manager"
+        );
     }
 }
 
