@@ -20,8 +20,6 @@ pub enum StratumError {
         #[source]
         source: std::io::Error,
     },
-    #[error("cannot set up TLS for miners")]
-    Tls(#[source] tokio_rustls::rustls::Error),
     /// A verifier thread could not be spawned.
     #[error("cannot start verifier thread {number}")]
     SpawnVerifier {

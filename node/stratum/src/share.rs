@@ -22,11 +22,11 @@ use raftpool_coin::Job;
 use raftpool_ledger::command::{RejectReason, Share as ShareCommand};
 use tokio::time::Instant;
 
-use crate::abuse::blocked_addresses::source_of;
 use crate::client::Client;
 use crate::dialect::json::RequestId;
 use crate::dialect::rejection::RequestRejection;
 use fair_queue::Lane;
+use raftpool_net::limit::source_of;
 use responder::Responder;
 use submit::{SeenShares, ShareKey};
 

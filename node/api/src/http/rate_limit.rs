@@ -12,8 +12,8 @@ use governor::state::keyed::DefaultKeyedStateStore;
 use tokio::time::Instant;
 
 use governor::{Quota, RateLimiter};
+use raftpool_net::limit::source_of;
 
-use super::client_ip::network_of;
 use super::problem::{self, Problem};
 
 const POLICY: HeaderName = HeaderName::from_static("ratelimit-policy");
@@ -67,7 +67,7 @@ impl IpRateLimiter {
         self.prune();
         let quota =
             |remaining, reset_s| RemainingQuota { per_minute: self.per_minute, remaining, reset_s };
-        match self.limiter.check_key(&network_of(ip)) {
+        match self.limiter.check_key(&source_of(ip)) {
             Ok(state) => {
                 let remaining = state.remaining_burst_capacity();
                 let missing = u64::from(self.burst.saturating_sub(remaining));
@@ -135,6 +135,6 @@ mod tests {
     #[test]
     fn ipv4_mapped_address_counts_as_ipv4() {
         let mapped: IpAddr = "::ffff:192.0.2.1".parse().unwrap();
-        assert_eq!(network_of(mapped), network_of("192.0.2.1".parse().unwrap()));
+        assert_eq!(source_of(mapped), source_of("192.0.2.1".parse().unwrap()));
     }
 }

@@ -3,10 +3,8 @@
 pub(crate) mod accept;
 mod apps;
 mod client;
-pub(crate) mod connections;
 mod http2;
 pub(crate) mod https;
-mod proxy_header;
 pub(crate) mod serving;
 pub(crate) mod tls;
 
@@ -167,9 +165,6 @@ pub enum ApiError {
     /// The registry already has metrics with these names.
     #[error("cannot register the API metrics")]
     RegisterMetrics(#[source] prometheus::Error),
-    /// The crypto provider does not support the required TLS versions.
-    #[error("cannot set up TLS")]
-    Tls(#[source] tokio_rustls::rustls::Error),
 }
 
 /// A running API server. Dropping it aborts it; [`ApiServer::shutdown`] stops it gracefully.
@@ -192,8 +187,7 @@ impl ApiServer {
         if let Some(tls) = &tls {
             router = https::with_https_policy(router, tls, &config.proxied_from);
         }
-        let port = tls.map(|tls| TlsPort::new(tls.certificate)).transpose();
-        let port = port.map_err(ApiError::Tls)?;
+        let port = tls.map(|tls| TlsPort::new(tls.certificate));
         let acceptor = Acceptor::new(router, port, config.limits());
         let listen = async |address| {
             let listener = Listener::start(address, acceptor.clone(), stop.clone()).await;

@@ -6,6 +6,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use raftpool_base::backoff::Backoff;
 use raftpool_coin::CountSubmission;
 use raftpool_monero_chain::daemon::BlockOutcome;
 use raftpool_monero_chain::{Block, DaemonSet};
@@ -33,7 +34,7 @@ pub(crate) struct Submission {
 impl Submission {
     pub(crate) async fn run(self) {
         let (id, started) = (self.block.id, Instant::now());
-        let mut backoff = BACKOFF_FIRST;
+        let mut backoff = Backoff::new(BACKOFF_FIRST, BACKOFF_MAX);
         loop {
             // Evaluated before submitting, because afterwards the new tip may be this block.
             let is_last_attempt =
@@ -54,7 +55,7 @@ impl Submission {
                 // A daemon that is shutting down rejects a valid block with the same code.
                 Ok(BlockOutcome::Rejected(error)) => {
                     (self.count)("refused_for_now");
-                    if backoff == BACKOFF_FIRST {
+                    if backoff.is_first() {
                         tracing::error!(target: LOG_TARGET, block = %id, %error, "block rejected \
                             by the daemons; retrying until the tip changes");
                     }
@@ -75,14 +76,13 @@ impl Submission {
                 }
                 Ok(BlockOutcome::Unverified(error)) | Err(error) => {
                     (self.count)("failed");
-                    if backoff == BACKOFF_FIRST {
+                    if backoff.is_first() {
                         tracing::error!(target: LOG_TARGET, block = %id, %error, "no daemon \
                             confirmed the block; retrying");
                     }
                 }
             }
-            tokio::time::sleep(backoff).await;
-            backoff = (backoff * 2).min(BACKOFF_MAX);
+            tokio::time::sleep(backoff.next_delay()).await;
         }
     }
 }

@@ -8,11 +8,12 @@
 //! An IPv6 host gets a /64, which counts as one address.
 
 use std::collections::{BTreeSet, HashMap};
-use std::net::{IpAddr, Ipv6Addr};
+use std::net::IpAddr;
 use std::sync::atomic::{AtomicU8, Ordering};
 use std::time::Duration;
 
 use parking_lot::Mutex;
+use raftpool_net::limit::source_of;
 use tokio::time::Instant;
 
 use crate::abuse::decrement;
@@ -189,17 +190,6 @@ fn worker_hash(address: &str, worker: &str) -> u64 {
     hasher.update(worker.as_bytes());
     let [a, b, c, d, e, f, g, h, ..] = *hasher.finalize().as_bytes();
     u64::from_be_bytes([a, b, c, d, e, f, g, h])
-}
-
-/// Returns the key under which `ip` is tracked: the IPv4 address, or the IPv6 /64.
-pub(crate) fn source_of(ip: IpAddr) -> IpAddr {
-    match ip.to_canonical() {
-        IpAddr::V6(ip) => {
-            let [a, b, c, d, ..] = ip.segments();
-            Ipv6Addr::new(a, b, c, d, 0, 0, 0, 0).into()
-        }
-        ip => ip,
-    }
 }
 
 #[cfg(test)]

@@ -4,7 +4,6 @@
 //! failover, a farm behind one address reconnects all at once. The allowed burst therefore equals
 //! the limit on open connections, and only repeated reconnects are throttled.
 
-use std::collections::HashMap;
 use std::hash::Hash;
 use std::net::IpAddr;
 use std::num::NonZeroU32;
@@ -14,10 +13,10 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use governor::{DefaultKeyedRateLimiter, Quota, RateLimiter};
 use ipnet::IpNet;
 use parking_lot::Mutex;
+use raftpool_net::limit::{ConnectionLimiter, Slot, subnet_of};
 use tokio::time::Instant;
 
 use crate::abuse::blocked_addresses::{BlockedAddress, BlockedAddresses};
-use crate::abuse::decrement;
 use crate::abuse::eviction::{ConnectionsByRank, Rank, Ticket};
 use crate::availability::{Availability, UNAVAILABLE};
 use crate::config::StratumConfig;
@@ -56,8 +55,8 @@ pub(crate) struct ConnectionLimits {
     unreserved_max: usize,
     /// Number of permits reserved for connections that have not authorized yet.
     unauthorized_reserve: usize,
-    per_ip: usize,
-    per_network: usize,
+    by_ip: ConnectionLimiter,
+    by_network: ConnectionLimiter,
     rate_of_ip: DefaultKeyedRateLimiter<IpAddr>,
     rate_of_network: DefaultKeyedRateLimiter<IpNet>,
     requests_of_ip: DefaultKeyedRateLimiter<IpAddr>,
@@ -75,8 +74,6 @@ pub(crate) struct ConnectionLimits {
 struct OpenConnections {
     next: u64,
     connections: ConnectionsByRank,
-    by_ip: HashMap<IpAddr, usize>,
-    by_network: HashMap<IpNet, usize>,
 }
 
 /// The reason why a connection is rejected; also used as a metric label.
@@ -134,8 +131,8 @@ impl ConnectionRejection {
 pub struct ConnectionPermit {
     limits: Arc<ConnectionLimits>,
     ticket: Arc<Ticket>,
-    /// `None` until the proxy has reported the client's address.
-    ip: Option<IpAddr>,
+    /// The slots of the client's address and network; `None` until a proxy has reported them.
+    slots: Option<[Slot; 2]>,
 }
 
 impl ConnectionLimits {
@@ -153,8 +150,8 @@ impl ConnectionLimits {
             total_max: config.connections_max,
             unreserved_max: config.unreserved_connections(),
             unauthorized_reserve: (config.connections_max / UNAUTHORIZED_RESERVE_DIVISOR).max(1),
-            per_ip,
-            per_network,
+            by_ip: ConnectionLimiter::per_group(per_ip, |ip| ip),
+            by_network: ConnectionLimiter::per_group(per_network, |ip| network_of(ip).addr()),
             rate_of_ip: limiter(rate, per_ip, 1),
             rate_of_network: limiter(network_rate, per_network, 1),
             requests_of_ip: limiter(rate, per_ip, REQUESTS_PER_CONNECTION),
@@ -186,14 +183,11 @@ impl ConnectionLimits {
         self: &Arc<Self>,
         ip: IpAddr,
     ) -> Result<ConnectionPermit, ConnectionRejection> {
-        // A host that reaches a dual-stack socket over both IPv4 and IPv6 must count as one.
-        let ip = ip.to_canonical();
         let mut open = self.open.lock();
         // Check first, so that a rejected connection causes no eviction.
-        self.check(&open, ip)?;
+        let slots = self.acquire_slots(ip)?;
         let mut permit = self.acquire_permit(&mut open)?;
-        open.count(ip);
-        permit.ip = Some(ip);
+        permit.slots = Some(slots);
         Ok(permit)
     }
 
@@ -216,12 +210,13 @@ impl ConnectionLimits {
         open.next += 1;
         let ticket = Ticket::new(open.next, self.clone());
         open.connections.insert(ticket.clone());
-        Ok(ConnectionPermit { limits: self.clone(), ticket, ip: None })
+        Ok(ConnectionPermit { limits: self.clone(), ticket, slots: None })
     }
 
-    /// Checks whether a new connection from `ip` is allowed.
-    fn check(&self, open: &OpenConnections, ip: IpAddr) -> Result<(), ConnectionRejection> {
-        let network = network_of(ip);
+    /// Counts a new connection from `ip` against its address and network, if it is allowed.
+    fn acquire_slots(&self, ip: IpAddr) -> Result<[Slot; 2], ConnectionRejection> {
+        // A host that reaches a dual-stack socket over both IPv4 and IPv6 must count as one.
+        let ip = ip.to_canonical();
         if self.is_drained.load(Ordering::Relaxed) {
             return Err(ConnectionRejection::Drained);
         }
@@ -236,17 +231,13 @@ impl ConnectionLimits {
                 left_s: left.as_secs().saturating_add(1),
             });
         }
-        let ip_count = open.by_ip.get(&ip).copied().unwrap_or_default();
-        let network_count = open.by_network.get(&network).copied().unwrap_or_default();
-        if ip_count >= self.per_ip {
-            return Err(ConnectionRejection::AddressFull);
-        }
-        if network_count >= self.per_network {
-            return Err(ConnectionRejection::NetworkFull);
-        }
+        let slots = [
+            self.by_ip.admit(ip).ok_or(ConnectionRejection::AddressFull)?,
+            self.by_network.admit(ip).ok_or(ConnectionRejection::NetworkFull)?,
+        ];
         let is_within_rate = self.rate_of_ip.check_key(&ip).is_ok()
-            && self.rate_of_network.check_key(&network).is_ok();
-        is_within_rate.then_some(()).ok_or(ConnectionRejection::TooFast)
+            && self.rate_of_network.check_key(&network_of(ip)).is_ok();
+        is_within_rate.then_some(slots).ok_or(ConnectionRejection::TooFast)
     }
 
     /// Sets whether all new connections are rejected.
@@ -300,14 +291,11 @@ impl ConnectionPermit {
     /// Fails if the address or its network exceeds a connection or rate limit, or if the address is
     /// banned.
     pub(crate) fn claim(&mut self, ip: IpAddr) -> Result<(), ConnectionRejection> {
-        if self.ip.is_some() {
-            return Ok(());
+        if self.slots.is_none() {
+            // The lock hides the slots of a connection that another thread is about to reject.
+            let _open = self.limits.open.lock();
+            self.slots = Some(self.limits.acquire_slots(ip)?);
         }
-        let ip = ip.to_canonical();
-        let mut open = self.limits.open.lock();
-        self.limits.check(&open, ip)?;
-        open.count(ip);
-        self.ip = Some(ip);
         Ok(())
     }
 
@@ -316,31 +304,17 @@ impl ConnectionPermit {
     }
 }
 
-impl OpenConnections {
-    fn count(&mut self, ip: IpAddr) {
-        *self.by_ip.entry(ip).or_default() += 1;
-        *self.by_network.entry(network_of(ip)).or_default() += 1;
-    }
-}
-
 impl Drop for ConnectionPermit {
     fn drop(&mut self) {
         let mut open = self.limits.open.lock();
         open.connections.remove(self.ticket.number);
-        if let Some(ip) = self.ip {
-            decrement(&mut open.by_ip, &ip);
-            decrement(&mut open.by_network, &network_of(ip));
-        }
+        // Under the lock, so that a permit and its slots become free together.
+        self.slots = None;
     }
 }
 
 fn network_of(ip: IpAddr) -> IpNet {
-    let bits = match ip {
-        IpAddr::V4(_) => NETWORK_BITS_V4,
-        IpAddr::V6(_) => NETWORK_BITS_V6,
-    };
-    // Both prefix lengths are valid for their address family.
-    IpNet::new(ip, bits).map_or_else(|_| ip.into(), |network| network.trunc())
+    subnet_of(ip, NETWORK_BITS_V4, NETWORK_BITS_V6)
 }
 
 /// Creates a limiter that allows a burst of `open_max` and then `per_minute`, both scaled by

@@ -11,10 +11,10 @@ use raftpool_ledger::cluster::{self, Cluster};
 use raftpool_ledger::command::{Scheme, Settings};
 use raftpool_ledger::settings::is_offered;
 use raftpool_ledger::view::{LedgerView, Worker, scheme_name};
+use raftpool_net::limit::source_of;
 use tokio::time::Instant;
 
 use crate::abuse::bans::Bans;
-use crate::abuse::blocked_addresses::source_of;
 use crate::abuse::ledger_bans;
 use crate::abuse::new_workers::{NewWorkers, WorkerKey};
 use crate::abuse::reputation::Reputation;

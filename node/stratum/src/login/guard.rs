@@ -13,8 +13,8 @@ use std::sync::atomic::AtomicU64;
 use governor::{DefaultKeyedRateLimiter, Quota, RateLimiter};
 use raftpool_ledger::Clock;
 use raftpool_ledger::view::{Admission, TokenError, TokenPolicy};
+use raftpool_net::limit::source_of;
 
-use crate::abuse::blocked_addresses::source_of;
 use crate::dialect::rejection::{RejectionKind, RequestRejection};
 use crate::login::username::Login;
 use crate::metrics::Metrics;

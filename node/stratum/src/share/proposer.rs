@@ -7,6 +7,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use raftpool_base::backoff::Backoff;
+use raftpool_leader::propose_until_known;
 use raftpool_ledger::cluster::{Clock, Cluster, ProposeError};
 use raftpool_ledger::command::Command;
 use raftpool_ledger::command::command::Body;
@@ -47,37 +49,15 @@ impl Proposer {
         command: &Command,
         deadline: Option<Instant>,
     ) -> Result<Outcome, Undecided> {
-        let mut undecided = Undecided::NotStored;
-        let mut backoff = BACKOFF_FIRST;
-        loop {
-            let is_late = deadline.is_some_and(|deadline| Instant::now() >= deadline);
-            if is_late {
-                return Err(undecided);
+        let pauses = Backoff::new(BACKOFF_FIRST, BACKOFF_MAX).delays();
+        let outcome = propose_until_known(&*self.cluster, command, pauses, deadline).await;
+        outcome.map_err(|error| match error {
+            ProposeError::NotAccepted(_) => Undecided::NotStored,
+            ProposeError::Unknown(_) => Undecided::Unknown,
+            ProposeError::Stopped(reason) => {
+                tracing::error!(reason, "the node's storage or consensus has stopped");
+                Undecided::Stopped
             }
-            match within(deadline, self.cluster.propose(command.clone())).await {
-                Some(Ok(committed)) => return Ok(committed.outcome),
-                Some(Err(ProposeError::NotAccepted(reason))) => {
-                    tracing::debug!(reason, "the cluster did not accept a proposal; retrying");
-                }
-                Some(Err(ProposeError::Unknown(reason))) => {
-                    undecided = Undecided::Unknown;
-                    tracing::debug!(reason, "the outcome of a proposal is unknown; retrying");
-                }
-                Some(Err(ProposeError::Stopped(reason))) => {
-                    tracing::error!(reason, "the node's storage or consensus has stopped");
-                    return Err(Undecided::Stopped);
-                }
-                None => return Err(Undecided::Unknown),
-            }
-            within(deadline, tokio::time::sleep(backoff)).await;
-            backoff = (backoff * 2).min(BACKOFF_MAX);
-        }
-    }
-}
-
-async fn within<F: Future>(deadline: Option<Instant>, future: F) -> Option<F::Output> {
-    match deadline {
-        Some(deadline) => tokio::time::timeout_at(deadline, future).await.ok(),
-        None => Some(future.await),
+        })
     }
 }

@@ -11,8 +11,8 @@ use std::sync::atomic::Ordering;
 
 use parking_lot::Mutex;
 use raftpool_ledger::command::{RejectCount, RejectReason, WorkerReport};
+use raftpool_net::limit::source_of;
 
-use crate::abuse::blocked_addresses::source_of;
 use crate::abuse::new_workers::{NewWorkers, WorkerKey};
 use crate::client::Client;
 use crate::difficulty::vardiff::Vardiff;

@@ -6,6 +6,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use raftpool_base::backoff::Backoff;
 use raftpool_chain::{BlockHeader, ChainError, Hash, MiningDaemon, SubmitBlockResponse};
 use raftpool_coin::CountSubmission;
 use tokio::time::Instant;
@@ -51,7 +52,7 @@ impl BlockSubmitter {
     pub(crate) async fn submit(&self, block: Block) {
         let Block { hash, header } = block;
         let started = Instant::now();
-        let mut backoff = BACKOFF_FIRST;
+        let mut backoff = Backoff::new(BACKOFF_FIRST, BACKOFF_MAX);
         let mut reason = String::new();
         for attempt in 1_u32.. {
             let response = self.daemons.submit_block(&header).await;
@@ -87,8 +88,7 @@ impl BlockSubmitter {
             if is_too_late || started.elapsed() > SUBMIT_TIMEOUT {
                 break;
             }
-            tokio::time::sleep(backoff).await;
-            backoff = (backoff * 2).min(BACKOFF_MAX);
+            tokio::time::sleep(backoff.next_delay()).await;
         }
         (self.count)("given_up");
         tracing::error!(target: LOG_TARGET, block = %hash, reason, "gave up submitting a block");

@@ -6,12 +6,12 @@ use std::time::Duration;
 
 use axum::Router;
 use ipnet::IpNet;
+use raftpool_net::limit::ConnectionLimiter;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
 use tokio::task::{JoinHandle, JoinSet};
 
 use super::client::{Client, Gate};
-use super::connections::Connections;
 use super::http2::{RequestTasks, serve_http_2};
 use super::https::ConnectionKind;
 use super::serving::{ConnectionTimeouts, Responder, drain_connections, serve_http_1};
@@ -89,7 +89,8 @@ pub(crate) struct Acceptor {
 
 impl Acceptor {
     pub(crate) fn new(router: Router, tls: Option<TlsPort>, limits: ListenerLimits) -> Self {
-        let connections = Connections::new(limits.connections_max, limits.connections_per_ip_max);
+        let connections =
+            ConnectionLimiter::new(limits.connections_max, limits.connections_per_ip_max);
         Self {
             router,
             tls,

@@ -8,9 +8,9 @@ use std::time::Duration;
 
 use ipnet::IpNet;
 use raftpool_ledger::coin::CoinCluster;
+use raftpool_net::limit::ConnectionLimiter;
 use tokio::sync::watch;
 
-use super::connections::Connections;
 use super::{ApiConfig, ApiDeps, ApiError, CoinDeps};
 use crate::accounts::{ListenerKind, UserService};
 use crate::coins::Coins;
@@ -49,7 +49,7 @@ pub(super) struct Shared<'a> {
     http_metrics: HttpMetrics,
     checks: Arc<Checks>,
     site: Arc<Site>,
-    streams: Connections,
+    streams: ConnectionLimiter,
     rate_limiter: Option<Arc<IpRateLimiter>>,
     proxies: Arc<[IpNet]>,
 }
@@ -96,7 +96,10 @@ impl<'a> Shared<'a> {
             http_metrics: http_metrics.map_err(ApiError::RegisterMetrics)?,
             checks: Checks::new(cluster(), Arc::clone(&default.live), reader.clone()),
             site: Arc::new(Site::new(deps.site.clone(), &deps.default_coin)),
-            streams: Connections::new(config.event_streams_max, config.event_streams_per_ip_max),
+            streams: ConnectionLimiter::new(
+                config.event_streams_max,
+                config.event_streams_per_ip_max,
+            ),
             rate_limiter: IpRateLimiter::new(config.requests_per_minute_per_ip_max).map(Arc::new),
             proxies,
             reader,

@@ -4,14 +4,14 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 
 use ipnet::IpNet;
+use raftpool_net::limit::{ConnectionLimiter, Slot};
 
-use super::connections::{Connections, Slot};
 use crate::http::client_ip::is_in_networks;
 
 /// Admits clients while connection slots are available.
 #[derive(Clone)]
 pub(super) struct Gate {
-    connections: Connections,
+    connections: ConnectionLimiter,
     /// Networks of proxies, which are exempt from the per-IP limit.
     proxies: Arc<[IpNet]>,
 }
@@ -29,7 +29,7 @@ pub(super) struct Client {
 }
 
 impl Gate {
-    pub(super) fn new(connections: Connections, proxies: &[IpNet]) -> Self {
+    pub(super) fn new(connections: ConnectionLimiter, proxies: &[IpNet]) -> Self {
         Self { connections, proxies: proxies.into() }
     }
 
@@ -78,7 +78,7 @@ mod tests {
         let [balancer, alice, bob] = [[10, 0, 0, 1], [203, 0, 113, 7], [203, 0, 113, 8]]
             .map(|ip| SocketAddr::from((ip, 4_711)));
         let proxies = ["10.0.0.0/8".parse().unwrap()];
-        let gate = Gate::new(Connections::new(3, 1), &proxies);
+        let gate = Gate::new(ConnectionLimiter::new(3, 1), &proxies);
         let forward = |source| gate.admit(balancer).and_then(|client| client.forward(source));
         let first = forward(alice).unwrap();
         assert!(first.is_forwarded && !first.is_proxy && first.peer == alice);

@@ -19,12 +19,12 @@ use hyper::rt::Executor;
 use hyper::server::conn::http2;
 use hyper::service::service_fn;
 use hyper_util::rt::{TokioIo, TokioTimer};
+use raftpool_net::limit::Slot;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 
 use super::client::Client;
-use super::connections::Slot;
 use super::serving::{ConnectionTimeouts, Responder, StreamingFlag, run};
 use crate::http::problem::{self, Problem};
 

@@ -6,16 +6,15 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
+use raftpool_net::proxy;
+use raftpool_net::tls::server_config;
 use tokio::net::TcpStream;
 use tokio::sync::watch;
 use tokio_rustls::TlsAcceptor;
-use tokio_rustls::rustls::crypto::ring;
 use tokio_rustls::rustls::server::ResolvesServerCert;
-use tokio_rustls::rustls::{self, ServerConfig};
 use tokio_rustls::server::TlsStream;
 
 use super::client::Client;
-use super::proxy_header;
 
 /// First byte of a TLS handshake record (RFC 8446, 5.1). No HTTP request starts with it.
 const TLS_HANDSHAKE: u8 = 0x16;
@@ -52,20 +51,10 @@ pub(super) enum Stream {
 }
 
 impl TlsPort {
-    /// Configures TLS 1.2 or newer, without client certificates.
-    ///
-    /// # Errors
-    ///
-    /// Fails if the crypto provider does not support these versions.
-    pub(crate) fn new(certificate: Arc<dyn ResolvesServerCert>) -> Result<Self, rustls::Error> {
-        #[expect(deprecated, reason = "ring is the only provider that is built")]
-        let provider = Arc::new(ring::default_provider());
-        let mut config = ServerConfig::builder_with_provider(provider)
-            .with_safe_default_protocol_versions()?
-            .with_no_client_auth()
-            .with_cert_resolver(certificate);
+    pub(crate) fn new(certificate: Arc<dyn ResolvesServerCert>) -> Self {
+        let mut config = server_config(certificate);
         config.alpn_protocols = vec![HTTP_2.into(), HTTP_1.into()];
-        Ok(Self(TlsAcceptor::from(Arc::new(config))))
+        Self(TlsAcceptor::from(Arc::new(config)))
     }
 
     /// Inspects a connection's first byte and performs the TLS handshake if it starts one.
@@ -98,8 +87,8 @@ impl TlsPort {
         mut client: Client,
     ) -> io::Result<AcceptedConnection> {
         let mut first = first_byte(&stream).await?;
-        if client.is_proxy && first == proxy_header::FIRST_BYTE {
-            if let Some(source) = proxy_header::read(&mut stream).await? {
+        if client.is_proxy && first == proxy::FIRST_BYTE {
+            if let Some(source) = proxy::read(&mut stream).await.map_err(io::Error::other)? {
                 let too_many = || io::Error::other("the client has reached its connection limit");
                 client = client.forward(source).ok_or_else(too_many)?;
             }

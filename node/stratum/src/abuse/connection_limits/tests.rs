@@ -134,7 +134,7 @@ fn oldest_connection_of_the_lowest_rank_is_evicted() {
     drop(permits);
     assert_eq!(limits.open(), 3);
     let open = limits.open.lock();
-    assert_eq!((open.connections.closing(), open.by_ip.len()), (0, 1));
+    assert_eq!((open.connections.closing(), limits.by_ip.open()), (0, 3));
 }
 
 #[test]
