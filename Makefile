@@ -123,8 +123,11 @@ bench-parts: release ## run the component benchmarks (optimised build)
 soak: setup dashboard ## run the crash tests for many more rounds: make soak ROUNDS=200
 	RAFTPOOL_TEST_ROUNDS=$(or $(ROUNDS),200) $(cargo) test --locked --workspace --test system -- crash:: --nocapture
 
-sim: test-programs ## simulate clusters under random faults: make sim SEEDS=100, or make sim ARGS="--seed=7 --log=info"
-	@$(CARGO_TARGET_DIR)/debug/raftpool-sim $(if $(SEEDS),--seeds=$(SEEDS),$(if $(ARGS),,--seeds=100)) $(ARGS)
+# RELEASE=1 uses the optimised build, which is worth its build time from a few hundred seeds.
+sim: export RAFTPOOL_ROCKSDB := $(if $(RELEASE),source,$(RAFTPOOL_ROCKSDB))
+sim: $(if $(RELEASE),release,test-programs) ## simulate clusters under random faults: make sim SEEDS=100, or make sim ARGS="--seed=7 --log=info"
+	$(if $(RELEASE),$(cargo) build --locked --release --workspace --bin raftpool-sim)
+	@$(CARGO_TARGET_DIR)/$(if $(RELEASE),release,debug)/raftpool-sim $(if $(SEEDS),--seeds=$(SEEDS),$(if $(ARGS),,--seeds=100)) $(ARGS)
 
 fuzz: setup ## fuzz miner input for the given time per target: make fuzz SECONDS=3600
 	RAFTPOOL_FUZZ_SECONDS=$(or $(SECONDS),3600) $(cargo) test --locked --workspace --test it -- --nocapture fuzz::$(TARGET)
