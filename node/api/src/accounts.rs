@@ -8,46 +8,42 @@
 //! `service` holds a listener's account state, `request` and `caller` identify the client, and
 //! `proof` verifies authentication factors. The other modules contain the endpoints by subject.
 
-mod addresses;
+pub(crate) mod addresses;
 pub(crate) mod admin;
 mod caller;
 mod client;
-mod factors;
+pub(crate) mod factors;
 mod hashing;
-mod incentives;
+pub(crate) mod incentives;
 pub mod invitation_types;
 pub(crate) mod invitations;
 pub(crate) mod invitee;
-mod keys;
-mod passkeys;
-mod payee_signature;
-mod payout_methods;
-mod profile;
+pub(crate) mod keys;
+pub(crate) mod passkeys;
+pub(crate) mod payee_signature;
+pub(crate) mod payout_methods;
+pub(crate) mod profile;
 mod proof;
 pub mod recovery_types;
 mod request;
 pub(crate) mod reseal;
-mod reset;
-mod sales;
+pub(crate) mod reset;
+pub(crate) mod sales;
 pub(crate) mod sealing;
-mod securing;
+pub(crate) mod securing;
 mod service;
-mod sessions;
+pub(crate) mod sessions;
 pub mod types;
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use axum::extract::DefaultBodyLimit;
 use prometheus::{IntCounter, IntCounterVec, Opts, Registry};
 use raftpool_ledger::users::normalize_user_name;
 use raftpool_secrets::{Keyring, Purpose, password};
 use sha2::{Digest, Sha256};
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::gateways::GatewayAccess;
-use crate::http::app::App;
 use crate::http::problem::Problem;
 use crate::issuer::TokenIssuer;
 use crate::notifications::DirectSender;
@@ -64,9 +60,6 @@ pub const ACCOUNT_SECRET_PREFIXES: [&str; 3] = ["rpb_", "rpa_", "rpl_"];
 /// Timeout of a request that changes an account. It allows for low-priority password hashing and
 /// for sending email.
 pub(crate) const CHANGE_TIMEOUT: Duration = Duration::from_secs(30);
-
-/// Maximum size of a request body. A new passkey may include certificates.
-const BODY_BYTES_MAX: usize = 16_384;
 
 /// Dependencies of accounts, in addition to those of the listener.
 pub struct AccountDeps {
@@ -161,57 +154,6 @@ pub(crate) fn canonical_name(typed: &str) -> Result<String, Problem> {
 /// Returns a random non-zero ID, as the ledger requires.
 pub(crate) fn random_id(issuer: &dyn TokenIssuer) -> u64 {
     short_id(&issuer.random()).max(1)
-}
-
-/// Returns the account routes of the public listener.
-pub(crate) fn resources() -> OpenApiRouter<App> {
-    OpenApiRouter::new()
-        .routes(routes!(profile::register_account, profile::delete_account))
-        .routes(routes!(profile::export_account))
-        .routes(routes!(keys::make_account_token))
-        .routes(routes!(keys::revoke_account_token))
-        .routes(routes!(keys::make_account_link))
-        .routes(routes!(keys::revoke_account_link))
-        .routes(routes!(addresses::account_addresses))
-        .routes(routes!(addresses::follow_address, addresses::unfollow_address))
-        .routes(routes!(addresses::account_challenge))
-        .routes(routes!(addresses::own_address))
-        .routes(routes!(incentives::account_incentives))
-        .routes(routes!(incentives::set_referrer))
-        .routes(routes!(payee_signature::payee_challenge))
-        .routes(routes!(payee_signature::sign_payee))
-        .routes(routes!(incentives::account_commissions))
-        .routes(routes!(incentives::account_credits))
-        .routes(routes!(payout_methods::payout_methods))
-        .routes(routes!(payout_methods::choose_payout_method, payout_methods::remove_payout_method))
-        .routes(routes!(payout_methods::start_stripe_onboarding))
-        .routes(routes!(sales::account_sales))
-        .routes(routes!(sales::account_sale))
-        .routes(routes!(securing::secure_account))
-        .routes(routes!(reset::ask_reset_mail))
-        .routes(routes!(reset::reset_password))
-        .layer(DefaultBodyLimit::max(BODY_BYTES_MAX))
-        .merge(login_routes())
-}
-
-/// Returns the routes that the panel's listener also serves: login, factors and sessions.
-pub(crate) fn login_routes<S: Clone + Send + Sync + 'static>() -> OpenApiRouter<S> {
-    OpenApiRouter::new()
-        .routes(routes!(profile::account_service))
-        .routes(routes!(profile::account))
-        .routes(routes!(profile::account_security))
-        .routes(routes!(sessions::log_in, sessions::log_out))
-        .routes(routes!(sessions::step_up))
-        .routes(routes!(sessions::end_other_sessions))
-        .routes(routes!(sessions::end_session))
-        .routes(routes!(factors::change_password))
-        .routes(routes!(factors::offer_totp, factors::set_totp, factors::remove_totp))
-        .routes(routes!(factors::renew_recovery_codes))
-        .routes(routes!(passkeys::passkey_challenge))
-        .routes(routes!(passkeys::passkey_options))
-        .routes(routes!(passkeys::add_passkey))
-        .routes(routes!(passkeys::remove_passkey))
-        .layer(DefaultBodyLimit::max(BODY_BYTES_MAX))
 }
 
 fn metrics(registry: &Registry) -> Result<(IntCounterVec, IntCounter), prometheus::Error> {

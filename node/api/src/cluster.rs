@@ -1,12 +1,9 @@
 //! The cluster and its nodes: status, connection details, membership and draining.
 
 pub(crate) mod admin;
-pub(crate) mod connect;
 pub mod connect_types;
 pub mod control;
-pub(crate) mod drain;
-pub(crate) mod drain_admin;
-pub mod drain_types;
+pub mod drain;
 pub(crate) mod node_info;
 pub mod node_types;
 pub(crate) mod public;

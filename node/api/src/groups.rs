@@ -8,43 +8,21 @@
 //! Groups are shared by all coins, but every figure covers only the addresses of the request's
 //! coin.
 
-mod changes;
+pub(crate) mod changes;
 mod earnings;
 mod listing;
-mod overview;
+pub(crate) mod overview;
 pub(crate) mod params;
-mod reads;
+pub(crate) mod reads;
 mod series;
 pub mod types;
 mod worker_list;
 
-use axum::extract::DefaultBodyLimit;
 use raftpool_ledger::StateError;
 use raftpool_ledger::view::{LedgerView, User};
 use serde_json::{Value, json};
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::groups::types::GroupPrefix;
-use crate::http::app::App;
-
-/// Enough for 1,000 workers with their addresses, as indented JSON.
-const BODY_BYTES_MAX: usize = 256 * 1_024;
-
-/// Returns the routes with their OpenAPI descriptions.
-pub(crate) fn resources() -> OpenApiRouter<App> {
-    OpenApiRouter::new()
-        .routes(routes!(reads::groups, changes::make_group))
-        .routes(routes!(changes::change_group, changes::delete_group))
-        .routes(routes!(reads::group_series))
-        .routes(routes!(reads::group_earnings))
-        .routes(routes!(overview::account_series))
-        .routes(routes!(overview::account_earnings))
-        .routes(routes!(overview::account_payouts))
-        .routes(routes!(reads::account_workers, changes::change_workers))
-        .routes(routes!(changes::clear_workers))
-        .layer(DefaultBodyLimit::max(BODY_BYTES_MAX))
-}
 
 /// Returns an account's groups and worker settings in all coins, for the account export.
 pub(crate) fn exported(view: &LedgerView<'_>, user: &User) -> Result<Value, StateError> {

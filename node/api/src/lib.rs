@@ -1,5 +1,5 @@
 //! The HTTP server: the REST API under `/api/v1`, an event stream, metrics, health checks and the
-//! dashboard's files. Start reading at [`server`].
+//! dashboard's files. Start reading at `endpoints`, the table of the public API.
 //!
 //! Operators use [`admin`], on a Unix domain socket, and the [`panel`]. The crate accesses the
 //! cluster only through the [`raftpool_ledger::Cluster`] handle. The state of the running process
@@ -7,19 +7,20 @@
 //!
 //! # Requests
 //!
+//! Each subject, such as `blocks`, `miners` or `payouts`, has one folder with its types, its ledger
+//! reads (`readers`) and its handlers (`public` and `admin`).
+//!
 //! | Module | Contents |
 //! |---|---|
-//! | [`dto`] | The response types. An enumerated value that only a newer node knows is preserved (`dto::open_enum`) |
-//! | `readers`, `reading` | Build responses from the ledger, in a single read per request |
-//! | `parameters` | The request parameters |
-//! | `routes`, [`admin`], `router` | The handlers, and the mapping from paths to handlers |
-//! | [`paths`] | The endpoints that the CLI uses, with their request and response types |
-//! | `guard`, `owners` | The checks common to all requests; proof of address ownership |
-//! | `accounts`, `groups`, `notices` | Login ([`Accounts`]), and the endpoints for logged-in users |
-//! | [`panel`] | Exposes the admin socket's handlers to the roles in `panel::rights` |
+//! | `endpoints` | The public endpoints, from which their router and OpenAPI document are derived |
+//! | [`paths`] | The admin endpoints, with the request and response types that the CLI uses |
+//! | [`dto`] | Shared response types. An enumerated value that only a newer node knows is preserved (`dto::open_enum`) |
+//! | `http::parameters`, `http::reading` | Request parameters; a single ledger read per request |
+//! | `http::guard`, `owners` | The checks common to all requests; proof of address ownership |
+//! | `accounts`, `groups`, [`notifications`] | Login ([`Accounts`]), and the handlers for logged-in users |
+//! | [`admin`], [`panel`] | The admin socket, and the listener that exposes its handlers to operators by role |
 //! | `panel::health` | The source of all health reports |
 //! | `compatibility` | The read APIs of Miningcore and xelis-pool, over the same readers |
-//! | `openapi` | Generates the OpenAPI document from the code |
 //!
 //! # Serving
 //!
@@ -58,6 +59,7 @@ mod cluster;
 mod coins;
 mod compatibility;
 pub mod dto;
+mod endpoints;
 mod events;
 mod finance;
 mod gateways;
@@ -102,5 +104,5 @@ pub use http::reading::At;
 pub use http::server::{ApiConfig, ApiDeps, ApiError, ApiServer, ApiTls, CoinDeps};
 pub use http::spreadsheet::CsvWriter;
 pub use issuer::TokenIssuer;
-pub use payouts::{BlockOrigin, BlockPayment, PayoutInspector, ReconciliationReport};
+pub use payouts::{BlockOrigin, PayoutInspector};
 pub use site::SiteFile;

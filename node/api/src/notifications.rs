@@ -6,51 +6,27 @@
 //! before it is sent, so the limits apply across all nodes.
 
 mod confirmation;
-mod contacts;
+pub(crate) mod contacts;
 mod direct_sender;
-mod history;
-mod hours;
+pub(crate) mod history;
+pub(crate) mod hours;
 mod recipients;
-mod rules;
+pub(crate) mod rules;
 mod sending;
-mod telegram;
+pub(crate) mod telegram;
 pub mod types;
-mod unsubscribe;
+pub(crate) mod unsubscribe;
 
-use axum::extract::DefaultBodyLimit;
 use raftpool_ledger::StateError;
 use raftpool_ledger::view::{LedgerView, User};
 use serde_json::{Value, json};
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
-use crate::http::app::App;
 use crate::notifications::types::{Contact, Notice, NoticeSettings};
 
 pub use direct_sender::{DirectMessage, DirectSender, Recipient, Way};
 pub(crate) use hours::canonical_zone;
 pub(crate) use recipients::{display_contact, fingerprints};
 pub use unsubscribe::unsubscribe_url;
-
-/// Large enough for the maximum number of rules of an account.
-const BODY_BYTES_MAX: usize = 64 * 1_024;
-
-/// Returns the routes with their OpenAPI descriptions.
-pub(crate) fn resources() -> OpenApiRouter<App> {
-    OpenApiRouter::new()
-        .routes(routes!(contacts::contacts, contacts::add_contact))
-        .routes(routes!(contacts::change_contact, contacts::remove_contact))
-        .routes(routes!(contacts::send_contact_code))
-        .routes(routes!(contacts::confirm_contact))
-        .routes(routes!(contacts::test_contact))
-        .routes(routes!(telegram::create_telegram_link))
-        .routes(routes!(history::notices))
-        .routes(routes!(rules::notice_settings))
-        .routes(routes!(rules::change_notice_rules))
-        .routes(routes!(hours::set_notice_hours))
-        .routes(routes!(unsubscribe::unsubscribe_page, unsubscribe::unsubscribe))
-        .layer(DefaultBodyLimit::max(BODY_BYTES_MAX))
-}
 
 /// Returns an account's notification data for the data export. Contact addresses are omitted.
 pub(crate) fn export(view: &LedgerView<'_>, user: &User) -> Result<Value, StateError> {

@@ -19,25 +19,11 @@ use crate::http::parameters::QueryParams;
 use crate::http::parameters::path_params::{OfMiner, PathParams};
 use crate::http::private::{JsonBody, no_content, parse_body, uncached};
 use crate::http::problem::{self, Problem};
-use crate::http::reading::At;
 use crate::input::trimmed;
 use crate::miners::types::MinerDetail;
-use crate::owners::types::OwnerChallenge;
 use crate::owners::{self, ChallengePurpose};
 
-/// Lists the account's addresses of the coin, with their statistics.
-#[utoipa::path(
-    get,
-    path = "/api/v1/account/addresses",
-    tag = "accounts",
-    responses((
-        status = 200,
-        description = "Data as of the returned log index",
-        body = At<AccountMiners>
-    )),
-    security(("account" = []))
-)]
-pub(super) async fn account_addresses(
+pub(crate) async fn account_addresses(
     State(app): State<App>,
     params: QueryParams,
     caller: Caller,
@@ -57,16 +43,7 @@ pub(super) async fn account_addresses(
     Ok(uncached(read.await?))
 }
 
-/// Tracks an address that has accepted shares.
-#[utoipa::path(
-    put,
-    path = "/api/v1/account/addresses/{address}",
-    tag = "accounts",
-    params(OfMiner),
-    responses((status = 204, description = "The address is tracked")),
-    security(("account" = []))
-)]
-pub(super) async fn follow_address(
+pub(crate) async fn follow_address(
     PathParams(address): PathParams<OfMiner>,
     _: QueryParams,
     caller: Caller,
@@ -75,16 +52,7 @@ pub(super) async fn follow_address(
     Ok(no_content(caller.change(follow_change(miner)).await?))
 }
 
-/// Stops tracking an address and gives up its ownership.
-#[utoipa::path(
-    delete,
-    path = "/api/v1/account/addresses/{address}",
-    tag = "accounts",
-    params(OfMiner),
-    responses((status = 204, description = "The address is no longer tracked")),
-    security(("account" = []))
-)]
-pub(super) async fn unfollow_address(
+pub(crate) async fn unfollow_address(
     PathParams(address): PathParams<OfMiner>,
     _: QueryParams,
     caller: Caller,
@@ -93,22 +61,7 @@ pub(super) async fn unfollow_address(
     Ok(no_content(caller.change(Change::UnfollowAddress(miner)).await?))
 }
 
-/// Creates an account challenge for a wallet to sign.
-///
-/// The challenge can be used once, on any node, and expires after 10 minutes. The response does not
-/// reveal whether the account exists.
-#[utoipa::path(
-    post,
-    path = "/api/v1/account/challenge",
-    tag = "accounts",
-    request_body = AskChallenge,
-    responses((
-        status = 200,
-        description = "Data as of the returned log index",
-        body = At<OwnerChallenge>
-    ))
-)]
-pub(super) async fn account_challenge(
+pub(crate) async fn account_challenge(
     State(app): State<App>,
     _: QueryParams,
     request: AccountRequest,
@@ -125,20 +78,7 @@ pub(super) async fn account_challenge(
     Ok(uncached(owners::create_challenge(&app, &miner, purpose, &headers).await?))
 }
 
-/// Makes the account the owner of an address, replacing any previous owner.
-///
-/// The account's session cookie then grants the same access as an owner session, and the address's
-/// wallet can reset the account's password.
-#[utoipa::path(
-    put,
-    path = "/api/v1/account/addresses/{address}/ownership",
-    tag = "accounts",
-    params(OfMiner),
-    request_body = SignedText,
-    responses((status = 204, description = "The account now owns the address")),
-    security(("cookie" = []))
-)]
-pub(super) async fn own_address(
+pub(crate) async fn own_address(
     State(app): State<App>,
     PathParams(address): PathParams<OfMiner>,
     _: QueryParams,

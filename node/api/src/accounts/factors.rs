@@ -12,17 +12,7 @@ use crate::http::parameters::QueryParams;
 use crate::http::private::{JsonBody, created, no_content, parse_body};
 use crate::http::problem::Problem;
 
-/// Changes the password, ends all other sessions, and cancels any pending recovery methods and
-/// payee change that those sessions added.
-#[utoipa::path(
-    put,
-    path = "/api/v1/account/password",
-    tag = "accounts",
-    request_body = NewPassword,
-    responses((status = 204, description = "The password was changed")),
-    security(("cookie" = []))
-)]
-pub(super) async fn change_password(
+pub(crate) async fn change_password(
     _: QueryParams,
     caller: Caller,
     body: JsonBody<NewPassword>,
@@ -40,17 +30,7 @@ impl Caller {
     }
 }
 
-/// Generates a secret for an authenticator app.
-///
-/// Nothing changes until the secret is submitted with a valid code.
-#[utoipa::path(
-    post,
-    path = "/api/v1/account/totp",
-    tag = "accounts",
-    responses((status = 200, description = "A new TOTP secret", body = TotpOffer)),
-    security(("cookie" = []))
-)]
-pub(super) async fn offer_totp(_: QueryParams, caller: Caller) -> Result<Json<TotpOffer>, Problem> {
+pub(crate) async fn offer_totp(_: QueryParams, caller: Caller) -> Result<Json<TotpOffer>, Problem> {
     caller.require_step_up()?;
     let pool_name = caller.pool_name().await;
     let secret = &caller.service.issuer.random()[..totp::SECRET_BYTES];
@@ -60,17 +40,7 @@ pub(super) async fn offer_totp(_: QueryParams, caller: Caller) -> Result<Json<To
     }))
 }
 
-/// Enables an authenticator app, replacing any previous one, and ends all other sessions.
-#[utoipa::path(
-    put,
-    path = "/api/v1/account/totp",
-    tag = "accounts",
-    request_body = NewTotp,
-    responses((status = 201, description = "The authenticator app is enabled; logins now require \
-                                            its codes", body = RecoveryCodesMade)),
-    security(("cookie" = []))
-)]
-pub(super) async fn set_totp(
+pub(crate) async fn set_totp(
     _: QueryParams,
     caller: Caller,
     body: JsonBody<NewTotp>,
@@ -94,28 +64,11 @@ pub(super) async fn set_totp(
     add_factor(&caller, change).await
 }
 
-/// Removes the authenticator app.
-#[utoipa::path(
-    delete,
-    path = "/api/v1/account/totp",
-    tag = "accounts",
-    responses((status = 204, description = "The authenticator app was removed; its codes are no \
-                                            longer accepted")),
-    security(("cookie" = []))
-)]
-pub(super) async fn remove_totp(_: QueryParams, caller: Caller) -> Result<Response, Problem> {
+pub(crate) async fn remove_totp(_: QueryParams, caller: Caller) -> Result<Response, Problem> {
     Ok(no_content(caller.change(Change::RemoveTotp(true)).await?))
 }
 
-/// Generates new recovery codes, replacing the previous ones.
-#[utoipa::path(
-    post,
-    path = "/api/v1/account/recovery-codes",
-    tag = "accounts",
-    responses((status = 201, description = "The new recovery codes", body = RecoveryCodesMade)),
-    security(("cookie" = []))
-)]
-pub(super) async fn renew_recovery_codes(
+pub(crate) async fn renew_recovery_codes(
     _: QueryParams,
     caller: Caller,
 ) -> Result<Response, Problem> {

@@ -14,10 +14,9 @@ use super::{Caller, bad_field};
 use crate::dto::PageBack;
 use crate::http::parameters::QueryParams;
 use crate::http::parameters::path_params::{OfMiner, PathParams};
-use crate::http::parameters::shared::BackInTime;
+use crate::http::parameters::shared::NewestFirst;
 use crate::http::private::{JsonBody, parse_body, uncached};
 use crate::http::problem::Problem;
-use crate::http::reading::At;
 use crate::incentives::readers::IncentivesReader;
 use crate::incentives::referral_code;
 use crate::incentives::types::{
@@ -28,19 +27,7 @@ use crate::input::without_whitespace;
 /// Maximum number of commission days in an account export.
 const DAYS_EXPORTED_MAX: usize = 10_000;
 
-/// Returns the combined tier of the account's addresses and its referral earnings.
-#[utoipa::path(
-    get,
-    path = "/api/v1/account/incentives",
-    tag = "accounts",
-    responses((
-        status = 200,
-        description = "Data as of the returned log index",
-        body = At<AccountIncentives>
-    )),
-    security(("account" = []))
-)]
-pub(super) async fn account_incentives(
+pub(crate) async fn account_incentives(
     params: QueryParams,
     caller: Caller,
 ) -> Result<Response, Problem> {
@@ -48,21 +35,7 @@ pub(super) async fn account_incentives(
     Ok(uncached(caller.read_own(params.min_index, read).await?))
 }
 
-/// Sets the address that receives the account's commissions in the coin.
-///
-/// The first request also generates the account's permanent referral code, which is valid for all
-/// coins. A change of payee takes effect after 48 hours, unless the new payee's wallet can already
-/// reset the password. It also needs the previous payee's signature: see `unsigned_payees`. Setting
-/// the current payee again cancels a pending change.
-#[utoipa::path(
-    put,
-    path = "/api/v1/account/referrer",
-    tag = "accounts",
-    request_body = ChoosePayee,
-    responses((status = 200, description = "The updated account", body = At<AccountIncentives>)),
-    security(("cookie" = []))
-)]
-pub(super) async fn set_referrer(
+pub(crate) async fn set_referrer(
     _: QueryParams,
     caller: Caller,
     body: JsonBody<ChoosePayee>,
@@ -78,25 +51,12 @@ pub(super) async fn set_referrer(
     Ok(uncached(caller.read_own(Some(index), read).await?))
 }
 
-/// Lists the account's commissions by day, newest first.
-#[utoipa::path(
-    get,
-    path = "/api/v1/account/commissions",
-    tag = "accounts",
-    params(BackInTime),
-    responses((
-        status = 200,
-        description = "Data as of the returned log index",
-        body = At<PageBack<DayCommission>>
-    )),
-    security(("account" = []))
-)]
-pub(super) async fn account_commissions(
-    params: QueryParams<BackInTime>,
+pub(crate) async fn account_commissions(
+    params: QueryParams<NewestFirst>,
     caller: Caller,
 ) -> Result<Response, Problem> {
     caller.deny_link()?;
-    let BackInTime { before, limit } = params.params;
+    let NewestFirst { before, limit } = params.params;
     let read = caller.read_own(params.min_index, move |view, caller| {
         let rows = view.commissions(caller.user, before, limit + 1)?;
         Ok(PageBack::new(rows, limit, |row| row.day, DayCommission::from))
@@ -104,26 +64,13 @@ pub(super) async fn account_commissions(
     Ok(uncached(read.await?))
 }
 
-/// Lists the credits of an address that the account owns, with full details, newest first.
-#[utoipa::path(
-    get,
-    path = "/api/v1/account/addresses/{address}/credits",
-    tag = "accounts",
-    params(OfMiner, BackInTime),
-    responses((
-        status = 200,
-        description = "Data as of the returned log index",
-        body = At<PageBack<FullCredit>>
-    )),
-    security(("account" = []))
-)]
-pub(super) async fn account_credits(
+pub(crate) async fn account_credits(
     PathParams(address): PathParams<OfMiner>,
-    params: QueryParams<BackInTime>,
+    params: QueryParams<NewestFirst>,
     caller: Caller,
 ) -> Result<Response, Problem> {
     caller.deny_link()?;
-    let (miner, BackInTime { before, limit }) =
+    let (miner, NewestFirst { before, limit }) =
         (canonical(&caller.service, &address)?, params.params);
     let read = caller.read_own(params.min_index, move |view, caller| {
         let mut addresses = addresses_in(&caller.record, view.coin_id());

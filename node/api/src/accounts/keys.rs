@@ -24,16 +24,7 @@ path_params! {
     }
 }
 
-/// Creates an API token. The token is returned only once, in this response.
-#[utoipa::path(
-    post,
-    path = "/api/v1/account/tokens",
-    tag = "accounts",
-    request_body = MakeAccountToken,
-    responses((status = 201, description = "The token was created", body = AccountKeyMade)),
-    security(("cookie" = []))
-)]
-pub(super) async fn make_account_token(
+pub(crate) async fn make_account_token(
     _: QueryParams,
     caller: Caller,
     body: JsonBody<MakeAccountToken>,
@@ -41,16 +32,7 @@ pub(super) async fn make_account_token(
     create(&caller, CredentialKind::ApiToken, parse_body(body)?).await
 }
 
-/// Revokes an API token.
-#[utoipa::path(
-    delete,
-    path = "/api/v1/account/tokens/{id}",
-    tag = "accounts",
-    params(OfCredential),
-    responses((status = 204, description = "The token was revoked")),
-    security(("cookie" = []))
-)]
-pub(super) async fn revoke_account_token(
+pub(crate) async fn revoke_account_token(
     PathParams(id): PathParams<OfCredential>,
     _: QueryParams,
     caller: Caller,
@@ -58,18 +40,7 @@ pub(super) async fn revoke_account_token(
     revoke(&caller, id, &[CredentialKind::ApiToken], "token").await
 }
 
-/// Creates a read-only link. Its secret is returned only once, in this response.
-///
-/// The link's page is `/account/shared#` followed by the secret.
-#[utoipa::path(
-    post,
-    path = "/api/v1/account/links",
-    tag = "accounts",
-    request_body = MakeAccountLink,
-    responses((status = 201, description = "The link was created", body = AccountKeyMade)),
-    security(("cookie" = []))
-)]
-pub(super) async fn make_account_link(
+pub(crate) async fn make_account_link(
     _: QueryParams,
     caller: Caller,
     body: JsonBody<MakeAccountLink>,
@@ -83,16 +54,7 @@ pub(super) async fn make_account_link(
     create(&caller, CredentialKind::ReadLink, wanted).await
 }
 
-/// Revokes a read-only link.
-#[utoipa::path(
-    delete,
-    path = "/api/v1/account/links/{id}",
-    tag = "accounts",
-    params(OfCredential),
-    responses((status = 204, description = "The link was revoked")),
-    security(("cookie" = []))
-)]
-pub(super) async fn revoke_account_link(
+pub(crate) async fn revoke_account_link(
     PathParams(id): PathParams<OfCredential>,
     _: QueryParams,
     caller: Caller,

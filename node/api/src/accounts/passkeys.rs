@@ -16,9 +16,7 @@ use raftpool_secrets::passkey::{self, Assertion};
 
 use super::keys::{self, OfCredential};
 use super::proof::login_error;
-use super::types::{
-    NewPasskey, PasskeyAssertion, PasskeyChallenge, PasskeyOptions, RecoveryCodesMade,
-};
+use super::types::{NewPasskey, PasskeyAssertion, PasskeyChallenge, PasskeyOptions};
 use super::{AccountRequest, Caller, UserService, bad_field, factors, short_id};
 use crate::http::naming;
 use crate::http::parameters::QueryParams;
@@ -32,14 +30,7 @@ const RANDOM_BYTES: usize = 16;
 /// Session binding of a challenge that is created before login.
 const NO_SESSION: &[u8] = &[];
 
-/// Creates a passkey challenge for login, step-up or password reset.
-#[utoipa::path(
-    post,
-    path = "/api/v1/account/passkey-challenge",
-    tag = "accounts",
-    responses((status = 200, description = "A new challenge", body = PasskeyChallenge))
-)]
-pub(super) async fn passkey_challenge(
+pub(crate) async fn passkey_challenge(
     _: QueryParams,
     request: AccountRequest,
 ) -> Result<Json<PasskeyChallenge>, Problem> {
@@ -49,15 +40,7 @@ pub(super) async fn passkey_challenge(
     }))
 }
 
-/// Returns the options that a browser needs to create a passkey.
-#[utoipa::path(
-    post,
-    path = "/api/v1/account/passkey-options",
-    tag = "accounts",
-    responses((status = 200, description = "Options with a new challenge", body = PasskeyOptions)),
-    security(("cookie" = []))
-)]
-pub(super) async fn passkey_options(
+pub(crate) async fn passkey_options(
     _: QueryParams,
     caller: Caller,
 ) -> Result<Json<PasskeyOptions>, Problem> {
@@ -77,18 +60,7 @@ pub(super) async fn passkey_options(
     }))
 }
 
-/// Adds a passkey.
-///
-/// The passkey is sufficient to log in, and the password alone no longer is.
-#[utoipa::path(
-    post,
-    path = "/api/v1/account/passkeys",
-    tag = "accounts",
-    request_body = NewPasskey,
-    responses((status = 201, description = "The passkey was added", body = RecoveryCodesMade)),
-    security(("cookie" = []))
-)]
-pub(super) async fn add_passkey(
+pub(crate) async fn add_passkey(
     _: QueryParams,
     caller: Caller,
     body: JsonBody<NewPasskey>,
@@ -117,16 +89,7 @@ pub(super) async fn add_passkey(
     factors::add_factor(&caller, change).await
 }
 
-/// Removes a passkey.
-#[utoipa::path(
-    delete,
-    path = "/api/v1/account/passkeys/{id}",
-    tag = "accounts",
-    params(OfCredential),
-    responses((status = 204, description = "The passkey was removed")),
-    security(("cookie" = []))
-)]
-pub(super) async fn remove_passkey(
+pub(crate) async fn remove_passkey(
     PathParams(id): PathParams<OfCredential>,
     _: QueryParams,
     caller: Caller,

@@ -9,28 +9,10 @@ use crate::http::app::App;
 use crate::http::parameters::QueryParams;
 use crate::http::private::{JsonBody, no_content, parse_body, uncached};
 use crate::http::problem::Problem;
-use crate::http::reading::At;
 use crate::incentives::types::{ChoosePayee, SignedPayee};
-use crate::owners::types::OwnerChallenge;
 use crate::owners::{self, ChallengePurpose};
 
-/// Creates a challenge that confirms a new commission address.
-///
-/// `payee` is one of the referrer's `unsigned_payees`, and the request is for the coin of its signer.
-/// The challenge names the payee. It can be used once, on any node, within ten minutes.
-#[utoipa::path(
-    post,
-    path = "/api/v1/account/referrer/challenge",
-    tag = "accounts",
-    request_body = ChoosePayee,
-    responses((
-        status = 200,
-        description = "Data as of the returned log index",
-        body = At<OwnerChallenge>
-    )),
-    security(("cookie" = []))
-)]
-pub(super) async fn payee_challenge(
+pub(crate) async fn payee_challenge(
     State(app): State<App>,
     _: QueryParams,
     caller: Caller,
@@ -45,18 +27,7 @@ pub(super) async fn payee_challenge(
     Ok(uncached(challenge.await?))
 }
 
-/// Confirms a new commission address with a signature of the previous one's wallet.
-///
-/// The address takes effect once its waiting period is also over.
-#[utoipa::path(
-    put,
-    path = "/api/v1/account/referrer/signature",
-    tag = "accounts",
-    request_body = SignedPayee,
-    responses((status = 204, description = "The commission address is confirmed")),
-    security(("cookie" = []))
-)]
-pub(super) async fn sign_payee(
+pub(crate) async fn sign_payee(
     State(app): State<App>,
     _: QueryParams,
     caller: Caller,

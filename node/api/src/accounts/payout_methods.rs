@@ -26,7 +26,6 @@ use crate::http::parameters::QueryParams;
 use crate::http::parameters::path_params::{OfMiner, PathParams};
 use crate::http::private::{JsonBody, no_content, parse_body, uncached};
 use crate::http::problem::{self, Problem};
-use crate::http::reading::At;
 use crate::input::trimmed;
 use crate::paths::for_coin;
 
@@ -36,19 +35,7 @@ const EMAIL_BYTES_MAX: usize = 127;
 /// The page to which Stripe redirects the browser.
 const RETURN_PAGE: &str = "/account/payouts";
 
-/// Returns the terms of the pool's payment gateways and the payout method of each owned address.
-#[utoipa::path(
-    get,
-    path = "/api/v1/account/payout-methods",
-    tag = "accounts",
-    responses((
-        status = 200,
-        description = "Data as of the returned log index",
-        body = At<PayoutMethods>
-    )),
-    security(("cookie" = []))
-)]
-pub(super) async fn payout_methods(
+pub(crate) async fn payout_methods(
     params: QueryParams,
     caller: Caller,
 ) -> Result<Response, Problem> {
@@ -62,21 +49,7 @@ pub(super) async fn payout_methods(
     Ok(uncached(read.await?))
 }
 
-/// Has an owned address paid through PayPal or Stripe.
-///
-/// Requires a login or step-up within the last 5 minutes. The change takes effect once 48 hours
-/// have passed and the address's wallet has signed for the destination; until then, the address is
-/// paid on chain.
-#[utoipa::path(
-    put,
-    path = "/api/v1/account/addresses/{address}/payout-method",
-    tag = "accounts",
-    params(OfMiner),
-    request_body = ChoosePayoutMethod,
-    responses((status = 204, description = "The destination awaits the wallet's signature")),
-    security(("cookie" = []))
-)]
-pub(super) async fn choose_payout_method(
+pub(crate) async fn choose_payout_method(
     PathParams(address): PathParams<OfMiner>,
     _: QueryParams,
     caller: Caller,
@@ -100,16 +73,7 @@ pub(super) async fn choose_payout_method(
     Ok(no_content(index))
 }
 
-/// Has an address paid on chain again, with immediate effect.
-#[utoipa::path(
-    delete,
-    path = "/api/v1/account/addresses/{address}/payout-method",
-    tag = "accounts",
-    params(OfMiner),
-    responses((status = 204, description = "The address is paid on chain")),
-    security(("cookie" = []))
-)]
-pub(super) async fn remove_payout_method(
+pub(crate) async fn remove_payout_method(
     PathParams(address): PathParams<OfMiner>,
     _: QueryParams,
     caller: Caller,
@@ -119,21 +83,7 @@ pub(super) async fn remove_payout_method(
     Ok(no_content(caller.change(Change::RemoveDestination(miner)).await?))
 }
 
-/// Starts or continues onboarding at Stripe.
-///
-/// Requires a login or step-up within the last 5 minutes. After completing Stripe's form, choose
-/// Stripe as the payout method with the returned ticket. If the ticket's form is already complete,
-/// the link leads back to the site.
-#[utoipa::path(
-    post,
-    path = "/api/v1/account/addresses/{address}/stripe-onboarding",
-    tag = "accounts",
-    params(OfMiner),
-    request_body = StartOnboarding,
-    responses((status = 200, description = "A link to Stripe's form", body = At<OnboardingLink>)),
-    security(("cookie" = []))
-)]
-pub(super) async fn start_stripe_onboarding(
+pub(crate) async fn start_stripe_onboarding(
     State(app): State<App>,
     PathParams(address): PathParams<OfMiner>,
     _: QueryParams,

@@ -29,17 +29,9 @@ use crate::dto::number::time_ms;
 use crate::http::parameters::QueryParams;
 use crate::http::private::{JsonBody, created, parse_body, uncached};
 use crate::http::problem::{self, Problem};
-use crate::http::reading::At;
 use crate::{groups, notifications};
 
-/// Reports whether accounts are available and whether the caller is logged in.
-#[utoipa::path(
-    get,
-    path = "/api/v1/account/service",
-    tag = "accounts",
-    responses((status = 200, description = "Even if accounts are disabled", body = AccountService))
-)]
-pub(super) async fn account_service(
+pub(crate) async fn account_service(
     _: QueryParams,
     request: Result<AccountRequest, Problem>,
 ) -> Result<Json<AccountService>, Problem> {
@@ -80,17 +72,7 @@ pub(super) async fn account_service(
     Ok(Json(service))
 }
 
-/// Registers an account and logs in.
-///
-/// Neither an email address nor a wallet is required.
-#[utoipa::path(
-    post,
-    path = "/api/v1/account",
-    tag = "accounts",
-    request_body = RegisterAccount,
-    responses((status = 201, description = "The account was created", body = LoggedIn))
-)]
-pub(super) async fn register_account(
+pub(crate) async fn register_account(
     _: QueryParams,
     request: AccountRequest,
     body: JsonBody<RegisterAccount>,
@@ -139,36 +121,12 @@ pub(super) async fn register_account(
     Ok(session.login_response(&request, index, name))
 }
 
-/// Returns the account that the session, token or link belongs to.
-#[utoipa::path(
-    get,
-    path = "/api/v1/account",
-    tag = "accounts",
-    responses((
-        status = 200,
-        description = "Data as of the returned log index",
-        body = At<AccountOverview>
-    )),
-    security(("account" = []))
-)]
-pub(super) async fn account(params: QueryParams, caller: Caller) -> Result<Response, Problem> {
+pub(crate) async fn account(params: QueryParams, caller: Caller) -> Result<Response, Problem> {
     let read = caller.read_own(params.min_index, overview);
     Ok(uncached(read.await?))
 }
 
-/// Lists the account's 2FA methods, sessions, API tokens and read-only links.
-#[utoipa::path(
-    get,
-    path = "/api/v1/account/security",
-    tag = "accounts",
-    responses((
-        status = 200,
-        description = "Data as of the returned log index",
-        body = At<AccountSecurity>
-    )),
-    security(("cookie" = []))
-)]
-pub(super) async fn account_security(
+pub(crate) async fn account_security(
     params: QueryParams,
     caller: Caller,
 ) -> Result<Response, Problem> {
@@ -177,21 +135,7 @@ pub(super) async fn account_security(
     Ok(uncached(read.await?))
 }
 
-/// Exports the data that the pool stores about the account, as a file.
-///
-/// The export covers all coins, whichever one the path selects.
-#[utoipa::path(
-    get,
-    path = "/api/v1/account/export",
-    tag = "accounts",
-    responses((
-        status = 200,
-        description = "Data as of the returned log index",
-        body = At<AccountExport>
-    )),
-    security(("cookie" = []))
-)]
-pub(super) async fn export_account(
+pub(crate) async fn export_account(
     params: QueryParams,
     caller: Caller,
 ) -> Result<Response, Problem> {
@@ -205,17 +149,7 @@ pub(super) async fn export_account(
     Ok(response)
 }
 
-/// Deletes the account, including its groups and contacts.
-///
-/// Its addresses continue to earn rewards and receive payouts.
-#[utoipa::path(
-    delete,
-    path = "/api/v1/account",
-    tag = "accounts",
-    responses((status = 204, description = "The account was deleted")),
-    security(("cookie" = []))
-)]
-pub(super) async fn delete_account(_: QueryParams, caller: Caller) -> Result<Response, Problem> {
+pub(crate) async fn delete_account(_: QueryParams, caller: Caller) -> Result<Response, Problem> {
     let index = caller.change(Change::DeleteUser(true)).await?;
     tracing::info!(account = caller.user, index, "account deleted");
     Ok(logged_out(&caller, index))

@@ -41,18 +41,7 @@ struct Link {
     expires_at_ms: u64,
 }
 
-/// Sends a password reset link to the account's verified email addresses.
-///
-/// The response is sent before the username is looked up and is the same for every username.
-#[utoipa::path(
-    post,
-    path = "/api/v1/account/reset-mail",
-    tag = "accounts",
-    request_body = AskResetMail,
-    responses((status = 202, description = "An email is being sent if the account has a verified \
-                                            email address"))
-)]
-pub(super) async fn ask_reset_mail(
+pub(crate) async fn ask_reset_mail(
     _: QueryParams,
     request: AccountRequest,
     body: JsonBody<AskResetMail>,
@@ -79,17 +68,7 @@ pub(super) async fn ask_reset_mail(
     Ok(StatusCode::ACCEPTED)
 }
 
-/// Resets a forgotten password and secures the account like `/api/v1/account/secure`.
-///
-/// The link or signed challenge remains valid after `second_factor_required` or a wrong code.
-#[utoipa::path(
-    post,
-    path = "/api/v1/account/reset",
-    tag = "accounts",
-    request_body = PasswordReset,
-    responses((status = 204, description = "The password was reset"))
-)]
-pub(super) async fn reset_password(
+pub(crate) async fn reset_password(
     State(app): State<App>,
     _: QueryParams,
     request: AccountRequest,

@@ -12,34 +12,20 @@ use crate::dto::PageBack;
 use crate::gateways::sale_types::{ExportedSales, SaleReceipt};
 use crate::http::parameters::QueryParams;
 use crate::http::parameters::path_params::{OfMiner, OfSale, PathParams};
-use crate::http::parameters::shared::BackInTime;
+use crate::http::parameters::shared::NewestFirst;
 use crate::http::private::uncached;
 use crate::http::problem::Problem;
-use crate::http::reading::At;
 
 /// Maximum number of one address's sales that a page or an account export reads.
 const SALES_READ_MAX: usize = 1_000;
 
-/// Lists the account's sales from an address, newest first.
-#[utoipa::path(
-    get,
-    path = "/api/v1/account/addresses/{address}/sales",
-    tag = "accounts",
-    params(OfMiner, BackInTime),
-    responses((
-        status = 200,
-        description = "Data as of the returned log index",
-        body = At<PageBack<SaleReceipt>>
-    )),
-    security(("account" = []))
-)]
-pub(super) async fn account_sales(
+pub(crate) async fn account_sales(
     PathParams(address): PathParams<OfMiner>,
-    params: QueryParams<BackInTime>,
+    params: QueryParams<NewestFirst>,
     caller: Caller,
 ) -> Result<Response, Problem> {
     caller.deny_link()?;
-    let (miner, BackInTime { before, limit }) =
+    let (miner, NewestFirst { before, limit }) =
         (canonical(&caller.service, &address)?, params.params);
     let read = caller.read_own(params.min_index, move |view, caller| {
         let sales = |before, limit| view.miner_sales(&miner, before, limit);
@@ -50,20 +36,7 @@ pub(super) async fn account_sales(
     Ok(uncached(read.await?))
 }
 
-/// Returns the receipt for one of the account's sales.
-#[utoipa::path(
-    get,
-    path = "/api/v1/account/sales/{id}",
-    tag = "accounts",
-    params(OfSale),
-    responses((
-        status = 200,
-        description = "Data as of the returned log index",
-        body = At<SaleReceipt>
-    )),
-    security(("account" = []))
-)]
-pub(super) async fn account_sale(
+pub(crate) async fn account_sale(
     PathParams(id): PathParams<OfSale>,
     params: QueryParams,
     caller: Caller,

@@ -16,20 +16,7 @@ use crate::http::private::{JsonBody, parse_body};
 use crate::http::problem::Problem;
 use crate::notifications::display_contact;
 
-/// Sets a new password, revokes all sessions, API tokens and links, and reverts pending changes.
-///
-/// Changes that the account made to minimum payouts, reward schemes and mining tokens in the last 48
-/// hours are reverted too. Removed recovery methods are not restored.
-/// The current session also ends. Requires a login or step-up within the last 5 minutes.
-#[utoipa::path(
-    post,
-    path = "/api/v1/account/secure",
-    tag = "accounts",
-    request_body = SecureAccount,
-    responses((status = 204, description = "The account was secured")),
-    security(("cookie" = []))
-)]
-pub(super) async fn secure_account(
+pub(crate) async fn secure_account(
     _: QueryParams,
     caller: Caller,
     body: JsonBody<SecureAccount>,

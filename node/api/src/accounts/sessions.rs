@@ -2,6 +2,7 @@
 
 use axum::http::header;
 use axum::response::Response;
+use raftpool_base::time::{DAY_MS, HOUR_MS};
 use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{CredentialKind, LogIn, NewCredential};
@@ -16,9 +17,6 @@ use crate::http::parameters::path_params::PathParams;
 use crate::http::private::{JsonBody, created, no_content, parse_body};
 use crate::http::problem::{self, Problem};
 
-const HOUR_MS: u64 = 3_600_000;
-const DAY_MS: u64 = 24 * HOUR_MS;
-
 /// A session that is about to be created. Its secret is stored nowhere else.
 pub(super) struct NewSession {
     text: String,
@@ -26,17 +24,7 @@ pub(super) struct NewSession {
     pub(super) credential: NewCredential,
 }
 
-/// Logs in.
-///
-/// The session is returned in a cookie and is valid on every node.
-#[utoipa::path(
-    post,
-    path = "/api/v1/account/session",
-    tag = "accounts",
-    request_body = AccountLogIn,
-    responses((status = 201, description = "The session was created", body = LoggedIn))
-)]
-pub(super) async fn log_in(
+pub(crate) async fn log_in(
     _: QueryParams,
     request: AccountRequest,
     body: JsonBody<AccountLogIn>,
@@ -57,31 +45,12 @@ pub(super) async fn log_in(
     response
 }
 
-/// Logs out.
-#[utoipa::path(
-    delete,
-    path = "/api/v1/account/session",
-    tag = "accounts",
-    responses((status = 204, description = "The session was ended")),
-    security(("cookie" = []))
-)]
-pub(super) async fn log_out(_: QueryParams, caller: Caller) -> Result<Response, Problem> {
+pub(crate) async fn log_out(_: QueryParams, caller: Caller) -> Result<Response, Problem> {
     let ending = Change::EndCredential(caller.credential.id);
     Ok(logged_out(&caller, caller.change(ending).await?))
 }
 
-/// Reauthenticates the current session (step-up).
-///
-/// For 5 minutes after a step-up or login, no request is rejected with `step_up_required`.
-#[utoipa::path(
-    post,
-    path = "/api/v1/account/step-up",
-    tag = "accounts",
-    request_body = Factors,
-    responses((status = 204, description = "The user was reauthenticated")),
-    security(("cookie" = []))
-)]
-pub(super) async fn step_up(
+pub(crate) async fn step_up(
     _: QueryParams,
     caller: Caller,
     body: JsonBody<Factors>,
@@ -95,31 +64,14 @@ pub(super) async fn step_up(
     Ok(no_content(caller.change(Change::StepUp(proof)).await?))
 }
 
-/// Ends all of the account's sessions except the current one.
-#[utoipa::path(
-    delete,
-    path = "/api/v1/account/sessions",
-    tag = "accounts",
-    responses((status = 204, description = "The other sessions were ended")),
-    security(("cookie" = []))
-)]
-pub(super) async fn end_other_sessions(
+pub(crate) async fn end_other_sessions(
     _: QueryParams,
     caller: Caller,
 ) -> Result<Response, Problem> {
     Ok(no_content(caller.change(Change::EndOtherSessions(true)).await?))
 }
 
-/// Ends one of the account's sessions.
-#[utoipa::path(
-    delete,
-    path = "/api/v1/account/sessions/{id}",
-    tag = "accounts",
-    params(OfCredential),
-    responses((status = 204, description = "The session was ended")),
-    security(("cookie" = []))
-)]
-pub(super) async fn end_session(
+pub(crate) async fn end_session(
     PathParams(id): PathParams<OfCredential>,
     _: QueryParams,
     caller: Caller,

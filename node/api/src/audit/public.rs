@@ -8,9 +8,8 @@ use crate::dto::PageBack;
 use crate::dto::enums::IncidentKind;
 use crate::http::app::App;
 use crate::http::common::ApiResult;
-use crate::http::parameters::shared::BackInTime;
+use crate::http::parameters::shared::NewestFirst;
 use crate::http::parameters::{QueryParams, query_params};
-use crate::http::reading::At;
 use crate::miners::privacy::redact;
 
 /// Maximum number of audit entries that one request scans for incidents.
@@ -21,28 +20,10 @@ query_params! {
     IncidentsPage {
         /// Return only incidents of this type.
         what: Option<IncidentKind>,
-        ..page: BackInTime
+        ..page: NewestFirst
     }
 }
 
-/// List incidents, newest first.
-///
-/// Incidents include payout pauses, rejected or abandoned payouts, and settings changes. They come
-/// from the ledger, so every node returns the same list. Leadership and node outages are not
-/// recorded in the ledger; see `/api/v1/nodes` for their current state. A request scans at most
-/// 1,000 changes. The page may therefore be short or empty even if more results exist; continue
-/// with `next_before`.
-#[utoipa::path(
-    get,
-    path = "/api/v1/incidents",
-    tag = "pool",
-    params(IncidentsPage),
-    responses((
-        status = 200,
-        description = "Data as of the returned log index",
-        body = At<PageBack<Incident>>
-    ))
-)]
 pub(crate) async fn incidents(
     State(app): State<App>,
     query: QueryParams<IncidentsPage>,

@@ -9,7 +9,7 @@ use crate::dto::{Page, PageBack};
 use crate::http::app::App;
 use crate::http::common::{ApiResult, unknown_block};
 use crate::http::parameters::path_params::{OfBlock, PathParams};
-use crate::http::parameters::shared::{BackInTime, ByName};
+use crate::http::parameters::shared::{ByName, NewestFirst};
 use crate::http::parameters::{Address, QueryParams, query_params};
 use crate::http::problem::Problem;
 use crate::http::reading::At;
@@ -25,13 +25,13 @@ query_params! {
         status: Option<BlockState>,
         /// Return only blocks found by this miner.
         miner: Option<Address>,
-        ..page: BackInTime
+        ..page: NewestFirst
     }
 }
 
 query_params! {
-    /// A page of the miners' parts of a block.
-    Shares {
+    /// A page of the miners' portions of a block.
+    SharesParams {
         /// Block amount to assume for the calculation, in atomic units.
         amount_atomic: Option<u64>,
         /// Return only this miner's portion, even if the miner is hidden.
@@ -40,21 +40,6 @@ query_params! {
     }
 }
 
-/// List found blocks, newest first.
-///
-/// A filtered request scans at most 2,000 blocks. The page may therefore be short or empty even if
-/// more results exist; continue with `next_before`.
-#[utoipa::path(
-    get,
-    path = "/api/v1/blocks",
-    tag = "blocks",
-    params(BlocksPage),
-    responses((
-        status = 200,
-        description = "Data as of the returned log index",
-        body = At<PageBack<Block>>
-    ))
-)]
 pub(crate) async fn blocks(
     State(app): State<App>,
     query: QueryParams<BlocksPage>,
@@ -74,14 +59,6 @@ pub(crate) async fn blocks(
         .await
 }
 
-/// Get a block.
-#[utoipa::path(
-    get,
-    path = "/api/v1/blocks/{hash}",
-    tag = "blocks",
-    params(OfBlock),
-    responses((status = 200, description = "Data as of the returned log index", body = At<Block>))
-)]
 pub(crate) async fn block(
     State(app): State<App>,
     PathParams(hash): PathParams<OfBlock>,
@@ -97,29 +74,12 @@ pub(crate) async fn block(
     found.or_not_found(|| unknown_block(&hash))
 }
 
-/// List each miner's portion of a block reward.
-///
-/// For a settled block, the calculation uses the amount paid by the chain. For a maturing block, it
-/// uses the reward expected when the block was found; if that is unknown, `amount_atomic` is
-/// required. The list is empty for orphaned blocks, and for old blocks whose weights have been
-/// pruned. Hidden miners are omitted unless `miner` names one.
-#[utoipa::path(
-    get,
-    path = "/api/v1/blocks/{hash}/shares",
-    tag = "blocks",
-    params(OfBlock, Shares),
-    responses((
-        status = 200,
-        description = "Data as of the returned log index",
-        body = At<BlockShares>
-    ))
-)]
 pub(crate) async fn block_shares(
     State(app): State<App>,
     PathParams(hash): PathParams<OfBlock>,
-    query: QueryParams<Shares>,
+    query: QueryParams<SharesParams>,
 ) -> ApiResult<BlockShares> {
-    let Shares { amount_atomic: requested_amount, miner, page: ByName { after, limit } } =
+    let SharesParams { amount_atomic: requested_amount, miner, page: ByName { after, limit } } =
         query.params;
     let selection = Selection::Listed.or_miner(miner.as_deref());
     let found = app.reader.read(query.min_index, move |view| {

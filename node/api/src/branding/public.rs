@@ -11,32 +11,14 @@ use crate::http::common::ApiResult;
 use crate::http::parameters::QueryParams;
 use crate::http::parameters::path_params::{OfLogo, PathParams};
 use crate::http::problem::Problem;
-use crate::http::reading::{At, entity_tag};
+use crate::http::reading::entity_tag;
 
-/// Get the pool's name, colours, announcement and links.
-#[utoipa::path(
-    get,
-    path = "/api/v1/branding",
-    tag = "pool",
-    responses((status = 200, description = "Data as of the returned log index", body = At<Branding>))
-)]
 pub(crate) async fn branding(State(app): State<App>, query: QueryParams) -> ApiResult<Branding> {
     let stored = app.reader.read(query.min_index, |view| view.branding());
     let configured_name = app.about.pool_name.as_deref();
     Ok(stored.await?.map(|it| Branding::new(it, app.coin_id, configured_name)))
 }
 
-/// Get the pool's terms of service.
-#[utoipa::path(
-    get,
-    path = "/api/v1/branding/terms",
-    tag = "pool",
-    responses((
-        status = 200,
-        description = "Data as of the returned log index",
-        body = At<ServiceTerms>
-    ))
-)]
 pub(crate) async fn service_terms(
     State(app): State<App>,
     query: QueryParams,
@@ -45,21 +27,6 @@ pub(crate) async fn service_terms(
     Ok(read.await?.map(|lines| ServiceTerms { lines }))
 }
 
-/// Get the pool's logo.
-///
-/// The path changes with the image, so the response can be cached permanently.
-#[utoipa::path(
-    get,
-    path = "/api/v1/branding/logo/{hash}",
-    tag = "pool",
-    params(OfLogo),
-    responses((
-        status = 200,
-        description = "A PNG, JPEG or WebP image",
-        body = String,
-        content_type = "image/*"
-    ))
-)]
 pub(crate) async fn logo(
     State(app): State<App>,
     PathParams(hash): PathParams<OfLogo>,

@@ -1,22 +1,24 @@
-//! The public list of the cluster's nodes.
+//! The public lists of the cluster's nodes, and of how miners and browsers reach them.
 
 use axum::Json;
 use axum::extract::State;
 
+use super::connect_types::Connect;
 use super::types::Nodes;
 use crate::http::app::App;
 use crate::http::parameters::QueryParams;
 use crate::http::problem::Problem;
 
-/// List the nodes of the cluster.
-///
-/// This is live data that does not come from the ledger, so the response has no log index.
-#[utoipa::path(
-    get,
-    path = "/api/v1/nodes",
-    tag = "nodes",
-    responses((status = 200, description = "Live data", body = Nodes))
-)]
 pub(crate) async fn nodes(State(app): State<App>, _: QueryParams) -> Result<Json<Nodes>, Problem> {
     Ok(Json(app.control.status().await.into()))
+}
+
+pub(crate) async fn connect(
+    State(app): State<App>,
+    _: QueryParams,
+) -> Result<Json<Connect>, Problem> {
+    let mut connect = Connect::new(&app.about, app.control.status().await);
+    let name = app.branding_if_readable().await.map(|it| it.name);
+    connect.pool_name = name.filter(|name| !name.is_empty()).or(connect.pool_name);
+    Ok(Json(connect))
 }

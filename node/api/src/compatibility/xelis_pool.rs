@@ -2,14 +2,16 @@
 
 use axum::extract::State;
 use axum::routing::{MethodRouter, get};
+use raftpool_base::time::DAY_MS;
 use raftpool_ledger::StateError;
 use raftpool_ledger::coin::CoinParams;
 use raftpool_ledger::series::Step;
 use raftpool_ledger::view::{self, LedgerView, Span};
 use serde_json::{Value, json};
+use utoipa::openapi::path::Parameter;
 
 use super::activity::activity;
-use super::charts::{Chart, DAY_MS};
+use super::charts::Chart;
 use super::history::scan_payments;
 use super::overview::{read, read_overview, unpaid_atomic};
 use super::privacy::is_visible;
@@ -45,6 +47,10 @@ impl PathSpec for LoginPath {
     fn read(mut text: String) -> Result<String, Problem> {
         text.truncate(text.find('+').unwrap_or(text.len()));
         OfMiner::read(text)
+    }
+
+    fn document() -> Vec<Parameter> {
+        OfMiner::document()
     }
 }
 

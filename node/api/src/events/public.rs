@@ -20,8 +20,8 @@ const LAST_EVENT_ID: HeaderName = HeaderName::from_static("last-event-id");
 const NO_BUFFERING: HeaderName = HeaderName::from_static("x-accel-buffering");
 
 query_params! {
-    /// What a stream of events is about, and where it goes on.
-    Stream {
+    /// The topics of an event stream, and the position at which it resumes.
+    EventsParams {
         /// Comma-separated list of one or more of `pool`, `blocks`, `payouts`, `nodes` and
         /// `miner:<address>` (at most four miners). Defaults to `pool,blocks,payouts`.
         topics: Option<Topics>,
@@ -31,37 +31,9 @@ query_params! {
     }
 }
 
-/// Subscribe to live updates as server-sent events.
-///
-/// The first event is `hello`. `blocks` and `payouts` events report changes in log order. `index`
-/// and `change` together identify a change on every node, and the event ID is the log index up to
-/// which all changes have been sent. A client that reconnects with that ID, to this or any other
-/// node, receives the remaining changes without duplicates or gaps.
-///
-/// `pool` (the body of `/api/v1/pool` without `active` and `node`), `nodes` and `miner` events
-/// carry the current state, and each supersedes the previous one. `reset` means that events were
-/// missed and the client must fetch all data again. `ping` is sent after 15 seconds without an
-/// event.
-///
-/// Changes that move no funds, such as the signing of a payout, produce no event. Each topic sends
-/// at most one message per second, unless block and payout changes alternate within that second.
-/// The server closes a stream after one hour.
-#[utoipa::path(
-    get,
-    path = "/api/v1/events",
-    tag = "events",
-    params(Stream),
-    responses((
-        status = 200,
-        description = "The event stream. Each event has JSON data: `Hello`, `Reset`, `Ping`, \
-            `BlockChanges`, `PayoutChanges`, `At_Pool`, `Nodes` or `MinerNews`",
-        body = String,
-        content_type = "text/event-stream"
-    ))
-)]
 pub(crate) async fn events(
     State(app): State<App>,
-    query: QueryParams<Stream>,
+    query: QueryParams<EventsParams>,
     request: Request,
 ) -> Result<Response, Problem> {
     let topics = query.params.topics.unwrap_or_default();

@@ -20,16 +20,7 @@ use crate::http::private::{JsonBody, created, no_content, parse_body};
 use crate::http::problem::Problem;
 use crate::input::{shorten, trimmed};
 
-/// Creates a group.
-#[utoipa::path(
-    post,
-    path = "/api/v1/account/groups",
-    tag = "groups",
-    request_body = MakeGroup,
-    responses((status = 201, description = "The group was created", body = GroupMade)),
-    security(("account" = []))
-)]
-pub(super) async fn make_group(
+pub(crate) async fn make_group(
     _: QueryParams,
     caller: Caller,
     body: JsonBody<MakeGroup>,
@@ -45,17 +36,7 @@ pub(super) async fn make_group(
     Ok(created(index, &GroupMade { index, id }))
 }
 
-/// Renames a group or changes its prefixes.
-#[utoipa::path(
-    patch,
-    path = "/api/v1/account/groups/{id}",
-    tag = "groups",
-    params(OfGroup),
-    request_body = ChangeGroup,
-    responses((status = 204, description = "Success")),
-    security(("account" = []))
-)]
-pub(super) async fn change_group(
+pub(crate) async fn change_group(
     PathParams(id): PathParams<OfGroup>,
     _: QueryParams,
     caller: Caller,
@@ -72,16 +53,7 @@ pub(super) async fn change_group(
     Ok(no_content(caller.change(Change::ChangeGroup(group)).await?))
 }
 
-/// Deletes a group. Its workers keep mining and retain their history and private names.
-#[utoipa::path(
-    delete,
-    path = "/api/v1/account/groups/{id}",
-    tag = "groups",
-    params(OfGroup),
-    responses((status = 204, description = "Success")),
-    security(("account" = []))
-)]
-pub(super) async fn delete_group(
+pub(crate) async fn delete_group(
     PathParams(id): PathParams<OfGroup>,
     _: QueryParams,
     caller: Caller,
@@ -90,16 +62,7 @@ pub(super) async fn delete_group(
     Ok(no_content(caller.change(Change::DeleteGroup(id)).await?))
 }
 
-/// Assigns workers to a group, sets their private names, or hides or unhides them.
-#[utoipa::path(
-    patch,
-    path = "/api/v1/account/workers",
-    tag = "groups",
-    request_body = ChangeWorkers,
-    responses((status = 204, description = "Success")),
-    security(("account" = []))
-)]
-pub(super) async fn change_workers(
+pub(crate) async fn change_workers(
     _: QueryParams,
     caller: Caller,
     body: JsonBody<ChangeWorkers>,
@@ -138,17 +101,7 @@ pub(super) async fn change_workers(
     Ok(no_content(caller.change(Change::ChangeWorkers(change)).await?))
 }
 
-/// Hides all workers that have been offline since a given time. A hidden worker reappears with its
-/// next share.
-#[utoipa::path(
-    put,
-    path = "/api/v1/account/workers/cleared",
-    tag = "groups",
-    request_body = ClearWorkers,
-    responses((status = 204, description = "Success")),
-    security(("account" = []))
-)]
-pub(super) async fn clear_workers(
+pub(crate) async fn clear_workers(
     _: QueryParams,
     caller: Caller,
     body: JsonBody<ClearWorkers>,

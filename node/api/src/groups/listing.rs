@@ -15,8 +15,8 @@ use crate::workers::types::{OfflineAfter, WorkerHealth};
 const WORKERS_PER_READ: usize = 500;
 
 query_params! {
-    /// Which of an account's workers.
-    WorkersWanted {
+    /// A filtered page of an account's workers.
+    WorkersParams {
         /// Return only workers in this group; 0 selects workers that are not in any group.
         group: Option<u64>,
         /// Return only workers of this address.
@@ -55,7 +55,7 @@ impl ApiEnum for WorkerFilter {
     }
 }
 
-impl WorkersWanted {
+impl WorkersParams {
     /// Returns a page of matching workers. If the scan limit is reached, the page may be short or
     /// empty and still have a cursor.
     pub(super) fn find(

@@ -15,31 +15,17 @@ use super::worker_list::addresses_of;
 use crate::accounts::Caller;
 use crate::http::app::App;
 use crate::http::parameters::QueryParams;
-use crate::http::parameters::shared::Stretch;
+use crate::http::parameters::shared::SeriesRange;
 use crate::http::private::uncached;
 use crate::http::problem::Problem;
-use crate::http::reading::At;
 use crate::payouts::types::{AccountPayouts, MinerPayout};
 
 /// Maximum number of payouts in a response. Older ones are listed per address.
 const PAYOUTS_MAX: usize = 10;
 
-/// Returns the work of all of the account's addresses as a time series.
-#[utoipa::path(
-    get,
-    path = "/api/v1/account/series",
-    tag = "accounts",
-    params(Stretch),
-    responses((
-        status = 200,
-        description = "Data as of the returned log index",
-        body = At<GroupSeries>
-    )),
-    security(("account" = []))
-)]
-pub(super) async fn account_series(
+pub(crate) async fn account_series(
     State(app): State<App>,
-    params: QueryParams<Stretch>,
+    params: QueryParams<SeriesRange>,
     caller: Caller,
 ) -> Result<Response, Problem> {
     let (id, query) = (caller.user, params.params.query());
@@ -50,19 +36,7 @@ pub(super) async fn account_series(
     Ok(uncached(found.await?))
 }
 
-/// Returns the earnings of all of the account's addresses for today and the previous 7 days.
-#[utoipa::path(
-    get,
-    path = "/api/v1/account/earnings",
-    tag = "accounts",
-    responses((
-        status = 200,
-        description = "Data as of the returned log index",
-        body = At<GroupEarnings>
-    )),
-    security(("account" = []))
-)]
-pub(super) async fn account_earnings(
+pub(crate) async fn account_earnings(
     State(app): State<App>,
     params: QueryParams,
     caller: Caller,
@@ -75,19 +49,7 @@ pub(super) async fn account_earnings(
     Ok(uncached(found.await?))
 }
 
-/// Lists the 10 most recent payouts to any of the account's addresses.
-#[utoipa::path(
-    get,
-    path = "/api/v1/account/payouts",
-    tag = "accounts",
-    responses((
-        status = 200,
-        description = "Data as of the returned log index",
-        body = At<AccountPayouts>
-    )),
-    security(("account" = []))
-)]
-pub(super) async fn account_payouts(
+pub(crate) async fn account_payouts(
     State(app): State<App>,
     params: QueryParams,
     caller: Caller,

@@ -8,51 +8,40 @@ use raftpool_ledger::StateError;
 use raftpool_ledger::users::addresses_in;
 use raftpool_ledger::view::{LedgerView, User};
 
-use super::listing::WorkersWanted;
+use super::listing::WorkersParams;
 use super::params::OfGroup;
 use super::series::GroupSlice;
-use super::types::{AccountWorker, GroupEarnings, GroupSeries, Groups};
+use super::types::{GroupEarnings, GroupSeries, Groups};
 use super::worker_list::{UNGROUPED, WorkerList};
 use crate::accounts::Caller;
-use crate::dto::Page;
 use crate::http::app::App;
 use crate::http::parameters::path_params::PathParams;
-use crate::http::parameters::shared::Stretch;
+use crate::http::parameters::shared::SeriesRange;
 use crate::http::parameters::{Address, QueryParams, query_params};
 use crate::http::private::uncached;
 use crate::http::problem::Problem;
-use crate::http::reading::At;
 use crate::input::trimmed;
 
 query_params! {
-    /// Which workers are added up.
-    Within {
+    /// Limits the totals to the workers of one address.
+    AddressFilter {
         /// Include only workers of this address.
         address: Option<Address>,
     }
 }
 
 query_params! {
-    /// A stretch of a group's series.
-    GroupsStretch {
+    /// The address and time range of a group's series.
+    GroupSeriesParams {
         /// Include only workers of this address.
         address: Option<Address>,
-        ..stretch: Stretch
+        ..range: SeriesRange
     }
 }
 
-/// Lists the account's groups with their statistics.
-#[utoipa::path(
-    get,
-    path = "/api/v1/account/groups",
-    tag = "groups",
-    params(Within),
-    responses((status = 200, description = "Data as of the returned log index", body = At<Groups>)),
-    security(("account" = []))
-)]
-pub(super) async fn groups(
+pub(crate) async fn groups(
     State(app): State<App>,
-    params: QueryParams<Within>,
+    params: QueryParams<AddressFilter>,
     caller: Caller,
 ) -> Result<Response, Problem> {
     let (only_address, now_ms) = (params.params.address, app.clock.now_ms());
@@ -65,26 +54,13 @@ pub(super) async fn groups(
     Ok(uncached(found.await?))
 }
 
-/// Returns a group's work as a time series.
-#[utoipa::path(
-    get,
-    path = "/api/v1/account/groups/{id}/series",
-    tag = "groups",
-    params(OfGroup, GroupsStretch),
-    responses((
-        status = 200,
-        description = "Data as of the returned log index",
-        body = At<GroupSeries>
-    )),
-    security(("account" = []))
-)]
-pub(super) async fn group_series(
+pub(crate) async fn group_series(
     State(app): State<App>,
     PathParams(group): PathParams<OfGroup>,
-    params: QueryParams<GroupsStretch>,
+    params: QueryParams<GroupSeriesParams>,
     caller: Caller,
 ) -> Result<Response, Problem> {
-    let (only_address, query) = (params.params.address, params.params.stretch.query());
+    let (only_address, query) = (params.params.address, params.params.range.query());
     check_tracked(&caller, only_address.as_deref())?;
     let found = app.downloads.read(params.min_index, move |view| {
         query_if_group_exists(view, caller.user, group, |user| {
@@ -100,23 +76,10 @@ pub(super) async fn group_series(
     Ok(uncached(found.await?.or_not_found(|| unknown_group(group))?))
 }
 
-/// Returns a group's earnings for today and the previous 7 days.
-#[utoipa::path(
-    get,
-    path = "/api/v1/account/groups/{id}/earnings",
-    tag = "groups",
-    params(OfGroup, Within),
-    responses((
-        status = 200,
-        description = "Data as of the returned log index",
-        body = At<GroupEarnings>
-    )),
-    security(("account" = []))
-)]
-pub(super) async fn group_earnings(
+pub(crate) async fn group_earnings(
     State(app): State<App>,
     PathParams(group): PathParams<OfGroup>,
-    params: QueryParams<Within>,
+    params: QueryParams<AddressFilter>,
     caller: Caller,
 ) -> Result<Response, Problem> {
     let (only_address, now_ms) = (params.params.address, app.clock.now_ms());
@@ -135,24 +98,9 @@ pub(super) async fn group_earnings(
     Ok(uncached(found.await?.or_not_found(|| unknown_group(group))?))
 }
 
-/// Lists the workers of the account's addresses, ordered by address and name.
-///
-/// A page may be short or empty even when more pages follow.
-#[utoipa::path(
-    get,
-    path = "/api/v1/account/workers",
-    tag = "groups",
-    params(WorkersWanted),
-    responses((
-        status = 200,
-        description = "Data as of the returned log index",
-        body = At<Page<AccountWorker>>
-    )),
-    security(("account" = []))
-)]
-pub(super) async fn account_workers(
+pub(crate) async fn account_workers(
     State(app): State<App>,
-    params: QueryParams<WorkersWanted>,
+    params: QueryParams<WorkersParams>,
     caller: Caller,
 ) -> Result<Response, Problem> {
     let (filter, now_ms, offline) = (params.params, app.clock.now_ms(), app.offline_after());

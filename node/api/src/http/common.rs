@@ -1,29 +1,17 @@
 //! Helpers shared by the endpoints: the result type, "not found" errors and allowed methods.
 
-use std::collections::HashMap;
-use std::sync::LazyLock;
-
 use axum::extract::MatchedPath;
 use axum::http::{Method, Uri, header};
 use axum::response::{IntoResponse, Response};
 use raftpool_ledger::StateError;
 use raftpool_ledger::view::LedgerView;
-use utoipa::openapi::PathItem;
 
 use super::problem::{self, Problem};
 use super::reading::{At, Reader};
+use crate::endpoints::{READ_METHODS, methods_of};
 use crate::input::shorten;
 
 pub(crate) type ApiResult<T> = Result<At<T>, Problem>;
-
-const READ_METHODS: &str = "GET, HEAD";
-
-/// The methods of each path that is not read-only, as declared by its handlers.
-static METHODS: LazyLock<HashMap<String, String>> = LazyLock::new(|| {
-    let paths = super::routes::resources().into_openapi().paths.paths.into_iter();
-    let methods = paths.map(|(path, item)| (path, methods_in(&item)));
-    methods.filter(|(_, methods)| methods != READ_METHODS).collect()
-});
 
 impl Reader {
     /// Runs `query` for a miner. Fails with "not found" if the miner has no accepted share.
@@ -70,22 +58,4 @@ pub(crate) async fn method_not_allowed(method: Method, path: Option<MatchedPath>
     let detail = format!("method {method} is not allowed; use {allowed}");
     let problem = Problem::new(problem::METHOD_NOT_ALLOWED, detail);
     ([(header::ALLOW, allowed)], problem).into_response()
-}
-
-/// Returns the methods that a path allows, or `None` if it allows only GET and HEAD.
-pub(crate) fn methods_of(path: &str) -> Option<&'static str> {
-    METHODS.get(path).map(String::as_str)
-}
-
-fn methods_in(item: &PathItem) -> String {
-    let methods = [
-        (READ_METHODS, &item.get),
-        ("POST", &item.post),
-        ("PUT", &item.put),
-        ("PATCH", &item.patch),
-        ("DELETE", &item.delete),
-    ];
-    let served = methods.iter().filter(|(_, operation)| operation.is_some());
-    let names: Vec<&str> = served.map(|(name, _)| *name).collect();
-    names.join(", ")
 }

@@ -12,10 +12,10 @@ use tokio::time::Instant;
 
 use super::app::App;
 use super::client_ip;
-use super::common::methods_of;
 use super::problem::{self, Problem};
 use super::rate_limit::RemainingQuota;
 use crate::coins::Unserved;
+use crate::endpoints::{READ_METHODS, methods_of};
 use crate::{accounts, compatibility};
 
 /// Default headers, added to every response that does not set them.
@@ -60,7 +60,7 @@ pub(crate) async fn guard(State(app): State<App>, mut request: Request, next: Ne
     let mut response = if methods.is_none() && unserved.is_none() && has_body(request.headers()) {
         reject_body()
     } else if is_preflight(&request) && route.is_some() {
-        preflight(methods.unwrap_or("GET, HEAD"))
+        preflight(methods.unwrap_or(READ_METHODS))
     } else {
         let (remaining, rejection) = check_rate_limit(&app, &request);
         quota = remaining;

@@ -1,31 +1,30 @@
-//! The OpenAPI document of the public API, generated from the handlers and their response types.
+//! The OpenAPI document of the public API, generated from the endpoint table.
 //!
-//! Items common to all paths are added here rather than at each handler, as `guard.rs` does for
+//! Items common to all paths are added here rather than in each row, as `guard.rs` does for
 //! responses: the `min_index` parameter, the error responses and the log index header. The document
 //! is the same on every node and for every configuration.
 
 pub(crate) mod normalize;
 
+use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
 use axum::http::{HeaderValue, header};
 use axum::response::{IntoResponse, Response};
-use utoipa::openapi::header::HeaderBuilder;
-use utoipa::openapi::path::{Operation, ParameterIn};
-use utoipa::openapi::response::ResponseBuilder;
-use utoipa::openapi::schema::{ObjectBuilder, Schema, SchemaType, Type};
-use utoipa::openapi::security::{ApiKey, ApiKeyValue, HttpAuthScheme, HttpBuilder, SecurityScheme};
-use utoipa::openapi::{
-    Content, Info, InfoBuilder, LicenseBuilder, OpenApi, Ref, RefOr, Response as Described,
-};
+use axum::routing::MethodFilter;
+use serde_json::{Map, Value, json};
+use utoipa::openapi::Ref;
+use utoipa::openapi::path::ParameterIn;
 use utoipa::{PartialSchema, ToSchema};
 
+use super::endpoint::Schemas;
+use super::operation::{Auth, JSON, Operation, Success};
 use super::parameters::min_index;
 use super::problem::{INDEX_HEADER, ProblemBody, ProblemCode};
 use super::reading::At;
-use super::routes;
 use crate::blocks::types::MinerShare;
 use crate::dto::enums::{ProblemReasonName, ResetReasonName};
+use crate::endpoints::{ENDPOINTS, METHODS};
 use crate::incentives::types::BonusShare;
 use crate::ledger::types::ProofPart;
 use crate::pool::types::Pool;
@@ -58,8 +57,7 @@ Errors are returned as `application/problem+json` (RFC 9457) with a machine-read
 Unknown and repeated query parameters are rejected.";
 
 static TEXT: LazyLock<String> = LazyLock::new(|| {
-    // The document is built from constants, so serialization cannot fail without failing the tests.
-    let mut document = serde_json::to_value(document()).unwrap_or_default();
+    let mut document = document();
     normalize::normalize(&mut document);
     format!("{document:#}\n")
 });
@@ -78,31 +76,84 @@ pub(crate) async fn show() -> Response {
     (headers, openapi_json()).into_response()
 }
 
-fn document() -> OpenApi {
-    let mut document = routes::resources().into_openapi();
-    document.info = info();
-    let components = document.components.get_or_insert_default();
-    components.schemas.extend(unreferenced_schemas());
-    for error_response in ERROR_RESPONSES {
-        let described = error_response.describe();
-        components.responses.insert(error_response.name.into(), RefOr::T(described));
-    }
-    components.add_security_schemes_from_iter(security_schemes());
-    for item in document.paths.paths.values_mut() {
-        if let Some(operation) = &mut item.get {
-            complete_read(operation);
-        }
-        let changes = [&mut item.post, &mut item.put, &mut item.patch, &mut item.delete];
-        for operation in changes.into_iter().flatten() {
-            complete_change(operation);
+fn document() -> Value {
+    let (mut paths, mut schemas) = (Value::Null, unreferenced_schemas());
+    for (method, name) in METHODS {
+        for row in ENDPOINTS.iter().filter(|row| row.method == method) {
+            let is_read = method == MethodFilter::GET;
+            paths[row.path][name.to_lowercase()] =
+                describe(&row.description, is_read, &mut schemas);
         }
     }
-    document
+    let errors = ERROR_RESPONSES.map(|error| (error.name.to_owned(), error.describe()));
+    json!({
+        "openapi": "3.1.0",
+        "info": {
+            "title": "Raftpool",
+            "version": env!("CARGO_PKG_VERSION"),
+            "description": DESCRIPTION,
+            "license": {"name": "MIT", "identifier": "MIT"},
+        },
+        "paths": paths,
+        "components": {
+            "schemas": BTreeMap::from_iter(schemas),
+            "responses": Map::from_iter(errors),
+            "securitySchemes": security_schemes(),
+        },
+    })
+}
+
+/// Describes an operation, and registers the schemas that it references.
+fn describe(operation: &Operation, is_read: bool, schemas: &mut Schemas) -> Value {
+    let Operation { handler, tag, doc, auth, inputs, success } = operation;
+    let doc = doc.iter().map(|line| line.trim()).collect::<Vec<_>>().join("\n");
+    let mut described = json!({
+        "operationId": handler.rsplit("::").next().map(str::trim),
+        "tags": [tag],
+        "summary": doc,
+    });
+    if let Some((summary, description)) = doc.split_once("\n\n") {
+        described["summary"] = summary.into();
+        described["description"] = description.into();
+    }
+    if let Some(scheme) = security_scheme(*auth) {
+        described["security"] = json!([{scheme: []}]);
+    }
+    let parameters = inputs.parameters.iter().cloned().chain(is_read.then(min_index));
+    let parameters: Vec<_> = parameters.collect();
+    if !parameters.is_empty() {
+        described["parameters"] = json!(parameters);
+    }
+    if let Some(body) = inputs.body {
+        described["requestBody"] =
+            json!({"required": true, "content": {JSON: {"schema": body(schemas)}}});
+    }
+    let responses = &mut described["responses"];
+    responses[success.status.as_str()] = describe_success(success, is_read, schemas);
+    for error in ERROR_RESPONSES.iter().filter(|error| !is_read || error.applies_to_read(operation))
+    {
+        responses[error.status] = json!(Ref::from_response_name(error.name));
+    }
+    described
+}
+
+fn describe_success(success: &Success, is_read: bool, schemas: &mut Schemas) -> Value {
+    let mut described = json!({"description": success.description});
+    if let Some((media_type, schema)) = success.content {
+        described["content"][media_type]["schema"] = json!(schema(schemas));
+    }
+    if is_read && success.has_log_index {
+        described["headers"][INDEX_HEADER.to_string()] = json!({
+            "description": "Log index at which the response was read.",
+            "schema": {"type": "integer"},
+        });
+    }
+    described
 }
 
 /// Returns the schemas that no response references directly: problems, rows of flattened pages, and
 /// event payloads.
-fn unreferenced_schemas() -> Vec<(String, RefOr<Schema>)> {
+fn unreferenced_schemas() -> Schemas {
     macro_rules! named {
         ($($kind:ty),*) => {
             vec![$((<$kind>::name().into_owned(), <$kind>::schema())),*]
@@ -129,11 +180,16 @@ fn unreferenced_schemas() -> Vec<(String, RefOr<Schema>)> {
     schemas
 }
 
-fn security_schemes() -> [(&'static str, SecurityScheme); 3] {
-    let bearer = |description| {
-        let scheme = HttpBuilder::new().scheme(HttpAuthScheme::Bearer);
-        SecurityScheme::Http(scheme.description(Some(description)).build())
-    };
+fn security_scheme(auth: Auth) -> Option<&'static str> {
+    match auth {
+        Auth::Anyone => None,
+        Auth::Owner => Some("session"),
+        Auth::Account => Some("account"),
+        Auth::Cookie => Some("cookie"),
+    }
+}
+
+fn security_schemes() -> Value {
     let session = "A session token returned by `POST …/session`. The session cookie of the account \
                    that owns the address is also accepted.";
     let account = "An account's API token or read-only link secret. The account's session cookie \
@@ -141,71 +197,15 @@ fn security_schemes() -> [(&'static str, SecurityScheme); 3] {
     let cookie = "The session cookie set at login. It is named `raftpool` over plain HTTP on \
                   loopback. Requests that make changes also require `Sec-Fetch-Site: same-origin`, \
                   which browsers send automatically.";
-    let cookie = ApiKey::Cookie(ApiKeyValue::with_description("__Host-raftpool", cookie));
-    [
-        ("session", bearer(session)),
-        ("account", bearer(account)),
-        ("cookie", SecurityScheme::ApiKey(cookie)),
-    ]
-}
-
-fn info() -> Info {
-    let license = LicenseBuilder::new().name("MIT").identifier(Some("MIT"));
-    InfoBuilder::new()
-        .title("Raftpool")
-        .version(env!("CARGO_PKG_VERSION"))
-        .description(Some(DESCRIPTION))
-        .license(Some(license.build()))
-        .build()
-}
-
-/// Adds the parameter, header and error responses common to all `GET` operations.
-fn complete_read(operation: &mut Operation) {
-    let parameters = operation.parameters.get_or_insert_default();
-    let has_path_parameter =
-        parameters.iter().any(|parameter| parameter.parameter_in == ParameterIn::Path);
-    parameters.push(min_index());
-    let responses = &mut operation.responses.responses;
-    if let Some(RefOr::T(response)) = responses.get_mut("200")
-        && has_log_index(response)
-    {
-        let index = HeaderBuilder::new()
-            .description(Some("Log index at which the response was read."))
-            .schema(ObjectBuilder::new().schema_type(SchemaType::new(Type::Integer)));
-        response.headers.insert(INDEX_HEADER.as_str().into(), index.build());
-    }
-    let is_private = operation.security.is_some();
-    for error_response in ERROR_RESPONSES {
-        let applies = match error_response.status {
-            "401" | "403" | "409" => is_private,
-            "404" => has_path_parameter || is_private,
-            "504" => false,
-            _ => true,
-        };
-        if applies {
-            let reference = Ref::from_response_name(error_response.name);
-            responses.insert(error_response.status.into(), RefOr::Ref(reference));
-        }
-    }
-}
-
-/// Adds the error responses common to all mutating operations.
-fn complete_change(operation: &mut Operation) {
-    let responses = &mut operation.responses.responses;
-    for error_response in ERROR_RESPONSES {
-        let reference = Ref::from_response_name(error_response.name);
-        responses.insert(error_response.status.into(), RefOr::Ref(reference));
-    }
-}
-
-/// Returns whether a response is read from the ledger and therefore has a log index.
-fn has_log_index(response: &Described) -> bool {
-    response.content.iter().any(|(kind, content)| {
-        let is_read = |schema: &RefOr<Schema>| match schema {
-            RefOr::Ref(reference) => reference.ref_location.contains("/At_"),
-            RefOr::T(_) => false,
-        };
-        kind == "text/csv" || content.schema.as_ref().is_some_and(is_read)
+    json!({
+        "session": {"type": "http", "scheme": "bearer", "description": session},
+        "account": {"type": "http", "scheme": "bearer", "description": account},
+        "cookie": {
+            "type": "apiKey",
+            "in": "cookie",
+            "name": "__Host-raftpool",
+            "description": cookie,
+        },
     })
 }
 
@@ -275,11 +275,20 @@ const ERROR_RESPONSES: [ErrorResponse; 8] = [
 ];
 
 impl ErrorResponse {
-    fn describe(&self) -> Described {
+    fn describe(&self) -> Value {
         let schema = Ref::from_schema_name(ProblemBody::name());
-        ResponseBuilder::new()
-            .description(self.description)
-            .content(PROBLEM_TYPE, Content::new(Some(schema)))
-            .build()
+        json!({"description": self.description, "content": {PROBLEM_TYPE: {"schema": schema}}})
+    }
+
+    /// Returns whether a `GET` operation can fail with this error. A change can fail with any.
+    fn applies_to_read(&self, operation: &Operation) -> bool {
+        let is_private = operation.auth != Auth::Anyone;
+        let mut parameters = operation.inputs.parameters.iter();
+        match self.status {
+            "401" | "403" | "409" => is_private,
+            "404" => is_private || parameters.any(|it| it.parameter_in == ParameterIn::Path),
+            "504" => false,
+            _ => true,
+        }
     }
 }

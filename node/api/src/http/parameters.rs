@@ -97,14 +97,6 @@ macro_rules! query_params {
                 [own, $(<$shared as $crate::http::parameters::QuerySpec>::document())?].concat()
             }
         }
-
-        impl utoipa::IntoParams for $name {
-            fn into_params(
-                _: impl Fn() -> Option<utoipa::openapi::path::ParameterIn>,
-            ) -> Vec<utoipa::openapi::path::Parameter> {
-                <Self as $crate::http::parameters::QuerySpec>::document()
-            }
-        }
     };
 }
 
@@ -217,11 +209,11 @@ impl RawParams {
 
 #[cfg(test)]
 mod tests {
-    use super::shared::BackInTime;
+    use super::shared::NewestFirst;
     use super::*;
     use crate::dto::page::ROWS_DEFAULT;
 
-    fn parse(query: &str) -> Result<BackInTime, Problem> {
+    fn parse(query: &str) -> Result<NewestFirst, Problem> {
         let uri = format!("/x?{query}").parse().unwrap();
         QueryParams::parse(&uri).map(|query| query.params)
     }

@@ -8,9 +8,9 @@ use tower_http::CompressionLevel;
 use tower_http::compression::CompressionLayer;
 
 use super::app::App;
-use super::{common, guard, openapi, routes};
+use super::{common, guard, openapi};
 use crate::coins::{Coins, by_coin};
-use crate::{compatibility, health, metrics, site};
+use crate::{compatibility, endpoints, health, metrics, site};
 
 /// Builds the router for all coins. Paths without a coin prefix go to the default coin.
 pub(crate) fn router(coins: Arc<Coins>, apps: Vec<App>, miners: &Router) -> Router {
@@ -27,14 +27,13 @@ pub(crate) fn router(coins: Arc<Coins>, apps: Vec<App>, miners: &Router) -> Rout
 
 /// Builds one coin's router, wrapped in the guard middleware.
 fn coin_router(app: App, compatible: Router<App>, miners: Router) -> Router {
-    let (resources, _) = routes::resources().split_for_parts();
     Router::new()
         .route("/", get(site::show))
         .route("/livez", get(health::livez))
         .route("/readyz", get(health::readyz))
         .route("/metrics", get(metrics::show))
         .route(openapi::PATH, get(openapi::show))
-        .merge(resources)
+        .merge(endpoints::router())
         .merge(compatible)
         .layer(CompressionLayer::new().quality(CompressionLevel::Fastest))
         .merge(miners.with_state(()))

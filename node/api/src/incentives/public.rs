@@ -2,8 +2,6 @@
 
 use axum::extract::State;
 use raftpool_ledger::incentives::{Bonus, BonusPart, Credit, LOGIN_REFERRALS_VERSION};
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::readers::IncentivesReader;
 use super::types::{
@@ -15,16 +13,15 @@ use crate::dto::{Page, PageBack};
 use crate::http::app::App;
 use crate::http::common::ApiResult;
 use crate::http::parameters::path_params::{OfBonus, OfMiner, OfReferralCode, PathParams};
-use crate::http::parameters::shared::BackInTime;
+use crate::http::parameters::shared::NewestFirst;
 use crate::http::parameters::{QueryParams, Rows, query_params};
-use crate::http::reading::At;
 
 /// Maximum number of bonuses that one request scans for a miner.
 const BONUS_SCAN_MAX: usize = 1_000;
 
 query_params! {
-    /// A page of the parts of a bonus.
-    BonusParts {
+    /// A page of a bonus's distribution.
+    BonusParams {
         /// Pagination cursor: the `next_after` value of the previous page.
         after: Option<u64>,
         /// Maximum number of items to return.
@@ -32,48 +29,15 @@ query_params! {
     }
 }
 
-pub(crate) fn resources() -> OpenApiRouter<App> {
-    OpenApiRouter::new()
-        .routes(routes!(incentives))
-        .routes(routes!(referral_code_status))
-        .routes(routes!(bonuses))
-        .routes(routes!(bonus))
-        .routes(routes!(miner_incentives))
-        .routes(routes!(miner_credits))
-        .routes(routes!(miner_bonuses))
-}
-
-/// Get the fee tiers, the referral terms and the announced bonus.
-#[utoipa::path(
-    get,
-    path = "/api/v1/incentives",
-    tag = "pool",
-    responses((
-        status = 200,
-        description = "Data as of the returned log index",
-        body = At<PoolIncentives>
-    ))
-)]
-async fn incentives(State(app): State<App>, query: QueryParams) -> ApiResult<PoolIncentives> {
+pub(crate) async fn incentives(
+    State(app): State<App>,
+    query: QueryParams,
+) -> ApiResult<PoolIncentives> {
     let now_ms = app.clock.now_ms();
     app.reader.read(query.min_index, move |view| IncentivesReader::read(view, now_ms)?.pool()).await
 }
 
-/// Check a referral code.
-///
-/// The response does not identify the code's account.
-#[utoipa::path(
-    get,
-    path = "/api/v1/referral-codes/{code}",
-    tag = "pool",
-    params(OfReferralCode),
-    responses((
-        status = 200,
-        description = "Data as of the returned log index",
-        body = At<ReferralCodeStatus>
-    ))
-)]
-async fn referral_code_status(
+pub(crate) async fn referral_code_status(
     State(app): State<App>,
     PathParams(code): PathParams<OfReferralCode>,
     query: QueryParams,
@@ -87,23 +51,11 @@ async fn referral_code_status(
         .await
 }
 
-/// List the bonuses of past periods, newest first.
-#[utoipa::path(
-    get,
-    path = "/api/v1/bonuses",
-    tag = "books",
-    params(BackInTime),
-    responses((
-        status = 200,
-        description = "Data as of the returned log index",
-        body = At<PageBack<PastBonus>>
-    ))
-)]
-async fn bonuses(
+pub(crate) async fn bonuses(
     State(app): State<App>,
-    query: QueryParams<BackInTime>,
+    query: QueryParams<NewestFirst>,
 ) -> ApiResult<PageBack<PastBonus>> {
-    let BackInTime { before, limit } = query.params;
+    let NewestFirst { before, limit } = query.params;
     app.reader
         .read(query.min_index, move |view| {
             let rows = view.bonuses(before, limit + 1)?;
@@ -112,27 +64,12 @@ async fn bonuses(
         .await
 }
 
-/// Get the distribution of a bonus.
-///
-/// Miners that opted out of public lists are omitted. A page may therefore be short even if more
-/// results exist; continue with `next_after`.
-#[utoipa::path(
-    get,
-    path = "/api/v1/bonuses/{day}",
-    tag = "books",
-    params(OfBonus, BonusParts),
-    responses((
-        status = 200,
-        description = "Data as of the returned log index",
-        body = At<BonusProof>
-    ))
-)]
-async fn bonus(
+pub(crate) async fn bonus(
     State(app): State<App>,
     PathParams(day): PathParams<OfBonus>,
-    query: QueryParams<BonusParts>,
+    query: QueryParams<BonusParams>,
 ) -> ApiResult<BonusProof> {
-    let BonusParts { after, limit } = query.params;
+    let BonusParams { after, limit } = query.params;
     let found = app.reader.read(query.min_index, move |view| {
         let Some(bonus) = view.bonus(day)? else {
             return Ok(None);
@@ -155,19 +92,7 @@ async fn bonus(
     found.await?.or_not_found(unknown)
 }
 
-/// Get a miner's effective fee and its progress towards the next tiers and the bonus.
-#[utoipa::path(
-    get,
-    path = "/api/v1/miners/{address}/incentives",
-    tag = "miners",
-    params(OfMiner),
-    responses((
-        status = 200,
-        description = "Data as of the returned log index",
-        body = At<MinerIncentives>
-    ))
-)]
-async fn miner_incentives(
+pub(crate) async fn miner_incentives(
     State(app): State<App>,
     PathParams(address): PathParams<OfMiner>,
     query: QueryParams,
@@ -180,24 +105,12 @@ async fn miner_incentives(
         .await
 }
 
-/// List a miner's daily rebates and commissions, newest first.
-#[utoipa::path(
-    get,
-    path = "/api/v1/miners/{address}/credits",
-    tag = "miners",
-    params(OfMiner, BackInTime),
-    responses((
-        status = 200,
-        description = "Data as of the returned log index",
-        body = At<PageBack<DayCredit>>
-    ))
-)]
-async fn miner_credits(
+pub(crate) async fn miner_credits(
     State(app): State<App>,
     PathParams(address): PathParams<OfMiner>,
-    query: QueryParams<BackInTime>,
+    query: QueryParams<NewestFirst>,
 ) -> ApiResult<PageBack<DayCredit>> {
-    let BackInTime { before, limit } = query.params;
+    let NewestFirst { before, limit } = query.params;
     app.reader
         .read_miner(query.min_index, address, move |view, address| {
             let credits = view.credits(address, before, limit + 1)?;
@@ -207,26 +120,12 @@ async fn miner_credits(
         .await
 }
 
-/// List a miner's bonuses, newest first.
-///
-/// A request scans at most 1,000 bonuses; continue with `next_before`.
-#[utoipa::path(
-    get,
-    path = "/api/v1/miners/{address}/bonuses",
-    tag = "miners",
-    params(OfMiner, BackInTime),
-    responses((
-        status = 200,
-        description = "Data as of the returned log index",
-        body = At<PageBack<MinerBonus>>
-    ))
-)]
-async fn miner_bonuses(
+pub(crate) async fn miner_bonuses(
     State(app): State<App>,
     PathParams(address): PathParams<OfMiner>,
-    query: QueryParams<BackInTime>,
+    query: QueryParams<NewestFirst>,
 ) -> ApiResult<PageBack<MinerBonus>> {
-    let BackInTime { before, limit } = query.params;
+    let NewestFirst { before, limit } = query.params;
     app.reader
         .read_miner(query.min_index, address, move |view, address| {
             let read = |before, count| view.bonuses(before, count);

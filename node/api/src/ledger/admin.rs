@@ -20,7 +20,7 @@ use super::export::{ExportRow, export};
 use super::types::BlockProof;
 use crate::admin::body::{AdminResult, body_address};
 use crate::admin::changes::Admin;
-use crate::http::parameters::shared::Parts;
+use crate::http::parameters::shared::ProofParams;
 use crate::http::parameters::{QueryParams, query_params};
 use crate::http::reading::At;
 
@@ -29,8 +29,6 @@ const CHUNK_BYTES: usize = 64 * 1024;
 /// Number of chunks buffered for a slow client before the export blocks.
 const CHUNKS_BUFFERED: usize = 8;
 
-/// `GET /admin/v1/ledger/export?account=&miner=&block=&payout=&since_ms=&until_ms=`
-///
 /// Streams the whole ledger, or the journal entries that match all filters. The lines come from one
 /// consistent view, which is held until the last line is written. A failure aborts the response, so
 /// that a partial export is not mistaken for a complete one.
@@ -139,12 +137,10 @@ pub(crate) async fn accounts(
     admin.reader.read(params.min_index, move |view| AccountsAndReserve::read(view, source)).await
 }
 
-/// `GET /admin/v1/blocks/simulation?amount_atomic=&after=&limit=`
-///
 /// Returns the distribution of a PPLNS block if it were found now.
 pub(crate) async fn simulate_block(
     State(admin): State<Admin>,
-    params: QueryParams<Parts>,
+    params: QueryParams<ProofParams>,
 ) -> AdminResult<At<BlockProof>> {
     super::public::simulate_block(&admin.reader, params).await
 }

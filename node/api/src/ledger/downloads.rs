@@ -8,10 +8,11 @@ use std::sync::Arc;
 use axum::extract::State;
 use axum::http::{HeaderValue, header};
 use axum::response::{IntoResponse, Response};
-use raftpool_ledger::archive::DayTotal;
+use raftpool_ledger::StateError;
+use raftpool_ledger::archive::{DayTotal, Table};
 use raftpool_ledger::incentives::{date_of, day_of, first_day_of_year, start_ms};
 use raftpool_ledger::view::{
-    EntryKind, JournalEntry, JournalLine, MINERS_ACCOUNTS, entry_kind_name,
+    EntryKind, JournalEntry, JournalLine, LedgerView, MINERS_ACCOUNTS, entry_kind_name,
 };
 
 use super::export::{ExportCoin, miners_accounts};
@@ -21,45 +22,33 @@ use crate::http::app::App;
 use crate::http::parameters::path_params::{OfMiner, PathParams};
 use crate::http::parameters::{QueryParams, Year, query_params};
 use crate::http::problem::{INDEX_HEADER, LEDGER_UNREADABLE, Problem};
-use crate::http::reading::At;
+use crate::http::reading::{At, DOWNLOAD_ARCHIVE_ROWS_MAX};
 use crate::http::spreadsheet::CsvWriter;
 use crate::miners::public::rewards_of;
 use crate::payouts::types::MinerPayout;
 
 /// Maximum number of rows in a file.
 const ROWS_MAX: usize = 10_000;
+/// A file of payouts ends with the archived month that reaches this number of payees. They are
+/// stored by payout, so finding one miner's may decode them all.
+const ARCHIVED_PAYEES_MAX: u64 = DOWNLOAD_ARCHIVE_ROWS_MAX as u64 / 4;
+/// Limits the memory for other miners' payees, and the reading beyond the end of a file.
+const PAYOUTS_PER_READ: usize = 50;
 
 query_params! {
-    /// Where a file starts.
-    Older {
+    /// The cursor of a download.
+    DownloadParams {
         /// Return only rows whose first column is below this number.
         before: Option<u64>,
     }
 }
 
-/// Download a miner's rewards as CSV.
-///
-/// There is one row for each block, among the latest 10,000, that paid the miner. If older blocks
-/// exist, the `Link` header names the next file. Amounts are in atomic units, and times are in
-/// milliseconds since the Unix epoch.
-#[utoipa::path(
-    get,
-    path = "/api/v1/miners/{address}/rewards.csv",
-    tag = "miners",
-    params(OfMiner, Older),
-    responses((
-        status = 200,
-        description = "Data as of the log index in the `x-raftpool-index` header",
-        body = String,
-        content_type = "text/csv"
-    ))
-)]
 pub(crate) async fn rewards_csv(
     State(app): State<App>,
     PathParams(address): PathParams<OfMiner>,
-    query: QueryParams<Older>,
+    query: QueryParams<DownloadParams>,
 ) -> Result<Response, Problem> {
-    let Older { before } = query.params;
+    let DownloadParams { before } = query.params;
     let weights = Arc::clone(&app.weights);
     let found = app
         .downloads
@@ -82,32 +71,14 @@ pub(crate) async fn rewards_csv(
     csv_response(&app, "rewards", found.index, &columns, &found.value)
 }
 
-/// Download a miner's latest 10,000 payouts as CSV.
-///
-/// If older payouts exist, the `Link` header names the next file. Amounts are in atomic units, and
-/// times are in milliseconds since the Unix epoch.
-#[utoipa::path(
-    get,
-    path = "/api/v1/miners/{address}/payouts.csv",
-    tag = "miners",
-    params(OfMiner, Older),
-    responses((
-        status = 200,
-        description = "Data as of the log index in the `x-raftpool-index` header",
-        body = String,
-        content_type = "text/csv"
-    ))
-)]
 pub(crate) async fn payouts_csv(
     State(app): State<App>,
     PathParams(address): PathParams<OfMiner>,
-    query: QueryParams<Older>,
+    query: QueryParams<DownloadParams>,
 ) -> Result<Response, Problem> {
-    let Older { before } = query.params;
+    let DownloadParams { before } = query.params;
     let found = app.downloads.read_miner(query.min_index, address, move |view, address| {
-        let payouts = view.miner_payouts(address, before, ROWS_MAX + 1)?;
-        let row = |payout| PayoutRow::from(MinerPayout::new(&payout, address));
-        Ok(PageBack::new(payouts, ROWS_MAX, |payout| payout.id, row))
+        payout_rows(view, address, before, ARCHIVED_PAYEES_MAX)
     });
     let At { index, value, .. } = found.await?;
     let columns = [
@@ -123,29 +94,12 @@ pub(crate) async fn payouts_csv(
     csv_response(&app, "payouts", index, &columns, &value)
 }
 
-/// Download the latest 10,000 rows of a miner's statement as CSV.
-///
-/// The last columns contain the changes to the miner's ledger accounts; `mature` is the balance. If
-/// older rows exist, the `Link` header names the next file. Amounts are in atomic units, and times
-/// are in milliseconds since the Unix epoch.
-#[utoipa::path(
-    get,
-    path = "/api/v1/miners/{address}/statement.csv",
-    tag = "books",
-    params(OfMiner, Older),
-    responses((
-        status = 200,
-        description = "Data as of the log index in the `x-raftpool-index` header",
-        body = String,
-        content_type = "text/csv"
-    ))
-)]
 pub(crate) async fn statement_csv(
     State(app): State<App>,
     PathParams(address): PathParams<OfMiner>,
-    query: QueryParams<Older>,
+    query: QueryParams<DownloadParams>,
 ) -> Result<Response, Problem> {
-    let Older { before } = query.params;
+    let DownloadParams { before } = query.params;
     let row = |(entry, line): (JournalEntry, JournalLine)| {
         (
             (entry.index, entry_kind_name(entry.kind), entry.time_ms),
@@ -173,22 +127,6 @@ query_params! {
     }
 }
 
-/// Download a miner's yearly statement as CSV.
-///
-/// There is one row for each UTC day and kind of journal entry. The last columns contain the changes
-/// to the miner's ledger accounts; `mature` is the balance. Amounts are in atomic units.
-#[utoipa::path(
-    get,
-    path = "/api/v1/miners/{address}/yearly.csv",
-    tag = "books",
-    params(OfMiner, OfYear),
-    responses((
-        status = 200,
-        description = "Data as of the log index in the `x-raftpool-index` header",
-        body = String,
-        content_type = "text/csv"
-    ))
-)]
 pub(crate) async fn yearly_csv(
     State(app): State<App>,
     PathParams(address): PathParams<OfMiner>,
@@ -215,6 +153,40 @@ pub(crate) async fn yearly_csv(
     let mut columns = vec!["date", "kind", "entries", "fee_atomic"];
     columns.extend(miners_accounts());
     csv_response(&app, "yearly", index, &columns, &value)
+}
+
+/// Returns a miner's payouts below `before`, newest first, until the file is full or covers months
+/// with `payees_max` archived payees.
+fn payout_rows(
+    view: &LedgerView<'_>,
+    address: &str,
+    mut before: Option<u64>,
+    payees_max: u64,
+) -> Result<PageBack<PayoutRow>, StateError> {
+    let (mut oldest_id, mut payees) = (0, 0);
+    for segment in view.segments()?.iter().rev() {
+        if payees >= payees_max {
+            oldest_id = segment.range.end_payout;
+            break;
+        }
+        if before.is_none_or(|before| segment.range.first_payout < before) {
+            payees += segment.file(Table::Payouts).map_or(0, |file| file.rows);
+        }
+    }
+    let mut items = Vec::new();
+    loop {
+        let payouts = view.miner_payouts(address, before, PAYOUTS_PER_READ)?;
+        for payout in &payouts {
+            if items.len() == ROWS_MAX || payout.id < oldest_id {
+                return Ok(PageBack { items, next_before: Some(payout.id + 1) });
+            }
+            items.push(MinerPayout::new(payout, address).into());
+            before = Some(payout.id);
+        }
+        if payouts.len() < PAYOUTS_PER_READ {
+            return Ok(PageBack { items, next_before: None });
+        }
+    }
 }
 
 #[derive(serde::Serialize)]
@@ -285,4 +257,70 @@ fn csv_response(
     let link =
         next_before.map(|before| [(header::LINK, format!("<?before={before}>; rel=\"next\""))]);
     Ok((headers, link, text).into_response())
+}
+
+#[cfg(test)]
+mod tests {
+    use raftpool_ledger::archive::ArchivedState;
+    use raftpool_ledger::coin::CoinId;
+    use raftpool_ledger::command::command::Body;
+    use raftpool_ledger::command::{Payee, ReleasePayout, ReservePayout};
+    use raftpool_ledger::testing::{
+        MemoryArchive, MemoryCluster, change_settings, credit_shares, finalize_version,
+        record_block, sample_settings, sample_share, settle_block,
+    };
+    use raftpool_ledger::{Cluster, Outcome, compose};
+
+    use super::*;
+
+    const MINER: &str = "xet:miner";
+    const DAYS: u64 = 310;
+
+    /// Returns a pool with one payout a day, whose first six months are pruned.
+    fn pool() -> (MemoryCluster, MemoryArchive) {
+        let (cluster, archive) = (MemoryCluster::new(), MemoryArchive::default());
+        let propose = |day, body| {
+            let outcome =
+                cluster.propose_now(compose("test", start_ms(day), body)).unwrap().outcome;
+            assert!(!matches!(outcome, Outcome::Rejected(_)), "{outcome:?}");
+        };
+        let (term, share) = (cluster.leadership().term, sample_share(MINER, 1_000, 1_000));
+        propose(0, change_settings(sample_settings()));
+        propose(0, finalize_version(term));
+        propose(0, record_block([1; 32], 1, share.clone()));
+        propose(0, settle_block([1; 32], 1_000_000, 1));
+        let payee = Payee { address: MINER.into(), debit_atomic: 9_000, transfer_atomic: 8_000 };
+        for day in 1..=DAYS {
+            let (payout_id, nonce, payees, reason) = (day, day, vec![payee.clone()], "test".into());
+            let reserve = ReservePayout { payout_id, nonce, payees, term, ..Default::default() };
+            let release = ReleasePayout { payout_id, reason, term, is_manual: false };
+            propose(day, credit_shares(day, vec![share.clone()]));
+            propose(day, Body::ReservePayout(reserve));
+            propose(day, Body::ReleasePayout(release));
+        }
+        archive.catch_up(&cluster, CoinId::DEFAULT).unwrap();
+        (cluster, archive)
+    }
+
+    #[test]
+    fn payout_files_split_a_large_archive_and_omit_no_payout() {
+        let (cluster, archive) = pool();
+        let state = cluster.state();
+        let state = ArchivedState::new(&state, &archive);
+        // Two months have more than 40 payees.
+        for (payees_max, expected_files, rows_max) in [(40, 3, 125), (ARCHIVED_PAYEES_MAX, 1, 200)]
+        {
+            let (mut next, mut files, mut ids) = (Some(u64::MAX), 0, Vec::new());
+            while next.is_some() {
+                let file = payout_rows(&LedgerView::new(&state), MINER, next, payees_max).unwrap();
+                // The scan of a payout ends at the next one's row.
+                let rows = archive.take_rows_read() / 2;
+                assert!(rows <= rows_max, "{rows} rows");
+                ids.extend(file.items.iter().map(|row| row.payout_id));
+                (next, files) = (file.next_before, files + 1);
+            }
+            assert_eq!(files, expected_files);
+            assert!(ids.into_iter().eq((1..=DAYS).rev()));
+        }
+    }
 }

@@ -13,12 +13,12 @@ use crate::dto::Page;
 use crate::http::app::App;
 use crate::http::common::{ApiResult, unknown_block};
 use crate::http::parameters::path_params::{OfBlock, OfMiner, PathParams};
-use crate::http::parameters::shared::{BackInTime, Parts};
+use crate::http::parameters::shared::{NewestFirst, ProofParams};
 use crate::http::parameters::{
     Cursor, ParamValue, QueryParams, Rows, TEXT_LENGTH_MAX, pattern_schema, query_params,
 };
 use crate::http::problem::Problem;
-use crate::http::reading::{At, Reader};
+use crate::http::reading::Reader;
 use crate::input::shorten;
 use crate::miners::privacy::Selection;
 
@@ -40,17 +40,6 @@ query_params! {
     }
 }
 
-/// Get the reserve that funds PPS and FPPS.
-#[utoipa::path(
-    get,
-    path = "/api/v1/reserve",
-    tag = "books",
-    responses((
-        status = 200,
-        description = "Data as of the returned log index",
-        body = At<ReserveAnswer>
-    ))
-)]
 pub(crate) async fn reserve(
     State(app): State<App>,
     query: QueryParams,
@@ -69,23 +58,6 @@ pub(crate) struct ReserveAnswer {
     reserve: Option<Reserve>,
 }
 
-/// List journal entries, oldest first.
-///
-/// Entries can be filtered by block, payout, start time or ledger account. `block`, `payout`,
-/// `since_ms` and `after` are mutually exclusive, and only `after` can be combined with `account`.
-/// Pass `next_after` as `after` to get the next page. With `account`, a page may be short or empty
-/// even if more results exist.
-#[utoipa::path(
-    get,
-    path = "/api/v1/journal",
-    tag = "books",
-    params(JournalPage),
-    responses((
-        status = 200,
-        description = "Data as of the returned log index",
-        body = At<Page<Entry>>
-    ))
-)]
 pub(crate) async fn journal(
     State(app): State<App>,
     request_query: QueryParams<JournalPage>,
@@ -176,27 +148,12 @@ impl ParamValue for JournalCursor {
     }
 }
 
-/// List a miner's journal entries (its statement), newest first.
-///
-/// A page never ends between entries with the same log index, so it may be shorter than `limit`. It
-/// is longer only if a single log index has more entries than that.
-#[utoipa::path(
-    get,
-    path = "/api/v1/miners/{address}/statement",
-    tag = "books",
-    params(OfMiner, BackInTime),
-    responses((
-        status = 200,
-        description = "Data as of the returned log index",
-        body = At<Statement>
-    ))
-)]
 pub(crate) async fn statement(
     State(app): State<App>,
     PathParams(address): PathParams<OfMiner>,
-    query: QueryParams<BackInTime>,
+    query: QueryParams<NewestFirst>,
 ) -> ApiResult<Statement> {
-    let BackInTime { before, limit } = query.params;
+    let NewestFirst { before, limit } = query.params;
     app.reader
         .read_miner(query.min_index, address, move |view, address| {
             Statement::read(view, address, before, limit)
@@ -204,27 +161,12 @@ pub(crate) async fn statement(
         .await
 }
 
-/// Get the distribution of a block's reward, with the weights.
-///
-/// For a maturing block, the calculation uses the expected reward unless `amount_atomic` is given.
-/// Hidden miners are omitted unless `miner` names one; `weights_total` includes them.
-#[utoipa::path(
-    get,
-    path = "/api/v1/blocks/{hash}/proof",
-    tag = "books",
-    params(OfBlock, Parts),
-    responses((
-        status = 200,
-        description = "Data as of the returned log index",
-        body = At<BlockProof>
-    ))
-)]
 pub(crate) async fn block_proof(
     State(app): State<App>,
     PathParams(hash): PathParams<OfBlock>,
-    query: QueryParams<Parts>,
+    query: QueryParams<ProofParams>,
 ) -> ApiResult<BlockProof> {
-    let Parts { amount_atomic, miner, after, limit } = query.params;
+    let ProofParams { amount_atomic, miner, after, limit } = query.params;
     let selection = Selection::Listed.or_miner(miner.as_deref());
     let found = app.reader.read(query.min_index, move |view| {
         let Some(block) = view.block(&hash)? else {
@@ -244,24 +186,9 @@ pub(crate) async fn block_proof(
     found.await?.or_not_found(|| unknown_block(&hash))
 }
 
-/// Simulate the distribution of a PPLNS block found now.
-///
-/// Without `amount_atomic`, the calculation uses the actual or expected reward of the latest block.
-/// Hidden miners are omitted unless `miner` names one; `weights_total` includes them.
-#[utoipa::path(
-    get,
-    path = "/api/v1/window/shares",
-    tag = "books",
-    params(Parts),
-    responses((
-        status = 200,
-        description = "Data as of the returned log index",
-        body = At<BlockProof>
-    ))
-)]
 pub(crate) async fn window_shares(
     State(app): State<App>,
-    query: QueryParams<Parts>,
+    query: QueryParams<ProofParams>,
 ) -> ApiResult<BlockProof> {
     simulate(&app.reader, query, Selection::Listed).await
 }
@@ -269,17 +196,17 @@ pub(crate) async fn window_shares(
 /// Like [`window_shares`], but for operators, so it includes hidden miners.
 pub(crate) async fn simulate_block(
     reader: &Reader,
-    query: QueryParams<Parts>,
+    query: QueryParams<ProofParams>,
 ) -> ApiResult<BlockProof> {
     simulate(reader, query, Selection::All).await
 }
 
 async fn simulate(
     reader: &Reader,
-    query: QueryParams<Parts>,
+    query: QueryParams<ProofParams>,
     all: Selection,
 ) -> ApiResult<BlockProof> {
-    let Parts { amount_atomic, miner, after, limit } = query.params;
+    let ProofParams { amount_atomic, miner, after, limit } = query.params;
     let selection = all.or_miner(miner.as_deref());
     reader
         .read(query.min_index, move |view| {

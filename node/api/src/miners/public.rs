@@ -19,7 +19,7 @@ use crate::http::app::App;
 use crate::http::common::{ApiResult, unknown_miner, unknown_worker};
 use crate::http::json::SanitizedJson;
 use crate::http::parameters::path_params::{OfMiner, OfWorker, PathParams};
-use crate::http::parameters::shared::{BackInTime, ByName};
+use crate::http::parameters::shared::{ByName, NewestFirst};
 use crate::http::parameters::{QueryParams, Rows, query_params};
 use crate::http::problem::{INDEX_NOT_REACHED, Problem};
 use crate::http::reading::At;
@@ -30,8 +30,8 @@ use crate::workers::types::{WorkerDetail, WorkerHealth};
 const SESSIONS_MAX: usize = 100;
 
 query_params! {
-    /// The first miners of an order.
-    First {
+    /// The order and length of the ranking.
+    RankingParams {
         /// Ranking criterion; defaults to `hashrate`.
         by: Option<Ranking>,
         /// Maximum number of items to return.
@@ -39,21 +39,6 @@ query_params! {
     }
 }
 
-/// List miners, ordered by address.
-///
-/// Miners that opted out of public lists are omitted. A page may therefore be short even if more
-/// results exist; continue with `next_after`.
-#[utoipa::path(
-    get,
-    path = "/api/v1/miners",
-    tag = "miners",
-    params(ByName),
-    responses((
-        status = 200,
-        description = "Data as of the returned log index",
-        body = At<Page<Miner>>
-    ))
-)]
 pub(crate) async fn miners(
     State(app): State<App>,
     query: QueryParams<ByName>,
@@ -96,18 +81,6 @@ fn listed_miners(
     Ok((shown, cut_after))
 }
 
-/// Get a miner's balances, counters, payout terms and worker totals.
-#[utoipa::path(
-    get,
-    path = "/api/v1/miners/{address}",
-    tag = "miners",
-    params(OfMiner),
-    responses((
-        status = 200,
-        description = "Data as of the returned log index",
-        body = At<MinerDetail>
-    ))
-)]
 pub(crate) async fn miner(
     State(app): State<App>,
     PathParams(address): PathParams<OfMiner>,
@@ -121,18 +94,6 @@ pub(crate) async fn miner(
     found.await?.or_not_found(|| unknown_miner(&address))
 }
 
-/// List a miner's workers, ordered by name.
-#[utoipa::path(
-    get,
-    path = "/api/v1/miners/{address}/workers",
-    tag = "miners",
-    params(OfMiner, ByName),
-    responses((
-        status = 200,
-        description = "Data as of the returned log index",
-        body = At<Page<WorkerHealth>>
-    ))
-)]
 pub(crate) async fn workers(
     State(app): State<App>,
     PathParams(address): PathParams<OfMiner>,
@@ -153,20 +114,6 @@ pub(crate) async fn workers(
         .await
 }
 
-/// Get a worker's state, share counters, hashrates and sessions.
-///
-/// Only the sessions currently open on the responding node are listed.
-#[utoipa::path(
-    get,
-    path = "/api/v1/miners/{address}/workers/{worker}",
-    tag = "miners",
-    params(OfWorker),
-    responses((
-        status = 200,
-        description = "Data as of the returned log index",
-        body = At<WorkerDetail>
-    ))
-)]
 pub(crate) async fn worker(
     State(app): State<App>,
     PathParams((address, name)): PathParams<OfWorker>,
@@ -190,29 +137,12 @@ pub(crate) async fn worker(
     }))
 }
 
-/// List a miner's block rewards, newest first.
-///
-/// Rewards are calculated from the weights frozen when each block was found, so every amount can be
-/// verified. A request scans at most 1,000 blocks. The page may therefore be short or empty even if
-/// more results exist; continue with `next_before`. PPS and FPPS work is not paid per block and
-/// appears in the statement.
-#[utoipa::path(
-    get,
-    path = "/api/v1/miners/{address}/rewards",
-    tag = "miners",
-    params(OfMiner, BackInTime),
-    responses((
-        status = 200,
-        description = "Data as of the returned log index",
-        body = At<PageBack<Reward>>
-    ))
-)]
 pub(crate) async fn rewards(
     State(app): State<App>,
     PathParams(address): PathParams<OfMiner>,
-    query: QueryParams<BackInTime>,
+    query: QueryParams<NewestFirst>,
 ) -> ApiResult<PageBack<Reward>> {
-    let BackInTime { before, limit } = query.params;
+    let NewestFirst { before, limit } = query.params;
     let weights = Arc::clone(&app.weights);
     app.reader
         .read_miner(query.min_index, address, move |view, address| {
@@ -241,25 +171,11 @@ pub(crate) fn rewards_of(
     PageBack::filtered(before, limit, scan_max, read, |block| Reward::read(view, &block, &context))
 }
 
-/// List the top miners.
-///
-/// The ranking is at most ten seconds old, and reflects the log index in the response.
-#[utoipa::path(
-    get,
-    path = "/api/v1/miners/top",
-    tag = "miners",
-    params(First),
-    responses((
-        status = 200,
-        description = "Data as of the returned log index",
-        body = At<TopMiners>
-    ))
-)]
 pub(crate) async fn top_miners(
     State(app): State<App>,
-    query: QueryParams<First>,
+    query: QueryParams<RankingParams>,
 ) -> ApiResult<TopMiners> {
-    let First { by, limit } = query.params;
+    let RankingParams { by, limit } = query.params;
     let census = app.miner_stats.get(&app.reader, app.offline_after()).await?;
     let is_stale = query.min_index.is_some_and(|min_index| census.index < min_index);
     if is_stale {
@@ -278,17 +194,6 @@ pub(crate) async fn top_miners(
     Ok(At { index: census.index, ledger_time_ms: census.ledger_time_ms, value: top.await?.value })
 }
 
-/// List the responding node's rejections of a miner's workers that are not in the ledger.
-///
-/// The data comes from this node's memory, so the response has no log index. Use it to troubleshoot
-/// a miner that the ledger does not know yet.
-#[utoipa::path(
-    get,
-    path = "/api/v1/miners/{address}/refusals",
-    tag = "miners",
-    params(OfMiner),
-    responses((status = 200, description = "Live data", body = Refusals))
-)]
 pub(crate) async fn refusals(
     State(app): State<App>,
     PathParams(address): PathParams<OfMiner>,
@@ -299,24 +204,12 @@ pub(crate) async fn refusals(
     Ok(SanitizedJson(Refusals::new(node_id, workers)))
 }
 
-/// List a miner's payouts, newest first.
-#[utoipa::path(
-    get,
-    path = "/api/v1/miners/{address}/payouts",
-    tag = "miners",
-    params(OfMiner, BackInTime),
-    responses((
-        status = 200,
-        description = "Data as of the returned log index",
-        body = At<PageBack<MinerPayout>>
-    ))
-)]
 pub(crate) async fn miner_payouts(
     State(app): State<App>,
     PathParams(address): PathParams<OfMiner>,
-    query: QueryParams<BackInTime>,
+    query: QueryParams<NewestFirst>,
 ) -> ApiResult<PageBack<MinerPayout>> {
-    let BackInTime { before, limit } = query.params;
+    let NewestFirst { before, limit } = query.params;
     app.reader
         .read_miner(query.min_index, address, move |view, address| {
             let payouts = view.miner_payouts(address, before, limit + 1)?.into_iter();
@@ -328,26 +221,12 @@ pub(crate) async fn miner_payouts(
         .await
 }
 
-/// List a miner's sales to the pool, newest first.
-///
-/// These are its payments through PayPal or Stripe. Only its account can read their receipts.
-#[utoipa::path(
-    get,
-    path = "/api/v1/miners/{address}/sales",
-    tag = "miners",
-    params(OfMiner, BackInTime),
-    responses((
-        status = 200,
-        description = "Data as of the returned log index",
-        body = At<PageBack<MinerSale>>
-    ))
-)]
 pub(crate) async fn miner_sales(
     State(app): State<App>,
     PathParams(address): PathParams<OfMiner>,
-    query: QueryParams<BackInTime>,
+    query: QueryParams<NewestFirst>,
 ) -> ApiResult<PageBack<MinerSale>> {
-    let BackInTime { before, limit } = query.params;
+    let NewestFirst { before, limit } = query.params;
     app.reader
         .read_miner(query.min_index, address, move |view, address| {
             let sales = view.miner_sales(address, before, limit + 1)?;
@@ -356,18 +235,6 @@ pub(crate) async fn miner_sales(
         .await
 }
 
-/// Get a miner's earnings in the last 24 hours and on each of the last 14 days.
-#[utoipa::path(
-    get,
-    path = "/api/v1/miners/{address}/earnings",
-    tag = "miners",
-    params(OfMiner),
-    responses((
-        status = 200,
-        description = "Data as of the returned log index",
-        body = At<MinerEarnings>
-    ))
-)]
 pub(crate) async fn miner_earnings(
     State(app): State<App>,
     PathParams(address): PathParams<OfMiner>,

@@ -8,16 +8,6 @@ use crate::http::parameters::QueryParams;
 use crate::http::problem::Problem;
 use crate::http::reading::At;
 
-/// Get the network's height, difficulty, estimated hashrate and next block reward.
-///
-/// The network name and the average fees come from the ledger. All other values are live data from
-/// the responding node.
-#[utoipa::path(
-    get,
-    path = "/api/v1/network",
-    tag = "network",
-    responses((status = 200, description = "Data as of the returned log index", body = At<Network>))
-)]
 pub(crate) async fn network(
     State(app): State<App>,
     query: QueryParams,
@@ -34,19 +24,6 @@ pub(crate) async fn network(
     }))
 }
 
-/// Get the network's average transaction fees per block, with the underlying samples.
-///
-/// The ledger limits the number of samples, so the response size is limited too.
-#[utoipa::path(
-    get,
-    path = "/api/v1/network/fees",
-    tag = "network",
-    responses((
-        status = 200,
-        description = "Data as of the returned log index",
-        body = At<NetworkFees>
-    ))
-)]
 pub(crate) async fn network_fees(
     State(app): State<App>,
     query: QueryParams,

@@ -13,7 +13,6 @@ use super::rules::parse_kind;
 use super::sending::send;
 use super::types::{
     AddContact, ChangeContact, ConfirmContact, Contact, ContactAdded, ContactState, Contacts,
-    Sending,
 };
 use super::{Way, confirmation};
 use crate::accounts::{Caller, UserService};
@@ -25,19 +24,7 @@ use crate::http::private::{JsonBody, created, no_content, parse_body, uncached};
 use crate::http::problem::{self, Problem};
 use crate::http::reading::At;
 
-/// Lists the account's notification contacts and the channels that the pool offers.
-#[utoipa::path(
-    get,
-    path = "/api/v1/account/contacts",
-    tag = "notices",
-    responses((
-        status = 200,
-        description = "Data as of the returned log index",
-        body = At<Contacts>
-    )),
-    security(("cookie" = []))
-)]
-pub(super) async fn contacts(query: QueryParams, caller: Caller) -> Result<Response, Problem> {
+pub(crate) async fn contacts(query: QueryParams, caller: Caller) -> Result<Response, Problem> {
     caller.require_session()?;
     let (service, user) = (&caller.service, caller.user);
     let found = service.reader.read(query.min_index, move |view| view.notification_settings(user));
@@ -49,19 +36,7 @@ pub(super) async fn contacts(query: QueryParams, caller: Caller) -> Result<Respo
     })))
 }
 
-/// Adds a contact and sends it a verification code.
-///
-/// The contact receives nothing else until it is verified. Requires a login or step-up within the
-/// last 5 minutes.
-#[utoipa::path(
-    post,
-    path = "/api/v1/account/contacts",
-    tag = "notices",
-    request_body = AddContact,
-    responses((status = 201, description = "Added, awaiting verification", body = ContactAdded)),
-    security(("cookie" = []))
-)]
-pub(super) async fn add_contact(
+pub(crate) async fn add_contact(
     _: QueryParams,
     caller: Caller,
     body: JsonBody<AddContact>,
@@ -75,16 +50,7 @@ pub(super) async fn add_contact(
     Ok(created(index, &added))
 }
 
-/// Sends a new verification code to an unverified contact, invalidating the previous code.
-#[utoipa::path(
-    post,
-    path = "/api/v1/account/contacts/{id}/code",
-    tag = "notices",
-    params(OfContact),
-    responses((status = 200, description = "The delivery result", body = Sending)),
-    security(("cookie" = []))
-)]
-pub(super) async fn send_contact_code(
+pub(crate) async fn send_contact_code(
     PathParams(id): PathParams<OfContact>,
     _: QueryParams,
     caller: Caller,
@@ -102,17 +68,7 @@ pub(super) async fn send_contact_code(
     Ok(SanitizedJson(sending).into_response())
 }
 
-/// Verifies a contact with the code that was sent to it.
-#[utoipa::path(
-    put,
-    path = "/api/v1/account/contacts/{id}/confirmation",
-    tag = "notices",
-    params(OfContact),
-    request_body = ConfirmContact,
-    responses((status = 204, description = "Success")),
-    security(("cookie" = []))
-)]
-pub(super) async fn confirm_contact(
+pub(crate) async fn confirm_contact(
     PathParams(id): PathParams<OfContact>,
     _: QueryParams,
     caller: Caller,
@@ -130,16 +86,7 @@ pub(super) async fn confirm_contact(
     }
 }
 
-/// Immediately sends a test notification to an enabled contact.
-#[utoipa::path(
-    post,
-    path = "/api/v1/account/contacts/{id}/test",
-    tag = "notices",
-    params(OfContact),
-    responses((status = 200, description = "The delivery result", body = Sending)),
-    security(("cookie" = []))
-)]
-pub(super) async fn test_contact(
+pub(crate) async fn test_contact(
     PathParams(id): PathParams<OfContact>,
     _: QueryParams,
     caller: Caller,
@@ -164,19 +111,7 @@ pub(super) async fn test_contact(
     Ok(SanitizedJson(sending).into_response())
 }
 
-/// Enables or disables a verified contact, or mutes notification types for it.
-///
-/// Disabling a contact requires a login or step-up within the last 5 minutes.
-#[utoipa::path(
-    patch,
-    path = "/api/v1/account/contacts/{id}",
-    tag = "notices",
-    params(OfContact),
-    request_body = ChangeContact,
-    responses((status = 204, description = "Success")),
-    security(("cookie" = []))
-)]
-pub(super) async fn change_contact(
+pub(crate) async fn change_contact(
     PathParams(id): PathParams<OfContact>,
     _: QueryParams,
     caller: Caller,
@@ -196,16 +131,7 @@ pub(super) async fn change_contact(
     Ok(no_content(caller.change(Change::ChangeContact(change)).await?))
 }
 
-/// Removes a contact. Requires a login or step-up within the last 5 minutes.
-#[utoipa::path(
-    delete,
-    path = "/api/v1/account/contacts/{id}",
-    tag = "notices",
-    params(OfContact),
-    responses((status = 204, description = "Success")),
-    security(("cookie" = []))
-)]
-pub(super) async fn remove_contact(
+pub(crate) async fn remove_contact(
     PathParams(id): PathParams<OfContact>,
     _: QueryParams,
     caller: Caller,

@@ -8,30 +8,16 @@ use super::types::{Notice, NoticeState, NoticeSubject, Way};
 use crate::accounts::Caller;
 use crate::dto::PageBack;
 use crate::http::parameters::QueryParams;
-use crate::http::parameters::shared::BackInTime;
+use crate::http::parameters::shared::NewestFirst;
 use crate::http::private::uncached;
 use crate::http::problem::Problem;
-use crate::http::reading::At;
 
-/// Lists the account's notifications for all coins from the last 7 days, newest first.
-#[utoipa::path(
-    get,
-    path = "/api/v1/account/notices",
-    tag = "notices",
-    params(BackInTime),
-    responses((
-        status = 200,
-        description = "Data as of the returned log index",
-        body = At<PageBack<Notice>>
-    )),
-    security(("account" = []))
-)]
-pub(super) async fn notices(
-    query: QueryParams<BackInTime>,
+pub(crate) async fn notices(
+    query: QueryParams<NewestFirst>,
     caller: Caller,
 ) -> Result<Response, Problem> {
     caller.deny_link()?;
-    let (user, BackInTime { before, limit }) = (caller.user, query.params);
+    let (user, NewestFirst { before, limit }) = (caller.user, query.params);
     let found = caller.service.reader.read(query.min_index, move |view| {
         let rows = view.user_notifications(user, before, limit + 1)?;
         let coins = view.coins()?;

@@ -14,16 +14,7 @@ use crate::http::private::{JsonBody, no_content, parse_body};
 use crate::http::problem::Problem;
 use crate::input::{shorten, trimmed};
 
-/// Sets the time zone and quiet hours for notifications.
-#[utoipa::path(
-    put,
-    path = "/api/v1/account/notices/hours",
-    tag = "notices",
-    request_body = NoticeHours,
-    responses((status = 204, description = "Success")),
-    security(("account" = []))
-)]
-pub(super) async fn set_notice_hours(
+pub(crate) async fn set_notice_hours(
     _: QueryParams,
     caller: Caller,
     body: JsonBody<NoticeHours>,

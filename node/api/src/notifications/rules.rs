@@ -16,22 +16,9 @@ use crate::groups::params::{address, invalid_field};
 use crate::http::parameters::QueryParams;
 use crate::http::private::{JsonBody, no_content, parse_body, uncached};
 use crate::http::problem::Problem;
-use crate::http::reading::At;
 use crate::input::{shorten, trimmed};
 
-/// Returns the account's notification settings.
-#[utoipa::path(
-    get,
-    path = "/api/v1/account/notices/settings",
-    tag = "notices",
-    responses((
-        status = 200,
-        description = "Data as of the returned log index",
-        body = At<NoticeSettings>
-    )),
-    security(("account" = []))
-)]
-pub(super) async fn notice_settings(
+pub(crate) async fn notice_settings(
     query: QueryParams,
     caller: Caller,
 ) -> Result<Response, Problem> {
@@ -43,16 +30,7 @@ pub(super) async fn notice_settings(
     Ok(uncached(found.await?))
 }
 
-/// Enables or disables notification types for the account, an address, a group or a worker.
-#[utoipa::path(
-    patch,
-    path = "/api/v1/account/notices/rules",
-    tag = "notices",
-    request_body = ChangeNoticeRules,
-    responses((status = 204, description = "Success")),
-    security(("account" = []))
-)]
-pub(super) async fn change_notice_rules(
+pub(crate) async fn change_notice_rules(
     _: QueryParams,
     caller: Caller,
     body: JsonBody<ChangeNoticeRules>,

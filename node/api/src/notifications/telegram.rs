@@ -15,19 +15,7 @@ use crate::http::parameters::QueryParams;
 use crate::http::private::created;
 use crate::http::problem::{self, Problem};
 
-/// Creates a link that adds a Telegram chat as a verified contact.
-///
-/// The first chat that starts the pool's bot through the link becomes the contact. The link is valid
-/// for one day and replaces the account's previous unused link. Requires a login or step-up within
-/// the last 5 minutes.
-#[utoipa::path(
-    post,
-    path = "/api/v1/account/telegram-link",
-    tag = "notices",
-    responses((status = 201, description = "Added, awaiting the chat", body = TelegramLink)),
-    security(("cookie" = []))
-)]
-pub(super) async fn create_telegram_link(
+pub(crate) async fn create_telegram_link(
     _: QueryParams,
     caller: Caller,
 ) -> Result<Response, Problem> {

@@ -42,15 +42,7 @@ pub fn unsubscribe_url(keys: &Keyring, site_url: &str, user: u64, contact: u64) 
     format!("{}/api/v1/account/unsubscribe/{token}", site_url.trim_end_matches('/'))
 }
 
-/// Redirects to the unsubscribe confirmation page, without changing anything.
-#[utoipa::path(
-    get,
-    path = "/api/v1/account/unsubscribe/{token}",
-    tag = "notices",
-    params(OfLink),
-    responses((status = 303, description = "Redirect to the confirmation page in `Location`"))
-)]
-pub(super) async fn unsubscribe_page(
+pub(crate) async fn unsubscribe_page(
     PathParams(token): PathParams<OfLink>,
     _: QueryParams,
     service: UserService,
@@ -60,17 +52,7 @@ pub(super) async fn unsubscribe_page(
     Ok(Redirect::to(&format!("/account/unsubscribe#{token}")))
 }
 
-/// Disables the contact that an unsubscribe link belongs to (RFC 8058).
-///
-/// No login is required, and the request body is ignored.
-#[utoipa::path(
-    post,
-    path = "/api/v1/account/unsubscribe/{token}",
-    tag = "notices",
-    params(OfLink),
-    responses((status = 204, description = "The contact no longer receives notifications"))
-)]
-pub(super) async fn unsubscribe(
+pub(crate) async fn unsubscribe(
     PathParams(token): PathParams<OfLink>,
     _: QueryParams,
     service: UserService,

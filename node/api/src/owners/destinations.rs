@@ -7,10 +7,7 @@ use axum::extract::State;
 use axum::http::request::Parts;
 use axum::response::Response;
 use raftpool_ledger::command::{ChangeByOwner, Provider};
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
-use super::types::OwnerChallenge;
 use crate::accounts::key_missing;
 use crate::accounts::types::SignedText;
 use crate::http::app::App;
@@ -18,33 +15,9 @@ use crate::http::parameters::QueryParams;
 use crate::http::parameters::path_params::{OfMiner, PathParams};
 use crate::http::private::{JsonBody, no_content, parse_body, uncached};
 use crate::http::problem::Problem;
-use crate::http::reading::At;
 use crate::owners::{self, ChallengePurpose, owner_of};
 
-pub(crate) fn resources() -> OpenApiRouter<App> {
-    OpenApiRouter::new()
-        .routes(routes!(destination_challenge))
-        .routes(routes!(sign_destination))
-        .routes(routes!(remove_destination))
-}
-
-/// Create a challenge that confirms the address's payment destination.
-///
-/// The text names the destination: sign it only if that PayPal or Stripe account is yours. It can be
-/// used once, on any node, within ten minutes.
-#[utoipa::path(
-    post,
-    path = "/api/v1/miners/{address}/destination/challenge",
-    tag = "owners",
-    params(OfMiner),
-    responses((
-        status = 200,
-        description = "Data as of the returned log index",
-        body = At<OwnerChallenge>
-    )),
-    security(("session" = []))
-)]
-async fn destination_challenge(
+pub(crate) async fn destination_challenge(
     State(app): State<App>,
     PathParams(address): PathParams<OfMiner>,
     _: QueryParams,
@@ -57,20 +30,7 @@ async fn destination_challenge(
     Ok(uncached(challenge.await?))
 }
 
-/// Confirm the address's payment destination with the wallet's signature.
-///
-/// The destination takes effect once its waiting period is also over. Securing, resetting or
-/// suspending the owning account makes another signature necessary.
-#[utoipa::path(
-    put,
-    path = "/api/v1/miners/{address}/destination/signature",
-    tag = "owners",
-    params(OfMiner),
-    request_body = SignedText,
-    responses((status = 204, description = "The destination is confirmed")),
-    security(("session" = []))
-)]
-async fn sign_destination(
+pub(crate) async fn sign_destination(
     State(app): State<App>,
     PathParams(address): PathParams<OfMiner>,
     _: QueryParams,
@@ -86,18 +46,7 @@ async fn sign_destination(
     Ok(no_content(index))
 }
 
-/// Remove the address's payment destination.
-///
-/// The address is paid on chain again, with immediate effect.
-#[utoipa::path(
-    delete,
-    path = "/api/v1/miners/{address}/destination",
-    tag = "owners",
-    params(OfMiner),
-    responses((status = 204, description = "The address is paid on chain")),
-    security(("session" = []))
-)]
-async fn remove_destination(
+pub(crate) async fn remove_destination(
     State(app): State<App>,
     PathParams(address): PathParams<OfMiner>,
     _: QueryParams,

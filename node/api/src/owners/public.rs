@@ -7,13 +7,10 @@ use axum::http::HeaderMap;
 use axum::http::request::Parts;
 use axum::response::Response;
 use raftpool_ledger::command::{ChangeByOwner, MakeToken, Scheme, WorkerLabel};
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::destination_types::PaymentDestination;
 use super::types::{
-    ChangeSettings, MakeOwnToken, OpenSession, OwnTokenMade, OwnerChallenge, OwnerSettings,
-    SessionOpened, SetLabel,
+    ChangeSettings, MakeOwnToken, OpenSession, OwnTokenMade, OwnerSettings, SessionOpened, SetLabel,
 };
 use crate::http::app::App;
 use crate::http::common::ApiResult;
@@ -22,51 +19,15 @@ use crate::http::parameters::QueryParams;
 use crate::http::parameters::path_params::{OfMiner, OfMinerPayout, OfToken, OfWorker, PathParams};
 use crate::http::private::{JsonBody, created, no_content, parse_body, uncached};
 use crate::http::problem::{self, Problem};
-use crate::http::reading::At;
 use crate::incentives::readers::IncentivesReader;
 use crate::incentives::referral_code;
-use crate::incentives::types::{BindReferral, OwnReferral};
+use crate::incentives::types::BindReferral;
 use crate::issuer::NewToken;
 use crate::owners::{self, ChallengePurpose, Session, create_session, owner_of};
 use crate::payouts::readers::payment_proof;
-use crate::payouts::types::PaymentProof;
 use crate::settings::types::scheme;
 
-const BODY_BYTES_MAX: usize = 4_096;
-
-pub(crate) fn resources() -> OpenApiRouter<App> {
-    OpenApiRouter::new()
-        .routes(routes!(challenge))
-        .routes(routes!(open_session, close_session))
-        .routes(routes!(close_sessions))
-        .routes(routes!(evict_account))
-        .routes(routes!(settings, change_settings))
-        .routes(routes!(set_label))
-        .routes(routes!(make_token))
-        .routes(routes!(revoke_token))
-        .routes(routes!(referral, bind_referral))
-        .routes(routes!(payout_proof))
-        .merge(super::destinations::resources())
-        .layer(axum::extract::DefaultBodyLimit::max(BODY_BYTES_MAX))
-}
-
-/// Create a challenge for the owner of an address to sign.
-///
-/// Sign the text with the address's wallet by calling its `sign_data` RPC method with the text as a
-/// JSON string. The signed challenge can create one session, on any node, within ten minutes. The
-/// text names the site that it is for: never sign a challenge that names a different site.
-#[utoipa::path(
-    post,
-    path = "/api/v1/miners/{address}/challenge",
-    tag = "owners",
-    params(OfMiner),
-    responses((
-        status = 200,
-        description = "Data as of the returned log index",
-        body = At<OwnerChallenge>
-    ))
-)]
-async fn challenge(
+pub(crate) async fn challenge(
     State(app): State<App>,
     PathParams(address): PathParams<OfMiner>,
     _: QueryParams,
@@ -76,18 +37,7 @@ async fn challenge(
     Ok(uncached(issued.await?))
 }
 
-/// Create a session from a signed challenge.
-///
-/// The session is valid on every node for 30 minutes. Send it as a bearer token.
-#[utoipa::path(
-    post,
-    path = "/api/v1/miners/{address}/session",
-    tag = "owners",
-    params(OfMiner),
-    request_body = OpenSession,
-    responses((status = 201, description = "Session created", body = SessionOpened))
-)]
-async fn open_session(
+pub(crate) async fn open_session(
     State(app): State<App>,
     PathParams(address): PathParams<OfMiner>,
     _: QueryParams,
@@ -99,16 +49,7 @@ async fn open_session(
     Ok(created(index, &opened))
 }
 
-/// Revoke the current session.
-#[utoipa::path(
-    delete,
-    path = "/api/v1/miners/{address}/session",
-    tag = "owners",
-    params(OfMiner),
-    responses((status = 204, description = "Session revoked")),
-    security(("session" = []))
-)]
-async fn close_session(
+pub(crate) async fn close_session(
     State(app): State<App>,
     PathParams(address): PathParams<OfMiner>,
     _: QueryParams,
@@ -119,16 +60,7 @@ async fn close_session(
     Ok(no_content(index))
 }
 
-/// Revoke all sessions of the address.
-#[utoipa::path(
-    delete,
-    path = "/api/v1/miners/{address}/sessions",
-    tag = "owners",
-    params(OfMiner),
-    responses((status = 204, description = "All sessions revoked")),
-    security(("session" = []))
-)]
-async fn close_sessions(
+pub(crate) async fn close_sessions(
     State(app): State<App>,
     PathParams(address): PathParams<OfMiner>,
     _: QueryParams,
@@ -139,19 +71,7 @@ async fn close_sessions(
     Ok(no_content(index))
 }
 
-/// Revoke an account's ownership of the address.
-///
-/// This requires a session created with a wallet signature. The account continues to track the
-/// address.
-#[utoipa::path(
-    delete,
-    path = "/api/v1/miners/{address}/account",
-    tag = "owners",
-    params(OfMiner),
-    responses((status = 204, description = "No account owns the address now")),
-    security(("session" = []))
-)]
-async fn evict_account(
+pub(crate) async fn evict_account(
     State(app): State<App>,
     PathParams(address): PathParams<OfMiner>,
     _: QueryParams,
@@ -162,20 +82,7 @@ async fn evict_account(
     Ok(no_content(owners::change(&app, &session, change).await?))
 }
 
-/// Get the settings of an address.
-#[utoipa::path(
-    get,
-    path = "/api/v1/miners/{address}/settings",
-    tag = "owners",
-    params(OfMiner),
-    responses((
-        status = 200,
-        description = "Data as of the returned log index",
-        body = At<OwnerSettings>
-    )),
-    security(("session" = []))
-)]
-async fn settings(
+pub(crate) async fn settings(
     State(app): State<App>,
     PathParams(address): PathParams<OfMiner>,
     query: QueryParams,
@@ -185,19 +92,7 @@ async fn settings(
     Ok(uncached(read(&app, session, query.min_index).await?))
 }
 
-/// Update the settings of an address.
-///
-/// The fields in the request body are applied atomically.
-#[utoipa::path(
-    patch,
-    path = "/api/v1/miners/{address}/settings",
-    tag = "owners",
-    params(OfMiner),
-    request_body = ChangeSettings,
-    responses((status = 200, description = "The updated settings", body = At<OwnerSettings>)),
-    security(("session" = []))
-)]
-async fn change_settings(
+pub(crate) async fn change_settings(
     State(app): State<App>,
     PathParams(address): PathParams<OfMiner>,
     _: QueryParams,
@@ -209,17 +104,7 @@ async fn change_settings(
     change_and_read(&app, session, change).await
 }
 
-/// Set or remove a worker's label.
-#[utoipa::path(
-    put,
-    path = "/api/v1/miners/{address}/workers/{worker}/label",
-    tag = "owners",
-    params(OfWorker),
-    request_body = SetLabel,
-    responses((status = 200, description = "The updated settings", body = At<OwnerSettings>)),
-    security(("session" = []))
-)]
-async fn set_label(
+pub(crate) async fn set_label(
     State(app): State<App>,
     PathParams((address, worker)): PathParams<OfWorker>,
     _: QueryParams,
@@ -233,19 +118,7 @@ async fn set_label(
     change_and_read(&app, session, change).await
 }
 
-/// Create a mining token.
-///
-/// The token is returned only in this response.
-#[utoipa::path(
-    post,
-    path = "/api/v1/miners/{address}/tokens",
-    tag = "owners",
-    params(OfMiner),
-    request_body = MakeOwnToken,
-    responses((status = 201, description = "Token created", body = OwnTokenMade)),
-    security(("session" = []))
-)]
-async fn make_token(
+pub(crate) async fn make_token(
     State(app): State<App>,
     PathParams(address): PathParams<OfMiner>,
     _: QueryParams,
@@ -272,16 +145,7 @@ async fn make_token(
     Ok(created(index, &issued))
 }
 
-/// Revoke a mining token.
-#[utoipa::path(
-    delete,
-    path = "/api/v1/miners/{address}/tokens/{id}",
-    tag = "owners",
-    params(OfToken),
-    responses((status = 204, description = "Token revoked")),
-    security(("session" = []))
-)]
-async fn revoke_token(
+pub(crate) async fn revoke_token(
     State(app): State<App>,
     PathParams((address, revoked_token_id)): PathParams<OfToken>,
     _: QueryParams,
@@ -292,20 +156,7 @@ async fn revoke_token(
     Ok(no_content(owners::change(&app, &session, change).await?))
 }
 
-/// Get the referral status of an address, its end date and the referrer's commission.
-#[utoipa::path(
-    get,
-    path = "/api/v1/miners/{address}/referral",
-    tag = "owners",
-    params(OfMiner),
-    responses((
-        status = 200,
-        description = "Data as of the returned log index",
-        body = At<OwnReferral>
-    )),
-    security(("session" = []))
-)]
-async fn referral(
+pub(crate) async fn referral(
     State(app): State<App>,
     PathParams(address): PathParams<OfMiner>,
     query: QueryParams,
@@ -315,20 +166,7 @@ async fn referral(
     read_referral(&app, session, query.min_index).await
 }
 
-/// Apply a referral code to the address.
-///
-/// A code can be applied only once. It costs the miner nothing, because the commission is paid from
-/// the pool's fee.
-#[utoipa::path(
-    put,
-    path = "/api/v1/miners/{address}/referral",
-    tag = "owners",
-    params(OfMiner),
-    request_body = BindReferral,
-    responses((status = 200, description = "Referral code applied", body = At<OwnReferral>)),
-    security(("session" = []))
-)]
-async fn bind_referral(
+pub(crate) async fn bind_referral(
     State(app): State<App>,
     PathParams(address): PathParams<OfMiner>,
     _: QueryParams,
@@ -344,22 +182,7 @@ async fn bind_referral(
     read_referral(&app, session, Some(index)).await
 }
 
-/// Get the transaction key of a confirmed payout to the address.
-///
-/// Only coins whose chain does not show recipients have such keys.
-#[utoipa::path(
-    get,
-    path = "/api/v1/miners/{address}/payouts/{id}/proof",
-    tag = "owners",
-    params(OfMinerPayout),
-    responses((
-        status = 200,
-        description = "Data as of the returned log index",
-        body = At<PaymentProof>
-    )),
-    security(("session" = []))
-)]
-async fn payout_proof(
+pub(crate) async fn payout_proof(
     State(app): State<App>,
     PathParams((address, id)): PathParams<OfMinerPayout>,
     query: QueryParams,

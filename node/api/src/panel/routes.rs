@@ -7,7 +7,6 @@ use axum::extract::rejection::PathRejection;
 use axum::extract::{DefaultBodyLimit, OriginalUri, Path, State};
 use axum::http::{HeaderMap, Method, Uri};
 use axum::response::{IntoResponse, Redirect, Response};
-use axum::routing::get;
 use axum::{Extension, Json, Router, middleware};
 use raftpool_ledger::StateError;
 use raftpool_ledger::coin::CoinId;
@@ -16,13 +15,14 @@ use raftpool_ledger::users::has_second_factor;
 use raftpool_ledger::view::LedgerView;
 
 use super::health::evaluate;
-use super::permissions::{self, PERMISSIONS};
-use super::runbooks;
 use super::types::{Operator, PoolHealth, Runbook};
+use super::{permissions, runbooks};
 use crate::accounts::{self, Caller};
+use crate::admin::access::Effect;
 use crate::admin::{self, Admin};
 use crate::cluster::types::ClusterStatus;
 use crate::coins::split_page;
+use crate::http::endpoint;
 use crate::http::parameters::QueryParams;
 use crate::http::problem::{self, Problem};
 use crate::http::reading::At;
@@ -34,14 +34,9 @@ const PAGES: &str = "/panel";
 
 /// Returns the routes for the admin API, login and the pages.
 pub(super) fn router(admin: Admin, site: Arc<Site>) -> Router {
-    admin::resources()
-        .route(paths::OPERATOR.path(), get(operator))
-        .route(paths::OVERVIEW.path(), get(admin::overview::show))
-        .route(paths::HEALTH.path(), get(health))
-        .route(paths::RUNBOOK.path(), get(runbook))
-        .merge(admin::invitations::router())
+    endpoint::router(permissions::endpoints())
         .route_layer(middleware::from_fn(permissions::authorize))
-        .merge(accounts::login_routes::<Admin>().split_for_parts().0)
+        .merge(crate::endpoints::login_router())
         .merge(accounts::invitee::router::<Admin>())
         .fallback(move |method, OriginalUri(uri): OriginalUri, headers| {
             page(site, method, uri, headers)
@@ -51,24 +46,22 @@ pub(super) fn router(admin: Admin, site: Arc<Site>) -> Router {
         .with_state(admin)
 }
 
-/// `GET /admin/v1/operator`
-async fn operator(
+pub(crate) async fn operator(
     State(admin): State<Admin>,
     Extension(caller): Extension<Arc<Caller>>,
 ) -> Result<Json<Operator>, Problem> {
     let role = caller.record.role();
     let has_price = admin.reader.read(None, |view| view.is_price_set_in_panel());
     let has_price = has_price.await?.value;
-    let allowed = PERMISSIONS
-        .iter()
-        .filter(|permission| permission.is_change && permission.role <= role)
-        .filter(|permission| has_price || permission.path != paths::CHANGE_PRICE.path());
+    let allowed = permissions::permissions()
+        .filter(|(_, permission)| permission.effect != Effect::Read && permission.role <= role)
+        .filter(|(path, _)| has_price || *path != paths::CHANGE_PRICE.path());
     let accounts = admin.accounts.as_ref();
     Ok(Json(Operator {
         name: caller.name.clone(),
         role: role.into(),
         has_second_factor: has_second_factor(&caller.record),
-        may_post: allowed.map(|permission| permission.path.clone()).collect(),
+        may_post: allowed.map(|(path, _)| path.to_owned()).collect(),
         setting_fields: crate::settings::types::fields(&admin.coins.get(admin.coin_id)?.params),
         whole_currencies: WHOLE_CURRENCIES.to_vec(),
         site_url: accounts.and_then(|it| it.site_url()).map(str::to_owned),
@@ -76,8 +69,10 @@ async fn operator(
     }))
 }
 
-/// `GET /admin/v1/health`
-async fn health(State(admin): State<Admin>, query: QueryParams) -> Result<At<PoolHealth>, Problem> {
+pub(crate) async fn health(
+    State(admin): State<Admin>,
+    query: QueryParams,
+) -> Result<At<PoolHealth>, Problem> {
     // The status may be a second old, and an operator who has just paused payouts expects to see
     // the pause.
     let pauses = admin.reader.read(query.min_index, pauses).await?;
@@ -101,8 +96,9 @@ fn pauses(view: &LedgerView<'_>) -> Result<BTreeMap<CoinId, String>, StateError>
     Ok(reasons)
 }
 
-/// `GET /admin/v1/runbooks/{name}`
-async fn runbook(name: Result<Path<String>, PathRejection>) -> Result<Json<Runbook>, Problem> {
+pub(crate) async fn runbook(
+    name: Result<Path<String>, PathRejection>,
+) -> Result<Json<Runbook>, Problem> {
     let text = name.ok().and_then(|Path(name)| runbooks::text_of(&name));
     let text = text.ok_or_else(|| Problem::new(problem::UNKNOWN_PATH, "runbook not found"))?;
     Ok(Json(Runbook { markdown: text.into() }))

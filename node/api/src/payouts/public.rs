@@ -8,9 +8,8 @@ use crate::dto::enums::PayoutStage;
 use crate::http::app::App;
 use crate::http::common::ApiResult;
 use crate::http::parameters::path_params::{OfPayout, PathParams};
-use crate::http::parameters::shared::BackInTime;
+use crate::http::parameters::shared::NewestFirst;
 use crate::http::parameters::{QueryParams, query_params};
-use crate::http::reading::At;
 use crate::miners::privacy::{listed, redact_payout};
 
 /// Maximum number of payouts that one filtered request scans.
@@ -21,25 +20,10 @@ query_params! {
     PayoutsPage {
         /// Return only payouts with this status.
         status: Option<PayoutStage>,
-        ..page: BackInTime
+        ..page: NewestFirst
     }
 }
 
-/// List payouts, newest first.
-///
-/// A filtered request scans at most 500 payouts. The page may therefore be short or empty even if
-/// more results exist; continue with `next_before`.
-#[utoipa::path(
-    get,
-    path = "/api/v1/payouts",
-    tag = "payouts",
-    params(PayoutsPage),
-    responses((
-        status = 200,
-        description = "Data as of the returned log index",
-        body = At<PageBack<PayoutSummary>>
-    ))
-)]
 pub(crate) async fn payouts(
     State(app): State<App>,
     query: QueryParams<PayoutsPage>,
@@ -59,20 +43,6 @@ pub(crate) async fn payouts(
         .await
 }
 
-/// Get a payout with its transfers and signed transactions.
-///
-/// Transfers to hidden miners are omitted; `payees` and the totals include them.
-#[utoipa::path(
-    get,
-    path = "/api/v1/payouts/{id}",
-    tag = "payouts",
-    params(OfPayout),
-    responses((
-        status = 200,
-        description = "Data as of the returned log index",
-        body = At<PayoutDetail>
-    ))
-)]
 pub(crate) async fn payout(
     State(app): State<App>,
     PathParams(id): PathParams<OfPayout>,

@@ -12,20 +12,8 @@ use crate::cluster::node_types::Node;
 use crate::http::app::App;
 use crate::http::common::ApiResult;
 use crate::http::parameters::QueryParams;
-use crate::http::reading::At;
 use crate::miners::privacy::redact;
 
-/// Get the pool's settings, balances and counters, and the state of the responding node.
-#[utoipa::path(
-    get,
-    path = "/api/v1/pool",
-    tag = "pool",
-    responses((
-        status = 200,
-        description = "Data as of the returned log index",
-        body = At<PoolAndNode>
-    ))
-)]
 pub(crate) async fn pool(State(app): State<App>, query: QueryParams) -> ApiResult<PoolAndNode> {
     let (cache, min_index) = (Arc::clone(&app.pool), query.min_index);
     let mut info = app.live.node();
@@ -45,32 +33,10 @@ pub(crate) async fn pool(State(app): State<App>, query: QueryParams) -> ApiResul
     }))
 }
 
-/// Get the outcomes of found blocks, grouped by how far their template was behind.
-///
-/// The ledger limits the number of blocks included, so the cost of this request is limited too.
-#[utoipa::path(
-    get,
-    path = "/api/v1/pool/lateness",
-    tag = "pool",
-    responses((
-        status = 200,
-        description = "Data as of the returned log index",
-        body = At<Lateness>
-    ))
-)]
 pub(crate) async fn lateness(State(app): State<App>, query: QueryParams) -> ApiResult<Lateness> {
     app.reader.read(query.min_index, |view| Ok(Lateness::from(view.block_delays()?))).await
 }
 
-/// Get the effort and luck of recent blocks.
-///
-/// Values are not rescaled: an effort of "1.000000" is the expected work of a block.
-#[utoipa::path(
-    get,
-    path = "/api/v1/pool/effort",
-    tag = "pool",
-    responses((status = 200, description = "Data as of the returned log index", body = At<Effort>))
-)]
 pub(crate) async fn effort(State(app): State<App>, query: QueryParams) -> ApiResult<Effort> {
     app.reader.read(query.min_index, Effort::read).await
 }

@@ -8,50 +8,33 @@ use super::types::Series;
 use crate::http::app::App;
 use crate::http::common::{ApiResult, unknown_miner, unknown_worker};
 use crate::http::parameters::path_params::{OfMiner, PathParams};
-use crate::http::parameters::shared::Stretch;
+use crate::http::parameters::shared::SeriesRange;
 use crate::http::parameters::{QueryParams, query_params};
-use crate::http::reading::At;
 
 query_params! {
-    /// A stretch of a miner's series.
-    MinersStretch {
+    /// The worker and time range of a miner's series.
+    MinerSeriesParams {
         /// Return data for this worker only.
         worker: Option<String>,
-        ..stretch: Stretch
+        ..range: SeriesRange
     }
 }
 
-/// Get a time series of the pool's work.
-#[utoipa::path(
-    get,
-    path = "/api/v1/pool/series",
-    tag = "pool",
-    params(Stretch),
-    responses((status = 200, description = "Data as of the returned log index", body = At<Series>))
-)]
 pub(crate) async fn pool_series(
     State(app): State<App>,
-    request_query: QueryParams<Stretch>,
+    request_query: QueryParams<SeriesRange>,
 ) -> ApiResult<Series> {
     let query = request_query.params.query();
     app.reader.read(request_query.min_index, move |view| Series::of_pool(view, query)).await
 }
 
-/// Get a time series of the work of a miner or one of its workers.
-#[utoipa::path(
-    get,
-    path = "/api/v1/miners/{address}/series",
-    tag = "miners",
-    params(OfMiner, MinersStretch),
-    responses((status = 200, description = "Data as of the returned log index", body = At<Series>))
-)]
 pub(crate) async fn miner_series(
     State(app): State<App>,
     PathParams(address): PathParams<OfMiner>,
-    request_query: QueryParams<MinersStretch>,
+    request_query: QueryParams<MinerSeriesParams>,
 ) -> ApiResult<Series> {
-    let MinersStretch { worker, stretch } = request_query.params;
-    let query = stretch.query();
+    let MinerSeriesParams { worker, range } = request_query.params;
+    let query = range.query();
     let (wanted, name) = (address.clone(), worker.clone());
     let found = app.reader.read(request_query.min_index, move |view| {
         let spans = match &name {
@@ -72,7 +55,7 @@ pub(crate) async fn miner_series(
     })
 }
 
-impl Stretch {
+impl SeriesRange {
     /// Converts the parameters to a ledger query.
     pub(crate) fn query(&self) -> SeriesQuery {
         SeriesQuery {

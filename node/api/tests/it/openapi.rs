@@ -2,16 +2,16 @@
 //! each endpoint against it.
 
 use raftpool_testkit::assert_up_to_date;
-use serde_json::Value;
+use serde_json::{Value, json};
 
-use crate::support::TestPool;
+use crate::support::{ALICE, TestPool};
 
 /// The document is the dashboard's contract. An undocumented API change could break a page that
 /// shows users their balances (P8).
 #[test]
 fn committed_openapi_document_is_up_to_date() {
     let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../dashboard/openapi.json");
-    assert_up_to_date(path, &raftpool_api::openapi_json());
+    assert_up_to_date(path, raftpool_api::openapi_json());
 }
 
 #[tokio::test]
@@ -35,6 +35,32 @@ async fn document_is_served_with_unique_operation_ids() -> anyhow::Result<()> {
         }
     }
     assert!(names.len() >= 21, "{names:?}");
+    Ok(())
+}
+
+/// The endpoint table only documents authentication, and each handler must enforce it.
+#[tokio::test]
+async fn operations_that_document_authentication_reject_anonymous_requests() -> anyhow::Result<()> {
+    let pool = TestPool::with_accounts().await?;
+    let document: Value = serde_json::from_str(raftpool_api::openapi_json())?;
+    let mut checked = 0;
+    for (template, item) in document["paths"].as_object().expect("paths") {
+        // The ID is valid both as a number and as 16 hex digits.
+        let path = template.replace("{id}", "1000000000000000");
+        let path = path.replace("{address}", ALICE).replace("{worker}", "rig");
+        for (method, operation) in item.as_object().expect("operations") {
+            let expected = match operation["security"][0].as_object() {
+                None => continue,
+                Some(schemes) if schemes.contains_key("session") => "session_required",
+                Some(_) => "login_required",
+            };
+            let body = operation.get("requestBody").map_or(Value::Null, |_| json!({}));
+            let reply = pool.browser().request(method.to_uppercase().parse()?, &path, body).await?;
+            assert_eq!(reply.code(), expected, "{method} {template}: {}", reply.body);
+            checked += 1;
+        }
+    }
+    assert!(checked > 60, "{checked}");
     Ok(())
 }
 

@@ -5,6 +5,7 @@ use axum::extract::{FromRequestParts, Path};
 use axum::http::request::Parts;
 use raftpool_ledger::tokens::TOKEN_ID_BYTES;
 use serde::de::DeserializeOwned;
+use utoipa::openapi::path::Parameter;
 
 use super::kinds::{Address, ParamValue, pattern_schema};
 use crate::dto::number::parse_hash;
@@ -25,6 +26,9 @@ pub(crate) trait PathSpec {
     type Value;
 
     fn read(text: Self::Raw) -> Result<Self::Value, Problem>;
+
+    /// Returns the OpenAPI descriptions of the parameters.
+    fn document() -> Vec<Parameter>;
 }
 
 impl<S: Send + Sync, T: PathSpec> FromRequestParts<S> for PathParams<T> {
@@ -56,12 +60,8 @@ macro_rules! path_params {
             fn read(text: $text) -> Result<$value, $crate::http::problem::Problem> {
                 $read(text)
             }
-        }
 
-        impl utoipa::IntoParams for $name {
-            fn into_params(
-                _: impl Fn() -> Option<utoipa::openapi::path::ParameterIn>,
-            ) -> Vec<utoipa::openapi::path::Parameter> {
+            fn document() -> Vec<utoipa::openapi::path::Parameter> {
                 vec![$($crate::http::parameters::describe_param(
                     stringify!($part),
                     utoipa::openapi::path::ParameterIn::Path,
@@ -81,7 +81,7 @@ path_params! {
         /// The miner's address.
         address: Address::param_schema(),
     }
-    /// One worker: of whom, and its name.
+    /// One of a miner's workers.
     OfWorker: (String, String) as (String, String) = worker {
         /// The miner's address.
         address: Address::param_schema(),
@@ -125,7 +125,7 @@ path_params! {
         /// The referral code.
         code: pattern_schema("^[0-9A-Za-z]{8,16}$", None),
     }
-    /// One token: of whom, and its id.
+    /// One of a miner's tokens.
     OfToken: (String, String) as (String, Vec<u8>) = token {
         /// The miner's address.
         address: Address::param_schema(),

@@ -5,7 +5,7 @@ use raftpool_ledger::series::Step;
 use super::{Address, Cursor, Rows, query_params};
 
 query_params! {
-    /// A page of a list by name.
+    /// A page of a list that is ordered by name.
     ByName {
         /// Pagination cursor: the `next_after` value of the previous page.
         after: Option<Cursor>,
@@ -15,8 +15,8 @@ query_params! {
 }
 
 query_params! {
-    /// A page of a list back in time.
-    BackInTime {
+    /// A page of a list that starts with the newest item.
+    NewestFirst {
         /// Pagination cursor: the `next_before` value of the previous page.
         before: Option<u64>,
         /// Maximum number of items to return.
@@ -25,8 +25,8 @@ query_params! {
 }
 
 query_params! {
-    /// A page of the parts of a block, or of one that would be found now.
-    Parts {
+    /// A page of a block's actual or simulated distribution.
+    ProofParams {
         /// Block amount to assume for the calculation, in atomic units.
         amount_atomic: Option<u64>,
         /// Return only this miner's portion, even if the miner is hidden.
@@ -39,8 +39,8 @@ query_params! {
 }
 
 query_params! {
-    /// A stretch of a series.
-    Stretch {
+    /// The step and time range of a series.
+    SeriesRange {
         /// Interval length; defaults to `hour`.
         step: Option<Step>,
         /// Return only data from this time onwards, in milliseconds since the Unix epoch.
