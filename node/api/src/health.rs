@@ -15,7 +15,7 @@ use axum::http::{StatusCode, Uri};
 use axum::response::{IntoResponse, Response};
 
 use crate::cluster::node_info::Condition;
-use crate::cluster::node_types::{ConditionState, Readiness};
+use crate::cluster::node_types::Readiness;
 use crate::http::parameters::RawParams;
 use crate::http::problem::Problem;
 
@@ -50,7 +50,7 @@ fn respond_livez(checks: &Arc<Checks>, uri: &Uri) -> Result<Response, Problem> {
         return Ok(verbose_response("livez", &[liveness]));
     }
     let status = status_of(liveness.met);
-    Ok((status, Json(ConditionState::from(liveness))).into_response())
+    Ok((status, Json(liveness)).into_response())
 }
 
 /// `GET /readyz` on the private listener.

@@ -5,57 +5,14 @@ pub(crate) mod admin;
 pub mod admin_types;
 pub(crate) mod public;
 pub(crate) mod readers;
-pub(crate) mod reconcile;
-pub mod reconcile_types;
+pub mod reconcile;
 pub mod types;
 
 use raftpool_ledger::cluster::BoxFuture;
-use raftpool_ledger::command::ExecutedSpend;
+use raftpool_payout::{Payment, Reconciliation, Statements};
 
-use crate::finance::import_types::PastPayments;
+use crate::finance::import::PastPayments;
 use crate::payouts::admin_types::{NonceInsight, Simulation};
-use crate::payouts::reconcile_types::{StatedTransfer, UncertainTransfer};
-
-/// The differences between the ledger and the chain, before they are recorded.
-#[derive(Debug, Clone, Default)]
-pub struct ReconciliationReport {
-    /// Reasons that the differences cannot be recorded now. Empty if they can.
-    pub problems: Vec<String>,
-    /// Transactions that are missing from the ledger, in ascending nonce order.
-    pub spends: Vec<ExecutedSpend>,
-    /// Transfers of those transactions whose payees are guessed or unknown, each with its
-    /// transaction hash.
-    pub uncertain: Vec<(Vec<u8>, UncertainTransfer)>,
-    /// Errors and omissions in the operator's statements. Nothing may be recorded unless this is
-    /// empty.
-    pub payee_problems: Vec<String>,
-    /// Descriptions of transactions that used a nonce without paying anyone.
-    pub non_payments: Vec<String>,
-    /// The first nonce that the ledger considers unused.
-    pub ledger_nonce: u64,
-    /// The account's next nonce at the stable height.
-    pub stable_nonce: u64,
-    /// The account's next nonce at the chain tip.
-    pub top_nonce: u64,
-    /// The height up to which the chain is final.
-    pub stable_height: u64,
-    /// The topoheight up to which the chain is final.
-    pub stable_topoheight: u64,
-    /// The wallet's balance.
-    pub wallet_atomic: u64,
-    /// The total that the ledger owes to miners.
-    pub owed_atomic: u128,
-}
-
-/// The chain's payment for a found block, according to this node's daemons.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct BlockPayment {
-    /// The reward plus fees.
-    pub amount_atomic: u64,
-    /// The fee portion of the amount.
-    pub fees_atomic: u64,
-    pub topoheight: u64,
-}
 
 /// A block's mining time and network difficulty, according to this node's daemons.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -92,16 +49,15 @@ pub trait PayoutInspector: Send + Sync + 'static {
     /// Returns a message for the operator if the comparison is not possible.
     fn reconciliation(
         &self,
-        paid: Vec<StatedTransfer>,
-        write_off: Vec<String>,
-    ) -> BoxFuture<'_, Result<ReconciliationReport, String>>;
+        statements: Statements,
+    ) -> BoxFuture<'_, Result<Reconciliation, String>>;
 
     /// Returns the chain's final payment for a recorded block. Proposes nothing.
     ///
     /// # Errors
     ///
     /// Returns a message for the operator if the block is not stable or the daemons disagree.
-    fn block_payment(&self, hash: [u8; 32]) -> BoxFuture<'_, Result<BlockPayment, String>>;
+    fn block_payment(&self, hash: [u8; 32]) -> BoxFuture<'_, Result<Payment, String>>;
 
     /// Returns the origin of any block on the chain.
     ///

@@ -22,7 +22,7 @@ use crate::wait_reason::WaitReason;
 pub use payees::{Statements, UncertainTransfer};
 
 /// The differences between the ledger and the chain.
-#[derive(Debug, Clone, PartialEq)]
+#[derive(Debug, Clone, Default, PartialEq)]
 pub struct Reconciliation {
     /// Reasons the result cannot be recorded now. Empty if it can.
     pub problems: Vec<String>,

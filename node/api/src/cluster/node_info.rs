@@ -1,5 +1,7 @@
 //! Runtime state of the node process, which the node provides to the API.
 
+use serde::Serialize;
+
 use super::node_types::Daemon;
 use crate::miners::rejection_types::RefusedWorker;
 use crate::workers::types::Session;
@@ -54,8 +56,8 @@ pub struct PoolMetadata {
     pub difficulty_range: Option<(u64, u64)>,
 }
 
-/// The result of a health check.
-#[derive(Debug, Clone, PartialEq, Eq)]
+/// The result of a health check, as `/livez` and `/readyz` return it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Condition {
     /// Short name in snake case, stable across nodes and releases.
     pub name: &'static str,

@@ -71,19 +71,7 @@ pub struct Template {
 pub struct Readiness {
     /// Whether all conditions other than hints are met.
     pub ready: bool,
-    pub conditions: Vec<ConditionState>,
-}
-
-/// A readiness or liveness condition.
-#[derive(Debug, Serialize)]
-pub struct ConditionState {
-    /// Name in snake case.
-    pub name: &'static str,
-    pub met: bool,
-    /// The observed state.
-    pub detail: String,
-    /// Whether the condition is advisory and does not affect readiness.
-    pub is_hint: bool,
+    pub conditions: Vec<Condition>,
 }
 
 impl Node {
@@ -115,16 +103,6 @@ impl Node {
 
 impl From<Vec<Condition>> for Readiness {
     fn from(conditions: Vec<Condition>) -> Self {
-        Self {
-            ready: conditions.iter().all(Condition::is_satisfied),
-            conditions: conditions.into_iter().map(ConditionState::from).collect(),
-        }
-    }
-}
-
-impl From<Condition> for ConditionState {
-    fn from(condition: Condition) -> Self {
-        let Condition { name, met, detail, is_hint } = condition;
-        Self { name, met, detail, is_hint }
+        Self { ready: conditions.iter().all(Condition::is_satisfied), conditions }
     }
 }

@@ -8,8 +8,7 @@ use super::account_types::{AccountAmount, AccountsAndReserve};
 use super::types::Reserve;
 use crate::admin::types::Source;
 use crate::dto::Decimal;
-use crate::payouts::ReconciliationReport;
-use crate::payouts::reconcile_types::{PaidTo, Reconciliation, Spend, UncertainTransfer};
+use crate::payouts::reconcile::{PaidTo, Reconciliation, Spend, UncertainTransfer};
 
 impl AccountsAndReserve {
     pub(crate) fn read(view: &LedgerView<'_>, source: Source) -> Result<Self, StateError> {
@@ -45,7 +44,7 @@ impl Reserve {
 impl Reconciliation {
     pub(crate) fn new(
         view: &LedgerView<'_>,
-        report: ReconciliationReport,
+        report: raftpool_payout::Reconciliation,
     ) -> Result<Self, StateError> {
         let spends = report.spends.into_iter();
         Ok(Self {
@@ -69,10 +68,16 @@ impl Spend {
     fn new(
         view: &LedgerView<'_>,
         spend: ExecutedSpend,
-        uncertain: &[(Vec<u8>, UncertainTransfer)],
+        uncertain: &[raftpool_payout::UncertainTransfer],
     ) -> Result<Self, StateError> {
-        let own = uncertain.iter().filter(|(hash, _)| *hash == spend.tx_hash);
-        let uncertain = Vec::from_iter(own.map(|(_, transfer)| transfer.clone()));
+        let own = uncertain.iter().filter(|transfer| transfer.tx_hash == spend.tx_hash);
+        let uncertain = Vec::from_iter(own.cloned().map(|transfer| UncertainTransfer {
+            address: transfer.entry.address,
+            data: transfer.entry.data.unwrap_or_default(),
+            amount_atomic: transfer.entry.amount_atomic.into(),
+            guess: transfer.guess,
+            candidates: transfer.candidates,
+        }));
         let unknown = uncertain.iter().filter(|it| it.guess.is_none());
         let unknown_atomic = unknown.map(|it| it.amount_atomic.0).reduce(u128::saturating_add);
         let mut payees = Vec::new();

@@ -1,28 +1,116 @@
 //! Compares a restored ledger with the chain and the wallet, and records the missing payouts.
 
 use axum::extract::State;
-use axum::routing::get;
-use axum::{Extension, Router};
-use raftpool_ledger::command::ReconcilePayouts;
 use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::{self, ReconcilePayouts};
+use raftpool_payout::Statements;
+use serde::{Deserialize, Serialize};
 
-use super::reconcile_types::{ReconcileRequest, Reconciliation, StatedTransfer};
-use crate::admin::body::{AdminResult, JsonBody, body_address, parse_body};
-use crate::admin::changes::{Admin, Author, Peer};
+use crate::admin::body::{AdminResult, Authored, body_address};
+use crate::admin::changes::Admin;
 use crate::admin::types::Changed;
+use crate::dto::Decimal;
 use crate::dto::enums::ChangeKind;
 use crate::http::parameters::QueryParams;
 use crate::http::problem::{self, Problem};
 use crate::http::reading::At;
-use crate::paths;
-use crate::payouts::ReconciliationReport;
 
-pub(crate) fn router() -> Router<Admin> {
-    Router::new().route(paths::RECONCILIATION.path(), get(preview).post(reconcile))
+/// Request body for `POST /admin/v1/payouts/reconciliation`.
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct ReconcileRequest {
+    #[serde(default)]
+    pub author: String,
+    pub reason: String,
+    /// Transfers whose payees are unknown or were guessed incorrectly.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub paid: Vec<StatedTransfer>,
+    /// Hashes of transactions without known transfers, to record without charging any miner.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub write_off: Vec<String>,
 }
 
-/// `GET /admin/v1/payouts/reconciliation`
-async fn preview(
+/// A transfer specified by the operator.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct StatedTransfer {
+    pub tx_hash: String,
+    /// The payee's address.
+    pub address: String,
+    /// Amount that the payee received.
+    pub amount_atomic: Decimal,
+}
+
+/// Response of `GET /admin/v1/payouts/reconciliation`.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct Reconciliation {
+    /// Whether a reconciliation is required before payouts can resume.
+    pub is_wanted: bool,
+    /// Reasons why the reconciliation cannot be recorded now; empty if it can.
+    pub problems: Vec<String>,
+    /// The first nonce that the ledger has not recorded as used.
+    pub books_nonce: u64,
+    /// The account's next nonce at the stable topoheight.
+    pub stable_nonce: u64,
+    /// The account's next nonce at the tip of the chain.
+    pub top_nonce: u64,
+    /// Topoheight up to which the chain is final.
+    pub stable_topoheight: u64,
+    /// Wallet balance.
+    pub wallet_atomic: Decimal,
+    /// Total owed to miners before the reconciliation.
+    pub owed_atomic: Decimal,
+    /// Transactions missing from the ledger, in ascending order of nonce.
+    pub spends: Vec<Spend>,
+    /// Descriptions of transactions that used a nonce but paid no one, and so need no ledger entry.
+    #[serde(default)]
+    pub unbooked: Vec<String>,
+}
+
+/// A transaction that is missing from the ledger.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct Spend {
+    pub nonce: u64,
+    pub tx_hash: String,
+    /// Topoheight of the block that executed the transaction.
+    pub topoheight: u64,
+    /// Network fee.
+    pub fee_atomic: Decimal,
+    /// Amount sent to unknown payees, which the operator must specify.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub unexplained_atomic: Option<Decimal>,
+    /// The payees, including guessed ones.
+    pub payees: Vec<PaidTo>,
+    /// Transfers whose payees are guessed or unknown.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub uncertain: Vec<UncertainTransfer>,
+}
+
+/// A transfer to an integrated address that the wallet's history does not identify.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct UncertainTransfer {
+    /// The plain address.
+    pub address: String,
+    /// The integrated data as JSON text; `null` if the wallet cannot read it.
+    pub data: String,
+    pub amount_atomic: Decimal,
+    /// The address that is charged unless the operator specifies another; null if the operator must
+    /// specify one.
+    pub guess: Option<String>,
+    /// Some possible payees, if there is no guess.
+    pub candidates: Vec<String>,
+}
+
+/// A payee of a [`Spend`].
+#[derive(Debug, Serialize, Deserialize)]
+pub struct PaidTo {
+    pub address: String,
+    pub amount_atomic: Decimal,
+    /// Ledger balance before the reconciliation; null if the address is not in the ledger.
+    pub balance_atomic: Option<Decimal>,
+}
+
+pub(crate) async fn preview(
     State(admin): State<Admin>,
     params: QueryParams,
 ) -> AdminResult<At<Reconciliation>> {
@@ -31,15 +119,12 @@ async fn preview(
     admin.reader.read(params.min_index, read).await
 }
 
-/// `POST /admin/v1/payouts/reconciliation`
-async fn reconcile(
+pub(crate) async fn reconcile(
     State(admin): State<Admin>,
-    Extension(peer): Extension<Peer>,
-    body: JsonBody<ReconcileRequest>,
+    Authored(author, request): Authored<ReconcileRequest>,
 ) -> AdminResult<Changed> {
-    let ReconcileRequest { author, reason, mut paid, write_off } = parse_body(body)?;
-    let author = Author::new(author, &reason, peer)?;
-    let _turn = admin.turn().await?;
+    let ReconcileRequest { reason, mut paid, write_off, .. } = request;
+    let _lock = admin.lock_changes().await?;
     for transfer in &mut paid {
         transfer.address = body_address(&admin, &transfer.address)?;
     }
@@ -70,7 +155,12 @@ async fn compare_with_chain(
     admin: &Admin,
     paid: Vec<StatedTransfer>,
     write_off: Vec<String>,
-) -> AdminResult<ReconciliationReport> {
-    let found = admin.payouts.reconciliation(paid, write_off).await;
+) -> AdminResult<raftpool_payout::Reconciliation> {
+    let paid = paid.into_iter().map(|StatedTransfer { tx_hash, address, amount_atomic }| {
+        let amount_atomic = u64::try_from(amount_atomic.0).unwrap_or(u64::MAX);
+        (tx_hash, command::PaidTo { address, amount_atomic })
+    });
+    let statements = Statements { paid: paid.collect(), write_off };
+    let found = admin.payouts.reconciliation(statements).await;
     found.map_err(|error| Problem::new(problem::NOT_RECONCILED, error))
 }

@@ -16,12 +16,13 @@ use raftpool_api::dto::payout_rules::{NonceInsight, Simulation};
 use raftpool_api::dto::rejection::RefusedWorker;
 use raftpool_api::dto::worker::Session;
 use raftpool_api::{
-    BlockPayment, BuildInfo, ClusterControl, Condition, DrainControl, LocalBans, MemberChangeError,
+    BuildInfo, ClusterControl, Condition, DrainControl, LocalBans, MemberChangeError,
     MemberChangeStatus, NodeInfo, NodeInfoSource, PayoutInfo, PayoutInspector, TemplateInfo,
     TokenIssuer,
 };
 use raftpool_ledger::cluster::{BoxFuture, ReadError};
 use raftpool_ledger::testing::MemoryCluster;
+use raftpool_payout::{Payment, Reconciliation, Statements};
 use raftpool_testkit::ClusterHooks;
 use serde_json::json;
 use tokio::sync::watch;
@@ -258,12 +259,8 @@ impl PayoutInspector for TestPayouts {
         nonce.clone()
     }
 
-    fn reconciliation(
-        &self,
-        _: Vec<raftpool_api::dto::reconcile::StatedTransfer>,
-        _: Vec<String>,
-    ) -> BoxFuture<'_, Result<raftpool_api::ReconciliationReport, String>> {
-        Box::pin(async { Ok(raftpool_api::ReconciliationReport::default()) })
+    fn reconciliation(&self, _: Statements) -> BoxFuture<'_, Result<Reconciliation, String>> {
+        Box::pin(async { Ok(Reconciliation::default()) })
     }
 
     fn simulate(&self) -> BoxFuture<'_, Result<Simulation, String>> {
@@ -283,10 +280,10 @@ impl PayoutInspector for TestPayouts {
         Box::pin(async { simulation })
     }
 
-    fn block_payment(&self, hash: [u8; 32]) -> BoxFuture<'_, Result<BlockPayment, String>> {
+    fn block_payment(&self, hash: [u8; 32]) -> BoxFuture<'_, Result<Payment, String>> {
         let payment = match hash[0] {
             0 => Err("it is not stable yet".to_owned()),
-            _ => Ok(BlockPayment {
+            _ => Ok(Payment {
                 amount_atomic: 6_000_000_000,
                 fees_atomic: 5_950_000_000,
                 topoheight: 390,
