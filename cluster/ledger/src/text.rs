@@ -55,6 +55,11 @@ pub fn is_hidden(character: char) -> bool {
     character.is_control() || HIDDEN.iter().any(is_in_range)
 }
 
+/// Trims whitespace and invisible characters.
+pub fn trimmed(text: &str) -> &str {
+    text.trim_matches(|character: char| character.is_whitespace() || is_hidden(character))
+}
+
 /// Returns whether a character is allowed in a worker name. Worker names are displayed without
 /// escaping.
 pub fn is_worker_char(character: char) -> bool {
@@ -114,9 +119,25 @@ pub fn duration(duration_ms: u64) -> String {
     }
 }
 
+/// Formats the age of a timestamp. Ages of a minute or more are rounded down to whole minutes.
+pub fn ago(time_ms: u64, now_ms: u64) -> String {
+    let age_ms = match now_ms.saturating_sub(time_ms) {
+        age_ms @ 0..60_000 => age_ms,
+        age_ms => age_ms - age_ms % 60_000,
+    };
+    format!("{} ago", duration(age_ms))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn ages_are_in_whole_minutes_from_one_minute_on() {
+        assert_eq!(ago(0, 59_999), "59 seconds ago");
+        assert_eq!(ago(0, 1_000_000), "16 minutes ago");
+        assert_eq!(ago(5_000, 0), "0 seconds ago");
+    }
 
     #[test]
     fn durations_have_at_most_two_adjacent_units() {

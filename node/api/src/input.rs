@@ -7,15 +7,11 @@
 
 use raftpool_ledger::settings::ADDRESS_BYTES_MAX;
 use raftpool_ledger::text::is_hidden;
+pub use raftpool_ledger::text::trimmed;
 
 /// Maximum number of digits on either side of the decimal point, which is more than any amount has.
 const DIGITS_MAX: usize = 38;
 const GROUP_DIGITS: usize = 3;
-
-/// Trims whitespace and invisible characters.
-pub fn trimmed(text: &str) -> &str {
-    text.trim_matches(|character: char| character.is_whitespace() || is_hidden(character))
-}
 
 /// Removes all whitespace and invisible characters, for values that cannot contain any, such as an
 /// address that was wrapped over two lines.

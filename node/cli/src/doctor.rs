@@ -41,7 +41,7 @@ pub(crate) async fn examine(config: &Config, config_file: &Path) -> anyhow::Resu
     findings.extend(names::examine(config).await);
     findings.extend(storage::examine(config).await);
     for coin in config.coins() {
-        for mut finding in coin.kind.diagnose(&coin).await {
+        for mut finding in coin.kind.diagnose(&coin.chain()).await {
             finding.subject = coin.key(&finding.subject);
             findings.push(finding);
         }

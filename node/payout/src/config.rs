@@ -5,61 +5,93 @@
 
 use std::time::Duration;
 
+use raftpool_config::forms::milliseconds;
 use raftpool_ledger::command::Provider;
 use raftpool_ledger::network::SAMPLE_BLOCKS_MAX;
+use schemars::JsonSchema;
+use serde::Deserialize;
 
 use crate::StartError;
 
-/// Node-local configuration of the control loops.
-#[derive(Debug, Clone, PartialEq, Eq)]
+/// The `[payout]` section, followed by the limits that operators cannot change.
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
 pub struct PayoutConfig {
-    /// Interval between chain polls when nothing else wakes a control loop.
+    /// Interval for polling the chain when no event triggers a check.
+    #[serde(rename = "step_interval_ms", with = "milliseconds")]
+    #[schemars(with = "u64")]
     pub step_interval: Duration,
-    /// Minimum interval between steps triggered by ledger changes.
-    pub wake_debounce: Duration,
-    /// Heights past stability before an unordered or unknown block may be orphaned.
+    /// Interval between rebroadcasts of the same transaction.
+    #[serde(rename = "resend_interval_ms", with = "milliseconds")]
+    #[schemars(with = "u64")]
+    pub resend_interval: Duration,
+    /// Delay before a failed operation is retried.
+    #[serde(rename = "retry_interval_ms", with = "milliseconds")]
+    #[schemars(with = "u64")]
+    pub retry_interval: Duration,
+    /// Minimum interval between two observations of the chain for them to count separately, when a
+    /// decision requires several that agree.
+    #[serde(rename = "observation_interval_ms", with = "milliseconds")]
+    #[schemars(with = "u64")]
+    pub observation_gap: Duration,
+    /// Number of heights past stability before an unordered or unknown block can be marked as
+    /// orphaned.
     pub orphan_margin_heights: u64,
+
+    /// Minimum interval between steps triggered by ledger changes.
+    #[serde(skip)]
+    pub wake_debounce: Duration,
     /// Consecutive observations of a missing block before it is orphaned.
+    #[serde(skip)]
     pub orphan_observations: u32,
     /// Consecutive observations of a slot used by an unknown transaction before payouts are paused.
+    #[serde(skip)]
     pub foreign_observations: u32,
-    /// Minimum time between two observations for them to count separately.
-    pub observation_gap: Duration,
     /// Number of stable blocks summarized by one published network sample. Must be 1 to 1440, and
     /// the same on all nodes.
+    #[serde(skip)]
     pub sample_blocks: u64,
     /// Maximum topoheights by which a trusted daemon may lag its best peer.
+    #[serde(skip)]
     pub daemon_lag_max: u64,
     /// Maximum difference in topoheights between a usable wallet and the daemon.
+    #[serde(skip)]
     pub wallet_lag_max: u64,
     /// Transaction fee in percent of the wallet's estimate, at least 100. The margin covers a rise
     /// of the base fee after signing, because daemons never replace a pending transaction.
+    #[serde(skip)]
     pub fee_signed_percent: u32,
     /// Minimum fee budget of a payout in percent of the wallet's estimate, at least 100.
+    #[serde(skip)]
     pub fee_headroom_percent: u32,
     /// Fee budget in percent of the estimate if the payers can afford it. Leaves room for variants
     /// with higher fees.
+    #[serde(skip)]
     pub fee_budget_percent: u32,
     /// Maximum percentage of a payee's debit that may be spent on fees.
+    #[serde(skip)]
     pub fee_share_max_percent: u32,
     /// Failed builds or fee estimates after which the payees are probed one by one.
+    #[serde(skip)]
     pub builds_max: u32,
     /// Permanent rejections of a variant before another one is built.
+    #[serde(skip)]
     pub rejections_max: u32,
     /// Maximum number of variants per payout.
+    #[serde(skip)]
     pub variants_max: u32,
-    /// Interval between broadcasts of the same transaction.
-    pub resend_interval: Duration,
-    /// Delay before a failed build or reservation is retried.
-    pub retry_interval: Duration,
     /// How long payouts may make no expected progress before an alarm is raised. Together with
     /// `step_interval`, this should stay below a minute.
+    #[serde(skip)]
     pub stall_timeout: Duration,
     /// Timeout for wallet queries that do not build a transaction.
+    #[serde(skip)]
     pub wallet_timeout: Duration,
     /// Minimum time for which a payee that causes wallet failures is excluded.
+    #[serde(skip)]
     pub payee_quarantine: Duration,
     /// Providers through which this node makes no sales. Their miners are paid on chain.
+    #[serde(skip)]
     pub disabled_gateways: Vec<Provider>,
 }
 

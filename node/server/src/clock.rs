@@ -5,13 +5,10 @@
 //! another time.
 
 use std::sync::atomic::{AtomicBool, AtomicI64, Ordering::Relaxed};
-use std::time::Duration;
 
-use raftpool_ledger::cluster::BoxFuture;
+use raftpool_adapter::clock::{ChainTime, TOLERANCE_MS, agree};
 use tokio::time::Instant;
 
-/// Maximum difference between two clocks that are considered to agree.
-pub(crate) const TOLERANCE_MS: u64 = 60_000;
 /// A startup time within this distance of the ledger's time needs no confirmation.
 const START_TOLERANCE_MS: u64 = 600_000;
 /// A chain whose newest block is older than this is no evidence against a later time.
@@ -72,24 +69,6 @@ impl ClockGuard {
     fn elapsed_ms(&self) -> i64 {
         i64::try_from(self.start.elapsed().as_millis()).unwrap_or(i64::MAX)
     }
-}
-
-pub(crate) fn agree(one_ms: u64, other_ms: u64) -> bool {
-    one_ms.abs_diff(other_ms) <= TOLERANCE_MS
-}
-
-/// The timestamps of the chain's newest block and its newest stable block. A daemon that shares a
-/// wrong clock accepts a block with that time, but the network never builds on it.
-#[derive(Debug, Clone, Copy)]
-pub struct ChainTime {
-    pub top_ms: u64,
-    pub stable_ms: u64,
-}
-
-/// Reads block timestamps from this node's own daemons.
-pub trait ChainClock: Send + Sync {
-    /// Returns the time according to the first daemon that responds within `timeout`.
-    fn time(&self, timeout: Duration) -> BoxFuture<'_, Option<ChainTime>>;
 }
 
 /// Returns the time on which more than half of the voters, and at least two, agree.

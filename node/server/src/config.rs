@@ -4,6 +4,9 @@
 //! money is ledger state: the `[settings]` section provides the initial settings of a new cluster
 //! and the input of `raftpool pool apply`. Parsing is strict: an unknown key is rejected, and the
 //! error suggests the closest valid name.
+//!
+//! [`RawConfig`] lists the sections. `[stratum]`, `[payout]`, `[panel]` and `[settings]` are declared
+//! by the components that use them, and `[daemon]` and `[wallet]` by `raftpool_adapter`.
 
 mod accounts;
 mod acme;
@@ -18,10 +21,10 @@ mod coins;
 mod dns;
 mod document;
 mod environment;
-mod forms;
 mod gateways;
 mod health;
 mod init;
+mod legacy_encoding;
 mod listening;
 mod location;
 mod notifications;
@@ -37,30 +40,28 @@ mod stratum;
 mod test_modes;
 #[cfg(test)]
 mod tests;
-mod text;
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 
 use raftpool_api::input::trimmed;
+use raftpool_config::text::{self, Decoded};
 
 use crate::system::now_ms;
 use certificate_check::CertificateProblem;
 use document::ParseError;
-use text::Decoded;
 
-pub use accounts::{AccountsSection, PanelSection};
+pub use accounts::AccountsSection;
 pub use acme::{AcmeSection, Proof};
 pub(crate) use api::CERTIFICATE_FILE;
 pub use api::{ApiSection, ApiTlsSection};
 pub use archive::ArchiveSection;
 pub use backup::BackupSection;
 pub use cluster::{ClusterSection, StorageSection};
-pub use coins::{CoinConfig, CoinPoolSection, CoinSections};
+pub use coins::{CoinConfig, CoinSections};
 pub use dns::DnsSection;
 pub use environment::environment;
-pub(crate) use forms::case_insensitive;
 pub use gateways::GatewaysSection;
 pub use health::HealthSection;
 pub use init::{Membership, NewNode, NewWallet};
@@ -68,14 +69,12 @@ pub use location::LocationSection;
 pub use notifications::NoticesSection;
 pub use price::{PriceSection, PriceSource};
 pub use public::PublicSection;
+pub use raftpool_config::ConfigError;
+pub use raftpool_config::text::read_secret;
 pub use reference::{example, reference};
-pub use secrets::read_secret;
-pub use sections::{
-    DaemonSection, LogFormat, LogSection, NodeSection, PayoutSection, PoolSection, RawConfig,
-    WalletSection,
-};
+pub use sections::{LogFormat, LogSection, NodeSection, PoolSection, RawConfig};
 pub use shared::{CERTIFICATES_DIRECTORY, HostConfig, SharedConfig};
-pub use stratum::{EncryptionMode, ListenerSection, StratumSection, TlsSection, VerificationMode};
+pub(crate) use stratum::mining_listeners;
 pub(crate) use test_modes::{MAINNET, TestMode};
 
 /// The commented example file, verbatim. [`example`] adds the keys that it does not cover.
@@ -90,53 +89,6 @@ pub struct Config {
     pub file: PathBuf,
     /// Wallet passwords by coin name; empty if secrets were not loaded. See [`Config::coin`].
     wallet_passwords: BTreeMap<String, String>,
-}
-
-/// An error in the configuration. Each variant states the location, the problem and the expected
-/// value.
-#[derive(Debug, thiserror::Error)]
-pub enum ConfigError {
-    #[error("cannot read configuration file {}", path.display())]
-    Read {
-        path: PathBuf,
-        #[source]
-        source: std::io::Error,
-    },
-    /// The file is not valid TOML, has an unknown key, or a value of the wrong type.
-    #[error("{}: {message}", path.display())]
-    Parse {
-        path: PathBuf,
-        /// Line, column and reason.
-        message: String,
-    },
-    /// An environment variable does not match a key, or has an invalid value.
-    #[error("environment variable {variable}: {message}")]
-    Environment { variable: String, message: String },
-    /// A value is out of range or conflicts with another one.
-    #[error("{key}: {problem}")]
-    Value {
-        /// The full key, including its section.
-        key: String,
-        /// The problem and the expected value.
-        problem: String,
-    },
-    /// A secret file cannot be read.
-    #[error("{key}: cannot read {}", path.display())]
-    Secret {
-        /// The key that names the file.
-        key: String,
-        path: PathBuf,
-        #[source]
-        source: std::io::Error,
-    },
-}
-
-impl ConfigError {
-    /// Creates an error for an invalid value of `key`.
-    pub fn value(key: &str, problem: impl ToString) -> Self {
-        let (key, problem) = (key.to_owned(), problem.to_string());
-        Self::Value { key, problem }
-    }
 }
 
 impl Config {
@@ -158,7 +110,7 @@ impl Config {
         let bytes = std::fs::read(path)
             .map_err(|source| ConfigError::Read { path: path.into(), source })?;
         let Decoded { text, has_unreadable } = text::decode(&bytes);
-        match has_unreadable.then(|| text::first_unreadable(&text)) {
+        match has_unreadable.then(|| legacy_encoding::first_unreadable(&text)) {
             Some(Some(message)) => Err(ConfigError::Parse { path: path.into(), message }),
             _ => Self::parse_without_secrets(path, &text, environment),
         }
@@ -267,7 +219,7 @@ impl Config {
 
     fn with_secrets(mut self) -> Result<Self, ConfigError> {
         for coin in self.raw.coin_configs() {
-            if let Some(password) = coin.read_wallet_password()? {
+            if let Some(password) = coin.chain().read_wallet_password()? {
                 let name = coin.kind.coin().name.clone();
                 self.wallet_passwords.insert(name, password);
             }

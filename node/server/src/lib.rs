@@ -12,8 +12,8 @@
 //!
 //! | Module | Contents |
 //! |---|---|
-//! | `config` | One module for each section of the configuration file |
-//! | `coins` | The supported coins, behind the traits `CoinKind` and `Chain`. Each lets a node use another node's daemons and wallet, over at most one hop |
+//! | `config` | Loads and validates the configuration file |
+//! | `coins` | Lists the supported coins, which implement the traits of `raftpool_adapter` |
 //! | `node::coin` | A coin's state on this node; nothing in `node` refers to a coin's crates |
 //! | `node::price` | Polls the price sources on the leader; other code gets the price only from `LedgerView::current_price` |
 //! | `node::cluster_admin` | Status requests and changes that involve other nodes |
@@ -21,7 +21,6 @@
 //! | `backup` | Copies backups to remote storage by content hash; each node writes and deletes only under its own prefix |
 //! | `clock` | Guards the node's time against jumps of the host's clock |
 //! | `dns` | The name server |
-//! | `finding` | The result of a `raftpool doctor` check; each coin checks its own daemons and wallet |
 //! | `https` | Reloads the API certificate |
 //! | `invitation`, `service` | The invitation and messages of `cluster join`; the paths and control of the systemd service |
 //! | `log_queue`, `open_files` | Keep an unread log and a low file limit from stopping the node |
@@ -36,7 +35,7 @@
 //! - This crate reads the configuration, the environment, the wall clock and randomness, and passes
 //!   them to the other crates.
 //! - A coin other than the default one starts in its own task, and its errors never stop the node.
-//! - A request for such a coin is wrapped (`coins::peers`), so that a release without coins rejects it.
+//! - A request for such a coin is wrapped (`CoinPeers`), so that a release without coins rejects it.
 //! - The name server responds from memory, and only for its own zone.
 //! - A wallet signs for another node only if that node is the leader, and returns the transaction only
 //!   for an open payout.
@@ -59,7 +58,6 @@ pub mod disk;
 mod dns;
 pub mod embedded;
 pub mod files;
-pub mod finding;
 pub mod formatting;
 pub mod hasher;
 mod https;
@@ -77,3 +75,5 @@ pub mod shutdown;
 pub mod simulation;
 pub mod system;
 pub mod verifier;
+
+pub use raftpool_adapter::finding;

@@ -338,7 +338,7 @@ async fn start_panel(
         return Ok(None);
     };
     let site = crate::embedded::get().dashboard.clone();
-    let started = PanelServer::start(section.to_config(), PanelDeps { admin, site, tls }).await;
+    let started = PanelServer::start(section.clone(), PanelDeps { admin, site, tls }).await;
     Ok(Some(started.context("cannot start the admin panel")?))
 }
 

@@ -1,8 +1,9 @@
 //! The parts of a node that `tests/sim` runs in simulated time, without [`crate::node::Node`]'s
 //! listeners and its process-wide clock.
 
+pub use raftpool_xelis_pool::XelisChain;
+
 pub use crate::clock::ClockGuard;
-pub use crate::coins::xelis::chain::XelisChain;
 pub use crate::node::bootstrap::{identity, wait_for_settings};
 pub use crate::node::drain::{avoid_leadership, leave};
 pub use crate::node::raft_config;

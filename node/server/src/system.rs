@@ -9,10 +9,9 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use anyhow::Context;
 use raftpool_ledger::Clock;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
-use tokio::time::Instant;
 use tracing_subscriber::EnvFilter;
 
-use crate::clock::{ClockGuard, agree};
+use crate::clock::ClockGuard;
 use crate::config::{LogFormat, LogSection};
 
 static SHIFT: OnceLock<fn(u64) -> u64> = OnceLock::new();
@@ -57,33 +56,6 @@ impl Clock for CertificateClock {
 pub fn now_ms() -> u64 {
     let wall_ms = wall_ms();
     GUARD.get().map_or(wall_ms, |guard| guard.now_ms(wall_ms))
-}
-
-/// A past instant in this process, whose timestamp follows later corrections of the node's time.
-#[derive(Debug, Clone, Copy)]
-pub(crate) struct Moment {
-    at: Instant,
-    read_ms: u64,
-}
-
-impl Moment {
-    pub(crate) fn now() -> Self {
-        Self { at: Instant::now(), read_ms: now_ms() }
-    }
-
-    /// Milliseconds that have passed since, regardless of changes to the clock.
-    pub(crate) fn age_ms(self) -> u64 {
-        u64::try_from(self.at.elapsed().as_millis()).unwrap_or(u64::MAX)
-    }
-
-    /// Milliseconds since the Unix epoch.
-    pub(crate) fn ms(self) -> u64 {
-        let derived_ms = now_ms().saturating_sub(self.age_ms());
-        match agree(derived_ms, self.read_ms) {
-            true => self.read_ms,
-            false => derived_ms,
-        }
-    }
 }
 
 /// Returns the unguarded system time, or 0 if it is before the Unix epoch.

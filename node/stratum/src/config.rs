@@ -1,15 +1,287 @@
-//! Settings of the stratum server, validated before it starts.
+//! The settings of the mining server, with their defaults and limits.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::error::StratumError;
-use crate::server::certificate::ServerCertificate;
-use crate::server::listener::{Encryption, Listener};
+use raftpool_config::{ConfigError, forms, require};
+use raftpool_ledger::bans::BAN_MS_MAX;
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use crate::ServerCertificate;
+use crate::server::listener::{Listener, ListenerSection, TlsSection};
+
+/// The `[stratum]` section, followed by the limits that operators cannot change.
+///
+/// The doc comments of the keys are the text of the configuration reference.
+#[derive(Debug, Clone, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct StratumConfig {
+    /// Addresses to listen on, using the settings of this section. They accept plain TCP, and also
+    /// TLS on the same ports if a certificate is configured. Avoid port 8080, which some miners
+    /// treat specially.
+    #[serde(deserialize_with = "forms::addresses")]
+    #[schemars(with = "Vec<String>")]
+    pub listen: Vec<SocketAddr>,
+    /// Additional listeners, each with its own settings.
+    pub listener: Vec<ListenerSection>,
+    /// TLS certificate for miner connections.
+    pub tls: Option<TlsSection>,
+    /// Initial difficulty for a worker with no history.
+    pub starting_difficulty: u64,
+    /// Lowest difficulty that a worker can be assigned or request.
+    pub minimum_difficulty: u64,
+    /// Highest difficulty that a worker can be assigned or request.
+    pub maximum_difficulty: u64,
+    /// Target interval between shares from one worker.
+    pub target_share_interval_ms: u64,
+    /// Upper limit to which the node raises the share interval when shares arrive faster than it
+    /// can verify them. 0 disables the adjustment.
+    pub share_interval_max_ms: u64,
+    /// Number of share verification threads. 0 uses one per CPU core.
+    pub verifier_threads: usize,
+    /// Maximum age of a block template, in heights, for which shares are still accepted.
+    pub grace_heights: u64,
+    /// Maximum number of concurrent connections.
+    pub connections_max: usize,
+    /// Maximum number of concurrent connections from one IP address.
+    pub connections_per_ip_max: usize,
+    /// Maximum number of concurrent connections from one network (an IPv4 /24 or IPv6 /64).
+    pub connections_per_network_max: usize,
+    /// Rate limit for new connections from one IP address, per minute. It applies after an initial
+    /// burst of up to the connection limit. The rate limit for a network is four times this value.
+    pub connects_per_minute_per_ip_max: u32,
+    /// Percentage of `connections_max` reserved for known workers.
+    pub reserve_for_known_percent: u32,
+    /// Maximum number of shares from one IP address that can be queued for verification.
+    pub unverified_shares_per_ip_max: usize,
+    /// Automatic bans of workers and IP addresses.
+    pub bans: BanConfig,
+    /// Share verification mode. Values other than "full" are for load tests only. On mainnet,
+    /// "without-hashing" is ignored and "cost-only" is rejected.
+    #[serde(deserialize_with = "forms::case_insensitive")]
+    pub verification: Verification,
+
+    /// The listeners that the server opens. The node derives them from `listen` and `listener`.
+    #[serde(skip)]
+    pub listeners: Vec<Listener>,
+    /// The certificate of the TLS listeners. The node loads it from `tls`.
+    #[serde(skip)]
+    pub certificate: Option<Arc<ServerCertificate>>,
+    /// Whether the server uses neither sockets nor threads, so that it follows a paused clock.
+    /// Miners then arrive through [`StratumServer::accept`](crate::StratumServer::accept), and
+    /// their shares are hashed on the connection's task.
+    #[serde(skip)]
+    pub is_simulated: bool,
+    /// Maximum time from connecting to being subscribed and authorized.
+    #[serde(skip)]
+    pub hello_timeout_ms: u64,
+    /// Time without a line from the miner after which its connection is closed.
+    #[serde(skip)]
+    pub idle_timeout_ms: u64,
+    /// Maximum duration of a write before the peer is considered dead.
+    #[serde(skip)]
+    pub write_timeout_ms: u64,
+    /// Time between two pings.
+    #[serde(skip)]
+    pub ping_interval_ms: u64,
+    /// Maximum length of a line, in bytes.
+    #[serde(skip)]
+    pub line_bytes_max: usize,
+    /// Number of malformed lines at which a connection is closed. The count decays by one per
+    /// minute.
+    #[serde(skip)]
+    pub malformed_lines_max: u32,
+    /// Maximum number of requests on a connection before it is authorized.
+    #[serde(skip)]
+    pub requests_before_authorization_max: u32,
+    /// Maximum number of requests per second that are read from a connection until it has an
+    /// accepted share and a good reputation, after a burst of five times as many. Further requests
+    /// wait in the socket.
+    #[serde(skip)]
+    pub unproven_requests_per_second: u32,
+    /// Maximum number of shares per connection that await a response.
+    #[serde(skip)]
+    pub shares_in_flight_per_connection: usize,
+    /// Maximum total number of shares that await verification.
+    #[serde(skip)]
+    pub verification_queue_max: usize,
+    /// Maximum number of verified shares that wait to be batched.
+    #[serde(skip)]
+    pub credit_queue_max: usize,
+    /// How long a batch collects shares.
+    #[serde(skip)]
+    pub batch_linger_ms: u64,
+    /// How long a batch collects shares on a node that hashes the shares of many workers.
+    #[serde(skip)]
+    pub batch_crowd_linger_ms: u64,
+    /// Maximum number of shares per batch.
+    #[serde(skip)]
+    pub batch_shares_max: usize,
+    /// Maximum number of batches that are proposed concurrently.
+    #[serde(skip)]
+    pub batches_in_flight: usize,
+    /// How long a verified share waits for a quorum before it is rejected.
+    #[serde(skip)]
+    pub no_quorum_wait_ms: u64,
+    /// A job older than this is sent again with a fresh timestamp.
+    #[serde(skip)]
+    pub job_refresh_ms: u64,
+    /// Minimum time between two jobs with the same tips, which differ only in their transactions.
+    #[serde(skip)]
+    pub same_tips_interval_ms: u64,
+    /// How long a shutdown waits for shares in flight.
+    #[serde(skip)]
+    pub drain_ms: u64,
+}
+
+impl Default for StratumConfig {
+    fn default() -> Self {
+        Self {
+            listen: vec![SocketAddr::from(([0, 0, 0, 0], 5077))],
+            listener: Vec::new(),
+            tls: None,
+            starting_difficulty: 50_000,
+            minimum_difficulty: 1_000,
+            maximum_difficulty: 1_000_000_000_000,
+            target_share_interval_ms: 5_000,
+            share_interval_max_ms: 300_000,
+            verifier_threads: 0,
+            grace_heights: 3,
+            connections_max: 20_000,
+            connections_per_ip_max: 1_000,
+            connections_per_network_max: 4_000,
+            connects_per_minute_per_ip_max: 600,
+            reserve_for_known_percent: 5,
+            unverified_shares_per_ip_max: 512,
+            bans: BanConfig::default(),
+            verification: Verification::Full,
+
+            listeners: Vec::new(),
+            certificate: None,
+            is_simulated: false,
+            hello_timeout_ms: 20_000,
+            idle_timeout_ms: 600_000,
+            write_timeout_ms: 10_000,
+            ping_interval_ms: 25_000,
+            line_bytes_max: 16 * 1024,
+            malformed_lines_max: 8,
+            requests_before_authorization_max: 32,
+            unproven_requests_per_second: 10,
+            shares_in_flight_per_connection: 64,
+            verification_queue_max: 2_048,
+            credit_queue_max: 65_536,
+            batch_linger_ms: 3,
+            batch_crowd_linger_ms: 50,
+            batch_shares_max: 1_024,
+            batches_in_flight: 8,
+            no_quorum_wait_ms: 10_000,
+            job_refresh_ms: 15_000,
+            same_tips_interval_ms: 1_000,
+            drain_ms: 5_000,
+        }
+    }
+}
+
+impl StratumConfig {
+    /// Returns the defaults with one verifier thread, listening on `listen` without TLS.
+    pub fn new(listen: Vec<SocketAddr>) -> Self {
+        let listeners = listen.iter().copied().map(Listener::plain).collect();
+        Self { listen, listeners, verifier_threads: 1, ..Self::default() }
+    }
+
+    /// Validates the keys, except for those of each listener.
+    pub fn check(&self) -> Result<(), ConfigError> {
+        require(
+            !(self.listen.is_empty() && self.listener.is_empty()),
+            "stratum.listen",
+            "must list at least one address unless a [[stratum.listener]] is configured".into(),
+        )?;
+        self.check_difficulty()?;
+        require(
+            self.grace_heights <= 8,
+            "stratum.grace_heights",
+            format!(
+                "{} exceeds the maximum of 8, beyond which late blocks earn no reward",
+                self.grace_heights
+            ),
+        )?;
+        let connections = [
+            ("stratum.connections_max", self.connections_max),
+            ("stratum.connections_per_ip_max", self.connections_per_ip_max),
+            ("stratum.connections_per_network_max", self.connections_per_network_max),
+            (
+                "stratum.connects_per_minute_per_ip_max",
+                self.connects_per_minute_per_ip_max as usize,
+            ),
+        ];
+        for (key, value) in connections {
+            require(value > 0, key, "must be at least 1, or no miner can connect".into())?;
+        }
+        require(
+            self.unverified_shares_per_ip_max > 0,
+            "stratum.unverified_shares_per_ip_max",
+            "must be at least 1, or no share can be verified".into(),
+        )?;
+        require(
+            self.reserve_for_known_percent <= 90,
+            "stratum.reserve_for_known_percent",
+            format!(
+                "{} exceeds the maximum of 90; new workers need some connections too",
+                self.reserve_for_known_percent
+            ),
+        )?;
+        self.bans.check()
+    }
+
+    fn check_difficulty(&self) -> Result<(), ConfigError> {
+        require(
+            0 < self.minimum_difficulty
+                && self.minimum_difficulty <= self.starting_difficulty
+                && self.starting_difficulty <= self.maximum_difficulty,
+            "stratum.starting_difficulty",
+            format!(
+                "must satisfy 0 < minimum ({}) <= starting ({}) <= maximum ({})",
+                self.minimum_difficulty, self.starting_difficulty, self.maximum_difficulty
+            ),
+        )?;
+        require(
+            self.target_share_interval_ms >= 100,
+            "stratum.target_share_interval_ms",
+            "must be at least 100".into(),
+        )?;
+        require(
+            self.share_interval_max_ms <= 3_600_000,
+            "stratum.share_interval_max_ms",
+            "must be at most 3600000 (1 hour)".into(),
+        )
+    }
+
+    /// Returns the number of connections above which only known workers are admitted.
+    pub(crate) fn unreserved_connections(&self) -> usize {
+        let percent = self.reserve_for_known_percent as usize;
+        // Divide first to avoid overflow. The reserve is rounded down, so it can be 0 below 100
+        // connections.
+        let reserve =
+            self.connections_max / 100 * percent + self.connections_max % 100 * percent / 100;
+        self.connections_max.saturating_sub(reserve)
+    }
+
+    /// Returns the time within which a miner must log in.
+    pub(crate) fn hello_timeout(&self, protocol_max: Option<Duration>) -> Duration {
+        let hello_timeout = Duration::from_millis(self.hello_timeout_ms);
+        protocol_max.map_or(hello_timeout, |max| hello_timeout.min(max))
+    }
+
+    pub(crate) fn no_quorum_wait(&self) -> Duration {
+        Duration::from_millis(self.no_quorum_wait_ms)
+    }
+}
 
 /// Whether shares are hashed.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
 pub enum Verification {
     /// Every share is hashed.
     #[default]
@@ -23,25 +295,28 @@ pub enum Verification {
     CostOnly,
 }
 
-/// Thresholds and durations of automatic bans.
+/// `[stratum.bans]`: thresholds and durations of automatic bans.
 ///
 /// A share is bad if it is malformed, a duplicate or below its difficulty. Stale shares, shares
-/// that the pool could not verify or store, and shares for another node's job are not bad.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+/// that the pool could not verify or store, and shares for another node's job are not bad. An IP
+/// address is blocked only if its offences also outnumber its good miners.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
 pub struct BanConfig {
-    /// Length of the window over which a worker's shares are counted.
+    /// Time window over which a worker's shares are counted.
     pub window_ms: u64,
     /// Minimum number of shares in the window before a worker can be banned.
     pub shares_min: u64,
-    /// Percentage of bad shares at which a worker is banned; 0 disables these bans.
+    /// Percentage of invalid shares at which a worker is banned. 0 disables these bans.
+    #[serde(rename = "invalid_percent")]
     pub bad_percent: u32,
     /// Duration of a worker ban, which applies on every node.
     pub duration_ms: u64,
-    /// Number of banned workers within the window at which their IP address is blocked, unless it
-    /// has more good miners than that; 0 disables this rule.
+    /// Number of banned workers at which their IP address is blocked. 0 disables this check.
     pub workers_per_ip: usize,
-    /// Number of connections within the window that send garbage before authorizing, at which their
-    /// IP address is blocked, unless it has more good miners than that; 0 disables this rule.
+    /// Number of connections sending malformed data at which their IP address is blocked. 0
+    /// disables this check.
+    #[serde(rename = "malformed_per_ip")]
     pub garbage_per_ip: usize,
     /// Duration of an IP address block, which applies only on this node.
     pub ip_duration_ms: u64,
@@ -64,245 +339,27 @@ impl Default for BanConfig {
     }
 }
 
-/// Settings of a [`StratumServer`](crate::StratumServer).
-#[derive(Debug, Clone)]
-pub struct StratumConfig {
-    /// The listening addresses and their options.
-    pub listeners: Vec<Listener>,
-    /// The certificate of the TLS listeners.
-    pub certificate: Option<Arc<ServerCertificate>>,
-    /// Difficulty of a worker that is not in the ledger.
-    pub starting_difficulty: u64,
-    /// Minimum job difficulty, unless the network difficulty is lower.
-    pub minimum_difficulty: u64,
-    /// Maximum job difficulty.
-    pub maximum_difficulty: u64,
-    /// Target time between two shares of a worker.
-    pub target_share_interval_ms: u64,
-    /// Upper limit to which the target time is raised when shares arrive faster than they can be
-    /// verified; 0 never raises it.
-    pub share_interval_max_ms: u64,
-    /// Number of threads that hash shares.
-    pub verifier_threads: usize,
-    pub verification: Verification,
-    /// Whether the server uses neither sockets nor threads, so that it follows a paused clock.
-    /// Miners then arrive through [`StratumServer::accept`](crate::StratumServer::accept), and
-    /// their shares are hashed on the connection's task.
-    pub is_simulated: bool,
-    /// Maximum time from connecting to being subscribed and authorized.
-    pub hello_timeout_ms: u64,
-    /// Time without a line from the miner after which its connection is closed.
-    pub idle_timeout_ms: u64,
-    /// Maximum duration of a write before the peer is considered dead.
-    pub write_timeout_ms: u64,
-    /// Time between two pings.
-    pub ping_interval_ms: u64,
-    /// Maximum length of a line, in bytes.
-    pub line_bytes_max: usize,
-    /// Number of malformed lines at which a connection is closed. The count decays by one per
-    /// minute.
-    pub malformed_lines_max: u32,
-    /// Maximum number of open connections.
-    pub connections_max: usize,
-    /// Maximum number of open connections per IP address.
-    pub connections_per_ip_max: usize,
-    /// Maximum number of open connections per network: a /24 for IPv4 or a /64 for IPv6.
-    pub connections_per_network_max: usize,
-    /// Maximum number of new connections per minute from one IP address, after a burst as large as
-    /// its limit on open connections. A network gets four times this rate. The limits on
-    /// unauthorized requests are four times these limits.
-    pub connects_per_minute_per_ip_max: u32,
-    /// Percentage of `connections_max` that is reserved for workers that the ledger knows.
-    pub reserve_for_known_percent: u32,
-    pub bans: BanConfig,
-    /// Maximum number of requests on a connection before it is authorized.
-    pub requests_before_authorization_max: u32,
-    /// Maximum number of requests per second that are read from a connection until it has an
-    /// accepted share and a good reputation, after a burst of five times as many. Further requests
-    /// wait in the socket.
-    pub unproven_requests_per_second: u32,
-    /// Maximum number of shares per connection that await a response.
-    pub shares_in_flight_per_connection: usize,
-    /// Maximum number of shares per IP address (or IPv6 /64) that await verification.
-    pub unverified_shares_per_ip_max: usize,
-    /// Maximum total number of shares that await verification.
-    pub verification_queue_max: usize,
-    /// Maximum number of verified shares that wait to be batched.
-    pub credit_queue_max: usize,
-    /// How long a batch collects shares.
-    pub batch_linger_ms: u64,
-    /// How long a batch collects shares on a node that hashes the shares of many workers.
-    pub batch_crowd_linger_ms: u64,
-    /// Maximum number of shares per batch.
-    pub batch_shares_max: usize,
-    /// Maximum number of batches that are proposed concurrently.
-    pub batches_in_flight: usize,
-    /// How long a verified share waits for a quorum before it is rejected.
-    pub no_quorum_wait_ms: u64,
-    /// Maximum age of a job, in heights, for its shares to count in full. A share that meets the
-    /// block target is submitted regardless of its job's age.
-    pub grace_heights: u64,
-    /// A job older than this is sent again with a fresh timestamp.
-    pub job_refresh_ms: u64,
-    /// Minimum time between two jobs with the same tips, which differ only in their transactions.
-    pub same_tips_interval_ms: u64,
-    /// How long a shutdown waits for shares in flight.
-    pub drain_ms: u64,
-}
-
-impl StratumConfig {
-    /// Creates the default settings, listening on `listen` without TLS.
-    pub fn new(listen: Vec<SocketAddr>) -> Self {
-        Self {
-            listeners: listen.into_iter().map(Listener::plain).collect(),
-            certificate: None,
-            starting_difficulty: 10_000,
-            minimum_difficulty: 100,
-            maximum_difficulty: 1_000_000_000_000,
-            target_share_interval_ms: 5_000,
-            share_interval_max_ms: 300_000,
-            verifier_threads: 1,
-            verification: Verification::Full,
-            is_simulated: false,
-            hello_timeout_ms: 20_000,
-            idle_timeout_ms: 600_000,
-            write_timeout_ms: 10_000,
-            ping_interval_ms: 25_000,
-            line_bytes_max: 16 * 1024,
-            malformed_lines_max: 8,
-            connections_max: 60_000,
-            connections_per_ip_max: 4_096,
-            connections_per_network_max: 16_384,
-            connects_per_minute_per_ip_max: 600,
-            reserve_for_known_percent: 5,
-            bans: BanConfig::default(),
-            requests_before_authorization_max: 32,
-            unproven_requests_per_second: 10,
-            shares_in_flight_per_connection: 64,
-            unverified_shares_per_ip_max: 512,
-            verification_queue_max: 2_048,
-            credit_queue_max: 65_536,
-            batch_linger_ms: 3,
-            batch_crowd_linger_ms: 50,
-            batch_shares_max: 1_024,
-            batches_in_flight: 8,
-            no_quorum_wait_ms: 10_000,
-            grace_heights: 3,
-            job_refresh_ms: 15_000,
-            same_tips_interval_ms: 1_000,
-            drain_ms: 5_000,
+impl BanConfig {
+    fn check(&self) -> Result<(), ConfigError> {
+        require(
+            self.bad_percent <= 100,
+            "stratum.bans.invalid_percent",
+            format!("{} exceeds the maximum of 100", self.bad_percent),
+        )?;
+        require(self.shares_min > 0, "stratum.bans.shares_min", "must be at least 1".into())?;
+        let times = [
+            ("stratum.bans.window_ms", self.window_ms),
+            ("stratum.bans.duration_ms", self.duration_ms),
+            ("stratum.bans.ip_duration_ms", self.ip_duration_ms),
+        ];
+        for (key, value) in times {
+            require(
+                (1_000..=BAN_MS_MAX).contains(&value),
+                key,
+                format!("{value} must be between 1000 (1 second) and {BAN_MS_MAX} (1 year)"),
+            )?;
         }
-    }
-
-    /// Validates the settings.
-    ///
-    /// # Errors
-    ///
-    /// Returns the first invalid setting and the reason.
-    pub fn check(&self) -> Result<(), StratumError> {
-        let invalid = |setting, problem: &str| {
-            Err(StratumError::InvalidConfig { setting, problem: problem.to_owned() })
-        };
-        for (setting, value) in self.must_be_positive() {
-            if value == 0 {
-                return invalid(setting, "must be at least 1");
-            }
-        }
-        if self.listeners.is_empty() {
-            return invalid("listeners", "requires at least one address");
-        }
-        if self.minimum_difficulty > self.maximum_difficulty {
-            return invalid("maximum_difficulty", "must not be below minimum_difficulty");
-        }
-        if !(self.minimum_difficulty..=self.maximum_difficulty).contains(&self.starting_difficulty)
-        {
-            return invalid(
-                "starting_difficulty",
-                "must be between minimum_difficulty and maximum_difficulty",
-            );
-        }
-        if self.reserve_for_known_percent > 90 {
-            return invalid("reserve_for_known_percent", "must be at most 90");
-        }
-        if self.bans.bad_percent > 100 {
-            return invalid("bans.invalid_percent", "must be at most 100");
-        }
-        if self.line_bytes_max < 1_024 {
-            return invalid("line_bytes_max", "must be at least 1024");
-        }
-        self.listeners.iter().try_for_each(|one| self.check_listener(one))
-    }
-
-    /// Returns the name and value of every setting that must not be 0.
-    fn must_be_positive(&self) -> Vec<(&'static str, u64)> {
-        vec![
-            ("minimum_difficulty", self.minimum_difficulty),
-            ("target_share_interval_ms", self.target_share_interval_ms),
-            ("hello_timeout_ms", self.hello_timeout_ms),
-            ("idle_timeout_ms", self.idle_timeout_ms),
-            ("write_timeout_ms", self.write_timeout_ms),
-            ("ping_interval_ms", self.ping_interval_ms),
-            ("no_quorum_wait_ms", self.no_quorum_wait_ms),
-            ("job_refresh_ms", self.job_refresh_ms),
-            ("verifier_threads", self.verifier_threads as u64),
-            ("connections_max", self.connections_max as u64),
-            ("connections_per_ip_max", self.connections_per_ip_max as u64),
-            ("connections_per_network_max", self.connections_per_network_max as u64),
-            ("connects_per_minute_per_ip_max", self.connects_per_minute_per_ip_max.into()),
-            ("requests_before_authorization_max", self.requests_before_authorization_max.into()),
-            ("unproven_requests_per_second", self.unproven_requests_per_second.into()),
-            ("shares_in_flight_per_connection", self.shares_in_flight_per_connection as u64),
-            ("unverified_shares_per_ip_max", self.unverified_shares_per_ip_max as u64),
-            ("bans.window_ms", self.bans.window_ms),
-            ("bans.shares_min", self.bans.shares_min),
-            ("bans.duration_ms", self.bans.duration_ms),
-            ("bans.ip_duration_ms", self.bans.ip_duration_ms),
-            ("verification_queue_max", self.verification_queue_max as u64),
-            ("credit_queue_max", self.credit_queue_max as u64),
-            ("batch_shares_max", self.batch_shares_max as u64),
-            ("batches_in_flight", self.batches_in_flight as u64),
-        ]
-    }
-
-    fn check_listener(&self, listener: &Listener) -> Result<(), StratumError> {
-        let invalid = |problem: String| {
-            Err(StratumError::InvalidConfig {
-                setting: "listeners",
-                problem: format!("of {}: {problem}", listener.address),
-            })
-        };
-        if listener.encryption != Encryption::Plain && self.certificate.is_none() {
-            return invalid("TLS requires a certificate".to_owned());
-        }
-        let bounds = self.minimum_difficulty..=self.maximum_difficulty;
-        match listener.starting_difficulty {
-            Some(difficulty) if !bounds.contains(&difficulty) => invalid(format!(
-                "starting difficulty {difficulty} must be between {} and {}",
-                bounds.start(),
-                bounds.end()
-            )),
-            _ => Ok(()),
-        }
-    }
-
-    /// Returns the number of connections above which only known workers are admitted.
-    pub(crate) fn unreserved_connections(&self) -> usize {
-        let percent = self.reserve_for_known_percent as usize;
-        // Divide first to avoid overflow. The reserve is rounded down, so it can be 0 below 100
-        // connections.
-        let reserve =
-            self.connections_max / 100 * percent + self.connections_max % 100 * percent / 100;
-        self.connections_max.saturating_sub(reserve)
-    }
-
-    /// Returns the time within which a miner must log in.
-    pub(crate) fn hello_timeout(&self, protocol_max: Option<Duration>) -> Duration {
-        let hello_timeout = Duration::from_millis(self.hello_timeout_ms);
-        protocol_max.map_or(hello_timeout, |max| hello_timeout.min(max))
-    }
-
-    pub(crate) fn no_quorum_wait(&self) -> Duration {
-        Duration::from_millis(self.no_quorum_wait_ms)
+        Ok(())
     }
 }
 
@@ -331,15 +388,10 @@ mod tests {
             bad.check().unwrap_err().to_string()
         };
         assert!(problem(|bad| bad.starting_difficulty = 1).contains("starting_difficulty"));
-        assert!(problem(|bad| bad.listeners.clear()).contains("listeners"));
-        assert!(problem(|bad| bad.verifier_threads = 0).contains("verifier_threads"));
-        let percent_error = problem(|bad| bad.bans.bad_percent = 101);
-        assert!(
-            percent_error.contains("bans.invalid_percent") && percent_error.contains("at most 100")
+        assert!(problem(|bad| bad.listen.clear()).contains("stratum.listen"));
+        assert_eq!(
+            problem(|bad| bad.bans.bad_percent = 101),
+            "stratum.bans.invalid_percent: 101 exceeds the maximum of 100"
         );
-        let tls_error = problem(|bad| bad.listeners[0].encryption = Encryption::Both);
-        assert!(tls_error.contains("127.0.0.1:0") && tls_error.contains("certificate"));
-        let port_error = problem(|bad| bad.listeners[0].starting_difficulty = Some(1));
-        assert!(port_error.contains("between 100"));
     }
 }

@@ -98,11 +98,11 @@ mod shared;
 #[cfg(test)]
 mod testing;
 
-pub use abuse::connection_limits::{ConnectionPermit, TOO_FAST, TOO_MANY_REQUESTS};
+pub use abuse::connection_limits::{ConnectionPermit, TOO_MANY_REQUESTS};
 pub use abuse::local_bans::{LocalBan, LocalBanTarget};
 pub use abuse::malformed::MalformedLines;
 pub use abuse::new_workers::WorkerRejections;
-pub use availability::{Availability, UNAVAILABLE, Unavailable};
+pub use availability::{Availability, Unavailable};
 pub use client::{Client, ConnectionInfo, SessionSnapshot, ShareResponse};
 pub use coin::{Coin, Handler, IncomingConnection};
 pub use config::{BanConfig, StratumConfig, Verification};
@@ -115,8 +115,11 @@ pub use dialect::{Dialect, Next};
 pub use difficulty::vardiff;
 pub use error::StratumError;
 pub use login::authorize::Grant;
-pub use server::certificate::{CertificateError, ServerCertificate};
+pub use raftpool_net::tls::ServerCertificate;
+pub use server::disconnect::DisconnectReason;
 pub use server::handshake::{Duplex, Stream, check_no_proxy_header};
-pub use server::listener::{Encryption, Listener, Protocol};
+pub use server::listener::{
+    Encryption, Listener, ListenerSection, Protocol, ProtocolName, TlsSection,
+};
 pub use server::{DrainHandle, NodeIdentity, StratumDeps, StratumServer};
 pub use share::submit::SubmittedShare;

@@ -247,13 +247,14 @@ impl Machine {
         let transport = Arc::new(ChainTransport { world: world.clone(), node_id, killed });
         let cluster = bugs::wrap_cluster(raft.clone(), transport.clone(), self.site);
         let deps = ChainDeps {
-            config: coin.clone(),
+            config: coin.chain(),
+            clock: process.clock.clone(),
             params: coin.kind.coin().params,
             cluster: cluster.clone(),
             peers: Arc::new(CoinPeers::new(bugs::wrap_peers(world, raft.clone()), CoinId::DEFAULT)),
         };
         let chain: Arc<dyn Chain> =
-            Arc::new(XelisChain::connect(deps, process.clock.clone(), Some(transport))?);
+            Arc::new(XelisChain::connect(deps, raftpool::system::now_ms, Some(transport))?);
         raft.serve_peers(Arc::new(PeerHandler(Arc::downgrade(&chain))));
         let mut identity =
             simulation::identity(&*cluster, &self.config.raw.node, process.clock.now_ms())?;
@@ -261,6 +262,7 @@ impl Machine {
             identity.epoch = 1;
         }
         let mining = MiningDeps {
+            secret_key: rand::random(),
             config: StratumConfig { is_simulated: true, ..simulation::stratum_config(&coin)? },
             identity,
             availability: process.availability.clone(),

@@ -4,22 +4,46 @@ use std::net::{Ipv6Addr, SocketAddr};
 
 use axum::http::uri::Authority;
 use ipnet::IpNet;
+use raftpool_config::forms;
+use schemars::JsonSchema;
+use serde::Deserialize;
 
 use crate::input::{shorten, trimmed};
 
 const LOOPBACK_HOSTS: [&str; 3] = ["localhost", "127.0.0.1", "[::1]"];
 
-/// The panel's listen address and access restrictions.
-#[derive(Debug, Clone, PartialEq, Eq)]
+/// The `[panel]` section: the listen address and access restrictions.
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
 pub struct PanelConfig {
-    /// Listen address. Port 0 picks a free port.
+    /// Address to listen on. A non-loopback address requires `hosts`, and either `[api.tls]` (the
+    /// panel uses the same certificate) or `proxied_from`.
+    #[serde(deserialize_with = "forms::address")]
+    #[schemars(with = "String")]
     pub listen: SocketAddr,
-    /// Host names that browsers may use, on any port. If empty, only loopback names are allowed.
+    /// Host names that browsers can use to open the panel. If empty, only localhost and loopback
+    /// addresses are accepted.
+    #[serde(deserialize_with = "forms::texts")]
     pub hosts: Vec<String>,
-    /// Networks that operators may connect from. If empty, all are allowed.
+    /// Client networks that can access the panel. If empty, all networks are allowed.
+    #[serde(deserialize_with = "forms::networks")]
+    #[schemars(with = "Vec<String>")]
     pub allowed_from: Vec<IpNet>,
-    /// Networks of trusted proxies, which report the client's address and whether it used TLS.
+    /// Networks of trusted reverse proxies, as in `[api]`.
+    #[serde(deserialize_with = "forms::networks")]
+    #[schemars(with = "Vec<String>")]
     pub proxied_from: Vec<IpNet>,
+}
+
+impl Default for PanelConfig {
+    fn default() -> Self {
+        Self {
+            listen: SocketAddr::from(([127, 0, 0, 1], 8002)),
+            hosts: Vec::new(),
+            allowed_from: Vec::new(),
+            proxied_from: Vec::new(),
+        }
+    }
 }
 
 /// An error while starting the panel.
@@ -38,9 +62,6 @@ pub enum PanelError {
     BadHost(String),
     #[error("the admin panel requires accounts; set accounts.key_file")]
     AccountsOff,
-    /// The crypto provider does not support the required TLS versions.
-    #[error("cannot set up TLS for the admin panel")]
-    Tls(#[source] tokio_rustls::rustls::Error),
     #[error("cannot listen on {address} for the admin panel")]
     Listen {
         address: SocketAddr,

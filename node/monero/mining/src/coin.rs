@@ -1,6 +1,5 @@
 //! Implements the mining server's coin traits for Monero.
 
-use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -44,20 +43,14 @@ pub struct MoneroDeps {
     pub reconnect_to: Option<(String, u16)>,
 }
 
-/// Returns the default settings for a Monero pool. A RandomX hash takes up to 60 ms, so shares are
-/// less frequent and queues shorter than in [`StratumConfig::new`].
-pub fn default_config(listen: Vec<SocketAddr>) -> StratumConfig {
+/// Shortens the queues, because a RandomX hash takes up to 60 ms and XMRig disconnects when a
+/// response takes 20 s.
+pub fn with_queue_limits(config: StratumConfig) -> StratumConfig {
     StratumConfig {
-        starting_difficulty: 50_000,
-        minimum_difficulty: 1_000,
-        target_share_interval_ms: 30_000,
-        // XMRig disconnects when a response takes 20 s.
+        // Operators cannot change these limits.
         verification_queue_max: 256,
-        unverified_shares_per_ip_max: 64,
         shares_in_flight_per_connection: 32,
-        // Only a block on the tip is paid.
-        grace_heights: 0,
-        ..StratumConfig::new(listen)
+        ..config
     }
 }
 

@@ -36,7 +36,7 @@ mod session;
 mod templates;
 mod work;
 
-pub use coin::{MoneroDeps, default_config, start};
+pub use coin::{MoneroDeps, start, with_queue_limits};
 pub use feed::{Feed, FeedStatus};
 pub use hasher::Hasher;
 pub use templates::TIP_POLL_INTERVAL;

@@ -15,7 +15,7 @@ use raftpool_ledger::view::LedgerView;
 use raftpool_ledger::{Cluster, Outcome, cluster, compose};
 use raftpool_monero_chain::{Address, Daemon, DaemonSet, Network, coin};
 use raftpool_monero_mining::miner::{Miner, MinerError};
-use raftpool_monero_mining::{Feed, Hasher, MoneroDeps, default_config, start};
+use raftpool_monero_mining::{Feed, Hasher, MoneroDeps, start, with_queue_limits};
 use raftpool_stratum::{Availability, NodeIdentity, StratumConfig, StratumDeps, StratumServer};
 use raftpool_testkit::{DEADLINE, TestClock, eventually};
 use serde_json::{Value, json};
@@ -92,7 +92,10 @@ impl Pool {
         let mut config = StratumConfig {
             minimum_difficulty: 1,
             job_refresh_ms: 600_000,
-            ..default_config(vec![([127, 0, 0, 1], 0).into()])
+            target_share_interval_ms: 30_000,
+            unverified_shares_per_ip_max: 64,
+            grace_heights: 0,
+            ..with_queue_limits(StratumConfig::new(vec![([127, 0, 0, 1], 0).into()]))
         };
         let mut monero = MoneroDeps {
             daemons: set.clone(),

@@ -1,17 +1,16 @@
-//! The `[accounts]` and `[panel]` sections: user accounts and the admin panel.
+//! The `[accounts]` section, and the checks of the sections that require accounts.
 
-use std::net::SocketAddr;
 use std::path::PathBuf;
 
-use ipnet::IpNet;
-use raftpool_api::panel::PanelConfig;
+use raftpool_config::require;
+use raftpool_config::text::read_text;
 use raftpool_secrets::Keyring;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
+use super::ConfigError;
 use super::public::check_url;
-use super::sections::{RawConfig, require};
-use super::{ConfigError, forms, secrets};
+use super::sections::RawConfig;
 
 /// The nice value of the lowest thread priority.
 const NICE_MAX: u8 = 19;
@@ -40,56 +39,11 @@ impl AccountsSection {
     /// Reads the keyring from `key_file`.
     pub fn read_keys(&self) -> Result<Keyring, ConfigError> {
         let key = "accounts.key_file";
-        let text = secrets::read_text(key, &self.key_file)?;
+        let text = read_text(key, &self.key_file)?;
         Keyring::parse(&text).map_err(|error| ConfigError::Value {
             key: key.into(),
             problem: format!("{}: {error}", self.key_file.display()),
         })
-    }
-}
-
-/// `[panel]`
-#[derive(Debug, Clone, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, default)]
-pub struct PanelSection {
-    /// Address to listen on. A non-loopback address requires `hosts`, and either `[api.tls]` (the
-    /// panel uses the same certificate) or `proxied_from`.
-    #[serde(deserialize_with = "forms::address")]
-    #[schemars(with = "String")]
-    pub listen: SocketAddr,
-    /// Host names that browsers can use to open the panel. If empty, only localhost and loopback
-    /// addresses are accepted.
-    #[serde(deserialize_with = "forms::texts")]
-    pub hosts: Vec<String>,
-    /// Client networks that can access the panel. If empty, all networks are allowed.
-    #[serde(deserialize_with = "forms::networks")]
-    #[schemars(with = "Vec<String>")]
-    pub allowed_from: Vec<IpNet>,
-    /// Networks of trusted reverse proxies, as in `[api]`.
-    #[serde(deserialize_with = "forms::networks")]
-    #[schemars(with = "Vec<String>")]
-    pub proxied_from: Vec<IpNet>,
-}
-
-impl Default for PanelSection {
-    fn default() -> Self {
-        Self {
-            listen: SocketAddr::from(([127, 0, 0, 1], 8002)),
-            hosts: Vec::new(),
-            allowed_from: Vec::new(),
-            proxied_from: Vec::new(),
-        }
-    }
-}
-
-impl PanelSection {
-    pub fn to_config(&self) -> PanelConfig {
-        PanelConfig {
-            listen: self.listen,
-            hosts: self.hosts.clone(),
-            allowed_from: self.allowed_from.clone(),
-            proxied_from: self.proxied_from.clone(),
-        }
     }
 }
 
@@ -123,7 +77,7 @@ impl RawConfig {
             "panel",
             "requires an [accounts] section, because operators log in with their accounts".into(),
         )?;
-        let checked = panel.to_config().check(self.api.tls.is_some());
+        let checked = panel.check(self.api.tls.is_some());
         checked
             .map_err(|error| ConfigError::Value { key: "panel".into(), problem: error.to_string() })
     }

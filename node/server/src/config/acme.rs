@@ -2,11 +2,11 @@
 
 use std::path::PathBuf;
 
+use raftpool_config::{forms, require};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::sections::require;
-use super::{ConfigError, forms};
+use super::ConfigError;
 
 /// Maximum number of names per certificate at Let's Encrypt.
 const NAMES_MAX: usize = 100;

@@ -5,12 +5,12 @@ use std::path::{Path, PathBuf};
 
 use ipnet::IpNet;
 use raftpool_api::ApiConfig;
+use raftpool_config::{forms, require};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
+use super::ConfigError;
 use super::acme::AcmeSection;
-use super::sections::require;
-use super::{ConfigError, forms};
 
 /// The file in the data directory that holds the ACME certificate, with its chain and key.
 pub(crate) const CERTIFICATE_FILE: &str = "api-certificate.pem";

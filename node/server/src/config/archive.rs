@@ -2,28 +2,27 @@
 
 use std::path::PathBuf;
 
+use raftpool_base::time::WEEK_MS;
+use raftpool_config::require;
 use raftpool_storage::Storage;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::location::{LocationKeys, LocationSection, location_keys};
-use super::sections::require;
 use super::{Config, ConfigError};
 
 pub(super) const REMOTE_KEYS: LocationKeys = location_keys!("archive.remote");
 
 /// `[archive]`
 #[derive(Debug, Clone, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
+#[serde(deny_unknown_fields, default)]
 pub struct ArchiveSection {
     /// Directory for this node's copy of the archive; nodes must not share it. If it is not set,
     /// the node uses `archive` in the data directory.
     pub directory: Option<PathBuf>,
     /// Interval between checks for due segments and missing files.
-    #[serde(default = "ArchiveSection::default_check_interval_ms")]
     pub check_interval_ms: u64,
     /// Interval after which each file is read and compared with its hash again.
-    #[serde(default = "ArchiveSection::default_scrub_interval_ms")]
     pub scrub_interval_ms: u64,
     /// A bucket or directory that must also have each file before history is pruned. Use the same
     /// settings on every node.
@@ -34,22 +33,14 @@ impl Default for ArchiveSection {
     fn default() -> Self {
         Self {
             directory: None,
-            check_interval_ms: Self::default_check_interval_ms(),
-            scrub_interval_ms: Self::default_scrub_interval_ms(),
+            check_interval_ms: 10_000,
+            scrub_interval_ms: WEEK_MS,
             remote: None,
         }
     }
 }
 
 impl ArchiveSection {
-    fn default_check_interval_ms() -> u64 {
-        10_000
-    }
-
-    fn default_scrub_interval_ms() -> u64 {
-        7 * 86_400_000
-    }
-
     pub(super) fn check(&self) -> Result<(), ConfigError> {
         if let Some(remote) = &self.remote {
             remote.check(&REMOTE_KEYS)?;

@@ -2,12 +2,12 @@
 
 use std::path::PathBuf;
 
+use raftpool_config::require;
 use raftpool_storage::Storage;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::location::{LocationKeys, LocationSection, location_keys};
-use super::sections::require;
 use super::{Config, ConfigError};
 
 pub(super) const REMOTE_KEYS: LocationKeys = location_keys!("backup.remote");

@@ -4,12 +4,12 @@ use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
 use std::time::Duration;
 
+use raftpool_config::require;
 use raftpool_raft::{LogPolicy, PeerAddress, Timing};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::ConfigError;
-use super::sections::require;
 
 /// `[cluster]`
 #[derive(Debug, Clone, Deserialize, JsonSchema)]

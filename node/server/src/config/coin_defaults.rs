@@ -1,13 +1,14 @@
 //! Merges each coin's defaults into a parsed file before it is deserialized, and looks up
 //! currencies for error messages.
 
+use raftpool_config::forms;
 use raftpool_ledger::coin::{CoinParams, Currency};
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
+use super::PoolSection;
 use super::coins::{OPTIONAL_SECTIONS, pool_kinds, section_kind};
 use super::document::{spanned_at, with_offset};
-use super::{PoolSection, forms};
 use crate::coins::CoinKind;
 
 /// Adds each coin's defaults to its sections. An error includes the byte offset of the coin's name.

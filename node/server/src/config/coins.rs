@@ -3,18 +3,19 @@
 
 use std::path::PathBuf;
 
+use raftpool_adapter::config::{
+    ChainConfig, CoinPoolSection, DaemonSection, WalletSection, full_key, qualify_error,
+};
 use raftpool_api::dto::settings::SettingsSection;
 use raftpool_api::input::trimmed;
+use raftpool_config::{forms, require};
 use raftpool_ledger::command::Settings;
+use raftpool_payout::PayoutConfig;
+use raftpool_stratum::{StratumConfig, Verification};
 use serde::Deserialize;
-use serde::de::DeserializeOwned;
 use serde_json::{Map, Value, json};
 
-use super::sections::require;
-use super::{
-    Config, ConfigError, DaemonSection, PayoutSection, PriceSection, PublicSection, RawConfig,
-    StratumSection, VerificationMode, WalletSection, forms,
-};
+use super::{Config, ConfigError, PriceSection, PublicSection, RawConfig};
 use crate::coins::{self, CoinKind};
 
 /// Sections whose absence is significant, so a coin's defaults do not create them.
@@ -30,10 +31,10 @@ pub struct CoinSections {
     /// The wallet that signs the coin's payouts.
     pub wallet: Option<WalletSection>,
     #[serde(default)]
-    pub stratum: StratumSection,
+    pub stratum: StratumConfig,
     /// Timing of the payout service.
     #[serde(default)]
-    pub payout: PayoutSection,
+    pub payout: PayoutConfig,
     /// Fees, windows and thresholds, with amounts in the coin's atomic units.
     #[serde(default)]
     pub settings: SettingsSection,
@@ -41,19 +42,9 @@ pub struct CoinSections {
     /// Explorer URLs, and overrides of `[public]`.
     #[serde(default)]
     pub public: PublicSection,
-    /// Coin-specific keys; see [`CoinConfig::options`].
+    /// Coin-specific keys; see [`ChainConfig::options`].
     #[serde(default)]
     pub options: toml::Table,
-}
-
-/// `[coins.NAME.pool]`
-#[derive(Debug, Clone, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct CoinPoolSection {
-    /// The network. Validation normalizes it to the name that the ledger uses.
-    pub network: String,
-    /// The address that receives block rewards. Validation converts it to canonical form.
-    pub address: String,
 }
 
 /// The complete configuration of one coin.
@@ -203,22 +194,13 @@ impl CoinConfig {
         full_key(self.kind, key)
     }
 
-    /// Deserializes `[coins.NAME.options]` into the coin's own type, which should deny unknown
-    /// fields.
-    pub fn options<T: DeserializeOwned>(&self) -> Result<T, ConfigError> {
-        let options = toml::Value::Table(self.sections.options.clone());
-        T::deserialize(options).map_err(|error| {
-            ConfigError::value("options", error.to_string().trim().replace('\n', " "))
-        })
-    }
-
-    /// Reads the wallet's password, or returns `None` if no password file is configured.
-    pub fn read_wallet_password(&self) -> Result<Option<String>, ConfigError> {
-        let Some(wallet) = &self.sections.wallet else {
-            return Ok(None);
-        };
-        let password = wallet.read_password();
-        password.map_err(|error| qualify_error(self.kind, error))
+    /// Returns the part that the coin's own crate reads.
+    pub fn chain(&self) -> ChainConfig {
+        let CoinSections { pool, daemon, wallet, stratum, payout, options, .. } =
+            self.sections.clone();
+        let protocols = stratum.listener.iter().map(super::stratum::protocol).collect();
+        let (kind, wallet_password) = (self.kind, self.wallet_password.clone());
+        ChainConfig { kind, pool, daemon, wallet, wallet_password, payout, protocols, options }
     }
 
     pub(super) fn check(&self) -> Result<(), ConfigError> {
@@ -236,15 +218,15 @@ impl CoinConfig {
             "options",
             "this coin has no options".into(),
         )?;
-        self.kind.check(self)?;
+        self.kind.check(&self.chain())?;
         require(
-            sections.payout.step_interval_ms > 0,
+            !sections.payout.step_interval.is_zero(),
             "payout.step_interval_ms",
             "must be greater than 0".into(),
         )?;
-        sections.stratum.check()?;
+        super::stratum::check(&sections.stratum)?;
         require(
-            sections.stratum.verification != VerificationMode::CostOnly || !self.is_mainnet(),
+            sections.stratum.verification != Verification::CostOnly || !self.is_mainnet(),
             "stratum.verification",
             "\"cost-only\" credits shares without proof of work and is not allowed on mainnet"
                 .into(),
@@ -270,17 +252,6 @@ pub(super) fn section_kind(
         )),
         Some(kind) => Ok(kind),
         None => Err(unknown_coin_message(name)),
-    }
-}
-
-/// Prefixes the key of an error with the coin's section.
-pub(super) fn qualify_error(kind: &dyn CoinKind, error: ConfigError) -> ConfigError {
-    match error {
-        ConfigError::Value { key, problem } => ConfigError::value(&full_key(kind, &key), problem),
-        ConfigError::Secret { key, path, source } => {
-            ConfigError::Secret { key: full_key(kind, &key), path, source }
-        }
-        other => other,
     }
 }
 
@@ -322,14 +293,6 @@ fn normalize(kind: &dyn CoinKind, sections: &mut CoinSections) -> Result<(), Con
         require(value.is_none(), key, problem.into())?;
     }
     Ok(())
-}
-
-fn full_key(kind: &dyn CoinKind, key: &str) -> String {
-    let coin = kind.coin();
-    match coin.params.id.is_default() {
-        true => key.to_owned(),
-        false => format!("coins.{}.{key}", coin.name),
-    }
 }
 
 fn unknown_coin_message(name: &str) -> String {

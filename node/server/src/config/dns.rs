@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 use std::num::NonZeroU32;
 
+use raftpool_config::{forms, require};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::sections::require;
-use super::{ConfigError, forms};
+use super::ConfigError;
 use crate::dns::Zone;
 
 /// Maximum TTL in seconds: one day.

@@ -7,6 +7,8 @@ use std::sync::Arc;
 
 use hyper::Uri;
 use raftpool_api::input::trimmed;
+use raftpool_config::require;
+use raftpool_config::text::read_secret;
 use raftpool_gateway::{PayPal, Provider, REQUEST_TIMEOUT, Stripe, Transport};
 use raftpool_ledger::command::Provider as ProviderId;
 use raftpool_net::http::Client;
@@ -15,8 +17,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::ConfigError;
-use super::secrets::read_secret;
-use super::sections::{RawConfig, require};
+use super::sections::RawConfig;
 use crate::system::SystemClock;
 
 const PAYPAL_SECRET: &str = "gateways.paypal.secret_file";

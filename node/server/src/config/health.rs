@@ -3,10 +3,9 @@
 use std::net::SocketAddr;
 
 use raftpool_api::input::trimmed;
+use raftpool_config::forms::{listen_address, name};
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer};
-
-use super::forms::{listen_address, name};
 
 /// The value of `listen` that disables the listener.
 const OFF: &str = "off";

@@ -3,10 +3,11 @@
 use std::path::Path;
 
 use raftpool_api::input::trimmed;
+use raftpool_config::forms;
 use raftpool_ledger::settings::NETWORKS;
 use toml::Value;
 
-use super::{Config, ConfigError, forms};
+use super::{Config, ConfigError};
 use crate::coins::{self, CoinKind};
 
 const HEADER: &str = "\

@@ -4,12 +4,12 @@ use std::path::PathBuf;
 
 use hyper::Uri;
 use raftpool_api::input::trimmed;
+use raftpool_config::require;
+use raftpool_config::text::{read_secret, read_text};
 use raftpool_storage::{Bucket, Storage, is_key};
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer};
 
-use super::secrets::{read_secret, read_text};
-use super::sections::require;
 use super::{Config, ConfigError};
 
 const DEFAULT_REGION: &str = "us-east-1";

@@ -7,13 +7,14 @@ use std::sync::Arc;
 
 use ipnet::IpNet;
 use raftpool_api::input::trimmed;
+use raftpool_config::text::{read_secret, read_text};
+use raftpool_config::{forms, require};
 use raftpool_notify::{MailConfig, MailTls, TELEGRAM_URL, TelegramConfig, Transports};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::secrets::{read_secret, read_text};
-use super::sections::{RawConfig, require};
-use super::{ConfigError, forms};
+use super::ConfigError;
+use super::sections::RawConfig;
 use crate::formatting::error_chain;
 use crate::system::SystemClock;
 use sms::SmsSection;

@@ -2,12 +2,14 @@
 
 use std::path::{Path, PathBuf};
 
+use raftpool_adapter::config::{WalletSection, qualify_error};
 use raftpool_api::input::trimmed;
+use raftpool_config::require;
+use raftpool_stratum::StratumConfig;
 
+use super::ConfigError;
 use super::backup::REMOTE_KEYS;
-use super::coins::qualify_error;
-use super::sections::{RawConfig, require};
-use super::{ConfigError, StratumSection, WalletSection};
+use super::sections::RawConfig;
 
 /// Resolves every path against the directory of the configuration file, so that none depends on the
 /// working directory.
@@ -71,7 +73,7 @@ pub(super) fn resolve(raw: &mut RawConfig, config: &Path) -> Result<(), ConfigEr
 fn resolve_coin(
     config: &Path,
     wallet: Option<&mut WalletSection>,
-    stratum: &mut StratumSection,
+    stratum: &mut StratumConfig,
 ) -> Result<(), ConfigError> {
     if let Some(file) = wallet.and_then(|wallet| wallet.password_file.as_mut()) {
         *file = resolved(config, "wallet.password_file", file)?;

@@ -3,12 +3,12 @@
 use hyper::Uri;
 use raftpool_api::input::trimmed;
 use raftpool_base::time::DAY_MS;
+use raftpool_config::require;
 use raftpool_ledger::command::GatewaySettings;
 use raftpool_ledger::price::is_currency;
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer};
 
-use super::sections::require;
 use super::{CoinConfig, ConfigError};
 
 const SOURCES_MAX: usize = 16;

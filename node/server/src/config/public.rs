@@ -1,10 +1,10 @@
 //! The `[public]` section: information about this node and the pool that is shown to everyone.
 
+use raftpool_config::{forms, require};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::sections::require;
-use super::{ConfigError, forms};
+use super::ConfigError;
 
 /// Maximum length of a name or URL in this section.
 const TEXT_BYTES_MAX: usize = 256;

@@ -1,42 +1,15 @@
-//! Reads the files that hold the accounts key and credentials for other services. Errors never
-//! quote their contents.
+//! Lists and checks the files that hold the accounts key and credentials for other services.
 
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
-use raftpool_api::input::trimmed;
+use raftpool_config::require;
+use raftpool_config::text::read_secret;
 
 use super::ConfigError;
 use super::backup::REMOTE_KEYS;
 use super::certificate_check::WORLD_READABLE;
-use super::sections::{RawConfig, require};
-use super::text::decode;
-
-/// Reads the text file that is configured under `key`.
-pub(super) fn read_text(key: &'static str, file: &Path) -> Result<String, ConfigError> {
-    let shown = file.display();
-    let bytes = std::fs::read(file).map_err(|error| ConfigError::Value {
-        key: key.into(),
-        problem: format!("cannot read {shown}: {error}"),
-    })?;
-    let read = decode(&bytes);
-    let problem = format!("{shown} is not valid UTF-8");
-    require(!read.has_unreadable, key, problem)?;
-    Ok(read.text)
-}
-
-/// Reads a password or token, trimming stray characters that an editor or clipboard added around
-/// it.
-pub fn read_secret(key: &'static str, file: &Path) -> Result<String, ConfigError> {
-    let text = read_text(key, file)?;
-    let secret = trimmed(&text);
-    require(
-        !secret.is_empty() && !secret.contains(char::is_control),
-        key,
-        format!("{} must contain only the secret, on one line", file.display()),
-    )?;
-    Ok(secret.to_owned())
-}
+use super::sections::RawConfig;
 
 impl RawConfig {
     /// Returns each secret file with its configuration key.

@@ -1,9 +1,9 @@
 //! Converts `[settings]` to ledger settings. They affect funds, so they are proposed as a command.
 
+use raftpool_api::dto::settings::AdminSettings;
 use raftpool_api::dto::settings::incentives::canonicalize_addresses;
-use raftpool_api::dto::settings::{AdminSettings, Choice};
 use raftpool_api::input::trimmed;
-use raftpool_ledger::command::{Scheme, Settings};
+use raftpool_ledger::command::Settings;
 use raftpool_ledger::settings::check_settings;
 use toml::de::DeTable;
 
@@ -77,9 +77,4 @@ pub(super) fn written_keys(document: &DeTable<'_>) -> Vec<String> {
         keys.extend(written.map(|key| format!("{prefix}settings.{}", key.get_ref())));
     }
     keys
-}
-
-pub(super) fn scheme(key: &'static str, name: &str) -> Result<Scheme, ConfigError> {
-    let Choice(scheme) = Choice::parse(name).map_err(|problem| ConfigError::value(key, problem))?;
-    Ok(scheme)
 }

@@ -5,8 +5,9 @@
 
 use raftpool_ledger::command::Provider;
 use raftpool_ledger::sales::{PROVIDERS, provider_name};
+use raftpool_stratum::Verification;
 
-use super::{CoinConfig, RawConfig, VerificationMode};
+use super::{CoinConfig, RawConfig};
 
 /// The name of every coin's main network in the ledger.
 pub(crate) const MAINNET: &str = "mainnet";
@@ -45,9 +46,9 @@ impl CoinConfig {
     }
 
     /// Returns the effective verification mode.
-    pub(crate) fn verification(&self) -> VerificationMode {
+    pub(crate) fn verification(&self) -> Verification {
         match self.is_mainnet() {
-            true => VerificationMode::Full,
+            true => Verification::Full,
             false => self.sections.stratum.verification,
         }
     }

@@ -99,7 +99,7 @@ fn listeners_have_own_settings_and_certificate_enables_tls() {
                    default_scheme = \"solo\"\nproxied_from = [\"10.0.0.0/8\"]";
     let encryptions = |text: &str| {
         let config = Config::parse(Path::new("/etc/raftpool/pool.toml"), text, []).unwrap();
-        let listeners = config.raw.stratum.listeners().unwrap();
+        let listeners = super::mining_listeners(&config.raw.stratum).unwrap();
         (
             listeners.iter().map(|one| one.encryption).collect::<Vec<_>>(),
             config.raw.stratum.tls.map(|tls| tls.key),
@@ -116,7 +116,7 @@ fn listeners_have_own_settings_and_certificate_enables_tls() {
 
     let protocol = |text: &str| {
         let config = Config::parse(Path::new("/etc/raftpool/pool.toml"), text, []).unwrap();
-        config.raw.stratum.listeners().unwrap()[1].protocol
+        super::mining_listeners(&config.raw.stratum).unwrap()[1].protocol
     };
     let one = |keys: &str| listener(&format!("address = \"127.0.0.1:0\"\n{keys}\n"));
     assert_eq!(protocol(&one("")), Protocol::STRATUM);
@@ -186,14 +186,7 @@ fn invalid_value_errors_state_the_expected_value() {
 #[test]
 fn committed_reference_is_up_to_date() {
     let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/reference/configuration.md");
-    if std::env::var_os("UPDATE_EXPECT").is_some() {
-        std::fs::write(&file, reference()).unwrap();
-    }
-    assert_eq!(
-        std::fs::read_to_string(&file).unwrap(),
-        reference(),
-        "a key has changed: run `make reference`"
-    );
+    raftpool_testkit::assert_up_to_date(file, &reference());
 }
 
 #[test]

@@ -46,7 +46,7 @@ impl Background {
         }
         let time = ClockMonitor::new(
             raft.clone(),
-            config.raw.default_kind().clock(&config.coin(None)?)?,
+            config.raw.default_kind().clock(&config.coin(None)?.chain())?,
             observed.clone(),
             registry,
         )?;

@@ -139,7 +139,7 @@ async fn catch_up(raft: &RaftNode, config: &CoinConfig) -> anyhow::Result<()> {
 
 /// Rejects a daemon that is on another network.
 pub(super) async fn check_network(config: &CoinConfig) -> Result<(), BootstrapError> {
-    let checked = config.kind.check_network(config).await;
+    let checked = config.kind.check_network(&config.chain()).await;
     let unresponsive = checked.map_err(|error| BootstrapError::WrongNetwork {
         key: config.key("daemon.urls"),
         source: error.into(),

@@ -7,6 +7,7 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use prometheus::{IntGauge, Registry};
 use prost::Message;
+use raftpool_adapter::clock::{ChainClock, TOLERANCE_MS, agree};
 use raftpool_ledger::cluster::{ProposeError, read};
 use raftpool_ledger::command::RewindTime;
 use raftpool_ledger::command::command::Body;
@@ -19,7 +20,7 @@ use raftpool_raft::{ChangeError, RaftNode};
 use tokio::time::{Instant, sleep};
 
 use super::sampler::Observations;
-use crate::clock::{ChainClock, ClockGuard, TOLERANCE_MS, agree, confirmed_time, majority_time};
+use crate::clock::{ClockGuard, confirmed_time, majority_time};
 use crate::formatting::duration;
 use crate::system::{guard_clock, now_ms, wall_ms};
 

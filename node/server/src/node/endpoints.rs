@@ -6,7 +6,7 @@ use raftpool_ledger::view::scheme_name;
 use raftpool_proto::node::MinerEndpoint;
 use raftpool_stratum::{Encryption, Listener};
 
-use crate::config::{CoinConfig, ConfigError};
+use crate::config::{CoinConfig, ConfigError, mining_listeners};
 
 /// Returns an endpoint for each mining listener, in configuration order. Fails if a listener names
 /// an unknown scheme.
@@ -16,7 +16,7 @@ pub(super) fn advertised(
 ) -> Result<Vec<MinerEndpoint>, ConfigError> {
     let host = config.sections.public.miner_host.as_deref();
     let starting_difficulty = config.sections.stratum.starting_difficulty;
-    let listeners = config.sections.stratum.listeners()?.into_iter();
+    let listeners = mining_listeners(&config.sections.stratum)?.into_iter();
     let endpoint = |(listener, address): (Listener, &SocketAddr)| MinerEndpoint {
         protocol: listener.protocol.name().into(),
         host: advertised_host(host, address),

@@ -15,11 +15,12 @@ use prometheus::core::{Collector, Desc};
 use prometheus::proto::MetricFamily;
 use raftpool_api::dto::enums::DrainPhase;
 use raftpool_base::backoff::Backoff;
+use raftpool_leader::node_command;
 use raftpool_ledger::cluster::ProposeError;
 use raftpool_ledger::coin::{CoinCluster, CoinParams};
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{AddCoin, Settings};
-use raftpool_ledger::{COINS_VERSION, Cluster, Outcome, compose};
+use raftpool_ledger::{COINS_VERSION, Cluster, Outcome};
 use raftpool_raft::RaftNode;
 use raftpool_stratum::Availability;
 use tokio::sync::Notify;
@@ -33,7 +34,7 @@ use super::test_hooks::TestHooks;
 use super::{bootstrap, endpoints};
 use crate::coins::{self, Chain, ChainDeps, CoinPeers, MiningDeps, PayoutStartDeps};
 use crate::config::{CoinConfig, Config, NodeSection};
-use crate::system::now_ms;
+use crate::system::{SystemClock, now_ms};
 
 /// Interval for checking whether the ledger has added or moved a coin.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
@@ -167,7 +168,7 @@ impl Launcher {
             settings: Some(Box::new(config.ledger_settings()?)),
             reason: format!("[coins.{}] was configured", coin.name()),
         });
-        let command = compose(format!("node {}", self.node.id), now_ms(), body);
+        let command = node_command(&*self.raft, now_ms(), body);
         match self.raft.propose(command).await.map(|done| done.outcome) {
             Ok(Outcome::Rejected(rejection)) => Err(rejection).context("cannot add the coin"),
             Ok(_) => coin.find_in_ledger(),
@@ -218,7 +219,8 @@ impl Launcher {
         params: CoinParams,
     ) -> anyhow::Result<Arc<dyn Chain>> {
         coin.kind.connect(ChainDeps {
-            config,
+            config: config.chain(),
+            clock: Arc::new(SystemClock),
             params,
             cluster: coin.cluster.clone(),
             peers: Arc::new(CoinPeers::new(self.raft.clone(), coin.id)),
@@ -251,6 +253,7 @@ impl Launcher {
         let deps = MiningDeps {
             availability: availability.clone(),
             config: stratum_config(config)?,
+            secret_key: rand::random(),
             identity: bootstrap::identity(&*cluster, &self.node, now_ms())?,
             cluster,
             registry,

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
+use raftpool_adapter::clock::Moment;
 use raftpool_api::dto::open_enum::ApiEnum;
 use raftpool_api::dto::rejection;
 use raftpool_api::dto::rejects_by_name;
@@ -17,7 +18,7 @@ use super::coin::{NodeCoin, NodeCoins};
 use super::drain::DrainState;
 use super::serving::{Mining, Serving};
 use crate::formatting::duration;
-use crate::system::{Moment, now_ms};
+use crate::system::now_ms;
 
 /// Interval of the heartbeat that shows that the runtime is responsive.
 const HEARTBEAT_INTERVAL: Duration = Duration::from_millis(500);
@@ -59,7 +60,7 @@ impl LiveInfo {
                 coin: coin.clone(),
                 coins: coins.clone(),
                 drain: drain.clone(),
-                started: Moment::now(),
+                started: Moment::now(now_ms),
                 start,
                 heartbeat_ms: heartbeat_ms.clone(),
             })

@@ -7,6 +7,7 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use parking_lot::Mutex;
+use raftpool_adapter::clock::Moment;
 use raftpool_api::dto::open_enum::ApiEnum;
 use raftpool_api::dto::panel::{Fault, Vitals};
 use raftpool_api::panel::{JOBS_FAULT, TEST_MODE_FAULT};
@@ -26,7 +27,7 @@ use super::serving::Serving;
 use crate::config::PublicSection;
 use crate::disk::Level;
 use crate::formatting::duration;
-use crate::system::{Moment, now_ms};
+use crate::system::now_ms;
 
 /// Interval for sampling the accepted share and work counters.
 const SAMPLE_INTERVAL: Duration = Duration::from_secs(5);
@@ -81,7 +82,7 @@ impl Reporter {
             raft,
             coins,
             drain,
-            started: Moment::now(),
+            started: Moment::now(now_ms),
             api_address: OnceLock::new(),
             samples: Mutex::default(),
             observed: Arc::default(),

@@ -8,14 +8,12 @@ use parking_lot::Mutex;
 use raftpool_payout::PayoutService;
 use raftpool_proto::node::MinerEndpoint;
 use raftpool_raft::RaftNode;
-use raftpool_stratum::{
-    Availability, ServerCertificate, StratumConfig, StratumServer, Verification,
-};
+use raftpool_stratum::{Availability, ServerCertificate, StratumConfig, StratumServer};
 use tokio::task::JoinSet;
 use tracing::Instrument;
 
 use crate::coins::Chain;
-use crate::config::{CoinConfig, VerificationMode};
+use crate::config::{CoinConfig, mining_listeners};
 
 pub(super) struct Serving {
     pub(super) chain: Arc<dyn Chain>,
@@ -102,44 +100,29 @@ impl ServingSlot {
     }
 }
 
-/// Builds the mining server's configuration from a coin's `[stratum]` section.
+/// Completes a coin's `[stratum]` section with the values that depend on the host and the network.
 pub fn stratum_config(config: &CoinConfig) -> anyhow::Result<StratumConfig> {
     let section = &config.sections.stratum;
     let tls = section.tls.as_ref();
     let certificate = tls.map(|tls| ServerCertificate::open(&tls.certificate, &tls.key));
     let cores = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
     Ok(StratumConfig {
-        listeners: section.listeners()?,
+        listeners: mining_listeners(section)?,
         certificate: certificate.transpose().with_context(|| config.key("stratum.tls"))?,
-        starting_difficulty: section.starting_difficulty,
-        minimum_difficulty: section.minimum_difficulty,
-        maximum_difficulty: section.maximum_difficulty,
-        target_share_interval_ms: section.target_share_interval_ms,
-        share_interval_max_ms: section.share_interval_max_ms,
         verifier_threads: match section.verifier_threads {
             0 => cores,
             threads => threads,
         },
-        grace_heights: section.grace_heights,
-        connections_max: section.connections_max,
-        connections_per_ip_max: section.connections_per_ip_max,
-        connections_per_network_max: section.connections_per_network_max,
-        connects_per_minute_per_ip_max: section.connects_per_minute_per_ip_max,
-        reserve_for_known_percent: section.reserve_for_known_percent,
-        unverified_shares_per_ip_max: section.unverified_shares_per_ip_max,
-        bans: section.bans.to_config(),
-        verification: match config.verification() {
-            VerificationMode::Full => Verification::Full,
-            VerificationMode::WithoutHashing => Verification::WithoutHashing,
-            VerificationMode::CostOnly => Verification::CostOnly,
-        },
-        ..StratumConfig::new(Vec::new())
+        verification: config.verification(),
+        ..section.clone()
     })
 }
 
 #[cfg(test)]
 mod tests {
     use std::path::Path;
+
+    use raftpool_stratum::Verification;
 
     use super::*;
     use crate::config::Config;

@@ -3,7 +3,7 @@
 //! All input here is untrusted. A header is read only up to its declared length, the first bytes
 //! are only peeked at to detect TLS, and the whole setup must finish within the hello timeout. A
 //! stalled connection costs one socket and one task (guarantee P9, tested by
-//! `tests/stratum/arrivals.rs`).
+//! `tests/listeners.rs`).
 
 use std::io;
 use std::net::SocketAddr;
@@ -17,6 +17,7 @@ use tokio_rustls::rustls::{self, ServerConfig};
 use tokio_util::either::Either;
 
 use crate::coin::Handler;
+use crate::server::disconnect::DisconnectReason;
 use crate::server::listener::{Encryption, Listener, PortOptions};
 use crate::server::proxy_header::{self, UNLISTED};
 
@@ -70,32 +71,30 @@ pub(crate) struct Established {
 /// The reason why a connection is closed before it is served.
 #[derive(Debug)]
 pub(crate) struct HandshakeError {
-    /// The metric label of the disconnect.
-    pub(crate) reason: &'static str,
+    pub(crate) reason: DisconnectReason,
     /// The error message for the miner, if one can be sent.
     pub(crate) message: Option<String>,
 }
 
 impl HandshakeError {
-    pub(crate) fn new(reason: &'static str, message: &str) -> Self {
+    pub(crate) fn new(reason: DisconnectReason, message: &str) -> Self {
         Self { reason, message: Some(message.to_owned()) }
     }
 
-    fn without_message(reason: &'static str) -> Self {
+    fn without_message(reason: DisconnectReason) -> Self {
         Self { reason, message: None }
     }
 }
 
 /// A connection that must be closed before it is served.
 pub(crate) struct RejectedConnection {
-    /// The metric label of the disconnect.
-    pub(crate) reason: &'static str,
+    pub(crate) reason: DisconnectReason,
     /// The stream and its error message; `None` if no message can be sent.
     response: Option<(TcpStream, String)>,
 }
 
 impl RejectedConnection {
-    fn without_message(reason: &'static str) -> Self {
+    fn without_message(reason: DisconnectReason) -> Self {
         Self { reason, response: None }
     }
 }
@@ -157,7 +156,7 @@ impl Port {
         if self.listener.encryption == Encryption::Tls && !is_encrypted {
             return Err(match begins_with_proxy_header(stream).await {
                 true => HandshakeError::new(UNLISTED.reason, UNLISTED.to_miner),
-                false => HandshakeError::new(PLAIN_ON_TLS, TLS_REQUIRED),
+                false => HandshakeError::new(DisconnectReason::PlainOnTls, TLS_REQUIRED),
             });
         }
         Ok((remote.unwrap_or(socket), is_encrypted))
@@ -166,7 +165,7 @@ impl Port {
     /// Sends the error message, if any, to a rejected connection.
     pub(crate) async fn send_rejection(&self, rejected: RejectedConnection) {
         if let Some((stream, message)) = rejected.response {
-            let is_plain = rejected.reason == PLAIN_ON_TLS;
+            let is_plain = rejected.reason == DisconnectReason::PlainOnTls;
             self.send_error(stream, is_plain, &message).await;
         }
     }
@@ -217,8 +216,6 @@ impl Port {
     }
 }
 
-const PLAIN_ON_TLS: &str = "plain_on_tls";
-
 /// Shuts down the write half and waits for the peer to close.
 async fn close_gracefully(stream: &mut (impl AsyncRead + AsyncWrite + Unpin)) -> io::Result<()> {
     stream.shutdown().await?;
@@ -227,29 +224,29 @@ async fn close_gracefully(stream: &mut (impl AsyncRead + AsyncWrite + Unpin)) ->
     Ok(())
 }
 
-fn proxy_failure(reason: &'static str) -> HandshakeError {
+fn proxy_failure(reason: DisconnectReason) -> HandshakeError {
     match proxy_header::problem_of(reason) {
         Some(problem) => HandshakeError::new(reason, problem.to_miner),
         None => HandshakeError::without_message(reason),
     }
 }
 
-/// Returns the metric label of a failed handshake. A client that distrusts the certificate sends an
-/// alert, which does not count as garbage.
-fn tls_failure(error: &io::Error) -> &'static str {
+/// Classifies a failed handshake. A client that distrusts the certificate sends an alert, which
+/// does not count as garbage.
+fn tls_failure(error: &io::Error) -> DisconnectReason {
     let cause = error.get_ref().and_then(|cause| cause.downcast_ref());
     match cause {
-        Some(rustls::Error::AlertReceived(_)) => "tls_alert",
-        Some(_) => "tls",
-        None => "client",
+        Some(rustls::Error::AlertReceived(_)) => DisconnectReason::TlsAlert,
+        Some(_) => DisconnectReason::InvalidTls,
+        None => DisconnectReason::Client,
     }
 }
 
-async fn begins_with_tls(stream: &TcpStream) -> Result<bool, &'static str> {
+async fn begins_with_tls(stream: &TcpStream) -> Result<bool, DisconnectReason> {
     let mut first = [0];
     match stream.peek(&mut first).await {
         Ok(1..) => Ok(first[0] == TLS_HANDSHAKE),
-        Ok(0) | Err(_) => Err("client"),
+        Ok(0) | Err(_) => Err(DisconnectReason::Client),
     }
 }
 
@@ -260,7 +257,7 @@ async fn begins_with_tls(stream: &TcpStream) -> Result<bool, &'static str> {
 ///
 /// Returns the reason for [`Context::note_closed`](crate::Context::note_closed) if there is such a
 /// header.
-pub async fn check_no_proxy_header(stream: &Stream) -> Result<(), &'static str> {
+pub async fn check_no_proxy_header(stream: &Stream) -> Result<(), DisconnectReason> {
     match stream {
         Stream::Left(stream) if begins_with_proxy_header(stream).await => Err(UNLISTED.reason),
         _ => Ok(()),

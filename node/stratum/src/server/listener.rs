@@ -2,12 +2,68 @@
 
 use std::fmt;
 use std::net::{IpAddr, SocketAddr};
+use std::path::PathBuf;
 
 use ipnet::IpNet;
+use raftpool_config::forms;
 use raftpool_ledger::command::Scheme;
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+/// An additional listener with its own settings. Repeat the section for each listener.
+#[derive(Debug, Clone, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ListenerSection {
+    /// Address to listen on.
+    #[serde(deserialize_with = "forms::address")]
+    #[schemars(with = "String")]
+    pub address: SocketAddr,
+    /// Mining protocol: "stratum", "xatum" or "getwork".
+    #[serde(default, deserialize_with = "forms::case_insensitive")]
+    pub dialect: ProtocolName,
+    /// Whether the listener accepts "plain" connections, "tls" or "both". Defaults to the behaviour
+    /// of `stratum.listen`.
+    #[serde(default, deserialize_with = "forms::optional_case_insensitive")]
+    pub encryption: Option<Encryption>,
+    /// Networks of trusted proxies, which must send a PROXY protocol v2 header.
+    #[serde(default, deserialize_with = "forms::networks")]
+    #[schemars(with = "Vec<String>")]
+    pub proxied_from: Vec<IpNet>,
+    /// Initial difficulty for a worker with no history. Overrides `stratum.starting_difficulty`.
+    pub starting_difficulty: Option<u64>,
+    /// Payment scheme for miners that do not choose one. Overrides the pool's default.
+    pub default_scheme: Option<String>,
+    /// Read `ADDRESS.NUMBER` as a starting difficulty, as xelis-pool does, instead of as a worker name.
+    #[serde(default)]
+    pub difficulty_after_dot: bool,
+}
+
+/// The values of `dialect`. The node maps them to its coins' [`Protocol`]s.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum ProtocolName {
+    /// The coin's default protocol. For XELIS, the listener also detects Xatum.
+    #[default]
+    Stratum,
+    /// Xatum only.
+    Xatum,
+    /// The daemon's getwork WebSocket.
+    Getwork,
+}
+
+/// `[stratum.tls]`
+#[derive(Debug, Clone, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct TlsSection {
+    /// PEM file with the certificate and its chain.
+    pub certificate: PathBuf,
+    /// PEM file with the private key.
+    pub key: PathBuf,
+}
 
 /// Whether a listener uses TLS.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
 pub enum Encryption {
     /// Plain text only.
     #[default]
@@ -45,7 +101,7 @@ impl fmt::Debug for Protocol {
     }
 }
 
-/// One listening address.
+/// One listening address, with the defaults of `[stratum]` applied.
 #[derive(Debug, Clone)]
 pub struct Listener {
     /// The address to bind; port 0 selects a free port.

@@ -88,14 +88,13 @@ impl StratumServer {
     ///
     /// # Errors
     ///
-    /// Fails if a setting is invalid, an address is in use, or threads or metrics cannot be
-    /// created.
+    /// Fails if an address is in use, the coin does not support a listener's protocol, or threads or
+    /// metrics cannot be created. The node has validated the keys with [`StratumConfig::check`].
     pub async fn start<C: Coin>(
         config: StratumConfig,
         deps: StratumDeps,
         coin: Arc<C>,
     ) -> Result<Self, StratumError> {
-        config.check()?;
         let listeners = listen(if config.is_simulated { &[] } else { &config.listeners }).await?;
         let addresses = listeners.iter().map(|(_, address)| *address).collect();
         let (stop, blocks) = (CancellationToken::new(), TaskTracker::new());

@@ -70,7 +70,7 @@ pub(super) async fn collect(config_file: &Path, log: &LogSource) -> Dump {
                 redaction.remember_file(&Config::read_text(&file).unwrap_or_default());
             }
             for coin in config.coins() {
-                if let Ok(Some(password)) = coin.read_wallet_password() {
+                if let Ok(Some(password)) = coin.chain().read_wallet_password() {
                     redaction.remember(&password);
                 }
             }

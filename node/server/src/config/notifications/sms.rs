@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
+use raftpool_config::text::read_secret;
+use raftpool_config::{forms, require};
 use raftpool_notify::{SmsConfig, SmsProvider, TWILIO_URL, VONAGE_URL};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::config::secrets::read_secret;
-use crate::config::sections::require;
-use crate::config::{ConfigError, forms};
+use crate::config::ConfigError;
 
 const TWILIO_TOKEN: &str = "notifications.sms.twilio.token_file";
 const VONAGE_SECRET: &str = "notifications.sms.vonage.secret_file";

@@ -30,7 +30,7 @@ fn regtest_is_stored_as_devnet_and_option_files_are_relative_to_the_file() {
     let password_file = coin.sections.options["daemon_password_file"].as_str();
     assert_eq!(password_file, Some("/etc/raftpool/secret"));
     let remote = CoinConfig::remote(coin.kind, &settings).unwrap();
-    coin.kind.check(&remote).unwrap();
+    coin.kind.check(&remote.chain()).unwrap();
 }
 
 #[test]
@@ -86,7 +86,7 @@ fn coin_section_accepts_top_level_aliases() {
     let interval_ms = |more: &str, environment: &[(&str, &str)]| {
         let config = parse(&file(more), environment).unwrap();
         let coin = config.coin(Some("monero")).unwrap();
-        coin.sections.payout.sighting_gap_ms
+        coin.sections.payout.observation_gap.as_millis()
     };
     let section = "[coins.monero.payout]\nsighting_gap_ms = 71";
     assert_eq!(interval_ms(section, &[]), 71);

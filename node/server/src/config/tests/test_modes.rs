@@ -1,7 +1,7 @@
 //! Test settings on mainnet: the file loads, and the node overrides them.
 
 use super::{MINIMAL, parse};
-use crate::config::{Config, VerificationMode};
+use crate::config::Config;
 
 const MONERO_ADDRESS: &str = "44AFFq5kSiGBoZ4NMDwYtN18obc8AemS33DBLWs3H7otXft3XjrpDtQGv7SqSsaBYBb98uNbr2VBBEt7f2wfn3RVGQBEP3A";
 
@@ -12,7 +12,7 @@ fn keys(config: &Config) -> Vec<String> {
 
 #[test]
 fn mainnet_coins_always_use_full_verification() {
-    use VerificationMode::{Full, WithoutHashing};
+    use raftpool_stratum::Verification::{Full, WithoutHashing};
     let both = ["stratum.verification", "coins.monero.stratum.verification"];
     for (network, modes, overridden) in
         [("mainnet", [Full, Full], &both[..]), ("regtest", [Full, WithoutHashing], &both[..1])]

@@ -1,0 +1,111 @@
+//! The results of `doctor` checks and their formatting.
+
+use std::fmt::Write;
+
+use raftpool_ledger::text::pluralize;
+use serde::{Serialize, Serializer};
+
+/// Renamed subjects, each with the released name that the JSON output keeps for scripts.
+const RELEASED_SUBJECTS: [(&str, &str); 3] = [
+    ("notifications", "notices"),
+    ("api.additional_listen", "api.listen_also"),
+    ("latency", "distances"),
+];
+
+/// Severity of a finding. The most severe sorts first.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Severity {
+    /// The node does not work, or will not work, in this state.
+    Problem,
+    /// The node works, but this may cause problems later.
+    Warning,
+    /// The check passed.
+    Fine,
+}
+
+/// The result of one check.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct Finding {
+    pub severity: Severity,
+    /// The component or configuration key that was checked.
+    #[serde(serialize_with = "released_subject")]
+    pub subject: String,
+    /// The observation.
+    pub seen: String,
+    /// The suggested fix, or `None` if the check passed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub advice: Option<String>,
+}
+
+impl Finding {
+    pub fn fine(subject: &str, seen: impl Into<String>) -> Self {
+        Self {
+            severity: Severity::Fine,
+            subject: subject.to_owned(),
+            seen: seen.into(),
+            advice: None,
+        }
+    }
+
+    pub fn warning(subject: &str, seen: impl Into<String>, advice: &str) -> Self {
+        Self {
+            severity: Severity::Warning,
+            advice: Some(advice.to_owned()),
+            ..Self::fine(subject, seen)
+        }
+    }
+
+    pub fn problem(subject: &str, seen: impl Into<String>, advice: &str) -> Self {
+        Self { severity: Severity::Problem, ..Self::warning(subject, seen, advice) }
+    }
+}
+
+fn released_subject<S: Serializer>(subject: &str, serializer: S) -> Result<S::Ok, S::Error> {
+    let renamed = RELEASED_SUBJECTS.iter().find(|(now, _)| *now == subject);
+    serializer.serialize_str(renamed.map_or(subject, |(_, released)| released))
+}
+
+/// Formats the findings for the terminal.
+pub fn format_findings(findings: &[Finding]) -> String {
+    let mut text = String::new();
+    for finding in findings {
+        let label = match finding.severity {
+            Severity::Problem => "PROBLEM",
+            Severity::Warning => "warning",
+            Severity::Fine => "fine",
+        };
+        // Writing to a string cannot fail.
+        let _ = writeln!(text, "{label:<8} {}: {}", finding.subject, finding.seen);
+        if let Some(advice) = &finding.advice {
+            let _ = writeln!(text, "         -> {advice}");
+        }
+    }
+    let count = |severity| {
+        let matching = findings.iter().filter(|finding| finding.severity == severity);
+        matching.count()
+    };
+    let problems = pluralize(count(Severity::Problem), "problem");
+    let warnings = pluralize(count(Severity::Warning), "warning");
+    let _ = writeln!(text, "{problems}, {warnings}");
+    text
+}
+
+/// Formats an error and its causes on one line.
+pub fn error_chain(error: impl Into<anyhow::Error>) -> String {
+    format!("{:#}", error.into())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn json_keeps_the_released_name_of_a_subject() {
+        for (shown, in_json) in [("notifications", "notices"), ("clock", "clock")] {
+            let finding = Finding::fine(shown, "text");
+            assert_eq!(serde_json::to_value(&finding).unwrap()["subject"], in_json);
+            assert!(format_findings(&[finding]).contains(&format!(" {shown}: text")));
+        }
+    }
+}

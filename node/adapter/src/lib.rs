@@ -1,0 +1,217 @@
+//! The interface between the server and a coin.
+//!
+//! The server knows a coin only as a [`CoinKind`] and, once it is connected, as a [`Chain`]; start
+//! reading there. Each coin's `pool` crate implements both, by connecting its daemons and wallet to
+//! the mining server and the payout service.
+//!
+//! | Module | Contents |
+//! |---|---|
+//! | [`config`] | The sections that a coin reads, including `[daemon]` and `[wallet]` |
+//! | [`clock`] | The chain as a time source |
+//! | [`finding`] | The result of a `raftpool doctor` check |
+//! | `peers` | Requests to the same coin on other nodes |
+
+#![forbid(unsafe_code)]
+#![cfg_attr(not(test), deny(clippy::disallowed_methods))]
+
+pub mod clock;
+pub mod config;
+pub mod finding;
+mod peers;
+
+use std::fmt::Debug;
+use std::sync::Arc;
+
+use prometheus::Registry;
+use raftpool_api::dto::node::Daemon;
+use raftpool_api::{Condition, TemplateInfo};
+use raftpool_coin::Addresses;
+use raftpool_config::ConfigError;
+use raftpool_ledger::cluster::BoxFuture;
+use raftpool_ledger::coin::{Coin, CoinParams};
+use raftpool_ledger::command::Provider;
+use raftpool_ledger::{Clock, Cluster};
+use raftpool_payout::{PayoutService, StepHook};
+use raftpool_proto::node::node_request::Request;
+use raftpool_proto::node::node_response::Response;
+use raftpool_stratum::{Availability, NodeIdentity, StratumConfig, StratumServer};
+
+use clock::ChainClock;
+use config::ChainConfig;
+use finding::Finding;
+
+pub use peers::{CoinPeers, PeerRpc};
+pub use raftpool_raft::PeerRpcError;
+
+/// A supported coin. Every `network` argument is a name returned by [`CoinKind::network`].
+pub trait CoinKind: Debug + Send + Sync + 'static {
+    /// Returns the definition with which the coin is added to a ledger.
+    fn coin(&self) -> &Coin;
+
+    /// Returns a TOML document with the defaults that differ from those of the top-level sections.
+    ///
+    /// It must set at least `stratum.listen`, `settings.payout_threshold_atomic` and
+    /// `settings.payout_payees_max`. Defaults for `[wallet]` and `[price]` apply only if the
+    /// section is present.
+    fn defaults(&self) -> &'static str;
+
+    /// Returns the URL of a daemon that runs on the same host with its default port.
+    fn local_daemon_url(&self) -> &'static str;
+
+    /// Returns the JSON schema of `[coins.NAME.options]`, if the coin has its own keys. See
+    /// [`ChainConfig::options`].
+    fn options_schema(&self) -> Option<serde_json::Value> {
+        None
+    }
+
+    /// Maps the operator's lowercase name for a network to the ledger's (mainnet, testnet, stagenet
+    /// or devnet). The error lists the valid names.
+    fn network(&self, name: &str) -> Result<String, String>;
+
+    /// Returns the canonical form of the pool's address. Fails if it cannot receive block rewards.
+    fn pool_address(&self, network: &str, text: &str) -> Result<String, String>;
+
+    /// Returns the parser for miners' addresses. Fails if the coin has no such network.
+    fn addresses(&self, network: &str) -> Result<Arc<dyn Addresses>, String>;
+
+    /// Returns how the wallet's history lists transfers to a canonical address.
+    fn recipient(&self, _network: &str, address: &str) -> Recipient {
+        Recipient::plain(address)
+    }
+
+    /// Returns the maximum number of payees per payout, regardless of the pool's setting.
+    fn payout_payees_max(&self) -> u32 {
+        self.coin().params.payees_max
+    }
+
+    fn constants(&self, network: &str) -> ChainConstants;
+
+    /// Validates coin-specific configuration, such as URLs and options, without network access. The
+    /// error names the first invalid key, relative to the coin's section.
+    fn check(&self, config: &ChainConfig) -> Result<(), ConfigError>;
+
+    /// Fails if a configured daemon is on another network. Returns the error of each daemon that does not
+    /// respond.
+    fn check_network<'a>(
+        &'a self,
+        config: &'a ChainConfig,
+    ) -> BoxFuture<'a, anyhow::Result<Vec<String>>>;
+
+    /// Returns the address that the configured wallet reports. `config` must include its secrets.
+    fn wallet_address<'a>(
+        &'a self,
+        config: &'a ChainConfig,
+    ) -> BoxFuture<'a, anyhow::Result<String>>;
+
+    /// Checks the configured daemons and wallet for `raftpool doctor`, in bounded time and without
+    /// changing anything. `config` has no secrets, and subjects are relative to the coin's section.
+    fn diagnose<'a>(&'a self, config: &'a ChainConfig) -> BoxFuture<'a, Vec<Finding>>;
+
+    /// Returns a time source that reads the configured daemons. Used only for the default coin.
+    fn clock(&self, config: &ChainConfig) -> anyhow::Result<Box<dyn ChainClock>>;
+
+    /// Starts following the chain, without waiting for a daemon. A node without the coin's section
+    /// has no daemon URLs and no wallet, and relies on its peers.
+    fn connect(&self, deps: ChainDeps) -> anyhow::Result<Arc<dyn Chain>>;
+}
+
+/// A node's access to one coin's daemons and wallets. Dropping it stops its tasks.
+pub trait Chain: Send + Sync + 'static {
+    /// Starts the mining server. May be called again after a failure.
+    fn start_mining(&self, deps: MiningDeps) -> BoxFuture<'_, anyhow::Result<StratumServer>>;
+
+    /// Starts the payout service. Fails if its configuration is invalid.
+    fn start_payouts(&self, deps: PayoutStartDeps) -> anyhow::Result<PayoutService>;
+
+    /// Returns the cached state of this node's own daemons.
+    fn daemons(&self) -> Vec<Daemon>;
+
+    /// Returns the latest cached block template.
+    fn template(&self) -> Option<TemplateInfo>;
+
+    /// Returns the conditions for serving miners from cached state, including whether the jobs are
+    /// current. While any condition other than a hint is unmet, the node releases and rejects this
+    /// coin's miners.
+    fn conditions(&self) -> Vec<Condition>;
+
+    /// Returns why the mining server has withdrawn its jobs, such as an unsupported fork, or `None`
+    /// while it is starting or serving jobs. A fault raises the `JobsStopped` alert.
+    fn jobs_fault(&self) -> Option<String> {
+        None
+    }
+
+    /// Handles a `Daemon`, `Wallet` or `Opaque` request that `from_node`, an authenticated member, sent
+    /// through its [`CoinPeers`]. It uses only this node's own daemons and wallet. An error means that
+    /// nothing was executed.
+    fn respond(&self, from_node: u64, request: Request) -> BoxFuture<'_, Result<Response, String>>;
+}
+
+/// The recipient of a transfer in a wallet's history.
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+pub struct Recipient {
+    /// The address, without any integrated data.
+    pub address: String,
+    /// The integrated data, as JSON text.
+    pub data: Option<String>,
+}
+
+impl Recipient {
+    /// Creates a recipient without integrated data.
+    pub fn plain(address: &str) -> Self {
+        Self { address: address.to_owned(), data: None }
+    }
+}
+
+/// The fixed properties of a chain.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct ChainConstants {
+    /// The address prefix without the colon, or empty if there is none.
+    pub address_prefix: &'static str,
+    /// The target interval between blocks.
+    pub block_time_ms: u64,
+    /// The depth at which a block is final.
+    pub stability_heights: u64,
+    /// The proof-of-work algorithm, as Miningcore names it.
+    pub algorithm: &'static str,
+    /// The coin family, as Miningcore names it.
+    pub family: &'static str,
+}
+
+/// The arguments of [`CoinKind::connect`].
+pub struct ChainDeps {
+    /// The coin's configuration, with its secrets.
+    pub config: ChainConfig,
+    /// The coin's parameters in the ledger.
+    pub params: CoinParams,
+    /// The coin's ledger, against which peers' wallet requests are checked.
+    pub cluster: Arc<dyn Cluster>,
+    pub clock: Arc<dyn Clock>,
+    /// Transport to the same coin on the other nodes.
+    pub peers: Arc<CoinPeers>,
+}
+
+/// The arguments of [`Chain::start_mining`].
+pub struct MiningDeps {
+    /// The coin's `[stratum]` section.
+    pub config: StratumConfig,
+    /// The identity of this process.
+    pub identity: NodeIdentity,
+    /// A random key that only this mining server knows.
+    pub secret_key: [u8; 32],
+    /// Whether the node can serve the coin.
+    pub availability: Availability,
+    /// The coin's ledger.
+    pub cluster: Arc<dyn Cluster>,
+    pub registry: Registry,
+}
+
+/// The arguments of [`Chain::start_payouts`].
+pub struct PayoutStartDeps {
+    /// The coin's ledger.
+    pub cluster: Arc<dyn Cluster>,
+    pub registry: Registry,
+    /// Called at each step of a payout, in tests.
+    pub step_hook: Option<StepHook>,
+    /// The providers whose miners are paid on chain, because this node must not sell through them.
+    pub disabled_gateways: Vec<Provider>,
+}

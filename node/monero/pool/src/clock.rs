@@ -1,0 +1,35 @@
+//! Uses the Monero chain as a time source.
+
+use std::time::Duration;
+
+use raftpool_adapter::clock::{ChainClock, ChainTime};
+use raftpool_ledger::cluster::BoxFuture;
+use raftpool_monero_chain::Daemon;
+
+/// The depth from which a timestamp counts as accepted by the network. A deeper block would often
+/// be too old to confirm the current time.
+const STABLE_DEPTH: u64 = 2;
+
+pub(super) struct MoneroClock(pub(super) Vec<Daemon>);
+
+impl ChainClock for MoneroClock {
+    fn time(&self, timeout: Duration) -> BoxFuture<'_, Option<ChainTime>> {
+        Box::pin(async move {
+            for daemon in &self.0 {
+                if let Ok(Some(time)) = tokio::time::timeout(timeout, read(daemon)).await {
+                    return Some(time);
+                }
+            }
+            None
+        })
+    }
+}
+
+async fn read(daemon: &Daemon) -> Option<ChainTime> {
+    let top = daemon.tip().await.ok()?;
+    let stable = daemon.header_by_height(top.height.checked_sub(STABLE_DEPTH)?).await.ok()??;
+    Some(ChainTime {
+        top_ms: top.timestamp.saturating_mul(1_000),
+        stable_ms: stable.timestamp.saturating_mul(1_000),
+    })
+}

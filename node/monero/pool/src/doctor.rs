@@ -1,0 +1,177 @@
+//! The checks of `raftpool doctor` for Monero's daemons and wallet.
+
+use raftpool_adapter::config::ChainConfig;
+use raftpool_adapter::finding::{Finding, error_chain};
+use raftpool_config::ConfigError;
+use raftpool_ledger::text::{ago, pluralize};
+use raftpool_monero_chain::daemon::Info;
+use raftpool_monero_chain::daemon_set::{Health, MemberStatus};
+use raftpool_monero_chain::wallet::code::NOT_OPEN;
+use raftpool_monero_chain::{Address, ChainError, Daemon, DaemonSet, Wallet};
+use raftpool_monero_payout::signing_blocker;
+
+use super::config;
+
+/// Maximum number of blocks by which the wallet may lag the daemons.
+const BEHIND_MAX: u64 = 10;
+
+pub(super) async fn diagnose(config: &ChainConfig, now_ms: fn() -> u64) -> Vec<Finding> {
+    let (daemons, address) = match daemons_and_address(config) {
+        Ok((daemons, address)) => (daemons.with_clock(now_ms), address),
+        Err(error) => return vec![unreadable_config("daemon", error)],
+    };
+    daemons.poll().await;
+    let mut findings = Vec::new();
+    for member in daemons.statuses() {
+        findings.push(match (&member.health, &member.info) {
+            (Health::Healthy, Some(info)) => {
+                check_healthy_daemon(&member.daemon, info, &address, now_ms).await
+            }
+            _ => unhealthy_daemon(&member),
+        });
+    }
+    let tip = daemons.healthy().first().map(|(_, info)| info.tip_height);
+    let password = config.read_wallet_password();
+    match password.and_then(|password| config::wallet(config, password)) {
+        Ok(Some(client)) => {
+            let checked = check_wallet(&client, &address, tip).await;
+            findings.push(checked.unwrap_or_else(|error| unusable_wallet(&error)));
+        }
+        Ok(None) => {}
+        Err(error) => findings.push(unreadable_config("wallet", error)),
+    }
+    let section = config.wallet.as_ref();
+    if section.is_some_and(|it| it.username.is_none() && !it.url.contains('@')) {
+        findings.push(Finding::warning(
+            "wallet",
+            "no login is configured, so anyone who can reach the wallet may be able to spend from it",
+            "start the wallet with --rpc-login, and set `username` and `password_file`",
+        ));
+    }
+    findings
+}
+
+fn daemons_and_address(config: &ChainConfig) -> Result<(DaemonSet, Address), ConfigError> {
+    let daemons = DaemonSet::new(config::network_of(config)?, config::daemons(config)?);
+    Ok((daemons, config::pool_address_of(config)?))
+}
+
+fn unreadable_config(subject: &str, error: ConfigError) -> Finding {
+    let advice = "write the RPC password to that file, and run this command as a user who can \
+                  read it";
+    Finding::problem(subject, error_chain(error), advice)
+}
+
+async fn check_healthy_daemon(
+    daemon: &Daemon,
+    info: &Info,
+    address: &Address,
+    now_ms: fn() -> u64,
+) -> Finding {
+    if let Err(error) = daemon.block_template(address).await {
+        let advice = match error.unsupported_fork() {
+            Some(_) => "the network has forked; upgrade Raftpool (docs/setup/monero.md)",
+            None => "check the daemon's log and version",
+        };
+        return Finding::problem("daemon", error.to_string(), advice);
+    }
+    let mined = match daemon.tip().await {
+        Ok(tip) => ago(tip.timestamp.saturating_mul(1_000), now_ms()),
+        Err(error) => {
+            return Finding::problem("daemon", error.to_string(), "check the daemon's log");
+        }
+    };
+    let summary = format!("{}: height {}, mined {mined}", daemon.name(), info.tip_height);
+    match info.peers {
+        Some(peers) => {
+            let peers = pluralize(peers, "peer");
+            let summary = format!("{summary}, version {}, {peers}", info.version);
+            Finding::fine("daemon", summary)
+        }
+        None => Finding::warning(
+            "daemon",
+            format!("{summary}, restricted RPC: the pool cannot tell whether it has peers"),
+            "use the daemon's unrestricted RPC port, on a private network",
+        ),
+    }
+}
+
+fn unhealthy_daemon(member: &MemberStatus) -> Finding {
+    let advice = match member.health {
+        Health::WrongNetwork(_) => "start the daemon on the pool's network, or correct `urls`",
+        Health::NotSynchronized | Health::Lagging(_) => {
+            "wait for the daemon to sync, or check its log"
+        }
+        Health::Stuck(_) => "see ops/runbooks/DaemonUnhealthy.md",
+        Health::NoPeers => "upgrade the daemon if the network has forked, or let it reach peers",
+        _ => {
+            "start the daemon, or correct `urls`; `daemon_username` and `daemon_password_file` in \
+             [coins.monero.options] must match its --rpc-login"
+        }
+    };
+    let summary = format!("{} {}", member.daemon.name(), member.health);
+    Finding::problem("daemon", summary, advice)
+}
+
+async fn check_wallet(
+    client: &Wallet,
+    pool: &Address,
+    tip: Option<u64>,
+) -> Result<Finding, ChainError> {
+    let (name, address) = (client.name(), client.address().await?);
+    if address != *pool {
+        let summary =
+            format!("the wallet at {name} has address {address}, which is not the pool's");
+        let advice = "open the pool's wallet, or restore it from its seed; to use another \
+                      wallet, see `raftpool pool move-wallet --help`";
+        return Ok(Finding::problem("wallet", summary, advice));
+    }
+    client.check_can_sign().await?;
+    client.view_key().await?;
+    client.unspent_outputs().await?;
+    if let Err(error) = refresh(client).await {
+        let advice = "check the wallet's --daemon-address and --daemon-login, and that its version \
+                      is as new as the daemon's";
+        return Ok(Finding::problem("wallet", error.to_string(), advice));
+    }
+    let currency = raftpool_monero_chain::coin().params.currency;
+    let balance = client.balance().await?;
+    let summary = format!(
+        "{name}: {}, of which {} is unlocked",
+        currency.amount(balance.total_atomic),
+        currency.amount(balance.unlocked_atomic)
+    );
+    let scanned = client.tip_height().await?;
+    let behind = tip.map_or(0, |tip| tip.saturating_sub(scanned));
+    Ok(match behind > BEHIND_MAX {
+        true => Finding::warning(
+            "wallet",
+            format!("{summary}, as of {behind} blocks ago"),
+            "wait for the wallet to sync, or check its --daemon-address; until then it sends no \
+             payouts",
+        ),
+        false => Finding::fine("wallet", summary),
+    })
+}
+
+/// Retries once, because a wallet's first call to a restarted daemon fails.
+async fn refresh(client: &Wallet) -> Result<(), ChainError> {
+    match client.refresh().await {
+        Err(error) if error.code().is_some() => client.refresh().await,
+        result => result,
+    }
+}
+
+fn unusable_wallet(error: &ChainError) -> Finding {
+    if let Some((cause, remedy)) = signing_blocker(error) {
+        return Finding::problem("wallet", format!("{} {cause}", error.endpoint), remedy);
+    }
+    let advice = match error.code() {
+        Some(NOT_OPEN) => "start monero-wallet-rpc with --wallet-file and the pool's wallet",
+        _ => {
+            "start monero-wallet-rpc, or correct [coins.monero.wallet]: the username and password \
+             must match its --rpc-login"
+        }
+    };
+    Finding::problem("wallet", error.to_string(), advice)
+}

@@ -1,0 +1,280 @@
+//! Lends this node's daemons to the other nodes, and borrows their daemons and wallets.
+//!
+//! Each borrowed daemon is a separate member of the node's `DaemonSet`, so its health is checked
+//! like that of a local daemon, and all data for one query comes from a single daemon. A node lends
+//! only its own daemons, so no request is forwarded twice.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use raftpool_adapter::{CoinPeers, PeerRpc, PeerRpcError};
+use raftpool_ledger::cluster::BoxFuture;
+use raftpool_monero_chain::daemon_set::Health;
+use raftpool_monero_chain::transport::Bytes;
+use raftpool_monero_chain::{Daemon, DaemonSet, Transport, TransportError};
+use raftpool_monero_payout::WalletPeers;
+use tokio::sync::Semaphore;
+
+// The first byte of a request. These values are part of the protocol between releases.
+/// The response has one byte for each usable daemon: its position in `daemon.urls`.
+const LIST_DAEMONS: u8 = 1;
+/// Followed by the daemon's position, the path, a line feed and the body.
+const CALL_DAEMON: u8 = 2;
+/// Followed by a request for a `WalletServer`.
+pub(super) const CALL_WALLET: u8 = 3;
+
+// The first byte of the response to `CALL_DAEMON`.
+/// Followed by the daemon's response.
+const RESPONDED: u8 = 0;
+/// Followed by the reason.
+const OUTCOME_UNKNOWN: u8 = 1;
+
+const LIST_INTERVAL: Duration = Duration::from_secs(2);
+const LIST_TIMEOUT: Duration = Duration::from_secs(2);
+const CALL_TIMEOUT: Duration = Duration::from_secs(10);
+/// Every borrowed daemon is polled, so a large cluster must not borrow them all.
+const BORROWED_MAX: usize = 4;
+/// Maximum number of concurrent calls on behalf of other nodes.
+const CALLS_MAX: usize = 32;
+
+/// Serves other nodes from this node's own daemons.
+pub(super) struct DaemonServer {
+    own: Vec<Daemon>,
+    set: DaemonSet,
+    permits: Semaphore,
+}
+
+impl DaemonServer {
+    /// `set` polls the daemons in `own`.
+    pub(super) fn new(own: Vec<Daemon>, set: DaemonSet) -> Self {
+        let permits = Semaphore::new(CALLS_MAX);
+        Self { own, set, permits }
+    }
+
+    /// Handles a peer's request. An error means that nothing was executed.
+    pub(super) async fn respond(&self, request: &[u8]) -> Result<Vec<u8>, String> {
+        match request {
+            [LIST_DAEMONS] => Ok(self.usable()),
+            [CALL_DAEMON, position, call @ ..] => self.call(*position, call).await,
+            _ => Err("the request type is not supported".into()),
+        }
+    }
+
+    fn usable(&self) -> Vec<u8> {
+        let mut members = self.set.statuses();
+        members.retain(|it| matches!(it.health, Health::Healthy | Health::Lagging(_)));
+        let is_usable = |own: &Daemon| members.iter().any(|it| it.daemon.name() == own.name());
+        let numbered = (0..=u8::MAX).zip(&self.own);
+        let usable = numbered.filter(|(_, own)| is_usable(own));
+        usable.map(|(position, _)| position).collect()
+    }
+
+    async fn call(&self, position: u8, call: &[u8]) -> Result<Vec<u8>, String> {
+        let daemon = self.own.get(usize::from(position));
+        let daemon = daemon.ok_or("this node has no such daemon")?;
+        let end = call.iter().position(|byte| *byte == b'\n');
+        let end = end.ok_or("the request has no path")?;
+        let path = String::from_utf8_lossy(&call[..end]);
+        let permit = self.permits.try_acquire();
+        let _permit = permit.map_err(|_| "the node's daemons are busy")?;
+        match daemon.forward(&path, &call[end + 1..]).await {
+            Ok(response) => Ok(tagged(RESPONDED, &response)),
+            Err(TransportError::OutcomeUnknown(reason)) => {
+                Ok(tagged(OUTCOME_UNKNOWN, reason.as_bytes()))
+            }
+            Err(error) => Err(error.to_string()),
+        }
+    }
+}
+
+/// Keeps `set` populated with `own`, followed by the usable daemons of the other nodes.
+pub(super) async fn borrow_daemons(set: DaemonSet, own: Vec<Daemon>, peers: Arc<CoinPeers>) {
+    loop {
+        let nodes = peers.other_members().into_iter();
+        let borrowed = join_all(nodes.map(|node_id| daemons_of(peers.clone(), node_id))).await;
+        // Take turns, so that one node's daemons cannot crowd out a second opinion.
+        let turn = |rank: usize| borrowed.iter().filter_map(move |daemons| daemons.get(rank));
+        let mut members = own.clone();
+        members.extend((0..BORROWED_MAX).flat_map(turn).take(BORROWED_MAX).cloned());
+        let before = set.statuses();
+        let names = before.iter().map(|member| member.daemon.name());
+        if !names.eq(members.iter().map(Daemon::name)) {
+            set.set_members(members);
+        }
+        tokio::time::sleep(LIST_INTERVAL).await;
+    }
+}
+
+/// Returns a node's usable daemons, or none if it is down or does not have the coin.
+async fn daemons_of(peers: Arc<CoinPeers>, node_id: u64) -> Vec<Daemon> {
+    let listed = peers.request_opaque(node_id, vec![LIST_DAEMONS], LIST_TIMEOUT);
+    let positions = listed.await.unwrap_or_default();
+    let daemon = |position: u8| {
+        Daemon::new(Arc::new(PeerDaemon {
+            name: format!("{} of node {node_id}", u16::from(position) + 1),
+            peers: peers.clone(),
+            node_id,
+            position,
+        }))
+    };
+    positions.into_iter().map(daemon).collect()
+}
+
+struct PeerDaemon {
+    name: String,
+    peers: Arc<CoinPeers>,
+    node_id: u64,
+    position: u8,
+}
+
+impl PeerDaemon {
+    async fn call(&self, path: &str, body: Bytes) -> Result<Bytes, TransportError> {
+        let mut request = vec![CALL_DAEMON, self.position];
+        request.extend_from_slice(path.as_bytes());
+        request.push(b'\n');
+        request.extend_from_slice(&body);
+        let call = self.peers.request_opaque(self.node_id, request, CALL_TIMEOUT);
+        let response = call.await.map_err(|error| match error {
+            PeerRpcError::NotSent(reason) | PeerRpcError::Rejected(reason) => {
+                TransportError::NotSent(reason)
+            }
+            PeerRpcError::NoResponse(reason) => TransportError::OutcomeUnknown(reason),
+        })?;
+        let reason = match response.as_slice() {
+            [RESPONDED, body @ ..] => return Ok(Bytes::copy_from_slice(body)),
+            [OUTCOME_UNKNOWN, reason @ ..] => String::from_utf8_lossy(reason).into_owned(),
+            _ => "cannot decode the node's response".to_owned(),
+        };
+        Err(TransportError::OutcomeUnknown(reason))
+    }
+}
+
+impl Transport for PeerDaemon {
+    fn name(&self) -> &str {
+        &self.name
+    }
+
+    fn lender(&self) -> Option<u64> {
+        Some(self.node_id)
+    }
+
+    fn post<'a>(
+        &'a self,
+        path: &'a str,
+        body: Bytes,
+    ) -> BoxFuture<'a, Result<Bytes, TransportError>> {
+        Box::pin(self.call(path, body))
+    }
+}
+
+/// The other nodes' wallets.
+pub(super) struct PeerWallets(pub(super) Arc<CoinPeers>);
+
+impl WalletPeers for PeerWallets {
+    fn other_members(&self) -> Vec<u64> {
+        self.0.other_members()
+    }
+
+    fn request(
+        &self,
+        node_id: u64,
+        request: Vec<u8>,
+        timeout: Duration,
+    ) -> BoxFuture<'_, Result<Vec<u8>, String>> {
+        let request = tagged(CALL_WALLET, &request);
+        Box::pin(async move {
+            let response = self.0.request_opaque(node_id, request, timeout).await;
+            response.map_err(|error| error.to_string())
+        })
+    }
+}
+
+fn tagged(tag: u8, content: &[u8]) -> Vec<u8> {
+    let mut message = vec![tag];
+    message.extend_from_slice(content);
+    message
+}
+
+#[cfg(test)]
+mod tests {
+    use parking_lot::Mutex;
+    use prost::Message;
+    use raftpool_ledger::coin::CoinId;
+    use raftpool_monero_chain::Network;
+    use raftpool_proto::node::node_request::Request;
+    use raftpool_proto::node::node_response::Response;
+    use raftpool_proto::node::{NodeRequest, NodeResponse};
+    use serde_json::json;
+
+    use super::*;
+
+    /// A daemon with a fixed result.
+    struct FixedTransport(&'static str, Mutex<Result<Bytes, TransportError>>);
+
+    impl Transport for FixedTransport {
+        fn name(&self) -> &str {
+            self.0
+        }
+
+        fn post<'a>(
+            &'a self,
+            _: &'a str,
+            _: Bytes,
+        ) -> BoxFuture<'a, Result<Bytes, TransportError>> {
+            Box::pin(std::future::ready(self.1.lock().clone()))
+        }
+    }
+
+    impl PeerRpc for DaemonServer {
+        fn request(
+            &self,
+            _: u64,
+            sent: Bytes,
+            _: Duration,
+        ) -> BoxFuture<'_, Result<Bytes, PeerRpcError>> {
+            Box::pin(async move {
+                let Some(Request::Opaque(request)) = NodeRequest::decode(sent).unwrap().request
+                else {
+                    panic!("the request is not opaque");
+                };
+                let response = self.respond(&request).await.map_err(PeerRpcError::Rejected)?;
+                let response = Some(Response::Opaque(response));
+                Ok(Bytes::from(NodeResponse { response }.encode_to_vec()))
+            })
+        }
+
+        fn other_members(&self) -> Vec<u64> {
+            vec![2]
+        }
+    }
+
+    #[tokio::test]
+    async fn lends_only_usable_daemons_and_preserves_unknown_outcome() {
+        let info = json!({"result": {
+            "status": "OK", "nettype": "fakechain", "height": 8, "wide_difficulty": "0x1",
+            "top_block_hash": "00".repeat(32), "synchronized": true,
+            "incoming_connections_count": 0, "outgoing_connections_count": 0,
+        }});
+        let not_sent = TransportError::NotSent("refused".into());
+        let down = Arc::new(FixedTransport("down", Mutex::new(Err(not_sent.clone()))));
+        let up = Arc::new(FixedTransport("up", Mutex::new(Ok(Bytes::from(info.to_string())))));
+        let own = vec![Daemon::new(down), Daemon::new(up.clone())];
+        let set = DaemonSet::new(Network::Regtest, own.clone());
+        set.poll().await;
+        let server = Arc::new(DaemonServer::new(own, set));
+        for request in [&b""[..], b"\x09", b"\x02\x07/json_rpc\n{}", b"\x02\x01{}"] {
+            assert!(server.respond(request).await.is_err(), "{request:?}");
+        }
+
+        let borrowed = daemons_of(Arc::new(CoinPeers::new(server, CoinId::DEFAULT)), 2).await;
+        let names: Vec<_> = borrowed.iter().map(Daemon::name).collect();
+        assert_eq!(names, ["2 of node 2"]);
+        assert_eq!(borrowed[0].info().await.unwrap().tip_height, 7);
+        for error in [not_sent, TransportError::OutcomeUnknown("lost".into())] {
+            *up.1.lock() = Err(error.clone());
+            let failed = borrowed[0].send_raw_transaction(&[1]).await.unwrap_err();
+            assert_eq!(failed.may_have_executed(), error.may_have_executed());
+        }
+    }
+}

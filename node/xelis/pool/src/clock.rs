@@ -1,0 +1,33 @@
+//! Uses the XELIS chain as a time source.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use raftpool_adapter::clock::{ChainClock, ChainTime};
+use raftpool_chain::Daemon;
+use raftpool_ledger::cluster::BoxFuture;
+
+pub(super) struct XelisClock(pub(super) Vec<Arc<dyn Daemon>>);
+
+impl ChainClock for XelisClock {
+    fn time(&self, timeout: Duration) -> BoxFuture<'_, Option<ChainTime>> {
+        Box::pin(async move {
+            for daemon in &self.0 {
+                if let Ok(Some(time)) = tokio::time::timeout(timeout, read(&**daemon)).await {
+                    return Some(time);
+                }
+            }
+            None
+        })
+    }
+}
+
+async fn read(daemon: &dyn Daemon) -> Option<ChainTime> {
+    let info = daemon.info().await.ok()?;
+    let top = daemon.block(info.top_block_hash).await.ok()??;
+    let stable = daemon.ordered_blocks(info.stable_topoheight, info.stable_topoheight);
+    Some(ChainTime {
+        top_ms: top.timestamp_ms,
+        stable_ms: stable.await.ok()?.first()?.timestamp_ms,
+    })
+}
