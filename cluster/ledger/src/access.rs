@@ -11,8 +11,8 @@ use crate::command::by_user::Change;
 use crate::command::command::Body;
 use crate::command::manage_user::Action;
 use crate::command::{
-    ByUser, ChangeByOwner, GatewaySettings, Incentives, ManageUser, PriceAction, Role, SaleState,
-    Settings,
+    Account, ByUser, ChangeByOwner, GatewaySettings, Incentives, ManageUser, PriceAction, Role,
+    SaleState, Settings,
 };
 
 /// A row of the access table.
@@ -357,6 +357,26 @@ paths! {
         daily_limit_minor => RestrictedOwner, Terms;
         approval_above_minor => RestrictedOwner, Control;
     }
+}
+
+/// Returns the addresses that an operator's command credits. The ledger cannot parse addresses, so
+/// the proposing node must check that the pool can pay them.
+pub fn credited_addresses(body: &Body) -> Vec<&String> {
+    let mut addresses = match body {
+        Body::MoveFunds(command) if command.to() == Account::Mature => vec![&command.miner],
+        Body::WithdrawFees(command) => vec![&command.miner],
+        Body::AdoptBlock(command) => vec![&command.miner],
+        Body::ImportBalances(command) if !command.is_undo => {
+            command.balances.iter().map(|it| &it.miner).collect()
+        }
+        Body::ChangeSettings(command) => {
+            let settings = command.settings.iter();
+            settings.flat_map(|it| it.fee_recipients_bps.keys()).collect()
+        }
+        _ => Vec::new(),
+    };
+    addresses.retain(|address| !address.is_empty());
+    addresses
 }
 
 /// Returns the minimum role that may issue a command from the panel, or `None` if no role may.

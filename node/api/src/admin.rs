@@ -2,15 +2,16 @@
 //!
 //! The file system controls access: the socket belongs to the node's user and has mode 0600, and
 //! connections from any other user except root are closed. Every operator change that involves
-//! money is a ledger command with an author and a reason. The [panel](crate::panel) serves some of
-//! the same handlers. Membership changes are written to the log by Raft.
+//! money is a ledger command with an author and a reason. Membership changes are written to the log
+//! by Raft. Start reading at `endpoints`, the table that the [panel](crate::panel) shares.
 //!
 //! The author is supplied by the client and is not verified. The peer's user ID, which cannot be
 //! forged, is logged next to it.
 
+pub(crate) mod access;
 pub(crate) mod body;
 pub(crate) mod changes;
-pub(crate) mod credited;
+pub(crate) mod endpoints;
 pub(crate) mod readers;
 mod routes;
 mod socket;
@@ -33,7 +34,7 @@ use socket::Socket;
 pub use crate::ledger::verify::Verifier;
 pub(crate) use changes::{Admin, Peer};
 pub use changes::{AdminCoinDeps, AdminDeps};
-pub(crate) use routes::{BODY_BYTES_MAX, method_not_allowed, resources};
+pub(crate) use routes::{BODY_BYTES_MAX, method_not_allowed};
 pub use socket::AdminError;
 
 /// Maximum number of open connections.

@@ -1,9 +1,9 @@
 //! The admin panel: a browser interface for operators, on its own listener.
 //!
-//! It serves the [admin socket](crate::admin) handlers that `permissions` lists to accounts with a
-//! role. `guard` contains the checks that precede authentication. The session's account is the
-//! author of each change, and the ledger checks the session and role again when it applies the
-//! command.
+//! It serves the [admin socket](crate::admin) handlers to accounts with the role that
+//! `admin::endpoints` requires. `guard` contains the checks that precede authentication. The
+//! session's account is the author of each change, and the ledger checks the session and role again
+//! when it applies the command.
 //!
 //! Without a majority, a node cannot tell whether a session has ended, so the panel is unavailable.
 //! The admin socket keeps working.
@@ -15,7 +15,7 @@ mod gauges;
 mod guard;
 mod health;
 mod permissions;
-mod routes;
+pub(crate) mod routes;
 mod runbooks;
 pub mod types;
 
@@ -92,7 +92,7 @@ impl PanelServer {
             shutdown_timeout: SHUTDOWN_TIMEOUT,
             proxies: config.proxied_from.clone(),
         };
-        let acceptor = Acceptor::new(router, port.transpose().map_err(PanelError::Tls)?, limits);
+        let acceptor = Acceptor::new(router, port, limits);
         let acceptor = acceptor.only_from(config.peers());
         let address = config.listen;
         let listener = Listener::start(address, acceptor, watch::Sender::new(false)).await;

@@ -3,8 +3,6 @@
 
 use axum::extract::rejection::PathRejection;
 use axum::extract::{Path, State};
-use axum::routing::{MethodRouter, get, post};
-use axum::{Extension, Router};
 use raftpool_ledger::StateError;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::manage_user::Action;
@@ -13,8 +11,8 @@ use raftpool_ledger::operators::role_by_name;
 use raftpool_ledger::view::{LedgerView, User};
 
 use crate::accounts;
-use crate::admin::body::{AdminResult, JsonBody, parse_body};
-use crate::admin::changes::{Admin, Author, Peer};
+use crate::admin::body::{AdminResult, Authored};
+use crate::admin::changes::Admin;
 use crate::admin::types::Changed;
 use crate::dto::Page;
 use crate::dto::enums::ChangeKind;
@@ -27,43 +25,19 @@ use crate::panel::types::{
     CreateUserRequest, PasswordRequest, RoleRequest, SuspendRequest, UserDetail, UserRequest,
     UserRow, Users,
 };
-use crate::paths;
-
-pub(crate) fn router() -> Router<Admin> {
-    use ChangeKind as C;
-    Router::new()
-        .route(paths::USERS.path(), get(list))
-        .route(paths::USER.path(), get(show))
-        .route(paths::CREATE_USER.path(), post(create))
-        .route(paths::SET_PASSWORD.path(), post(set_password))
-        .route(paths::RESEAL.path(), post(super::reseal::step))
-        .route(paths::CONFIRM_PAYEE.path(), post(confirm_payee))
-        .route(paths::SET_ROLE.path(), post(set_role))
-        .route(paths::SUSPEND_USER.path(), post(suspend))
-        .route(
-            paths::RESET_FACTORS.path(),
-            action_handler(Action::RemoveFactors(true), C::FactorsRemoved),
-        )
-        .route(paths::UNLOCK_USER.path(), action_handler(Action::Unlock(true), C::AccountUnlocked))
-        .route(
-            paths::LOG_OUT_USER.path(),
-            action_handler(Action::EndCredentials(true), C::AccountLoggedOut),
-        )
-        .route(paths::DELETE_USER.path(), action_handler(Action::Delete(true), C::AccountDeleted))
-}
 
 query_params! {
     /// A page of accounts.
     UsersPage {
-        /// The start of a name, or an address that they follow or own.
+        /// A name prefix, or an address that the account follows or owns.
         search: Option<String>,
-        /// 1: those with a role.
+        /// 1 selects the accounts with a role.
         operators: Option<u64>,
-        /// 1: those that wait for an approval.
+        /// 1 selects the accounts that await approval.
         pending: Option<u64>,
-        /// Go on after this row: what `next_after` said.
+        /// Pagination cursor: the `next_after` value of the previous page.
         after: Option<String>,
-        /// Most rows of the page.
+        /// Maximum number of items to return.
         limit: Rows,
     }
 }
@@ -76,8 +50,7 @@ enum Selection {
     Pending,
 }
 
-/// `GET /admin/v1/users?search=&operators=1&pending=1&after=&limit=`
-async fn list(
+pub(crate) async fn list(
     State(admin): State<Admin>,
     params: QueryParams<UsersPage>,
 ) -> AdminResult<At<Users>> {
@@ -128,8 +101,7 @@ fn select(
     Ok(users)
 }
 
-/// `GET /admin/v1/users/by-name/{name}`
-async fn show(
+pub(crate) async fn show(
     State(admin): State<Admin>,
     params: QueryParams,
     path: Result<Path<String>, PathRejection>,
@@ -140,14 +112,10 @@ async fn show(
     Ok(user.map(|user| UserDetail::new(&user, admin.accounts.as_ref(), admin.now_ms())))
 }
 
-/// `POST /admin/v1/users/create`
-async fn create(
+pub(crate) async fn create(
     State(admin): State<Admin>,
-    Extension(peer): Extension<Peer>,
-    body: JsonBody<CreateUserRequest>,
+    Authored(author, request): Authored<CreateUserRequest>,
 ) -> AdminResult<Changed> {
-    let request = parse_body(body)?;
-    let author = Author::new(request.author, &request.reason, peer)?;
     let name = accounts::canonical_name(&request.name)?;
     let role = parse_role(request.role.as_deref())?;
     let user_id = accounts::random_id(&*admin.issuer);
@@ -159,109 +127,99 @@ async fn create(
         role: role.into(),
         reason: request.reason,
     });
-    let _turn = admin.turn().await?;
-    admin.propose(&author, ChangeKind::AccountCreated, body).await
+    admin.lock_and_propose(&author, ChangeKind::AccountCreated, body).await
 }
 
-/// `POST /admin/v1/users/password`
-async fn set_password(
+pub(crate) async fn set_password(
     State(admin): State<Admin>,
-    Extension(peer): Extension<Peer>,
-    body: JsonBody<PasswordRequest>,
+    Authored(author, request): Authored<PasswordRequest>,
 ) -> AdminResult<Changed> {
-    let request = parse_body(body)?;
-    let user_change =
-        UserChange::new(&admin, peer, request.author, request.reason, &request.name).await?;
-    let sealed =
-        seal(&admin, user_change.user.id, &user_change.user.name, &request.password).await?;
-    user_change.propose(Action::SetPassword(sealed), ChangeKind::PasswordSet).await
+    let user = find_current(&admin, &request.name).await?;
+    let sealed = seal(&admin, user.id, &user.name, &request.password).await?;
+    let body = manage(&user, Action::SetPassword(sealed), request.reason);
+    admin.lock_and_propose(&author, ChangeKind::PasswordSet, body).await
 }
 
-/// `POST /admin/v1/users/confirm-payee`
-async fn confirm_payee(
+pub(crate) async fn confirm_payee(
     State(admin): State<Admin>,
-    Extension(peer): Extension<Peer>,
-    body: JsonBody<PayeeConfirmation>,
+    Authored(author, request): Authored<PayeeConfirmation>,
 ) -> AdminResult<Changed> {
-    let request = parse_body(body)?;
     let action = Action::ConfirmPayee(trimmed(&request.payee).to_owned());
-    let user_change =
-        UserChange::new(&admin, peer, request.author, request.reason, &request.name).await?;
-    user_change.propose(action, ChangeKind::PayeeConfirmed).await
+    let user = find_current(&admin, &request.name).await?;
+    let body = manage(&user, action, request.reason);
+    admin.lock_and_propose(&author, ChangeKind::PayeeConfirmed, body).await
 }
 
-/// `POST /admin/v1/users/role`
-async fn set_role(
+pub(crate) async fn set_role(
     State(admin): State<Admin>,
-    Extension(peer): Extension<Peer>,
-    body: JsonBody<RoleRequest>,
+    Authored(author, request): Authored<RoleRequest>,
 ) -> AdminResult<Changed> {
-    let request = parse_body(body)?;
     let action = Action::SetRole(parse_role(request.role.as_deref())?.into());
-    let user_change =
-        UserChange::new(&admin, peer, request.author, request.reason, &request.name).await?;
-    user_change.propose(action, ChangeKind::RoleSet).await
+    let user = find_current(&admin, &request.name).await?;
+    let body = manage(&user, action, request.reason);
+    admin.lock_and_propose(&author, ChangeKind::RoleSet, body).await
 }
 
-/// `POST /admin/v1/users/suspend`
-async fn suspend(
+pub(crate) async fn suspend(
     State(admin): State<Admin>,
-    Extension(peer): Extension<Peer>,
-    body: JsonBody<SuspendRequest>,
+    Authored(author, request): Authored<SuspendRequest>,
 ) -> AdminResult<Changed> {
-    let request = parse_body(body)?;
     let (action, change) = match request.is_suspended {
         true => (Action::Suspend(true), ChangeKind::AccountSuspended),
         false => (Action::Activate(true), ChangeKind::AccountActivated),
     };
-    let user_change =
-        UserChange::new(&admin, peer, request.author, request.reason, &request.name).await?;
-    user_change.propose(action, change).await
+    let user = find_current(&admin, &request.name).await?;
+    let body = manage(&user, action, request.reason);
+    admin.lock_and_propose(&author, change, body).await
 }
 
-/// Returns a handler for an action whose only argument is the username.
-fn action_handler(action: Action, change: ChangeKind) -> MethodRouter<Admin> {
-    post(
-        move |State(admin): State<Admin>, Extension(peer), body: JsonBody<UserRequest>| async move {
-            let request = parse_body(body)?;
-            let user_change =
-                UserChange::new(&admin, peer, request.author, request.reason, &request.name);
-            user_change.await?.propose(action, change).await
-        },
-    )
+pub(crate) async fn reset_factors(
+    State(admin): State<Admin>,
+    request: Authored<UserRequest>,
+) -> AdminResult<Changed> {
+    manage_by_name(&admin, request, Action::RemoveFactors(true), ChangeKind::FactorsRemoved).await
 }
 
-/// The target, author and reason of a change to a user account.
-struct UserChange<'a> {
-    admin: &'a Admin,
-    author: Author,
-    reason: String,
-    user: User,
+pub(crate) async fn unlock(
+    State(admin): State<Admin>,
+    request: Authored<UserRequest>,
+) -> AdminResult<Changed> {
+    manage_by_name(&admin, request, Action::Unlock(true), ChangeKind::AccountUnlocked).await
 }
 
-impl<'a> UserChange<'a> {
-    async fn new(
-        admin: &'a Admin,
-        peer: Peer,
-        author: String,
-        reason: String,
-        name: &str,
-    ) -> AdminResult<Self> {
-        let author = Author::new(author, &reason, peer)?;
-        admin.catch_up().await?;
-        let user = find(admin, name, None).await?.value;
-        Ok(Self { admin, author, reason, user })
-    }
+pub(crate) async fn log_out(
+    State(admin): State<Admin>,
+    request: Authored<UserRequest>,
+) -> AdminResult<Changed> {
+    manage_by_name(&admin, request, Action::EndCredentials(true), ChangeKind::AccountLoggedOut)
+        .await
+}
 
-    async fn propose(self, action: Action, change: ChangeKind) -> AdminResult<Changed> {
-        let body = Body::ManageUser(ManageUser {
-            user_id: self.user.id,
-            reason: self.reason,
-            action: Some(action),
-        });
-        let _turn = self.admin.turn().await?;
-        self.admin.propose(&self.author, change, body).await
-    }
+pub(crate) async fn delete(
+    State(admin): State<Admin>,
+    request: Authored<UserRequest>,
+) -> AdminResult<Changed> {
+    manage_by_name(&admin, request, Action::Delete(true), ChangeKind::AccountDeleted).await
+}
+
+async fn manage_by_name(
+    admin: &Admin,
+    Authored(author, request): Authored<UserRequest>,
+    action: Action,
+    change: ChangeKind,
+) -> AdminResult<Changed> {
+    let user = find_current(admin, &request.name).await?;
+    admin.lock_and_propose(&author, change, manage(&user, action, request.reason)).await
+}
+
+fn manage(user: &User, action: Action, reason: String) -> Body {
+    Body::ManageUser(ManageUser { user_id: user.id, reason, action: Some(action) })
+}
+
+/// Finds the target of a change, after catching up with the leader.
+async fn find_current(admin: &Admin, input: &str) -> AdminResult<User> {
+    admin.catch_up().await?;
+    Ok(find(admin, input, None).await?.value)
 }
 
 async fn find(admin: &Admin, input: &str, min_index: Option<u64>) -> AdminResult<At<User>> {

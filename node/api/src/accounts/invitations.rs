@@ -2,8 +2,7 @@
 //! admin socket, accounts are created directly.
 
 use axum::extract::State;
-use axum::routing::{get, post};
-use axum::{Extension, Json, Router};
+use axum::{Extension, Json};
 use raftpool_ledger::command::ChangeInvitation;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::users::credential_hash;
@@ -11,24 +10,18 @@ use raftpool_ledger::users::credential_hash;
 use super::admin::parse_role;
 use super::invitation_types::{Invitation, InvitationCreated, Invitations, InviteRequest};
 use crate::accounts::canonical_name;
-use crate::admin::body::{AdminResult, JsonBody, parse_body};
+use crate::admin::body::{AdminResult, Authored, JsonBody, parse_body};
 use crate::admin::changes::{Admin, Author, Peer};
 use crate::admin::types::Changed;
 use crate::dto::enums::ChangeKind;
 use crate::http::parameters::QueryParams;
 use crate::http::reading::At;
 use crate::panel::types::UserRequest;
-use crate::paths;
 
-pub(crate) fn router() -> Router<Admin> {
-    Router::new()
-        .route(paths::INVITATIONS.path(), get(list))
-        .route(paths::INVITE.path(), post(create))
-        .route(paths::REVOKE_INVITATION.path(), post(revoke))
-}
-
-/// `GET /admin/v1/invitations`
-async fn list(State(admin): State<Admin>, params: QueryParams) -> AdminResult<At<Invitations>> {
+pub(crate) async fn list(
+    State(admin): State<Admin>,
+    params: QueryParams,
+) -> AdminResult<At<Invitations>> {
     let now_ms = admin.now_ms();
     let read = admin.reader.read(params.min_index, move |view| {
         let open = view.invitations(now_ms.max(view.time_ms()?))?;
@@ -38,8 +31,7 @@ async fn list(State(admin): State<Admin>, params: QueryParams) -> AdminResult<At
     read.await
 }
 
-/// `POST /admin/v1/invitations/create`
-async fn create(
+pub(crate) async fn create(
     State(admin): State<Admin>,
     Extension(peer): Extension<Peer>,
     body: JsonBody<InviteRequest>,
@@ -53,25 +45,19 @@ async fn create(
         role: parse_role(Some(&request.role))?.into(),
         reason: request.reason,
     });
-    let _turn = admin.turn().await?;
     let kind = ChangeKind::OperatorInvited;
-    let Changed { index, change, .. } = admin.propose(&author, kind, body).await?;
+    let Changed { index, change, .. } = admin.lock_and_propose(&author, kind, body).await?;
     Ok(Json(InvitationCreated { index, change, secret }))
 }
 
-/// `POST /admin/v1/invitations/revoke`
-async fn revoke(
+pub(crate) async fn revoke(
     State(admin): State<Admin>,
-    Extension(peer): Extension<Peer>,
-    body: JsonBody<UserRequest>,
+    Authored(author, request): Authored<UserRequest>,
 ) -> AdminResult<Changed> {
-    let request = parse_body(body)?;
-    let author = Author::new(request.author, &request.reason, peer)?;
     let body = Body::ChangeInvitation(ChangeInvitation {
         name: canonical_name(&request.name)?,
         reason: request.reason,
         ..ChangeInvitation::default()
     });
-    let _turn = admin.turn().await?;
-    admin.propose(&author, ChangeKind::InvitationRevoked, body).await
+    admin.lock_and_propose(&author, ChangeKind::InvitationRevoked, body).await
 }

@@ -28,7 +28,6 @@ pub(crate) async fn sealing_accounts(admin: &Admin) -> AdminResult<Accounts> {
     checked.await?.value.ok_or_else(key_missing)
 }
 
-/// `POST /admin/v1/users/reseal`
 pub(crate) async fn step(
     State(admin): State<Admin>,
     Extension(peer): Extension<Peer>,

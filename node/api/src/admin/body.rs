@@ -1,13 +1,37 @@
 //! Parsing and validation of admin requests.
 
-use axum::extract::Path;
+use axum::Extension;
 use axum::extract::rejection::PathRejection;
+use axum::extract::{FromRequest, Path, Request};
+use axum::response::{IntoResponse, Response};
+use serde::de::DeserializeOwned;
 
-use super::changes::Admin;
+use super::changes::{Admin, Author, Peer};
 pub(crate) use crate::http::private::{JsonBody, parse_body};
 use crate::http::problem::{self, Problem};
 
 pub(crate) type AdminResult<T> = Result<T, Problem>;
+
+/// A request body with the fields `author` and `reason`.
+pub(crate) trait ChangeRequest: DeserializeOwned + Send {
+    fn author(&self) -> &str;
+    fn reason(&self) -> &str;
+}
+
+/// Extracts the body of a change together with its author. Rejects an invalid author or reason.
+pub(crate) struct Authored<T>(pub(crate) Author, pub(crate) T);
+
+impl<T: ChangeRequest> FromRequest<Admin> for Authored<T> {
+    type Rejection = Response;
+
+    async fn from_request(request: Request, admin: &Admin) -> Result<Self, Response> {
+        let (Extension(peer), body) =
+            <(Extension<Peer>, JsonBody<T>)>::from_request(request, admin).await?;
+        let body = parse_body(body).map_err(Problem::into_response)?;
+        let author = Author::new(body.author().to_owned(), body.reason(), peer);
+        Ok(Self(author.map_err(Problem::into_response)?, body))
+    }
+}
 
 /// Returns the canonical form of an address in a request body.
 pub(crate) fn body_address(admin: &Admin, text: &str) -> AdminResult<String> {

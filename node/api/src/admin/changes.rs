@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use axum::http::HeaderValue;
 use axum::response::{IntoResponse, Response};
+use raftpool_ledger::access::credited_addresses;
 use raftpool_ledger::coin::{Coin, CoinCluster, CoinId, Currency};
 use raftpool_ledger::command::Settings;
 use raftpool_ledger::command::command::Body;
@@ -41,7 +42,7 @@ const READS_MAX: usize = 4;
 /// Maximum wait for `min_index`.
 const MIN_INDEX_TIMEOUT: Duration = Duration::from_secs(3);
 /// Maximum time that a change waits for the previous one.
-const TURN_TIMEOUT: Duration = Duration::from_secs(5);
+const LOCK_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Dependencies of the admin socket.
 pub struct AdminDeps {
@@ -96,7 +97,7 @@ pub(crate) struct Admin {
     pub(crate) miner_stats: Arc<MinerStatsCache>,
     /// Serializes changes through this node. Held from reading the current state until the
     /// response. Each coin has its own lock, because a change may wait for a wallet.
-    turn: Arc<Mutex<()>>,
+    change_lock: Arc<Mutex<()>>,
 }
 
 /// The client of an admin request.
@@ -143,6 +144,10 @@ impl Author {
         Ok(Self { name, uid, session_hash, seen: None })
     }
 
+    pub(crate) fn is_panel(&self) -> bool {
+        self.session_hash.is_some()
+    }
+
     /// Wraps a command from the panel, so that the ledger checks its session and role at its log
     /// position.
     fn wrap(&self, body: Body) -> Body {
@@ -180,7 +185,7 @@ impl Admin {
                 clock: Arc::clone(&deps.clock),
                 forecasts: Arc::default(),
                 miner_stats: Arc::default(),
-                turn: Arc::default(),
+                change_lock: Arc::default(),
             }
         });
         admins.collect()
@@ -228,21 +233,33 @@ impl Admin {
     }
 
     /// Waits for the previous change to finish and takes the change lock.
-    pub(crate) async fn turn(&self) -> Result<MutexGuard<'_, ()>, Problem> {
-        let turn = tokio::time::timeout(TURN_TIMEOUT, self.turn.lock()).await;
-        turn.map_err(|_| {
+    pub(crate) async fn lock_changes(&self) -> Result<MutexGuard<'_, ()>, Problem> {
+        let locked = tokio::time::timeout(LOCK_TIMEOUT, self.change_lock.lock()).await;
+        locked.map_err(|_| {
             Problem::new(problem::BUSY, "another change is in progress; nothing has changed")
         })
     }
 
-    /// Proposes a change, and logs and returns its outcome.
+    /// Takes the change lock and proposes a change. A handler that builds its command from the
+    /// current state takes the lock itself, before it reads.
+    pub(crate) async fn lock_and_propose(
+        &self,
+        author: &Author,
+        change: ChangeKind,
+        body: Body,
+    ) -> Result<Changed, Problem> {
+        let _lock = self.lock_changes().await?;
+        self.propose(author, change, body).await
+    }
+
+    /// Proposes a change, and logs and returns its outcome. The caller holds the change lock.
     pub(crate) async fn propose(
         &self,
         author: &Author,
         change: ChangeKind,
         body: Body,
     ) -> Result<Changed, Problem> {
-        super::credited::check(self, &body).await?;
+        self.check_credited(&body).await?;
         let command = compose(author.name.as_str(), self.clock.now_ms(), author.wrap(body));
         let Author { name, uid, .. } = author;
         match proposing::propose(&*self.cluster, command, Audience::Operator).await {
@@ -268,6 +285,30 @@ impl Admin {
                 Err(problem)
             }
         }
+    }
+
+    /// Rejects a change that credits an address that the pool cannot pay. Debits are not checked,
+    /// so that the balance of such an address can be moved.
+    async fn check_credited(&self, body: &Body) -> Result<(), Problem> {
+        let mut addresses = credited_addresses(body);
+        if addresses.is_empty() {
+            return Ok(());
+        }
+        let Some(current) = self.settings(None).await?.value else {
+            return Ok(());
+        };
+        if matches!(body, Body::ChangeSettings(_)) {
+            // A recipient that an earlier version accepted must not block other changes.
+            addresses.retain(|address| !current.fee_recipients_bps.contains_key(*address));
+        }
+        for address in addresses {
+            let checked = self.issuer.check_payee(address, &current.pool_address);
+            checked.map_err(|error| {
+                let detail = format!("cannot credit {address}: {error}");
+                Problem::new(problem::BAD_BODY, detail)
+            })?;
+        }
+        Ok(())
     }
 
     /// Waits until this node has applied everything that was committed before the call.

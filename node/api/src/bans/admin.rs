@@ -1,14 +1,13 @@
 //! Listing and lifting bans.
 
-use axum::Extension;
 use axum::extract::State;
 use raftpool_ledger::bans::{BanTarget, IpNetwork};
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{LiftBan, LiftBroadBan};
 
 use super::types::{Bans, LiftRequest};
-use crate::admin::body::{AdminResult, JsonBody, body_address, parse_body};
-use crate::admin::changes::{Admin, Author, Peer};
+use crate::admin::body::{AdminResult, Authored, body_address};
+use crate::admin::changes::{Admin, Author};
 use crate::admin::types::Changed;
 use crate::dto::enums::ChangeKind;
 use crate::http::parameters::{QueryParams, query_params};
@@ -17,16 +16,15 @@ use crate::http::reading::At;
 use crate::input::trimmed;
 
 query_params! {
-    /// Where a page of bans begins.
+    /// The cursor of a page of bans.
     After {
-        /// Go on after this miner: what `next_after_miner` said.
+        /// Pagination cursor: the `next_after_miner` value of the previous page.
         after_miner: Option<String>,
-        /// Go on after this worker: what `next_after_worker` said.
+        /// Pagination cursor: the `next_after_worker` value of the previous page.
         after_worker: Option<String>,
     }
 }
 
-/// `GET /admin/v1/bans`
 pub(crate) async fn list(
     State(admin): State<Admin>,
     params: QueryParams<After>,
@@ -49,15 +47,12 @@ pub(crate) async fn list(
         .await
 }
 
-/// `POST /admin/v1/bans/lift`
 pub(crate) async fn lift(
     State(admin): State<Admin>,
-    Extension(peer): Extension<Peer>,
-    body: JsonBody<LiftRequest>,
+    Authored(author, request): Authored<LiftRequest>,
 ) -> AdminResult<Changed> {
-    let LiftRequest { author, reason, miner, worker, network, ip } = parse_body(body)?;
-    let author = Author::new(author, &reason, peer)?;
-    let _turn = admin.turn().await?;
+    let LiftRequest { reason, miner, worker, network, ip, .. } = request;
+    let _lock = admin.lock_changes().await?;
     match (miner, worker, network, ip) {
         (Some(miner), Some(worker), None, None) => {
             lift_worker(&admin, &author, miner, worker, reason).await

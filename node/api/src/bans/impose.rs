@@ -1,6 +1,5 @@
 //! Imposing a ban on a worker, an address or a network.
 
-use axum::Extension;
 use axum::extract::State;
 use axum::http::HeaderValue;
 use axum::response::{IntoResponse, Response};
@@ -12,8 +11,8 @@ use raftpool_ledger::view::LedgerView;
 
 use super::admin::parse_network;
 use super::types::{BanImposed, BanRequest};
-use crate::admin::body::{AdminResult, JsonBody, body_address, parse_body};
-use crate::admin::changes::{Admin, Author, Peer};
+use crate::admin::body::{AdminResult, Authored, body_address};
+use crate::admin::changes::Admin;
 use crate::dto::enums::ChangeKind;
 use crate::http::naming;
 use crate::http::problem::{self, INDEX_HEADER, Problem};
@@ -25,26 +24,21 @@ enum Target {
     Broad(BanTarget),
 }
 
-/// `POST /admin/v1/bans`
 pub(crate) async fn ban(
     State(admin): State<Admin>,
-    Extension(peer): Extension<Peer>,
-    body: JsonBody<BanRequest>,
+    Authored(author, request): Authored<BanRequest>,
 ) -> AdminResult<BanImposed> {
-    let request = parse_body(body)?;
-    let is_panel = matches!(peer, Peer::Panel(_));
-    let author = Author::new(request.author.clone(), &request.reason, peer)?;
     let target = Target::of(&admin, &request)?;
     if !(1..=BAN_MS_MAX).contains(&request.duration_ms) {
         let detail = "duration_ms: a ban must last longer than zero and at most one year";
         return Err(Problem::new(problem::BAD_BODY, detail));
     }
-    let _turn = admin.turn().await?;
+    let _lock = admin.lock_changes().await?;
     admin.catch_up().await?;
     let until_ms = admin.now_ms().saturating_add(request.duration_ms);
     let checked = target.clone();
     let warning = admin.reader.read(None, move |view| checked.warning(view, until_ms)).await?;
-    let (kind, body) = target.command(request.reason, until_ms, is_panel);
+    let (kind, body) = target.command(request.reason, until_ms, author.is_panel());
     Ok(BanImposed {
         changed: admin.propose(&author, kind, body).await?,
         target: target.text(),

@@ -90,7 +90,7 @@ pub struct NodeBan {
 #[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct BanRequest {
-    /// Who asks; the panel takes it from the session.
+    /// Author of the change. The panel uses the logged-in account.
     #[serde(default)]
     #[schema(ignore)]
     pub author: String,
@@ -126,7 +126,7 @@ pub struct BanImposed {
 #[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct LiftRequest {
-    /// Who asks; the panel takes it from the session.
+    /// Author of the change. The panel uses the logged-in account.
     #[serde(default)]
     #[schema(ignore)]
     pub author: String,

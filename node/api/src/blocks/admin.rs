@@ -1,14 +1,13 @@
 //! Handlers for blocks that need an operator: stray blocks, and recorded blocks that cannot be
 //! settled.
 
-use axum::Extension;
 use axum::extract::State;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{AcknowledgeBlock, OrphanBlock, SettleBlock};
 
 use super::stray_types::{AcknowledgeRequest, ConfirmRequest, StrayBlocks};
-use crate::admin::body::{AdminResult, JsonBody, parse_body};
-use crate::admin::changes::{Admin, Author, Peer};
+use crate::admin::body::{AdminResult, Authored};
+use crate::admin::changes::Admin;
 use crate::admin::types::Changed;
 use crate::dto::enums::ChangeKind;
 use crate::dto::number::parse_hash;
@@ -17,7 +16,6 @@ use crate::http::problem::{self, Problem};
 use crate::http::reading::At;
 use crate::input::shorten;
 
-/// `GET /admin/v1/blocks/stray`
 pub(crate) async fn list(
     State(admin): State<Admin>,
     params: QueryParams,
@@ -33,54 +31,40 @@ pub(crate) async fn list(
         .await
 }
 
-/// `POST /admin/v1/blocks/acknowledge`
 pub(crate) async fn acknowledge(
     State(admin): State<Admin>,
-    Extension(peer): Extension<Peer>,
-    body: JsonBody<AcknowledgeRequest>,
+    Authored(author, request): Authored<AcknowledgeRequest>,
 ) -> AdminResult<Changed> {
-    let AcknowledgeRequest { author, reason, hash } = parse_body(body)?;
-    let author = Author::new(author, &reason, peer)?;
+    let AcknowledgeRequest { reason, hash, .. } = request;
     let hash = read_hash(&hash)?;
-    let _turn = admin.turn().await?;
     let body = Body::AcknowledgeBlock(AcknowledgeBlock { hash: hash.to_vec(), reason });
-    admin.propose(&author, ChangeKind::BlockAcknowledged, body).await
+    admin.lock_and_propose(&author, ChangeKind::BlockAcknowledged, body).await
 }
 
-/// `POST /admin/v1/blocks/discard`
-///
 /// The block keeps its weights, so that it can be reopened if the chain pays it after all.
 pub(crate) async fn discard(
     State(admin): State<Admin>,
-    Extension(peer): Extension<Peer>,
-    body: JsonBody<AcknowledgeRequest>,
+    Authored(author, request): Authored<AcknowledgeRequest>,
 ) -> AdminResult<Changed> {
-    let request = parse_body(body)?;
-    let author = Author::new(request.author, &request.reason, peer)?;
     let hash = read_hash(&request.hash)?;
-    let _turn = admin.turn().await?;
     let body = Body::OrphanBlock(OrphanBlock {
         hash: hash.to_vec(),
         reason: request.reason,
         keeps_weights: true,
         is_manual: true,
     });
-    admin.propose(&author, ChangeKind::BlockDiscarded, body).await
+    admin.lock_and_propose(&author, ChangeKind::BlockDiscarded, body).await
 }
 
-/// `POST /admin/v1/blocks/confirm`
-///
 /// Settles a block whose fees are too high to accept from a single daemon. The daemons are queried
 /// again, and the operator must supply the same amount from an independent source.
 pub(crate) async fn confirm(
     State(admin): State<Admin>,
-    Extension(peer): Extension<Peer>,
-    body: JsonBody<ConfirmRequest>,
+    Authored(author, request): Authored<ConfirmRequest>,
 ) -> AdminResult<Changed> {
-    let ConfirmRequest { author, reason, hash, amount_atomic } = parse_body(body)?;
-    let author = Author::new(author, &reason, peer)?;
+    let ConfirmRequest { reason, hash, amount_atomic, .. } = request;
     let hash = read_hash(&hash)?;
-    let _turn = admin.turn().await?;
+    let _lock = admin.lock_changes().await?;
     let rejected = |detail: String| {
         let detail = format!("{detail}; nothing has changed");
         Problem::new(problem::BLOCK_NOT_CONFIRMED, detail)

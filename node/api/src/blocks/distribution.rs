@@ -2,7 +2,6 @@
 
 use std::cmp::Reverse;
 
-use axum::Extension;
 use axum::extract::State;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{AdoptBlock, Scheme};
@@ -12,8 +11,8 @@ use raftpool_ledger::{Rejection, StateError, compose};
 
 use super::admin::read_hash;
 use super::stray_types::{DistributeRequest, Distribution, DistributionPart};
-use crate::admin::body::{AdminResult, JsonBody, body_address, parse_body};
-use crate::admin::changes::{Admin, Author, Peer};
+use crate::admin::body::{AdminResult, Authored, body_address};
+use crate::admin::changes::Admin;
 use crate::admin::types::Changed;
 use crate::dto::enums::ChangeKind;
 use crate::finance::funds::check_in_wallet;
@@ -32,7 +31,7 @@ query_params! {
         hash: Option<String>,
         /// The scheme under which it was found; PPLNS when not given.
         scheme: Option<String>,
-        /// Who is credited, when the scheme is solo.
+        /// The miner to credit, if the scheme is solo.
         miner: Option<String>,
     }
 }
@@ -43,7 +42,6 @@ struct Plan {
     command: AdoptBlock,
 }
 
-/// `GET /admin/v1/blocks/distribution?hash=&scheme=&miner=`
 pub(crate) async fn preview(
     State(admin): State<Admin>,
     params: QueryParams<Wanted>,
@@ -60,15 +58,11 @@ pub(crate) async fn preview(
     })
 }
 
-/// `POST /admin/v1/blocks/distribution`
 pub(crate) async fn distribute(
     State(admin): State<Admin>,
-    Extension(peer): Extension<Peer>,
-    body: JsonBody<DistributeRequest>,
+    Authored(author, request): Authored<DistributeRequest>,
 ) -> AdminResult<Changed> {
-    let request = parse_body(body)?;
-    let author = Author::new(request.author, &request.reason, peer)?;
-    let _turn = admin.turn().await?;
+    let _lock = admin.lock_changes().await?;
     let query = Wanted { hash: Some(request.hash), scheme: request.scheme, miner: request.miner };
     let plan = plan(&admin, query, request.reason).await?;
     // The operator who acknowledged the block may have recorded its amount as a deposit.

@@ -64,7 +64,7 @@ pub struct StrayBlock {
 #[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct AcknowledgeRequest {
-    /// Who asks; the panel takes it from the session.
+    /// Author of the change. The panel uses the logged-in account.
     #[serde(default)]
     #[schema(ignore)]
     pub author: String,
@@ -78,7 +78,7 @@ pub struct AcknowledgeRequest {
 #[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ConfirmRequest {
-    /// Who asks; the panel takes it from the session.
+    /// Author of the change. The panel uses the logged-in account.
     #[serde(default)]
     #[schema(ignore)]
     pub author: String,
@@ -94,7 +94,7 @@ pub struct ConfirmRequest {
 #[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct DistributeRequest {
-    /// Who asks; the panel takes it from the session.
+    /// Author of the change. The panel uses the logged-in account.
     #[serde(default)]
     #[schema(ignore)]
     pub author: String,

@@ -1,8 +1,6 @@
 //! Showing and changing the branding. Input is normalised here and validated by the ledger.
 
-use axum::extract::{DefaultBodyLimit, State};
-use axum::routing::get;
-use axum::{Extension, Router};
+use axum::extract::State;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use raftpool_ledger::coin::CoinId;
@@ -13,27 +11,19 @@ use raftpool_ledger::version::check_finalized;
 use raftpool_ledger::version_needed;
 
 use super::types::{BrandingRequest, BrandingSettings};
-use crate::admin::body::{AdminResult, JsonBody, parse_body};
-use crate::admin::changes::{Admin, Author, Peer};
+use crate::admin::body::{AdminResult, Authored};
+use crate::admin::changes::Admin;
 use crate::admin::types::Changed;
 use crate::dto::enums::ChangeKind;
 use crate::http::parameters::QueryParams;
 use crate::http::problem::{self, Problem};
 use crate::http::reading::At;
 use crate::input::without_whitespace;
-use crate::paths;
 
 /// Fits the largest logo in base64 together with the longest terms.
-const BODY_BYTES_MAX: usize = 256 * 1024;
+pub(crate) const BODY_BYTES_MAX: usize = 256 * 1024;
 
-pub(crate) fn router() -> Router<Admin> {
-    Router::new()
-        .route(paths::BRANDING.path(), get(show).post(change))
-        .layer(DefaultBodyLimit::max(BODY_BYTES_MAX))
-}
-
-/// `GET /admin/v1/branding`
-async fn show(
+pub(crate) async fn show(
     State(admin): State<Admin>,
     params: QueryParams,
 ) -> AdminResult<At<BrandingSettings>> {
@@ -41,16 +31,12 @@ async fn show(
     read.await
 }
 
-/// `POST /admin/v1/branding`
-async fn change(
+pub(crate) async fn change(
     State(admin): State<Admin>,
-    Extension(peer): Extension<Peer>,
-    body: JsonBody<BrandingRequest>,
+    Authored(author, request): Authored<BrandingRequest>,
 ) -> AdminResult<Changed> {
-    let request = parse_body(body)?;
-    let author = Author::new(request.author.clone(), &request.reason, peer)?;
     let body = Body::SetBranding(command_of(request, admin.coin_id)?);
-    let _turn = admin.turn().await?;
+    let _lock = admin.lock_changes().await?;
     admin.catch_up().await?;
     let finalized = admin.reader.read(None, |view| view.finalized_version());
     check_finalized(version_needed(&body), finalized.await?.value.version)

@@ -11,7 +11,6 @@ use crate::http::parameters::QueryParams;
 use crate::http::problem::{self, Problem};
 use crate::input::shorten;
 
-/// `GET /admin/v1/cluster`
 pub(crate) async fn status(
     State(admin): State<Admin>,
     _: QueryParams,
@@ -19,8 +18,6 @@ pub(crate) async fn status(
     Ok(Json(admin.status_of_all_coins(|_, _| {}).await))
 }
 
-/// `POST /admin/v1/cluster/init`, `add`, `promote`, `replace`, `remove`, `transfer`, `revoke`,
-/// `finalize`, `set-time`, `invite` and `join-status`
 pub(crate) async fn change(
     State(admin): State<Admin>,
     Extension(peer): Extension<Peer>,

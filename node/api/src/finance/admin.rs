@@ -1,34 +1,156 @@
 //! The pool's own fees and income.
 
 use axum::extract::State;
-use axum::routing::{get, post};
-use axum::{Extension, Router};
 use raftpool_ledger::command::WithdrawFees;
 use raftpool_ledger::command::command::Body;
+use raftpool_ledger::{Rejection, view};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
 
-use super::types::{FeeRecipient, IncomePage, PoolFees, WithdrawRequest};
-use crate::admin::body::{AdminResult, JsonBody, body_address, parse_body};
-use crate::admin::changes::{Admin, Author, Peer};
+use crate::admin::body::{AdminResult, Authored, body_address};
+use crate::admin::changes::Admin;
 use crate::admin::types::Changed;
+use crate::dto::Decimal;
 use crate::dto::enums::ChangeKind;
 use crate::http::parameters::{QueryParams, query_params};
 use crate::http::reading::At;
-use crate::paths;
-use crate::settings::review;
+use crate::settings::types::AdminSettings;
 
 /// Maximum number of journal entries read for one page of income.
 const INCOME_ENTRIES_MAX: usize = 20_000;
 
-pub(crate) fn router() -> Router<Admin> {
-    Router::new()
-        .route(paths::POOL_FEES.path(), get(fees))
-        .route(paths::WITHDRAW_FEES.path(), post(withdraw))
-        .route(paths::INCOME.path(), get(income))
-        .route(paths::REVIEW_SETTINGS.path(), post(review::review))
+/// Response of `GET /admin/v1/fees`.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct PoolFees {
+    /// Fees that can be withdrawn or credited to the fee recipients.
+    pub available_atomic: Decimal,
+    /// Fees that are retained for network fees, and for payments that a restore lost.
+    pub retained_atomic: Decimal,
+    /// The `number` of the next withdrawal.
+    pub next_withdrawal: u64,
+    /// The addresses to which the available fees are credited once a day.
+    pub recipients: Vec<FeeRecipient>,
 }
 
-/// `GET /admin/v1/fees`
-async fn fees(State(admin): State<Admin>, params: QueryParams) -> AdminResult<At<PoolFees>> {
+/// An address that receives a share of the pool's fees.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct FeeRecipient {
+    /// The recipient's address.
+    pub address: String,
+    /// The recipient's share, in hundredths of a percent.
+    pub share_bps: u32,
+}
+
+/// Request body for `POST /admin/v1/fees/withdraw`.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct WithdrawRequest {
+    /// Author of the change. The panel uses the logged-in account.
+    #[serde(default)]
+    #[schema(ignore)]
+    pub author: String,
+    /// Reason for the withdrawal.
+    pub reason: String,
+    /// The address whose balance is credited.
+    pub address: String,
+    /// Amount to withdraw.
+    pub amount_atomic: Decimal,
+    /// `next_withdrawal` from `GET /admin/v1/fees`. A repeated request is rejected.
+    pub number: u64,
+}
+
+/// Response of `GET /admin/v1/income`. A day can continue on the next page; add its amounts.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct IncomePage {
+    /// The days that have journal entries, oldest first.
+    pub days: Vec<IncomeDay>,
+    /// The `from_index` of the next page; null on the last page.
+    pub next_from_index: Option<u64>,
+}
+
+/// The pool's income on one day. Amounts are decimal strings in atomic units, and can be negative.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct IncomeDay {
+    /// The UTC day, counted from the Unix epoch.
+    pub day: u64,
+    /// Rewards of the blocks that settled, including the miners' part.
+    pub blocks_atomic: String,
+    /// PPLNS fees, before donations and incentives.
+    pub pplns_fees_atomic: String,
+    /// Solo fees, before donations and incentives.
+    pub solo_fees_atomic: String,
+    /// Rewards of PPS and FPPS blocks, minus the earnings of PPS and FPPS shares.
+    pub reserve_result_atomic: String,
+    /// Rebates, commissions and bonuses that were credited.
+    pub incentives_atomic: String,
+    /// Fees allocated to donations.
+    pub donations_atomic: String,
+    /// Network fees paid by the pool.
+    pub network_fees_atomic: String,
+    /// Fees and the reserve's result, minus incentives, donations and network fees.
+    pub net_atomic: String,
+}
+
+impl From<view::IncomePage> for IncomePage {
+    fn from(page: view::IncomePage) -> Self {
+        let days = page.days.into_iter().map(|(day, income)| IncomeDay {
+            day,
+            blocks_atomic: income.blocks_atomic.to_string(),
+            pplns_fees_atomic: income.pplns_fees_atomic.to_string(),
+            solo_fees_atomic: income.solo_fees_atomic.to_string(),
+            reserve_result_atomic: income.reserve_result_atomic.to_string(),
+            incentives_atomic: income.incentives_atomic.to_string(),
+            donations_atomic: income.donations_atomic.to_string(),
+            network_fees_atomic: income.network_fees_atomic.to_string(),
+            net_atomic: income.net_atomic().to_string(),
+        });
+        Self { days: days.collect(), next_from_index: page.next_index }
+    }
+}
+
+/// Request body for `POST /admin/v1/settings/review`.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ReviewRequest {
+    /// The proposed settings.
+    pub settings: AdminSettings,
+}
+
+/// Response of `POST /admin/v1/settings/review`.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct SettingsReview {
+    /// Changes that are allowed, but are likely mistakes or have an immediate effect on funds.
+    pub warnings: Vec<String>,
+    /// Why the change would be rejected. Only the first cause is reported.
+    #[serde(default)]
+    pub errors: Vec<SettingError>,
+}
+
+/// A cause for which a change of settings would be rejected.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct SettingError {
+    /// Key of the setting, such as `gateway.min_minor`; null if the cause is not a single setting.
+    pub field: Option<String>,
+    /// What is wrong with it.
+    pub problem: String,
+    /// Whether the value is valid, but two approvals restrict the change to the command line.
+    pub is_restricted: bool,
+}
+
+impl SettingError {
+    pub(crate) fn new(rejection: Rejection, is_restricted: bool) -> Self {
+        let (field, problem) = match rejection {
+            Rejection::Invalid { field, problem } => (Some(field.to_owned()), problem),
+            other => (None, other.to_string()),
+        };
+        Self { field, problem, is_restricted }
+    }
+}
+
+pub(crate) async fn fees(
+    State(admin): State<Admin>,
+    params: QueryParams,
+) -> AdminResult<At<PoolFees>> {
     admin
         .reader
         .read(params.min_index, |view| {
@@ -45,14 +167,10 @@ async fn fees(State(admin): State<Admin>, params: QueryParams) -> AdminResult<At
         .await
 }
 
-/// `POST /admin/v1/fees/withdraw`
-async fn withdraw(
+pub(crate) async fn withdraw(
     State(admin): State<Admin>,
-    Extension(peer): Extension<Peer>,
-    body: JsonBody<WithdrawRequest>,
+    Authored(author, request): Authored<WithdrawRequest>,
 ) -> AdminResult<Changed> {
-    let request: WithdrawRequest = parse_body(body)?;
-    let author = Author::new(request.author, &request.reason, peer)?;
     let body = Body::WithdrawFees(WithdrawFees {
         miner: body_address(&admin, &request.address)?,
         // The ledger rejects an amount this large and reports the limit.
@@ -60,8 +178,7 @@ async fn withdraw(
         number: request.number,
         reason: request.reason,
     });
-    let _turn = admin.turn().await?;
-    admin.propose(&author, ChangeKind::FundsMoved, body).await
+    admin.lock_and_propose(&author, ChangeKind::FundsMoved, body).await
 }
 
 query_params! {
@@ -74,8 +191,7 @@ query_params! {
     }
 }
 
-/// `GET /admin/v1/income?since_ms=&from_index=`
-async fn income(
+pub(crate) async fn income(
     State(admin): State<Admin>,
     params: QueryParams<IncomeQuery>,
 ) -> AdminResult<At<IncomePage>> {

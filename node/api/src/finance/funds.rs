@@ -1,27 +1,22 @@
 //! Moving money between accounts, and reversing a move.
 
-use axum::Extension;
 use axum::extract::State;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Account, MoveFunds, ReverseMove};
 use raftpool_ledger::view::account_by_name;
 
-use crate::admin::body::{AdminResult, JsonBody, body_address, parse_body};
-use crate::admin::changes::{Admin, Author, Peer};
+use crate::admin::body::{AdminResult, Authored, body_address};
+use crate::admin::changes::Admin;
 use crate::admin::types::{Changed, MoveRequest, ReverseRequest};
 use crate::dto::enums::ChangeKind;
 use crate::http::problem::{self, Problem};
 use crate::input::shorten;
 
-/// `POST /admin/v1/funds/move`
 pub(crate) async fn move_funds(
     State(admin): State<Admin>,
-    Extension(peer): Extension<Peer>,
-    body: JsonBody<MoveRequest>,
+    Authored(author, request): Authored<MoveRequest>,
 ) -> AdminResult<Changed> {
-    let MoveRequest { author, reason, from, to, miner, amount_atomic, is_forced } =
-        parse_body(body)?;
-    let author = Author::new(author, &reason, peer)?;
+    let MoveRequest { reason, from, to, miner, amount_atomic, is_forced, .. } = request;
     let account = |field: &str, name: &str| {
         account_by_name(name).ok_or_else(|| {
             let detail = format!("{field}: unknown account \"{}\"", shorten(name));
@@ -33,7 +28,7 @@ pub(crate) async fn move_funds(
         Problem::new(problem::BAD_BODY, "amount_atomic: exceeds the maximum amount")
     })?;
     let miner = miner.map(|miner| body_address(&admin, &miner)).transpose()?;
-    let _turn = admin.turn().await?;
+    let _lock = admin.lock_changes().await?;
     if from == Account::Deposits && !is_forced {
         check_in_wallet(&admin, amount_atomic).await?;
     }
@@ -48,17 +43,13 @@ pub(crate) async fn move_funds(
     admin.propose(&author, ChangeKind::FundsMoved, body).await
 }
 
-/// `POST /admin/v1/funds/reverse`
 pub(crate) async fn reverse(
     State(admin): State<Admin>,
-    Extension(peer): Extension<Peer>,
-    body: JsonBody<ReverseRequest>,
+    Authored(author, request): Authored<ReverseRequest>,
 ) -> AdminResult<Changed> {
-    let ReverseRequest { author, reason, index } = parse_body(body)?;
-    let author = Author::new(author, &reason, peer)?;
-    let _turn = admin.turn().await?;
+    let ReverseRequest { reason, index, .. } = request;
     let body = Body::ReverseMove(ReverseMove { index, reason });
-    admin.propose(&author, ChangeKind::MoveReversed, body).await
+    admin.lock_and_propose(&author, ChangeKind::MoveReversed, body).await
 }
 
 /// Rejects an amount that exceeds the wallet's surplus over the ledger's accounts (guarantee P4).

@@ -1,41 +1,106 @@
 //! Importing balances from another pool, in batches that the command line sends one by one.
 
-use axum::extract::{DefaultBodyLimit, State};
-use axum::routing::{get, post};
-use axum::{Extension, Json, Router};
+use axum::Json;
+use axum::extract::State;
 use raftpool_ledger::IMPORTED_MAX;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{ImportBalances, OpeningBalance};
+use serde::{Deserialize, Serialize};
 
 use super::funds::check_in_wallet;
-use super::import_types::{ImportLookup, ImportRequest, ImportWallet, OpeningBalances};
-use crate::admin::body::{AdminResult, JsonBody, body_address, parse_body};
-use crate::admin::changes::{Admin, Author, Peer};
+use crate::admin::body::{AdminResult, Authored, JsonBody, body_address, parse_body};
+use crate::admin::changes::Admin;
 use crate::admin::types::Changed;
 use crate::dto::enums::ChangeKind;
 use crate::dto::number::Decimal;
 use crate::http::problem::{self, Problem};
-use crate::paths;
 
 /// Fits a full batch of the longest addresses.
-const BODY_BYTES_MAX: usize = 1 << 20;
+pub(crate) const BODY_BYTES_MAX: usize = 1 << 20;
 
-pub(crate) fn router() -> Router<Admin> {
-    Router::new()
-        .route(paths::IMPORT.path(), post(import))
-        .route(paths::IMPORT_LOOKUP.path(), post(lookup))
-        .route(paths::IMPORT_WALLET.path(), get(wallet))
-        .layer(DefaultBodyLimit::max(BODY_BYTES_MAX))
+/// Request body of `POST /admin/v1/imports`.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct ImportRequest {
+    pub author: String,
+    /// Shown only to operators.
+    pub reason: String,
+    /// At most 1,000 balances.
+    pub balances: Vec<ImportedBalance>,
+    /// Reverse the opening balances of these addresses instead of importing them.
+    #[serde(default)]
+    pub is_undo: bool,
+    /// Skip the check that the wallet covers the balances.
+    #[serde(default)]
+    pub is_forced: bool,
 }
 
-/// `POST /admin/v1/imports`
-async fn import(
+/// A miner's unpaid balance at another pool.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct ImportedBalance {
+    /// The miner's address.
+    pub miner: String,
+    pub amount_atomic: Decimal,
+    /// The miner's payout threshold, or 0 to use the pool's.
+    pub threshold_atomic: Decimal,
+}
+
+/// Request body of `POST /admin/v1/imports/lookup`.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct ImportLookup {
+    /// At most 1,000 canonical addresses.
+    pub miners: Vec<String>,
+}
+
+/// Response of `POST /admin/v1/imports/lookup`.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct OpeningBalances {
+    /// The previously imported amount of each requested address, in order; null if there is none.
+    pub amounts_atomic: Vec<Option<Decimal>>,
+    /// The pool's payout threshold. Lower thresholds are not imported.
+    pub pool_threshold_atomic: Decimal,
+}
+
+/// Response of `GET /admin/v1/imports/wallet`.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct ImportWallet {
+    /// Wallet balance in excess of the ledger's accounts; 0 if there is a shortfall.
+    pub surplus_atomic: Decimal,
+    #[serde(flatten)]
+    pub history: PastPayments,
+}
+
+/// Payments that the wallet sent before this pool's first payout.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+pub struct PastPayments {
+    /// The known transfers, by recipient.
+    pub recipients: Vec<PastRecipient>,
+    /// Number of transactions whose recipients are unknown to the wallet.
+    #[serde(default)]
+    pub unexplained_transactions: u64,
+}
+
+/// The wallet's past transfers to one recipient.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct PastRecipient {
+    /// The plain address.
+    pub address: String,
+    /// The data of an integrated address, as JSON text.
+    pub data: Option<String>,
+    /// Sum of all transfers.
+    pub total_atomic: Decimal,
+    /// Amount of the latest transfer.
+    pub last_atomic: Decimal,
+    /// Transaction hash of the latest transfer.
+    pub last_tx_hash: String,
+}
+
+pub(crate) async fn import(
     State(admin): State<Admin>,
-    Extension(peer): Extension<Peer>,
-    body: JsonBody<ImportRequest>,
+    Authored(author, request): Authored<ImportRequest>,
 ) -> AdminResult<Changed> {
-    let request = parse_body(body)?;
-    let author = Author::new(request.author, &request.reason, peer)?;
     check_count(request.balances.len())?;
     let balances = request.balances.iter().map(|balance| {
         Ok(OpeningBalance {
@@ -45,7 +110,7 @@ async fn import(
         })
     });
     let balances = balances.collect::<AdminResult<Vec<_>>>()?;
-    let _turn = admin.turn().await?;
+    let _lock = admin.lock_changes().await?;
     if !request.is_undo && !request.is_forced {
         // A repeated batch needs no funds, because the ledger already owes its amounts.
         let miners = balances.iter().map(|balance| balance.miner.clone());
@@ -69,8 +134,7 @@ async fn import(
     admin.propose(&author, change, body).await
 }
 
-/// `POST /admin/v1/imports/lookup`
-async fn lookup(
+pub(crate) async fn lookup(
     State(admin): State<Admin>,
     body: JsonBody<ImportLookup>,
 ) -> AdminResult<Json<OpeningBalances>> {
@@ -79,8 +143,7 @@ async fn lookup(
     opening_balances(&admin, miners).await.map(Json)
 }
 
-/// `GET /admin/v1/imports/wallet`
-async fn wallet(State(admin): State<Admin>) -> AdminResult<Json<ImportWallet>> {
+pub(crate) async fn wallet(State(admin): State<Admin>) -> AdminResult<Json<ImportWallet>> {
     let unchecked = |error| {
         let detail = format!("cannot read the wallet: {error}; --force skips the wallet checks");
         Problem::new(problem::NOT_IN_WALLET, detail)

@@ -1,29 +1,24 @@
 //! Moves a coin to another wallet. This redirects all future rewards, so the panel never exposes it
 //! (guarantee P13).
 
-use axum::Extension;
 use axum::extract::State;
 use raftpool_ledger::command::MoveWallet;
 use raftpool_ledger::command::command::Body;
 
-use crate::admin::body::{AdminResult, JsonBody, parse_body};
-use crate::admin::changes::{Admin, Author, Peer};
+use crate::admin::body::{AdminResult, Authored};
+use crate::admin::changes::Admin;
 use crate::admin::types::{Changed, MoveWalletRequest};
 use crate::dto::enums::ChangeKind;
 use crate::http::problem::{self, Problem};
 
-/// `POST /admin/v1/wallet/move`
 pub(crate) async fn move_wallet(
     State(admin): State<Admin>,
-    Extension(peer): Extension<Peer>,
-    body: JsonBody<MoveWalletRequest>,
+    Authored(author, request): Authored<MoveWalletRequest>,
 ) -> AdminResult<Changed> {
-    let request = parse_body(body)?;
-    let author = Author::new(request.author, &request.reason, peer)?;
     let parsed = admin.issuer.pool_address(&request.network, &request.address);
     let (network, pool_address) =
         parsed.map_err(|detail| Problem::new(problem::BAD_BODY, detail))?;
-    let _turn = admin.turn().await?;
+    let _lock = admin.lock_changes().await?;
     admin.catch_up().await?;
     let abandoned = admin.reader.read(None, |view| view.executable_abandoned_ids());
     // A coin with the wrong network has no usable daemon, and must be correctable without one.

@@ -1,8 +1,6 @@
 //! The payment gateways: their status, pausing and resuming them, and confirming a destination.
 
 use axum::extract::State;
-use axum::routing::{get, post};
-use axum::{Extension, Router};
 use raftpool_ledger::StateError;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{ConfirmDestination, PauseGateway, WaiveReconciliation};
@@ -13,33 +11,24 @@ use super::sale_types::GatewayTerms;
 use super::types::{
     DestinationConfirmation, GatewayBudget, GatewayRequest, GatewayState, GatewayStatus, SaleDetail,
 };
-use crate::admin::body::{AdminResult, JsonBody, body_address, parse_body};
-use crate::admin::changes::{Admin, Author, Peer};
+use crate::admin::body::{AdminResult, Authored, body_address};
+use crate::admin::changes::{Admin, Author};
 use crate::admin::types::{Changed, Source};
 use crate::dto::enums::ChangeKind;
 use crate::http::parameters::QueryParams;
 use crate::http::problem::{self, Problem};
 use crate::http::reading::At;
 use crate::input::trimmed;
-use crate::paths;
-
-pub(crate) fn router() -> Router<Admin> {
-    Router::new()
-        .route(paths::GATEWAYS.path(), get(status))
-        .route(paths::PAUSE_GATEWAY.path(), post(pause))
-        .route(paths::RESUME_GATEWAY.path(), post(resume))
-        .route(paths::WAIVE_RECONCILIATION.path(), post(waive))
-        .route(paths::CONFIRM_DESTINATION.path(), post(confirm))
-}
 
 /// Proposes a change to a gateway, sale or destination.
 pub(crate) async fn propose(admin: &Admin, author: &Author, body: Body) -> AdminResult<Changed> {
-    let _turn = admin.turn().await?;
-    admin.propose(author, ChangeKind::GatewayChanged, body).await
+    admin.lock_and_propose(author, ChangeKind::GatewayChanged, body).await
 }
 
-/// `GET /admin/v1/gateways`
-async fn status(State(admin): State<Admin>, params: QueryParams) -> AdminResult<At<GatewayStatus>> {
+pub(crate) async fn status(
+    State(admin): State<Admin>,
+    params: QueryParams,
+) -> AdminResult<At<GatewayStatus>> {
     let (source, now_ms) = (admin.source().await, admin.now_ms());
     admin.reader.read(params.min_index, move |view| read(view, source, now_ms)).await
 }
@@ -73,31 +62,25 @@ fn read(view: &LedgerView<'_>, source: Source, now_ms: u64) -> Result<GatewaySta
     })
 }
 
-/// `POST /admin/v1/gateways/pause`
-async fn pause(
+pub(crate) async fn pause(
     State(admin): State<Admin>,
-    Extension(peer): Extension<Peer>,
-    body: JsonBody<GatewayRequest>,
+    request: Authored<GatewayRequest>,
 ) -> AdminResult<Changed> {
-    set_paused(&admin, peer, parse_body(body)?, true).await
+    set_paused(&admin, request, true).await
 }
 
-/// `POST /admin/v1/gateways/resume`
-async fn resume(
+pub(crate) async fn resume(
     State(admin): State<Admin>,
-    Extension(peer): Extension<Peer>,
-    body: JsonBody<GatewayRequest>,
+    request: Authored<GatewayRequest>,
 ) -> AdminResult<Changed> {
-    set_paused(&admin, peer, parse_body(body)?, false).await
+    set_paused(&admin, request, false).await
 }
 
 async fn set_paused(
     admin: &Admin,
-    peer: Peer,
-    request: GatewayRequest,
+    Authored(author, request): Authored<GatewayRequest>,
     paused: bool,
 ) -> AdminResult<Changed> {
-    let author = Author::new(request.author, &request.reason, peer)?;
     let body = Body::PauseGateway(PauseGateway {
         provider: request.provider.known("provider")?.into(),
         paused,
@@ -107,14 +90,10 @@ async fn set_paused(
     propose(admin, &author, body).await
 }
 
-/// `POST /admin/v1/gateways/waive`
-async fn waive(
+pub(crate) async fn waive(
     State(admin): State<Admin>,
-    Extension(peer): Extension<Peer>,
-    body: JsonBody<GatewayRequest>,
+    Authored(author, request): Authored<GatewayRequest>,
 ) -> AdminResult<Changed> {
-    let request = parse_body(body)?;
-    let author = Author::new(request.author, &request.reason, peer)?;
     let body = Body::WaiveReconciliation(WaiveReconciliation {
         provider: request.provider.known("provider")?.into(),
         reason: request.reason,
@@ -122,14 +101,10 @@ async fn waive(
     propose(&admin, &author, body).await
 }
 
-/// `POST /admin/v1/gateways/confirm-destination`
-async fn confirm(
+pub(crate) async fn confirm(
     State(admin): State<Admin>,
-    Extension(peer): Extension<Peer>,
-    body: JsonBody<DestinationConfirmation>,
+    Authored(author, request): Authored<DestinationConfirmation>,
 ) -> AdminResult<Changed> {
-    let request = parse_body(body)?;
-    let author = Author::new(request.author, &request.reason, peer)?;
     let miner = body_address(&admin, &request.address)?;
     admin.catch_up().await?;
     let wanted = miner.clone();

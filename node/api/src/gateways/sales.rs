@@ -1,8 +1,6 @@
 //! Handlers for listing sales and for operator decisions on them.
 
 use axum::extract::State;
-use axum::routing::{get, post};
-use axum::{Extension, Router};
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{
     Account, ApproveSale, RecordSale, ResolveSale, SaleState, SettleRefund,
@@ -11,30 +9,17 @@ use raftpool_ledger::sales::parse_fiat;
 use raftpool_ledger::view::account_by_name;
 
 use super::admin::propose;
-use super::sales_export;
 use super::types::{
     RefundSettlement, SaleDecision, SaleDetail, SaleRecord, SaleResolution, SalesPage,
 };
-use crate::admin::body::{AdminResult, JsonBody, body_address, parse_body};
-use crate::admin::changes::{Admin, Author, Peer};
+use crate::admin::body::{AdminResult, Authored, body_address};
+use crate::admin::changes::Admin;
 use crate::admin::types::Changed;
 use crate::dto::PageBack;
 use crate::http::parameters::{QueryParams, Rows, query_params};
 use crate::http::problem::{self, Problem};
 use crate::http::reading::At;
 use crate::input::{shorten, trimmed};
-use crate::paths;
-
-pub(crate) fn router() -> Router<Admin> {
-    Router::new()
-        .route(paths::SALES.path(), get(list))
-        .route(paths::EXPORT_SALES.path(), get(sales_export::export))
-        .route(paths::APPROVE_SALE.path(), post(approve))
-        .route(paths::REJECT_SALE.path(), post(reject))
-        .route(paths::RESOLVE_SALE.path(), post(resolve))
-        .route(paths::SETTLE_REFUND.path(), post(settle))
-        .route(paths::RECORD_SALE.path(), post(record))
-}
 
 query_params! {
     /// A page of sales.
@@ -48,8 +33,7 @@ query_params! {
     }
 }
 
-/// `GET /admin/v1/sales?address=&before=&limit=`
-async fn list(
+pub(crate) async fn list(
     State(admin): State<Admin>,
     params: QueryParams<SalesQuery>,
 ) -> AdminResult<At<SalesPage>> {
@@ -69,26 +53,18 @@ async fn list(
     read.await
 }
 
-/// `POST /admin/v1/sales/approve`
-async fn approve(
+pub(crate) async fn approve(
     State(admin): State<Admin>,
-    Extension(peer): Extension<Peer>,
-    body: JsonBody<SaleDecision>,
+    Authored(author, request): Authored<SaleDecision>,
 ) -> AdminResult<Changed> {
-    let request = parse_body(body)?;
-    let author = Author::new(request.author, &request.reason, peer)?;
     let body = Body::ApproveSale(ApproveSale { sale_id: request.sale_id, reason: request.reason });
     propose(&admin, &author, body).await
 }
 
-/// `POST /admin/v1/sales/reject`
-async fn reject(
+pub(crate) async fn reject(
     State(admin): State<Admin>,
-    Extension(peer): Extension<Peer>,
-    body: JsonBody<SaleDecision>,
+    Authored(author, request): Authored<SaleDecision>,
 ) -> AdminResult<Changed> {
-    let request = parse_body(body)?;
-    let author = Author::new(request.author, &request.reason, peer)?;
     let body = Body::ResolveSale(ResolveSale {
         sale_id: request.sale_id,
         from: SaleState::Reserved.into(),
@@ -99,14 +75,10 @@ async fn reject(
     propose(&admin, &author, body).await
 }
 
-/// `POST /admin/v1/sales/resolve`
-async fn resolve(
+pub(crate) async fn resolve(
     State(admin): State<Admin>,
-    Extension(peer): Extension<Peer>,
-    body: JsonBody<SaleResolution>,
+    Authored(author, request): Authored<SaleResolution>,
 ) -> AdminResult<Changed> {
-    let request = parse_body(body)?;
-    let author = Author::new(request.author, &request.reason, peer)?;
     let body = Body::ResolveSale(ResolveSale {
         sale_id: request.sale_id,
         from: request.from.known("from")?.into(),
@@ -117,14 +89,10 @@ async fn resolve(
     propose(&admin, &author, body).await
 }
 
-/// `POST /admin/v1/sales/settle`
-async fn settle(
+pub(crate) async fn settle(
     State(admin): State<Admin>,
-    Extension(peer): Extension<Peer>,
-    body: JsonBody<RefundSettlement>,
+    Authored(author, request): Authored<RefundSettlement>,
 ) -> AdminResult<Changed> {
-    let request = parse_body(body)?;
-    let author = Author::new(request.author, &request.reason, peer)?;
     let source = match &request.from {
         None => Account::Unspecified,
         Some(name) => account_by_name(name).ok_or_else(|| {
@@ -146,14 +114,10 @@ async fn settle(
     propose(&admin, &author, body).await
 }
 
-/// `POST /admin/v1/sales/record`
-async fn record(
+pub(crate) async fn record(
     State(admin): State<Admin>,
-    Extension(peer): Extension<Peer>,
-    body: JsonBody<SaleRecord>,
+    Authored(author, request): Authored<SaleRecord>,
 ) -> AdminResult<Changed> {
-    let request = parse_body(body)?;
-    let author = Author::new(request.author, &request.reason, peer)?;
     let currency = trimmed(&request.currency).to_ascii_uppercase();
     let net_minor = parse_minor_units("net", &request.net, &currency)?;
     let body = Body::RecordSale(RecordSale {

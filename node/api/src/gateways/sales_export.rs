@@ -53,7 +53,6 @@ query_params! {
     }
 }
 
-/// `GET /admin/v1/sales/export?month=&before=`
 pub(crate) async fn export(
     State(admin): State<Admin>,
     params: QueryParams<ExportQuery>,

@@ -28,7 +28,6 @@ type ForecastKey = (Settings, u64);
 #[derive(Default)]
 pub(crate) struct PendingForecasts(Mutex<Vec<(ForecastKey, Forecast)>>);
 
-/// `POST /admin/v1/settings/forecast`
 pub(crate) async fn forecast(
     State(admin): State<Admin>,
     body: JsonBody<ForecastRequest>,

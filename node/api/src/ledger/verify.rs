@@ -1,8 +1,6 @@
 //! Handlers for ledger verification and archive status.
 
-use axum::Router;
 use axum::extract::State;
-use axum::routing::get;
 use raftpool_ledger::StateError;
 use raftpool_ledger::view::LedgerView;
 use utoipa::openapi::Object;
@@ -16,7 +14,6 @@ use crate::http::parameters::{ParamValue, QueryParams, query_params};
 use crate::http::problem::Problem;
 use crate::http::reading::At;
 use crate::input::shorten;
-use crate::paths;
 
 /// Checks that need the node's checkpoint and archive files. The methods may block.
 pub trait Verifier: Send + Sync + 'static {
@@ -30,13 +27,6 @@ pub trait Verifier: Send + Sync + 'static {
     fn archive(&self, view: &LedgerView<'_>) -> Result<ArchiveStatus, StateError>;
 }
 
-pub(crate) fn router() -> Router<Admin> {
-    Router::new()
-        .route(paths::VERIFY.path(), get(verify))
-        .route(paths::VERIFY_PROGRESS.path(), get(progress))
-        .route(paths::ARCHIVE.path(), get(archive))
-}
-
 query_params! {
     /// The extent of a verification.
     Extent {
@@ -45,8 +35,7 @@ query_params! {
     }
 }
 
-/// `GET /admin/v1/ledger/verify?full=`
-async fn verify(
+pub(crate) async fn verify(
     State(admin): State<Admin>,
     params: QueryParams<Extent>,
 ) -> AdminResult<At<Verified>> {
@@ -55,8 +44,7 @@ async fn verify(
     reading.await
 }
 
-/// `GET /admin/v1/ledger/verify/progress`
-async fn progress(
+pub(crate) async fn progress(
     State(admin): State<Admin>,
     params: QueryParams,
 ) -> AdminResult<At<VerifyProgress>> {
@@ -64,8 +52,7 @@ async fn progress(
     admin.reader.read(params.min_index, move |_| Ok(progress)).await
 }
 
-/// `GET /admin/v1/ledger/archive`
-async fn archive(
+pub(crate) async fn archive(
     State(admin): State<Admin>,
     params: QueryParams,
 ) -> AdminResult<At<ArchiveStatus>> {

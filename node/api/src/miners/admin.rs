@@ -22,14 +22,13 @@ query_params! {
     MinersPage {
         /// An address, or a part of one.
         search: Option<String>,
-        /// Go on after this row: what `next_after` said.
+        /// Pagination cursor: the `next_after` value of the previous page.
         after: Option<String>,
-        /// Most rows of the page.
+        /// Maximum number of items to return.
         limit: Rows,
     }
 }
 
-/// `GET /admin/v1/miners?search=&after=&limit=`
 pub(crate) async fn search(
     State(admin): State<Admin>,
     params: QueryParams<MinersPage>,

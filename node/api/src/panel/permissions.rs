@@ -1,112 +1,28 @@
-//! The paths that the panel serves, and the role that each requires.
-//!
-//! Unlisted paths are available only on the admin socket: membership, draining, backups, abandoning
-//! a signed payout, reconciliation and other users' passwords.
-//!
-//! The ledger authorizes every command again. Reads, and node-local actions that need no command,
-//! such as lifting an IP ban, are protected only by this table.
+//! Enforces the roles of the [endpoint table](crate::admin::endpoints).
 
-use std::sync::{Arc, LazyLock};
+use std::sync::Arc;
 
 use axum::extract::{MatchedPath, Request};
 use axum::http::{HeaderValue, header};
 use axum::middleware::Next;
 use axum::response::Response;
-use raftpool_ledger::command::Role;
 use raftpool_ledger::operators::role_name;
-use utoipa::{PartialSchema, ToSchema};
 
-use super::document::{SchemaFn, indexed_schema, schema_ref};
 use crate::accounts::Caller;
 use crate::admin::Peer;
+use crate::admin::access::{AdminEndpoint, Effect, Permission};
+use crate::admin::endpoints::{PANEL_ONLY, SHARED};
 use crate::http::problem::{self, Problem};
-use crate::http::reading::At;
-use crate::paths::{self, Get, Post};
 
-/// A path that the panel serves.
-pub(super) struct Permission {
-    pub(super) path: String,
-    /// The minimum role.
-    pub(super) role: Role,
-    /// The request body's schema, or `None` for a GET.
-    pub(super) body: Option<SchemaFn>,
-    /// Whether the request changes state, which requires a recent login or step-up.
-    pub(super) is_change: bool,
-    pub(super) response: SchemaFn,
+/// Returns the endpoints that the panel routes, including those that it denies to everybody.
+pub(super) fn endpoints() -> impl Iterator<Item = &'static AdminEndpoint> {
+    SHARED.iter().chain(PANEL_ONLY.iter())
 }
 
-pub(super) static PERMISSIONS: LazyLock<Vec<Permission>> = LazyLock::new(|| {
-    use Role::{Cashier, Owner, Support};
-    vec![
-        read_unindexed(&paths::OPERATOR),
-        read(&paths::OVERVIEW),
-        read(&paths::HEALTH),
-        read_unindexed(&paths::RUNBOOK),
-        read(&paths::COINS),
-        read(&paths::STATUS),
-        read(&paths::CHANGES),
-        read(&paths::SETTINGS),
-        read(&paths::BRANDING),
-        read(&paths::PRICE),
-        read(&paths::ACCOUNTS),
-        read(&paths::POOL_FEES),
-        read(&paths::INCOME),
-        read(&paths::PAYOUTS),
-        read(&paths::SIMULATION),
-        read(&paths::HOLDS),
-        read(&paths::GATEWAYS),
-        read(&paths::SALES),
-        read(&paths::EXPORT_SALES),
-        read(&paths::MINERS),
-        read(&paths::TOP_MINERS),
-        read(&paths::MINER_WORKERS),
-        read(&paths::MINER_TERMS),
-        read(&paths::TOKEN_RULES),
-        read(&paths::TOKENS),
-        read(&paths::BANS),
-        read(&paths::USERS),
-        read(&paths::USER),
-        read(&paths::INVITATIONS),
-        read(&paths::STRAY_BLOCKS),
-        read(&paths::DISTRIBUTION),
-        query(Owner, &paths::FORECAST),
-        query(Owner, &paths::REVIEW_SETTINGS),
-        change(Support, &paths::PAUSE),
-        change(Support, &paths::HOLD),
-        change(Support, &paths::PAUSE_GATEWAY),
-        change(Support, &paths::BAN),
-        change(Support, &paths::LIFT_BAN),
-        change(Support, &paths::REVOKE_TOKEN),
-        change(Support, &paths::SUSPEND_USER),
-        change(Support, &paths::UNLOCK_USER),
-        change(Support, &paths::LOG_OUT_USER),
-        change(Support, &paths::RESET_FACTORS),
-        change(Cashier, &paths::APPROVE),
-        change(Cashier, &paths::REJECT),
-        change(Cashier, &paths::RELEASE),
-        change(Cashier, &paths::RESUME),
-        change(Cashier, &paths::APPROVE_SALE),
-        change(Cashier, &paths::REJECT_SALE),
-        change(Cashier, &paths::RESUME_GATEWAY),
-        change(Cashier, &paths::SET_PREFERENCES),
-        change(Cashier, &paths::MAKE_TOKEN),
-        change(Cashier, &paths::REQUIRE_TOKEN),
-        change(Cashier, &paths::ACKNOWLEDGE_BLOCK),
-        change(Owner, &paths::CHANGE_SETTINGS),
-        change(Owner, &paths::SET_BRANDING),
-        change(Owner, &paths::CHANGE_PRICE),
-        change(Owner, &paths::MOVE_FUNDS),
-        change(Owner, &paths::REVERSE_MOVE),
-        change(Owner, &paths::WITHDRAW_FEES),
-        change(Owner, &paths::RESOLVE_SALE),
-        change(Owner, &paths::DISTRIBUTE_BLOCK),
-        change(Owner, &paths::CONFIRM_BLOCK),
-        change(Owner, &paths::SET_ROLE),
-        change(Owner, &paths::INVITE),
-        change(Owner, &paths::REVOKE_INVITATION),
-        change(Owner, &paths::DELETE_USER),
-    ]
-});
+/// Returns the path and permission of each endpoint that some role may call.
+pub(super) fn permissions() -> impl Iterator<Item = (&'static str, &'static Permission)> {
+    endpoints().filter_map(|endpoint| Some((endpoint.path, endpoint.description.as_ref()?)))
+}
 
 /// Middleware that admits a request only if the table allows it for the caller's role.
 pub(super) async fn authorize(
@@ -116,10 +32,9 @@ pub(super) async fn authorize(
     next: Next,
 ) -> Result<Response, Problem> {
     let is_post = !request.method().is_safe();
-    let matches_request = |permission: &&Permission| {
-        permission.path == path.as_str() && permission.body.is_some() == is_post
-    };
-    let Some(permission) = PERMISSIONS.iter().find(matches_request) else {
+    let found =
+        permissions().find(|(listed, it)| *listed == path.as_str() && it.body.is_some() == is_post);
+    let Some((_, permission)) = found else {
         let detail =
             "this operation is not available in the admin panel; use the command line on a node";
         return Err(Problem::new(problem::FORBIDDEN, detail));
@@ -129,10 +44,7 @@ pub(super) async fn authorize(
         let detail = format!("this operation requires the {needed} role; your role is {own}");
         return Err(Problem::new(problem::FORBIDDEN, detail));
     }
-    // Pausing payments is harmless and may be urgent.
-    let is_pause =
-        permission.path == paths::PAUSE.path() || permission.path == paths::PAUSE_GATEWAY.path();
-    if permission.is_change && !is_pause {
+    if permission.effect == Effect::Change {
         caller.require_step_up()?;
     }
     let caller = Arc::new(caller);
@@ -142,50 +54,4 @@ pub(super) async fn authorize(
     let headers = response.headers_mut();
     headers.insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
     Ok(response)
-}
-
-fn read_unindexed<T: ToSchema>(get: &Get<T>) -> Permission {
-    Permission {
-        path: get.path().into(),
-        role: Role::Viewer,
-        body: None,
-        is_change: false,
-        response: schema_ref::<T>,
-    }
-}
-
-fn read<T: ToSchema>(get: &Get<At<T>>) -> Permission
-where
-    At<T>: PartialSchema,
-{
-    Permission {
-        path: get.path().into(),
-        role: Role::Viewer,
-        body: None,
-        is_change: false,
-        response: indexed_schema::<T>,
-    }
-}
-
-fn query<B: ToSchema, T: ToSchema>(role: Role, post: &Post<B, At<T>>) -> Permission
-where
-    At<T>: PartialSchema,
-{
-    Permission {
-        path: post.path().into(),
-        role,
-        body: Some(schema_ref::<B>),
-        is_change: false,
-        response: indexed_schema::<T>,
-    }
-}
-
-fn change<B: ToSchema, T: ToSchema>(role: Role, post: &Post<B, T>) -> Permission {
-    Permission {
-        path: post.path().into(),
-        role,
-        body: Some(schema_ref::<B>),
-        is_change: true,
-        response: schema_ref::<T>,
-    }
 }

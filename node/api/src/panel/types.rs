@@ -284,7 +284,7 @@ pub struct CreateUserRequest {
 #[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct RoleRequest {
-    /// Who asks; the panel takes it from the session.
+    /// Author of the change. The panel uses the logged-in account.
     #[serde(default)]
     #[schema(ignore)]
     pub author: String,
@@ -300,7 +300,7 @@ pub struct RoleRequest {
 #[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SuspendRequest {
-    /// Who asks; the panel takes it from the session.
+    /// Author of the change. The panel uses the logged-in account.
     #[serde(default)]
     #[schema(ignore)]
     pub author: String,
@@ -329,7 +329,7 @@ pub struct PasswordRequest {
 #[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct UserRequest {
-    /// Who asks; the panel takes it from the session.
+    /// Author of the change. The panel uses the logged-in account.
     #[serde(default)]
     #[schema(ignore)]
     pub author: String,

@@ -1,13 +1,13 @@
-//! Operator endpoints for payouts: approvals, holds, abandonment, preferences, history and
-//! simulation.
+//! Operator endpoints for payouts: pauses, approvals, cancellation, holds, abandonment, preferences,
+//! history and simulation.
 
 use axum::extract::rejection::PathRejection;
 use axum::extract::{Path, State};
-use axum::routing::{get, post};
-use axum::{Extension, Router};
+use raftpool_ledger::SECURITY_VERSION;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{
-    AbandonPayout, ApprovePayout, HoldAddress, RejectPayout, Scheme, SetMinerPreferences,
+    AbandonPayout, ApprovePayout, HoldAddress, PausePayouts, RejectPayout, ReleasePayout, Scheme,
+    SetMinerPreferences,
 };
 
 use super::admin_types::{
@@ -16,9 +16,9 @@ use super::admin_types::{
 };
 use super::readers::payment_proof;
 use super::types::PaymentProof;
-use crate::admin::body::{AdminResult, JsonBody, body_address, parse_body, path_address};
-use crate::admin::changes::{Admin, Author, Peer};
-use crate::admin::types::Changed;
+use crate::admin::body::{AdminResult, Authored, body_address, path_address};
+use crate::admin::changes::{Admin, Author};
+use crate::admin::types::{Changed, PauseRequest, ReleaseRequest};
 use crate::dto::enums::ChangeKind;
 use crate::dto::{Decimal, Page, PageBack};
 use crate::http::parameters::path_params::{OfPayout, PathParams};
@@ -27,37 +27,21 @@ use crate::http::parameters::{QueryParams, Rows, query_params};
 use crate::http::problem::{self, Problem};
 use crate::http::reading::At;
 use crate::owners::destination_types::PaymentDestination;
-use crate::paths;
 use crate::settings::types::scheme;
-
-/// Returns the payout routes other than pause, resume and release.
-pub(crate) fn router() -> Router<Admin> {
-    Router::new()
-        .route(paths::PAYOUTS.path(), get(history))
-        .route(paths::PAYMENT_PROOF.path(), get(proof))
-        .route(paths::SIMULATION.path(), get(simulation))
-        .route(paths::APPROVE.path(), post(approve))
-        .route(paths::REJECT.path(), post(reject))
-        .route(paths::ABANDON.path(), post(abandon))
-        .route(paths::HOLDS.path(), get(holds).post(hold))
-        .route(paths::MINER_TERMS.path(), get(miner))
-        .route(paths::SET_PREFERENCES.path(), post(set_preferences))
-}
 
 query_params! {
     /// A page of payouts.
     HistoryPage {
-        /// Go on before this payout: what `next_before` said.
+        /// Pagination cursor: the `next_before` value of the previous page.
         before: Option<u64>,
-        /// Most rows of the page.
+        /// Maximum number of items to return.
         limit: Rows,
-        /// 1: with who got what.
+        /// 1 includes the payees and their amounts.
         payees: Option<u64>,
     }
 }
 
-/// `GET /admin/v1/payouts?before=&limit=&payees=1`
-async fn history(
+pub(crate) async fn history(
     State(admin): State<Admin>,
     params: QueryParams<HistoryPage>,
 ) -> AdminResult<At<History>> {
@@ -76,8 +60,7 @@ async fn history(
         .await
 }
 
-/// `GET /admin/v1/payouts/{id}/proof`
-async fn proof(
+pub(crate) async fn proof(
     State(admin): State<Admin>,
     PathParams(id): PathParams<OfPayout>,
     params: QueryParams,
@@ -86,8 +69,7 @@ async fn proof(
     payment_proof(found.or_not_found(|| format!("payout {id} not found"))?)
 }
 
-/// `GET /admin/v1/payouts/simulation`
-async fn simulation(
+pub(crate) async fn simulation(
     State(admin): State<Admin>,
     params: QueryParams,
 ) -> AdminResult<At<Simulation>> {
@@ -96,48 +78,89 @@ async fn simulation(
     admin.reader.read(params.min_index, move |_| Ok(simulated)).await
 }
 
-/// `POST /admin/v1/payouts/approve`
-async fn approve(
+pub(crate) async fn pause(
     State(admin): State<Admin>,
-    Extension(peer): Extension<Peer>,
-    body: JsonBody<DecisionRequest>,
+    request: Authored<PauseRequest>,
 ) -> AdminResult<Changed> {
-    let build = |payout_id, reason| Body::ApprovePayout(ApprovePayout { payout_id, reason });
-    approve_or_reject(&admin, peer, body, ChangeKind::PayoutApproved, build).await
+    set_paused(&admin, request, true).await
 }
 
-/// `POST /admin/v1/payouts/reject`
-async fn reject(
+pub(crate) async fn resume(
     State(admin): State<Admin>,
-    Extension(peer): Extension<Peer>,
-    body: JsonBody<DecisionRequest>,
+    request: Authored<PauseRequest>,
+) -> AdminResult<Changed> {
+    set_paused(&admin, request, false).await
+}
+
+async fn set_paused(
+    admin: &Admin,
+    Authored(author, PauseRequest { reason, .. }): Authored<PauseRequest>,
+    paused: bool,
+) -> AdminResult<Changed> {
+    let name = match paused {
+        true => ChangeKind::PayoutsPaused,
+        false => ChangeKind::PayoutsResumed,
+    };
+    let body = Body::PausePayouts(PausePayouts { paused, reason, ..PausePayouts::default() });
+    admin.lock_and_propose(&author, name, body).await
+}
+
+pub(crate) async fn release(
+    State(admin): State<Admin>,
+    Authored(author, request): Authored<ReleaseRequest>,
+) -> AdminResult<Changed> {
+    let ReleaseRequest { reason, payout_id, .. } = request;
+    let _lock = admin.lock_changes().await?;
+    let payout_id = match payout_id {
+        Some(id) => id,
+        None => admin.open_payout_id().await?,
+    };
+    // Capture the term now, so that the ledger rejects the command if it is appended in another
+    // term.
+    let term = admin.cluster.leadership().term;
+    let finalized = admin.reader.read(None, |view| view.finalized_version()).await?;
+    let body = Body::ReleasePayout(ReleasePayout {
+        is_manual: finalized.value.version >= SECURITY_VERSION,
+        payout_id,
+        reason,
+        term,
+    });
+    let released = admin.propose(&author, ChangeKind::PayoutReleased, body).await?;
+    Ok(Changed { payout_id: Some(payout_id), ..released })
+}
+
+pub(crate) async fn approve(
+    State(admin): State<Admin>,
+    request: Authored<DecisionRequest>,
+) -> AdminResult<Changed> {
+    let build = |payout_id, reason| Body::ApprovePayout(ApprovePayout { payout_id, reason });
+    approve_or_reject(&admin, request, ChangeKind::PayoutApproved, build).await
+}
+
+pub(crate) async fn reject(
+    State(admin): State<Admin>,
+    request: Authored<DecisionRequest>,
 ) -> AdminResult<Changed> {
     let build = |payout_id, reason| Body::RejectPayout(RejectPayout { payout_id, reason });
-    approve_or_reject(&admin, peer, body, ChangeKind::PayoutRejected, build).await
+    approve_or_reject(&admin, request, ChangeKind::PayoutRejected, build).await
 }
 
 /// Shared handler for both decisions. `build` creates the command from the payout ID and the
 /// reason.
 async fn approve_or_reject(
     admin: &Admin,
-    peer: Peer,
-    body: JsonBody<DecisionRequest>,
+    Authored(author, DecisionRequest { reason, payout_id, .. }): Authored<DecisionRequest>,
     change: ChangeKind,
     build: impl FnOnce(u64, String) -> Body,
 ) -> AdminResult<Changed> {
-    let DecisionRequest { author, reason, payout_id } = parse_body(body)?;
-    let author = Author::new(author, &reason, peer)?;
     decide(admin, &author, change, payout_id, build(payout_id, reason)).await
 }
 
-/// `POST /admin/v1/payouts/abandon`
-async fn abandon(
+pub(crate) async fn abandon(
     State(admin): State<Admin>,
-    Extension(peer): Extension<Peer>,
-    body: JsonBody<AbandonRequest>,
+    Authored(author, request): Authored<AbandonRequest>,
 ) -> AdminResult<Changed> {
-    let AbandonRequest { author, reason, payout_id, is_forced } = parse_body(body)?;
-    let author = Author::new(author, &reason, peer)?;
+    let AbandonRequest { reason, payout_id, is_forced, .. } = request;
     if is_forced {
         let (name, uid) = (&author.name, author.uid);
         tracing::warn!(author = name, uid, payout_id, "force-cancelling a payout");
@@ -189,13 +212,14 @@ async fn decide(
     payout_id: u64,
     body: Body,
 ) -> AdminResult<Changed> {
-    let _turn = admin.turn().await?;
-    let changed = admin.propose(author, change, body).await?;
+    let changed = admin.lock_and_propose(author, change, body).await?;
     Ok(Changed { payout_id: Some(payout_id), ..changed })
 }
 
-/// `GET /admin/v1/holds?after=&limit=`
-async fn holds(State(admin): State<Admin>, params: QueryParams<ByName>) -> AdminResult<At<Holds>> {
+pub(crate) async fn holds(
+    State(admin): State<Admin>,
+    params: QueryParams<ByName>,
+) -> AdminResult<At<Holds>> {
     let ByName { after, limit } = params.params;
     let source = admin.source().await;
     admin
@@ -208,27 +232,21 @@ async fn holds(State(admin): State<Admin>, params: QueryParams<ByName>) -> Admin
         .await
 }
 
-/// `POST /admin/v1/holds`
-async fn hold(
+pub(crate) async fn hold(
     State(admin): State<Admin>,
-    Extension(peer): Extension<Peer>,
-    body: JsonBody<HoldRequest>,
+    Authored(author, request): Authored<HoldRequest>,
 ) -> AdminResult<Changed> {
-    let request = parse_body(body)?;
-    let author = Author::new(request.author, &request.reason, peer)?;
     let miner = body_address(&admin, &request.address)?;
     let change = match request.is_held {
         true => ChangeKind::AddressHeld,
         false => ChangeKind::AddressNotHeld,
     };
-    let _turn = admin.turn().await?;
     let body =
         Body::HoldAddress(HoldAddress { miner, is_held: request.is_held, reason: request.reason });
-    admin.propose(&author, change, body).await
+    admin.lock_and_propose(&author, change, body).await
 }
 
-/// `GET /admin/v1/miners/{address}`
-async fn miner(
+pub(crate) async fn miner(
     State(admin): State<Admin>,
     params: QueryParams,
     path: Result<Path<String>, PathRejection>,
@@ -248,14 +266,10 @@ async fn miner(
     found.await?.or_not_found(|| unknown)
 }
 
-/// `POST /admin/v1/miners/preferences`
-async fn set_preferences(
+pub(crate) async fn set_preferences(
     State(admin): State<Admin>,
-    Extension(peer): Extension<Peer>,
-    body: JsonBody<PreferencesRequest>,
+    Authored(author, request): Authored<PreferencesRequest>,
 ) -> AdminResult<Changed> {
-    let request = parse_body(body)?;
-    let author = Author::new(request.author, &request.reason, peer)?;
     let miner = body_address(&admin, &request.address)?;
     let Decimal(threshold) = request.payout_threshold_atomic;
     let payout_threshold_atomic = u64::try_from(threshold).map_err(|_| {
@@ -267,12 +281,11 @@ async fn set_preferences(
         Some(name) => scheme("scheme", name)
             .map_err(|error| Problem::new(problem::BAD_BODY, error.to_string()))?,
     };
-    let _turn = admin.turn().await?;
     let body = Body::SetMinerPreferences(SetMinerPreferences {
         miner,
         payout_threshold_atomic,
         scheme: wanted.into(),
         reason: request.reason,
     });
-    admin.propose(&author, ChangeKind::PreferencesSet, body).await
+    admin.lock_and_propose(&author, ChangeKind::PreferencesSet, body).await
 }

@@ -17,7 +17,7 @@ use crate::owners::destination_types::PaymentDestination;
 #[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct DecisionRequest {
-    /// Who asks; the panel takes it from the session.
+    /// Author of the change. The panel uses the logged-in account.
     #[serde(default)]
     #[schema(ignore)]
     pub author: String,
@@ -45,7 +45,7 @@ pub struct AbandonRequest {
 #[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct HoldRequest {
-    /// Who asks; the panel takes it from the session.
+    /// Author of the change. The panel uses the logged-in account.
     #[serde(default)]
     #[schema(ignore)]
     pub author: String,
@@ -62,7 +62,7 @@ pub struct HoldRequest {
 #[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PreferencesRequest {
-    /// Who asks; the panel takes it from the session.
+    /// Author of the change. The panel uses the logged-in account.
     #[serde(default)]
     #[schema(ignore)]
     pub author: String,

@@ -13,7 +13,6 @@ use crate::panel::types::PoolOverview;
 use crate::series::types::Series;
 use crate::workers::types::{OfflineAfter, last_day};
 
-/// `GET /admin/v1/overview`
 pub(crate) async fn show(
     State(admin): State<Admin>,
     params: QueryParams,

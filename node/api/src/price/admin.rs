@@ -1,28 +1,23 @@
 //! Showing and changing the coin's price.
 
 use axum::extract::State;
-use axum::routing::get;
-use axum::{Extension, Router};
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{self, PriceAction, SetPrice};
 use raftpool_ledger::price::{JUMP_PERCENT_MAX, format_price, is_jump};
 
 use super::types::{Price, PriceChange, PriceRequest, PriceStatus};
-use crate::admin::body::{AdminResult, JsonBody, parse_body};
-use crate::admin::changes::{Admin, Author, Peer};
+use crate::admin::body::{AdminResult, Authored};
+use crate::admin::changes::Admin;
 use crate::admin::types::Changed;
 use crate::dto::enums::ChangeKind;
 use crate::http::parameters::QueryParams;
 use crate::http::problem::{self, Problem};
 use crate::http::reading::At;
-use crate::paths;
 
-pub(crate) fn router() -> Router<Admin> {
-    Router::new().route(paths::PRICE.path(), get(show).post(change))
-}
-
-/// `GET /admin/v1/price`
-async fn show(State(admin): State<Admin>, params: QueryParams) -> AdminResult<At<PriceStatus>> {
+pub(crate) async fn show(
+    State(admin): State<Admin>,
+    params: QueryParams,
+) -> AdminResult<At<PriceStatus>> {
     // Catch up with the leader, if there is one.
     admin.source().await;
     let now_ms = admin.now_ms();
@@ -40,19 +35,15 @@ async fn show(State(admin): State<Admin>, params: QueryParams) -> AdminResult<At
         .await
 }
 
-/// `POST /admin/v1/price`
-async fn change(
+pub(crate) async fn change(
     State(admin): State<Admin>,
-    Extension(peer): Extension<Peer>,
-    body: JsonBody<PriceRequest>,
+    Authored(author, request): Authored<PriceRequest>,
 ) -> AdminResult<Changed> {
-    let request = parse_body(body)?;
-    let confirmation = match peer {
-        Peer::Socket { .. } => "repeat the command with --confirm",
-        Peer::Panel(_) => "confirm it",
+    let confirmation = match author.is_panel() {
+        true => "confirm it",
+        false => "repeat the command with --confirm",
     };
-    let author = Author::new(request.author, &request.reason, peer)?;
-    let _turn = admin.turn().await?;
+    let _lock = admin.lock_changes().await?;
     let (action, price) = match request.change {
         PriceChange::Set { currency, price_nano, lifetime_ms, is_confirmed } => {
             let set_at_ms = admin.now_ms();

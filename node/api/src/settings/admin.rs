@@ -2,7 +2,6 @@
 
 use std::convert::Infallible;
 
-use axum::Extension;
 use axum::extract::{FromRequestParts, State};
 use axum::http::request::Parts;
 use raftpool_ledger::command::command::Body;
@@ -11,8 +10,8 @@ use raftpool_ledger::version::REWIND_VERSION;
 
 use super::types::incentives::canonicalize_addresses;
 use super::types::{ALL_SETTINGS, AdminSettings, is_newer_key};
-use crate::admin::body::{AdminResult, JsonBody, parse_body};
-use crate::admin::changes::{Admin, Author, Peer};
+use crate::admin::body::{AdminResult, Authored};
+use crate::admin::changes::{Admin, Peer};
 use crate::admin::types::{Changed, SettingsInForce, SettingsRequest};
 use crate::dto::enums::ChangeKind;
 use crate::http::parameters::QueryParams;
@@ -46,7 +45,6 @@ impl SettingsClient {
     }
 }
 
-/// `GET /admin/v1/settings`
 pub(crate) async fn show(
     State(admin): State<Admin>,
     client: SettingsClient,
@@ -60,15 +58,11 @@ pub(crate) async fn show(
     }))
 }
 
-/// `POST /admin/v1/settings`
 pub(crate) async fn change(
     State(admin): State<Admin>,
-    Extension(peer): Extension<Peer>,
-    body: JsonBody<SettingsRequest>,
+    Authored(mut author, request): Authored<SettingsRequest>,
 ) -> AdminResult<Changed> {
-    let request: SettingsRequest = parse_body(body)?;
-    let mut author = Author::new(request.author, &request.reason, peer)?;
-    let _turn = admin.turn().await?;
+    let _lock = admin.lock_changes().await?;
     admin.catch_up().await?;
     let At { index, value, .. } = admin.settings(None).await?;
     let new_settings = complete_settings(&admin, request.settings, value.as_ref())?;

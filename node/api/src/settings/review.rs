@@ -12,7 +12,7 @@ use raftpool_ledger::view::scheme_name;
 use super::admin::complete_settings;
 use crate::admin::body::{AdminResult, JsonBody, parse_body};
 use crate::admin::changes::{Admin, Peer};
-use crate::finance::types::{ReviewRequest, SettingError, SettingsReview};
+use crate::finance::admin::{ReviewRequest, SettingError, SettingsReview};
 use crate::http::reading::At;
 
 /// Raising a fee above this value triggers a warning.
@@ -21,7 +21,6 @@ const USUAL_FEE_BPS_MAX: u32 = 1_000;
 const JUMP_FACTOR: u32 = 3;
 const JUMP_BPS: u32 = 200;
 
-/// `POST /admin/v1/settings/review`
 pub(crate) async fn review(
     State(admin): State<Admin>,
     Extension(peer): Extension<Peer>,

@@ -4,8 +4,6 @@ use axum::extract::rejection::PathRejection;
 use axum::extract::{Path, State};
 use axum::http::HeaderValue;
 use axum::response::{IntoResponse, Response};
-use axum::routing::{get, post};
-use axum::{Extension, Router};
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{MakeToken, RequireToken, RevokeToken};
 use raftpool_ledger::tokens::{TOKEN_ID_BYTES, TOKEN_LABEL_BYTES_MAX};
@@ -14,8 +12,8 @@ use super::types::{
     MakeTokenRequest, RequireTokenRequest, RevokeTokenRequest, Token, TokenMade, TokenRule,
     TokenRules, Tokens,
 };
-use crate::admin::body::{AdminResult, JsonBody, body_address, parse_body, path_address};
-use crate::admin::changes::{Admin, Author, Peer, check_line};
+use crate::admin::body::{AdminResult, Authored, body_address, path_address};
+use crate::admin::changes::{Admin, check_line};
 use crate::admin::types::Changed;
 use crate::dto::Page;
 use crate::dto::enums::ChangeKind;
@@ -26,19 +24,8 @@ use crate::http::problem::{self, INDEX_HEADER, Problem};
 use crate::http::reading::At;
 use crate::input::shorten;
 use crate::issuer::NewToken;
-use crate::paths;
 
-pub(crate) fn router() -> Router<Admin> {
-    Router::new()
-        .route(paths::TOKEN_RULES.path(), get(rules))
-        .route(paths::TOKENS.path(), get(tokens))
-        .route(paths::MAKE_TOKEN.path(), post(create))
-        .route(paths::REVOKE_TOKEN.path(), post(revoke))
-        .route(paths::REQUIRE_TOKEN.path(), post(require))
-}
-
-/// `GET /admin/v1/tokens?after=&limit=`
-async fn rules(
+pub(crate) async fn rules(
     State(admin): State<Admin>,
     params: QueryParams<ByName>,
 ) -> AdminResult<At<TokenRules>> {
@@ -54,8 +41,7 @@ async fn rules(
         .await
 }
 
-/// `GET /admin/v1/tokens/{address}`
-async fn tokens(
+pub(crate) async fn tokens(
     State(admin): State<Admin>,
     params: QueryParams,
     path: Result<Path<String>, PathRejection>,
@@ -78,14 +64,10 @@ async fn tokens(
         .await
 }
 
-/// `POST /admin/v1/tokens/make`
-async fn create(
+pub(crate) async fn create(
     State(admin): State<Admin>,
-    Extension(peer): Extension<Peer>,
-    body: JsonBody<MakeTokenRequest>,
+    Authored(author, request): Authored<MakeTokenRequest>,
 ) -> AdminResult<TokenMade> {
-    let request = parse_body(body)?;
-    let author = Author::new(request.author, &request.reason, peer)?;
     let address = body_address(&admin, &request.address)?;
     let label = naming::label(&request.label)?;
     if !label.is_empty() {
@@ -93,7 +75,6 @@ async fn create(
     }
     let worker = request.worker.as_deref().map(naming::worker).transpose()?;
     let token = NewToken::generate(&*admin.issuer);
-    let _turn = admin.turn().await?;
     let body = Body::MakeToken(MakeToken {
         miner: address.clone(),
         token_hash: token.hash.to_vec(),
@@ -103,18 +84,15 @@ async fn create(
         expires_at_ms: request.expires_at_ms.unwrap_or(0),
         reason: request.reason,
     });
-    let Changed { index, change, .. } = admin.propose(&author, ChangeKind::TokenMade, body).await?;
+    let Changed { index, change, .. } =
+        admin.lock_and_propose(&author, ChangeKind::TokenMade, body).await?;
     Ok(TokenMade { index, change, address, id: token.id(), token: token.text })
 }
 
-/// `POST /admin/v1/tokens/revoke`
-async fn revoke(
+pub(crate) async fn revoke(
     State(admin): State<Admin>,
-    Extension(peer): Extension<Peer>,
-    body: JsonBody<RevokeTokenRequest>,
+    Authored(author, request): Authored<RevokeTokenRequest>,
 ) -> AdminResult<Changed> {
-    let request = parse_body(body)?;
-    let author = Author::new(request.author, &request.reason, peer)?;
     let miner = body_address(&admin, &request.address)?;
     let mut token_id = vec![0; TOKEN_ID_BYTES];
     hex::decode_to_slice(&request.id, &mut token_id).map_err(|_| {
@@ -124,31 +102,25 @@ async fn revoke(
         );
         Problem::new(problem::BAD_BODY, detail)
     })?;
-    let _turn = admin.turn().await?;
     let body = Body::RevokeToken(RevokeToken { miner, token_id, reason: request.reason });
-    admin.propose(&author, ChangeKind::TokenRevoked, body).await
+    admin.lock_and_propose(&author, ChangeKind::TokenRevoked, body).await
 }
 
-/// `POST /admin/v1/tokens/require`
-async fn require(
+pub(crate) async fn require(
     State(admin): State<Admin>,
-    Extension(peer): Extension<Peer>,
-    body: JsonBody<RequireTokenRequest>,
+    Authored(author, request): Authored<RequireTokenRequest>,
 ) -> AdminResult<Changed> {
-    let request = parse_body(body)?;
-    let author = Author::new(request.author, &request.reason, peer)?;
     let miner = body_address(&admin, &request.address)?;
     let change = match request.is_required {
         true => ChangeKind::TokenRequired,
         false => ChangeKind::TokenNotRequired,
     };
-    let _turn = admin.turn().await?;
     let body = Body::RequireToken(RequireToken {
         miner,
         is_required: request.is_required,
         reason: request.reason,
     });
-    admin.propose(&author, change, body).await
+    admin.lock_and_propose(&author, change, body).await
 }
 
 impl IntoResponse for TokenMade {

@@ -75,7 +75,7 @@ pub struct Token {
 #[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct MakeTokenRequest {
-    /// Who asks; the panel takes it from the session.
+    /// Author of the change. The panel uses the logged-in account.
     #[serde(default)]
     #[schema(ignore)]
     pub author: String,
@@ -98,7 +98,7 @@ pub struct MakeTokenRequest {
 #[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct RevokeTokenRequest {
-    /// Who asks; the panel takes it from the session.
+    /// Author of the change. The panel uses the logged-in account.
     #[serde(default)]
     #[schema(ignore)]
     pub author: String,
@@ -114,7 +114,7 @@ pub struct RevokeTokenRequest {
 #[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct RequireTokenRequest {
-    /// Who asks; the panel takes it from the session.
+    /// Author of the change. The panel uses the logged-in account.
     #[serde(default)]
     #[schema(ignore)]
     pub author: String,

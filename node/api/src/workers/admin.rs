@@ -25,7 +25,6 @@ query_params! {
     }
 }
 
-/// `GET /admin/v1/miners/top?limit=`
 pub(crate) async fn largest(
     State(admin): State<Admin>,
     params: QueryParams<Largest>,
@@ -54,7 +53,6 @@ query_params! {
     }
 }
 
-/// `GET /admin/v1/miners/{address}/workers?after=&limit=`
 pub(crate) async fn list(
     State(admin): State<Admin>,
     path: Result<Path<String>, PathRejection>,

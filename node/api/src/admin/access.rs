@@ -1,0 +1,77 @@
+//! The access column of the [endpoint table](super::endpoints): who may call an endpoint in the
+//! panel. The admin socket is fully trusted.
+//!
+//! Each function takes the row's constant, whose types provide the OpenAPI schemas.
+
+use raftpool_ledger::command::Role;
+use utoipa::openapi::{RefOr, Schema};
+use utoipa::{PartialSchema, ToSchema};
+
+use super::Admin;
+use crate::http::endpoint::{Endpoint, SchemaFn, Schemas, schema_ref};
+use crate::http::reading::At;
+use crate::paths::{Get, Post};
+
+/// A row of the table. Without a permission, the panel denies every request to it.
+pub(crate) type AdminEndpoint = Endpoint<Admin, Option<Permission>>;
+
+pub(crate) struct Permission {
+    /// The minimum role.
+    pub(crate) role: Role,
+    pub(crate) effect: Effect,
+    /// The request body's schema, or `None` for a GET.
+    pub(crate) body: Option<SchemaFn>,
+    pub(crate) response: SchemaFn,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Effect {
+    Read,
+    /// Pauses payments. This is harmless and may be urgent, so it needs no step-up.
+    Pause,
+    /// Any other change. Requires a recent login or step-up.
+    Change,
+}
+
+pub(super) fn socket_only<E>(_: &E) -> Option<Permission> {
+    None
+}
+
+pub(super) fn read<T: ToSchema>(_: &Get<At<T>>, role: Role) -> Option<Permission>
+where
+    At<T>: PartialSchema,
+{
+    Some(Permission { role, effect: Effect::Read, body: None, response: indexed_schema::<T> })
+}
+
+/// A read whose response has no log index.
+pub(super) fn read_unindexed<T: ToSchema>(_: &Get<T>, role: Role) -> Option<Permission> {
+    Some(Permission { role, effect: Effect::Read, body: None, response: schema_ref::<T> })
+}
+
+/// A read with a request body.
+pub(super) fn query<B: ToSchema, T: ToSchema>(_: &Post<B, At<T>>, role: Role) -> Option<Permission>
+where
+    At<T>: PartialSchema,
+{
+    let response = indexed_schema::<T>;
+    Some(Permission { role, effect: Effect::Read, body: Some(schema_ref::<B>), response })
+}
+
+pub(super) fn change<B: ToSchema, T: ToSchema>(_: &Post<B, T>, role: Role) -> Option<Permission> {
+    let response = schema_ref::<T>;
+    Some(Permission { role, effect: Effect::Change, body: Some(schema_ref::<B>), response })
+}
+
+pub(super) fn pause<B: ToSchema, T: ToSchema>(post: &Post<B, T>, role: Role) -> Option<Permission> {
+    Some(Permission { effect: Effect::Pause, ..change(post, role)? })
+}
+
+/// Returns the schema of a type together with the log index and ledger time at which it was read.
+fn indexed_schema<T: ToSchema>(schemas: &mut Schemas) -> RefOr<Schema>
+where
+    At<T>: PartialSchema,
+{
+    schema_ref::<T>(schemas);
+    At::<T>::schema()
+}
