@@ -4,39 +4,85 @@ use std::path::PathBuf;
 
 use clap::Args;
 use raftpool_api::input::{first_invisible, trimmed, without_whitespace};
+use raftpool_client::admin_client::AdminClient;
 pub(crate) use raftpool_client::admin_client::OutputFormat;
+use raftpool_client::coin_option::{Access, CoinOption};
 
-/// Which node to ask, and how to show the answer.
+/// The node that a command applies to.
 #[derive(Debug, Args)]
-pub(crate) struct QueryArgs {
+pub(crate) struct ConfigArgs {
     /// Configuration file of the node
     pub(crate) config: PathBuf,
+}
+
+/// Arguments of a command that prints a report.
+#[derive(Debug, Args)]
+pub(crate) struct QueryArgs {
+    #[command(flatten)]
+    pub(crate) node: ConfigArgs,
     /// Output format
     #[arg(long, value_enum, default_value_t = OutputFormat::Text)]
     pub(crate) output: OutputFormat,
 }
 
-/// Which node to ask, and why.
+/// Arguments of a change that needs no other input.
 #[derive(Debug, Args)]
 pub(crate) struct ChangeArgs {
-    /// Configuration file of the node
-    pub(crate) config: PathBuf,
-    /// Reason for the change: one line, stored permanently in the ledger
-    #[arg(long, value_name = "TEXT")]
-    pub(crate) reason: Option<String>,
+    #[command(flatten)]
+    pub(crate) node: ConfigArgs,
+    #[command(flatten)]
+    pub(crate) reason: OptionalReason,
 }
 
-/// Which node to ask.
+/// The node that receives a request.
 #[derive(Debug, Args)]
 pub(crate) struct NodeArgs {
     /// Configuration file of the node that receives the request
     pub(crate) config: PathBuf,
 }
 
-/// Returns the reason to store: the operator's, or a note that none was given.
-pub(crate) fn reason(supplied: Option<&str>, action: &str) -> String {
-    supplied
-        .map_or_else(|| format!("{action} from the command line; no reason given"), str::to_owned)
+#[derive(Debug, Default, Args)]
+pub(crate) struct OptionalReason {
+    /// Reason for the change: one line, stored permanently in the ledger
+    #[arg(long, value_name = "TEXT")]
+    reason: Option<String>,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct RequiredReason {
+    /// Reason for the change: one line, stored permanently in the ledger
+    #[arg(long, value_name = "TEXT")]
+    reason: String,
+}
+
+impl ConfigArgs {
+    /// Returns a client for a command that concerns the whole pool.
+    pub(crate) fn client(&self) -> anyhow::Result<AdminClient> {
+        AdminClient::from_config_file(&self.config)
+    }
+
+    /// Returns a client for the coin that the operator selected.
+    pub(crate) async fn coin_client(
+        &self,
+        option: &CoinOption,
+        access: Access,
+    ) -> anyhow::Result<AdminClient> {
+        self.client()?.select(option, access).await
+    }
+}
+
+impl OptionalReason {
+    /// Returns the reason to store: the operator's, or a note that `action` was given none.
+    pub(crate) fn text(&self, action: &str) -> String {
+        let note = || format!("{action} from the command line; no reason given");
+        self.reason.clone().unwrap_or_else(note)
+    }
+}
+
+impl RequiredReason {
+    pub(crate) fn text(&self) -> String {
+        self.reason.clone()
+    }
 }
 
 /// Parses a miner's address or an IP address, removing whitespace.

@@ -14,10 +14,9 @@ use raftpool_api::dto::panel::{
     CreateUserRequest, PasswordRequest, RoleRequest, SuspendRequest, UserRequest,
 };
 use raftpool_api::paths;
-use raftpool_client::admin_client::AdminClient;
 
 use super::examples;
-use crate::arguments::reason;
+use crate::arguments::{ConfigArgs, OptionalReason};
 
 const ROLES: [&str; 5] = ["viewer", "support", "cashier", "owner", "none"];
 
@@ -39,7 +38,7 @@ pub(crate) enum AccountCommand {
     /// Afterwards, the other keys can be removed. Every node must already have the first key. See
     /// `raftpool help backups`.
     #[command(alias = "reseal")]
-    Reencrypt(key::ResealArgs),
+    Reencrypt(ConfigArgs),
     /// Create an account, such as the first owner, even while registration is closed
     #[command(after_help = examples::ACCOUNT_CREATE)]
     Create(CreateArgs),
@@ -78,14 +77,13 @@ pub(crate) enum AccountCommand {
 /// Which account, and why.
 #[derive(Debug, Args)]
 pub(crate) struct AccountArgs {
-    /// Configuration file of the node
-    config: PathBuf,
+    #[command(flatten)]
+    node: ConfigArgs,
     /// Account name
     #[arg(value_parser = crate::arguments::name)]
     name: String,
-    /// Reason for the change: one line, stored permanently in the ledger
-    #[arg(long, value_name = "TEXT")]
-    reason: Option<String>,
+    #[command(flatten)]
+    reason: OptionalReason,
 }
 
 /// A new account.
@@ -154,10 +152,10 @@ fn new_password() -> String {
 }
 
 async fn create(CreateArgs { new, role }: &CreateArgs) -> anyhow::Result<()> {
-    let client = AdminClient::from_config_file(&new.account.config)?;
+    let client = new.account.node.client()?;
     let request = CreateUserRequest {
         author: user_name(),
-        reason: reason(new.account.reason.as_deref(), "account created"),
+        reason: new.account.reason.text("account created"),
         name: new.account.name.clone(),
         password: new.password()?,
         role: Some(role.clone()),
@@ -168,10 +166,10 @@ async fn create(CreateArgs { new, role }: &CreateArgs) -> anyhow::Result<()> {
 }
 
 async fn set_password(args: &PasswordArgs) -> anyhow::Result<()> {
-    let client = AdminClient::from_config_file(&args.account.config)?;
+    let client = args.account.node.client()?;
     let request = PasswordRequest {
         author: user_name(),
-        reason: reason(args.account.reason.as_deref(), "password set"),
+        reason: args.account.reason.text("password set"),
         name: args.account.name.clone(),
         password: args.password()?,
     };
@@ -181,10 +179,10 @@ async fn set_password(args: &PasswordArgs) -> anyhow::Result<()> {
 }
 
 async fn confirm_payee(PayeeArgs { account, address }: &PayeeArgs) -> anyhow::Result<()> {
-    let client = AdminClient::from_config_file(&account.config)?;
+    let client = account.node.client()?;
     let request = PayeeConfirmation {
         author: user_name(),
-        reason: reason(account.reason.as_deref(), "commission address confirmed"),
+        reason: account.reason.text("commission address confirmed"),
         name: account.name.clone(),
         payee: address.clone(),
     };
@@ -194,10 +192,10 @@ async fn confirm_payee(PayeeArgs { account, address }: &PayeeArgs) -> anyhow::Re
 }
 
 async fn set_role(RoleArgs { account, role }: &RoleArgs) -> anyhow::Result<()> {
-    let client = AdminClient::from_config_file(&account.config)?;
+    let client = account.node.client()?;
     let request = RoleRequest {
         author: user_name(),
-        reason: reason(account.reason.as_deref(), "role changed"),
+        reason: account.reason.text("role changed"),
         name: account.name.clone(),
         role: Some(role.clone()),
     };
@@ -207,11 +205,11 @@ async fn set_role(RoleArgs { account, role }: &RoleArgs) -> anyhow::Result<()> {
 }
 
 async fn suspend(args: &AccountArgs, is_suspended: bool) -> anyhow::Result<()> {
-    let client = AdminClient::from_config_file(&args.config)?;
+    let client = args.node.client()?;
     let state = if is_suspended { "account suspended" } else { "account activated" };
     let request = SuspendRequest {
         author: user_name(),
-        reason: reason(args.reason.as_deref(), state),
+        reason: args.reason.text(state),
         name: args.name.clone(),
         is_suspended,
     };
@@ -222,7 +220,7 @@ async fn suspend(args: &AccountArgs, is_suspended: bool) -> anyhow::Result<()> {
 }
 
 async fn reset_factors(args: &AccountArgs) -> anyhow::Result<()> {
-    let client = AdminClient::from_config_file(&args.config)?;
+    let client = args.node.client()?;
     let request = args.request("2FA reset");
     let index = client.post(paths::RESET_FACTORS, &request).await?.index;
     println!(
@@ -234,7 +232,7 @@ async fn reset_factors(args: &AccountArgs) -> anyhow::Result<()> {
 }
 
 async fn delete(args: &AccountArgs) -> anyhow::Result<()> {
-    let client = AdminClient::from_config_file(&args.config)?;
+    let client = args.node.client()?;
     let request = args.request("account deleted");
     let index = client.post(paths::DELETE_USER, &request).await?.index;
     println!("deleted account {} at log index {index}", args.name);
@@ -245,7 +243,7 @@ impl AccountArgs {
     fn request(&self, action: &str) -> UserRequest {
         UserRequest {
             author: user_name(),
-            reason: reason(self.reason.as_deref(), action),
+            reason: self.reason.text(action),
             name: self.name.clone(),
         }
     }

@@ -31,6 +31,7 @@ use raftpool_store::{
 
 use self::source::Source;
 use super::examples;
+use crate::arguments::ConfigArgs;
 
 /// Create, list, verify and restore ledger backups
 ///
@@ -44,9 +45,9 @@ pub(crate) enum BackupCommand {
     /// the directory's owner, even when run by root. Removes this node's oldest backups in excess
     /// of `backup.keep`.
     #[command(after_help = examples::BACKUP_CREATE)]
-    Create(BackupArgs),
+    Create(ConfigArgs),
     /// List local and remote backups, oldest first
-    List(BackupArgs),
+    List(ConfigArgs),
     /// Verify the files of a backup and check the invariants of its ledger
     ///
     /// Without `--full`, skips unchanged files that the node has verified within the last day, or
@@ -62,18 +63,11 @@ pub(crate) enum BackupCommand {
     Restore(OneBackupArgs),
 }
 
-/// Which node.
-#[derive(Debug, Args)]
-pub(crate) struct BackupArgs {
-    /// Configuration file of the node
-    config: PathBuf,
-}
-
 /// Which backup.
 #[derive(Debug, Args)]
 pub(crate) struct OneBackupArgs {
-    /// Configuration file of the node
-    config: PathBuf,
+    #[command(flatten)]
+    node: ConfigArgs,
     /// Name of a backup in the configured directory or remote location, or path to a backup
     backup: PathBuf,
     /// Use the copy in the remote location even if there is a local one
@@ -260,7 +254,7 @@ fn report_archive(path: &Path, segments: &[Segment]) -> anyhow::Result<bool> {
 }
 
 async fn restore(args: &OneBackupArgs) -> anyhow::Result<()> {
-    let config = &load(&args.config)?;
+    let config = &load(&args.node.config)?;
     write_as_owner(&config.raw.node.data_directory)?;
     let source = Source::find(args, true).await?;
     let path = &source.path;

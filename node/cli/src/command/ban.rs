@@ -2,7 +2,6 @@
 
 use std::fmt::Write;
 use std::net::IpAddr;
-use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Duration;
 
@@ -17,7 +16,7 @@ use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_ledger::bans::{IpNetwork, parse_ip};
 use serde_json::json;
 
-use crate::arguments::{OutputFormat, QueryArgs, reason};
+use crate::arguments::{ConfigArgs, OptionalReason, OutputFormat, QueryArgs};
 
 /// Add, list and lift bans
 ///
@@ -47,8 +46,8 @@ pub(crate) enum BanCommand {
 /// Whom to ban, for how long, and why.
 #[derive(Debug, Args)]
 pub(crate) struct AddArgs {
-    /// Configuration file of the node
-    config: PathBuf,
+    #[command(flatten)]
+    node: ConfigArgs,
     /// A miner's address, an IP address, or a network such as 203.0.113.0/24
     #[arg(value_parser = crate::arguments::address)]
     target: String,
@@ -67,17 +66,16 @@ pub(crate) struct AddArgs {
 /// Whose ban ends, and why.
 #[derive(Debug, Args)]
 pub(crate) struct LiftArgs {
-    /// Configuration file of the node
-    config: PathBuf,
+    #[command(flatten)]
+    node: ConfigArgs,
     /// A miner's address, a network, or an IP address as it appears in the logs
     #[arg(value_parser = crate::arguments::address)]
     address: String,
     /// Worker name; defaults to the ban on the address and the bans on all its workers
     #[arg(value_parser = crate::arguments::name)]
     worker: Option<String>,
-    /// Reason for the change: one line, stored permanently in the ledger
-    #[arg(long, value_name = "TEXT")]
-    reason: Option<String>,
+    #[command(flatten)]
+    reason: OptionalReason,
 }
 
 pub(super) async fn execute(command: &BanCommand, option: &CoinOption) -> anyhow::Result<ExitCode> {
@@ -90,8 +88,7 @@ pub(super) async fn execute(command: &BanCommand, option: &CoinOption) -> anyhow
 }
 
 async fn list(args: &QueryArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::from_config_file(&args.config)?;
-    let client = client.select(option, Access::Ordinary).await?;
+    let client = args.node.coin_client(option, Access::Ordinary).await?;
     let all = all_bans(&client).await?;
     match args.output {
         OutputFormat::Text => client.print_report(&ban_listing(&all.value, now_ms())),
@@ -116,8 +113,7 @@ async fn all_bans(client: &AdminClient) -> anyhow::Result<At<Bans>> {
 }
 
 async fn add(args: &AddArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::from_config_file(&args.config)?;
-    let client = client.select(option, Access::Ordinary).await?;
+    let client = args.node.coin_client(option, Access::Ordinary).await?;
     let is_network = parse_target_ip(&args.target).is_some();
     let request = BanRequest {
         author: user_name(),
@@ -141,12 +137,11 @@ async fn add(args: &AddArgs, option: &CoinOption) -> anyhow::Result<()> {
 }
 
 async fn lift(args: &LiftArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::from_config_file(&args.config)?;
-    let client = client.select(option, Access::Ordinary).await?;
+    let client = args.node.coin_client(option, Access::Ordinary).await?;
     let all = all_bans(&client).await?.value;
     let request = LiftRequest {
         author: user_name(),
-        reason: reason(args.reason.as_deref(), "ban lifted"),
+        reason: args.reason.text("ban lifted"),
         miner: None,
         worker: None,
         network: None,

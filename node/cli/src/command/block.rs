@@ -3,7 +3,6 @@
 mod distribute;
 
 use std::fmt::Write;
-use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
@@ -12,12 +11,11 @@ use raftpool::system::{now_ms, user_name};
 use raftpool_api::dto::journal::BlockProof;
 use raftpool_api::dto::stray::{AcknowledgeRequest, ConfirmRequest, StrayBlock, StrayBlocks};
 use raftpool_api::{At, paths};
-use raftpool_client::admin_client::AdminClient;
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_client::pool_coin::PoolCoin;
 
 use crate::amount::AmountInput;
-use crate::arguments::QueryArgs;
+use crate::arguments::{ConfigArgs, QueryArgs};
 
 /// Number of unscanned blocks up to which the scan counts as complete. They may have become stable
 /// since the last scan.
@@ -71,8 +69,8 @@ pub(crate) enum BlockCommand {
 /// Which block, and what came of looking at it.
 #[derive(Debug, Args)]
 pub(crate) struct AcknowledgeArgs {
-    /// Configuration file of the node
-    config: PathBuf,
+    #[command(flatten)]
+    node: ConfigArgs,
     /// Block hash, as shown by `raftpool block list-stray` or the alarm
     hash: String,
     /// Result of your investigation: one line, stored permanently in the ledger
@@ -83,8 +81,8 @@ pub(crate) struct AcknowledgeArgs {
 /// Which block, and what it paid.
 #[derive(Debug, Args)]
 pub(crate) struct ConfirmArgs {
-    /// Configuration file of the node
-    config: PathBuf,
+    #[command(flatten)]
+    node: ConfigArgs,
     /// Block hash, as shown by the alarm
     hash: String,
     /// Block reward including fees, with the coin's symbol ("2.5 XEL") or in atomic units
@@ -100,7 +98,7 @@ pub(crate) struct ConfirmArgs {
 pub(crate) struct SimulateArgs {
     /// Which node to ask, and how to show the answer
     #[command(flatten)]
-    look: QueryArgs,
+    query: QueryArgs,
     /// Block reward, in atomic units or with the coin's symbol, such as "2.5 XEL";
     /// defaults to the actual or expected reward of the latest block
     #[arg(long, value_name = "AMOUNT", value_parser = AmountInput::parse)]
@@ -126,8 +124,7 @@ pub(super) async fn execute(
 }
 
 async fn list(args: &QueryArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::from_config_file(&args.config)?;
-    let client = client.select(option, Access::Ordinary).await?;
+    let client = args.node.coin_client(option, Access::Ordinary).await?;
     let coin = client.coin();
     let text = |response: &At<StrayBlocks>| stray_listing(&response.value, now_ms(), coin);
     client.show(paths::STRAY_BLOCKS, args.output, text).await
@@ -144,24 +141,21 @@ impl AcknowledgeArgs {
 }
 
 async fn acknowledge(args: &AcknowledgeArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::from_config_file(&args.config)?;
-    let client = client.select(option, Access::Financial).await?;
+    let client = args.node.coin_client(option, Access::Financial).await?;
     client.post(paths::ACKNOWLEDGE_BLOCK, &args.request()).await?;
     println!("acknowledged block {}; no funds were credited", args.hash);
     Ok(())
 }
 
 async fn discard(args: &AcknowledgeArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::from_config_file(&args.config)?;
-    let client = client.select(option, Access::Financial).await?;
+    let client = args.node.coin_client(option, Access::Financial).await?;
     client.post(paths::DISCARD_BLOCK, &args.request()).await?;
     println!("marked block {} as orphaned; no miner is credited for it", args.hash);
     Ok(())
 }
 
 async fn confirm(args: &ConfirmArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::from_config_file(&args.config)?;
-    let client = client.select(option, Access::Financial).await?;
+    let client = args.node.coin_client(option, Access::Financial).await?;
     let coin = client.coin();
     let amount_atomic = args.amount.atomic(coin.currency)?;
     let request = ConfirmRequest {
@@ -177,15 +171,14 @@ async fn confirm(args: &ConfirmArgs, option: &CoinOption) -> anyhow::Result<()> 
 }
 
 async fn simulate(args: &SimulateArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::from_config_file(&args.look.config)?;
-    let client = client.select(option, Access::Ordinary).await?;
+    let client = args.query.node.coin_client(option, Access::Ordinary).await?;
     let coin = client.coin();
     let mut request = paths::BLOCK_SIMULATION.with("limit", args.limit);
     if let Some(amount) = &args.amount {
         request = request.with("amount_atomic", amount.atomic(coin.currency)?);
     }
     let text = |response: &At<BlockProof>| block_simulation(&response.value, coin);
-    client.show(request, args.look.output, text).await
+    client.show(request, args.query.output, text).await
 }
 
 /// Formats the stray blocks for display.

@@ -10,11 +10,10 @@ use clap::{ArgGroup, Args, Subcommand, ValueEnum};
 use raftpool::system::user_name;
 use raftpool_api::dto::branding::{BrandLink, BrandingRequest, BrandingSettings, encode_logo};
 use raftpool_api::paths;
-use raftpool_client::admin_client::AdminClient;
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_ledger::branding::LOGO_BYTES_MAX;
 
-use crate::arguments::{QueryArgs, reason};
+use crate::arguments::{ConfigArgs, OptionalReason, QueryArgs};
 
 /// Size limit of the terms file. It exceeds the UTF-8 size of the longest valid terms; the ledger
 /// enforces a limit in characters.
@@ -46,8 +45,8 @@ pub(crate) enum BrandingCommand {
 #[derive(Debug, Args)]
 #[command(group(ArgGroup::new("change").required(true).multiple(true)))]
 pub(crate) struct SetArgs {
-    /// Configuration file of the node
-    config: PathBuf,
+    #[command(flatten)]
+    node: ConfigArgs,
     /// Name of the pool; overrides `public.pool_name`
     #[arg(long, value_name = "TEXT", group = "change")]
     name: Option<String>,
@@ -72,9 +71,8 @@ pub(crate) struct SetArgs {
     /// Restore the default of a field; repeatable
     #[arg(long, value_name = "FIELD", value_enum, value_delimiter = ',', group = "change")]
     clear: Vec<Field>,
-    /// Reason for the change: one line, stored permanently in the ledger
-    #[arg(long, value_name = "TEXT")]
-    reason: Option<String>,
+    #[command(flatten)]
+    reason: OptionalReason,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -94,14 +92,13 @@ pub(super) async fn execute(
 ) -> anyhow::Result<ExitCode> {
     match command {
         BrandingCommand::Show(args) => {
-            let client = AdminClient::from_config_file(&args.config)?;
-            let client = client.select(option, Access::Ordinary).await?;
+            let client = args.node.coin_client(option, Access::Ordinary).await?;
             let shown = client.show(paths::BRANDING, args.output, |at| listing(&at.value));
             shown.await?;
         }
         BrandingCommand::Set(args) => {
             let request = build_request(args)?;
-            let mut client = AdminClient::from_config_file(&args.config)?;
+            let mut client = args.node.client()?;
             // Only the headline is per coin. All coins share the other fields.
             if request.headline.is_some() {
                 client = client.select(option, Access::Ordinary).await?;
@@ -122,7 +119,7 @@ fn build_request(args: &SetArgs) -> anyhow::Result<BrandingRequest> {
     let links = Some(args.link.clone()).filter(|links| !links.is_empty());
     Ok(BrandingRequest {
         author: user_name(),
-        reason: reason(args.reason.as_deref(), "branding changed"),
+        reason: args.reason.text("branding changed"),
         name: args.value(Field::Name, args.name.clone())?,
         accent_colour: args.value(Field::AccentColour, args.accent_colour.clone())?,
         headline: args.value(Field::Headline, args.headline.clone())?,

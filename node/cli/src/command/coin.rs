@@ -5,7 +5,6 @@ use std::process::ExitCode;
 use clap::Subcommand;
 use raftpool::formatting::table;
 use raftpool_api::dto::coin::{CoinList, CoinSummary};
-use raftpool_client::admin_client::AdminClient;
 use serde_json::json;
 
 use super::examples;
@@ -24,7 +23,7 @@ pub(crate) enum CoinCommand {
 
 pub(super) async fn execute(command: &CoinCommand) -> anyhow::Result<ExitCode> {
     let CoinCommand::List(args) = command;
-    let coins = AdminClient::from_config_file(&args.config)?.coin_summaries().await?;
+    let coins = args.node.client()?.coin_summaries().await?;
     match args.output {
         OutputFormat::Text => print!("{}", listing(&coins)),
         OutputFormat::Json => println!("{:#}", json!(CoinList { coins })),

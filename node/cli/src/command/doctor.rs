@@ -24,12 +24,12 @@ const EXIT_PROBLEM: u8 = 2;
 pub(crate) struct DoctorArgs {
     /// Which node to examine, and how to show what is found
     #[command(flatten)]
-    look: QueryArgs,
+    query: QueryArgs,
 }
 
-pub(super) async fn execute(DoctorArgs { look: args }: &DoctorArgs) -> anyhow::Result<ExitCode> {
-    let config = Config::load_without_secrets(&args.config, environment()?)?;
-    let findings = examine(&config, &args.config).await?;
+pub(super) async fn execute(DoctorArgs { query: args }: &DoctorArgs) -> anyhow::Result<ExitCode> {
+    let config = Config::load_without_secrets(&args.node.config, environment()?)?;
+    let findings = examine(&config, &args.node.config).await?;
     match args.output {
         OutputFormat::Text => print!("{}", format_findings(&findings)),
         OutputFormat::Json => println!("{}", serde_json::to_string_pretty(&findings)?),

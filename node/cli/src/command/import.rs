@@ -30,6 +30,7 @@ use serde::de::DeserializeOwned;
 use self::plan::Plan;
 use self::rows::{Balance, Row};
 use self::target::Target;
+use crate::arguments::ConfigArgs;
 
 /// Maximum size of a CSV file; about two million rows.
 const CSV_BYTES_MAX: u64 = 256 << 20;
@@ -45,8 +46,8 @@ const RETRY_INTERVAL: Duration = Duration::from_millis(250);
 #[derive(Debug, Args)]
 #[command(after_help = super::examples::IMPORT)]
 pub(crate) struct ImportArgs {
-    /// Configuration file of the node
-    config: PathBuf,
+    #[command(flatten)]
+    node: ConfigArgs,
     /// xelis-pool's pool.db, or a CSV file with the columns address and amount, and optionally
     /// threshold and paid; amounts are in coins, not atomic units
     file: PathBuf,
@@ -92,8 +93,8 @@ enum AlreadyPaid {
 }
 
 pub(super) async fn execute(args: &ImportArgs, option: &CoinOption) -> anyhow::Result<ExitCode> {
-    let config = Config::load_without_secrets(&args.config, environment()?)?;
-    let client = AdminClient::new(&config, &args.config)?;
+    let config = Config::load_without_secrets(&args.node.config, environment()?)?;
+    let client = AdminClient::new(&config, &args.node.config)?;
     let client = client.select(option, Access::financial_if(!args.dry_run)).await?;
     let coin = client.coin();
     let target = Target::new(config.coin(Some(&coin.name))?)?;

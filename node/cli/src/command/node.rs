@@ -1,6 +1,5 @@
 //! `raftpool node`
 
-use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Duration;
 
@@ -15,7 +14,7 @@ use raftpool_api::paths;
 use raftpool_client::admin_client::AdminClient;
 
 use super::examples;
-use crate::arguments::{NodeArgs, OutputFormat, QueryArgs};
+use crate::arguments::{ConfigArgs, NodeArgs, OutputFormat, QueryArgs};
 
 /// Interval between polls of the drain progress.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
@@ -47,8 +46,8 @@ pub(crate) enum NodeCommand {
 /// How to drain.
 #[derive(Debug, Args)]
 pub(crate) struct DrainArgs {
-    /// Configuration file of the node
-    config: PathBuf,
+    #[command(flatten)]
+    node: ConfigArgs,
     /// Period over which miners are disconnected, such as 90s or 2m; defaults to
     /// `node.drain_over_ms`
     #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration)]
@@ -68,7 +67,7 @@ pub(super) async fn execute(command: &NodeCommand) -> anyhow::Result<ExitCode> {
 }
 
 async fn drain(args: &DrainArgs) -> anyhow::Result<()> {
-    let client = AdminClient::from_config_file(&args.config)?;
+    let client = args.node.client()?;
     let over_ms = args.over.map(|over| over.as_millis());
     let request = DrainRequest {
         author: user_name(),
@@ -102,7 +101,7 @@ async fn undrain(args: &NodeArgs) -> anyhow::Result<()> {
 }
 
 async fn status(args: &QueryArgs) -> anyhow::Result<()> {
-    let client = AdminClient::from_config_file(&args.config)?;
+    let client = args.node.client()?;
     let status = client.get(paths::NODE).await?;
     match args.output {
         OutputFormat::Text => println!("{}", describe(&status)),

@@ -13,6 +13,7 @@ use raftpool_notify::{Contact, Message, Transport};
 use reqwest::Url;
 
 use super::examples;
+use crate::arguments::ConfigArgs;
 
 /// Test notification channels
 #[derive(Debug, Subcommand)]
@@ -29,8 +30,8 @@ pub(crate) enum NotificationCommand {
 /// Where to send it.
 #[derive(Debug, Args)]
 pub(crate) struct TestArgs {
-    /// Configuration file of the node
-    config: PathBuf,
+    #[command(flatten)]
+    node: ConfigArgs,
     /// Recipient: an email address, a phone number such as +4915112345678, a URL, or a Telegram
     /// chat ID
     #[arg(long, value_name = "RECIPIENT", allow_negative_numbers = true)]
@@ -46,7 +47,7 @@ pub(crate) struct TestArgs {
 pub(super) async fn execute(
     NotificationCommand::Test(args): &NotificationCommand,
 ) -> anyhow::Result<ExitCode> {
-    let config = Config::load_without_secrets(&args.config, environment()?)?.raw;
+    let config = Config::load_without_secrets(&args.node.config, environment()?)?.raw;
     let transport = args.channel.or_else(|| infer_transport(&args.to));
     let transport = transport.context(
         "cannot infer the channel: --to is not an email address, a URL or a phone number starting \
@@ -57,7 +58,7 @@ pub(super) async fn execute(
         transports.offered().contains(&transport),
         "the {name} channel is not configured under [notifications] in {}: see `raftpool help \
          notifications`",
-        args.config.display()
+        args.node.config.display()
     );
     let secret = args.secret_file.as_ref();
     let contact = Contact {

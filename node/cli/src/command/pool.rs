@@ -1,27 +1,34 @@
 //! `raftpool pool`
 
 mod accounts;
-mod fees;
 mod forecast;
 mod history;
 mod review;
 mod set;
 mod settings;
-mod wallet;
 
+use std::path::PathBuf;
 use std::process::ExitCode;
 
-use clap::Subcommand;
-use raftpool_client::coin_option::CoinOption;
+use anyhow::{Context, ensure};
+use clap::{Args, Subcommand};
+use raftpool::coins;
+use raftpool::config::{Config, environment};
+use raftpool::system::user_name;
+use raftpool_api::dto::Decimal;
+use raftpool_api::dto::admin::MoveWalletRequest;
+use raftpool_api::dto::finance::WithdrawRequest;
+use raftpool_api::paths;
+use raftpool_client::admin_client::AdminClient;
+use raftpool_client::coin_option::{Access, CoinOption};
 
 use super::examples;
-use crate::arguments::QueryArgs;
+use crate::amount::AmountInput;
+use crate::arguments::{ConfigArgs, QueryArgs, RequiredReason};
 use accounts::{MoveArgs, ReverseArgs};
-use fees::WithdrawArgs;
 use history::ChangesArgs;
 use set::SetArgs;
 use settings::ApplyArgs;
-use wallet::MoveWalletArgs;
 
 /// Show and change the pool's settings and accounts
 ///
@@ -98,6 +105,29 @@ pub(crate) enum PoolCommand {
     MoveWallet(MoveWalletArgs),
 }
 
+#[derive(Debug, Args)]
+pub(crate) struct WithdrawArgs {
+    #[command(flatten)]
+    node: ConfigArgs,
+    /// Address that receives the fees
+    #[arg(value_parser = crate::arguments::address)]
+    address: String,
+    /// Amount, in atomic units or with the coin's symbol, such as "2.5 XEL"; the default is all
+    /// available fees
+    #[arg(long, value_name = "AMOUNT", value_parser = AmountInput::parse)]
+    amount: Option<AmountInput>,
+    #[command(flatten)]
+    reason: RequiredReason,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct MoveWalletArgs {
+    /// Configuration file of the node, containing the new address and wallet
+    config: PathBuf,
+    #[command(flatten)]
+    reason: RequiredReason,
+}
+
 pub(super) async fn execute(
     command: &PoolCommand,
     option: &CoinOption,
@@ -109,9 +139,74 @@ pub(super) async fn execute(
         PoolCommand::History(args) => history::execute(args, option).await?,
         PoolCommand::Accounts(args) => accounts::show(args, option).await?,
         PoolCommand::Move(args) => accounts::move_funds(args, option).await?,
-        PoolCommand::WithdrawFees(args) => fees::withdraw(args, option).await?,
-        PoolCommand::MoveWallet(args) => wallet::execute(args, option).await?,
+        PoolCommand::WithdrawFees(args) => withdraw_fees(args, option).await?,
+        PoolCommand::MoveWallet(args) => move_wallet(args, option).await?,
         PoolCommand::Reverse(args) => accounts::reverse(args, option).await?,
     }
     Ok(ExitCode::SUCCESS)
+}
+
+async fn withdraw_fees(args: &WithdrawArgs, option: &CoinOption) -> anyhow::Result<()> {
+    let client = args.node.coin_client(option, Access::Financial).await?;
+    let coin = client.coin();
+    let amount = args.amount.as_ref().map(|it| it.atomic(coin.currency));
+    let amount = amount.transpose()?;
+    let fees = client.get(paths::POOL_FEES).await?.value;
+    ensure!(
+        fees.available_atomic.0 > 0,
+        "cannot withdraw fees: none are available ({} retained)",
+        coin.amount(fees.retained_atomic)
+    );
+    let request = WithdrawRequest {
+        author: user_name(),
+        reason: args.reason.text(),
+        address: args.address.clone(),
+        amount_atomic: amount.map_or(fees.available_atomic, Decimal::from),
+        number: fees.next_withdrawal,
+    };
+    let changed = client.post(paths::WITHDRAW_FEES, &request).await?;
+    println!(
+        "{} of fees credited to {} at log index {}",
+        coin.amount(request.amount_atomic),
+        args.address,
+        changed.index
+    );
+    Ok(())
+}
+
+async fn move_wallet(args: &MoveWalletArgs, option: &CoinOption) -> anyhow::Result<()> {
+    let config = Config::load_without_secrets(&args.config, environment()?)?;
+    let client = AdminClient::new(&config, &args.config)?;
+    let client = client.select(option, Access::Financial).await?;
+    let coin = client.coin();
+    let mut configured = config.coin(Some(&coin.name))?;
+    configured.wallet_password = configured.chain().read_wallet_password()?;
+    let stored = client.settings().await?;
+    ensure!(
+        configured.identity_mismatch(&stored).is_some(),
+        "nothing was changed: the ledger already has the network and address in {}",
+        args.config.display()
+    );
+    let confirmed = coins::confirm_identity(&configured).await;
+    confirmed.context("nothing was changed")?;
+    let pool = configured.sections.pool;
+    let request = MoveWalletRequest {
+        author: user_name(),
+        reason: args.reason.text(),
+        network: pool.network,
+        address: pool.address,
+    };
+    let changed = client.post(paths::MOVE_WALLET, &request).await?;
+    println!(
+        "moved {} to {} on {} at log index {}",
+        coin.name, request.address, request.network, changed.index
+    );
+    println!("no node mines it now: update each node's configuration, and restart one at a time");
+    println!(
+        "if payouts are paused, run {} and {}",
+        coin.command("payout reconcile --apply"),
+        coin.command("payout resume")
+    );
+    println!("then create a backup with `raftpool backup create`");
+    Ok(())
 }

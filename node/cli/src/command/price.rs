@@ -1,6 +1,5 @@
 //! `raftpool price`
 
-use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Duration;
 
@@ -16,7 +15,7 @@ use raftpool_client::admin_client::AdminClient;
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_ledger::price::{format_nano, format_price, is_currency, parse_nano};
 
-use crate::arguments::{ChangeArgs, QueryArgs, reason};
+use crate::arguments::{ChangeArgs, ConfigArgs, OptionalReason, QueryArgs};
 
 /// Show or set the coin's price in a fiat currency
 ///
@@ -38,8 +37,8 @@ pub(crate) enum PriceCommand {
 /// A manual price.
 #[derive(Debug, Args)]
 pub(crate) struct SetArgs {
-    /// Configuration file of the node
-    config: PathBuf,
+    #[command(flatten)]
+    node: ConfigArgs,
     /// Price of one coin, such as 0.05
     #[arg(value_parser = parse_price)]
     price: u64,
@@ -52,9 +51,8 @@ pub(crate) struct SetArgs {
     /// Set the price although it is more than 20% from the last known one, or in another currency
     #[arg(long)]
     confirm: bool,
-    /// Reason for the change: one line, stored permanently in the ledger
-    #[arg(long, value_name = "TEXT")]
-    reason: Option<String>,
+    #[command(flatten)]
+    reason: OptionalReason,
 }
 
 pub(super) async fn execute(
@@ -64,25 +62,22 @@ pub(super) async fn execute(
     match command {
         PriceCommand::Show(args) => {
             let text = |status: &At<PriceStatus>| listing(&status.value, now_ms());
-            let client = AdminClient::from_config_file(&args.config)?;
-            let client = client.select(option, Access::Ordinary).await?;
+            let client = args.node.coin_client(option, Access::Ordinary).await?;
             client.show(paths::PRICE, args.output, text).await?;
         }
         PriceCommand::Set(args) => set(args, option).await?,
         PriceCommand::Accept(args) => {
-            let client = AdminClient::from_config_file(&args.config)?;
-            let client = client.select(option, Access::Financial).await?;
+            let client = args.node.coin_client(option, Access::Financial).await?;
             let held = client.get(paths::PRICE).await?.value.held;
             let held = held.context("cannot accept a price: none is held")?;
             let accepted = format_price(&held.clone().into());
-            let reason = reason(args.reason.as_deref(), "price accepted");
+            let reason = args.reason.text("price accepted");
             send(&client, reason, PriceChange::Accept(held)).await?;
             println!("accepted the price of {accepted}");
         }
         PriceCommand::Clear(args) => {
-            let reason = reason(args.reason.as_deref(), "manual price cleared");
-            let client = AdminClient::from_config_file(&args.config)?;
-            let client = client.select(option, Access::Financial).await?;
+            let reason = args.reason.text("manual price cleared");
+            let client = args.node.coin_client(option, Access::Financial).await?;
             send(&client, reason, PriceChange::Clear).await?;
             println!("cleared the manual price");
         }
@@ -91,8 +86,8 @@ pub(super) async fn execute(
 }
 
 async fn set(args: &SetArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let config = Config::load_without_secrets(&args.config, environment()?)?;
-    let client = AdminClient::new(&config, &args.config)?;
+    let config = Config::load_without_secrets(&args.node.config, environment()?)?;
+    let client = AdminClient::new(&config, &args.node.config)?;
     let client = client.select(option, Access::Financial).await?;
     // The coin may be missing from this node's configuration.
     let configured = config.coin(Some(&client.coin().name)).ok();
@@ -106,7 +101,7 @@ async fn set(args: &SetArgs, option: &CoinOption) -> anyhow::Result<()> {
         lifetime_ms,
         is_confirmed: args.confirm,
     };
-    send(&client, reason(args.reason.as_deref(), "price set"), change).await?;
+    send(&client, args.reason.text("price set"), change).await?;
     let (price, lifetime) = (format_nano(args.price), duration(lifetime_ms));
     println!("set the price to {price} {currency} for {lifetime}");
     Ok(())

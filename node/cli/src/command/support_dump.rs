@@ -20,6 +20,7 @@ use raftpool::files::{AtomicFile, PRIVATE};
 use raftpool::formatting::error_chain;
 use raftpool::system::now_ms;
 
+use crate::arguments::ConfigArgs;
 use collect::{LogSource, collect};
 use redact::Redactor;
 
@@ -31,8 +32,8 @@ use redact::Redactor;
 /// stopped or hung, and lists anything it could not collect. It changes nothing.
 #[derive(Debug, Args)]
 pub(crate) struct SupportArgs {
-    /// Configuration file of the node
-    config: PathBuf,
+    #[command(flatten)]
+    node: ConfigArgs,
     /// Output file, which must not exist; defaults to `raftpool-support-TIME.tar.gz`
     #[arg(long, value_name = "FILE")]
     output: Option<PathBuf>,
@@ -53,7 +54,7 @@ pub(super) async fn execute(args: &SupportArgs) -> anyhow::Result<ExitCode> {
         (None, true) => LogSource::None,
         (None, false) => LogSource::Journal(args.unit.clone()),
     };
-    let dump = collect(&args.config, &log).await;
+    let dump = collect(&args.node.config, &log).await;
     let now_ms = now_ms();
     let default = || PathBuf::from(format!("raftpool-support-{}.tar.gz", now_ms / 1_000));
     let file = args.output.clone().unwrap_or_else(default);

@@ -2,7 +2,6 @@
 
 mod list;
 
-use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
@@ -10,12 +9,12 @@ use raftpool::system::{now_ms, user_name};
 use raftpool_api::dto::token::{MakeTokenRequest, RequireTokenRequest, RevokeTokenRequest};
 use raftpool_api::paths;
 use raftpool_base::time::DAY_MS;
-use raftpool_client::admin_client::{AdminClient, encode_path_segment};
+use raftpool_client::admin_client::encode_path_segment;
 use raftpool_client::coin_option::{Access, CoinOption};
 use serde_json::json;
 
 use super::examples;
-use crate::arguments::{OutputFormat, reason};
+use crate::arguments::{ConfigArgs, OptionalReason, OutputFormat};
 use list::ListTokensArgs;
 
 /// Create, list and revoke the tokens that authorize mining to an address
@@ -52,8 +51,8 @@ pub(crate) enum TokenCommand {
 /// For which address, and for whom.
 #[derive(Debug, Args)]
 pub(crate) struct CreateTokenArgs {
-    /// Configuration file of the node
-    config: PathBuf,
+    #[command(flatten)]
+    node: ConfigArgs,
     /// Mining address
     #[arg(value_parser = crate::arguments::address)]
     address: String,
@@ -66,9 +65,8 @@ pub(crate) struct CreateTokenArgs {
     /// Number of days until the token expires
     #[arg(long, value_name = "DAYS", value_parser = clap::value_parser!(u32).range(1..=36_500))]
     days: Option<u32>,
-    /// Reason for the change: one line, stored permanently in the ledger
-    #[arg(long, value_name = "TEXT")]
-    reason: Option<String>,
+    #[command(flatten)]
+    reason: OptionalReason,
     /// Output format
     #[arg(long, value_enum, default_value_t = OutputFormat::Text)]
     output: OutputFormat,
@@ -77,30 +75,28 @@ pub(crate) struct CreateTokenArgs {
 /// Which token, and why.
 #[derive(Debug, Args)]
 pub(crate) struct RevokeTokenArgs {
-    /// Configuration file of the node
-    config: PathBuf,
+    #[command(flatten)]
+    node: ConfigArgs,
     /// Address that the token belongs to
     address: String,
     /// Token ID, as shown by `raftpool token list`
     id: String,
-    /// Reason for the change: one line, stored permanently in the ledger
-    #[arg(long, value_name = "TEXT")]
-    reason: Option<String>,
+    #[command(flatten)]
+    reason: OptionalReason,
 }
 
 /// Which address, and why.
 #[derive(Debug, Args)]
 pub(crate) struct RequireTokenArgs {
-    /// Configuration file of the node
-    config: PathBuf,
+    #[command(flatten)]
+    node: ConfigArgs,
     /// Mining address
     address: String,
     /// Remove the token requirement
     #[arg(long)]
     off: bool,
-    /// Reason for the change: one line, stored permanently in the ledger
-    #[arg(long, value_name = "TEXT")]
-    reason: Option<String>,
+    #[command(flatten)]
+    reason: OptionalReason,
 }
 
 pub(super) async fn execute(
@@ -118,12 +114,11 @@ pub(super) async fn execute(
 
 /// Creates a token. Only the token is printed to standard output, so that scripts can capture it.
 async fn create(args: &CreateTokenArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::from_config_file(&args.config)?;
-    let client = client.select(option, Access::Ordinary).await?;
+    let client = args.node.coin_client(option, Access::Ordinary).await?;
     let expiry_ms = |days: u32| now_ms().saturating_add(u64::from(days) * DAY_MS);
     let request = MakeTokenRequest {
         author: user_name(),
-        reason: reason(args.reason.as_deref(), "token created"),
+        reason: args.reason.text("token created"),
         address: args.address.clone(),
         label: args.label.clone(),
         worker: args.worker.clone(),
@@ -140,11 +135,10 @@ async fn create(args: &CreateTokenArgs, option: &CoinOption) -> anyhow::Result<(
 }
 
 async fn revoke(args: &RevokeTokenArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::from_config_file(&args.config)?;
-    let client = client.select(option, Access::Ordinary).await?;
+    let client = args.node.coin_client(option, Access::Ordinary).await?;
     let request = RevokeTokenRequest {
         author: user_name(),
-        reason: reason(args.reason.as_deref(), "token revoked"),
+        reason: args.reason.text("token revoked"),
         address: args.address.clone(),
         id: args.id.clone(),
     };
@@ -157,13 +151,12 @@ async fn revoke(args: &RevokeTokenArgs, option: &CoinOption) -> anyhow::Result<(
 }
 
 async fn require(args: &RequireTokenArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::from_config_file(&args.config)?;
-    let client = client.select(option, Access::Ordinary).await?;
+    let client = args.node.coin_client(option, Access::Ordinary).await?;
     let existing = paths::TOKENS.with_segment(&encode_path_segment(&args.address));
     let existing = client.get(existing).await?.value;
     let request = RequireTokenRequest {
         author: user_name(),
-        reason: reason(args.reason.as_deref(), "token requirement changed"),
+        reason: args.reason.text("token requirement changed"),
         address: args.address.clone(),
         is_required: !args.off,
     };

@@ -9,7 +9,8 @@ use raftpool::key_file::{add_key, create_key_file};
 use raftpool::system::user_name;
 use raftpool_api::dto::panel::ResealRequest;
 use raftpool_api::paths;
-use raftpool_client::admin_client::AdminClient;
+
+use crate::arguments::ConfigArgs;
 
 /// Which file.
 #[derive(Debug, Args)]
@@ -21,15 +22,8 @@ pub(crate) struct KeyArgs {
     add: bool,
 }
 
-/// Which node.
-#[derive(Debug, Args)]
-pub(crate) struct ResealArgs {
-    /// Configuration file of the node
-    config: PathBuf,
-}
-
-pub(super) async fn reseal(args: &ResealArgs) -> anyhow::Result<()> {
-    let client = AdminClient::from_config_file(&args.config)?;
+pub(super) async fn reseal(args: &ConfigArgs) -> anyhow::Result<()> {
+    let client = args.client()?;
     let (mut after, mut resealed) = (None, 0);
     loop {
         let author = user_name();

@@ -5,7 +5,6 @@ use raftpool::formatting::ago;
 use raftpool::system::now_ms;
 use raftpool_api::dto::panel::UserRow;
 use raftpool_api::paths;
-use raftpool_client::admin_client::AdminClient;
 use serde_json::json;
 
 use crate::arguments::{OutputFormat, QueryArgs};
@@ -17,7 +16,7 @@ const PAGE_SIZE: u8 = 100;
 pub(crate) struct ListArgs {
     /// Which node to ask, and how to show the answer
     #[command(flatten)]
-    look: QueryArgs,
+    query: QueryArgs,
     /// List only accounts whose name starts with this text, or that track this address
     #[arg(long, value_name = "TEXT", value_parser = crate::arguments::name)]
     search: Option<String>,
@@ -28,7 +27,7 @@ pub(crate) struct ListArgs {
 
 pub(super) async fn execute(args: &ListArgs) -> anyhow::Result<()> {
     let rows = fetch_all(args).await?;
-    match args.look.output {
+    match args.query.output {
         OutputFormat::Json => println!("{:#}", json!({ "items": rows })),
         OutputFormat::Text if rows.is_empty() => println!("no accounts"),
         OutputFormat::Text => print_table(&rows, now_ms()),
@@ -37,7 +36,7 @@ pub(super) async fn execute(args: &ListArgs) -> anyhow::Result<()> {
 }
 
 async fn fetch_all(args: &ListArgs) -> anyhow::Result<Vec<UserRow>> {
-    let client = AdminClient::from_config_file(&args.look.config)?;
+    let client = args.query.node.client()?;
     let (mut rows, mut after) = (Vec::new(), None::<String>);
     loop {
         let mut request = paths::USERS.with("limit", PAGE_SIZE);

@@ -32,7 +32,7 @@ impl Source {
             ensure!(!args.remote, "invalid backup for --remote: expected a name, not a path");
             return Ok(Self::local(args.backup.clone()));
         }
-        let config = load(&args.config)?;
+        let config = load(&args.node.config)?;
         let section = section(&config)?;
         let path = section.directory.join(&args.backup);
         if !args.remote && (path.exists() || section.remote.is_none()) {

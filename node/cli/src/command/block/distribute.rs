@@ -1,22 +1,22 @@
 //! `raftpool block distribute`
 
 use std::fmt::Write;
-use std::path::PathBuf;
 
 use clap::Args;
 use raftpool::formatting::{duration, pluralize};
 use raftpool::system::user_name;
 use raftpool_api::dto::stray::{DistributeRequest, Distribution};
 use raftpool_api::paths;
-use raftpool_client::admin_client::AdminClient;
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_client::pool_coin::PoolCoin;
+
+use crate::arguments::ConfigArgs;
 
 /// Which stray block, and how it was found.
 #[derive(Debug, Args)]
 pub(crate) struct DistributeArgs {
-    /// Configuration file of the node
-    config: PathBuf,
+    #[command(flatten)]
+    node: ConfigArgs,
     /// Block hash, as shown by `raftpool block list-stray`
     hash: String,
     /// Payout scheme under which the block was found; a pps or fpps block is credited to the
@@ -38,8 +38,7 @@ pub(crate) struct DistributeArgs {
 }
 
 pub(super) async fn execute(args: &DistributeArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::from_config_file(&args.config)?;
-    let client = client.select(option, Access::financial_if(args.apply)).await?;
+    let client = args.node.coin_client(option, Access::financial_if(args.apply)).await?;
     let coin = client.coin();
     let mut query = paths::DISTRIBUTION.with("hash", &args.hash).with("scheme", &args.scheme);
     if let Some(miner) = &args.miner {

@@ -6,7 +6,7 @@ use clap::Args;
 use raftpool_api::dto::cluster::MemberChange;
 use raftpool_client::admin_client::AdminClient;
 
-use crate::arguments::NodeArgs;
+use crate::arguments::{NodeArgs, RequiredReason};
 
 /// Which node to add.
 #[derive(Debug, Args)]
@@ -95,16 +95,15 @@ pub(crate) struct FinalizeArgs {
 pub(crate) struct SetTimeArgs {
     /// Configuration file of a node whose clock is correct
     config: PathBuf,
-    /// Reason for the change: one line, stored permanently in the ledger
-    #[arg(long, value_name = "TEXT")]
-    reason: String,
+    #[command(flatten)]
+    reason: RequiredReason,
     /// Trust this host's clock without confirmation, even if it is ahead of the ledger
     #[arg(long)]
     force: bool,
 }
 
 pub(super) async fn set_time(args: &SetTimeArgs) -> anyhow::Result<()> {
-    let (reason, is_forced) = (args.reason.clone(), args.force);
+    let (reason, is_forced) = (args.reason.text(), args.force);
     change(&args.config, MemberChange::SetTime { reason, is_forced }).await
 }
 

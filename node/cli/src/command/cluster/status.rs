@@ -50,7 +50,7 @@ struct Report<'a> {
 }
 
 pub(super) async fn status(args: &QueryArgs) -> anyhow::Result<ExitCode> {
-    let client = AdminClient::from_config_file(&args.config)?;
+    let client = args.node.client()?;
     let status = &client.get(paths::CLUSTER).await?;
     let coins = other_coins(&client).await?;
     if args.output == OutputFormat::Json {
@@ -92,7 +92,7 @@ fn coin_table(coins: &OtherCoins) -> String {
 }
 
 pub(super) async fn check(args: &QueryArgs) -> anyhow::Result<ExitCode> {
-    let status = AdminClient::from_config_file(&args.config)?.get(paths::CLUSTER).await?;
+    let status = args.node.client()?.get(paths::CLUSTER).await?;
     let (table, all_safe) = stop_blockers(&status);
     if args.output == OutputFormat::Json {
         let nodes: serde_json::Map<_, _> =

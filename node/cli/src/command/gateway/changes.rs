@@ -1,6 +1,5 @@
 //! The commands of `raftpool gateway` that change the ledger.
 
-use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use anyhow::Context;
@@ -12,31 +11,29 @@ use raftpool_api::dto::gateway::{
 };
 use raftpool_api::dto::settings::Choice;
 use raftpool_api::paths;
-use raftpool_client::admin_client::AdminClient;
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_ledger::command::{Provider, SaleState};
 use raftpool_ledger::sales::{provider_title, state_name};
 
 use super::reports::reconciliation;
-use crate::arguments::reason;
+use crate::arguments::{ConfigArgs, OptionalReason};
 
 /// Which sale, and why.
 #[derive(Debug, Args)]
 pub(crate) struct SaleArgs {
-    /// Configuration file of the node
-    config: PathBuf,
+    #[command(flatten)]
+    node: ConfigArgs,
     /// Sale ID
     sale: u64,
-    /// Reason for the change: one line, stored permanently in the ledger
-    #[arg(long, value_name = "TEXT")]
-    reason: Option<String>,
+    #[command(flatten)]
+    reason: OptionalReason,
 }
 
 /// The outcome of a sale.
 #[derive(Debug, Args)]
 pub(crate) struct ResolveArgs {
-    /// Configuration file of the node
-    config: PathBuf,
+    #[command(flatten)]
+    node: ConfigArgs,
     /// Sale ID
     sale: u64,
     /// The outcome: paid, returned, or unknown to take a sale away from the leader
@@ -56,8 +53,8 @@ pub(crate) struct ResolveArgs {
 /// Which refund, and who pays for it.
 #[derive(Debug, Args)]
 pub(crate) struct SettleArgs {
-    /// Configuration file of the node
-    config: PathBuf,
+    #[command(flatten)]
+    node: ConfigArgs,
     /// Sale ID
     sale: u64,
     /// The unsettled amount that has come back, such as 12.34
@@ -77,14 +74,13 @@ pub(crate) struct SettleArgs {
 /// Which gateway, and why.
 #[derive(Debug, Args)]
 pub(crate) struct ProviderArgs {
-    /// Configuration file of the node
-    config: PathBuf,
+    #[command(flatten)]
+    node: ConfigArgs,
     /// The provider: paypal or stripe
     #[arg(value_parser = parse_provider)]
     provider: Provider,
-    /// Reason for the change: one line, stored permanently in the ledger
-    #[arg(long, value_name = "TEXT")]
-    reason: Option<String>,
+    #[command(flatten)]
+    reason: OptionalReason,
 }
 
 /// Which gateway is paused, and for how long.
@@ -134,8 +130,8 @@ pub(crate) struct RecordArgs {
 /// Whose destination, and how it was verified.
 #[derive(Debug, Args)]
 pub(crate) struct ConfirmArgs {
-    /// Configuration file of the node
-    config: PathBuf,
+    #[command(flatten)]
+    node: ConfigArgs,
     /// The miner's address
     #[arg(value_parser = crate::arguments::address)]
     address: String,
@@ -149,7 +145,7 @@ pub(crate) struct ConfirmArgs {
 }
 
 pub(super) async fn approve(args: &SaleArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let (client, id) = (connect(&args.config, option).await?, args.sale);
+    let (client, id) = (args.node.coin_client(option, Access::Financial).await?, args.sale);
     let request = args.request("sale approved");
     client.post(paths::APPROVE_SALE, &request).await?;
     let status = client.get(paths::GATEWAYS).await;
@@ -164,7 +160,7 @@ pub(super) async fn approve(args: &SaleArgs, option: &CoinOption) -> anyhow::Res
 }
 
 pub(super) async fn reject(args: &SaleArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let (client, id) = (connect(&args.config, option).await?, args.sale);
+    let (client, id) = (args.node.coin_client(option, Access::Financial).await?, args.sale);
     let request = args.request("sale rejected");
     client.post(paths::REJECT_SALE, &request).await?;
     println!("rejected sale {id} and returned its coins to the balance");
@@ -181,7 +177,7 @@ pub(super) async fn resolve(args: &ResolveArgs, option: &CoinOption) -> anyhow::
         to: args.to.into(),
         provider_id: args.provider_id.clone(),
     };
-    let client = connect(&args.config, option).await?;
+    let client = args.node.coin_client(option, Access::Financial).await?;
     client.post(paths::RESOLVE_SALE, &request).await?;
     println!("sale {} is now {}", args.sale, state_name(args.to));
     Ok(())
@@ -195,7 +191,7 @@ pub(super) async fn settle(args: &SettleArgs, option: &CoinOption) -> anyhow::Re
         amount: args.amount.clone(),
         from: (!args.no_credit).then(|| args.from.clone()),
     };
-    let (client, id) = (connect(&args.config, option).await?, args.sale);
+    let (client, id) = (args.node.coin_client(option, Access::Financial).await?, args.sale);
     client.post(paths::SETTLE_REFUND, &request).await?;
     let page = paths::SALES.with("before", id.saturating_add(1));
     let page = client.get(page).await;
@@ -213,7 +209,7 @@ pub(super) async fn pause(args: &PauseArgs, option: &CoinOption) -> anyhow::Resu
         until_reconciled: Some(args.until_reconciled),
         ..args.gateway.request("gateway paused")
     };
-    let client = connect(&args.gateway.config, option).await?;
+    let client = args.gateway.node.coin_client(option, Access::Financial).await?;
     client.post(paths::PAUSE_GATEWAY, &request).await?;
     let provider = provider_title(args.gateway.provider);
     println!("paused {provider}; payments that were already sent are still tracked");
@@ -221,7 +217,7 @@ pub(super) async fn pause(args: &PauseArgs, option: &CoinOption) -> anyhow::Resu
 }
 
 pub(super) async fn resume(args: &ProviderArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = connect(&args.config, option).await?;
+    let client = args.node.coin_client(option, Access::Financial).await?;
     let request = args.request("gateway resumed");
     client.post(paths::RESUME_GATEWAY, &request).await?;
     println!("resumed {}", provider_title(args.provider));
@@ -232,8 +228,7 @@ pub(super) async fn reconcile(
     ReconcileArgs { gateway, waive }: &ReconcileArgs,
     option: &CoinOption,
 ) -> anyhow::Result<ExitCode> {
-    let client = AdminClient::from_config_file(&gateway.config)?;
-    let client = client.select(option, Access::financial_if(*waive)).await?;
+    let client = gateway.node.coin_client(option, Access::financial_if(*waive)).await?;
     let provider = provider_title(gateway.provider);
     if *waive {
         let request = gateway.request("reconciliation waived");
@@ -255,7 +250,7 @@ pub(super) async fn reconcile(
 pub(super) async fn record(args: &RecordArgs, option: &CoinOption) -> anyhow::Result<()> {
     let request = SaleRecord {
         author: user_name(),
-        reason: reason(args.gateway.reason.as_deref(), "sale recorded"),
+        reason: args.gateway.reason.text("sale recorded"),
         provider: args.gateway.provider.into(),
         key: args.key.clone(),
         address: args.address.clone(),
@@ -263,7 +258,7 @@ pub(super) async fn record(args: &RecordArgs, option: &CoinOption) -> anyhow::Re
         net: args.amount.clone(),
         provider_id: args.provider_id.clone(),
     };
-    let client = connect(&args.gateway.config, option).await?;
+    let client = args.gateway.node.coin_client(option, Access::Financial).await?;
     client.post(paths::RECORD_SALE, &request).await?;
     println!("recorded the payment as a sale of {}", args.address);
     Ok(())
@@ -276,7 +271,7 @@ pub(super) async fn confirm(args: &ConfirmArgs, option: &CoinOption) -> anyhow::
         address: args.address.clone(),
         account: args.account.clone(),
     };
-    let client = connect(&args.config, option).await?;
+    let client = args.node.coin_client(option, Access::Financial).await?;
     client.post(paths::CONFIRM_DESTINATION, &request).await?;
     let address = &args.address;
     println!("the waiting period of the destination of {address} is over");
@@ -286,11 +281,7 @@ pub(super) async fn confirm(args: &ConfirmArgs, option: &CoinOption) -> anyhow::
 
 impl SaleArgs {
     fn request(&self, action: &str) -> SaleDecision {
-        SaleDecision {
-            author: user_name(),
-            reason: reason(self.reason.as_deref(), action),
-            sale_id: self.sale,
-        }
+        SaleDecision { author: user_name(), reason: self.reason.text(action), sale_id: self.sale }
     }
 }
 
@@ -298,16 +289,11 @@ impl ProviderArgs {
     fn request(&self, action: &str) -> GatewayRequest {
         GatewayRequest {
             author: user_name(),
-            reason: reason(self.reason.as_deref(), action),
+            reason: self.reason.text(action),
             provider: self.provider.into(),
             until_reconciled: None,
         }
     }
-}
-
-async fn connect(config: &Path, option: &CoinOption) -> anyhow::Result<AdminClient> {
-    let client = AdminClient::from_config_file(config)?;
-    client.select(option, Access::Financial).await
 }
 
 fn parse_provider(input: &str) -> Result<Provider, String> {

@@ -1,20 +1,17 @@
 //! The read-only `raftpool gateway` subcommands.
 
-use std::path::{Path, PathBuf};
-
 use clap::Args;
 use raftpool::formatting::{ago, pluralize, sanitize, table};
 use raftpool::system::now_ms;
 use raftpool_api::dto::gateway::{GatewayState, GatewayStatus, SaleDetail};
 use raftpool_api::dto::sale::SaleRefund;
 use raftpool_api::{At, paths};
-use raftpool_client::admin_client::AdminClient;
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_client::pool_coin::PoolCoin;
 use raftpool_ledger::price::format_nano;
 use serde_json::json;
 
-use crate::arguments::{OutputFormat, QueryArgs};
+use crate::arguments::{ConfigArgs, OutputFormat, QueryArgs};
 
 const NOT_OFFERED: &str = "no payment gateway is offered\n";
 
@@ -22,7 +19,7 @@ const NOT_OFFERED: &str = "no payment gateway is offered\n";
 #[derive(Debug, Args)]
 pub(crate) struct ListArgs {
     #[command(flatten)]
-    look: QueryArgs,
+    query: QueryArgs,
     /// Show only the sales of this address
     #[arg(long, value_parser = crate::arguments::address)]
     address: Option<String>,
@@ -34,26 +31,26 @@ pub(crate) struct ListArgs {
 /// Which month.
 #[derive(Debug, Args)]
 pub(crate) struct ExportArgs {
-    /// Configuration file of the node
-    config: PathBuf,
+    #[command(flatten)]
+    node: ConfigArgs,
     /// The month in UTC, such as 2026-11
     month: String,
 }
 
 pub(super) async fn status(args: &QueryArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = connect(&args.config, option).await?;
+    let client = args.node.coin_client(option, Access::Ordinary).await?;
     let text = |status: &At<GatewayStatus>| status_text(&status.value, client.coin(), now_ms());
     client.show(paths::GATEWAYS, args.output, text).await
 }
 
 pub(super) async fn budget(args: &QueryArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = connect(&args.config, option).await?;
+    let client = args.node.coin_client(option, Access::Ordinary).await?;
     let text = |status: &At<GatewayStatus>| budget_text(&status.value, client.coin());
     client.show(paths::GATEWAYS, args.output, text).await
 }
 
 pub(super) async fn list(args: &ListArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = connect(&args.look.config, option).await?;
+    let client = args.query.node.coin_client(option, Access::Ordinary).await?;
     let (mut sales, mut before) = (Vec::new(), None::<u64>);
     loop {
         let mut request = paths::SALES;
@@ -71,7 +68,7 @@ pub(super) async fn list(args: &ListArgs, option: &CoinOption) -> anyhow::Result
         }
     }
     sales.truncate(args.limit);
-    match args.look.output {
+    match args.query.output {
         OutputFormat::Text if sales.is_empty() => println!("no sales"),
         OutputFormat::Text => client.print_report(&sales_table(&sales, client.coin(), now_ms())),
         OutputFormat::Json => println!("{:#}", json!(sales)),
@@ -80,7 +77,7 @@ pub(super) async fn list(args: &ListArgs, option: &CoinOption) -> anyhow::Result
 }
 
 pub(super) async fn export(args: &ExportArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = connect(&args.config, option).await?;
+    let client = args.node.coin_client(option, Access::Ordinary).await?;
     let request = || paths::EXPORT_SALES.with("month", &args.month);
     let mut part = client.get(request()).await?.value;
     // Printed at the end, so that a failure does not leave a file that looks complete.
@@ -114,11 +111,6 @@ pub(super) fn reconciliation(state: &GatewayState, now_ms: u64) -> String {
         text.push_str("on-chain payouts cannot resume either\n");
     }
     text
-}
-
-async fn connect(config: &Path, option: &CoinOption) -> anyhow::Result<AdminClient> {
-    let client = AdminClient::from_config_file(config)?;
-    client.select(option, Access::Ordinary).await
 }
 
 fn status_text(status: &GatewayStatus, coin: &PoolCoin, now_ms: u64) -> String {

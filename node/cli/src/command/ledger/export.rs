@@ -26,6 +26,7 @@ use time::format_description::well_known::{Iso8601, Rfc3339};
 use time::{Date, OffsetDateTime};
 
 use super::read_stopped;
+use crate::arguments::ConfigArgs;
 
 /// The CSV columns. The last two are present only if the pool has ever had incentives.
 const COLUMNS: [&str; 14] = [
@@ -51,8 +52,8 @@ const COIN_COLUMNS: [&str; 3] = ["coin", "symbol", "decimals"];
 /// What to export, and how.
 #[derive(Debug, Args)]
 pub(crate) struct ExportArgs {
-    /// Configuration file of the node
-    config: PathBuf,
+    #[command(flatten)]
+    node: ConfigArgs,
     /// Export format
     #[arg(long, value_enum, default_value_t = ExportFormat::Json)]
     format: ExportFormat,
@@ -98,8 +99,8 @@ pub(super) async fn execute(args: &ExportArgs, option: &CoinOption) -> anyhow::R
 }
 
 async fn write(args: &ExportArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let config = Config::load_without_secrets(&args.config, environment()?)?;
-    let client = AdminClient::new(&config, &args.config)?;
+    let config = Config::load_without_secrets(&args.node.config, environment()?)?;
+    let client = AdminClient::new(&config, &args.node.config)?;
     let client = match client.select(option, Access::Ordinary).await {
         Err(error) if is_not_running(&error) => client.for_coin(stored_coin(&config, option)?.0),
         selected => selected?,
@@ -107,7 +108,7 @@ async fn write(args: &ExportArgs, option: &CoinOption) -> anyhow::Result<()> {
     let selection = selection(args, &config, client.coin())?;
     let out = match &args.output {
         Some(file) => {
-            let canonical_paths = (file.canonicalize(), args.config.canonicalize());
+            let canonical_paths = (file.canonicalize(), args.node.config.canonicalize());
             ensure!(
                 !matches!(canonical_paths, (Ok(output), Ok(config)) if output == config),
                 "invalid --output: the export would overwrite the configuration file"

@@ -1,15 +1,13 @@
 //! `raftpool miner adjust`
 
-use std::path::PathBuf;
-
 use clap::{ArgGroup, Args};
 use raftpool::system::user_name;
 use raftpool_api::dto::admin::MoveRequest;
 use raftpool_api::paths;
-use raftpool_client::admin_client::AdminClient;
 use raftpool_client::coin_option::{Access, CoinOption};
 
 use crate::amount::AmountInput;
+use crate::arguments::{ConfigArgs, RequiredReason};
 
 /// The ledger account that holds the miners' balances.
 const BALANCE_ACCOUNT: &str = "mature";
@@ -18,8 +16,8 @@ const BALANCE_ACCOUNT: &str = "mature";
 #[derive(Debug, Args)]
 #[command(group = ArgGroup::new("amount").required(true))]
 pub(crate) struct AdjustArgs {
-    /// Configuration file of the node
-    config: PathBuf,
+    #[command(flatten)]
+    node: ConfigArgs,
     /// The miner's address
     #[arg(value_parser = crate::arguments::address)]
     address: String,
@@ -32,9 +30,8 @@ pub(crate) struct AdjustArgs {
     /// Pool account that funds or receives the amount, as for `raftpool pool move`
     #[arg(long, value_name = "ACCOUNT", default_value = "fees_pplns")]
     account: String,
-    /// Reason for the change: one line, stored permanently in the ledger
-    #[arg(long, value_name = "TEXT")]
-    reason: String,
+    #[command(flatten)]
+    reason: RequiredReason,
     /// Allow a debit above the balance, recorded as debt, or a credit from a deposit that the
     /// wallet does not show
     #[arg(long)]
@@ -42,8 +39,7 @@ pub(crate) struct AdjustArgs {
 }
 
 pub(super) async fn execute(args: &AdjustArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::from_config_file(&args.config)?;
-    let client = client.select(option, Access::Financial).await?;
+    let client = args.node.coin_client(option, Access::Financial).await?;
     let coin = client.coin();
     let (from, to, verb) = match args.credit {
         Some(_) => (args.account.as_str(), BALANCE_ACCOUNT, "credited to"),
@@ -53,7 +49,7 @@ pub(super) async fn execute(args: &AdjustArgs, option: &CoinOption) -> anyhow::R
     let amount_atomic = amount.map_or(Ok(0), |amount| amount.atomic(coin.currency))?;
     let request = MoveRequest {
         author: user_name(),
-        reason: args.reason.clone(),
+        reason: args.reason.text(),
         from: from.into(),
         to: to.into(),
         miner: Some(args.address.clone()),

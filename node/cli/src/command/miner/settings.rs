@@ -1,7 +1,6 @@
 //! `raftpool miner show` and `raftpool miner set`
 
 use std::fmt::Write;
-use std::path::PathBuf;
 
 use clap::Args;
 use raftpool::formatting::{ago, sanitize};
@@ -9,18 +8,18 @@ use raftpool::system::{now_ms, user_name};
 use raftpool_api::dto::Decimal;
 use raftpool_api::dto::payout_rules::{MinerTerms, PreferencesRequest};
 use raftpool_api::{At, paths};
-use raftpool_client::admin_client::{AdminClient, encode_path_segment};
+use raftpool_client::admin_client::encode_path_segment;
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_client::pool_coin::PoolCoin;
 
 use crate::amount::AmountInput;
-use crate::arguments::{OutputFormat, reason};
+use crate::arguments::{ConfigArgs, OptionalReason, OutputFormat};
 
 /// Which miner.
 #[derive(Debug, Args)]
 pub(crate) struct ShowMinerArgs {
-    /// Configuration file of the node
-    config: PathBuf,
+    #[command(flatten)]
+    node: ConfigArgs,
     /// The miner's address
     #[arg(value_parser = crate::arguments::address)]
     address: String,
@@ -32,8 +31,8 @@ pub(crate) struct ShowMinerArgs {
 /// Which miner, and what it wants.
 #[derive(Debug, Args)]
 pub(crate) struct SetMinerArgs {
-    /// Configuration file of the node
-    config: PathBuf,
+    #[command(flatten)]
+    node: ConfigArgs,
     /// The miner's address
     #[arg(value_parser = crate::arguments::address)]
     address: String,
@@ -43,14 +42,12 @@ pub(crate) struct SetMinerArgs {
     /// Payout scheme for shares that do not specify one; `default` uses the pool's default scheme
     #[arg(long, value_name = "SCHEME")]
     scheme: Option<String>,
-    /// Reason for the change: one line, stored permanently in the ledger
-    #[arg(long, value_name = "TEXT")]
-    reason: Option<String>,
+    #[command(flatten)]
+    reason: OptionalReason,
 }
 
 pub(super) async fn show(args: &ShowMinerArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::from_config_file(&args.config)?;
-    let client = client.select(option, Access::Ordinary).await?;
+    let client = args.node.coin_client(option, Access::Ordinary).await?;
     let coin = client.coin();
     let request = paths::MINER_TERMS.with_segment(&encode_path_segment(&args.address));
     let text = |terms: &At<MinerTerms>| describe_settings(&terms.value, now_ms(), coin);
@@ -59,8 +56,7 @@ pub(super) async fn show(args: &ShowMinerArgs, option: &CoinOption) -> anyhow::R
 
 /// Updates the specified preferences and keeps the others.
 pub(super) async fn set(args: &SetMinerArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::from_config_file(&args.config)?;
-    let client = client.select(option, Access::Financial).await?;
+    let client = args.node.coin_client(option, Access::Financial).await?;
     let coin = client.coin();
     let terms = || client.get(paths::MINER_TERMS.with_segment(&encode_path_segment(&args.address)));
     let own = terms().await?.value.preferences;
@@ -69,7 +65,7 @@ pub(super) async fn set(args: &SetMinerArgs, option: &CoinOption) -> anyhow::Res
     let threshold = threshold.transpose()?.map(Decimal::from);
     let request = PreferencesRequest {
         author: user_name(),
-        reason: reason(args.reason.as_deref(), "preferences changed"),
+        reason: args.reason.text("preferences changed"),
         address: args.address.clone(),
         payout_threshold_atomic: threshold.or(own.own_threshold_atomic).unwrap_or_default(),
         scheme: match args.scheme.as_deref() {

@@ -1,7 +1,5 @@
 //! The `raftpool payout` subcommands that pause or resume payouts, or act on an open payout.
 
-use std::path::PathBuf;
-
 use anyhow::{Context, bail};
 use clap::Args;
 use raftpool::formatting::pluralize;
@@ -13,30 +11,28 @@ use raftpool_api::paths;
 use raftpool_client::admin_client::AdminClient;
 use raftpool_client::coin_option::{Access, CoinOption};
 
-use crate::arguments::{ChangeArgs, reason};
+use crate::arguments::{ChangeArgs, ConfigArgs, OptionalReason};
 
 /// Which payout is decided about, and why.
 #[derive(Debug, Args)]
 pub(crate) struct DecideArgs {
-    /// Configuration file of the node
-    config: PathBuf,
+    #[command(flatten)]
+    node: ConfigArgs,
     /// Payout ID; required if several payouts are open
     payout: Option<u64>,
-    /// Reason for the change: one line, stored permanently in the ledger
-    #[arg(long, value_name = "TEXT")]
-    reason: Option<String>,
+    #[command(flatten)]
+    reason: OptionalReason,
 }
 
 /// Which payout is given up, and why.
 #[derive(Debug, Args)]
 pub(crate) struct AbandonArgs {
-    /// Configuration file of the node
-    config: PathBuf,
+    #[command(flatten)]
+    node: ConfigArgs,
     /// Payout ID; required if several payouts are open
     payout: Option<u64>,
-    /// Reason for the change: one line, stored permanently in the ledger
-    #[arg(long, value_name = "TEXT")]
-    reason: Option<String>,
+    #[command(flatten)]
+    reason: OptionalReason,
     /// Abandon the payout at your own risk, even if the node has not confirmed that it can no
     /// longer execute
     #[arg(long)]
@@ -44,8 +40,7 @@ pub(crate) struct AbandonArgs {
 }
 
 pub(super) async fn pause(args: &ChangeArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::from_config_file(&args.config)?;
-    let client = client.select(option, Access::Financial).await?;
+    let client = args.node.coin_client(option, Access::Financial).await?;
     let paused = client.post(paths::PAUSE, &request(args, "payouts paused")).await?;
     println!("payouts paused at log index {}", paused.index);
     println!(
@@ -55,20 +50,18 @@ pub(super) async fn pause(args: &ChangeArgs, option: &CoinOption) -> anyhow::Res
 }
 
 pub(super) async fn resume(args: &ChangeArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::from_config_file(&args.config)?;
-    let client = client.select(option, Access::Financial).await?;
+    let client = args.node.coin_client(option, Access::Financial).await?;
     let resumed = client.post(paths::RESUME, &request(args, "payouts resumed")).await?;
     println!("payouts resumed at log index {}", resumed.index);
     Ok(())
 }
 
 fn request(args: &ChangeArgs, action: &str) -> PauseRequest {
-    PauseRequest { author: user_name(), reason: reason(args.reason.as_deref(), action) }
+    PauseRequest { author: user_name(), reason: args.reason.text(action) }
 }
 
 pub(super) async fn release(args: &DecideArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::from_config_file(&args.config)?;
-    let client = client.select(option, Access::Financial).await?;
+    let client = args.node.coin_client(option, Access::Financial).await?;
     let coin = client.coin();
     let status = client.get(paths::STATUS).await?.value;
     let open = open_payout(&status, args.payout)?;
@@ -78,7 +71,7 @@ pub(super) async fn release(args: &DecideArgs, option: &CoinOption) -> anyhow::R
     })?;
     let request = ReleaseRequest {
         author: user_name(),
-        reason: reason(args.reason.as_deref(), "payout cancelled"),
+        reason: args.reason.text("payout cancelled"),
         payout_id: Some(open.id),
     };
     client.post(paths::RELEASE, &request).await?;
@@ -97,12 +90,11 @@ pub(super) async fn release(args: &DecideArgs, option: &CoinOption) -> anyhow::R
 }
 
 pub(super) async fn approve(args: &DecideArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::from_config_file(&args.config)?;
-    let client = client.select(option, Access::Financial).await?;
+    let client = args.node.coin_client(option, Access::Financial).await?;
     let payout_id = resolve_payout_id(&client, args.payout).await?;
     let request = DecisionRequest {
         author: user_name(),
-        reason: reason(args.reason.as_deref(), "payout approved"),
+        reason: args.reason.text("payout approved"),
         payout_id,
     };
     client.post(paths::APPROVE, &request).await?;
@@ -123,12 +115,11 @@ pub(super) async fn approve(args: &DecideArgs, option: &CoinOption) -> anyhow::R
 }
 
 pub(super) async fn reject(args: &DecideArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::from_config_file(&args.config)?;
-    let client = client.select(option, Access::Financial).await?;
+    let client = args.node.coin_client(option, Access::Financial).await?;
     let payout_id = resolve_payout_id(&client, args.payout).await?;
     let request = DecisionRequest {
         author: user_name(),
-        reason: reason(args.reason.as_deref(), "payout rejected"),
+        reason: args.reason.text("payout rejected"),
         payout_id,
     };
     client.post(paths::REJECT, &request).await?;
@@ -142,12 +133,11 @@ pub(super) async fn reject(args: &DecideArgs, option: &CoinOption) -> anyhow::Re
 }
 
 pub(super) async fn abandon(args: &AbandonArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::from_config_file(&args.config)?;
-    let client = client.select(option, Access::Financial).await?;
+    let client = args.node.coin_client(option, Access::Financial).await?;
     let payout_id = resolve_payout_id(&client, args.payout).await?;
     let request = AbandonRequest {
         author: user_name(),
-        reason: reason(args.reason.as_deref(), "payout abandoned"),
+        reason: args.reason.text("payout abandoned"),
         payout_id,
         is_forced: args.force,
     };

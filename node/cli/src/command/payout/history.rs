@@ -1,24 +1,22 @@
 //! `raftpool payout history`
 
 use std::fmt::Write;
-use std::path::PathBuf;
 
 use clap::Args;
 use raftpool::formatting::{ago, pluralize, sanitize};
 use raftpool::system::now_ms;
 use raftpool_api::dto::payout_rules::{History, HistoryEntry};
 use raftpool_api::{At, paths};
-use raftpool_client::admin_client::AdminClient;
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_client::pool_coin::PoolCoin;
 
-use crate::arguments::OutputFormat;
+use crate::arguments::{ConfigArgs, OutputFormat};
 
 /// Which payouts are shown.
 #[derive(Debug, Args)]
 pub(crate) struct HistoryArgs {
-    /// Configuration file of the node
-    config: PathBuf,
+    #[command(flatten)]
+    node: ConfigArgs,
     /// List only payouts with a lower ID; by default, the list starts with the newest payout
     #[arg(long, value_name = "PAYOUT")]
     before: Option<u64>,
@@ -34,8 +32,7 @@ pub(crate) struct HistoryArgs {
 }
 
 pub(super) async fn execute(args: &HistoryArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::from_config_file(&args.config)?;
-    let client = client.select(option, Access::Ordinary).await?;
+    let client = args.node.coin_client(option, Access::Ordinary).await?;
     let coin = client.coin();
     let mut request = paths::PAYOUTS.with("limit", args.limit);
     if let Some(before) = args.before {

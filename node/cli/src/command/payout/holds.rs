@@ -1,29 +1,25 @@
 //! `raftpool payout hold`, `unhold` and `holds`
 
-use std::path::PathBuf;
-
 use clap::Args;
 use raftpool::formatting::{ago, sanitize};
 use raftpool::system::{now_ms, user_name};
 use raftpool_api::dto::payout_rules::{Hold, HoldRequest};
 use raftpool_api::paths;
-use raftpool_client::admin_client::AdminClient;
 use raftpool_client::coin_option::{Access, CoinOption};
 use serde_json::json;
 
-use crate::arguments::{OutputFormat, QueryArgs, reason};
+use crate::arguments::{ConfigArgs, OptionalReason, OutputFormat, QueryArgs};
 
 /// Which address, and why.
 #[derive(Debug, Args)]
 pub(crate) struct HoldArgs {
-    /// Configuration file of the node
-    config: PathBuf,
+    #[command(flatten)]
+    node: ConfigArgs,
     /// The miner's address
     #[arg(value_parser = crate::arguments::address)]
     address: String,
-    /// Reason for the change: one line, stored permanently in the ledger
-    #[arg(long, value_name = "TEXT")]
-    reason: Option<String>,
+    #[command(flatten)]
+    reason: OptionalReason,
 }
 
 pub(super) async fn hold(
@@ -31,12 +27,11 @@ pub(super) async fn hold(
     is_held: bool,
     option: &CoinOption,
 ) -> anyhow::Result<()> {
-    let client = AdminClient::from_config_file(&args.config)?;
-    let client = client.select(option, Access::Financial).await?;
+    let client = args.node.coin_client(option, Access::Financial).await?;
     let action = if is_held { "hold placed" } else { "hold removed" };
     let request = HoldRequest {
         author: user_name(),
-        reason: reason(args.reason.as_deref(), action),
+        reason: args.reason.text(action),
         address: args.address.clone(),
         is_held,
     };
@@ -49,8 +44,7 @@ pub(super) async fn hold(
 }
 
 pub(super) async fn show(args: &QueryArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::from_config_file(&args.config)?;
-    let client = client.select(option, Access::Ordinary).await?;
+    let client = args.node.coin_client(option, Access::Ordinary).await?;
     let mut response = client.get(paths::HOLDS).await?;
     let mut all = std::mem::take(&mut response.value.holds.items);
     while let Some(after) = &response.value.holds.next_after {

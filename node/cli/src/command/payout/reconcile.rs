@@ -1,6 +1,5 @@
 //! `raftpool payout reconcile`
 
-use std::path::PathBuf;
 use std::process::ExitCode;
 
 use anyhow::bail;
@@ -9,11 +8,11 @@ use raftpool::formatting::sanitize;
 use raftpool::system::user_name;
 use raftpool_api::dto::reconcile::{ReconcileRequest, Reconciliation, Spend, StatedTransfer};
 use raftpool_api::paths;
-use raftpool_client::admin_client::AdminClient;
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_client::pool_coin::PoolCoin;
 
 use crate::amount::AmountInput;
+use crate::arguments::ConfigArgs;
 
 /// Exit code when the ledger cannot be reconciled yet.
 const EXIT_BLOCKED: u8 = 2;
@@ -21,8 +20,8 @@ const EXIT_BLOCKED: u8 = 2;
 /// How restored books are compared with the chain.
 #[derive(Debug, Args)]
 pub(crate) struct ReconcileArgs {
-    /// Configuration file of the node
-    config: PathBuf,
+    #[command(flatten)]
+    node: ConfigArgs,
     /// Record the findings in the ledger; without this option, nothing is changed
     #[arg(long, requires = "reason")]
     apply: bool,
@@ -67,8 +66,7 @@ fn transfer(text: &str) -> Result<TransferArg, String> {
 }
 
 pub(super) async fn execute(args: &ReconcileArgs, option: &CoinOption) -> anyhow::Result<ExitCode> {
-    let client = AdminClient::from_config_file(&args.config)?;
-    let client = client.select(option, Access::financial_if(args.apply)).await?;
+    let client = args.node.coin_client(option, Access::financial_if(args.apply)).await?;
     let coin = client.coin();
     let paid = args.paid.iter().map(|transfer| transfer.to_request(coin));
     let paid = paid.collect::<anyhow::Result<Vec<_>>>()?;

@@ -9,15 +9,13 @@ use raftpool_api::dto::audit::ChangeByHand;
 use raftpool_api::dto::payout::{PayoutDetail, PayoutSummary, Variant};
 use raftpool_api::dto::payout_rules::NonceInsight;
 use raftpool_api::{At, paths};
-use raftpool_client::admin_client::AdminClient;
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_client::pool_coin::PoolCoin;
 
 use crate::arguments::QueryArgs;
 
 pub(super) async fn execute(args: &QueryArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::from_config_file(&args.config)?;
-    let client = client.select(option, Access::Ordinary).await?;
+    let client = args.node.coin_client(option, Access::Ordinary).await?;
     let coin = client.coin();
     let text = |status: &At<Status>| describe(status, now_ms(), coin);
     client.show(paths::STATUS, args.output, text).await

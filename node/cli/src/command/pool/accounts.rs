@@ -1,25 +1,23 @@
 //! `raftpool pool accounts`, `move` and `reverse`
 
 use std::fmt::Write;
-use std::path::PathBuf;
 
 use clap::Args;
 use raftpool::system::user_name;
 use raftpool_api::dto::admin::{MoveRequest, ReverseRequest};
 use raftpool_api::dto::ledger_accounts::AccountsAndReserve;
 use raftpool_api::{At, paths};
-use raftpool_client::admin_client::AdminClient;
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_client::pool_coin::PoolCoin;
 
 use crate::amount::AmountInput;
-use crate::arguments::QueryArgs;
+use crate::arguments::{ConfigArgs, QueryArgs, RequiredReason};
 
 /// Money to move, and why.
 #[derive(Debug, Args)]
 pub(crate) struct MoveArgs {
-    /// Configuration file of the node
-    config: PathBuf,
+    #[command(flatten)]
+    node: ConfigArgs,
     /// Source account: deposits, reserve, fees_pplns, fees_solo, fees_pps, fees_fpps, rounding,
     /// donations, bonus, bought, or mature for a miner's balance
     #[arg(long, value_name = "ACCOUNT")]
@@ -34,9 +32,8 @@ pub(crate) struct MoveArgs {
     /// Amount, in atomic units or with the coin's symbol, such as "2.5 XEL"
     #[arg(long, value_name = "AMOUNT", value_parser = AmountInput::parse)]
     amount: AmountInput,
-    /// Reason for the change: one line, stored permanently in the ledger
-    #[arg(long, value_name = "TEXT")]
-    reason: String,
+    #[command(flatten)]
+    reason: RequiredReason,
     /// Accept a deposit that the wallet does not show, or a debit above the miner's balance
     #[arg(long)]
     force: bool,
@@ -45,31 +42,28 @@ pub(crate) struct MoveArgs {
 /// Which move is reversed, and why.
 #[derive(Debug, Args)]
 pub(crate) struct ReverseArgs {
-    /// Configuration file of the node
-    config: PathBuf,
+    #[command(flatten)]
+    node: ConfigArgs,
     /// Log index of the move, as shown by `raftpool pool history`
     index: u64,
-    /// Reason for the change: one line, stored permanently in the ledger
-    #[arg(long, value_name = "TEXT")]
-    reason: String,
+    #[command(flatten)]
+    reason: RequiredReason,
 }
 
 pub(super) async fn show(args: &QueryArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::from_config_file(&args.config)?;
-    let client = client.select(option, Access::Ordinary).await?;
+    let client = args.node.coin_client(option, Access::Ordinary).await?;
     let coin = client.coin();
     let text = |response: &At<AccountsAndReserve>| account_listing(&response.value, coin);
     client.show(paths::ACCOUNTS, args.output, text).await
 }
 
 pub(super) async fn move_funds(args: &MoveArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::from_config_file(&args.config)?;
-    let client = client.select(option, Access::Financial).await?;
+    let client = args.node.coin_client(option, Access::Financial).await?;
     let coin = client.coin();
     let amount_atomic = args.amount.atomic(coin.currency)?;
     let request = MoveRequest {
         author: user_name(),
-        reason: args.reason.clone(),
+        reason: args.reason.text(),
         from: args.from.clone(),
         to: args.to.clone(),
         miner: args.miner.clone(),
@@ -92,10 +86,9 @@ pub(super) async fn move_funds(args: &MoveArgs, option: &CoinOption) -> anyhow::
 }
 
 pub(super) async fn reverse(args: &ReverseArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::from_config_file(&args.config)?;
-    let client = client.select(option, Access::Financial).await?;
+    let client = args.node.coin_client(option, Access::Financial).await?;
     let request =
-        ReverseRequest { author: user_name(), reason: args.reason.clone(), index: args.index };
+        ReverseRequest { author: user_name(), reason: args.reason.text(), index: args.index };
     let changed = client.post(paths::REVERSE_MOVE, &request).await?;
     println!("move {} was reversed at log index {}", args.index, changed.index);
     Ok(())

@@ -23,25 +23,24 @@ const PAGE_SIZE: u8 = 100;
 pub(crate) struct ChangesArgs {
     /// Which node to ask, and how to show it
     #[command(flatten)]
-    look: QueryArgs,
+    query: QueryArgs,
     /// Maximum number of changes to list
     #[arg(long, value_name = "NUMBER", default_value_t = 20)]
     limit: usize,
 }
 
 pub(super) async fn execute(args: &ChangesArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::from_config_file(&args.look.config)?;
-    let client = client.select(option, Access::Ordinary).await?;
+    let client = args.query.node.coin_client(option, Access::Ordinary).await?;
     // Fetch all changes: a settings change is shown as a diff from the previous one, which may be
     // arbitrarily far back.
     let changes = all_changes(&client, None).await?;
     let entries = change_history(&changes, now_ms(), client.coin());
     let shown = entries.len().min(args.limit);
-    match args.look.output {
+    match args.query.output {
         OutputFormat::Text => client.print_report(&entries[..shown].concat()),
         OutputFormat::Json => println!("{:#}", json!(changes[..shown])),
     }
-    if shown < entries.len() && matches!(args.look.output, OutputFormat::Text) {
+    if shown < entries.len() && matches!(args.query.output, OutputFormat::Text) {
         let older = pluralize(entries.len() - shown, "older change");
         println!("{older} not shown; raise --limit to see more");
     }

@@ -2,8 +2,6 @@
 
 mod assignment;
 
-use std::path::PathBuf;
-
 use anyhow::{Context, ensure};
 use clap::Args;
 use raftpool_api::dto::admin::AdminSettings;
@@ -14,6 +12,7 @@ use raftpool_client::coin_option::{Access, CoinOption};
 use self::assignment::Assignment;
 use super::settings::{Confirmation, difference, require_settings};
 use super::{forecast, review};
+use crate::arguments::ConfigArgs;
 
 /// Maximum number of retries after concurrent changes of other settings.
 const RETRIES_MAX: usize = 20;
@@ -21,8 +20,8 @@ const RETRIES_MAX: usize = 20;
 /// Which setting, and its new value.
 #[derive(Debug, Args)]
 pub(crate) struct SetArgs {
-    /// Configuration file of the node
-    config: PathBuf,
+    #[command(flatten)]
+    node: ConfigArgs,
     /// A key that `raftpool pool show` lists; `settings.` and the unit suffix are optional
     key: String,
     /// The new value, such as 1.5%, "0.5 XEL", 30m, "5 USD", pplns,solo, true, none or a TOML table;
@@ -33,8 +32,8 @@ pub(crate) struct SetArgs {
 }
 
 pub(super) async fn execute(args: &SetArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::from_config_file(&args.config)?;
-    let client = client.select(option, Access::financial_if(!args.confirmation.dry_run)).await?;
+    let client =
+        args.node.coin_client(option, Access::financial_if(!args.confirmation.dry_run)).await?;
     let (current, coin) = (read_settings(&client).await?, client.coin());
     let assignment = Assignment::parse(&args.key, &args.value, &current, coin)?;
     let proposed = assignment.applied_to(&current)?;

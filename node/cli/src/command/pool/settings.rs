@@ -18,7 +18,7 @@ use raftpool_ledger::command::Settings;
 use serde_json::{Value, json};
 
 use super::{forecast, review};
-use crate::arguments::{OutputFormat, QueryArgs, reason};
+use crate::arguments::{OptionalReason, OutputFormat, QueryArgs};
 
 /// A setting that may be unset. TOML cannot express a key without a value, so a diff shows
 /// [`NEVER`] instead.
@@ -37,9 +37,8 @@ pub(crate) struct ApplyArgs {
 /// The options of every command that changes settings.
 #[derive(Debug, Default, Args)]
 pub(super) struct Confirmation {
-    /// Reason for the change: one line, stored permanently in the ledger
-    #[arg(long, value_name = "TEXT")]
-    reason: Option<String>,
+    #[command(flatten)]
+    reason: OptionalReason,
     /// Skip the confirmation prompt
     #[arg(long)]
     yes: bool,
@@ -64,7 +63,7 @@ impl Confirmation {
     pub(super) fn request(&self, current: AdminSettings, new: AdminSettings) -> SettingsRequest {
         SettingsRequest {
             author: user_name(),
-            reason: reason(self.reason.as_deref(), "settings changed"),
+            reason: self.reason.text("settings changed"),
             settings: new,
             replaces: Some(current),
         }
@@ -72,8 +71,7 @@ impl Confirmation {
 }
 
 pub(super) async fn show(args: &QueryArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::from_config_file(&args.config)?;
-    let client = client.select(option, Access::Ordinary).await?;
+    let client = args.node.coin_client(option, Access::Ordinary).await?;
     let coin = client.coin();
     let response = client.get(paths::SETTINGS).await?;
     match args.output {

@@ -1,7 +1,6 @@
 //! `raftpool token list`
 
 use std::fmt::Write;
-use std::path::PathBuf;
 
 use clap::Args;
 use raftpool::formatting::{ago, duration, pluralize, sanitize};
@@ -12,15 +11,15 @@ use raftpool_client::admin_client::{AdminClient, encode_path_segment};
 use raftpool_client::coin_option::{Access, CoinOption};
 use serde_json::json;
 
-use crate::arguments::OutputFormat;
+use crate::arguments::{ConfigArgs, OutputFormat};
 
 const PAGE_SIZE: u8 = 100;
 
 /// Which tokens.
 #[derive(Debug, Args)]
 pub(crate) struct ListTokensArgs {
-    /// Configuration file of the node
-    config: PathBuf,
+    #[command(flatten)]
+    node: ConfigArgs,
     /// Address whose tokens to list; if omitted, lists all addresses that have or require tokens
     #[arg(value_parser = crate::arguments::address)]
     address: Option<String>,
@@ -34,8 +33,7 @@ pub(crate) struct ListTokensArgs {
 }
 
 pub(super) async fn execute(args: &ListTokensArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = AdminClient::from_config_file(&args.config)?;
-    let client = client.select(option, Access::Ordinary).await?;
+    let client = args.node.coin_client(option, Access::Ordinary).await?;
     let (response, text) = match &args.address {
         Some(address) => {
             let tokens = fetch_tokens(&client, address, args.restored).await?;
