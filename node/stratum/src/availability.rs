@@ -12,9 +12,6 @@ use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::{MissedTickBehavior, sleep};
 
-/// Metric label of a connection that is closed or rejected because the node is unavailable.
-pub const UNAVAILABLE: &str = "unavailable";
-
 /// Interval at which the jobs are checked and the grace periods advance.
 const TICK: Duration = Duration::from_millis(250);
 /// Pause after a commit check that passed.

@@ -20,7 +20,7 @@ use crate::dialect::rejection::RequestRejection;
 use crate::difficulty::vardiff::Vardiff;
 use crate::login::authorize::Authorizer;
 use crate::login::guard::Credentials;
-use crate::server::disconnect::DisconnectSignal;
+use crate::server::disconnect::{DisconnectReason, DisconnectSignal};
 use crate::server::listener::{PortOptions, Protocol};
 use crate::share::submit::SeenShares;
 
@@ -56,8 +56,8 @@ pub struct ConnectionInfo {
 }
 
 impl ConnectionInfo {
-    /// Waits until the server wants the connection closed, and returns the reason as a metric label.
-    pub async fn disconnect_requested(&self) -> &'static str {
+    /// Waits until the server wants the connection closed, and returns the reason.
+    pub async fn disconnect_requested(&self) -> DisconnectReason {
         self.ticket.disconnect.wait().await.reason
     }
 

@@ -17,6 +17,7 @@ use crate::coin::Coin;
 use crate::dialect::rejection::{RejectionKind, RequestRejection};
 use crate::login::authorize::Grant;
 use crate::server::broadcast::NewRecipients;
+use crate::server::disconnect::DisconnectReason;
 use crate::share::responder::low_difficulty_message;
 use crate::share::verify::{Task, Validator, Verifier};
 use crate::shared::Shared;
@@ -191,8 +192,8 @@ impl<C: Coin> Context<C> {
         Ok((info, permit))
     }
 
-    /// Counts a connection that ended before it reached [`Self::serve`]; `reason` is a metric label.
-    pub fn note_closed(&self, remote: SocketAddr, reason: &'static str) {
+    /// Counts a connection that ended before it reached [`Self::serve`].
+    pub fn note_closed(&self, remote: SocketAddr, reason: DisconnectReason) {
         self.shared.count_disconnect(remote, reason);
     }
 

@@ -16,13 +16,14 @@ use tokio::time::Instant;
 use crate::client::ShareResponse;
 use crate::coin::Coin;
 use crate::context::Context;
+use crate::server::disconnect::DisconnectReason;
 
 /// Whether the connection stays open.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Next {
     Continue,
-    /// Close the connection after flushing. The reason is a metric label.
-    Close(&'static str),
+    /// Close the connection after flushing.
+    Close(DisconnectReason),
 }
 
 /// A miner's socket and the protocol spoken over it. Writes are buffered; only `poll_flush` and
@@ -80,5 +81,5 @@ pub trait Dialect<C: Coin>: Send + 'static {
     fn poll_flush(&mut self, cx: &mut task::Context<'_>) -> Poll<io::Result<()>>;
 
     /// Closes the connection; `reason` is the metric label of the disconnect.
-    fn close(&mut self, reason: &'static str) -> impl Future<Output = ()> + Send;
+    fn close(&mut self, reason: DisconnectReason) -> impl Future<Output = ()> + Send;
 }

@@ -97,7 +97,7 @@ pub fn proxy_header(data: &[u8]) -> String {
         }
         Err(reason) => {
             assert!(consumed <= 16 + raftpool_net::proxy::REST_BYTES_MAX);
-            reason.to_owned()
+            reason.label().to_owned()
         }
     }
 }

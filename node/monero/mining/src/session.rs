@@ -6,8 +6,8 @@ use std::sync::Arc;
 use bytes::BytesMut;
 use raftpool_ledger::command::RejectReason;
 use raftpool_stratum::{
-    Client, LineSession, MalformedLines, Next, Protocol, RejectionKind, RequestId,
-    RequestRejection, ShareResponse, SubmittedShare, TOO_FAST, TOO_MANY_REQUESTS,
+    Client, DisconnectReason, LineSession, MalformedLines, Next, Protocol, RejectionKind,
+    RequestId, RequestRejection, ShareResponse, SubmittedShare, TOO_MANY_REQUESTS,
 };
 
 use crate::coin::{Context, Monero};
@@ -15,8 +15,6 @@ use crate::jobs::{JOBS_KEPT, Job};
 use crate::messages::{self, Call, IssuedJob, Login, Request, Submit};
 use crate::work::{Work, extra_nonce, share_difficulty};
 
-/// Close reason for connections that are dropped because the node has no jobs.
-const NO_JOBS: &str = "no_jobs";
 const NOT_LOGGED_IN: &str = "log in first";
 
 /// A job as sent to this miner.
@@ -54,11 +52,11 @@ impl LineSession<Monero> for Session {
             if self.requests_before_login > context.requests_before_authorization_max() {
                 let message = "too many requests before the login";
                 self.reject_line(RejectionKind::TooMany, message, context, out);
-                return Next::Close("chatty");
+                return Next::Close(DisconnectReason::Chatty);
             }
             if !context.allows_request(self.client.remote()) {
                 self.reject_line(RejectionKind::TooMany, TOO_MANY_REQUESTS, context, out);
-                return Next::Close(TOO_FAST);
+                return Next::Close(DisconnectReason::TooFast);
             }
         }
         match messages::parse(line) {
@@ -66,7 +64,7 @@ impl LineSession<Monero> for Session {
             Err(problem) => {
                 self.reject_line(RejectionKind::Malformed, problem, context, out);
                 match self.malformed_lines.note(context.malformed_lines_max()) {
-                    true => Next::Close("malformed"),
+                    true => Next::Close(DisconnectReason::Malformed),
                     false => Next::Continue,
                 }
             }
@@ -98,7 +96,7 @@ impl LineSession<Monero> for Session {
     /// long as it is connected.
     fn jobs_withdrawn(&mut self, context: &Context, out: &mut BytesMut) -> Next {
         self.close_message(no_jobs(context), out);
-        Next::Close(NO_JOBS)
+        Next::Close(DisconnectReason::NoJobs)
     }
 
     fn redirect(&self, context: &Context, out: &mut BytesMut) {
@@ -181,7 +179,7 @@ impl Session {
         let Some(job) = context.coin().board().current() else {
             context.note_rejected_request(remote, RejectionKind::Unavailable, no_jobs(context));
             messages::write_error(out, &id, no_jobs(context));
-            return Next::Close(NO_JOBS);
+            return Next::Close(DisconnectReason::NoJobs);
         };
         match self.authorize(login, &job, context) {
             Ok(remarks) => {
@@ -201,7 +199,9 @@ impl Session {
                 // XMRig logs in only once per connection and would hang if this one stayed open.
                 match was_authorized {
                     true => Next::Continue,
-                    false => Next::Close(rejection.closes.unwrap_or("unauthorized")),
+                    false => {
+                        Next::Close(rejection.closes.unwrap_or(DisconnectReason::Unauthorized))
+                    }
                 }
             }
         }

@@ -30,12 +30,11 @@ use crate::client::Client;
 use crate::config::BanConfig;
 use crate::dialect::rejection::{RejectionKind, RequestRejection};
 use crate::metrics::{Metrics, gauge_value};
+use crate::server::disconnect::DisconnectReason;
 use crate::share::proposer::Proposer;
 
 /// Maximum number of bans waiting to be proposed.
 const QUEUE_MAX: usize = 1_024;
-/// Close reason for the connection of a banned worker.
-pub(crate) const BANNED: &str = "banned";
 
 /// Maximum window of the ledger's hashrate estimate for a worker.
 const HASHRATE_SECONDS: u128 = 600;
@@ -97,7 +96,7 @@ impl Bans {
         self.metrics.abuse.banned_rejections.of(kind).inc();
         let message = self.ban_message(reputation, &banned);
         let rejection = RequestRejection::unauthorized(message).with_kind(RejectionKind::Banned);
-        Some(rejection.and_close(BANNED))
+        Some(rejection.and_close(DisconnectReason::Banned))
     }
 
     /// Returns the current time of the clock by which bans expire.
@@ -191,10 +190,10 @@ impl Bans {
     }
 
     fn exceeds_threshold(&self, counts: Counts) -> bool {
-        let bad_percent = self.config.bad_percent;
-        bad_percent > 0
+        let invalid_percent = self.config.invalid_percent;
+        invalid_percent > 0
             && counts.all() >= self.config.shares_min
-            && counts.bad.saturating_mul(100) >= counts.all().saturating_mul(bad_percent.into())
+            && counts.bad.saturating_mul(100) >= counts.all().saturating_mul(invalid_percent.into())
     }
 
     fn on_worker_banned(&self, client: &Client, reputation: &Arc<Reputation>, banned: &BanInfo) {
@@ -224,8 +223,8 @@ impl Bans {
 
     /// Records that an unauthorized connection closed for `reason`, counting it if it sent
     /// malformed data.
-    pub(crate) fn record_malformed(&self, ip: IpAddr, reason: &'static str) {
-        if matches!(reason, "malformed" | "oversized" | "binary" | "chatty" | "tls") {
+    pub(crate) fn record_malformed(&self, ip: IpAddr, reason: DisconnectReason) {
+        if reason.is_garbage() {
             let is_blocked = self.blocked_addresses.malformed(ip);
             self.report_ip_block(is_blocked, ip);
         }

@@ -18,9 +18,10 @@ use tokio::time::Instant;
 
 use crate::abuse::blocked_addresses::{BlockedAddress, BlockedAddresses};
 use crate::abuse::eviction::{ConnectionsByRank, Rank, Ticket};
-use crate::availability::{Availability, UNAVAILABLE};
+use crate::availability::Availability;
 use crate::config::StratumConfig;
 use crate::metrics::ByLabel;
+use crate::server::disconnect::DisconnectReason;
 
 /// Prefix length of one network. Hosts are assigned such prefixes as a whole.
 const NETWORK_BITS_V4: u8 = 24;
@@ -37,10 +38,6 @@ const UNAUTHORIZED_RESERVE_DIVISOR: usize = 100;
 /// permit.
 const CLOSING_MAX: usize = 1_024;
 
-/// Disconnect reason for a connection that is evicted or rejected to free capacity.
-pub(crate) const SHED: &str = "shed";
-/// Disconnect reason for exceeding the rate limit on connections or requests.
-pub const TOO_FAST: &str = "too_fast";
 /// Error message for a client that sends too many unauthorized requests.
 pub const TOO_MANY_REQUESTS: &str =
     "too many unauthorized requests from this IP address or network, try again in a minute";
@@ -99,10 +96,10 @@ impl ConnectionRejection {
         match self {
             Self::NodeFull => "too_many",
             Self::Drained => "drained",
-            Self::Unavailable(_) => UNAVAILABLE,
+            Self::Unavailable(_) => "unavailable",
             Self::AddressFull => "too_many_of_address",
             Self::NetworkFull => "too_many_of_network",
-            Self::TooFast => TOO_FAST,
+            Self::TooFast => "too_fast",
             Self::Banned { .. } => "banned",
         }
     }
@@ -205,7 +202,7 @@ impl ConnectionLimits {
                 .ok_or(ConnectionRejection::NodeFull)?;
             self.shed.of(rank.label()).inc();
             let message = rank.eviction_message().to_owned();
-            ticket.disconnect.trigger(SHED, message);
+            ticket.disconnect.trigger(DisconnectReason::Shed, message);
         }
         open.next += 1;
         let ticket = Ticket::new(open.next, self.clone());

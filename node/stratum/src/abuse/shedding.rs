@@ -6,10 +6,10 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use crate::abuse::connection_limits::SHED;
 use crate::abuse::eviction::Ticket;
 use crate::dialect::rejection::{RejectionKind, RequestRejection};
 use crate::metrics::Metrics;
+use crate::server::disconnect::DisconnectReason;
 
 /// Fraction of the verification queue above which only known workers are admitted.
 const BUSY_FRACTION: (usize, usize) = (1, 2);
@@ -44,6 +44,6 @@ impl LoadShedder {
         };
         self.metrics.abuse.shed.of(label).inc();
         let rejection = RequestRejection::other(message).with_kind(RejectionKind::Shed);
-        Some(rejection.and_close(SHED))
+        Some(rejection.and_close(DisconnectReason::Shed))
     }
 }

@@ -21,6 +21,7 @@ use crate::coin::Coin;
 use crate::context::Context;
 use crate::dialect::paced_lines::{LinePacing, PacedLines};
 use crate::dialect::{Dialect, Next};
+use crate::server::disconnect::DisconnectReason;
 use crate::server::proxy_header::{UNLISTED, is_header};
 
 /// Initial size of a read buffer, enough for one request. It grows up to the line limit.
@@ -220,11 +221,12 @@ impl<C: Coin, S: AsyncRead + AsyncWrite + Unpin + Send + 'static> Dialect<C> for
                 }
                 return next;
             }
-            Err(ReadError::TooLong) => ("the line is too long", "oversized"),
-            Err(ReadError::Binary) => {
-                ("the line is not text; is the miner using TLS on a non-TLS port?", "binary")
-            }
-            Err(ReadError::Ended) => return Next::Close("client"),
+            Err(ReadError::TooLong) => ("the line is too long", DisconnectReason::Oversized),
+            Err(ReadError::Binary) => (
+                "the line is not text; is the miner using TLS on a non-TLS port?",
+                DisconnectReason::Binary,
+            ),
+            Err(ReadError::Ended) => return Next::Close(DisconnectReason::Client),
         };
         self.close_message(message);
         Next::Close(reason)
@@ -280,7 +282,7 @@ impl<C: Coin, S: AsyncRead + AsyncWrite + Unpin + Send + 'static> Dialect<C> for
         self.poll_write(cx)
     }
 
-    async fn close(&mut self, _reason: &'static str) {
+    async fn close(&mut self, _reason: DisconnectReason) {
         if let Some(paced) = &mut self.paced {
             self.out.extend_from_slice(&paced.rest());
         }

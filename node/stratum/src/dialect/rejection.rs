@@ -2,6 +2,8 @@
 
 use raftpool_ledger::command::RejectReason;
 
+use crate::server::disconnect::DisconnectReason;
+
 /// An error response to a miner's request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RequestRejection {
@@ -9,8 +11,8 @@ pub struct RequestRejection {
     pub code: i32,
     /// The message for the miner.
     pub message: String,
-    /// If set, the connection is closed after this response, with this metric label as the reason.
-    pub closes: Option<&'static str>,
+    /// If set, the connection is closed after this response.
+    pub closes: Option<DisconnectReason>,
     /// Why a request other than a share was rejected.
     pub kind: RejectionKind,
     /// Why a share was rejected, for protocols with error codes or texts of their own.
@@ -39,7 +41,7 @@ impl RequestRejection {
     }
 
     /// Closes the connection after this response.
-    pub fn and_close(self, reason: &'static str) -> Self {
+    pub fn and_close(self, reason: DisconnectReason) -> Self {
         Self { closes: Some(reason), ..self }
     }
 

@@ -130,7 +130,7 @@ impl LoginGuard {
 
     /// Logs a configuration mismatch between a proxy and a listener.
     pub(crate) fn note_proxy(&self, proxy: SocketAddr, problem: &ProxyProblem) {
-        let (reason, detail) = (problem.reason, problem.to_operator);
+        let (reason, detail) = (problem.reason.label(), problem.to_operator);
         if self.proxies.check_key(&source_of(proxy.ip())).is_ok() {
             tracing::warn!(%proxy, reason, detail, "miners behind a proxy cannot receive jobs");
         }

@@ -11,6 +11,7 @@ use tokio::time::Instant;
 use crate::abuse::connection_limits::{ConnectionPermit, ConnectionRejection};
 use crate::client::ConnectionInfo;
 use crate::coin::IncomingConnection;
+use crate::server::disconnect::DisconnectReason;
 use crate::server::handshake::{Established, HandshakeError, Port, STOPPING, Stream};
 use crate::server::proxy_header;
 use crate::shared::Shared;
@@ -103,8 +104,12 @@ impl Acceptor {
         let hello_until = Instant::now() + self.port.hello_timeout;
         let interrupt = async {
             tokio::select! {
-                () = tokio::time::sleep_until(hello_until) => HandshakeError::new("hello", self.shared.login_timed_out),
-                () = self.shared.drain.cancelled() => HandshakeError::new("drained", STOPPING),
+                () = tokio::time::sleep_until(hello_until) => {
+                    HandshakeError::new(DisconnectReason::LoginTimeout, self.shared.login_timed_out)
+                }
+                () = self.shared.drain.cancelled() => {
+                    HandshakeError::new(DisconnectReason::Drained, STOPPING)
+                }
                 request = permit.ticket().disconnect.wait() => {
                     HandshakeError::new(request.reason, &request.message)
                 }
@@ -158,10 +163,11 @@ impl Acceptor {
 
 impl Shared {
     /// Counts and logs a connection that closed before it was served.
-    pub(crate) fn count_disconnect(&self, remote: SocketAddr, reason: &'static str) {
+    pub(crate) fn count_disconnect(&self, remote: SocketAddr, reason: DisconnectReason) {
         if let Some(problem) = proxy_header::problem_of(reason) {
             self.guard.note_proxy(remote, problem);
         }
+        let reason = reason.label();
         self.metrics.disconnects.of(reason).inc();
         tracing::debug!(%remote, reason, "connection closed before its first message");
     }

@@ -15,15 +15,14 @@ use raftpool_coin::Job;
 use tokio::sync::{mpsc, watch};
 use tokio::time::Instant;
 
-use crate::abuse::bans::BANNED;
 use crate::abuse::reputation::BanInfo;
-use crate::availability::UNAVAILABLE;
 use crate::client::{Client, ShareResponse};
 use crate::coin::Coin;
 use crate::config::StratumConfig;
 use crate::context::Context;
 use crate::dialect::{Dialect, Next};
 use crate::server::connected_workers::ListingGuard;
+use crate::server::disconnect::DisconnectReason;
 use crate::server::handshake::STOPPING;
 
 /// The timeouts and intervals of a connection.
@@ -57,9 +56,6 @@ const IDLE_INTERVALS: u32 = 20;
 
 /// How long an unavailable node waits for pending shares, while the miner's work is being wasted.
 const RELEASE_DRAIN: Duration = Duration::from_secs(2);
-
-/// Disconnect reason when the node is drained or shut down.
-pub(crate) const DRAINED_REASON: &str = "drained";
 
 /// An event that wakes the connection task.
 pub(super) enum Event<I> {
@@ -137,18 +133,20 @@ impl<C: Coin, D: Dialect<C>> Connection<C, D> {
 
     /// Sends the first job if the miner is ready before it sends anything, as in some protocols.
     /// An error is the reason for closing the connection.
-    pub(super) async fn start(&mut self) -> Result<(), &'static str> {
+    pub(super) async fn start(&mut self) -> Result<(), DisconnectReason> {
         self.start_if_ready();
         self.flush().await
     }
 
     /// Handles an event and writes the output. An error is the reason for closing the connection.
-    pub(super) async fn handle(&mut self, event: Event<D::Input>) -> Result<(), &'static str> {
+    pub(super) async fn handle(&mut self, event: Event<D::Input>) -> Result<(), DisconnectReason> {
         let next = match event {
-            Event::Drain => return self.send_away(STOPPING).await.and(Err(DRAINED_REASON)),
+            Event::Drain => {
+                return self.send_away(STOPPING).await.and(Err(DisconnectReason::Drained));
+            }
             Event::Unavailable(message) => {
                 self.timeouts.drain = self.timeouts.drain.min(RELEASE_DRAIN);
-                return self.send_away(message).await.and(Err(UNAVAILABLE));
+                return self.send_away(message).await.and(Err(DisconnectReason::Unavailable));
             }
             Event::Disconnect => return Err(self.disconnect().await),
             Event::Response(response) => {
@@ -205,7 +203,7 @@ impl<C: Coin, D: Dialect<C>> Connection<C, D> {
         Some(self.read_from).filter(|at| *at > self.last_input)
     }
 
-    pub(super) async fn close(&mut self, reason: &'static str) {
+    pub(super) async fn close(&mut self, reason: DisconnectReason) {
         let _ = tokio::time::timeout(self.timeouts.write, self.dialect.close(reason)).await;
     }
 
@@ -297,12 +295,12 @@ impl<C: Coin, D: Dialect<C>> Connection<C, D> {
             let idle_s = self.idle_max().as_secs_f64();
             let message = format!("no data received from the miner for {idle_s} s");
             self.dialect.close_message(&message);
-            return Next::Close("idle");
+            return Next::Close(DisconnectReason::Idle);
         }
         if !self.dialect.is_ready() {
             if now >= self.hello_until {
                 self.dialect.close_message(C::LOGIN_TIMED_OUT);
-                return Next::Close("hello");
+                return Next::Close(DisconnectReason::LoginTimeout);
             }
             return Next::Continue;
         }
@@ -324,21 +322,21 @@ impl<C: Coin, D: Dialect<C>> Connection<C, D> {
         Next::Continue
     }
 
-    async fn flush(&mut self) -> Result<(), &'static str> {
+    async fn flush(&mut self) -> Result<(), DisconnectReason> {
         let flush = poll_fn(|cx| self.dialect.poll_flush(cx));
         match tokio::time::timeout(self.timeouts.write, flush).await {
-            Err(_) => Err("slow"),
-            Ok(Err(_)) => Err("client"),
+            Err(_) => Err(DisconnectReason::Slow),
+            Ok(Err(_)) => Err(DisconnectReason::Client),
             Ok(Ok(())) => Ok(()),
         }
     }
 
     /// Responds to pending shares, sends the close message and returns the disconnect reason.
-    async fn disconnect(&mut self) -> &'static str {
+    async fn disconnect(&mut self) -> DisconnectReason {
         let client = self.client.clone();
         let request = client.disconnect_signal().wait().await;
         if self.drain().await.is_ok() {
-            if request.reason == DRAINED_REASON {
+            if request.reason == DisconnectReason::Drained {
                 self.dialect.redirect(&self.context);
             }
             self.dialect.close_message(&request.message);
@@ -349,7 +347,7 @@ impl<C: Coin, D: Dialect<C>> Connection<C, D> {
 
     /// Responds to pending shares, including the one that caused the ban, and sends the ban
     /// message.
-    async fn banned(&mut self) -> Result<(), &'static str> {
+    async fn banned(&mut self) -> Result<(), DisconnectReason> {
         self.drain().await?;
         let banned = self.ban.as_ref().and_then(|ban| ban.borrow().clone());
         if let (Some(banned), Some(reputation)) = (banned, self.client.reputation.get()) {
@@ -357,11 +355,11 @@ impl<C: Coin, D: Dialect<C>> Connection<C, D> {
             self.dialect.close_message(&bans.ban_message(reputation, &banned));
             self.flush().await?;
         }
-        Err(BANNED)
+        Err(DisconnectReason::Banned)
     }
 
     /// Responds to pending shares and asks the miner to use another node.
-    async fn send_away(&mut self, message: &str) -> Result<(), &'static str> {
+    async fn send_away(&mut self, message: &str) -> Result<(), DisconnectReason> {
         self.drain().await?;
         self.dialect.redirect(&self.context);
         self.dialect.close_message(message);
@@ -369,7 +367,7 @@ impl<C: Coin, D: Dialect<C>> Connection<C, D> {
     }
 
     /// Stops reading and responds to pending shares.
-    async fn drain(&mut self) -> Result<(), &'static str> {
+    async fn drain(&mut self) -> Result<(), DisconnectReason> {
         let until = Instant::now() + self.timeouts.drain;
         while self.client.shares_in_flight() > 0 {
             match tokio::time::timeout_at(until, self.responses.recv()).await {

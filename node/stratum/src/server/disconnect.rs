@@ -1,8 +1,94 @@
-//! Closing a connection from outside its task.
+//! The reasons for closing a connection, and the signal that closes one from outside its task.
 
 use std::sync::OnceLock;
 
 use tokio::sync::Notify;
+
+/// The reason why a connection is closed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum DisconnectReason {
+    /// The miner closed the connection, or its socket failed.
+    Client,
+    Idle,
+    LoginTimeout,
+    /// The miner did not read its output in time.
+    Slow,
+    Malformed,
+    Oversized,
+    /// A line or text message was not UTF-8.
+    Binary,
+    /// The miner sent too many requests without logging in.
+    Chatty,
+    /// The address exceeded its rate limit on requests.
+    TooFast,
+    NoHandshake,
+    /// An HTTP request did not upgrade to a WebSocket.
+    NoWebSocket,
+    Unauthorized,
+    /// The login no longer has the mining token that its address requires.
+    Token,
+    Banned,
+    /// The node needed the capacity for other miners.
+    Shed,
+    /// The node is drained or shutting down.
+    Drained,
+    /// The node cannot store shares or has no current jobs.
+    Unavailable,
+    /// The coin's jobs were withdrawn.
+    NoJobs,
+    Panic,
+    InvalidTls,
+    /// The miner aborted the handshake, usually because it distrusts the certificate.
+    TlsAlert,
+    PlainOnTls,
+    NoProxyHeader,
+    ProxyHeaderV1,
+    InvalidProxyHeader,
+    UnlistedProxy,
+}
+
+impl DisconnectReason {
+    /// Returns the value in metrics and logs.
+    pub fn label(self) -> &'static str {
+        match self {
+            Self::Client => "client",
+            Self::Idle => "idle",
+            Self::LoginTimeout => "hello",
+            Self::Slow => "slow",
+            Self::Malformed => "malformed",
+            Self::Oversized => "oversized",
+            Self::Binary => "binary",
+            Self::Chatty => "chatty",
+            Self::TooFast => "too_fast",
+            Self::NoHandshake => "no_handshake",
+            Self::NoWebSocket => "no_websocket",
+            Self::Unauthorized => "unauthorized",
+            Self::Token => "token",
+            Self::Banned => "banned",
+            Self::Shed => "shed",
+            Self::Drained => "drained",
+            Self::Unavailable => "unavailable",
+            Self::NoJobs => "no_jobs",
+            Self::Panic => "panic",
+            Self::InvalidTls => "tls",
+            Self::TlsAlert => "tls_alert",
+            Self::PlainOnTls => "plain_on_tls",
+            Self::NoProxyHeader => "no_proxy_header",
+            Self::ProxyHeaderV1 => "proxy_header_v1",
+            Self::InvalidProxyHeader => "proxy_header",
+            Self::UnlistedProxy => "unlisted_proxy",
+        }
+    }
+
+    /// Returns whether the client sent data that no working miner sends, which counts towards
+    /// blocking its address.
+    pub(crate) fn is_garbage(self) -> bool {
+        matches!(
+            self,
+            Self::Malformed | Self::Oversized | Self::Binary | Self::Chatty | Self::InvalidTls
+        )
+    }
+}
 
 /// Signals a connection to close. The first request wins.
 #[derive(Debug, Default)]
@@ -11,11 +97,10 @@ pub(crate) struct DisconnectSignal {
     notify: Notify,
 }
 
-/// The reason for closing a connection.
+/// A request to close a connection.
 #[derive(Debug)]
 pub(crate) struct DisconnectRequest {
-    /// The metric label of the disconnect.
-    pub(crate) reason: &'static str,
+    pub(crate) reason: DisconnectReason,
     /// The message for the miner.
     pub(crate) message: String,
 }
@@ -23,7 +108,7 @@ pub(crate) struct DisconnectRequest {
 impl DisconnectSignal {
     /// Requests that the connection respond to pending shares, send `message` and close. Returns
     /// immediately.
-    pub(crate) fn trigger(&self, reason: &'static str, message: String) {
+    pub(crate) fn trigger(&self, reason: DisconnectReason, message: String) {
         if self.request.set(DisconnectRequest { reason, message }).is_ok() {
             // The connection task is the only waiter, and `notify_one` stores a permit for it.
             self.notify.notify_one();

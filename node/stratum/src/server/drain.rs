@@ -10,7 +10,7 @@ use tokio::time::{Instant, MissedTickBehavior};
 use super::StratumServer;
 use crate::abuse::connection_limits::DRAINED;
 use crate::client::Client;
-use crate::server::connection::DRAINED_REASON;
+use crate::server::disconnect::DisconnectReason;
 use crate::shared::Shared;
 
 /// Interval at which due connections are closed.
@@ -81,7 +81,7 @@ impl DrainHandle {
 }
 
 fn disconnect(client: &Client) {
-    client.disconnect_signal().trigger(DRAINED_REASON, DRAINED.to_owned());
+    client.disconnect_signal().trigger(DisconnectReason::Drained, DRAINED.to_owned());
 }
 
 /// Returns how many of `total` connections are due to be closed after `elapsed`.

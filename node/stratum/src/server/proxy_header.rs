@@ -11,11 +11,12 @@ pub(crate) use raftpool_net::proxy::is_header;
 use raftpool_net::proxy::{self, HeaderError};
 use tokio::io::AsyncRead;
 
+use crate::server::disconnect::DisconnectReason;
+
 /// A configuration mismatch between a proxy and a listener.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct ProxyProblem {
-    /// The metric label of the disconnect.
-    pub(crate) reason: &'static str,
+    pub(crate) reason: DisconnectReason,
     /// The error message for the miner behind the proxy.
     pub(crate) to_miner: &'static str,
     /// The log message that explains the fix.
@@ -23,26 +24,26 @@ pub(crate) struct ProxyProblem {
 }
 
 const MISSING: ProxyProblem = ProxyProblem {
-    reason: "no_proxy_header",
+    reason: DisconnectReason::NoProxyHeader,
     to_miner: "this address is configured as a proxy and must send a PROXY protocol v2 header \
         first",
     to_operator: "a proxy listed in `proxied_from` sent no PROXY protocol header: configure it to \
         send version 2 (HAProxy: send-proxy-v2), or remove it from `proxied_from`",
 };
 const OLD: ProxyProblem = ProxyProblem {
-    reason: "proxy_header_v1",
+    reason: DisconnectReason::ProxyHeaderV1,
     to_miner: "the proxy sent a PROXY protocol version 1 header, but this port requires version 2",
     to_operator: "a proxy sent a PROXY protocol version 1 header: configure it to send version 2 \
         (HAProxy: send-proxy-v2 instead of send-proxy)",
 };
 const UNREADABLE: ProxyProblem = ProxyProblem {
-    reason: "proxy_header",
+    reason: DisconnectReason::InvalidProxyHeader,
     to_miner: "invalid PROXY protocol v2 header",
     to_operator: "a proxy sent an invalid PROXY protocol v2 header",
 };
 /// A header from an address that is not a trusted proxy.
 pub(crate) const UNLISTED: ProxyProblem = ProxyProblem {
-    reason: "unlisted_proxy",
+    reason: DisconnectReason::UnlistedProxy,
     to_miner: "received a PROXY protocol header from an address that is not configured as a proxy \
         for this port",
     to_operator: "received a PROXY protocol header from an address that is not in the listener's \
@@ -50,7 +51,7 @@ pub(crate) const UNLISTED: ProxyProblem = ProxyProblem {
 };
 
 /// Returns the problem that corresponds to a disconnect reason, if any.
-pub(crate) fn problem_of(reason: &str) -> Option<&'static ProxyProblem> {
+pub(crate) fn problem_of(reason: DisconnectReason) -> Option<&'static ProxyProblem> {
     const ALL: [&ProxyProblem; 4] = [&MISSING, &OLD, &UNREADABLE, &UNLISTED];
     ALL.into_iter().find(|problem| problem.reason == reason)
 }
@@ -58,9 +59,9 @@ pub(crate) fn problem_of(reason: &str) -> Option<&'static ProxyProblem> {
 /// Like [`proxy::read`], but fails with the disconnect reason.
 pub(crate) async fn read(
     stream: &mut (impl AsyncRead + Unpin),
-) -> Result<Option<SocketAddr>, &'static str> {
+) -> Result<Option<SocketAddr>, DisconnectReason> {
     proxy::read(stream).await.map_err(|error| match error {
-        HeaderError::Io(_) => "client",
+        HeaderError::Io(_) => DisconnectReason::Client,
         HeaderError::Missing => MISSING.reason,
         HeaderError::Version1 => OLD.reason,
         HeaderError::Invalid => UNREADABLE.reason,

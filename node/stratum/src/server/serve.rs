@@ -12,7 +12,8 @@ use crate::context::Context;
 use crate::dialect::Dialect;
 use crate::dialect::lines::{LineSession, Lines};
 use crate::server::connection::Connection;
-use crate::server::slot::{PANICKED, Slot};
+use crate::server::disconnect::DisconnectReason;
+use crate::server::slot::Slot;
 use crate::shared::Shared;
 
 impl Shared {
@@ -61,7 +62,7 @@ impl<C: Coin> Context<C> {
         let mut guard = ConnectionGuard {
             shared: shared.clone(),
             client: client.clone(),
-            reason: PANICKED,
+            reason: DisconnectReason::Panic,
             _permit: permit,
         };
         let slot = Slot::register(client.clone(), &self);
@@ -77,8 +78,7 @@ impl<C: Coin> Context<C> {
 struct ConnectionGuard {
     shared: Arc<Shared>,
     client: Arc<Client>,
-    /// The metric label of the disconnect.
-    reason: &'static str,
+    reason: DisconnectReason,
     _permit: ConnectionPermit,
 }
 
@@ -88,12 +88,13 @@ impl Drop for ConnectionGuard {
         shared.clients.lock().remove(&client.id);
         shared.bans.record_disconnect(client);
         shared.metrics.connections.dec();
-        shared.metrics.disconnects.of(reason).inc();
-        if reason == PANICKED {
+        shared.metrics.disconnects.of(reason.label()).inc();
+        if reason == DisconnectReason::Panic {
             tracing::error!(connection = client.id, remote = %client.info.remote, "a connection \
                 task panicked");
         } else {
-            tracing::debug!(connection = client.id, remote = %client.info.remote, reason, "disconnected");
+            let (remote, reason) = (client.info.remote, reason.label());
+            tracing::debug!(connection = client.id, %remote, reason, "disconnected");
         }
     }
 }
@@ -130,7 +131,7 @@ mod tests {
         fn poll_flush(&mut self, _: &mut task::Context<'_>) -> Poll<io::Result<()>> {
             Poll::Ready(Ok(()))
         }
-        async fn close(&mut self, _: &'static str) {}
+        async fn close(&mut self, _: DisconnectReason) {}
     }
 
     #[tokio::test]
@@ -143,7 +144,7 @@ mod tests {
         assert_eq!((metrics.workers.get(), metrics.connections.get()), (0, 0));
         assert_eq!(context.shared.limits.open(), 0);
         assert!(context.shared.clients.lock().is_empty());
-        let ended = metrics.disconnects.of(PANICKED).get();
+        let ended = metrics.disconnects.of("panic").get();
         assert_eq!(ended, 1);
     }
 }

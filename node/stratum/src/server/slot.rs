@@ -23,10 +23,8 @@ use crate::client::Client;
 use crate::coin::Coin;
 use crate::context::Context;
 use crate::dialect::Dialect;
+use crate::server::disconnect::DisconnectReason;
 use crate::shared::Shared;
-
-/// Disconnect reason for a connection that panicked.
-pub(super) const PANICKED: &str = "panic";
 
 /// The state that a connection's task shares with the broadcast.
 pub(super) struct Slot<C: Coin, D> {
@@ -46,12 +44,12 @@ impl<C: Coin, D: Dialect<C>> Slot<C, D> {
         slot
     }
 
-    /// Serves the connection until it closes, and returns the reason as a metric label.
+    /// Serves the connection until it closes, and returns the reason.
     pub(super) async fn serve(
         &self,
         mut connection: Box<Connection<C, D>>,
         shared: &Shared,
-    ) -> &'static str {
+    ) -> DisconnectReason {
         // Reused across events, because recreating either future takes locks that all connections
         // share.
         let mut end = pin!(wait_for_close(&self.client, shared));
@@ -80,7 +78,7 @@ impl<C: Coin, D: Dialect<C>> Slot<C, D> {
                 input = self.read(read_from) => Event::Input(input),
             };
             let Some(resumed) = self.idle.lock().take() else {
-                return PANICKED;
+                return DisconnectReason::Panic;
             };
             connection = resumed;
             result = connection.handle(event).await;

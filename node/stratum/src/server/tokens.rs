@@ -12,6 +12,7 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use crate::client::Client;
+use crate::server::disconnect::DisconnectReason;
 use crate::shared::Shared;
 
 /// How often the ledger is polled for token changes.
@@ -19,9 +20,6 @@ const CHANGE_INTERVAL: Duration = Duration::from_millis(500);
 /// How often all connections are checked even without a change. Tokens expire, and a login may be
 /// authorized just before a change and take effect just after it.
 const RECHECK_INTERVAL: Duration = Duration::from_secs(2);
-
-/// The metric label of these disconnects.
-const REASON: &str = "token";
 
 /// Closes connections whose token is no longer valid, until the server drains.
 pub(super) async fn watch(shared: Arc<Shared>, drain: CancellationToken) {
@@ -110,5 +108,5 @@ fn disconnect(client: &Client, problem: &TokenError) {
         worker = account.map(|account| &*account.worker),
         "a miner's token is no longer valid"
     );
-    client.disconnect_signal().trigger(REASON, problem.to_string());
+    client.disconnect_signal().trigger(DisconnectReason::Token, problem.to_string());
 }

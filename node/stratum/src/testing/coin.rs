@@ -14,6 +14,7 @@ use raftpool_ledger::command::RejectReason;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
+use crate::server::disconnect::DisconnectReason;
 use crate::{
     Client, Coin, Context, Handler, IncomingConnection, LineSession, Next, Protocol, RequestId,
     RequestRejection, ShareResponse, SubmittedShare,
@@ -209,7 +210,7 @@ impl LineSession<TestCoin> for Session {
     }
     fn jobs_withdrawn(&mut self, _: &Context<TestCoin>, out: &mut BytesMut) -> Next {
         self.close_message(WITHDRAWN, out);
-        Next::Close("withdrawn")
+        Next::Close(DisconnectReason::NoJobs)
     }
     fn redirect(&self, _: &Context<TestCoin>, out: &mut BytesMut) {
         out.extend_from_slice(b"reconnect\n");

@@ -214,7 +214,7 @@ impl Session {
             Transport::Getwork(session) => session.text(line, &self.context, &mut messages),
         };
         if let Next::Close(reason) = next {
-            reply.closed = Some(reason);
+            reply.closed = Some(reason.label());
         }
         self.send_job_if_needed(&mut messages);
         while let Some(response) = self.detached.next_response().await {

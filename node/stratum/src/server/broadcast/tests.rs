@@ -4,14 +4,18 @@ use bytes::BytesMut;
 use raftpool_ledger::cluster;
 use raftpool_ledger::testing::MemoryCluster;
 use raftpool_ledger::view::LedgerView;
-use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader, DuplexStream};
+use raftpool_net::tls::server_config;
+use raftpool_xelis_testkit::tls::{CertificateFiles, handshake};
+use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::time::{Instant, sleep, timeout};
+use tokio_rustls::TlsAcceptor;
 
 use super::*;
+use crate::server::disconnect::DisconnectReason;
 use crate::testing::{self, TestCoin, TestJob, WITHDRAWN};
 use crate::{
-    IncomingConnection, LineSession, Next, Protocol, RequestId, ShareResponse, StratumConfig,
-    StratumServer, Stream, SubmittedShare,
+    Duplex, IncomingConnection, LineSession, Next, Protocol, RequestId, ShareResponse,
+    StratumConfig, StratumServer, Stream, SubmittedShare,
 };
 
 /// Far above every share difficulty here, and far below a block.
@@ -60,7 +64,7 @@ impl LineSession<TestCoin> for Session {
     }
     fn jobs_withdrawn(&mut self, _: &Context<TestCoin>, out: &mut BytesMut) -> Next {
         self.close_message(WITHDRAWN, out);
-        Next::Close("withdrawn")
+        Next::Close(DisconnectReason::NoJobs)
     }
     fn ping(&self, _: &mut BytesMut) {}
     fn close_message(&self, message: &str, out: &mut BytesMut) {
@@ -75,7 +79,7 @@ struct Pool {
     polls: Arc<AtomicUsize>,
 }
 
-struct Miner(BufReader<DuplexStream>);
+struct Miner(BufReader<Box<dyn Duplex>>);
 
 impl Pool {
     async fn start() -> Self {
@@ -95,8 +99,23 @@ impl Pool {
     /// Logs in a miner with a fixed difficulty, over a socket that holds `buffer` bytes.
     async fn miner(&self, difficulty: u64, buffer: usize) -> Miner {
         let (near, far) = tokio::io::duplex(buffer);
+        self.log_in(difficulty, Box::new(near), Box::new(far)).await
+    }
+
+    /// Like `miner`, but over TLS, which adds 22 bytes to each message.
+    async fn tls_miner(&self, difficulty: u64, buffer: usize) -> Miner {
+        let ((near, far), files) = (tokio::io::duplex(buffer), CertificateFiles::generate());
+        let mut config = server_config(files.open());
+        // Tickets would fill the socket before the miner reads.
+        config.send_tls13_tickets = 0;
+        let accept = TlsAcceptor::from(Arc::new(config)).accept(far);
+        let (near, far) = tokio::try_join!(handshake(near, &files.trusted), accept).unwrap();
+        self.log_in(difficulty, Box::new(near), Box::new(far)).await
+    }
+
+    async fn log_in(&self, difficulty: u64, near: Box<dyn Duplex>, far: Box<dyn Duplex>) -> Miner {
         let (info, permit) = self.context.admit(([127, 0, 0, 1], 1).into(), false).unwrap();
-        let (stream, hello_until) = (Stream::Right(Box::new(far)), Instant::now() + RANK_INTERVAL);
+        let (stream, hello_until) = (Stream::Right(far), Instant::now() + RANK_INTERVAL);
         let incoming = IncomingConnection { stream, info, permit, hello_until };
         let (context, polls) = (self.context.clone(), self.polls.clone());
         let mut served = Box::pin(
@@ -126,6 +145,7 @@ impl Pool {
 impl Miner {
     async fn send(&mut self, line: &str) {
         self.0.write_all(format!("{line}\n").as_bytes()).await.unwrap();
+        self.0.flush().await.unwrap();
     }
 
     /// Reads a line, which is empty if the connection is closed.
@@ -197,6 +217,21 @@ async fn full_socket_delays_only_its_own_miner() {
     assert_eq!(pool.context.shared.limits.open(), 2);
 }
 
+/// TLS accepts the whole job although the socket does not, so only the flush reveals the rest.
+#[tokio::test(start_paused = true)]
+async fn job_that_tls_has_buffered_is_completed_without_further_output() {
+    let pool = Pool::start().await;
+    let mut slow = pool.tls_miner(100, 16).await;
+    pool.publish(2).await;
+    let published = Instant::now();
+    assert_eq!(slow.line().await, "job 2");
+    assert_eq!(Instant::now(), published, "the job waited for a timer");
+    for number in 3..=5 {
+        pool.publish(number).await;
+    }
+    assert_eq!([slow.line().await, slow.line().await], ["job 3", "job 5"]);
+}
+
 #[tokio::test(start_paused = true)]
 async fn busy_connection_learns_that_jobs_are_withdrawn() {
     let pool = Pool::start().await;
@@ -250,8 +285,12 @@ async fn jobs_racing_with_responses_arrive_whole_and_in_order() {
     let (last, accepted) = (Arc::new(AtomicUsize::new(0)), Arc::new(AtomicUsize::new(0)));
     let mut miners = JoinSet::new();
     for index in 0..2 * BATCH {
-        // The small buffer holds a request, but splits messages that follow each other.
-        let miner = pool.miner(100, [16, ROOMY][index % 2]).await;
+        // The small buffers hold a request, but split messages that follow each other.
+        let miner = match index % 3 {
+            0 => pool.miner(100, ROOMY).await,
+            1 => pool.miner(100, 16).await,
+            _ => pool.tls_miner(100, 40).await,
+        };
         let (last, accepted) = (last.clone(), accepted.clone());
         miners.spawn(async move { mine(miner, &last, &accepted).await });
     }

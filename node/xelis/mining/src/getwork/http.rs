@@ -19,7 +19,8 @@ use hyper_util::rt::TokioIo;
 use hyper_util::service::TowerToHyperService;
 use parking_lot::Mutex;
 use raftpool_stratum::{
-    ConnectionInfo, ConnectionPermit, Handler, IncomingConnection, check_no_proxy_header,
+    ConnectionInfo, ConnectionPermit, DisconnectReason, Handler, IncomingConnection,
+    check_no_proxy_header,
 };
 use tokio_util::sync::CancellationToken;
 
@@ -94,8 +95,8 @@ impl HttpPort {
     ///
     /// # Errors
     ///
-    /// Returns the disconnect reason, one of a small fixed set, if the connection was not upgraded.
-    async fn serve_request(&self, incoming: IncomingConnection) -> Result<(), &'static str> {
+    /// Returns the disconnect reason if the connection was not upgraded.
+    async fn serve_request(&self, incoming: IncomingConnection) -> Result<(), DisconnectReason> {
         let IncomingConnection { stream, info: peer, permit, hello_until: deadline } = incoming;
         let remote = peer.remote();
         let pending = PendingConnection { permit: Arc::new(Mutex::new(Some(permit))), peer };
@@ -122,17 +123,19 @@ impl HttpPort {
                 .with_upgrades();
             // An aborted or invalid request is detected below, by the untaken permit.
             let _ = connection.await;
-            Ok::<_, &'static str>(())
+            Ok::<_, DisconnectReason>(())
         };
         tokio::select! {
-            served = tokio::time::timeout_at(deadline, connection) => served.map_err(|_| "hello")??,
-            () = self.drain.cancelled() => return Err("drained"),
+            served = tokio::time::timeout_at(deadline, connection) => {
+                served.map_err(|_| DisconnectReason::LoginTimeout)??;
+            }
+            () = self.drain.cancelled() => return Err(DisconnectReason::Drained),
             // No HTTP response can be sent before a request has arrived.
             reason = pending.peer.disconnect_requested(), if !pending.is_taken() => return Err(reason),
         }
         match pending.is_taken() {
             true => Ok(()),
-            false => Err("no_websocket"),
+            false => Err(DisconnectReason::NoWebSocket),
         }
     }
 }

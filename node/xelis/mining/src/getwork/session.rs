@@ -3,7 +3,9 @@
 use std::sync::Arc;
 
 use axum::extract::ws::Message;
-use raftpool_stratum::{Client, MalformedLines, Next, RejectionKind, RequestRejection};
+use raftpool_stratum::{
+    Client, DisconnectReason, MalformedLines, Next, RejectionKind, RequestRejection,
+};
 
 use super::messages;
 use crate::coin::Context;
@@ -51,7 +53,7 @@ impl Session {
         let detail = "the message is not a share submission";
         context.note_rejected_request(self.client.remote(), RejectionKind::Malformed, detail);
         if self.malformed_messages.note(context.malformed_lines_max()) {
-            return Next::Close("malformed");
+            return Next::Close(DisconnectReason::Malformed);
         }
         Next::Continue
     }

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use axum::extract::ws::{CloseFrame, Message, WebSocket, close_code};
 use futures_util::{SinkExt, StreamExt};
-use raftpool_stratum::{Dialect, Next, ShareResponse};
+use raftpool_stratum::{Dialect, DisconnectReason, Next, ShareResponse};
 use tokio_tungstenite::tungstenite;
 
 use super::session::Session;
@@ -60,17 +60,17 @@ impl Dialect<Xelis> for Socket {
             Some(Ok(Message::Binary(_))) => self.session.malformed(context),
             // The library responds to pings automatically.
             Some(Ok(Message::Ping(_) | Message::Pong(_))) => Next::Continue,
-            Some(Ok(Message::Close(_))) | None => Next::Close("client"),
+            Some(Ok(Message::Close(_))) | None => Next::Close(DisconnectReason::Client),
             Some(Err(error)) => match websocket_error(&error) {
                 Some(tungstenite::Error::Capacity(_)) => {
                     self.close_message("the message is too long");
-                    Next::Close("oversized")
+                    Next::Close(DisconnectReason::Oversized)
                 }
                 Some(tungstenite::Error::Utf8(_)) => {
                     self.close_message("the message is not text");
-                    Next::Close("binary")
+                    Next::Close(DisconnectReason::Binary)
                 }
-                _ => Next::Close("client"),
+                _ => Next::Close(DisconnectReason::Client),
             },
         }
     }
@@ -104,13 +104,13 @@ impl Dialect<Xelis> for Socket {
         Poll::Ready(Ok(()))
     }
 
-    async fn close(&mut self, reason: &'static str) {
+    async fn close(&mut self, reason: DisconnectReason) {
         let code = match reason {
-            "drained" | raftpool_stratum::UNAVAILABLE => close_code::AWAY,
-            "oversized" => close_code::SIZE,
+            DisconnectReason::Drained | DisconnectReason::Unavailable => close_code::AWAY,
+            DisconnectReason::Oversized => close_code::SIZE,
             _ => close_code::POLICY,
         };
-        let reason = self.close_message.take().unwrap_or_else(|| reason.to_owned());
+        let reason = self.close_message.take().unwrap_or_else(|| reason.label().to_owned());
         let reason = &reason[..reason.floor_char_boundary(CLOSE_BYTES_MAX)];
         let frame = CloseFrame { code, reason: reason.to_owned().into() };
         if self.socket.send(Message::Close(Some(frame))).await.is_ok() {

@@ -7,8 +7,8 @@ use std::time::Duration;
 use bytes::BytesMut;
 use raftpool_ledger::command::RejectReason;
 use raftpool_stratum::{
-    Client, LinePacing, LineSession, MalformedLines, Next, Protocol, RejectionKind, RequestId,
-    RequestRejection, ShareResponse, SubmittedShare, TOO_FAST, TOO_MANY_REQUESTS,
+    Client, DisconnectReason, LinePacing, LineSession, MalformedLines, Next, Protocol,
+    RejectionKind, RequestId, RequestRejection, ShareResponse, SubmittedShare, TOO_MANY_REQUESTS,
 };
 
 use crate::coin::{Context, Xelis};
@@ -71,11 +71,11 @@ impl LineSession<Xelis> for Session {
             if self.early_requests > context.requests_before_authorization_max() {
                 let message = "too many requests before authorization";
                 self.reject_line(RejectionKind::TooMany, message, context, out);
-                return Next::Close("chatty");
+                return Next::Close(DisconnectReason::Chatty);
             }
             if !context.allows_request(self.client.remote()) {
                 self.reject_line(RejectionKind::TooMany, TOO_MANY_REQUESTS, context, out);
-                return Next::Close(TOO_FAST);
+                return Next::Close(DisconnectReason::TooFast);
             }
         }
         match messages::parse(line) {
@@ -83,7 +83,7 @@ impl LineSession<Xelis> for Session {
             Err(error) => {
                 self.reject_line(RejectionKind::Malformed, error, context, out);
                 if self.malformed_lines.note(context.malformed_lines_max()) {
-                    return Next::Close("malformed");
+                    return Next::Close(DisconnectReason::Malformed);
                 }
                 Next::Continue
             }
@@ -221,14 +221,14 @@ impl Session {
         &mut self,
         rejection: &RequestRejection,
         context: &Context,
-    ) -> Option<&'static str> {
+    ) -> Option<DisconnectReason> {
         let exceeds_limit = context.note_rejected_login(self.client.remote(), rejection);
         if self.client.is_authorized() {
             return None;
         }
         self.authorize_failures += 1;
         let exceeds_limit = exceeds_limit || self.authorize_failures >= AUTHORIZE_FAILURES_MAX;
-        rejection.closes.or_else(|| exceeds_limit.then_some("unauthorized"))
+        rejection.closes.or_else(|| exceeds_limit.then_some(DisconnectReason::Unauthorized))
     }
 
     fn subscribe(

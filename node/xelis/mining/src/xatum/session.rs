@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use bytes::BytesMut;
 use raftpool_stratum::{
-    Client, LinePacing, LineSession, MalformedLines, Next, RejectionKind, RequestRejection,
-    ShareResponse, TOO_FAST, TOO_MANY_REQUESTS, clean_agent,
+    Client, DisconnectReason, LinePacing, LineSession, MalformedLines, Next, RejectionKind,
+    RequestRejection, ShareResponse, TOO_MANY_REQUESTS, clean_agent,
 };
 
 use super::messages::{self, Handshake, Message};
@@ -121,17 +121,19 @@ impl Session {
     ) -> Next {
         let is_allowed = context.allows_request(self.client.remote());
         let (kind, error, reason) = match message {
-            _ if !is_allowed => (RejectionKind::TooMany, TOO_MANY_REQUESTS, TOO_FAST),
+            _ if !is_allowed => {
+                (RejectionKind::TooMany, TOO_MANY_REQUESTS, DisconnectReason::TooFast)
+            }
             Ok(Message::Handshake(handshake)) => {
                 let Err(rejection) = self.handshake(&handshake, context) else {
                     return Next::Continue;
                 };
                 context.note_rejected_login(self.client.remote(), &rejection);
                 messages::write_close_message(out, &rejection.message);
-                return Next::Close(rejection.closes.unwrap_or("unauthorized"));
+                return Next::Close(rejection.closes.unwrap_or(DisconnectReason::Unauthorized));
             }
-            Ok(_) => (RejectionKind::Handshake, NO_HANDSHAKE, "no_handshake"),
-            Err(error) => (RejectionKind::Malformed, error, "malformed"),
+            Ok(_) => (RejectionKind::Handshake, NO_HANDSHAKE, DisconnectReason::NoHandshake),
+            Err(error) => (RejectionKind::Malformed, error, DisconnectReason::Malformed),
         };
         context.note_rejected_request(self.client.remote(), kind, error);
         messages::write_close_message(out, error);
@@ -161,7 +163,7 @@ impl Session {
         context.note_rejected_request(self.client.remote(), RejectionKind::Malformed, error);
         messages::write_warning(out, error);
         if self.malformed_lines.note(context.malformed_lines_max()) {
-            return Next::Close("malformed");
+            return Next::Close(DisconnectReason::Malformed);
         }
         Next::Continue
     }
