@@ -3,7 +3,6 @@
 //! The socket is in the node's data directory, so the configuration file is enough to locate it.
 //! File permissions control access.
 
-use std::error::Error;
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -18,6 +17,7 @@ use raftpool_api::dto::cluster::{MemberChange, MemberRequest};
 use raftpool_api::dto::coin::CoinSummary;
 use raftpool_api::dto::settings::ALL_SETTINGS;
 use raftpool_api::paths::{self, Get, Post};
+use raftpool_base::error::causes;
 use raftpool_ledger::coin::Coin;
 use raftpool_ledger::command::Settings;
 use reqwest::{RequestBuilder, Response, Url};
@@ -392,14 +392,7 @@ fn connect_failure(error: &reqwest::Error) -> Option<ErrorKind> {
     if !error.is_connect() {
         return None;
     }
-    let mut cause = error.source();
-    while let Some(error) = cause {
-        if let Some(error) = error.downcast_ref::<io::Error>() {
-            return Some(error.kind());
-        }
-        cause = error.source();
-    }
-    None
+    causes(error).find_map(|cause| cause.downcast_ref::<io::Error>()).map(io::Error::kind)
 }
 
 #[cfg(test)]

@@ -1,6 +1,5 @@
 //! Objects in an S3-compatible bucket.
 
-use std::error::Error;
 use std::fmt;
 use std::io;
 use std::ops::Range;
@@ -253,10 +252,7 @@ fn to_object(key: &str, found: &ObjectMeta) -> Object {
 
 /// Reports the innermost cause, because each of the library's layers repeats the text of the next.
 fn storage_error(object: String, error: &object_store::Error) -> StorageError {
-    let mut cause: &(dyn Error + 'static) = error;
-    while let Some(source) = cause.source() {
-        cause = source;
-    }
+    let cause = raftpool_base::error::causes(error).last().unwrap_or(error);
     let source = cause.to_string().into();
     match cause.is::<Denial>() {
         true => StorageError::Denied { object, source },

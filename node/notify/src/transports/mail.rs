@@ -15,6 +15,7 @@ use lettre::transport::smtp::authentication::{Credentials, DEFAULT_MECHANISMS};
 use lettre::transport::smtp::client::{AsyncSmtpConnection, Certificate, TlsParameters};
 use lettre::transport::smtp::commands::{Data, Mail, Rcpt};
 use lettre::transport::smtp::extension::ClientId;
+use raftpool_base::error::causes;
 use raftpool_ledger::text::is_plain;
 use tokio_rustls::rustls;
 use tokio_rustls::rustls::pki_types::CertificateDer;
@@ -212,8 +213,7 @@ fn sender(input: &str) -> Option<Mailbox> {
 }
 
 fn tls_error(error: &Error) -> Option<&rustls::Error> {
-    let mut causes = std::iter::successors(error.source(), |&cause| cause.source());
-    let io = causes.find_map(|cause| cause.downcast_ref::<std::io::Error>())?;
+    let io = causes(error).find_map(|cause| cause.downcast_ref::<std::io::Error>())?;
     io.get_ref()?.downcast_ref()
 }
 
