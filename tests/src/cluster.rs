@@ -26,7 +26,7 @@ use crate::proxy::Links;
 use crate::wait;
 
 pub use commands::Health;
-pub use member::{Member, copy_all};
+pub use member::Member;
 
 /// Maximum time for a cluster to become healthy after all faults have ended.
 pub const HEALING_DEADLINE: Duration = Duration::from_secs(90);

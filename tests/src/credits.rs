@@ -10,13 +10,14 @@ use raftpool_ledger::cluster::read;
 use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{
-    Account, BatchId, BonusRules, ChangeByOwner, CredentialKind, CreditMiners, CreditShares,
-    FeeTier, Incentives, OpenOwnerSession, Role, Scheme, SetReferrer, Settings, Share,
+    Account, BatchId, BonusRules, CredentialKind, CreditMiners, CreditShares, FeeTier, Incentives,
+    OpenOwnerSession, Role, Scheme, SetReferrer, Settings, Share,
 };
 use raftpool_ledger::incentives::start_ms;
 use raftpool_ledger::owners::{CHALLENGE_BYTES, SESSION_TIME_MAX_MS, session_hash};
 use raftpool_ledger::testing::{
-    as_user, change_settings, create_user, follow_address, log_in, move_funds, sample_share,
+    as_user, bind_referral_code, change_settings, create_user, follow_address, log_in, move_funds,
+    sample_share,
 };
 use raftpool_ledger::view::LedgerView;
 use raftpool_ledger::{Clock, Cluster, Outcome, StateError, compose};
@@ -142,12 +143,7 @@ impl Writer {
         let name = format!("referrer{user_id}");
         let (code, hash) = (name.clone(), session_hash(&name));
         let referrer = SetReferrer { code, payee: payee.into() };
-        let binding = ChangeByOwner {
-            miner: miner.into(),
-            session_hash: hash.to_vec(),
-            referral_code: name.clone(),
-            ..ChangeByOwner::default()
-        };
+        let binding = bind_referral_code(miner, &hash, &name);
         for body in [
             create_user(user_id, &name, Role::default()),
             log_in(user_id, CredentialKind::Session, &name),
@@ -159,7 +155,7 @@ impl Writer {
                 challenge: vec![0; CHALLENGE_BYTES],
                 expires_at_ms: self.now_ms() + SESSION_TIME_MAX_MS,
             }),
-            Body::ChangeByOwner(binding),
+            binding,
         ] {
             self.propose(body).await?;
         }

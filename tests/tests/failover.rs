@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
-use raftpool_testkit::free_address;
-use raftpool_tests::cluster::{ClusterOptions, ClusterPool, HEALING_DEADLINE, copy_all};
+use raftpool_testkit::{copy_all, free_address};
+use raftpool_tests::cluster::{ClusterOptions, ClusterPool, HEALING_DEADLINE};
 use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::{DEADLINE, MINERS, PoolOptions};

@@ -6,6 +6,7 @@
 mod archive;
 mod coins;
 mod corrupt;
+mod payouts;
 mod sales;
 mod samples;
 mod users;
@@ -23,7 +24,7 @@ use crate::cluster::{
 use crate::coin::CoinId;
 use crate::command::command::Body;
 use crate::command::{BatchId, Command, CreditShares};
-use crate::error::EntryContext;
+use crate::error::{ApplyError, EntryContext};
 use crate::state::{MemoryState, Overlay};
 
 pub use crate::commands::COMMAND_NAMES;
@@ -31,10 +32,24 @@ pub use crate::key::RECORD_KINDS;
 pub use archive::MemoryArchive;
 pub use coins::*;
 pub use corrupt::{corrupt_digest, corrupt_miner};
+pub use payouts::*;
 pub use sales::*;
 pub use samples::*;
 pub use users::*;
 use watch::Watchers;
+
+/// Applies a command and commits its changes. After an error, the state is unchanged.
+pub fn apply_entry(
+    state: &mut MemoryState,
+    entry: EntryContext,
+    command: &Command,
+) -> Result<Outcome, ApplyError> {
+    let mut overlay = Overlay::new(state);
+    let outcome = apply(&mut overlay, entry, command)?;
+    let changes = overlay.into_changes();
+    state.commit(changes);
+    Ok(outcome)
+}
 
 /// A fault to inject into a proposal.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -181,14 +196,11 @@ impl MemoryCluster {
 impl Inner {
     fn commit(&mut self, command: &Command) -> Result<Committed, ProposeError> {
         let entry = EntryContext { index: self.index + 1, term: self.leadership.term };
-        let mut overlay = Overlay::new(&self.state);
-        let outcome = apply(&mut overlay, entry, command).map_err(|error| {
+        let outcome = apply_entry(&mut self.state, entry, command).map_err(|error| {
             let reason = error.to_string();
             self.stopped = Some(reason.clone());
             ProposeError::Stopped(reason)
         })?;
-        let changes = overlay.into_changes();
-        self.state.commit(changes);
         self.index = entry.index;
         Ok(Committed {
             index: entry.index,

@@ -5,11 +5,11 @@ use raftpool_ledger::coin::CoinParams;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{AcknowledgeBlock, PublishNetworkSample, ReportBlock};
 use raftpool_ledger::network::{NETWORK_SAMPLES_KEPT, SAMPLE_BLOCKS_MAX};
-use raftpool_ledger::state::{MemoryState, Overlay};
+use raftpool_ledger::state::MemoryState;
 use raftpool_ledger::strays::STRAY_BLOCKS_MAX;
-use raftpool_ledger::testing::{change_settings, sample_settings};
+use raftpool_ledger::testing::{apply_entry, change_settings, sample_settings};
 use raftpool_ledger::view::LedgerView;
-use raftpool_ledger::{EntryContext, Outcome, Rejection, apply, compose, verify};
+use raftpool_ledger::{EntryContext, Outcome, Rejection, compose, verify};
 
 struct Ledger {
     state: MemoryState,
@@ -24,13 +24,9 @@ impl Ledger {
     }
 
     fn apply(&mut self, body: Body) -> Outcome {
-        let mut overlay = Overlay::new(&self.state);
         self.index += 1;
         let entry = EntryContext { index: self.index, term: 1 };
-        let outcome = apply(&mut overlay, entry, &compose("test", 1_000, body)).unwrap();
-        let changes = overlay.into_changes();
-        self.state.commit(changes);
-        outcome
+        apply_entry(&mut self.state, entry, &compose("test", 1_000, body)).unwrap()
     }
 
     fn view(&self) -> LedgerView<'_> {
@@ -65,15 +61,6 @@ fn hash(number: u64) -> Vec<u8> {
     let mut hash = [0; 32];
     hash[..8].copy_from_slice(&number.to_be_bytes());
     hash.to_vec()
-}
-
-/// SplitMix64, so that the seed alone reproduces a test.
-fn next(seed: &mut u64) -> u64 {
-    *seed = seed.wrapping_add(0x9e37_79b9_7f4a_7c15);
-    let mut z = *seed;
-    z = (z ^ (z >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-    z = (z ^ (z >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-    z ^ (z >> 31)
 }
 
 /// Naive reference implementation: keeps the newest samples, removes the lowest and highest tenth
@@ -114,18 +101,18 @@ fn reference_average(published: &[(u64, u64)]) -> (u64, u64) {
 #[test]
 fn average_fee_matches_reference_after_every_sample() {
     let seed = raftpool_testkit::seed(7);
-    let mut random = seed;
+    let mut random = raftpool_testkit::Random::new(seed);
     let mut ledger = Ledger::new();
     let (mut first, mut published) = (1_000, Vec::new());
     for _ in 0..400 {
-        let blocks = match next(&mut random) % 4 {
-            0 => 1 + next(&mut random) % SAMPLE_BLOCKS_MAX,
+        let blocks = match random.below(4) {
+            0 => 1 + random.below(SAMPLE_BLOCKS_MAX),
             _ => 120,
         };
         // Use few distinct means to produce ties, with an occasional outlier.
-        let fees = match next(&mut random) % 20 {
-            0 => next(&mut random) % 1_000_000_000_000_000,
-            _ => blocks * (next(&mut random) % 4),
+        let fees = match random.below(20) {
+            0 => random.below(1_000_000_000_000_000),
+            _ => blocks * random.below(4),
         };
         ledger.publish(first, blocks, fees);
         first += blocks;

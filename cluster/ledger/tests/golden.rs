@@ -5,21 +5,12 @@
 //! read data from an older version, or that two versions diverge. An intended difference requires a
 //! new format.
 
-mod approvals;
-mod branding;
 mod corrections;
-mod destinations;
+mod features;
 mod incentives;
-mod node_invitations;
-mod payees;
-mod pool_fees;
-mod price;
-mod refunds;
 mod sales;
 mod scenario;
 mod users;
-mod wallet_history;
-mod wallet_move;
 
 use std::collections::BTreeSet;
 use std::fmt::Write;

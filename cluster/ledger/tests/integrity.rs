@@ -3,18 +3,19 @@
 use raftpool_ledger::bans::{BANS_MAX, BANS_RESERVED_FOR_KNOWN_WORKERS};
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{
-    Account, BanWorker, Command, OrphanBlock, ReopenBlock, Scheme, Settings, Share, WorkerReport,
+    Account, Command, OrphanBlock, ReopenBlock, Scheme, Settings, Share, WorkerReport,
 };
-use raftpool_ledger::state::{MemoryState, Overlay};
+use raftpool_ledger::state::MemoryState;
 use raftpool_ledger::testing::{
-    change_settings, create_token, credit_shares, distribute_block, move_funds, record_block,
-    require_token, revoke_token, sample_settings, sample_share, settle_block,
+    apply_entry, ban_worker, change_settings, create_token, credit_shares, distribute_block,
+    move_funds, orphan_block, record_block, require_token, revoke_token, sample_settings,
+    sample_share, settle_block,
 };
 use raftpool_ledger::view::{JournalQuery, LedgerView};
 use raftpool_ledger::weights::BLOCKS_KEPT;
 use raftpool_ledger::{
-    ApplyError, BLOCK_SCORE, EntryContext, Outcome, Rejection, apply, compose, settlement, shares,
-    tokens, verify, weights, window,
+    ApplyError, BLOCK_SCORE, EntryContext, Outcome, Rejection, compose, settlement, shares, tokens,
+    verify, weights, window,
 };
 
 #[derive(Default)]
@@ -39,11 +40,8 @@ impl Ledger {
     }
 
     fn try_apply(&mut self, command: &Command) -> Result<Outcome, ApplyError> {
-        let mut overlay = Overlay::new(&self.state);
         let entry = EntryContext { index: self.index + 1, term: 1 };
-        let outcome = apply(&mut overlay, entry, command)?;
-        let changes = overlay.into_changes();
-        self.state.commit(changes);
+        let outcome = apply_entry(&mut self.state, entry, command)?;
         self.index += 1;
         Ok(outcome)
     }
@@ -291,12 +289,7 @@ fn pagination_has_no_gaps_or_duplicates() {
 }
 
 fn ban(worker: &str, until_ms: u64) -> Body {
-    Body::BanWorker(BanWorker {
-        miner: "a".into(),
-        worker: worker.into(),
-        reason: "test".into(),
-        until_ms,
-    })
+    ban_worker("a", worker, "test", until_ms)
 }
 
 #[test]
@@ -434,12 +427,7 @@ fn orphaned_block_reduces_reserve_margin() {
     };
     let (needed, ruin) = required(&ledger);
     assert!(needed.is_some() && ruin < 1_000, "{needed:?}, {ruin}");
-    ledger.apply(Body::OrphanBlock(OrphanBlock {
-        hash: vec![20; 32],
-        reason: "dropped".into(),
-        keeps_weights: true,
-        is_manual: false,
-    }));
+    ledger.apply(orphan_block([20; 32], "dropped"));
     assert_eq!(required(&ledger), (None, 1_000_000), "a twentieth is above the fee");
     ledger.apply(Body::ReopenBlock(ReopenBlock {
         hash: vec![20; 32],

@@ -19,7 +19,7 @@ use proptest::strategy::ValueTree;
 use proptest::test_runner::{FileFailurePersistence, RngSeed, TestRunner};
 use raftpool_ledger::command::{Command, command::Body};
 use raftpool_ledger::state::{MemoryState, Overlay};
-use raftpool_ledger::testing::COMMAND_NAMES;
+use raftpool_ledger::testing::{COMMAND_NAMES, apply_entry};
 use raftpool_ledger::view::LedgerView;
 use raftpool_ledger::{EntryContext, Outcome, apply, command_name, compose, verify};
 
@@ -61,10 +61,7 @@ impl Log {
 
     fn append(&mut self, state: &mut MemoryState, term: u64, command: Command) -> Outcome {
         let entry = EntryContext { index: self.entries.len() as u64 + 1, term };
-        let mut overlay = Overlay::new(state);
-        let outcome = apply(&mut overlay, entry, &command).unwrap();
-        let changes = overlay.into_changes();
-        state.commit(changes);
+        let outcome = apply_entry(state, entry, &command).unwrap();
         self.entries.push((entry, command));
         outcome
     }
@@ -202,10 +199,7 @@ proptest! {
         let mut state = MemoryState::default();
         let mut model = Model::default();
         for (entry, command) in &log.entries {
-            let mut overlay = Overlay::new(&state);
-            let outcome = apply(&mut overlay, *entry, command).unwrap();
-            let changes = overlay.into_changes();
-            state.commit(changes);
+            let outcome = apply_entry(&mut state, *entry, command).unwrap();
             let expected = model.apply(entry.term, command);
             prop_assert_eq!(model::summary(&outcome), expected, "{:?}", command);
             prop_assert_eq!(verify(&state).unwrap(), vec![], "{:?}", command);

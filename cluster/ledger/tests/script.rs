@@ -4,28 +4,26 @@
 //! written as a name of up to 32 characters. Shares have a network difficulty of 100 unless `net=`
 //! overrides it, so a share of 50 is half a block.
 
-mod import;
 mod incentives;
 mod pool_fees;
 mod rules;
 mod sales;
 mod show;
-mod wallet_history;
-mod wallet_move;
+mod wallet;
 
 use std::collections::BTreeMap;
 
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{
-    Account, AcknowledgeBlock, AdoptBlock, BanWorker, BatchId, BeginAnew, ChangeByOwner,
-    ChangeSettings, CloseOwnerSession, ConfirmPayout, CreditShares, FinalizeVersion, LiftBan,
-    MakeToken, MoveFunds, OpenOwnerSession, OrphanBlock, PausePayouts, Payee, PublishNetworkSample,
-    RecordBlock, RejectCount, RejectReason, ReleasePayout, ReopenBlock, ReportBlock, RequireToken,
+    Account, AcknowledgeBlock, AdoptBlock, BatchId, BeginAnew, ChangeByOwner, ChangeSettings,
+    CloseOwnerSession, ConfirmPayout, CreditShares, FinalizeVersion, LiftBan, MakeToken, MoveFunds,
+    OpenOwnerSession, OrphanBlock, PausePayouts, Payee, PublishNetworkSample, RecordBlock,
+    RejectCount, RejectReason, ReleasePayout, ReopenBlock, ReportBlock, RequireToken,
     ReservePayout, ReverseMove, RevokeToken, Scheme, SettleBlock, Share, SignPayout, WorkerReport,
 };
 use raftpool_ledger::incentives::start_ms;
 use raftpool_ledger::state::{MemoryState, Overlay};
-use raftpool_ledger::testing::sample_settings;
+use raftpool_ledger::testing::{ban_worker, sample_settings, set_paused};
 use raftpool_ledger::view::account_name;
 use raftpool_ledger::{EntryContext, Outcome, apply, compose, verify};
 
@@ -213,20 +211,20 @@ impl Interpreter {
                 keeps_weights: args.number("kept", 0)? > 0,
                 is_manual: args.number("manual", 0)? > 0,
             }),
-            "ban" => Body::BanWorker(BanWorker {
-                miner: args.name(0)?.into(),
-                worker: args.text("worker", "w").into(),
-                reason: args.text("reason", "bad-shares").into(),
-                until_ms: self.now_ms + args.number("for", 60_000)?,
-            }),
+            "ban" => ban_worker(
+                args.name(0)?,
+                args.text("worker", "w"),
+                args.text("reason", "bad-shares"),
+                self.now_ms + args.number("for", 60_000)?,
+            ),
             "lift" => Body::LiftBan(LiftBan {
                 miner: args.name(0)?.into(),
                 worker: args.text("worker", "w").into(),
                 reason: args.text("reason", "mended").into(),
             }),
-            "import" => import::command(args)?,
-            "history" => wallet_history::command(args)?,
-            "wallet" => wallet_move::command(args)?,
+            "import" => wallet::import(args)?,
+            "history" => wallet::record_history(args)?,
+            "wallet" => wallet::move_wallet(args)?,
             "pay-fees" | "withdraw" => pool_fees::command(verb, args)?,
             "reverse" | "adopt" | "reopen" => correction(verb, args)?,
             "credit" | "own" | "referrer" | "bind" => self.incentive_command(verb, args)?,
@@ -281,11 +279,7 @@ impl Interpreter {
                 unexplained_nonce: args.number("unexplained", 0)?,
                 until_reconciled: args.number("until-reconciled", 0)? > 0,
             }),
-            "resume" => Body::PausePayouts(PausePayouts {
-                paused: false,
-                reason: args.name(0)?.into(),
-                ..PausePayouts::default()
-            }),
+            "resume" => set_paused(false, args.name(0)?),
             _ => return rules::command(verb, args).unwrap_or_else(|| token_command(verb, args)),
         })
     }

@@ -6,10 +6,12 @@ use raftpool_base::time::DAY_MS;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{CreditShares, RejectCount, WorkerReport};
 use raftpool_ledger::series::Step;
-use raftpool_ledger::state::{MemoryState, Overlay};
-use raftpool_ledger::testing::{change_settings, credit_shares, sample_settings, sample_share};
+use raftpool_ledger::state::MemoryState;
+use raftpool_ledger::testing::{
+    apply_entry, change_settings, credit_shares, sample_settings, sample_share,
+};
 use raftpool_ledger::view::{LedgerView, SPANS_MAX, SeriesQuery, Span};
-use raftpool_ledger::{EntryContext, apply, compose, verify};
+use raftpool_ledger::{EntryContext, compose, verify};
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
 
@@ -47,11 +49,8 @@ impl Pool {
 
     fn apply(&mut self, body: Body) {
         self.index += 1;
-        let mut overlay = Overlay::new(&self.state);
         let entry = EntryContext { index: self.index, term: 1 };
-        apply(&mut overlay, entry, &compose("test", self.time_ms, body)).unwrap();
-        let changes = overlay.into_changes();
-        self.state.commit(changes);
+        apply_entry(&mut self.state, entry, &compose("test", self.time_ms, body)).unwrap();
     }
 
     fn work(&mut self, miner: &'static str, worker: &'static str, difficulty: u64) {

@@ -12,13 +12,13 @@ use std::collections::BTreeMap;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Account, PublishNetworkSample, Scheme, Settings, Share};
 use raftpool_ledger::reserve::ReserveLevel;
-use raftpool_ledger::state::{MemoryState, Overlay};
+use raftpool_ledger::state::MemoryState;
 use raftpool_ledger::testing::{
-    change_settings, credit_shares, move_funds, record_block, sample_settings, sample_share,
-    settle_block,
+    apply_entry, change_settings, credit_shares, move_funds, record_block, sample_settings,
+    sample_share, settle_block,
 };
 use raftpool_ledger::view::LedgerView;
-use raftpool_ledger::{EntryContext, apply, compose, verify};
+use raftpool_ledger::{EntryContext, compose, verify};
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
 
@@ -61,10 +61,7 @@ impl Pool {
     fn apply(&mut self, body: Body) {
         self.index += 1;
         let entry = EntryContext { index: self.index, term: 1 };
-        let mut overlay = Overlay::new(&self.state);
-        apply(&mut overlay, entry, &compose("test", 1_000, body)).unwrap();
-        let changes = overlay.into_changes();
-        self.state.commit(changes);
+        apply_entry(&mut self.state, entry, &compose("test", 1_000, body)).unwrap();
     }
 
     /// Submits one share, which solves a block with probability `difficulty / network`. A found

@@ -15,9 +15,3 @@ pub(crate) fn identity(node_id: u64) -> Identity {
 pub(crate) fn config(directory: impl Into<PathBuf>, node_id: u64) -> RaftNodeConfig {
     RaftNodeConfig::new(directory, identity(node_id), Arc::new(|_| {}))
 }
-
-#[track_caller]
-pub(crate) fn assert_contains(error: impl ToString, part: &str) {
-    let text = error.to_string();
-    assert!(text.contains(part), "`{part}` is not in: {text}");
-}

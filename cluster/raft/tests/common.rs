@@ -86,20 +86,6 @@ pub fn summary(node: &RaftNode) -> ([u8; 32], u64) {
     .unwrap()
 }
 
-/// Copies a directory recursively.
-pub fn copy_all(from: &Path, to: &Path) -> std::io::Result<()> {
-    std::fs::create_dir_all(to)?;
-    for entry in std::fs::read_dir(from)? {
-        let entry = entry?;
-        let target = to.join(entry.file_name());
-        match entry.file_type()?.is_dir() {
-            true => copy_all(&entry.path(), &target)?,
-            false => std::fs::copy(entry.path(), target).map(drop)?,
-        }
-    }
-    Ok(())
-}
-
 /// Returns how many times the batch with this sequence number was credited.
 pub fn credited(node: &RaftNode, sequence: u64) -> u64 {
     let miner = read(node, |state| LedgerView::new(state).miner(&miner_of(sequence))).unwrap();

@@ -12,7 +12,7 @@ use raftpool_base::time::DAY_MS;
 use raftpool_ledger::Cluster;
 use raftpool_raft::certificates::CertificateStore;
 use raftpool_raft::{ChangeError, RaftNode};
-use raftpool_testkit::{assert_contains, eventually_async};
+use raftpool_testkit::{assert_contains, copy_all, eventually_async, free_address};
 
 /// Returns the address of node `id` in the membership known to `node`.
 async fn known_address(node: &RaftNode, id: u64) -> Option<String> {
@@ -59,7 +59,7 @@ async fn nodes_reconnect_through_seeds_after_all_addresses_change() {
     }
     nodes.adjust = default_timing;
     // Choose the ports in advance, as a real configuration does.
-    let ports: Vec<SocketAddr> = (0..3).map(|_| reserved_address()).collect();
+    let ports: Vec<SocketAddr> = (0..3).map(|_| free_address()).collect();
     nodes.seeds = ports.iter().map(ToString::to_string).collect();
     for (id, port) in (1..).zip(&ports) {
         nodes.listen(id, *port);
@@ -89,7 +89,7 @@ async fn duplicate_node_stops_and_the_original_reports_it() {
     nodes.stop(copied).await;
     let from = nodes.directory(copied);
     let to = nodes.root.path().join("a-copy-of-it");
-    crate::common::copy_all(&from, &to).unwrap();
+    copy_all(&from, &to).unwrap();
     let original = nodes.start(copied).await;
     eventually_async("the original is back", async || {
         original.wait_until_current(Duration::from_secs(5)).await
@@ -124,7 +124,7 @@ async fn idle_cluster_with_high_latency_keeps_its_leader() {
     // No heartbeat is acknowledged before the next one is due.
     assert!(2 * DELAY > Duration::from_millis(timing.heartbeat_ms));
     for id in 1..=3 {
-        let port = reserved_address();
+        let port = free_address();
         nodes.listen(id, port);
         let front = relay(port, DELAY).await;
         nodes.advertised_addresses.insert(id, front.to_string());

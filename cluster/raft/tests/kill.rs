@@ -51,10 +51,7 @@ impl Batches {
 
 #[test]
 fn killed_node_credits_every_batch_once() {
-    let seed = std::env::var("RAFTPOOL_SEED").ok().and_then(|seed| seed.parse().ok());
-    let seed: u64 = seed.unwrap_or_else(rand::random);
-    println!("RAFTPOOL_SEED={seed}");
-    let mut random = StdRng::seed_from_u64(seed);
+    let mut random = StdRng::seed_from_u64(raftpool_testkit::seed(rand::random()));
     let directory = tempfile::tempdir().unwrap();
     let runtime = tokio::runtime::Runtime::new().unwrap();
     let mut batches = Batches::default();

@@ -5,12 +5,12 @@ use std::time::Duration;
 
 use raftpool_ledger::Cluster;
 use raftpool_raft::Member;
-use raftpool_testkit::eventually_async;
+use raftpool_testkit::{copy_all, eventually_async};
 use tokio::time::sleep;
 
 use crate::common::cluster::{Nodes, default_timing, wait_credited};
 use crate::common::network::Network;
-use crate::common::{copy_all, credit, credit_up_to, credited};
+use crate::common::{credit, credit_up_to, credited};
 
 /// Simulated time that allows for many elections.
 const LONG: Duration = Duration::from_secs(8);

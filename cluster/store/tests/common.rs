@@ -10,9 +10,9 @@ use openraft::alias::LeaderIdOf;
 use openraft::storage::{IOFlushed, RaftLogStorage, RaftStateMachine};
 use openraft::type_config::TypeConfigExt;
 use openraft::vote::RaftLeaderId;
+use raftpool_ledger::command::Command;
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{Command, PausePayouts};
-use raftpool_ledger::testing::{change_settings, sample_settings};
+use raftpool_ledger::testing::{change_settings, sample_settings, set_paused};
 use raftpool_ledger::view::LedgerView;
 use raftpool_store::{
     Entry, Identity, LogId, LogStore, OnFatal, Proposal, StateReader, Store, StoreOptions,
@@ -48,11 +48,7 @@ pub fn blank(term: u64, index: u64) -> Entry {
 
 /// Returns a command that stores `text` in a ledger that has settings.
 pub fn command(term: u64, index: u64, text: &str) -> Entry {
-    let body = Body::PausePayouts(PausePayouts {
-        paused: true,
-        reason: text.to_owned(),
-        ..PausePayouts::default()
-    });
+    let body = set_paused(true, text);
     entry_of(term, index, body)
 }
 
@@ -109,14 +105,6 @@ pub fn contents(reader: &StateReader) -> (u64, [u8; 32], Option<String>) {
         Ok(())
     });
     (index.unwrap(), digest, reason)
-}
-
-/// Returns the seed for a randomized test, and prints it so that the run can be reproduced.
-pub fn seed() -> u64 {
-    let configured = std::env::var("RAFTPOOL_SEED").unwrap_or_default();
-    let seed = configured.parse().unwrap_or_else(|_| rand::random());
-    println!("RAFTPOOL_SEED={seed}");
-    seed
 }
 
 /// Returns the paths in a directory, sorted by name.

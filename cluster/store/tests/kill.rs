@@ -46,7 +46,7 @@ impl Acknowledged {
 
 #[test]
 fn killed_process_loses_nothing_it_acknowledged() {
-    let mut random = StdRng::seed_from_u64(seed());
+    let mut random = StdRng::seed_from_u64(raftpool_testkit::seed(rand::random()));
     let directory = tempfile::tempdir().unwrap();
     let mut acknowledged = Acknowledged::default();
     for round in 0..ROUNDS {

@@ -61,7 +61,7 @@ async fn limited_read_is_non_empty_and_has_no_gap() {
 
 #[test]
 fn readers_see_no_gap_or_stale_entry_while_the_log_changes() {
-    let seed = seed();
+    let seed = raftpool_testkit::seed(rand::random());
     TypeConfig::run(async move {
         let directory = tempfile::tempdir().unwrap();
         let store = open_with_small_tail(directory.path());

@@ -26,4 +26,3 @@ mod states;
 mod strays;
 mod trust;
 mod untrusted;
-mod wallet_watch;

@@ -3,7 +3,6 @@
 mod anchors;
 mod chain;
 mod concurrent;
-mod eviction;
 mod fixture;
 mod gateways;
 mod isolation;

@@ -175,11 +175,7 @@ impl<N: Network> Pool<N> {
             gateway: Some(gateway.into()),
             ..sample_settings()
         };
-        self.done(Body::FinalizeVersion(FinalizeVersion {
-            version,
-            reason: "test".into(),
-            term: 1,
-        }));
+        self.done(finalize_at(version, 1));
         if self.params.id.is_default() {
             return self.done(change_settings(settings));
         }
@@ -280,15 +276,7 @@ impl<N: Network> Pool<N> {
     }
 
     fn import(&self, miner: &str, amount_atomic: u64) {
-        self.done(Body::ImportBalances(ImportBalances {
-            balances: vec![OpeningBalance {
-                miner: miner.into(),
-                amount_atomic,
-                threshold_atomic: 0,
-            }],
-            reason: "test".into(),
-            is_undo: false,
-        }));
+        self.done(import_balance(miner, amount_atomic));
     }
 
     /// The operator withdraws all fees and bought coins that the ledger shows. The ledger may
@@ -301,14 +289,12 @@ impl<N: Network> Pool<N> {
             number: fees.next_withdrawal,
             reason: "test".into(),
         }));
-        self.propose(Body::MoveFunds(MoveFunds {
-            from: Account::Bought.into(),
-            to: Account::Mature.into(),
-            miner: self.addresses[0].clone(),
-            amount_atomic: accounts.bought_atomic.try_into().unwrap(),
-            reason: "test".into(),
-            allows_debt: false,
-        }));
+        self.propose(move_miner_funds(
+            Account::Bought,
+            Account::Mature,
+            &self.addresses[0],
+            accounts.bought_atomic.try_into().unwrap(),
+        ));
     }
 
     /// The first miner with a balance chooses fiat payouts, and is the only seller from then on.
@@ -339,12 +325,7 @@ impl<N: Network> Pool<N> {
 
     fn choose_fiat(&self, miner: &str) {
         self.done(register_user(1, "farm", "session"));
-        self.done(Body::OpenOwnerSession(OpenOwnerSession {
-            miner: miner.into(),
-            session_hash: vec![1; 32],
-            challenge: vec![1; 16],
-            expires_at_ms: self.now_ms() + 60_000,
-        }));
+        self.done(open_owner_session(miner, &[1; 32], self.now_ms() + 60_000));
         let proof = AddressProof { miner: miner.into(), owner_session_hash: vec![1; 32] };
         self.done(as_user("session", Change::OwnAddress(proof)));
         self.done(sample_destination("session", miner, Provider::Paypal, 1));

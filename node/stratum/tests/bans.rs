@@ -3,8 +3,9 @@
 use std::time::Duration;
 
 use raftpool_ledger::Outcome;
+use raftpool_ledger::command::LiftBan;
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{BanWorker, LiftBan};
+use raftpool_ledger::testing::ban_worker;
 use raftpool_stratum::{BanConfig, LocalBanTarget, StratumConfig};
 use raftpool_testkit::{DEADLINE, eventually};
 use raftpool_xelis_testkit::*;
@@ -54,12 +55,7 @@ fn lift(pool: &Pool, name: &str) -> Outcome {
 
 fn ban_manually(pool: &Pool, name: &str, duration_ms: u64) {
     let now_ms = 1_700_000_000_000;
-    let ban = Body::BanWorker(BanWorker {
-        miner: MINER.into(),
-        worker: name.into(),
-        reason: "by hand".into(),
-        until_ms: now_ms + duration_ms,
-    });
+    let ban = ban_worker(MINER, name, "by hand", now_ms + duration_ms);
     assert_eq!(pool.cluster.command(now_ms, ban), Outcome::Done);
 }
 
@@ -299,7 +295,7 @@ async fn ip_is_banned_only_when_bad_workers_outnumber_good() {
 
 #[tokio::test]
 async fn ip_sending_only_garbage_is_banned() {
-    let pool = Pool::with(with_bans(|bans| bans.garbage_per_ip = 3)).await;
+    let pool = Pool::with(with_bans(|bans| bans.malformed_per_ip = 3)).await;
     for round in 0..3 {
         let mut client = pool.connect().await;
         client.send_bytes(b"\xff\xfe\xfd\n").await;
@@ -313,7 +309,7 @@ async fn ip_sending_only_garbage_is_banned() {
 
 #[tokio::test]
 async fn bans_can_be_disabled() {
-    let pool = Pool::with(with_bans(|bans| bans.bad_percent = 0)).await;
+    let pool = Pool::with(with_bans(|bans| bans.invalid_percent = 0)).await;
     let mut bad = pool.miner(MINER, TOO_HARD).await;
     for nonce in 0..30 {
         assert_eq!(rejection(&bad.share(nonce).await).0, 23);

@@ -20,17 +20,17 @@
 #![forbid(unsafe_code)]
 #![allow(clippy::unwrap_used, reason = "a failed step is a failed test")]
 
-mod assert;
 mod clock;
 mod cluster;
+mod files;
 mod fuzz;
 mod port;
 mod random;
 mod wait;
 
-pub use assert::{assert_contains, assert_up_to_date, is_updating};
 pub use clock::{TestClock, hide_stalls};
 pub use cluster::ClusterHooks;
+pub use files::{assert_contains, assert_up_to_date, copy_all, is_updating};
 pub use fuzz::fuzz;
 pub use port::free_address;
 pub use random::{Random, seed, setting};

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use anyhow::{Context, Result};
-use raftpool_testkit::free_address;
+use raftpool_testkit::{copy_all, free_address};
 
 use super::ClusterOptions;
 use crate::configuration::{self, MemberSettings};
@@ -188,19 +188,4 @@ impl Member {
 /// Returns a lookup for the node's peer listener, whose address changes with each start.
 fn backend(addresses_file: PathBuf) -> crate::proxy::Backend {
     Arc::new(move || crate::node::addresses_in(&addresses_file)?.peer)
-}
-
-/// Copies a directory recursively.
-pub fn copy_all(from: &Path, to: &Path) -> std::io::Result<()> {
-    std::fs::create_dir_all(to)?;
-    for entry in std::fs::read_dir(from)? {
-        let entry = entry?;
-        let (kind, target) = (entry.file_type()?, to.join(entry.file_name()));
-        if kind.is_dir() {
-            copy_all(&entry.path(), &target)?;
-        } else if kind.is_file() {
-            std::fs::copy(entry.path(), target)?;
-        }
-    }
-    Ok(())
 }

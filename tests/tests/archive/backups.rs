@@ -20,10 +20,10 @@ use raftpool_store::{
     ARCHIVE_ATTACHMENT, Attachment, BackupRequest, Bootstrap, Identity, OfflineLedger, SkippedFile,
     StoreOptions, restore_backup, verify_backup,
 };
-use raftpool_tests::history::{History, NEW_YEAR, Standalone, address, on_fatal};
+use raftpool_tests::history::{History, NEW_YEAR, Standalone, on_fatal};
 use tempfile::TempDir;
 
-use super::fixture::flip_a_bit;
+use super::fixture::{flip_a_bit, history_text};
 
 const MINERS: u64 = 3;
 
@@ -186,18 +186,7 @@ impl Pool {
 fn history_of(state: &dyn StateRead, archive: &Path) -> Result<String, StateError> {
     let archive = ArchiveDirectory::new(archive);
     let state = ArchivedState::new(state, &archive);
-    let (view, mut text) = (LedgerView::new(&state), String::new());
-    for miner in (0..MINERS).map(address) {
-        let mut before = None;
-        loop {
-            let page = view.statement(&miner, before, 100)?;
-            let Some((last, _)) = page.last() else { break };
-            before = Some(last.index);
-            text += &format!("{page:?}");
-        }
-        text += &format!("{:?}", view.credits(&miner, None, 200)?);
-    }
-    Ok(text)
+    history_text(&LedgerView::new(&state), 0..MINERS)
 }
 
 fn archive_in(root: &Path) -> Attachment {

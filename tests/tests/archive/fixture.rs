@@ -19,7 +19,7 @@ use raftpool_ledger::command::Settings;
 use raftpool_ledger::state::MemoryState;
 use raftpool_ledger::testing::{MemoryCluster, sample_settings};
 use raftpool_ledger::view::LedgerView;
-use raftpool_ledger::{Cluster, compose};
+use raftpool_ledger::{Cluster, StateError, compose};
 use raftpool_proto::node::{ArchiveRequest, ArchiveResponse};
 use raftpool_storage::Storage;
 use raftpool_testkit::{ClusterHooks, TestClock};
@@ -145,18 +145,8 @@ impl ArchiveFixture {
         let archive = ArchiveDirectory::new(self.directory(node_id));
         let (text, violations) = read(&self.network.ledger, |state| {
             let state = ArchivedState::new(state, &archive);
-            let (view, mut text) = (LedgerView::new(&state), String::new());
-            for miner in (0..MINERS).step_by(4).map(address) {
-                let mut before = None;
-                loop {
-                    let page = view.statement(&miner, before, 100)?;
-                    let Some((last, _)) = page.last() else { break };
-                    before = Some(last.index);
-                    text += &format!("{page:?}");
-                }
-                text += &format!("{:?}", view.credits(&miner, None, 200)?);
-            }
-            Ok((text, view.verify()?))
+            let view = LedgerView::new(&state);
+            Ok((history_text(&view, (0..MINERS).step_by(4))?, view.verify()?))
         })?;
         ensure!(violations.is_empty(), "{violations:?}");
         Ok(text)
@@ -202,4 +192,23 @@ pub fn flip_a_bit(path: &Path) -> Result<()> {
     let mut bytes = std::fs::read(path)?;
     bytes[10] ^= 1;
     Ok(std::fs::write(path, bytes)?)
+}
+
+/// Formats the complete statements and the credits of the given miners.
+pub fn history_text(
+    view: &LedgerView<'_>,
+    miners: impl Iterator<Item = u64>,
+) -> Result<String, StateError> {
+    let mut text = String::new();
+    for miner in miners.map(address) {
+        let mut before = None;
+        loop {
+            let page = view.statement(&miner, before, 100)?;
+            let Some((last, _)) = page.last() else { break };
+            before = Some(last.index);
+            text += &format!("{page:?}");
+        }
+        text += &format!("{:?}", view.credits(&miner, None, 200)?);
+    }
+    Ok(text)
 }

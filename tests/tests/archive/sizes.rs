@@ -6,9 +6,8 @@ use anyhow::{Context, Result, ensure};
 use raftpool_archive::ArchiveDirectory;
 use raftpool_ledger::archive::{ArchivedCluster, PAGED_FILES_VERSION, Table};
 use raftpool_ledger::cluster::read;
-use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{FinalizeVersion, Settings};
-use raftpool_ledger::testing::{MemoryCluster, sample_settings};
+use raftpool_ledger::command::Settings;
+use raftpool_ledger::testing::{MemoryCluster, finalize_at, sample_settings};
 use raftpool_ledger::view::LedgerView;
 use raftpool_ledger::{Cluster, compose};
 use raftpool_tests::environment::number;
@@ -39,8 +38,7 @@ async fn pruning_frees_the_state_and_queries_decode_only_their_rows() -> Result<
 async fn documented_queries_and_views_read_both_layouts_together() -> Result<()> {
     let (cluster, root) = (Arc::new(MemoryCluster::new()), tempfile::tempdir()?);
     let finalize = |version| {
-        let (reason, term) = ("test".into(), cluster.leadership().term);
-        let body = Body::FinalizeVersion(FinalizeVersion { version, reason, term });
+        let body = finalize_at(version, cluster.leadership().term);
         cluster.propose_now(compose("test", 0, body))
     };
     finalize(PAGED_FILES_VERSION - 1)?;

@@ -4,9 +4,9 @@
 use anyhow::{Context, Result, ensure};
 use raftpool_chain::signature::SigningKey;
 use raftpool_chain::{Address, Network};
-use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{PausePayouts, Settings};
+use raftpool_ledger::command::Settings;
 use raftpool_ledger::incentives::MINERS_PER_STEP;
+use raftpool_ledger::testing::set_paused;
 use raftpool_ledger::view::{JournalQuery, LedgerView, entry_kind_name};
 use raftpool_tests::credits::{BONUS_POOL_ATOMIC, SHARE_ATOMIC, Writer, pps_share};
 
@@ -36,8 +36,7 @@ impl TestMiners {
     /// Records the day's work, with payouts paused.
     pub async fn record_work(&self, writer: &Writer, settings: Settings) -> Result<()> {
         writer.enable_incentives(settings, 100_000_000_000).await?;
-        let pause = PausePayouts { paused: true, reason: "test".into(), ..PausePayouts::default() };
-        writer.propose(Body::PausePayouts(pause)).await?;
+        writer.propose(set_paused(true, "test")).await?;
         let shares = (0..MINERS).map(|miner| pps_share(&self.0[miner], weight(miner)));
         writer.credit_shares(shares.collect()).await?;
         for (user_id, miner) in (1..).zip(0..MINERS) {

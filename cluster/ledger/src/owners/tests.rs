@@ -2,13 +2,14 @@ use raftpool_base::time::DAY_MS;
 
 use super::*;
 use crate::command::command::Body;
-use crate::command::{
-    ChangeByOwner, FinalizeVersion, MakeToken, PausePayouts, Scheme, WorkerLabel,
-};
+use crate::command::{ChangeByOwner, MakeToken, Scheme, WorkerLabel};
 use crate::reader::LedgerView;
-use crate::state::{MemoryState, Overlay};
-use crate::testing::{change_settings, credit_shares, sample_settings, sample_share};
-use crate::{EntryContext, apply, compose};
+use crate::state::MemoryState;
+use crate::testing::{
+    apply_entry, change_settings, credit_shares, finalize_at, sample_settings, sample_share,
+    set_paused,
+};
+use crate::{EntryContext, compose};
 
 struct Fixture {
     base: MemoryState,
@@ -28,11 +29,7 @@ impl Fixture {
     fn run(&mut self, body: Body) -> Outcome {
         self.index += 1;
         let entry = EntryContext { index: self.index, term: 1 };
-        let mut state = Overlay::new(&self.base);
-        let outcome = apply(&mut state, entry, &compose("test", self.now_ms, body)).unwrap();
-        let changes = state.into_changes();
-        self.base.commit(changes);
-        outcome
+        apply_entry(&mut self.base, entry, &compose("test", self.now_ms, body)).unwrap()
     }
 
     fn open(&mut self, session: u8, challenge: u8) -> Outcome {
@@ -54,8 +51,7 @@ impl Fixture {
 
     /// Finalizes a command version, as a cluster does once all nodes are upgraded.
     fn finalize(&mut self, version: u32) {
-        let finalize = FinalizeVersion { version, reason: "test".into(), term: 1 };
-        let outcome = self.run(Body::FinalizeVersion(finalize));
+        let outcome = self.run(finalize_at(version, 1));
         assert_eq!(outcome, Outcome::Done);
     }
 
@@ -315,13 +311,7 @@ fn labels_with_invisible_characters_are_rejected_from_version_3() {
 #[test]
 fn reason_with_control_characters_is_sanitized_not_rejected() {
     let mut fixture = Fixture::new();
-    let pause = || {
-        Body::PausePayouts(PausePayouts {
-            paused: true,
-            reason: "it said\n\u{1b}[2Jdone\u{202e}".into(),
-            ..PausePayouts::default()
-        })
-    };
+    let pause = || set_paused(true, "it said\n\u{1b}[2Jdone\u{202e}");
     let reason = |fixture: &Fixture| fixture.view(|view| view.payouts_paused().unwrap().unwrap());
     fixture.run(pause());
     assert!(reason(&fixture).contains('\n'), "as it was");

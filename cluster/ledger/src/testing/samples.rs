@@ -2,8 +2,9 @@
 
 use crate::command::command::Body;
 use crate::command::{
-    Account, BatchId, ChangeSettings, CreditShares, DistributeBlock, MakeToken, MoveFunds,
-    RecordBlock, RequireToken, RevokeToken, Scheme, Settings, SettleBlock, Share,
+    Account, BanWorker, BatchId, ChangeSettings, CreditShares, DistributeBlock, ImportBalances,
+    MakeToken, MoveFunds, OpeningBalance, OrphanBlock, RecordBlock, ReportBlock, RequireToken,
+    RevokeToken, Scheme, Settings, SettleBlock, Share,
 };
 use crate::tokens::{token_hash, token_id};
 
@@ -77,16 +78,49 @@ pub fn distribute_block(hash: [u8; 32]) -> Body {
     Body::DistributeBlock(DistributeBlock { hash: hash.to_vec() })
 }
 
+/// Orphans a block as the settler does, keeping its weights.
+pub fn orphan_block(hash: [u8; 32], reason: &str) -> Body {
+    let (hash, reason) = (hash.to_vec(), reason.into());
+    Body::OrphanBlock(OrphanBlock { hash, reason, keeps_weights: true, is_manual: false })
+}
+
+/// Orphans a block as an operator does.
+pub fn discard_block(hash: [u8; 32], reason: &str) -> Body {
+    let (hash, reason) = (hash.to_vec(), reason.into());
+    Body::OrphanBlock(OrphanBlock { hash, reason, keeps_weights: true, is_manual: true })
+}
+
+/// Reports a stray block, which pays the pool but is not in the ledger.
+pub fn report_block(hash: [u8; 32], height: u64, topoheight: u64, amount_atomic: u64) -> Body {
+    Body::ReportBlock(ReportBlock { hash: hash.to_vec(), height, topoheight, amount_atomic })
+}
+
 /// Moves funds between two pool accounts.
 pub fn move_funds(from: Account, to: Account, amount_atomic: u64) -> Body {
+    move_miner_funds(from, to, "", amount_atomic)
+}
+
+/// Moves funds to or from a miner's account, without allowing a debt.
+pub fn move_miner_funds(from: Account, to: Account, miner: &str, amount_atomic: u64) -> Body {
     Body::MoveFunds(MoveFunds {
         allows_debt: false,
         from: from.into(),
         to: to.into(),
-        miner: String::new(),
+        miner: miner.into(),
         amount_atomic,
         reason: "test".into(),
     })
+}
+
+/// Imports one miner's balance from another pool.
+pub fn import_balance(miner: &str, amount_atomic: u64) -> Body {
+    let balances = vec![OpeningBalance { miner: miner.into(), amount_atomic, threshold_atomic: 0 }];
+    Body::ImportBalances(ImportBalances { balances, reason: "test".into(), is_undo: false })
+}
+
+pub fn ban_worker(miner: &str, worker: &str, reason: &str, until_ms: u64) -> Body {
+    let (miner, worker, reason) = (miner.into(), worker.into(), reason.into());
+    Body::BanWorker(BanWorker { miner, worker, reason, until_ms })
 }
 
 /// Creates a token for an address that is valid for any worker and never expires.

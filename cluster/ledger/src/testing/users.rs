@@ -14,7 +14,11 @@ const SEALED: &[u8] = b"\0\0\0\x01sealed";
 
 /// Finalizes the latest command version, enabling all commands.
 pub fn finalize_version(term: u64) -> Body {
-    Body::FinalizeVersion(FinalizeVersion { version: COMMAND_VERSION, reason: "test".into(), term })
+    finalize_at(COMMAND_VERSION, term)
+}
+
+pub fn finalize_at(version: u32, term: u64) -> Body {
+    Body::FinalizeVersion(FinalizeVersion { version, reason: "test".into(), term })
 }
 
 /// Returns a credential with the maximum lifetime for its kind.
@@ -129,6 +133,26 @@ pub fn set_notifications(session: &str, kind: NoticeKind, is_on: bool) -> Body {
     let rule = NoticeRule { kind: kind.into(), is_on, ..NoticeRule::default() };
     let rules = SetNoticeRules { set: vec![rule], ..SetNoticeRules::default() };
     as_user(session, Change::SetNoticeRules(rules))
+}
+
+/// Opens a session of an address's owner. The challenge is the first half of the hash.
+pub fn open_owner_session(miner: &str, session_hash: &[u8], expires_at_ms: u64) -> Body {
+    Body::OpenOwnerSession(OpenOwnerSession {
+        miner: miner.into(),
+        session_hash: session_hash.to_vec(),
+        challenge: session_hash[..16].to_vec(),
+        expires_at_ms,
+    })
+}
+
+/// Binds an address to a referrer, in its owner's session.
+pub fn bind_referral_code(miner: &str, session_hash: &[u8], code: &str) -> Body {
+    Body::ChangeByOwner(ChangeByOwner {
+        miner: miner.into(),
+        session_hash: session_hash.to_vec(),
+        referral_code: code.into(),
+        ..ChangeByOwner::default()
+    })
 }
 
 /// Runs one housekeeping step.

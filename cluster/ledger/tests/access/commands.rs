@@ -5,6 +5,7 @@
 
 use raftpool_base::time::DAY_MS;
 use raftpool_ledger::access::{Access, Effect, Path};
+use raftpool_ledger::testing::{ban_worker, set_paused};
 use raftpool_ledger::tokens::{token_hash, token_id};
 use raftpool_ledger::view::{Change as Audited, accounts};
 use rand::Rng;
@@ -193,12 +194,7 @@ impl Attacker {
                 revoke_token(miner, TOKEN)
             }
             "RequireToken" => require_token(miner, self.random.random()),
-            "BanWorker" => Body::BanWorker(BanWorker {
-                miner: "a".into(),
-                worker: "w".into(),
-                reason,
-                until_ms,
-            }),
+            "BanWorker" => ban_worker("a", "w", &reason, until_ms),
             "LiftBan" => Body::LiftBan(LiftBan { miner: "a".into(), worker: "w".into(), reason }),
             "ImposeBan" => Body::ImposeBan(ImposeBan {
                 miner: "b".into(),
@@ -366,7 +362,7 @@ pub fn reverse_move(index: u64) -> Body {
 }
 
 pub fn pause_payouts(paused: bool) -> Body {
-    Body::PausePayouts(PausePayouts { paused, reason: "test".into(), ..PausePayouts::default() })
+    set_paused(paused, "test")
 }
 
 pub fn approve_payout(payout_id: u64) -> Body {

@@ -8,6 +8,7 @@ use std::collections::BTreeSet;
 
 use raftpool_base::time::{DAY_MS, HOUR_MS, MINUTE_MS};
 use raftpool_ledger::access::{Access, Effect};
+use raftpool_ledger::testing::{bind_referral_code, open_owner_session};
 use raftpool_ledger::version_needed;
 use raftpool_ledger::view::User;
 use rand::rngs::StdRng;
@@ -121,13 +122,8 @@ impl Pool {
         };
         pool.ledger.work("c", &["w"]);
         pool.repair();
-        let referral = ChangeByOwner {
-            miner: "b".into(),
-            session_hash: pool.sign("b").owner_session_hash,
-            referral_code: "farmcode".into(),
-            ..ChangeByOwner::default()
-        };
-        assert!(pool.run(Body::ChangeByOwner(referral)));
+        let session_hash = pool.sign("b").owner_session_hash;
+        assert!(pool.run(bind_referral_code("b", &session_hash, "farmcode")));
         pool
     }
 
@@ -185,12 +181,7 @@ impl Pool {
     /// Opens a wallet session, unless the address has too many.
     pub fn sign(&mut self, miner: &str) -> AddressProof {
         let session_hash = hash(&self.unique());
-        self.run(Body::OpenOwnerSession(OpenOwnerSession {
-            miner: miner.into(),
-            session_hash: session_hash.clone(),
-            challenge: session_hash[..16].to_vec(),
-            expires_at_ms: self.ledger.now_ms + 30 * MINUTE_MS,
-        }));
+        self.run(open_owner_session(miner, &session_hash, self.ledger.now_ms + 30 * MINUTE_MS));
         AddressProof { miner: miner.into(), owner_session_hash: session_hash }
     }
 

@@ -6,6 +6,7 @@
 
 use raftpool_base::time::{DAY_MS, HOUR_MS};
 use raftpool_ledger::sales::{Sale, SaleStep, awaits_approval};
+use raftpool_ledger::testing::report_block;
 use raftpool_ledger::users::pending_until_ms;
 use raftpool_ledger::view::Payout;
 use rand::Rng;
@@ -65,12 +66,7 @@ impl Pool {
         assert!(self.run(record_block(self.block, height, finder)));
         if height % 6 == 1 {
             self.stray = hash(&self.unique()).try_into().unwrap();
-            assert!(self.run(Body::ReportBlock(ReportBlock {
-                hash: self.stray.to_vec(),
-                height,
-                topoheight: height,
-                amount_atomic: REWARD,
-            })));
+            assert!(self.run(report_block(self.stray, height, height, REWARD)));
         }
     }
 

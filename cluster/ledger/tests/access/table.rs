@@ -10,10 +10,11 @@ use std::sync::LazyLock;
 use prost::Message;
 use raftpool_base::time::HOUR_MS;
 use raftpool_ledger::access::{Access, Effect, PATHS, Path, path_of};
-use raftpool_ledger::state::{MemoryState, Overlay};
+use raftpool_ledger::state::MemoryState;
+use raftpool_ledger::testing::apply_entry;
 use raftpool_ledger::view::{Accounts, LedgerView};
 use raftpool_ledger::weights::MINERS_PER_STEP;
-use raftpool_ledger::{COMMAND_VERSION, EntryContext, apply};
+use raftpool_ledger::{COMMAND_VERSION, EntryContext};
 
 use super::commands::owner_change;
 use super::pool::{HOLDER, Pool, REWARD};
@@ -107,10 +108,7 @@ fn rows_move_funds_exactly_as_declared() {
     let accounts = |state: &MemoryState| LedgerView::new(state).accounts().unwrap();
     for (command, index) in crate::golden::recorded().iter().zip(1..) {
         let before = accounts(&state);
-        let mut overlay = Overlay::new(&state);
-        apply(&mut overlay, EntryContext { index, term: 1 }, command).unwrap();
-        let changes = overlay.into_changes();
-        state.commit(changes);
+        apply_entry(&mut state, EntryContext { index, term: 1 }, command).unwrap();
         let row = row_of(command.body.as_ref().unwrap());
         pool.effects.extend(observe(row, &before, &accounts(&state)));
     }

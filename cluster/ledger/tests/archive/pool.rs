@@ -6,6 +6,7 @@ use raftpool_base::time::DAY_MS;
 use raftpool_ledger::archive::{ARCHIVE_VERSION, ArchivedState, RECORDS_PER_STEP, Segment};
 use raftpool_ledger::coin::{CoinId, CoinState};
 use raftpool_ledger::series::Step;
+use raftpool_ledger::testing::{abandon_payout, orphan_block, reserve_payout, set_paused};
 use raftpool_ledger::view::{Block, BlockStatus, JournalQuery, LedgerView, SeriesQuery};
 
 pub use crate::incentives::pool::*;
@@ -84,12 +85,7 @@ impl Pool {
         self.ledger.apply_ok(record_block(hash, number.into(), share));
         self.ledger.apply_ok(match is_settled {
             true => settle_block(hash, 900_000_007, number.into()),
-            false => Body::OrphanBlock(OrphanBlock {
-                hash: hash.to_vec(),
-                reason: "test".into(),
-                keeps_weights: true,
-                is_manual: false,
-            }),
+            false => orphan_block(hash, "test"),
         });
         if is_settled {
             self.ledger.apply_ok(distribute_block(hash));
@@ -103,13 +99,7 @@ impl Pool {
             debit_atomic: 2_020,
             transfer_atomic: 2_000,
         };
-        self.ledger.apply_ok(Body::ReservePayout(ReservePayout {
-            payout_id,
-            nonce: payout_id,
-            payees: vec![payee("a"), payee("b")],
-            term: 1,
-            ..ReservePayout::default()
-        }));
+        self.ledger.apply_ok(reserve_payout(payout_id, vec![payee("a"), payee("b")]));
         self.ledger.apply_ok(Body::SignPayout(SignPayout {
             payout_id,
             tx_hash: vec![id; 32],
@@ -121,19 +111,9 @@ impl Pool {
         if is_confirmed {
             return self.ledger.apply_ok(confirm(id));
         }
-        let pause = |paused| {
-            Body::PausePayouts(PausePayouts {
-                paused,
-                reason: "test".into(),
-                ..PausePayouts::default()
-            })
-        };
+        let pause = |paused| set_paused(paused, "test");
         self.ledger.apply_ok(pause(true));
-        self.ledger.apply_ok(Body::AbandonPayout(AbandonPayout {
-            payout_id,
-            reason: "test".into(),
-            ..AbandonPayout::default()
-        }));
+        self.ledger.apply_ok(abandon_payout(payout_id, "test", false));
         self.ledger.apply_ok(pause(false));
     }
 

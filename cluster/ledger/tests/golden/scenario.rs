@@ -8,6 +8,8 @@ use raftpool_ledger::testing::{
     sample_share, settle_block,
 };
 
+use super::features;
+
 pub fn scenario() -> Vec<Body> {
     let mut scenario = [
         work(),
@@ -35,10 +37,10 @@ pub fn scenario() -> Vec<Body> {
     scenario.extend(import());
     scenario.push(Body::FinalizeVersion(FinalizeVersion { version: 8, reason: reason(), term: 1 }));
     scenario.extend(super::users::invitations());
-    scenario.extend(super::price::scenario());
+    scenario.extend(features::price());
     scenario.extend(operator_bans());
-    scenario.extend(super::pool_fees::scenario());
-    scenario.extend(super::branding::scenario());
+    scenario.extend(features::pool_fees());
+    scenario.extend(features::branding());
     scenario.push(Body::FinalizeVersion(FinalizeVersion { version: 9, reason: reason(), term: 1 }));
     scenario.push(add_coin(sample_coin(), sample_coin_settings()));
     scenario.push(Body::FinalizeVersion(FinalizeVersion {
@@ -52,14 +54,14 @@ pub fn scenario() -> Vec<Body> {
         ..sample_settings()
     }));
     scenario.extend(super::sales::scenario(&scenario));
-    scenario.extend(super::wallet_history::scenario());
-    scenario.extend(super::wallet_move::scenario());
-    scenario.extend(super::destinations::scenario());
-    scenario.extend(super::refunds::scenario());
-    scenario.extend(super::payees::scenario());
-    scenario.extend(super::approvals::scenario());
-    scenario.push(super::branding::second_coin_headline());
-    scenario.extend(super::node_invitations::scenario());
+    scenario.extend(features::wallet_history());
+    scenario.extend(features::wallet_move());
+    scenario.extend(features::destinations());
+    scenario.extend(features::refunds());
+    scenario.extend(features::payees());
+    scenario.extend(features::approvals());
+    scenario.push(features::second_coin_headline());
+    scenario.extend(features::node_invitations());
     scenario
 }
 

@@ -1,6 +1,7 @@
 //! Referral codes that arrive with a share.
 
 use raftpool_base::time::DAY_MS;
+use raftpool_ledger::testing::import_balance;
 use raftpool_ledger::version_needed;
 
 use super::pool::*;
@@ -47,15 +48,7 @@ fn code_in_first_share_earns_same_commission_as_signed_binding() {
 fn share_cannot_bind_a_code_to_a_known_address() {
     let mut ledger = referrers();
     ledger.mine("mined", 1);
-    ledger.apply_ok(Body::ImportBalances(ImportBalances {
-        balances: vec![OpeningBalance {
-            miner: "imported".into(),
-            amount_atomic: 700,
-            threshold_atomic: 0,
-        }],
-        reason: "test".into(),
-        is_undo: false,
-    }));
+    ledger.apply_ok(import_balance("imported", 700));
     let miners = ["mined", "imported", "payee", "earlier"];
     let mut shares = vec![share("earlier", "")];
     shares.extend(miners.map(|miner| share(miner, &name(1))));

@@ -4,6 +4,7 @@ pub use raftpool_ledger::incentives::{Credit, CreditPhase};
 
 use raftpool_base::time::DAY_MS;
 use raftpool_ledger::state::MemoryState;
+use raftpool_ledger::testing::{bind_referral_code, finalize_at};
 use raftpool_ledger::view::{Accounts, EntryKind};
 
 pub use crate::users::fixture::*;
@@ -80,11 +81,7 @@ impl TestLedger {
             coin: raftpool_ledger::coin::CoinId::DEFAULT,
         };
         ledger.apply_ok(set_incentives(None));
-        ledger.apply_ok(Body::FinalizeVersion(FinalizeVersion {
-            version,
-            reason: "test".into(),
-            term: 1,
-        }));
+        ledger.apply_ok(finalize_at(version, 1));
         ledger.apply_ok(move_funds(Account::Deposits, Account::Reserve, 1 << 46));
         ledger.apply_ok(set_incentives(rules));
         ledger
@@ -127,12 +124,7 @@ impl TestLedger {
     /// Opens an owner session and builds the command that binds the address to a user's referral
     /// code.
     pub fn binding(&mut self, miner: &str, user: u64) -> Body {
-        Body::ChangeByOwner(ChangeByOwner {
-            miner: miner.into(),
-            session_hash: self.sign(miner).owner_session_hash,
-            referral_code: name(user),
-            ..ChangeByOwner::default()
-        })
+        bind_referral_code(miner, &self.sign(miner).owner_session_hash, &name(user))
     }
 
     #[track_caller]

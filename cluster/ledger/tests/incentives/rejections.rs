@@ -3,6 +3,7 @@
 use raftpool_base::time::{DAY_MS, MINUTE_MS};
 use raftpool_ledger::coin::CoinParams;
 use raftpool_ledger::command::BonusPeriod::{Month, Week};
+use raftpool_ledger::testing::{bind_referral_code, move_miner_funds};
 use raftpool_ledger::version_needed;
 
 use super::pool::*;
@@ -102,14 +103,7 @@ fn codes_and_bindings_are_rejected_while_referrals_are_off() {
 #[test]
 fn only_its_owner_binds_an_address() {
     let mut ledger = referrers();
-    let with = |session_hash| {
-        Body::ChangeByOwner(ChangeByOwner {
-            miner: "a".into(),
-            session_hash,
-            referral_code: name(1),
-            ..ChangeByOwner::default()
-        })
-    };
+    let with = |session_hash: Vec<u8>| bind_referral_code("a", &session_hash, &name(1));
     ledger.apply_ok(follow_address(&name(2), "a"));
     for session in [hash("none"), ledger.sign("b").owner_session_hash, hash(&name(2))] {
         ledger.assert_rejected(with(session), Rejection::OwnerSessionExpired);
@@ -161,14 +155,7 @@ fn address_binds_within_30_days_of_accounts_first_share() {
 /// Moves one atomic unit. Moves to a miner's balance go to `idle`.
 fn move_one(from: Account, to: Account) -> Body {
     let miner = if to == Account::Mature { "idle" } else { "" };
-    Body::MoveFunds(MoveFunds {
-        from: from.into(),
-        to: to.into(),
-        miner: miner.into(),
-        amount_atomic: 1,
-        reason: "test".into(),
-        allows_debt: false,
-    })
+    move_miner_funds(from, to, miner, 1)
 }
 
 #[test]

@@ -124,8 +124,7 @@ impl Scenario {
         };
         let users = scenario.users.map(register);
         // The model implements the rules of this version.
-        let finalize =
-            Body::FinalizeVersion(FinalizeVersion { version: 3, reason: "test".into(), term: 1 });
+        let finalize = finalize_at(3, 1);
         for body in steps::prologue().into_iter().chain([finalize]).chain(users) {
             scenario.apply(body);
         }
@@ -382,12 +381,7 @@ impl Scenario {
     /// Opens an owner session for `miner` and returns its hash.
     fn sign(&mut self, miner: &str) -> Vec<u8> {
         let byte = self.unique_number() as u8;
-        self.apply(Body::OpenOwnerSession(OpenOwnerSession {
-            miner: miner.into(),
-            session_hash: vec![byte; 32],
-            challenge: vec![byte; 16],
-            expires_at_ms: self.now_ms + 60_000,
-        }));
+        self.apply(open_owner_session(miner, &[byte; 32], self.now_ms + 60_000));
         vec![byte; 32]
     }
 

@@ -3,16 +3,16 @@
 use proptest::prelude::*;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{
-    AbandonPayout, Account, ApprovePayout, BanWorker, BatchId, BeginAnew, Command, ConfirmPayout,
-    CreditShares, ExecutedSpend, FinalizeVersion, LiftBan, MakeToken, MoveFunds, OrphanBlock,
-    PaidTo, PausePayouts, Payee, PublishNetworkSample, ReconcilePayouts, RecordBlock, RejectPayout,
-    ReleasePayout, ReopenBlock, RequireToken, ReservePayout, RevokeToken, Settings, SettleBlock,
-    Share, SignPayout,
+    Account, ApprovePayout, BatchId, BeginAnew, Command, ConfirmPayout, CreditShares,
+    ExecutedSpend, LiftBan, MakeToken, OrphanBlock, PaidTo, PausePayouts, Payee,
+    PublishNetworkSample, ReconcilePayouts, RecordBlock, RejectPayout, ReleasePayout, ReopenBlock,
+    RequireToken, ReservePayout, RevokeToken, Settings, Share, SignPayout,
 };
 use raftpool_ledger::settings::pool_pays_network_fee;
 use raftpool_ledger::testing::{
-    change_settings, credit_shares, distribute_block, move_funds, record_block, sample_settings,
-    sample_share, settle_block,
+    abandon_payout, ban_worker, change_settings, credit_shares, distribute_block, finalize_at,
+    move_funds, move_miner_funds, record_block, sample_settings, sample_share, set_paused,
+    settle_block,
 };
 use raftpool_ledger::view::LedgerView;
 
@@ -108,11 +108,7 @@ impl PayoutStep {
             PayoutAction::Abandon if view.payouts_paused().unwrap().is_none() && self.tx == 2 => {
                 pause(true)
             }
-            PayoutAction::Abandon => Body::AbandonPayout(AbandonPayout {
-                payout_id,
-                reason: "test".into(),
-                keeps_nonce: self.tx == 1,
-            }),
+            PayoutAction::Abandon => abandon_payout(payout_id, "test", self.tx == 1),
             PayoutAction::Release => Body::ReleasePayout(ReleasePayout {
                 is_manual: false,
                 payout_id,
@@ -229,7 +225,7 @@ fn step() -> impl Strategy<Value = Step> {
         2 => owners::commands().prop_map(Step::Command),
         2 => (miner(), 0_u64..200_000_000).prop_map(|(miner, until_ms)| Step::Command(ban(miner, until_ms))),
         2 => miner().prop_map(|miner| Step::Command(lift(miner))),
-        1 => (0_u32..4, 1_u64..4).prop_map(|(version, term)| Step::Command(finalize(version, term))),
+        1 => (0_u32..4, 1_u64..4).prop_map(|(version, term)| Step::Command(finalize_at(version, term))),
         1 => (0_u32..4).prop_map(|version| Step::Command(begin_anew(version))),
         4 => any::<prop::sample::Index>().prop_map(|index| Step::Repeat(index.index(1_000))),
         1 => Just(Step::NewTerm),
@@ -303,12 +299,7 @@ fn block() -> impl Strategy<Value = Body> {
 }
 
 fn settle(name: u8, amount_atomic: u64) -> Body {
-    Body::SettleBlock(SettleBlock {
-        hash: vec![name; 32],
-        amount_atomic,
-        topoheight: 1,
-        ..SettleBlock::default()
-    })
+    settle_block([name; 32], amount_atomic, 1)
 }
 
 fn orphan(name: u8, keeps_weights: bool) -> Body {
@@ -393,19 +384,15 @@ fn token() -> impl Strategy<Value = Body> {
 }
 
 fn pause(paused: bool) -> Body {
-    Body::PausePayouts(PausePayouts { paused, reason: "test".into(), ..PausePayouts::default() })
+    set_paused(paused, "test")
 }
 
 fn ban(miner: String, until_ms: u64) -> Body {
-    Body::BanWorker(BanWorker { miner, worker: "w".into(), reason: "test".into(), until_ms })
+    ban_worker(&miner, "w", "test", until_ms)
 }
 
 fn lift(miner: String) -> Body {
     Body::LiftBan(LiftBan { miner, worker: "w".into(), reason: "test".into() })
-}
-
-fn finalize(version: u32, term: u64) -> Body {
-    Body::FinalizeVersion(FinalizeVersion { version, reason: "test".into(), term })
 }
 
 fn begin_anew(version: u32) -> Body {
@@ -451,14 +438,7 @@ fn funds() -> impl Strategy<Value = Body> {
             _ if name == 0 => "a".to_owned(),
             _ => String::new(),
         };
-        Body::MoveFunds(MoveFunds {
-            from: from.into(),
-            to: to.into(),
-            miner,
-            amount_atomic,
-            reason: "test".into(),
-            allows_debt: false,
-        })
+        move_miner_funds(from, to, &miner, amount_atomic)
     })
 }
 

@@ -7,10 +7,12 @@ use std::fmt::Write;
 use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{
-    AddressProof, BonusPeriod, BonusRules, ChangeByOwner, CredentialKind, CreditMiners, FeeTier,
-    Incentives, OpenOwnerSession, SetReferrer,
+    AddressProof, BonusPeriod, BonusRules, CredentialKind, CreditMiners, FeeTier, Incentives,
+    SetReferrer,
 };
-use raftpool_ledger::testing::{as_user, follow_address, log_in, register_user};
+use raftpool_ledger::testing::{
+    as_user, bind_referral_code, follow_address, log_in, open_owner_session, register_user,
+};
 use raftpool_ledger::view::LedgerView;
 
 use super::{Interpreter, Result, ScriptArgs, hash, number};
@@ -33,12 +35,7 @@ impl Interpreter {
             register_user(user, &code, &code),
             log_in(user, CredentialKind::Session, &session),
             follow_address(&session, &miner),
-            Body::OpenOwnerSession(OpenOwnerSession {
-                miner: miner.clone(),
-                session_hash: hash(&session),
-                challenge: hash(&session)[..16].to_vec(),
-                expires_at_ms: self.now_ms + 1,
-            }),
+            open_owner_session(&miner, &hash(&session), self.now_ms + 1),
         ] {
             self.apply(verb, body);
         }
@@ -51,12 +48,7 @@ impl Interpreter {
             "referrer" => {
                 as_user(&session, Change::SetReferrer(SetReferrer { code, payee: miner }))
             }
-            _ => Body::ChangeByOwner(ChangeByOwner {
-                miner,
-                session_hash: hash(&session),
-                referral_code: code,
-                ..ChangeByOwner::default()
-            }),
+            _ => bind_referral_code(&miner, &hash(&session), &code),
         })
     }
 }

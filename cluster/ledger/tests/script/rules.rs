@@ -2,9 +2,10 @@
 
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{
-    AbandonPayout, ApprovePayout, ExecutedSpend, HoldAddress, NetworkFeePayer, PaidTo,
-    ReconcilePayouts, RejectPayout, SetMinerPreferences, Settings,
+    ApprovePayout, ExecutedSpend, HoldAddress, NetworkFeePayer, PaidTo, ReconcilePayouts,
+    RejectPayout, SetMinerPreferences, Settings,
 };
+use raftpool_ledger::testing::abandon_payout;
 
 use super::{Result, ScriptArgs, number};
 
@@ -21,11 +22,7 @@ fn build(verb: &str, args: &ScriptArgs<'_>) -> Result<Body> {
     Ok(match verb {
         "approve" => Body::ApprovePayout(ApprovePayout { payout_id, reason }),
         "reject" => Body::RejectPayout(RejectPayout { payout_id, reason }),
-        "abandon" => Body::AbandonPayout(AbandonPayout {
-            payout_id,
-            reason,
-            keeps_nonce: args.number("keeps", 0)? > 0,
-        }),
+        "abandon" => abandon_payout(payout_id, &reason, args.number("keeps", 0)? > 0),
         // Takes a transaction name and payees, or no positional arguments if there is no spend to
         // record.
         "reconcile" => Body::ReconcilePayouts(ReconcilePayouts {

@@ -1,6 +1,7 @@
 //! Tests that two approvals require two people, and of other restrictions on operators.
 
 use raftpool_base::time::{DAY_MS, HOUR_MS};
+use raftpool_ledger::testing::move_funds;
 use raftpool_ledger::users::DELAY_MS;
 
 use super::fixture::*;
@@ -87,13 +88,7 @@ fn fee_withdrawal_makes_the_approval_threshold_cumulative() {
     let mut ledger = with_operators(8, 3_000);
     for (from, to) in [(Account::Deposits, Account::Reserve), (Account::Reserve, Account::FeesPps)]
     {
-        ledger.apply_ok(Body::MoveFunds(MoveFunds {
-            from: from.into(),
-            to: to.into(),
-            amount_atomic: 1,
-            reason: "test".into(),
-            ..MoveFunds::default()
-        }));
+        ledger.apply_ok(move_funds(from, to, 1));
     }
     let withdrawal = Body::WithdrawFees(WithdrawFees {
         miner: "ann".into(),

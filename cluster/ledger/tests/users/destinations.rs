@@ -12,21 +12,12 @@ use raftpool_ledger::users::DELAY_MS;
 use raftpool_ledger::{ACCESS_VERSION, version_needed};
 
 use super::fixture::*;
-use super::sales::credit;
+use super::sales::pending_in;
 
 /// Returns a ledger in which account 1 owns `a`, which has 15 coins at 1 USD each. Session `t` has
 /// just set destination 7.
 fn requested(version: u32) -> TestLedger {
-    let mut ledger = TestLedger::established(version);
-    ledger.apply_ok(change_settings(Settings {
-        gateway: Some(sample_gateway().into()),
-        ..sample_settings()
-    }));
-    ledger.apply_ok(credit("a", 1_500_000_000));
-    ledger.apply_ok(sample_price("USD", 1_000_000_000, ledger.now_ms));
-    ledger.log_in("t");
-    ledger.apply_ok(sample_destination("t", "a", Paypal, 7));
-    ledger
+    pending_in(version, sample_settings())
 }
 
 /// Like `requested`, but with the destination in effect and a fresh session `u`.

@@ -11,10 +11,10 @@ pub use raftpool_ledger::{Outcome, Rejection};
 
 use raftpool_base::time::{DAY_MS, MINUTE_MS};
 use raftpool_ledger::coin::CoinId;
-use raftpool_ledger::state::{MemoryState, Overlay};
+use raftpool_ledger::state::MemoryState;
 use raftpool_ledger::users::credential_hash;
 use raftpool_ledger::view::{LedgerView, User};
-use raftpool_ledger::{EntryContext, apply, compose, verify};
+use raftpool_ledger::{EntryContext, compose, verify};
 
 #[derive(Clone)]
 pub struct TestLedger {
@@ -50,11 +50,7 @@ impl TestLedger {
     /// Like `new`, but finalized at the given command version.
     pub fn of_version(version: u32) -> Self {
         let mut ledger = Self::before_version_3();
-        ledger.apply_ok(Body::FinalizeVersion(FinalizeVersion {
-            version,
-            reason: "test".into(),
-            term: 1,
-        }));
+        ledger.apply_ok(finalize_at(version, 1));
         ledger.apply_ok(register_user(1, "farm", "s"));
         ledger.apply_ok(follow_address("s", "a"));
         ledger
@@ -135,13 +131,9 @@ impl TestLedger {
     pub fn run(&mut self, body: Body) -> Outcome {
         self.index += 1;
         let entry = EntryContext { index: self.index, term: 1 };
-        let mut overlay = Overlay::new(&self.state);
         let command =
             Command { coin: self.coin.field(), ..compose(&self.author, self.now_ms, body) };
-        let outcome = apply(&mut overlay, entry, &command).unwrap();
-        let changes = overlay.into_changes();
-        self.state.commit(changes);
-        outcome
+        apply_entry(&mut self.state, entry, &command).unwrap()
     }
 
     #[track_caller]
@@ -221,12 +213,7 @@ impl TestLedger {
     /// Opens an owner session, as a wallet signature would, and returns the proof of ownership.
     pub fn sign(&mut self, miner: &str) -> AddressProof {
         let session = hash(&self.index.to_string());
-        self.apply_ok(Body::OpenOwnerSession(OpenOwnerSession {
-            miner: miner.into(),
-            session_hash: session.clone(),
-            challenge: session[..16].to_vec(),
-            expires_at_ms: self.now_ms + MINUTE_MS,
-        }));
+        self.apply_ok(open_owner_session(miner, &session, self.now_ms + MINUTE_MS));
         AddressProof { miner: miner.into(), owner_session_hash: session }
     }
 
@@ -242,14 +229,7 @@ impl TestLedger {
         self.apply_ok(record_block(block, payout_id, share));
         self.apply_ok(settle_block(block, 10_000, payout_id));
         let payee = Payee { address: "a".into(), debit_atomic: 2_000, transfer_atomic: 1_990 };
-        self.apply_ok(Body::ReservePayout(ReservePayout {
-            payout_id,
-            nonce: payout_id,
-            payees: vec![payee],
-            term: 1,
-            pool_fee_budget_atomic: 0,
-            ..ReservePayout::default()
-        }));
+        self.apply_ok(reserve_payout(payout_id, vec![payee]));
     }
 
     /// Sweeps until nothing is due, and returns the number of steps.

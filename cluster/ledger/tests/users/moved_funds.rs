@@ -5,6 +5,7 @@ use raftpool_base::time::DAY_MS;
 use raftpool_ledger::ACCESS_VERSION;
 use raftpool_ledger::command::Account::{Bonus, Deposits, FeesPplns, Mature};
 use raftpool_ledger::sales::awaits_approval;
+use raftpool_ledger::testing::{move_miner_funds, report_block, reserve_payout, sample_payee};
 use raftpool_ledger::users::DELAY_MS;
 
 use super::fixture::*;
@@ -74,18 +75,11 @@ pub fn sell_through_paypal(pool: &mut TestLedger) {
 pub fn reserve(pool: &mut TestLedger, miner: &str, debit_atomic: u64) -> (u64, bool) {
     let is_free = |id: &u64| pool.view().payout(*id).unwrap().is_none();
     let payout_id = (1..1_000).find(is_free).unwrap();
-    let payees =
-        vec![Payee { address: miner.into(), debit_atomic, transfer_atomic: debit_atomic - FEE }];
+    let payees = vec![sample_payee(miner, debit_atomic, debit_atomic - FEE)];
     let settings = pool.view().settings().unwrap().unwrap();
     let view = pool.view();
     let simulated = view.payout_needs_approval(&settings, &payees, pool.now_ms);
-    pool.apply_ok(Body::ReservePayout(ReservePayout {
-        payout_id,
-        nonce: payout_id,
-        payees,
-        term: 1,
-        ..ReservePayout::default()
-    }));
+    pool.apply_ok(reserve_payout(payout_id, payees));
     let payout = pool.view().payout(payout_id).unwrap().unwrap();
     assert_eq!(payout.awaits_approval(), simulated.unwrap());
     (payout_id, payout.awaits_approval())
@@ -142,19 +136,8 @@ fn unapproved_payouts(pool: &mut TestLedger, miner: &str, max: usize) -> usize {
     (0..max).filter(|_| is_paid(pool, miner, LIMIT)).count()
 }
 
-fn transfer(from: Account, to: Account, miner: &str, amount_atomic: u64) -> Body {
-    Body::MoveFunds(MoveFunds {
-        from: from.into(),
-        to: to.into(),
-        miner: miner.into(),
-        amount_atomic,
-        reason: "test".into(),
-        allows_debt: false,
-    })
-}
-
 fn take_from_b(pool: &mut TestLedger, to: Account) {
-    by_owner(pool, transfer(Mature, to, "b", 160 * COIN));
+    by_owner(pool, move_miner_funds(Mature, to, "b", 160 * COIN));
 }
 
 fn reverse(index: u64) -> Body {
@@ -169,7 +152,7 @@ fn splitting_moved_funds_pays_at_most_the_limit_per_day() {
         take_from_b(&mut pool, FeesPplns);
         let mut left = Vec::from_iter((0..16).map(|number| format!("own{number}")));
         for address in &left {
-            by_owner(&mut pool, transfer(FeesPplns, Mature, address, LIMIT));
+            by_owner(&mut pool, move_miner_funds(FeesPplns, Mature, address, LIMIT));
         }
         [30 * DAY_MS, DAY_MS - 1, 1].map(|wait_ms| {
             pool.advance(wait_ms);
@@ -205,17 +188,12 @@ fn sales_and_payouts_of_withdrawn_fees_share_the_limit() {
 fn a_reversed_debit_and_an_adopted_block_are_moved_funds() {
     let credits: [fn(&mut TestLedger); 2] = [
         |pool| {
-            pool.apply_ok(transfer(Mature, FeesPplns, "b", 160 * COIN));
+            pool.apply_ok(move_miner_funds(Mature, FeesPplns, "b", 160 * COIN));
             let reversal = reverse(pool.index);
             by_owner(pool, reversal);
         },
         |pool| {
-            pool.apply_ok(Body::ReportBlock(ReportBlock {
-                hash: vec![7; 32],
-                height: 800,
-                topoheight: 800,
-                amount_atomic: 50 * COIN,
-            }));
+            pool.apply_ok(report_block([7; 32], 800, 800, 50 * COIN));
             let adoption = AdoptBlock {
                 hash: vec![7; 32],
                 scheme: Scheme::Solo.into(),
@@ -265,7 +243,7 @@ fn fee_recipients_inherit_their_share_of_moved_funds() {
         };
         let mut pool = with_operators(version, settings);
         pool.apply_ok(credit("c", 160 * COIN));
-        pool.apply_ok(transfer(Mature, FeesPplns, "c", 160 * COIN));
+        pool.apply_ok(move_miner_funds(Mature, FeesPplns, "c", 160 * COIN));
         take_from_b(&mut pool, FeesPplns);
         pool.advance(DAY_MS);
         pool.apply_ok(Body::PayFeeRecipients(PayFeeRecipients {}));
@@ -308,7 +286,7 @@ fn bonus_funded_or_narrowed_by_an_owner_counts_as_moved_funds() {
 fn delaying_a_payout_or_crediting_during_one_gains_nothing() {
     let mut pool = with_operators(ACCESS_VERSION, two_approvals());
     let (earned, _) = reserve(&mut pool, "b", LIMIT);
-    by_owner(&mut pool, transfer(Deposits, Mature, "b", 2 * LIMIT));
+    by_owner(&mut pool, move_miner_funds(Deposits, Mature, "b", 2 * LIMIT));
     send(&mut pool, earned);
     pool.advance(DAY_MS);
     let (delayed, needs_approval) = reserve(&mut pool, "b", LIMIT);
@@ -322,8 +300,8 @@ fn delaying_a_payout_or_crediting_during_one_gains_nothing() {
 fn earnings_are_exempt_and_approval_does_not_reset_the_limit() {
     let mut pool = with_operators(ACCESS_VERSION, two_approvals());
     pool.apply_ok(credit("c", 2 * LIMIT));
-    by_owner(&mut pool, transfer(Deposits, Mature, "c", LIMIT));
-    by_owner(&mut pool, transfer(Deposits, Mature, "own", 2 * LIMIT));
+    by_owner(&mut pool, move_miner_funds(Deposits, Mature, "c", LIMIT));
+    by_owner(&mut pool, move_miner_funds(Deposits, Mature, "own", 2 * LIMIT));
     pool.advance(DAY_MS);
     assert_eq!(unapproved_payouts(&mut pool, "own", 2), 1);
     assert_eq!(unapproved_payouts(&mut pool, "b", 3), 3);
@@ -341,10 +319,10 @@ fn earnings_are_exempt_and_approval_does_not_reset_the_limit() {
 #[test]
 fn small_reversed_and_cancelled_corrections_need_no_approval() {
     let mut pool = with_operators(ACCESS_VERSION, two_approvals());
-    by_owner(&mut pool, transfer(Deposits, Mature, "b", 100 * COIN));
+    by_owner(&mut pool, move_miner_funds(Deposits, Mature, "b", 100 * COIN));
     let reversal = reverse(pool.index);
     by_owner(&mut pool, reversal);
-    by_owner(&mut pool, transfer(Deposits, Mature, "b", 6 * COIN));
+    by_owner(&mut pool, move_miner_funds(Deposits, Mature, "b", 6 * COIN));
     pool.advance(DAY_MS);
     let (payout_id, _) = reserve(&mut pool, "b", LIMIT);
     cancel(&mut pool, payout_id);
@@ -356,7 +334,7 @@ fn moves_via_admin_socket_or_with_one_approval_are_not_tracked() {
     let mut pool = with_operators(ACCESS_VERSION, two_approvals());
     assert_eq!(unapproved_payouts(&mut pool, "b", 3), 3);
     pool.apply_ok(change_settings(Settings { payout_two_approvals: false, ..two_approvals() }));
-    by_owner(&mut pool, transfer(Deposits, Mature, "c", 3 * LIMIT));
+    by_owner(&mut pool, move_miner_funds(Deposits, Mature, "c", 3 * LIMIT));
     pool.apply_ok(change_settings(two_approvals()));
     pool.advance(DAY_MS);
     assert_eq!(unapproved_payouts(&mut pool, "c", 3), 3);
@@ -368,7 +346,7 @@ fn a_miner_is_notified_of_a_debit_and_of_a_reversed_credit() {
         let mut pool = with_operators(version, two_approvals());
         pool.apply_ok(credit("a", 5 * COIN));
         let reversal = reverse(pool.index);
-        by_owner(&mut pool, transfer(Mature, FeesPplns, "a", 2 * COIN));
+        by_owner(&mut pool, move_miner_funds(Mature, FeesPplns, "a", 2 * COIN));
         pool.apply_ok(credit("a", 2 * COIN));
         pool.apply_ok(reversal);
         pool.sweep();

@@ -6,6 +6,7 @@ use prost::Message;
 use raftpool_base::time::{DAY_MS, HOUR_MS, MINUTE_MS};
 use raftpool_ledger::command_name;
 use raftpool_ledger::operators::{ROLES, by_operator_if_unchanged, role_name};
+use raftpool_ledger::testing::ban_worker;
 use raftpool_ledger::view;
 
 use super::fixture::*;
@@ -144,13 +145,7 @@ fn panel_requires_panel_session_recent_proof_and_matching_author() {
 #[test]
 fn operator_actions_are_audited_with_name_and_sanitized_reason() {
     let mut ledger = with_operators();
-    let ban = BanWorker {
-        miner: "a".into(),
-        worker: "w".into(),
-        reason: "two\nlines".into(),
-        until_ms: 2 * DAY_MS,
-    };
-    act(&mut ledger, "support", Body::BanWorker(ban));
+    act(&mut ledger, "support", ban_worker("a", "w", "two\nlines", 2 * DAY_MS));
     act(&mut ledger, "owner", set_role(1, Role::Viewer));
     ledger.assert_invalid(
         as_operator("owner", Body::PausePayouts(PausePayouts::default())),

@@ -3,6 +3,7 @@
 use prost::Message;
 use raftpool_base::time::{DAY_MS, HOUR_MS, MINUTE_MS};
 use raftpool_ledger::notifications::NOTIFICATIONS_MAX;
+use raftpool_ledger::testing::{abandon_payout, set_paused};
 
 use super::fixture::*;
 
@@ -69,12 +70,8 @@ fn failures_holds_and_thresholds_are_notified_only_on_change() {
         assert_eq!(ledger.sweep(), 0);
     }
     signed.apply_ok(sign_payout(1));
-    signed.apply_ok(Body::PausePayouts(PausePayouts { paused: true, ..PausePayouts::default() }));
-    signed.apply_ok(Body::AbandonPayout(AbandonPayout {
-        payout_id: 1,
-        reason: reason(),
-        keeps_nonce: false,
-    }));
+    signed.apply_ok(set_paused(true, ""));
+    signed.apply_ok(abandon_payout(1, &reason(), false));
     assert_eq!(send(&mut signed, Delivery::Sent), [NoticeKind::PayoutFailed]);
 }
 

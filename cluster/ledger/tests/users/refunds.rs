@@ -4,9 +4,10 @@ use raftpool_base::time::DAY_MS;
 use raftpool_ledger::ACCESS_VERSION;
 use raftpool_ledger::command::SaleState as State;
 use raftpool_ledger::sales::{SALES_VERSION, Sale};
+use raftpool_ledger::testing::move_miner_funds;
 
 use super::fixture::*;
-use super::sales::credit;
+use super::sales::pending_in;
 
 const COIN: u64 = 100_000_000;
 /// The proceeds of 15 coins at 1 USD each, after the spread and the fee.
@@ -14,15 +15,7 @@ const NET_MINOR: u64 = 1_431;
 
 /// Returns a ledger in which sale 1 holds the 15 coins of `a` and its first attempt is committed.
 fn sending(version: u32) -> TestLedger {
-    let mut ledger = TestLedger::established(version);
-    ledger.apply_ok(change_settings(Settings {
-        gateway: Some(sample_gateway().into()),
-        ..sample_settings()
-    }));
-    ledger.apply_ok(credit("a", 15 * COIN));
-    ledger.apply_ok(sample_price("USD", 1_000_000_000, ledger.now_ms));
-    ledger.log_in("t");
-    ledger.apply_ok(sample_destination("t", "a", Provider::Paypal, 7));
+    let mut ledger = pending_in(version, sample_settings());
     if version >= ACCESS_VERSION {
         ledger.apply_ok(sign_destination("a", 7));
     }
@@ -50,14 +43,7 @@ fn balance_and_uncovered(ledger: &TestLedger) -> (u64, u128) {
 }
 
 fn withdraw_bought(ledger: &mut TestLedger) {
-    ledger.apply_ok(Body::MoveFunds(MoveFunds {
-        from: Account::Bought.into(),
-        to: Account::Mature.into(),
-        miner: "operator".into(),
-        amount_atomic: 15 * COIN,
-        reason: "test".into(),
-        allows_debt: false,
-    }));
+    ledger.apply_ok(move_miner_funds(Account::Bought, Account::Mature, "operator", 15 * COIN));
 }
 
 #[test]

@@ -2,6 +2,7 @@
 
 use prost::encoding::encode_varint;
 use raftpool_base::time::{DAY_MS, HOUR_MS, MINUTE_MS};
+use raftpool_ledger::testing::ban_worker;
 
 use super::fixture::*;
 
@@ -53,12 +54,7 @@ fn ledger_in_future() -> TestLedger {
     ledger.apply_ok(log_in(1, CredentialKind::Session, "future"));
     ledger.reserve(1);
     ledger.sign("a");
-    ledger.apply_ok(Body::BanWorker(BanWorker {
-        miner: "b".into(),
-        worker: "w".into(),
-        reason: "test".into(),
-        until_ms: FUTURE_MS + HOUR_MS,
-    }));
+    ledger.apply_ok(ban_worker("b", "w", "test", FUTURE_MS + HOUR_MS));
     ledger.sweep();
     ledger.now_ms = NOW_MS + MINUTE_MS;
     ledger

@@ -5,6 +5,7 @@ use raftpool_base::time::{DAY_MS, HOUR_MS, MINUTE_MS};
 use raftpool_ledger::command::Provider::{Paypal, Stripe};
 use raftpool_ledger::command::SaleState as State;
 use raftpool_ledger::sales::{SALES_VERSION, Sale, SaleBlocker, SaleStep, awaits_approval};
+use raftpool_ledger::testing::{move_miner_funds, set_paused};
 use raftpool_ledger::users::DELAY_MS;
 
 use super::fixture::*;
@@ -12,14 +13,7 @@ use super::fixture::*;
 const COIN: u64 = 100_000_000;
 
 pub fn credit(miner: &str, amount_atomic: u64) -> Body {
-    Body::MoveFunds(MoveFunds {
-        from: Account::Deposits.into(),
-        to: Account::Mature.into(),
-        miner: miner.into(),
-        amount_atomic,
-        reason: "test".into(),
-        allows_debt: false,
-    })
+    move_miner_funds(Account::Deposits, Account::Mature, miner, amount_atomic)
 }
 
 /// Returns a ledger in which `a` has 15 coins at 1 USD each and a pending destination, set by
@@ -28,7 +22,7 @@ fn pending(settings: Settings) -> TestLedger {
     pending_in(raftpool_ledger::COMMAND_VERSION, settings)
 }
 
-fn pending_in(version: u32, settings: Settings) -> TestLedger {
+pub fn pending_in(version: u32, settings: Settings) -> TestLedger {
     let mut ledger = TestLedger::established(version);
     ledger
         .apply_ok(change_settings(Settings { gateway: Some(sample_gateway().into()), ..settings }));
@@ -76,7 +70,7 @@ fn sell(ledger: &mut TestLedger, id: u64, result: SaleResult) {
 }
 
 fn resume_payouts() -> Body {
-    Body::PausePayouts(PausePayouts { reason: "test".into(), ..PausePayouts::default() })
+    set_paused(false, "test")
 }
 
 fn restore(ledger: &mut TestLedger) {
@@ -313,14 +307,7 @@ fn older_backup() -> TestLedger {
 }
 
 fn withdraw_bought(amount_atomic: u64) -> Body {
-    Body::MoveFunds(MoveFunds {
-        from: Account::Bought.into(),
-        to: Account::Mature.into(),
-        miner: "operator".into(),
-        amount_atomic,
-        reason: "test".into(),
-        allows_debt: false,
-    })
+    move_miner_funds(Account::Bought, Account::Mature, "operator", amount_atomic)
 }
 
 fn pause_until_reconciled(ledger: &mut TestLedger) {

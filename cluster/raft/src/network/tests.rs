@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use openraft::raft::VoteRequest;
 use raftpool_store::{Checkpoint, Vote};
-use raftpool_testkit::eventually_async;
+use raftpool_testkit::{assert_contains, eventually_async};
 use tokio::io::AsyncReadExt;
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
@@ -22,7 +22,7 @@ use super::envelope::Caller;
 use super::{ANY_NODE, PeerClient, PeerRpcError, Purpose, convert, envelope, peer, service};
 use crate::Identity;
 use crate::certificates::{PeerCertificate, PeerName};
-use crate::testing::{CLUSTER, assert_contains, identity};
+use crate::testing::{CLUSTER, identity};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn peer_with_a_cluster_certificate_is_served() {

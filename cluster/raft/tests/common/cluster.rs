@@ -15,7 +15,7 @@ use raftpool_raft::{
     CertificateAuthority, ChangeError, Identity, LogPolicy, PeerSettings, RaftNode, RaftNodeConfig,
     RaftNodeError, Timing,
 };
-use raftpool_testkit::eventually_async;
+use raftpool_testkit::{eventually_async, free_address};
 use tempfile::TempDir;
 
 use super::network::Network;
@@ -192,7 +192,7 @@ impl Nodes {
         );
         config.timing.election_timeout_ms = ELECTION_TIMEOUT_MS;
         config.peers = Some(PeerSettings {
-            listen: self.addresses.get(&id).copied().unwrap_or_else(reserved_address),
+            listen: self.addresses.get(&id).copied().unwrap_or_else(free_address),
             address: match self.advertised_addresses.get(&id) {
                 Some(front) => front.clone(),
                 None => "localhost:0".to_owned(),
@@ -321,15 +321,4 @@ pub async fn propose_with_retry(node: &RaftNode, command: &Command) -> Committed
         }
     };
     tokio::time::timeout(DEADLINE, proposed).await.unwrap()
-}
-
-/// Returns a loopback address that no other test can take while its node is stopped. The socket
-/// stays bound without listening, and `SO_REUSEADDR` lets the node listen on the same address.
-pub fn reserved_address() -> SocketAddr {
-    let socket = tokio::net::TcpSocket::new_v4().unwrap();
-    socket.set_reuseaddr(true).unwrap();
-    socket.bind(SocketAddr::from(([127, 0, 0, 1], 0))).unwrap();
-    let address = socket.local_addr().unwrap();
-    std::mem::forget(socket);
-    address
 }

@@ -6,8 +6,9 @@ use std::sync::Arc;
 use anyhow::{Context, ensure};
 use raftpool_base::time::MINUTE_MS;
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{FinalizeVersion, MakeToken, PausePayouts};
+use raftpool_ledger::command::{FinalizeVersion, MakeToken};
 use raftpool_ledger::compose;
+use raftpool_ledger::testing::set_paused;
 use raftpool_testkit::ClusterHooks;
 use reqwest::Method;
 use serde_json::{Value, json};
@@ -29,8 +30,7 @@ fn finalize(pool: &TestPool) -> anyhow::Result<()> {
 
 /// Advances the ledger time without advancing the node's clock.
 fn advance_ledger_time(pool: &TestPool, since_ms: u64) -> anyhow::Result<()> {
-    let pause = PausePayouts { reason: "time goes by".into(), ..PausePayouts::default() };
-    let command = compose("test", NOW_MS + since_ms, Body::PausePayouts(pause));
+    let command = compose("test", NOW_MS + since_ms, set_paused(false, "time goes by"));
     pool.cluster.propose_now(command)?;
     Ok(())
 }

@@ -2,7 +2,6 @@
 
 mod addresses;
 mod authorization;
-mod factors;
 mod lifecycle;
 mod passkeys;
 mod reset;

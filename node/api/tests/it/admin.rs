@@ -6,9 +6,9 @@ use anyhow::{Context, ensure};
 use raftpool_api::dto::admin::AdminSettings;
 use raftpool_api::{AdminError, AdminServer};
 use raftpool_ledger::cluster::Leadership;
+use raftpool_ledger::command::ReservePayout;
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{Payee, ReservePayout};
-use raftpool_ledger::testing::Fault;
+use raftpool_ledger::testing::{Fault, sample_payee};
 use raftpool_ledger::view::LedgerView;
 use reqwest::Method;
 use serde_json::{Value, json};
@@ -42,7 +42,7 @@ impl TestAdmin {
         status: u16,
     ) -> anyhow::Result<Value> {
         let before = self.settings_and_pause()?;
-        let (found, response) = self.socket.request(Method::POST, path, Some(body)).await?;
+        let (found, response) = self.socket.try_post(path, body).await?;
         ensure!(found == status, "{path} {body}: {found} {response}");
         ensure!(before == self.settings_and_pause()?, "{path}: changed though refused");
         Ok(response)
@@ -69,11 +69,7 @@ fn reserve(pool: &TestPool) -> anyhow::Result<()> {
     pool.propose(Body::ReservePayout(ReservePayout {
         payout_id: 1,
         nonce: 0,
-        payees: vec![Payee {
-            address: ALICE.into(),
-            debit_atomic: 100_000,
-            transfer_atomic: 99_000,
-        }],
+        payees: vec![sample_payee(ALICE, 100_000, 99_000)],
         term: 1,
         pool_fee_budget_atomic: 0,
         ..ReservePayout::default()
@@ -314,7 +310,7 @@ async fn unconfirmed_change_reports_whether_it_may_take_effect() -> anyhow::Resu
         );
     }
     admin.pool.cluster.fail_next(1, Fault::UnknownApplied);
-    let (status, _) = admin.socket.request(Method::POST, pause, Some(&request("y"))).await?;
+    let (status, _) = admin.socket.try_post(pause, &request("y")).await?;
     assert_eq!(status, 504);
     let shown = admin.socket.get("/admin/v1/status").await?;
     assert_eq!(shown["payouts_paused_reason"], json!("y"));

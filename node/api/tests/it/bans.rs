@@ -7,33 +7,22 @@ use raftpool_api::control::Connections;
 use raftpool_api::dto::ban::NodeBan;
 use raftpool_api::dto::miner_admin::WorkerSource;
 use raftpool_ledger::Outcome;
-use raftpool_ledger::command::{BanWorker, command::Body};
+use raftpool_ledger::testing::ban_worker;
 use raftpool_ledger::view::LedgerView;
 use reqwest::Method;
 use serde_json::{Value, json};
 
-use crate::socket::{AdminSocket, by_otto};
-use crate::support::{ALICE, BOB, NOW_MS, TestPool};
-
-struct TestAdmin {
-    pool: TestPool,
-    socket: AdminSocket,
-}
+use crate::socket::{TestAdmin, by_otto};
+use crate::support::{ALICE, BOB, NOW_MS};
 
 impl TestAdmin {
-    async fn start() -> anyhow::Result<Self> {
-        let pool = TestPool::filled().await?;
-        let socket = AdminSocket::over(&pool.cluster).await?;
-        Ok(Self { pool, socket })
-    }
-
     async fn list(&self, query: &str) -> anyhow::Result<Value> {
         self.socket.get(&format!("/admin/v1/bans{query}")).await
     }
 
     async fn lift(&self, body: &Value) -> anyhow::Result<(u16, Value)> {
         let path = "/admin/v1/bans/lift";
-        self.socket.request(Method::POST, path, Some(body)).await
+        self.socket.try_post(path, body).await
     }
 
     /// Creates a ban, which lasts one minute unless the body has a duration.
@@ -42,16 +31,16 @@ impl TestAdmin {
             body["duration_ms"] = json!(60_000);
         }
         let path = "/admin/v1/bans";
-        self.socket.request(Method::POST, path, Some(&by_otto(body))).await
+        self.socket.try_post(path, &by_otto(body)).await
     }
 
     fn ban(&self, miner: &str, worker: &str) -> anyhow::Result<()> {
-        let outcome = self.pool.propose(Body::BanWorker(BanWorker {
-            miner: miner.into(),
-            worker: worker.into(),
-            reason: "41 of its 50 shares were bad".into(),
-            until_ms: NOW_MS + 600_000,
-        }))?;
+        let outcome = self.pool.propose(ban_worker(
+            miner,
+            worker,
+            "41 of its 50 shares were bad",
+            NOW_MS + 600_000,
+        ))?;
         ensure!(outcome == Outcome::Done, "{outcome:?}");
         Ok(())
     }

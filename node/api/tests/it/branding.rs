@@ -3,27 +3,18 @@
 use anyhow::Context;
 use raftpool_api::dto::branding::encode_logo;
 use raftpool_ledger::branding::LOGO_BYTES_MAX;
-use raftpool_ledger::testing::finalize_version;
-use reqwest::Method;
 use serde_json::{Value, json};
 
 use crate::contract::check_response;
-use crate::socket::{AdminSocket, by_otto};
+use crate::socket::{AdminSocket, by_otto, finalized};
 use crate::support::TestPool;
 
 const ADMIN: &str = "/admin/v1/branding";
 const PUBLIC: &str = "/api/v1/branding";
 
-async fn start() -> anyhow::Result<(TestPool, AdminSocket)> {
-    let pool = TestPool::filled().await?;
-    pool.propose(finalize_version(1))?;
-    let socket = AdminSocket::over(&pool.cluster).await?;
-    Ok((pool, socket))
-}
-
 #[tokio::test]
 async fn the_configured_name_applies_unless_the_branding_has_one() -> anyhow::Result<()> {
-    let (pool, socket) = start().await?;
+    let (pool, socket) = finalized().await?;
     for (input, expected) in [("", "Test pool"), (" Acme ", "Acme"), (" ", "Test pool")] {
         socket.post(ADMIN, &by_otto(json!({"name": input}))).await?;
         assert_eq!(pool.json(PUBLIC).await?["name"], expected);
@@ -38,7 +29,7 @@ async fn the_configured_name_applies_unless_the_branding_has_one() -> anyhow::Re
 /// P9: an operator's text never becomes markup.
 #[tokio::test]
 async fn markup_in_the_branding_stays_text_in_the_page() -> anyhow::Result<()> {
-    let (pool, socket) = start().await?;
+    let (pool, socket) = finalized().await?;
     let before = pool.get("/").await?;
     let tag = before.headers()["etag"].to_str()?.to_owned();
     let text = "</title></script><!--<b>&amp;";
@@ -56,7 +47,7 @@ async fn markup_in_the_branding_stays_text_in_the_page() -> anyhow::Result<()> {
 
 #[tokio::test]
 async fn branding_input_is_normalized() -> anyhow::Result<()> {
-    let (pool, socket) = start().await?;
+    let (pool, socket) = finalized().await?;
     let links = ["chat.example/@acme", "help@acme.example", " HTTPS://a.example/B "];
     let change = json!({
         "accent_colour": " 03C",
@@ -77,14 +68,14 @@ async fn branding_input_is_normalized() -> anyhow::Result<()> {
     assert_eq!(terms["lines"], json!(["One.", "", " Two."]));
 
     let link = json!({"links": [{"label": "a", "url": "JavaScript:alert(1)"}]});
-    let (status, problem) = socket.request(Method::POST, ADMIN, Some(&by_otto(link))).await?;
+    let (status, problem) = socket.try_post(ADMIN, &by_otto(link)).await?;
     assert_eq!(status, 409, "{problem}");
     Ok(())
 }
 
 #[tokio::test]
 async fn the_largest_logo_is_served_as_an_image_until_it_is_removed() -> anyhow::Result<()> {
-    let (pool, socket) = start().await?;
+    let (pool, socket) = finalized().await?;
     let mut image = b"\xff\xd8\xff<html>".to_vec();
     image.resize(LOGO_BYTES_MAX, 7);
     let change = json!({"logo": encode_logo(&image), "terms": "矿".repeat(20_000)});
@@ -115,7 +106,7 @@ async fn nothing_is_proposed_before_the_upgrade_is_finalized() -> anyhow::Result
     let socket = AdminSocket::over(&pool.cluster).await?;
     let before = pool.cluster.proposal_count();
     let change = by_otto(json!({"name": "Acme"}));
-    let (_, problem) = socket.request(Method::POST, ADMIN, Some(&change)).await?;
+    let (_, problem) = socket.try_post(ADMIN, &change).await?;
     assert_eq!(problem["code"], "not_finalized");
     assert_eq!(pool.cluster.proposal_count(), before);
     Ok(())

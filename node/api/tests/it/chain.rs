@@ -1,25 +1,14 @@
-//! Network fees, stray blocks and block effort over HTTP.
+//! Network fees, stray blocks, block effort, and block outcomes by delay.
 
+use raftpool_ledger::command::PublishNetworkSample;
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{PublishNetworkSample, ReportBlock};
-use reqwest::Method;
+use raftpool_ledger::testing::report_block;
 use serde_json::{Value, json};
 
-use crate::socket::AdminSocket;
+use crate::socket::TestAdmin;
 use crate::support::{NETWORK_DIFFICULTY, NOW_MS, TestPool, decimal};
 
-struct TestAdmin {
-    pool: TestPool,
-    socket: AdminSocket,
-}
-
 impl TestAdmin {
-    async fn start() -> anyhow::Result<Self> {
-        let pool = TestPool::filled().await?;
-        let socket = AdminSocket::over(&pool.cluster).await?;
-        Ok(Self { pool, socket })
-    }
-
     async fn get(&self, path: &str) -> anyhow::Result<Value> {
         self.socket.get(&format!("/admin/v1/{path}")).await
     }
@@ -27,7 +16,7 @@ impl TestAdmin {
     async fn acknowledge(&self, hash: &str, reason: &str) -> anyhow::Result<(u16, Value)> {
         let path = "/admin/v1/blocks/acknowledge";
         let body = json!({"author": "otto", "reason": reason, "hash": hash});
-        self.socket.request(Method::POST, path, Some(&body)).await
+        self.socket.try_post(path, &body).await
     }
 }
 
@@ -45,12 +34,7 @@ fn publish(pool: &TestPool, first: u64, fees_atomic: u64) -> anyhow::Result<()> 
 }
 
 fn report(pool: &TestPool, number: u8) -> anyhow::Result<()> {
-    pool.propose(Body::ReportBlock(ReportBlock {
-        hash: vec![number; 32],
-        height: 7,
-        topoheight: 8,
-        amount_atomic: 900,
-    }))?;
+    pool.propose(report_block([number; 32], 7, 8, 900))?;
     Ok(())
 }
 
@@ -140,7 +124,7 @@ async fn block_is_confirmed_when_daemon_and_operator_agree_on_amount() -> anyhow
         let path = "/admin/v1/blocks/confirm";
         let body = json!({"author": "otto", "reason": "in the explorer", "hash": hash,
             "amount_atomic": amount_atomic.to_string()});
-        admin.socket.request(Method::POST, path, Some(&body)).await
+        admin.socket.try_post(path, &body).await
     };
     let (early, unknown) = confirm(&"00".repeat(32), AMOUNT).await?;
     assert_eq!((early, &unknown["code"]), (409, &json!("block_not_confirmed")));
@@ -213,5 +197,61 @@ async fn effort_and_luck_are_reported_per_block_and_as_averages() -> anyhow::Res
             {"blocks_max": 100, "blocks": 12, "effort": "0.625000", "luck": "1.600000"},
         ])
     );
+    Ok(())
+}
+
+#[tokio::test]
+async fn late_blocks_are_compared_with_those_on_time() -> anyhow::Result<()> {
+    let pool = TestPool::empty().await?;
+    pool.set_up()?;
+    for (number, heights_late) in [(1, 0), (2, 0), (3, 0), (4, 2), (5, 2), (6, 12), (7, 3)] {
+        pool.record_late_block(number, heights_late)?;
+    }
+    for number in [1, 2] {
+        pool.settle_block(number, 900)?;
+    }
+    pool.settle_block(4, 300)?;
+    pool.orphan_block(5)?;
+    pool.orphan_block(6)?;
+    let body = pool.json("/api/v1/pool/lateness").await?;
+    assert_eq!((&body["blocks"], &body["blocks_max"]), (&json!(7), &json!(10_000)));
+    assert!(body["oldest_found_at_ms"].is_u64());
+    assert_eq!(body["items"].as_array().map(Vec::len), Some(10));
+    assert_eq!(
+        body["items"][0],
+        json!({
+            "heights_late": "0", "found": 3, "maturing": 1, "settled": 2, "orphaned": 0,
+            "amount_atomic": "1800", "settled_ratio": "1.000000", "worth": "1.000000",
+            "difference_atomic": "0", "grace_difference_atomic": "0",
+        })
+    );
+    assert_eq!(
+        body["items"][2],
+        json!({
+            "heights_late": "2", "found": 2, "maturing": 0, "settled": 1, "orphaned": 1,
+            "amount_atomic": "300", "settled_ratio": "0.500000", "worth": "0.166666",
+            "difference_atomic": "-1500", "grace_difference_atomic": "-1500",
+        })
+    );
+    let items = &body["items"];
+    assert_eq!((&items[3]["found"], &items[3]["worth"]), (&json!(1), &Value::Null));
+    assert_eq!(items[9]["heights_late"], "9+");
+    assert_eq!(items[9]["worth"], "0.000000");
+    assert_eq!(items[3]["difference_atomic"], "0", "nothing is final yet");
+    assert_eq!(items[8]["grace_difference_atomic"], "-1500");
+    assert_eq!(items[9]["difference_atomic"], "-900");
+    Ok(())
+}
+
+#[tokio::test]
+async fn ratios_are_null_without_blocks() -> anyhow::Result<()> {
+    let pool = TestPool::empty().await?;
+    let body = pool.json("/api/v1/pool/lateness").await?;
+    assert_eq!((&body["blocks"], &body["oldest_found_at_ms"]), (&json!(0), &Value::Null));
+    for item in body["items"].as_array().into_iter().flatten() {
+        assert_eq!((&item["worth"], &item["settled_ratio"]), (&Value::Null, &Value::Null));
+        assert_eq!(item["grace_difference_atomic"], Value::Null);
+    }
+    pool.problem("/api/v1/pool/lateness?limit=5", 400).await?;
     Ok(())
 }

@@ -123,15 +123,8 @@ fn id_of(last_id: Option<&str>) -> Option<u64> {
 async fn no_event_is_lost_or_duplicated_when_switching_nodes() -> anyhow::Result<()> {
     let nodes = [TestPool::empty().await?, TestPool::empty().await?, TestPool::empty().await?];
     let mut done = [0; 3];
-    let seed = std::env::var("RAFTPOOL_SEED").ok().and_then(|seed| seed.parse().ok());
-    let mut random = seed.unwrap_or(0x9e37_79b9_7f4a_7c15_u64) | 1;
-    println!("RAFTPOOL_SEED={random}");
-    let mut draw = |below: usize| {
-        random ^= random << 13;
-        random ^= random >> 7;
-        random ^= random << 17;
-        usize::try_from(random % below as u64).unwrap_or(0)
-    };
+    let mut random = raftpool_testkit::Random::new(raftpool_testkit::seed(7));
+    let mut draw = |bound: usize| random.below(bound as u64) as usize;
     // Set up the ledgers before any client subscribes.
     for (node, done) in nodes.iter().zip(&mut done) {
         step(node, 0)?;

@@ -1,24 +1,20 @@
-//! Fees, income and the review of settings, over the admin socket.
+//! Fees, income, the review of settings, deposits, reversals and the distribution of stray blocks,
+//! over the admin socket.
 
+use anyhow::Context;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Account, MoveFunds};
-use raftpool_ledger::testing::finalize_version;
+use raftpool_ledger::testing::report_block;
 use raftpool_ledger::view::LedgerView;
 use reqwest::Method;
-use serde_json::json;
+use serde_json::{Value, json};
 
-use crate::socket::{AdminSocket, by_otto};
-use crate::support::{BOB, NOW_MS, TestPool};
+use crate::doubles::WALLET_SURPLUS_ATOMIC;
+use crate::socket::{AdminSocket, by_otto, finalized};
+use crate::support::{ALICE, BOB, NOW_MS};
 
 const SETTINGS: &str = "/admin/v1/settings";
 const WITHDRAW: &str = "/admin/v1/fees/withdraw";
-
-async fn finalized() -> anyhow::Result<(TestPool, AdminSocket)> {
-    let pool = TestPool::filled().await?;
-    pool.propose(finalize_version(1))?;
-    let socket = AdminSocket::over(&pool.cluster).await?;
-    Ok((pool, socket))
-}
 
 #[tokio::test]
 async fn repeated_withdrawal_is_rejected_and_first_is_on_statement() -> anyhow::Result<()> {
@@ -26,7 +22,7 @@ async fn repeated_withdrawal_is_rejected_and_first_is_on_statement() -> anyhow::
     let number = socket.get("/admin/v1/fees").await?["next_withdrawal"].take();
     let request = by_otto(json!({"address": BOB, "amount_atomic": "7", "number": number}));
     socket.post(WITHDRAW, &request).await?;
-    let (_, problem) = socket.request(Method::POST, WITHDRAW, Some(&request)).await?;
+    let (_, problem) = socket.try_post(WITHDRAW, &request).await?;
     assert_eq!(problem["code"], "refused");
     let path = format!("/api/v1/miners/{BOB}/statement");
     let statement = pool.json(&path).await?;
@@ -53,7 +49,7 @@ async fn an_unpayable_address_can_be_debited_but_not_credited() -> anyhow::Resul
         ("/admin/v1/imports", import),
         (SETTINGS, json!({"settings": settings})),
     ] {
-        let (_, problem) = socket.request(Method::POST, path, Some(&by_otto(body))).await?;
+        let (_, problem) = socket.try_post(path, &by_otto(body)).await?;
         let detail = "cannot credit xet:unpayable: no wallet can pay it";
         assert_eq!(problem["detail"], detail, "{path}");
     }
@@ -100,7 +96,7 @@ async fn risky_change_warns_and_incident_shows_only_public_settings() -> anyhow:
     settings["payout_two_approvals"] = json!(true);
     settings["fee_recipients_bps"] = json!({"bob": 10_000});
     let request = by_otto(json!({"settings": settings}));
-    let (status, _) = socket.request(Method::POST, SETTINGS, Some(&request)).await?;
+    let (status, _) = socket.try_post(SETTINGS, &request).await?;
     assert_eq!(status, 400);
 
     settings["fee_recipients_bps"] = json!({BOB: 10_000});
@@ -115,5 +111,68 @@ async fn risky_change_warns_and_incident_shows_only_public_settings() -> anyhow:
         pool.json("/api/v1/incidents").await?["items"][0]["settings"],
         json!([{"key": "pplns_fee_bps", "before": "100", "after": "9000"}])
     );
+    Ok(())
+}
+
+const MOVE: &str = "/admin/v1/funds/move";
+const REVERSE: &str = "/admin/v1/funds/reverse";
+const DISTRIBUTION: &str = "/admin/v1/blocks/distribution";
+
+/// Posts a request that must be rejected, and returns the error code.
+async fn rejection(socket: &AdminSocket, path: &str, body: &Value) -> anyhow::Result<Value> {
+    let (status, mut problem) = socket.try_post(path, body).await?;
+    anyhow::ensure!(status != 200, "{path} accepted {body}");
+    Ok(problem["code"].take())
+}
+
+#[tokio::test]
+async fn deposit_above_surplus_needs_force_and_is_reversible_once() -> anyhow::Result<()> {
+    let (pool, socket) = finalized().await?;
+    let accounts = || LedgerView::new(&pool.cluster.state()).accounts();
+    let deposit = |amount: u64, is_forced: bool| {
+        by_otto(json!({
+            "from": "deposits", "to": "reserve", "amount_atomic": amount.to_string(),
+            "is_forced": is_forced,
+        }))
+    };
+    socket.post(MOVE, &deposit(WALLET_SURPLUS_ATOMIC, false)).await?;
+    let before = accounts()?;
+    let too_much = WALLET_SURPLUS_ATOMIC + 1;
+    let code = rejection(&socket, MOVE, &deposit(too_much, false)).await?;
+    assert_eq!((code, accounts()?), (json!("not_in_wallet"), before));
+
+    let forced = socket.post(MOVE, &deposit(too_much, true)).await?;
+    let reversal = by_otto(json!({"index": forced["index"]}));
+    let reversed = socket.post(REVERSE, &reversal).await?;
+    assert_eq!(accounts()?, before);
+    assert_eq!(rejection(&socket, REVERSE, &reversal).await?, "refused");
+    let changes = &socket.get("/admin/v1/changes?limit=3").await?["items"];
+    assert_eq!(changes[0]["change"], "move_reversed");
+    assert_eq!(changes[1]["reversed_at_index"], reversed["index"]);
+    assert_eq!(changes[2]["reversed_at_index"], Value::Null);
+    Ok(())
+}
+
+#[tokio::test]
+async fn distribution_preview_changes_nothing_and_reports_errors() -> anyhow::Result<()> {
+    let (pool, socket) = finalized().await?;
+    pool.propose(report_block([0xee; 32], 7, 8, 1_000_000))?;
+    let (hash, proposals) = ("ee".repeat(32), pool.cluster.proposal_count());
+    let path = |query: &str| format!("{DISTRIBUTION}?hash={hash}{query}");
+    let solo = socket.get(&path(&format!("&scheme=Solo&miner={ALICE}"))).await?;
+    assert_eq!(solo["parts"][0]["miner"], ALICE);
+    assert_eq!(solo["parts"][0]["amount_atomic"], solo["credited_atomic"]);
+    assert_eq!(socket.get(&path("&scheme=pps")).await?["miners"], 0);
+    assert_eq!(socket.get(&path("")).await?["miners"], 2);
+    for (query, expected) in [("&scheme=solo", "miner"), ("&scheme=prop", "prop"), ("0", "hash")] {
+        let (_, problem) = socket.request(Method::GET, &path(query), None).await?;
+        let detail = problem["detail"].as_str().context(query)?;
+        assert!(detail.contains(expected), "{query}: {detail}");
+    }
+    assert_eq!(pool.cluster.proposal_count(), proposals);
+
+    let request = by_otto(json!({"hash": hash}));
+    socket.post(DISTRIBUTION, &request).await?;
+    assert_eq!(rejection(&socket, DISTRIBUTION, &request).await?, "refused");
     Ok(())
 }

@@ -3,7 +3,6 @@
 
 mod accounts;
 mod destinations;
-mod miners;
 mod operators;
 
 use std::sync::Arc;
@@ -11,15 +10,16 @@ use std::sync::Arc;
 use anyhow::{Context, Result};
 use prometheus::Registry;
 use raftpool_api::{CoinDeps, GatewayAccess, Onboarding, OnboardingError, PoolMetadata};
+use raftpool_base::time::DAY_MS;
 use raftpool_ledger::Clock;
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{
-    Account, AttemptSale, ConfirmDestination, GatewaySettings, MoveFunds, NoteSale, Price,
-    PriceAction, ReserveSale, SaleResult, SetPrice, Settings,
+    Account, GatewaySettings, NoteSale, Price, PriceAction, SaleResult, SetPrice, Settings,
 };
 use raftpool_ledger::testing::{
-    SAMPLE_COIN, add_coin, change_settings, sample_coin, sample_coin_settings, sample_gateway,
+    SAMPLE_COIN, add_coin, attempt_sale, change_settings, confirm_destination, move_miner_funds,
+    reserve_sale, sample_coin, sample_coin_settings, sample_gateway,
 };
 use raftpool_ledger::view::LedgerView;
 use serde_json::{Value, json};
@@ -31,7 +31,6 @@ use crate::support::{TestControl, TestIssuer, TestPool};
 pub const CAROL: &str = "xet:carol";
 const EMAIL: &str = "carol@example.org";
 const ACCOUNT: &str = "/api/v1/account";
-const DAY_MS: u64 = 86_400_000;
 
 /// A Stripe mock in which only German accounts complete onboarding, French requests fail as
 /// unreachable, and Australia is unsupported.
@@ -99,14 +98,7 @@ fn set_price(pool: &TestPool, currency: &str, whole: u64) -> Result<()> {
 
 fn fund(pool: &TestPool, miner: &str, amount_atomic: u64) -> Result<()> {
     pool.credit(miner, "rig", 100)?;
-    let body = Body::MoveFunds(MoveFunds {
-        from: Account::Deposits.into(),
-        to: Account::Mature.into(),
-        miner: miner.into(),
-        amount_atomic,
-        reason: "test".into(),
-        allows_debt: false,
-    });
+    let body = move_miner_funds(Account::Deposits, Account::Mature, miner, amount_atomic);
     pool.propose(body).map(drop)
 }
 
@@ -148,22 +140,16 @@ pub async fn choose_paypal(pool: &TestPool, browser: &Browser, miner: &str) -> R
     browser.put(&payout_method_path(miner), paypal()).await?.expect(204)?;
     sign(browser, &format!("/api/v1/miners/{miner}")).await?;
     let found = LedgerView::new(&pool.cluster.state()).destination(miner)?;
-    pool.propose(Body::ConfirmDestination(ConfirmDestination {
-        miner: miner.into(),
-        destination_id: found.context("no destination")?.1.id,
-        reason: "test".into(),
-    }))?;
+    pool.propose(confirm_destination(miner, found.context("no destination")?.1.id))?;
     Ok(())
 }
 
 fn reserve(pool: &TestPool, miner: &str, sale_id: u64) -> Result<()> {
-    let body = Body::ReserveSale(ReserveSale { term: 1, sale_id, miner: miner.into() });
-    pool.propose(body).map(drop)
+    pool.propose(reserve_sale(sale_id, miner)).map(drop)
 }
 
 pub fn attempt_sale_once(pool: &TestPool, sale_id: u64) -> Result<()> {
-    let body = Body::AttemptSale(AttemptSale { term: 1, sale_id, attempt: 1 });
-    pool.propose(body).map(drop)
+    pool.propose(attempt_sale(sale_id, 1)).map(drop)
 }
 
 /// Records a sale's result. The provider's payment ID looks like a spreadsheet formula, which

@@ -1,10 +1,9 @@
 //! Worker groups and private worker names over HTTP.
 
-mod overview;
-mod states;
 mod stats;
 
 use anyhow::{Context, Result, ensure};
+use raftpool_base::time::HOUR_MS;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{BatchId, CreditShares, Share};
 use raftpool_ledger::testing::sample_share;
@@ -16,7 +15,6 @@ use crate::support::{ALICE, BOB, NETWORK_DIFFICULTY, TestPool};
 
 const GROUPS: &str = "/api/v1/account/groups";
 const WORKERS: &str = "/api/v1/account/workers";
-pub const HOUR_MS: u64 = 3_600_000;
 
 /// Creates an account that follows two addresses, which have the workers `attic`, `garage` and
 /// `rig`.

@@ -7,8 +7,8 @@ use std::time::Duration;
 use anyhow::{Context, Result, ensure};
 use raftpool_api::PayoutInfo;
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{OrphanBlock, PausePayouts, ReleasePayout, Scheme};
-use raftpool_ledger::testing::{record_block, sample_share, settle_block};
+use raftpool_ledger::command::{OrphanBlock, ReleasePayout, Scheme};
+use raftpool_ledger::testing::{record_block, sample_share, set_paused, settle_block};
 use serde_json::{Value, json};
 
 use crate::incentives::{SUNDAY, advance_days, rules, set_rules};
@@ -76,17 +76,13 @@ async fn pool_with_alice_everywhere() -> Result<TestPool> {
         reason: reason.clone(),
         ..OrphanBlock::default()
     }))?;
-    pool.propose(Body::PausePayouts(PausePayouts {
-        paused: true,
-        reason: reason.clone(),
-        ..PausePayouts::default()
-    }))?;
+    pool.propose(set_paused(true, &reason))?;
     *pool.info.payout.lock().expect("no panic") =
         PayoutInfo { status: reason.clone(), alarms: vec![reason] };
     Ok(pool)
 }
 
-async fn hide_alice(pool: &TestPool) -> Result<()> {
+pub async fn hide_alice(pool: &TestPool) -> Result<()> {
     let session = create_session(pool, ALICE).await?;
     let response = change(pool, &session, json!({"is_hidden": true})).await?;
     response.error_for_status()?;

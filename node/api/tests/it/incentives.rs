@@ -1,12 +1,12 @@
 //! Fee tiers, referrals and bonuses over HTTP. The expected values are derived from the
 //! documentation.
 
-mod accounting;
 mod amounts;
 mod privacy;
 mod referrals;
 
 use anyhow::{Context, Result};
+use raftpool_base::time::DAY_MS;
 use raftpool_ledger::Clock;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{BonusRules, CreditMiners, FeeTier, Incentives, Scheme};
@@ -30,7 +30,6 @@ const MINERS: [(&str, u64); 5] =
     [(ALICE, 61_111), (ANNA, 52_222), (BOB, 7_000), (CAROL, 30_000), (DAVE, 7_000)];
 const JOINT_HASHRATE: u64 = 113_333;
 
-const DAY_MS: u64 = 86_400_000;
 /// The day on which the test clock starts.
 const FRIDAY: u64 = NOW_MS / DAY_MS;
 pub const SUNDAY: u64 = FRIDAY + 2;

@@ -1,5 +1,6 @@
 //! Malformed requests are rejected with clear errors and never cause a server failure.
 
+use raftpool_testkit::Random;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
@@ -82,9 +83,9 @@ async fn random_requests_cause_no_server_error() -> anyhow::Result<()> {
     let pool = TestPool::with(|config| config.min_index_timeout_ms = 1).await?;
     pool.set_up()?;
     pool.credit(ALICE, "garage", 300)?;
-    let mut random = Random::seeded();
+    let mut random = Random::new(raftpool_testkit::seed(7));
     for round in 0..600 {
-        let path = random.path();
+        let path = random_path(&mut random);
         let method =
             random.pick(&["GET", "GET", "GET", "HEAD", "POST", "OPTIONS", "get", "\u{e4}"]);
         let head = format!("{method} {path} HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n");
@@ -101,80 +102,57 @@ async fn random_requests_cause_no_server_error() -> anyhow::Result<()> {
     Ok(())
 }
 
-/// A xorshift generator that prints its seed, so that failures can be reproduced.
-struct Random(u64);
-
-impl Random {
-    fn seeded() -> Self {
-        let from_env = std::env::var("RAFTPOOL_SEED").ok().and_then(|seed| seed.parse().ok());
-        let seed = from_env.unwrap_or(0x9e37_79b9_7f4a_7c15_u64) | 1;
-        println!("RAFTPOOL_SEED={seed}");
-        Self(seed)
+fn random_path(random: &mut Random) -> String {
+    const STARTS: [&str; 9] = [
+        "/api/v1/miners/",
+        "/api/v1/blocks/",
+        "/api/v1/payouts/",
+        "/api/v1/blocks?",
+        "/api/v1/miners?",
+        "/api/v1/miners/xet:alice/workers?",
+        "/api/v1/pool?",
+        "/",
+        "",
+    ];
+    const PIECES: [&str; 34] = [
+        "%",
+        "%00",
+        "%ff",
+        "%2f",
+        "%2e%2e",
+        "..",
+        "//",
+        "?",
+        "&",
+        "=",
+        "#",
+        ";",
+        "'",
+        "\"",
+        "<script>",
+        "{}",
+        "limit=",
+        "before=",
+        "after=",
+        "min_index=",
+        "amount_atomic=",
+        "18446744073709551616",
+        "-1",
+        "1e9",
+        "xet:alice",
+        "\u{fffd}",
+        "/shares",
+        "/workers",
+        "/payouts",
+        "0101010101010101010101010101010101010101010101010101010101010101",
+        "+",
+        "a",
+        "0",
+        "\\",
+    ];
+    let mut path = random.pick(&STARTS).to_owned();
+    for _ in 0..random.below(7) {
+        path.push_str(random.pick(&PIECES));
     }
-
-    fn next(&mut self) -> u64 {
-        self.0 ^= self.0 << 13;
-        self.0 ^= self.0 >> 7;
-        self.0 ^= self.0 << 17;
-        self.0
-    }
-
-    fn pick<'a>(&mut self, from: &[&'a str]) -> &'a str {
-        from[(self.next() % from.len() as u64) as usize]
-    }
-
-    fn path(&mut self) -> String {
-        const STARTS: [&str; 9] = [
-            "/api/v1/miners/",
-            "/api/v1/blocks/",
-            "/api/v1/payouts/",
-            "/api/v1/blocks?",
-            "/api/v1/miners?",
-            "/api/v1/miners/xet:alice/workers?",
-            "/api/v1/pool?",
-            "/",
-            "",
-        ];
-        const PIECES: [&str; 34] = [
-            "%",
-            "%00",
-            "%ff",
-            "%2f",
-            "%2e%2e",
-            "..",
-            "//",
-            "?",
-            "&",
-            "=",
-            "#",
-            ";",
-            "'",
-            "\"",
-            "<script>",
-            "{}",
-            "limit=",
-            "before=",
-            "after=",
-            "min_index=",
-            "amount_atomic=",
-            "18446744073709551616",
-            "-1",
-            "1e9",
-            "xet:alice",
-            "\u{fffd}",
-            "/shares",
-            "/workers",
-            "/payouts",
-            "0101010101010101010101010101010101010101010101010101010101010101",
-            "+",
-            "a",
-            "0",
-            "\\",
-        ];
-        let mut path = self.pick(&STARTS).to_owned();
-        for _ in 0..self.next() % 7 {
-            path.push_str(self.pick(&PIECES));
-        }
-        path
-    }
+    path
 }

@@ -3,7 +3,6 @@
 use anyhow::Context;
 use raftpool_ledger::testing::change_settings;
 use raftpool_ledger::view::LedgerView;
-use reqwest::Method;
 use serde_json::json;
 
 use crate::socket::{AdminSocket, by_otto};
@@ -84,7 +83,7 @@ async fn funds_move_only_to_payable_addresses() -> anyhow::Result<()> {
             "from": "fees_pplns", "to": "mature", "miner": miner, "amount_atomic": "5",
         }))
     };
-    let (status, rejected) = socket.request(Method::POST, path, Some(&to("alice"))).await?;
+    let (status, rejected) = socket.try_post(path, &to("alice")).await?;
     assert_eq!(status, 400, "{rejected}");
     let detail = rejected["detail"].as_str().context("no detail")?;
     assert!(detail.contains("does not begin with xet:"), "{detail}");

@@ -9,7 +9,6 @@ mod listener;
 mod overview;
 mod permissions;
 mod search;
-mod settings;
 
 use raftpool_testkit::assert_up_to_date;
 

@@ -38,7 +38,7 @@ impl Fixture {
 
     async fn rejection(&self, path: &str, body: Value, code: &str) -> anyhow::Result<String> {
         let (path, body) = (format!("/admin/v1/{path}"), by_otto(body));
-        let (status, response) = self.socket.request(Method::POST, &path, Some(&body)).await?;
+        let (status, response) = self.socket.try_post(&path, &body).await?;
         assert_ne!(status, 200, "{path}: {response}");
         assert_eq!(response["code"], json!(code), "{path}: {response}");
         Ok(response["detail"].as_str().context("no detail")?.to_owned())

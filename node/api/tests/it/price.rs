@@ -3,7 +3,6 @@
 use raftpool_api::paths;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Price, PriceAction, SetPrice};
-use reqwest::Method;
 use serde_json::{Value, json};
 
 use crate::socket::AdminSocket;
@@ -43,7 +42,7 @@ async fn manual_prices_are_validated_and_audited() -> anyhow::Result<()> {
         request(json!({"set": {"currency": "EUR", "price_nano": nano, "lifetime_ms": 3_600_000}}))
     };
     for nano in ["0", "99999999999999999999999"] {
-        let (status, body) = socket.request(Method::POST, path, Some(&set(nano))).await?;
+        let (status, body) = socket.try_post(path, &set(nano)).await?;
         assert!(status != 200 && body.to_string().contains("must be between"), "{body}");
     }
     socket.post(path, &set("50000000")).await?;
@@ -82,7 +81,7 @@ async fn a_manual_price_far_from_the_feed_needs_confirmation() -> anyhow::Result
         ("EUR", "1000000000", "1 EUR cannot be compared with"),
     ] {
         let body = set(currency, nano);
-        let (status, body) = socket.request(Method::POST, path, Some(&body)).await?;
+        let (status, body) = socket.try_post(path, &body).await?;
         assert!(status == 400 && body.to_string().contains(cause), "{body}");
         assert_eq!(socket.get(path).await?["manual"], Value::Null);
     }

@@ -8,11 +8,11 @@ use raftpool_base::time::MINUTE_MS;
 use raftpool_ledger::Clock;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{
-    BanWorker, BatchId, CredentialKind, CreditShares, GatewaySettings, SaleResult, Share,
+    BatchId, CredentialKind, CreditShares, GatewaySettings, SaleResult, Share,
 };
 use raftpool_ledger::testing::{
-    attempt_sale, log_in, note_sale, record_block, reserve_sale, sample_gateway, sample_price,
-    sample_share,
+    attempt_sale, ban_worker, log_in, note_sale, record_block, reserve_sale, sample_gateway,
+    sample_price, sample_share,
 };
 use raftpool_ledger::view::LedgerView;
 use raftpool_testkit::assert_up_to_date;
@@ -111,12 +111,12 @@ async fn fill(fixture: &PanelFixture) -> Result<()> {
     mine_block(pool, BLOCK, &WORKERS[..3])?;
     pool.settle_block(BLOCK, REWARD_ATOMIC)?;
     mine_block(pool, BLOCK + 1, &WORKERS[..3])?;
-    pool.propose(Body::BanWorker(BanWorker {
-        miner: MINER.into(),
-        worker: BANNED_WORKER.into(),
-        reason: "Suspected botnet".into(),
-        until_ms: pool.clock.now_ms() + 3 * 24 * 60 * MINUTE_MS,
-    }))?;
+    pool.propose(ban_worker(
+        MINER,
+        BANNED_WORKER,
+        "Suspected botnet",
+        pool.clock.now_ms() + 3 * 24 * 60 * MINUTE_MS,
+    ))?;
     Ok(())
 }
 

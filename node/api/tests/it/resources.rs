@@ -1,6 +1,6 @@
 //! The response of each resource, and consistency between resources.
 
-use raftpool_ledger::command::{PausePayouts, command::Body};
+use raftpool_ledger::testing::set_paused;
 use serde_json::{Value, json};
 
 use crate::support::{ALICE, BOB, TestPool, decimal};
@@ -228,12 +228,8 @@ async fn payouts_show_sums_in_lists_and_payees_in_detail() -> anyhow::Result<()>
 #[tokio::test]
 async fn payout_pause_is_shown_with_reason() -> anyhow::Result<()> {
     let pool = TestPool::filled().await?;
-    let reason = "the wallet moves".into();
-    pool.propose(Body::PausePayouts(PausePayouts {
-        paused: true,
-        reason,
-        ..PausePayouts::default()
-    }))?;
+    let reason = "the wallet moves";
+    pool.propose(set_paused(true, reason))?;
     let body = pool.json("/api/v1/pool").await?;
     assert_eq!(body["payouts"]["paused_reason"], "the wallet moves");
     Ok(())
@@ -261,11 +257,7 @@ async fn incidents_show_only_public_details() -> anyhow::Result<()> {
     let before = pool.json("/api/v1/incidents").await?;
     let changes = [(true, "the daemon is on a fork"), (false, "told by the night shift")];
     for (paused, reason) in changes {
-        pool.propose(Body::PausePayouts(PausePayouts {
-            paused,
-            reason: reason.into(),
-            ..PausePayouts::default()
-        }))?;
+        pool.propose(set_paused(paused, reason))?;
     }
     let body = pool.json("/api/v1/incidents?limit=2").await?;
     assert_eq!(body["items"][0]["what"], "payouts_resumed");

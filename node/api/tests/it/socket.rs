@@ -9,7 +9,7 @@ use std::sync::Arc;
 use anyhow::{Context, ensure};
 use raftpool_api::{AdminCoinDeps, AdminDeps, AdminServer};
 use raftpool_ledger::coin::CoinId;
-use raftpool_ledger::testing::MemoryCluster;
+use raftpool_ledger::testing::{MemoryCluster, finalize_version};
 use raftpool_testkit::TestClock;
 use reqwest::header::HeaderValue;
 use reqwest::{Method, StatusCode};
@@ -17,7 +17,28 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use crate::doubles::NoBackups;
-use crate::support::{NOW_MS, TestBans, TestControl, TestDrain, TestIssuer, TestPayouts};
+use crate::support::{NOW_MS, TestBans, TestControl, TestDrain, TestIssuer, TestPayouts, TestPool};
+
+/// A populated pool with an admin socket. Test modules add the requests of their subject.
+pub struct TestAdmin {
+    pub pool: TestPool,
+    pub socket: AdminSocket,
+}
+
+impl TestAdmin {
+    pub async fn start() -> anyhow::Result<Self> {
+        let pool = TestPool::filled().await?;
+        let socket = AdminSocket::over(&pool.cluster).await?;
+        Ok(Self { pool, socket })
+    }
+}
+
+/// Starts a populated pool at the latest command version, and its admin socket.
+pub async fn finalized() -> anyhow::Result<(TestPool, AdminSocket)> {
+    let TestAdmin { pool, socket } = TestAdmin::start().await?;
+    pool.propose(finalize_version(1))?;
+    Ok((pool, socket))
+}
 
 /// An admin socket in a temporary directory, with its mock dependencies and a client.
 pub struct AdminSocket {
@@ -89,9 +110,14 @@ impl AdminSocket {
 
     /// Sends a POST request and fails unless the status is 200.
     pub async fn post(&self, path: &str, body: &Value) -> anyhow::Result<Value> {
-        let (status, response) = self.request(Method::POST, path, Some(body)).await?;
+        let (status, response) = self.try_post(path, body).await?;
         ensure!(status == 200, "{path} {body}: {status} {response}");
         Ok(response)
+    }
+
+    /// Sends a POST request, and returns any status with the body.
+    pub async fn try_post(&self, path: &str, body: &Value) -> anyhow::Result<(u16, Value)> {
+        self.request(Method::POST, path, Some(body)).await
     }
 
     /// Returns the lines of an NDJSON response.

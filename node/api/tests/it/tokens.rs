@@ -7,23 +7,11 @@ use raftpool_ledger::view::LedgerView;
 use reqwest::Method;
 use serde_json::{Value, json};
 
-use crate::socket::{AdminSocket, by_otto};
-use crate::support::{ALICE, NOW_MS, TestPool};
+use crate::socket::{TestAdmin, by_otto};
+use crate::support::{ALICE, NOW_MS};
 
-/// An admin socket over a populated pool.
-struct Fixture {
-    pool: TestPool,
-    socket: AdminSocket,
-}
-
-impl Fixture {
-    async fn open() -> anyhow::Result<Self> {
-        let pool = TestPool::filled().await?;
-        let socket = AdminSocket::over(&pool.cluster).await?;
-        Ok(Self { pool, socket })
-    }
-
-    async fn request(
+impl TestAdmin {
+    async fn request_tokens(
         &self,
         method: Method,
         path: &str,
@@ -33,17 +21,17 @@ impl Fixture {
         self.socket.request(method, &path, body).await
     }
 
-    async fn get(&self, path: &str) -> anyhow::Result<Value> {
+    async fn get_tokens(&self, path: &str) -> anyhow::Result<Value> {
         self.socket.get(&format!("/admin/v1/tokens{path}")).await
     }
 
     /// Posts a change with "otto" as the author.
-    async fn post(&self, path: &str, body: Value) -> anyhow::Result<(u16, Value)> {
-        self.request(Method::POST, path, Some(&by_otto(body))).await
+    async fn post_tokens(&self, path: &str, body: Value) -> anyhow::Result<(u16, Value)> {
+        self.request_tokens(Method::POST, path, Some(&by_otto(body))).await
     }
 
     async fn create_token(&self, body: Value) -> anyhow::Result<Value> {
-        let (status, created) = self.post("/make", body).await?;
+        let (status, created) = self.post_tokens("/make", body).await?;
         assert_eq!(status, 200, "{created}");
         Ok(created)
     }
@@ -51,7 +39,7 @@ impl Fixture {
 
 #[tokio::test]
 async fn token_is_shown_once_and_stored_as_hash() -> anyhow::Result<()> {
-    let fixture = Fixture::open().await?;
+    let fixture = TestAdmin::start().await?;
     let end_ms = NOW_MS + 1;
     let created = fixture
         .create_token(json!({"address": "XET:alice", "label": "garage", "worker": "rig", "expires_at_ms": end_ms}))
@@ -66,7 +54,7 @@ async fn token_is_shown_once_and_stored_as_hash() -> anyhow::Result<()> {
     let gate = LedgerView::new(&state).token_policy(ALICE)?;
     assert!(gate.tokens.iter().any(|known| known.hash == token_hash(token)));
 
-    let list = fixture.get(&format!("/{ALICE}")).await?;
+    let list = fixture.get_tokens(&format!("/{ALICE}")).await?;
     assert_eq!((&list["address"], &list["is_required"]), (&json!(ALICE), &json!(false)));
     let items = list["items"].as_array().context("no items")?;
     let listed = items.iter().find(|item| item["id"] == created["id"]);
@@ -85,23 +73,23 @@ async fn token_is_shown_once_and_stored_as_hash() -> anyhow::Result<()> {
 
 #[tokio::test]
 async fn revoking_and_requiring_tokens_is_audited_with_author() -> anyhow::Result<()> {
-    let fixture = Fixture::open().await?;
+    let fixture = TestAdmin::start().await?;
     let created = fixture.create_token(json!({"address": ALICE, "label": "garage"})).await?;
     let require = |is_required: bool| json!({"address": ALICE, "is_required": is_required});
-    let (status, changed) = fixture.post("/require", require(true)).await?;
+    let (status, changed) = fixture.post_tokens("/require", require(true)).await?;
     assert_eq!((status, &changed["change"]), (200, &json!("token_required")));
-    let rules = fixture.get("").await?;
+    let rules = fixture.get_tokens("").await?;
     let rule = json!({"address": ALICE, "is_required": true, "tokens": 1});
     assert_eq!(rules["items"], json!([rule]));
     assert_eq!(rules["next_after"], Value::Null);
 
     let revoke = json!({"address": ALICE, "id": created["id"]});
-    let (status, changed) = fixture.post("/revoke", revoke.clone()).await?;
+    let (status, changed) = fixture.post_tokens("/revoke", revoke.clone()).await?;
     assert_eq!((status, &changed["change"]), (200, &json!("token_revoked")));
-    let (status, rejected) = fixture.post("/revoke", revoke).await?;
+    let (status, rejected) = fixture.post_tokens("/revoke", revoke).await?;
     assert_eq!((status, &rejected["code"]), (409, &json!("refused")));
-    fixture.post("/require", require(false)).await?;
-    assert_eq!(fixture.get("").await?["items"], json!([]));
+    fixture.post_tokens("/require", require(false)).await?;
+    assert_eq!(fixture.get_tokens("").await?["items"], json!([]));
 
     let status = fixture.socket.get("/admin/v1/status").await?;
     let names: Vec<_> = status["changes"].as_array().context("no changes")?.iter().collect();
@@ -134,19 +122,19 @@ fn bad_requests() -> Vec<(&'static str, Value, u16, &'static str)> {
 
 #[tokio::test]
 async fn invalid_token_requests_are_rejected_with_reason() -> anyhow::Result<()> {
-    let fixture = Fixture::open().await?;
+    let fixture = TestAdmin::start().await?;
     for (path, body, status, expected_detail) in bad_requests() {
-        let (found, response) = fixture.post(path, body.clone()).await?;
+        let (found, response) = fixture.post_tokens(path, body.clone()).await?;
         let detail = response["detail"].as_str().context("no detail")?;
         assert!(
             found == status && detail.contains(expected_detail),
             "{path} {body}: {found} {detail}"
         );
     }
-    let (status, _) = fixture.request(Method::GET, "/nobody", None).await?;
+    let (status, _) = fixture.request_tokens(Method::GET, "/nobody", None).await?;
     assert_eq!(status, 400);
-    let (status, _) = fixture.request(Method::GET, "/make", None).await?;
+    let (status, _) = fixture.request_tokens(Method::GET, "/make", None).await?;
     assert_eq!(status, 405);
-    assert_eq!(fixture.get("").await?["items"], json!([]), "changed though refused");
+    assert_eq!(fixture.get_tokens("").await?["items"], json!([]), "changed though refused");
     Ok(())
 }

@@ -15,13 +15,13 @@ use raftpool_ledger::cluster::Leadership;
 use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{
-    AddressProof, BeginAnew, Command, FinalizeVersion, GatewaySettings, OpenOwnerSession,
-    PauseGateway, Price, PriceAction, Provider as ProviderId, ResolveSale, SaleState,
-    SetDestination, SetPrice, Settings,
+    AddressProof, BeginAnew, Command, GatewaySettings, OpenOwnerSession, PauseGateway, Price,
+    PriceAction, Provider as ProviderId, ResolveSale, SaleState, SetDestination, SetPrice,
+    Settings,
 };
 use raftpool_ledger::sales::{Gateway, Sale};
 use raftpool_ledger::state::MemoryState;
-use raftpool_ledger::testing::{self, MemoryCluster};
+use raftpool_ledger::testing::{self, MemoryCluster, finalize_at};
 use raftpool_ledger::view::LedgerView;
 use raftpool_ledger::{
     ACCESS_VERSION, COMMAND_VERSION, Clock, Cluster, Outcome, StateError, compose,
@@ -175,11 +175,7 @@ impl GatewayFixture {
 
     fn set_up(&self, gateway: GatewaySettings, sealed: Vec<u8>, version: u32) {
         self.apply(testing::change_settings(testing::sample_settings()));
-        self.apply(Body::FinalizeVersion(FinalizeVersion {
-            version,
-            reason: "test".into(),
-            term: 1,
-        }));
+        self.apply(finalize_at(version, 1));
         self.apply(testing::change_settings(Settings {
             gateway: Some(Box::new(gateway)),
             ..testing::sample_settings()

@@ -9,7 +9,6 @@ mod services;
 
 mod coins;
 mod contacts;
-mod guard;
 mod leader_crashes;
 mod mail;
 mod outbox;

@@ -2,8 +2,9 @@
 
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{ConfirmPayout, HoldAddress, Payee, ReservePayout, SignPayout};
+use raftpool_ledger::command::{ConfirmPayout, HoldAddress, SignPayout};
 use raftpool_ledger::testing;
+use raftpool_ledger::testing::{reserve_payout, sample_payee};
 use raftpool_ledger::text::is_plain;
 use raftpool_notify::{Message, Transport};
 
@@ -75,17 +76,8 @@ async fn hostile_worker_name_is_escaped_on_every_transport() {
 /// Pays 2,000 atomic units.
 pub async fn pay(pool: &Pool, coin: CoinId, miner: &str, number: u8) {
     let (payout_id, tx_hash) = (number.into(), vec![number; 32]);
-    let payees = vec![Payee { address: miner.into(), debit_atomic: 2_020, transfer_atomic: 2_000 }];
-    pool.apply_in(
-        coin,
-        Body::ReservePayout(ReservePayout {
-            payout_id,
-            nonce: payout_id,
-            payees,
-            term: 1,
-            ..ReservePayout::default()
-        }),
-    );
+    let payees = vec![sample_payee(miner, 2_020, 2_000)];
+    pool.apply_in(coin, reserve_payout(payout_id, payees));
     pool.apply_in(
         coin,
         Body::SignPayout(SignPayout {

@@ -4,10 +4,9 @@
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::manage_user::Action;
-use raftpool_ledger::command::{
-    BanWorker, NoticeKind, RejectCount, RejectReason, Role, WorkerReport,
-};
+use raftpool_ledger::command::{NoticeKind, RejectCount, RejectReason, Role, WorkerReport};
 use raftpool_ledger::testing;
+use raftpool_ledger::testing::ban_worker;
 use raftpool_ledger::worker_state::{OfflineAfter, Presence};
 use raftpool_notify::{Alarm, AlarmWatcher, Transport, Watcher};
 
@@ -126,12 +125,12 @@ async fn new_slow_worker_with_initial_burst_is_not_reported() {
 async fn a_banned_worker_is_reported_as_banned() {
     let mut farm = Farm::with_accounts(1).await;
     farm.run(20, &[(1, "rig", 1)]).await;
-    farm.pool.apply(Body::BanWorker(BanWorker {
-        miner: address(1),
-        worker: "rig".into(),
-        reason: "invalid shares".into(),
-        until_ms: farm.pool.now_ms() + 3_600_000,
-    }));
+    farm.pool.apply(ban_worker(
+        &address(1),
+        "rig",
+        "invalid shares",
+        farm.pool.now_ms() + 3_600_000,
+    ));
     let banned = "4: Banned: rig | Worker rig (...miner1) is banned and has had no accepted share \
                   since 30 Mar 12:19 UTC. Reason: invalid shares";
     assert_eq!(farm.run(30, &[]).await, [banned]);

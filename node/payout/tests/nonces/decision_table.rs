@@ -6,13 +6,12 @@ use parking_lot::Mutex;
 use raftpool_ledger::cluster::Leadership;
 use raftpool_ledger::testing::Fault;
 use raftpool_ledger::view::PayoutStatus;
+use raftpool_payout::{AlarmKind, PayoutStep};
 
 use super::chain::{FakeChain, STABILITY};
 use super::endpoints::CallOutcome;
 use super::fixtures::miner;
-use super::harness::PayoutFixture;
-use raftpool_payout::AlarmKind;
-use raftpool_payout::PayoutStep;
+use super::harness::{PayoutFixture, assert_waiting};
 
 const AMOUNT: u64 = 500_000;
 
@@ -32,13 +31,6 @@ async fn signed() -> PayoutFixture {
     assert!(matches!(step, PayoutStep::Signed { payout_id: 1, .. }), "{step:?}");
     assert!(fixture.chain.lock().submitted.is_empty());
     fixture
-}
-
-fn assert_waiting(step: &PayoutStep, expected: &str) {
-    match step {
-        PayoutStep::Waiting(reason) if reason.contains(expected) => {}
-        step => panic!("expected to wait for `{expected}`, but: {step:?}"),
-    }
 }
 
 #[tokio::test]
@@ -128,9 +120,7 @@ async fn no_new_variant_while_one_is_pending() {
     let fixture = signed().await;
     fixture.chain.lock().rejected_salts.insert(1);
     let mut driver = fixture.driver();
-    for _ in 0..3 {
-        driver.step().await;
-    }
+    driver.run_steps(3).await;
     let tx = fixture.chain.lock().submitted[0].clone();
     fixture.chain.lock().mempool.insert(tx.hash(), tx);
     assert_waiting(&driver.step().await, "is waiting for a block");
@@ -143,9 +133,7 @@ async fn repeated_rejections_stop_at_variant_limit_with_alarm_and_recover() {
     fixture.config.variants_max = 2;
     fixture.chain.lock().rejected_salts.extend(1..100);
     let mut driver = fixture.driver();
-    for _ in 0..30 {
-        driver.step().await;
-    }
+    driver.run_steps(30).await;
     assert_eq!(fixture.open_payout().unwrap().variants.len(), 2);
     assert!(driver.alarms().contains(&AlarmKind::VariantsExhausted));
     fixture.chain.lock().rejected_salts.clear();
@@ -197,9 +185,7 @@ async fn foreign_spend_before_signing_stops_payouts_without_release() {
     fixture.chain.lock().foreign_spend();
     fixture.mine_to_stability();
     let mut driver = fixture.driver();
-    for _ in 0..3 {
-        driver.step().await;
-    }
+    driver.run_steps(3).await;
     assert_eq!(driver.alarms(), [AlarmKind::ForeignSpend]);
     assert!(fixture.view(|view| view.payouts_paused()).is_some());
     assert_eq!(fixture.open_payout().unwrap().status, PayoutStatus::Reserved);
@@ -263,9 +249,7 @@ async fn contested_nonce_raises_alarm_and_waits() {
     };
     fixture.chain.lock().mempool.insert(foreign.hash(), foreign);
     let mut driver = fixture.driver();
-    for _ in 0..4 {
-        driver.step().await;
-    }
+    driver.run_steps(4).await;
     assert_eq!(driver.alarms(), [AlarmKind::NonceContested]);
     assert_eq!(fixture.open_payout().unwrap().variants.len(), 1);
     fixture.chain.lock().mempool.clear();
@@ -398,9 +382,7 @@ async fn second_daemon_is_consulted_before_deciding() {
     fixture.second = Some(second.clone());
     fixture.chain.lock().rejected_salts.insert(1);
     let mut driver = fixture.driver();
-    for _ in 0..3 {
-        driver.step().await;
-    }
+    driver.run_steps(3).await;
     // Rejected by the first daemon but pending at the second, so no new variant is signed.
     let tx = fixture.chain.lock().submitted[0].clone();
     second.lock().mempool.insert(tx.hash(), tx.clone());

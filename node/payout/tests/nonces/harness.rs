@@ -10,26 +10,20 @@ use prometheus::Registry;
 use raftpool_chain::{Hash, Network, PeersNeeded, Wallet};
 use raftpool_ledger::cluster::{Leadership, read};
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{
-    ChangeSettings, PausePayouts, RecordBlock, Scheme, Settings, SettleBlock, Share,
-};
-use raftpool_ledger::testing::{MemoryCluster, finalize_version};
+use raftpool_ledger::command::{ChangeSettings, RecordBlock, Scheme, Settings, Share};
+use raftpool_ledger::testing::{MemoryCluster, finalize_version, set_paused, settle_block};
 use raftpool_ledger::view::{Block, LedgerView, Miner, Payout, PayoutStatus};
 use raftpool_ledger::{Cluster, Outcome, StateError, compose};
+use raftpool_payout::testing::{
+    Alarms, BlockSettler, Context, ControlLoop, PayoutDriver, Scanner, new_alarms,
+};
+use raftpool_payout::{AlarmKind, PayoutConfig, PayoutDeps, PayoutPoint, PayoutStep, StepHook};
 use raftpool_testkit::TestClock;
 use raftpool_xelis_payout::XelisPayouts;
 
 use super::chain::{FOREIGN_SALT, FakeChain, STABILITY, Tx};
 use super::endpoints::{CallHook, CallOutcome, FakeDaemon, FakeWallet, Inspector, WalletState};
 use super::fixtures::{START_MS, THRESHOLD, fast_config, pool, settings};
-use raftpool_payout::AlarmKind;
-use raftpool_payout::testing::BlockSettler;
-use raftpool_payout::testing::Context;
-use raftpool_payout::testing::ControlLoop;
-use raftpool_payout::testing::PayoutDriver;
-use raftpool_payout::testing::Scanner;
-use raftpool_payout::testing::{Alarms, new_alarms};
-use raftpool_payout::{PayoutConfig, PayoutDeps, PayoutPoint, StepHook};
 
 pub(crate) struct PayoutFixture {
     pub(crate) ledger: Arc<MemoryCluster>,
@@ -64,6 +58,20 @@ impl<T> Node<T> {
 impl<T: ControlLoop> Node<T> {
     pub(crate) async fn step(&mut self) -> T::Step {
         self.control_loop.step().await
+    }
+
+    pub(crate) async fn run_steps(&mut self, count: usize) {
+        for _ in 0..count {
+            self.step().await;
+        }
+    }
+}
+
+#[track_caller]
+pub(crate) fn assert_waiting(step: &PayoutStep, expected: &str) {
+    match step {
+        PayoutStep::Waiting(reason) if reason.contains(expected) => {}
+        step => panic!("expected to wait for `{expected}`, but: {step:?}"),
     }
 }
 
@@ -294,23 +302,12 @@ impl PayoutFixture {
     pub(crate) fn credit(&self, miner: &str, amount_atomic: u64) {
         let (hash, height) = self.chain.lock().mine_for_pool(amount_atomic);
         self.record(hash, height, miner);
-        let settle = SettleBlock {
-            hash: hash.0.to_vec(),
-            amount_atomic,
-            topoheight: height,
-            ..SettleBlock::default()
-        };
-        assert_eq!(self.propose(Body::SettleBlock(settle)), Outcome::Done);
+        assert_eq!(self.propose(settle_block(hash.0, amount_atomic, height)), Outcome::Done);
         self.mine_to_stability();
     }
 
     pub(crate) fn pause(&self, paused: bool) {
-        let reason = "by the test".to_owned();
-        self.propose(Body::PausePayouts(PausePayouts {
-            paused,
-            reason,
-            ..PausePayouts::default()
-        }));
+        self.propose(set_paused(paused, "by the test"));
     }
 
     /// Starts a new term with the same leader.

@@ -1,9 +1,10 @@
 //! Kills the process before and after each action, and checks that its successor recovers.
 
-use super::fixtures::miner;
-use super::harness::{Node, PayoutFixture, catch_kill};
 use raftpool_payout::testing::PayoutDriver;
 use raftpool_payout::{PayoutPoint, StepHook};
+
+use super::fixtures::miner;
+use super::harness::{Node, PayoutFixture, catch_kill};
 
 /// The crash points that a successful payout passes.
 const HAPPY_PATH_POINTS: [PayoutPoint; 10] = [
@@ -94,9 +95,7 @@ async fn kill_around_pause_still_pauses_payouts() {
         fixture.mine_to_stability();
         assert!(run_until_killed(&fixture, fixture.driver_killed_at(point)).await, "{point}");
         let mut driver = fixture.driver();
-        for _ in 0..4 {
-            driver.step().await;
-        }
+        driver.run_steps(4).await;
         assert!(fixture.view(|view| view.payouts_paused()).is_some(), "killed at {point}");
         assert_eq!(fixture.miner(&miner(1)).in_flight_atomic, 300_000);
     }
@@ -128,9 +127,7 @@ async fn block_is_settled_or_orphaned_once_despite_kill() {
         }
         assert!(killed, "{point} was never met");
         let mut settler = fixture.settler();
-        for _ in 0..10 {
-            settler.step().await;
-        }
+        settler.run_steps(10).await;
         let totals = fixture.view(|view| view.totals());
         assert_eq!((totals.blocks_settled, totals.blocks_orphaned), (1, 1), "killed at {point}");
         assert_eq!(fixture.miner(&miner(1)).balance_atomic, 1_000);

@@ -2,12 +2,11 @@
 
 use raftpool_chain::{BuiltTransaction, Hash, PeersNeeded};
 use raftpool_ledger::view::PayoutStatus;
+use raftpool_payout::testing::ControlLoop;
+use raftpool_payout::{AlarmKind, PayoutStep};
 
 use super::fixtures::{THRESHOLD, miner, pool, settings};
 use super::harness::PayoutFixture;
-use raftpool_payout::AlarmKind;
-use raftpool_payout::PayoutStep;
-use raftpool_payout::testing::ControlLoop;
 
 const AMOUNT: u64 = 500_000;
 
@@ -318,9 +317,7 @@ async fn corrupt_transaction_is_not_stored_and_no_payee_is_quarantined() {
         let fixture = fixture_with_balance();
         fixture.wallet.lock().corrupt = Some(corrupt);
         let mut driver = fixture.driver();
-        for _ in 0..20 {
-            driver.step().await;
-        }
+        driver.run_steps(20).await;
         let alarms = driver.alarms();
         assert_eq!(alarms, [AlarmKind::BuildFailing], "spoiler {number}");
         let payouts = fixture.payouts();
@@ -355,9 +352,7 @@ async fn rejected_payee_does_not_block_others() {
     fixture.check_ledger();
     assert!((1..=9).filter(|number| *number != 4).all(paid), "{:?}", driver.alarms());
     assert!(!paid(4));
-    for _ in 0..40 {
-        driver.step().await;
-    }
+    driver.run_steps(40).await;
     assert!(driver.alarms().contains(&AlarmKind::PayeeQuarantined), "{:?}", driver.alarms());
     assert_eq!(fixture.miner(&miner(4)).balance_atomic, AMOUNT);
 }
@@ -445,9 +440,7 @@ async fn unexplained_nonce_stops_payouts_until_resumed() {
     fixture.chain.lock().foreign_spend();
     fixture.credit(&miner(2), AMOUNT);
     fixture.clock.advance(1000);
-    for _ in 0..5 {
-        driver.step().await;
-    }
+    driver.run_steps(5).await;
     assert_eq!(driver.alarms(), [AlarmKind::UnexplainedNonce]);
     assert_eq!(fixture.payouts().len(), 1);
     fixture.pause(false);

@@ -6,22 +6,20 @@ use std::time::Duration;
 
 use raftpool_chain::{Address, EXTRA_DATA_BYTES_MAX, Network};
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{AbandonPayout, BeginAnew, Settings};
+use raftpool_ledger::command::{BeginAnew, Settings};
+use raftpool_ledger::testing::abandon_payout;
 use raftpool_ledger::{COMMAND_VERSION, Outcome};
+use raftpool_payout::testing::{PayoutDriver, surplus_atomic};
+use raftpool_payout::{AlarmKind, PayoutConfig, PayoutService};
 use tokio::time::{Instant, advance};
 
 use super::endpoints::{CallOutcome, WalletState, fee};
 use super::fixtures::{address, miner, settings};
 use super::harness::{Node, PayoutFixture};
-use raftpool_payout::testing::PayoutDriver;
-use raftpool_payout::testing::surplus_atomic;
-use raftpool_payout::{AlarmKind, PayoutConfig, PayoutService};
 
 /// Steps the driver until a transaction is in the mempool.
 async fn send(fixture: &PayoutFixture, driver: &mut Node<PayoutDriver>) {
-    for _ in 0..4 {
-        driver.step().await;
-    }
+    driver.run_steps(4).await;
     let pending = fixture.chain.lock().mempool.len();
     assert_eq!(pending, 1, "{:?}", driver.step().await);
 }
@@ -29,12 +27,10 @@ async fn send(fixture: &PayoutFixture, driver: &mut Node<PayoutDriver>) {
 /// Follows the runbook: pause, force-abandon, resume.
 fn abandon(fixture: &PayoutFixture) {
     fixture.pause(true);
-    let abandon = AbandonPayout {
-        payout_id: fixture.open_payout().unwrap().id,
-        reason: "stuck".into(),
-        keeps_nonce: true,
-    };
-    assert_eq!(fixture.propose(Body::AbandonPayout(abandon)), Outcome::Done);
+    assert_eq!(
+        fixture.propose(abandon_payout(fixture.open_payout().unwrap().id, "stuck", true)),
+        Outcome::Done
+    );
     fixture.pause(false);
 }
 
@@ -289,9 +285,7 @@ async fn lost_first_payout_is_found_after_scanner_passed_it() {
     restored
         .propose(Body::BeginAnew(BeginAnew { version: COMMAND_VERSION, reason: "test".into() }));
     let mut scanner = restored.scanner();
-    for _ in 0..50 {
-        scanner.step().await;
-    }
+    scanner.run_steps(50).await;
     let queries = raftpool_payout::testing::queries(&restored.driver().control_loop);
     let found = queries.reconciliation().await.unwrap();
     let [spend] = &found.spends[..] else {

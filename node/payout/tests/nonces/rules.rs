@@ -5,18 +5,17 @@ use raftpool_base::time::DAY_MS;
 use raftpool_chain::SubmitTransactionResponse as Answer;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{
-    AbandonPayout, ApprovePayout, HoldAddress, NetworkFeePayer, RejectPayout, SetMinerPreferences,
-    Settings,
+    ApprovePayout, HoldAddress, NetworkFeePayer, RejectPayout, SetMinerPreferences, Settings,
 };
+use raftpool_ledger::testing::abandon_payout;
 use raftpool_ledger::view::PayoutStatus;
 use raftpool_ledger::{Outcome, Rejection};
+use raftpool_payout::testing::{PayoutDriver, queries};
+use raftpool_payout::{AlarmKind, PayoutStep};
 
 use super::chain::Tx;
 use super::fixtures::{miner, settings};
-use super::harness::{Node, PayoutFixture};
-use raftpool_payout::AlarmKind;
-use raftpool_payout::PayoutStep;
-use raftpool_payout::testing::{PayoutDriver, queries};
+use super::harness::{Node, PayoutFixture, assert_waiting};
 
 pub(super) const AMOUNT: u64 = 500_000;
 
@@ -50,7 +49,7 @@ fn abandon_by_force(fixture: &PayoutFixture, payout_id: u64) -> Outcome {
 }
 
 fn propose_abandon(fixture: &PayoutFixture, payout_id: u64, keeps_nonce: bool) -> Outcome {
-    fixture.propose(Body::AbandonPayout(AbandonPayout { payout_id, reason: reason(), keeps_nonce }))
+    fixture.propose(abandon_payout(payout_id, &reason(), keeps_nonce))
 }
 
 pub(super) fn hold(fixture: &PayoutFixture, number: u64, is_held: bool) {
@@ -68,13 +67,6 @@ pub(super) fn set_threshold(fixture: &PayoutFixture, number: u64, payout_thresho
     };
     let outcome = fixture.propose(Body::SetMinerPreferences(preferences));
     assert_eq!(outcome, Outcome::Done);
-}
-
-fn assert_waiting(step: &PayoutStep, expected: &str) {
-    match step {
-        PayoutStep::Waiting(reason) if reason.contains(expected) => {}
-        step => panic!("expected to wait for `{expected}`, but: {step:?}"),
-    }
 }
 
 /// Steps and mines until the driver has been idle for a while.
@@ -245,9 +237,7 @@ async fn held_payee_rejected_by_wallet_is_not_retried() {
     fixture.config.payee_quarantine = std::time::Duration::ZERO;
     fixture.wallet.lock().rejected_payees.insert(miner(1));
     let mut driver = fixture.driver();
-    for _ in 0..4 {
-        driver.step().await;
-    }
+    driver.run_steps(4).await;
     hold(&fixture, 1, true);
     run_until_idle(&fixture, &mut driver).await;
     let tried = fixture.payouts().len();
@@ -287,9 +277,7 @@ async fn payout_with_stolen_nonce() -> (PayoutFixture, Node<PayoutDriver>) {
     fixture.mine_to_stability();
     driver.step().await;
     assert!(!nonce(&driver).unwrap().is_used_by_another, "seen once only");
-    for _ in 0..3 {
-        driver.step().await;
-    }
+    driver.run_steps(3).await;
     let info = nonce(&driver).unwrap();
     assert!(info.is_used_by_another, "{info:?}");
     assert_eq!((info.payout_id, info.nonce, info.stable_nonce), (1, 0, 1));
@@ -330,9 +318,7 @@ async fn force_abandoned_payout() -> (PayoutFixture, Tx) {
     fixture.config.variants_max = 1;
     fixture.chain.lock().rejected_salts.insert(1);
     let mut driver = fixture.driver();
-    for _ in 0..8 {
-        driver.step().await;
-    }
+    driver.run_steps(8).await;
     assert_eq!(driver.alarms(), [AlarmKind::VariantsExhausted]);
     let bytes = fixture.open_payout().unwrap().variants[0].tx.clone();
     fixture.pause(true);

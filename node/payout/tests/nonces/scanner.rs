@@ -9,15 +9,13 @@ use raftpool_ledger::command::{
 use raftpool_ledger::testing::{Fault, move_funds};
 use raftpool_ledger::view::{NetworkFees, NetworkSample};
 use raftpool_ledger::{Cluster, Outcome};
+use raftpool_payout::testing::Scanner;
+use raftpool_payout::{AlarmKind, PayoutPoint, ScanStep, StepHook};
 
 use super::chain::{FakeBlock, STABILITY};
 use super::endpoints::CallOutcome;
 use super::fixtures::{miner, settings};
 use super::harness::{Node, PayoutFixture, catch_kill, kill};
-use raftpool_payout::AlarmKind;
-use raftpool_payout::ScanStep;
-use raftpool_payout::testing::Scanner;
-use raftpool_payout::{PayoutPoint, StepHook};
 
 const NETWORK_BLOCKS_KEPT: u64 = raftpool_ledger::coin::CoinParams::DEFAULT.network_blocks_kept;
 

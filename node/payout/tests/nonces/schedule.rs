@@ -12,21 +12,18 @@ use parking_lot::Mutex;
 use raftpool_chain::Hash;
 use raftpool_ledger::cluster::Leadership;
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{
-    AbandonPayout, Account, HoldAddress, MoveFunds, PausePayouts, ReleasePayout,
-};
-use raftpool_ledger::testing::Fault;
+use raftpool_ledger::command::{Account, HoldAddress, MoveFunds, ReleasePayout};
+use raftpool_ledger::testing::{Fault, abandon_payout, set_paused};
 use raftpool_ledger::view::BlockStatus;
 use raftpool_ledger::{Cluster, Outcome};
+use raftpool_payout::testing::{BlockSettler, PayoutDriver};
+use raftpool_payout::{PayoutStep, StepHook};
 use raftpool_testkit::{ClusterHooks, Random};
 
 use super::endpoints::CallOutcome;
 use super::fixtures::miner;
 use super::harness::{Node, PayoutFixture, catch_kill, kill};
 use super::node_cluster::NodeCluster;
-use raftpool_payout::testing::BlockSettler;
-use raftpool_payout::testing::PayoutDriver;
-use raftpool_payout::{PayoutStep, StepHook};
 
 const SEEDS: u64 = 600;
 const STEPS: u32 = 400;
@@ -187,13 +184,7 @@ impl Pool {
         self.fixture.ledger.heal();
         let payout_id = self.fixture.open_payout().map_or(0, |open| open.id);
         let (reason, miner) = (OPERATOR.to_owned(), miner(1 + self.below(MINERS)));
-        let pause = |paused| {
-            Body::PausePayouts(PausePayouts {
-                paused,
-                reason: reason.clone(),
-                ..PausePayouts::default()
-            })
-        };
+        let pause = |paused| set_paused(paused, &reason);
         let adjust = |from: Account, to: Account| {
             Body::MoveFunds(MoveFunds {
                 from: from.into(),
@@ -204,11 +195,7 @@ impl Pool {
                 allows_debt: false,
             })
         };
-        let abandon = Body::AbandonPayout(AbandonPayout {
-            payout_id,
-            reason: reason.clone(),
-            keeps_nonce: true,
-        });
+        let abandon = abandon_payout(payout_id, &reason, true);
         let actions = match self.below(10) {
             0 => vec![pause(true)],
             1..=3 => vec![pause(false)],

@@ -1,15 +1,21 @@
-//! Tests `PayoutService` as the binary uses it: startup, wakeups, status queries and shutdown.
+//! Tests `PayoutService` as the binary uses it: startup, wallet checks, wakeups, status queries and
+//! shutdown.
 
 use std::time::Duration;
 
+use raftpool_chain::{Network, WalletClient};
 use raftpool_ledger::Cluster;
 use raftpool_ledger::cluster::Leadership;
+use raftpool_payout::{
+    AlarmKind, BlockStep, PayoutConfig, PayoutDeps, PayoutService, PayoutStep, StartError,
+};
 use raftpool_testkit::eventually;
+use raftpool_xelis_payout::XelisPayouts;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::TcpListener;
 
 use super::fixtures::miner;
 use super::harness::PayoutFixture;
-use raftpool_payout::{BlockStep, PayoutStep};
-use raftpool_payout::{PayoutConfig, PayoutService, StartError};
 
 #[tokio::test]
 async fn found_block_is_paid_out_and_shown_in_status_and_metrics() {
@@ -81,5 +87,46 @@ async fn start_rejects_duplicate_metrics_and_invalid_config() {
     let config = PayoutConfig { fee_headroom_percent: 99, ..PayoutConfig::default() };
     let result = PayoutService::start(config, fixture.deps(fixture.ledger.clone(), None));
     assert!(matches!(result, Err(StartError::Config { field: "fee_headroom_percent", .. })));
+    service.shutdown().await;
+}
+
+/// Starts an endpoint that responds to every request with 401, and returns its URL.
+async fn unauthorized_wallet() -> String {
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let url = format!("http://{}", listener.local_addr().unwrap());
+    tokio::spawn(async move {
+        while let Ok((mut stream, _)) = listener.accept().await {
+            let mut request = [0; 4_096];
+            let _ = stream.read(&mut request).await;
+            let response =
+                b"HTTP/1.1 401 Unauthorized\r\ncontent-length: 0\r\nconnection: close\r\n\r\n";
+            let _ = stream.write_all(response).await;
+        }
+    });
+    url
+}
+
+#[tokio::test]
+async fn wallet_auth_failure_raises_alarm_at_startup_on_follower() {
+    let fixture = PayoutFixture::new();
+    let leadership = fixture.ledger.leadership();
+    fixture.ledger.set_leadership(Leadership { leader_id: Some(2), ..leadership });
+    let url = unauthorized_wallet().await;
+    let timeout = std::time::Duration::from_secs(20);
+    let client = WalletClient::new(&url, "pool", " secret", Network::Mainnet, timeout);
+    let coin =
+        XelisPayouts { wallet: Some(std::sync::Arc::new(client.unwrap())), ..fixture.coin() };
+    let deps = PayoutDeps { coin: coin.into_coin(), ..fixture.deps(fixture.ledger.clone(), None) };
+    let service = PayoutService::start(fixture.config.clone(), deps).unwrap();
+    let deadline = tokio::time::Instant::now() + timeout;
+    let alarm = loop {
+        if let Some(alarm) = service.status().alarms.pop() {
+            break alarm;
+        }
+        assert!(tokio::time::Instant::now() < deadline, "no alarm");
+        tokio::time::sleep(std::time::Duration::from_millis(1)).await;
+    };
+    assert_eq!(alarm.kind, AlarmKind::WalletUnusable);
+    assert!(alarm.detail.contains("wallet.password_file"), "{}", alarm.detail);
     service.shutdown().await;
 }

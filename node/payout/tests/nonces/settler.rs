@@ -8,15 +8,14 @@ use raftpool_ledger::Outcome;
 use raftpool_ledger::command::{Scheme, Share};
 use raftpool_ledger::testing::{Fault, credit_shares, record_block, sample_share};
 use raftpool_ledger::view::BlockStatus;
+use raftpool_payout::{AlarmKind, BlockStep};
 
 use super::chain::{FakeChain, STABILITY};
 use super::endpoints::CallOutcome;
 use super::fixtures::{miner, pool};
 use super::harness::PayoutFixture;
-use raftpool_payout::AlarmKind;
-use raftpool_payout::BlockStep;
 
-fn find_block(fixture: &PayoutFixture, reward: u64) -> (Hash, u64) {
+pub(super) fn find_block(fixture: &PayoutFixture, reward: u64) -> (Hash, u64) {
     let (hash, height) = fixture.chain.lock().mine_for_pool(reward);
     fixture.record(hash, height, &miner(1));
     (hash, height)
@@ -174,9 +173,7 @@ async fn block_paying_another_address_stays_maturing_and_raises_alarm() {
     fixture.chain.lock().blocks[height as usize].miner = miner(7);
     fixture.mine(STABILITY * 4);
     let mut settler = fixture.settler();
-    for _ in 0..10 {
-        settler.step().await;
-    }
+    settler.run_steps(10).await;
     assert_eq!(settler.alarms(), [AlarmKind::ForeignMiner]);
     assert!(is_maturing(&fixture, hash));
 }
@@ -236,9 +233,7 @@ async fn settlement_with_unknown_outcome_is_applied_once() {
         fixture.mine_to_stability();
         fixture.ledger.fail_next(1, fault);
         let mut settler = fixture.settler();
-        for _ in 0..3 {
-            settler.step().await;
-        }
+        settler.run_steps(3).await;
         assert_eq!(fixture.miner(&miner(1)).balance_atomic, 4_000, "{fault:?}");
         assert_eq!(settler.alarms(), []);
     }
@@ -256,9 +251,7 @@ async fn block_known_to_second_daemon_is_not_orphaned() {
     fixture.record(unknown, height, &miner(2));
     fixture.mine(STABILITY * 3);
     let mut settler = fixture.settler();
-    for _ in 0..10 {
-        settler.step().await;
-    }
+    settler.run_steps(10).await;
     assert!(is_maturing(&fixture, known));
     assert!(matches!(fixture.block(unknown).status, BlockStatus::Orphaned { .. }));
 }

@@ -1,13 +1,12 @@
 //! Tests the simulation of the next payout.
 
 use raftpool_ledger::command::Settings;
+use raftpool_payout::testing::{PayoutDriver, simulate};
+use raftpool_payout::{LeftOutReason, Simulation};
 
 use super::fixtures::{THRESHOLD, miner, pool, settings};
 use super::harness::{Node, PayoutFixture};
 use super::rules::{AMOUNT, hold, reason, set_threshold};
-use raftpool_payout::testing::PayoutDriver;
-use raftpool_payout::testing::simulate;
-use raftpool_payout::{LeftOutReason, Simulation};
 
 pub(super) async fn run_simulation(driver: &Node<PayoutDriver>) -> Simulation {
     let driver_state = driver.control_loop.driver_view().lock().clone();

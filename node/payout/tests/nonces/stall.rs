@@ -3,14 +3,13 @@
 use std::time::Duration;
 
 use raftpool_chain::SubmitTransactionResponse as Answer;
+use raftpool_payout::testing::PayoutDriver;
+use raftpool_payout::{AlarmKind, PayoutConfig};
 use tokio::time::{Instant, advance};
 
 use super::endpoints::CallOutcome;
 use super::fixtures::miner;
 use super::harness::{Node, PayoutFixture};
-use raftpool_payout::AlarmKind;
-use raftpool_payout::PayoutConfig;
-use raftpool_payout::testing::PayoutDriver;
 
 const AMOUNT: u64 = 500_000;
 const MINUTE: Duration = Duration::from_secs(60);

@@ -3,14 +3,13 @@
 
 use raftpool_chain::Hash;
 use raftpool_ledger::Outcome;
-use raftpool_ledger::command::OrphanBlock;
-use raftpool_ledger::command::command::Body;
+use raftpool_ledger::testing::discard_block;
+use raftpool_payout::AlarmKind;
+use raftpool_payout::testing::BlockSettler;
 
 use super::chain::{FakeChain, STABILITY};
 use super::fixtures::miner;
 use super::harness::{Node, PayoutFixture};
-use raftpool_payout::AlarmKind;
-use raftpool_payout::testing::BlockSettler;
 
 const REWARD: u64 = 4_000_000;
 
@@ -25,9 +24,7 @@ fn with_stable_block() -> (PayoutFixture, usize) {
 }
 
 async fn alarms_after_steps(settler: &mut Node<BlockSettler>) -> Vec<AlarmKind> {
-    for _ in 0..10 {
-        settler.step().await;
-    }
+    settler.run_steps(10).await;
     settler.alarms()
 }
 
@@ -92,12 +89,7 @@ async fn a_block_that_pays_another_address_is_discarded() {
     let mut settler = fixture.settler();
     let alarms = alarms_after_steps(&mut settler).await;
     assert_eq!(alarms, [AlarmKind::ForeignMiner]);
-    let discard = Body::OrphanBlock(OrphanBlock {
-        hash: hash.0.to_vec(),
-        reason: "wrong template".into(),
-        keeps_weights: true,
-        is_manual: true,
-    });
+    let discard = discard_block(hash.0, "wrong template");
     assert_eq!(fixture.propose(discard), Outcome::Done);
     check_paid_exactly(&fixture, &mut settler).await;
 }

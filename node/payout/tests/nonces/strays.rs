@@ -6,14 +6,12 @@ use raftpool_ledger::Outcome;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{AcknowledgeBlock, OrphanBlock, RecordBlock, Scheme, Share};
 use raftpool_ledger::view::{EntryKind, JournalQuery, StrayCounts};
+use raftpool_payout::{AlarmKind, PayoutPoint, ScanStep};
 
 use super::chain::STABILITY;
 use super::fixtures::{miner, pool};
 use super::harness::{PayoutFixture, catch_kill};
 use super::scanner::killed_at;
-use raftpool_payout::AlarmKind;
-use raftpool_payout::PayoutPoint;
-use raftpool_payout::ScanStep;
 
 /// Mines a pool block and enough further blocks to make it stable. Returns its hash and height.
 fn mine_stable_block(fixture: &PayoutFixture, reward: u64) -> (Hash, u64) {

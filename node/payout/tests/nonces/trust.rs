@@ -4,10 +4,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use raftpool_ledger::command::BeginAnew;
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{BeginAnew, ImportBalances, OpeningBalance};
 use raftpool_ledger::state::MemoryState;
-use raftpool_ledger::testing::MemoryCluster;
+use raftpool_ledger::testing::{MemoryCluster, import_balance};
 use raftpool_ledger::{COMMAND_VERSION, Outcome};
 use raftpool_payout::testing::{queries, surplus_atomic};
 use raftpool_payout::{AlarmKind, PayoutService, Reconciliation};
@@ -33,15 +33,7 @@ fn with_prior_history(fixture: PayoutFixture) -> PayoutFixture {
 }
 
 fn import(fixture: &PayoutFixture) {
-    let import = Body::ImportBalances(ImportBalances {
-        balances: vec![OpeningBalance {
-            miner: miner(1),
-            amount_atomic: AMOUNT,
-            threshold_atomic: 0,
-        }],
-        reason: "test".into(),
-        is_undo: false,
-    });
+    let import = import_balance(&miner(1), AMOUNT);
     assert_eq!(fixture.propose(import), Outcome::Done);
 }
 
@@ -57,9 +49,7 @@ async fn lose_first_payout(fixture: &mut PayoutFixture, backup: MemoryState) {
 
 async fn reconciliation(fixture: &PayoutFixture) -> Result<Reconciliation, String> {
     let mut scanner = fixture.scanner();
-    for _ in 0..50 {
-        scanner.step().await;
-    }
+    scanner.run_steps(50).await;
     queries(&fixture.driver().control_loop).reconciliation().await
 }
 
@@ -139,9 +129,7 @@ async fn a_spend_between_the_start_and_the_first_payout_stops_payouts() {
     fixture.chain.lock().foreign_spend();
     fixture.credit(&miner(1), AMOUNT);
     let mut driver = fixture.driver();
-    for _ in 0..5 {
-        driver.step().await;
-    }
+    driver.run_steps(5).await;
     assert_eq!(driver.alarms(), [AlarmKind::UnexplainedNonce]);
     assert_eq!(fixture.payouts(), []);
     fixture.pause(false);

@@ -3,22 +3,17 @@
 
 use raftpool_chain::Hash;
 use raftpool_ledger::Outcome;
-use raftpool_ledger::command::{SettleBlock, command::Body};
+use raftpool_ledger::command::SettleBlock;
+use raftpool_ledger::command::command::Body;
 use raftpool_ledger::view::BlockStatus;
+use raftpool_payout::testing::payment;
+use raftpool_payout::{AlarmKind, BlockStep};
 
 use super::chain::{FakeChain, STABILITY};
 use super::endpoints::CallOutcome;
 use super::fixtures::{miner, pool};
 use super::harness::PayoutFixture;
-use raftpool_payout::AlarmKind;
-use raftpool_payout::BlockStep;
-use raftpool_payout::testing::payment;
-
-fn find_block(fixture: &PayoutFixture, reward: u64) -> (Hash, u64) {
-    let (hash, height) = fixture.chain.lock().mine_for_pool(reward);
-    fixture.record(hash, height, &miner(1));
-    (hash, height)
-}
+use super::settler::find_block;
 
 fn settled(hash: Hash, amount_atomic: u64) -> BlockStep {
     BlockStep::Settled {

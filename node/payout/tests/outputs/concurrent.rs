@@ -5,8 +5,7 @@ use std::panic::{AssertUnwindSafe, resume_unwind};
 use std::sync::Arc;
 
 use futures_util::FutureExt;
-use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{Payee, ReservePayout};
+use raftpool_ledger::testing::{reserve_inputs, sample_payee};
 use raftpool_ledger::{Outcome, Rejection, version_needed};
 use raftpool_payout::testing::{ControlLoop, queries};
 use raftpool_payout::{AlarmKind, PayoutPoint, StepHook};
@@ -161,14 +160,11 @@ async fn funds_that_stay_locked_without_an_open_payout_raise_an_alarm() {
 async fn ledger_keeps_open_payouts_disjoint_and_limited() {
     let fixture = PayoutFixture::with_miners(1);
     let reserve = |payout_id, inputs: &[u64]| {
-        Body::ReservePayout(ReservePayout {
+        reserve_inputs(
             payout_id,
-            nonce: payout_id,
-            term: 1,
-            payees: vec![Payee { address: "miner1".into(), debit_atomic: 10, transfer_atomic: 9 }],
-            inputs: inputs.iter().map(|input| id(*input).to_vec()).collect(),
-            ..ReservePayout::default()
-        })
+            vec![sample_payee("miner1", 10, 9)],
+            inputs.iter().map(|input| id(*input).to_vec()).collect(),
+        )
     };
     assert_eq!(version_needed(&reserve(1, &[1])), 9);
     assert_eq!(version_needed(&reserve(1, &[])), 1);

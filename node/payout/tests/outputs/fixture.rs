@@ -9,10 +9,10 @@ use raftpool_coin::payout::{PayoutCoin, Wallet};
 use raftpool_ledger::cluster::read;
 use raftpool_ledger::coin::{Coin, CoinCluster};
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{AddCoin, Command, PausePayouts, Provider, Scheme, Settings, Share};
+use raftpool_ledger::command::{AddCoin, Command, Provider, Scheme, Settings, Share};
 use raftpool_ledger::testing::{
     MemoryCluster, change_settings, finalize_version, record_block, sample_settings, sample_share,
-    settle_block,
+    set_paused, settle_block,
 };
 use raftpool_ledger::view::{LedgerView, Payout};
 use raftpool_ledger::{Cluster, Outcome, StateError, compose};
@@ -121,11 +121,7 @@ impl PayoutFixture {
     }
 
     pub(super) fn pause(&self, paused: bool) {
-        self.apply(Body::PausePayouts(PausePayouts {
-            paused,
-            reason: "test".into(),
-            ..PausePayouts::default()
-        }));
+        self.apply(set_paused(paused, "test"));
     }
 
     fn cluster(&self) -> Arc<dyn Cluster> {

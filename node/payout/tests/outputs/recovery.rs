@@ -1,19 +1,18 @@
-//! Foreign spends, abandoned payouts and restored ledgers on an output-based chain.
+//! Foreign spends, abandoned payouts and restored ledgers on an output-based chain, and the
+//! eviction of pending transactions that no block includes.
 
 use std::sync::Arc;
 
 use raftpool_ledger::Outcome;
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{
-    AbandonPayout, ExecutedSpend, PaidTo, ReconcilePayouts, ReservePayout,
-};
-use raftpool_ledger::testing::MemoryCluster;
+use raftpool_ledger::command::{ExecutedSpend, PaidTo, ReconcilePayouts};
+use raftpool_ledger::testing::{MemoryCluster, abandon_payout, reserve_inputs};
 use raftpool_ledger::view::Payout;
-use raftpool_payout::AlarmKind;
-use raftpool_payout::testing::{ControlLoop, queries};
+use raftpool_payout::testing::{ControlLoop, PENDING_BLOCKS_MAX, queries};
+use raftpool_payout::{AlarmKind, PayoutConfig};
 
 use super::chain::{STABILITY, id};
-use super::fixture::{PayoutFixture, REWARD};
+use super::fixture::{Leader, PayoutFixture, REWARD};
 
 fn reconcile(spend: ExecutedSpend) -> Body {
     Body::ReconcilePayouts(ReconcilePayouts {
@@ -30,11 +29,7 @@ async fn abandon_first(fixture: &PayoutFixture) -> Payout {
     let hash = payout.variants[0].tx_hash;
     fixture.chain().mempool.retain(|tx| tx.hash != hash);
     fixture.pause(true);
-    fixture.apply(Body::AbandonPayout(AbandonPayout {
-        payout_id: payout.id,
-        reason: "test".into(),
-        keeps_nonce: true,
-    }));
+    fixture.apply(abandon_payout(payout.id, "test", true));
     fixture.pause(false);
     payout
 }
@@ -44,14 +39,7 @@ async fn abandoned_payout_and_successor_are_mutually_exclusive() {
     for executes_late in [false, true] {
         let fixture = PayoutFixture::with_miners(15);
         let abandoned = abandon_first(&fixture).await;
-        let elsewhere = Body::ReservePayout(ReservePayout {
-            payout_id: 5,
-            nonce: 5,
-            term: 1,
-            payees: abandoned.payees.clone(),
-            inputs: vec![id(999).to_vec()],
-            ..ReservePayout::default()
-        });
+        let elsewhere = reserve_inputs(5, abandoned.payees.clone(), vec![id(999).to_vec()]);
         assert!(matches!(fixture.propose(elsewhere), Outcome::Rejected(_)));
         let mut leader = fixture.leader(None);
         leader.run_until_idle().await;
@@ -78,11 +66,7 @@ async fn payout_can_be_abandoned_after_later_one_is_confirmed() {
     fixture.run(&mut leader, 2 * STABILITY).await;
     assert_eq!(fixture.view(|view| view.totals()).payouts, 1);
     fixture.pause(true);
-    fixture.apply(Body::AbandonPayout(AbandonPayout {
-        payout_id: stuck.id,
-        reason: "test".into(),
-        keeps_nonce: false,
-    }));
+    fixture.apply(abandon_payout(stuck.id, "test", false));
     assert!(fixture.view(|view| view.verify()).is_empty());
 }
 
@@ -185,4 +169,63 @@ async fn foreign_spend_messages_omit_nonce_and_topoheight() {
         assert!(text.contains(expected), "{expected}: {text}");
     }
     assert!(!text.contains("nonce") && !text.contains("topoheight"), "{text}");
+}
+
+/// Sets up a single payout that was almost stable when a reorganization invalidated it and returned
+/// it to the mempool.
+async fn reorganized() -> (PayoutFixture, Leader) {
+    let fixture = PayoutFixture::with_miners(1);
+    let mut leader = fixture.leader(None);
+    fixture.run(&mut leader, STABILITY - 2).await;
+    let (tx, _) = fixture.chain().executed.remove(0);
+    fixture.chain().rejected.insert(tx.hash);
+    fixture.chain().mempool.push(tx);
+    (fixture, leader)
+}
+
+fn variants(fixture: &PayoutFixture) -> usize {
+    fixture.open_payouts()[0].variants.len()
+}
+
+#[tokio::test]
+async fn invalid_pending_transaction_is_evicted_and_replaced() {
+    for is_new_leader in [false, true] {
+        let (fixture, mut leader) = reorganized().await;
+        if is_new_leader {
+            leader = fixture.leader(None);
+            fixture.run(&mut leader, PENDING_BLOCKS_MAX).await;
+            assert_eq!(variants(&fixture), 1);
+        }
+        leader.run_until_idle().await;
+        assert_eq!(variants(&fixture), 2);
+        fixture.run(&mut leader, 2 * STABILITY).await;
+        fixture.assert_paid_once();
+        assert_eq!(leader.alarms(), []);
+    }
+}
+
+#[tokio::test]
+async fn nothing_is_evicted_while_payouts_are_paused() {
+    let (fixture, mut leader) = reorganized().await;
+    fixture.pause(true);
+    fixture.run(&mut leader, 2 * PENDING_BLOCKS_MAX).await;
+    assert_eq!((fixture.chain().mempool.len(), variants(&fixture)), (1, 1));
+}
+
+#[tokio::test(start_paused = true)]
+async fn denied_eviction_raises_alarm_until_mempool_is_flushed() {
+    let (fixture, mut leader) = reorganized().await;
+    fixture.chain().is_restricted = true;
+    fixture.run(&mut leader, 2 * PENDING_BLOCKS_MAX).await;
+    tokio::time::advance(PayoutConfig::default().stall_timeout).await;
+    leader.run_until_idle().await;
+    assert_eq!(leader.alarms(), [AlarmKind::Stalled]);
+    let detail = leader.alarm_details().remove(0);
+    assert!(detail.ends_with("the daemon is restricted"), "{detail}");
+    assert_eq!(variants(&fixture), 1);
+
+    fixture.chain().mempool.clear();
+    fixture.run(&mut leader, 2 * STABILITY).await;
+    fixture.assert_paid_once();
+    assert_eq!(leader.alarms(), []);
 }

@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use raftpool_ledger::COMMAND_VERSION;
+use raftpool_ledger::command::BeginAnew;
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{BeginAnew, ImportBalances, OpeningBalance};
 use raftpool_ledger::state::MemoryState;
-use raftpool_ledger::testing::MemoryCluster;
+use raftpool_ledger::testing::{MemoryCluster, import_balance};
 use raftpool_payout::testing::{ControlLoop, Scanner, new_alarms, queries, surplus_atomic};
 use raftpool_payout::{AlarmKind, Reconciliation};
 
@@ -32,15 +32,7 @@ fn spend(fixture: &PayoutFixture, input: [u8; 32]) {
 }
 
 fn import(fixture: &PayoutFixture, miner: &str) {
-    fixture.apply(Body::ImportBalances(ImportBalances {
-        balances: vec![OpeningBalance {
-            miner: miner.into(),
-            amount_atomic: REWARD,
-            threshold_atomic: 0,
-        }],
-        reason: "test".into(),
-        is_undo: false,
-    }));
+    fixture.apply(import_balance(miner, REWARD));
 }
 
 fn restore(fixture: &mut PayoutFixture, backup: MemoryState) {

@@ -1,5 +1,7 @@
 //! The steps that an operator follows after a restore.
 
+use raftpool_ledger::testing::report_block;
+
 use super::*;
 
 impl<N: Network> Pool<N> {
@@ -139,12 +141,12 @@ impl<N: Network> Pool<N> {
                 continue;
             }
             self.situations.insert("a lost block");
-            self.done(Body::ReportBlock(ReportBlock {
-                hash: income.hash.to_vec(),
-                height: income.height,
-                topoheight: income.height,
-                amount_atomic: income.amount_atomic,
-            }));
+            self.done(report_block(
+                income.hash,
+                income.height,
+                income.height,
+                income.amount_atomic,
+            ));
             self.done(Body::AdoptBlock(AdoptBlock {
                 hash: income.hash.to_vec(),
                 scheme: Scheme::Solo.into(),

@@ -159,9 +159,7 @@ mod tests {
 
     #[test]
     fn corrupt_queries_get_a_bounded_response_or_none() {
-        let seed: u64 = std::env::var("RAFTPOOL_TEST_SEED").map_or(7, |text| text.parse().unwrap());
-        println!("seed {seed}");
-        let mut random = StdRng::seed_from_u64(seed);
+        let mut random = StdRng::seed_from_u64(raftpool_testkit::seed(7));
         let (zone, roster, valid) = (zone(), member_list(60), request());
         for _ in 0..20_000 {
             let mut bytes = valid.clone();

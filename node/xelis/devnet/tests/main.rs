@@ -7,7 +7,6 @@ mod clients;
 mod common;
 mod conditions;
 mod live;
-mod mempools;
 mod network;
+mod reorganization;
 mod replay;
-mod stale_wallet;

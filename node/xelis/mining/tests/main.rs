@@ -10,6 +10,5 @@ mod clients;
 mod fuzz;
 mod getwork;
 mod getwork_port;
-mod integrated;
 mod sessions;
 mod xatum;

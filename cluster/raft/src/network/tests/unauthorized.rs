@@ -5,12 +5,11 @@ use openraft::raft::{AppendEntriesRequest, TransferLeaderRequest, VoteRequest};
 use raftpool_ledger::testing::{change_settings, sample_settings};
 use raftpool_ledger::{Cluster, compose};
 use raftpool_store::{TypeConfig, Vote};
-use raftpool_testkit::eventually_async;
+use raftpool_testkit::{assert_contains, eventually_async};
 
 use super::fixture::{Peer, TestClient, TestCluster, now_ms};
 use crate::membership::Change;
 use crate::network::{PeerClient, PeerRpcError, convert, peer};
-use crate::testing::assert_contains;
 
 /// Makes one call to a node, and returns the method's name and the result.
 macro_rules! call {

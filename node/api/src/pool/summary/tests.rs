@@ -1,7 +1,5 @@
-use raftpool_ledger::command::PausePayouts;
-use raftpool_ledger::command::command::Body;
 use raftpool_ledger::compose;
-use raftpool_ledger::testing::MemoryCluster;
+use raftpool_ledger::testing::{MemoryCluster, set_paused};
 
 use super::*;
 use crate::blocks::weights::tests::{CountingState, pool};
@@ -9,11 +7,7 @@ use crate::blocks::weights::tests::{CountingState, pool};
 /// Returns a later state that differs only in its index and the payout pause.
 fn advance(state: &raftpool_ledger::state::MemoryState) -> raftpool_ledger::state::MemoryState {
     let cluster = MemoryCluster::with_state(state.clone());
-    let pause = Body::PausePayouts(PausePayouts {
-        paused: true,
-        reason: "a look".into(),
-        ..PausePayouts::default()
-    });
+    let pause = set_paused(true, "a look");
     cluster.propose_now(compose("test", 10_000_000, pause)).unwrap();
     cluster.state()
 }

@@ -1,9 +1,9 @@
 //! Two coins on the admin socket and in the panel.
 
 use anyhow::Result;
+use raftpool_ledger::command::ReservePayout;
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{Payee, ReservePayout};
-use raftpool_ledger::testing::SAMPLE_COIN;
+use raftpool_ledger::testing::{SAMPLE_COIN, sample_payee};
 use reqwest::Method;
 use serde_json::{Value, json};
 
@@ -29,11 +29,7 @@ fn reserve_monero(pool: &TestPool, id: u8, address: &str) -> Result<()> {
         nonce: id.into(),
         inputs: vec![vec![id; 32]],
         reserved_height: 200,
-        payees: vec![Payee {
-            address: address.into(),
-            debit_atomic: 100_000,
-            transfer_atomic: 99_000,
-        }],
+        payees: vec![sample_payee(address, 100_000, 99_000)],
         term: 1,
         ..ReservePayout::default()
     });
@@ -163,7 +159,7 @@ async fn socket_exports_and_formats_amounts_in_requested_coin() -> Result<()> {
         let lines = socket.lines(&format!("{root}/ledger/export")).await?;
         assert_eq!(lines[0].get("coin"), coin);
         let path = format!("{root}/funds/move");
-        let (_, problem) = socket.request(Method::POST, &path, Some(&deposit)).await?;
+        let (_, problem) = socket.try_post(&path, &deposit).await?;
         let detail = problem["detail"].as_str().unwrap_or_default();
         assert!(detail.contains(required), "{problem}");
     }

@@ -4,15 +4,8 @@ use anyhow::Result;
 use serde_json::json;
 
 use super::{POOL, POOL_V2, column, get};
-use crate::owners::{change, create_session};
+use crate::hidden::hide_alice;
 use crate::support::{ALICE, BOB, TestPool};
-
-async fn hide_alice(pool: &TestPool) -> Result<()> {
-    let session = create_session(pool, ALICE).await?;
-    let response = change(pool, &session, json!({ "is_hidden": true })).await?;
-    response.error_for_status()?;
-    Ok(())
-}
 
 #[tokio::test]
 async fn hidden_miner_is_removed_from_all_lists_immediately() -> Result<()> {

@@ -2,7 +2,7 @@
 
 use raftpool_api::At;
 use raftpool_api::dto::gateway::{GatewayStatus, SalesPage};
-use reqwest::Method;
+use raftpool_base::time::DAY_MS;
 
 use super::*;
 use crate::panel::fixture::PanelFixture;
@@ -10,7 +10,7 @@ use crate::socket::by_otto;
 
 async fn post_status(fixture: &PanelFixture, path: &str, body: Value) -> Result<u16> {
     let (path, body) = (format!("/admin/v1{path}"), by_otto(body));
-    Ok(fixture.socket.request(Method::POST, &path, Some(&body)).await?.0)
+    Ok(fixture.socket.try_post(&path, &body).await?.0)
 }
 
 #[tokio::test]

@@ -1,15 +1,18 @@
-//! Compares group aggregates with the public API's values for the group's workers and addresses.
+//! Checks that the aggregates of groups and accounts, and the states of their workers, agree with
+//! the public API.
 
 use std::collections::BTreeMap;
 
 use anyhow::{Context, Result};
+use raftpool_base::time::HOUR_MS;
+use raftpool_ledger::Clock;
 use raftpool_ledger::command::RejectReason;
-use raftpool_ledger::testing::{record_block, settle_block};
+use raftpool_ledger::testing::{ban_worker, record_block, settle_block};
 use serde_json::{Value, json};
 
 use super::{
-    GROUPS, HOUR_MS, WORKERS, change, column, create_group, credit_workers, farm, list_workers,
-    propose, share,
+    GROUPS, WORKERS, change, column, create_group, credit_workers, farm, list_workers, propose,
+    share,
 };
 use crate::browser::Browser;
 use crate::support::{ALICE, BOB, TestPool, decimal};
@@ -170,5 +173,89 @@ async fn day_above_read_limit_is_omitted_rather_than_understated() -> Result<()>
     assert_eq!(column(&all["items"], "earned_atomic"), json!(["0"]));
     let one = read(&farm, id, "earnings?address=xet:m7").await?;
     assert_eq!(decimal(&one["items"][1]["earned_atomic"])?, earned_by(&pool, "xet:m7").await?);
+    Ok(())
+}
+
+const SERIES: &str = "/api/v1/account/series?step=day";
+const EARNINGS: &str = "/api/v1/account/earnings";
+const PAYOUTS: &str = "/api/v1/account/payouts";
+
+fn total(list: &Value, field: &str) -> Result<u128> {
+    let items = list["items"].as_array().context("no items")?;
+    items.iter().map(|item| decimal(&item[field])).sum()
+}
+
+#[tokio::test]
+async fn account_totals_are_sums_of_its_addresses() -> Result<()> {
+    let (pool, farm) = farm().await?;
+    credit_workers(&pool, "xet:stranger", &["rig"], 700)?;
+    let (mut total_work, mut earned, mut sent) = (0, 0, 0);
+    let mut ids = Vec::new();
+    for address in [ALICE, BOB] {
+        let path = format!("/api/v1/miners/{address}");
+        let series = pool.json(&format!("{path}/series?step=day")).await?;
+        let payouts = pool.json(&format!("{path}/payouts")).await?;
+        total_work += total(&series, "work")?;
+        earned += decimal(&pool.json(&path).await?["earned_atomic"])?;
+        sent += total(&payouts, "transfer_atomic")?;
+        let items = payouts["items"].as_array().context("no payouts")?;
+        ids.extend(items.iter().map(|item| item["payout"]["id"].as_u64()));
+    }
+    assert!(total_work > 0 && earned > 0 && sent > 0);
+    ids.sort_unstable();
+    ids.dedup();
+    ids.reverse();
+
+    let link = farm.link().await?;
+    let series = link.get(SERIES).await?.expect(200)?;
+    let earnings = link.get(EARNINGS).await?.expect(200)?;
+    let payouts = link.get(PAYOUTS).await?.expect(200)?;
+    assert_eq!(total(&series, "work")?, total_work);
+    assert_eq!(total(&earnings, "earned_atomic")?, earned);
+    assert_eq!(total(&payouts, "transfer_atomic")?, sent);
+    let listed = column(&payouts["items"], "payout");
+    assert_eq!(column(&listed, "id"), json!(ids));
+    Ok(())
+}
+
+#[tokio::test]
+async fn totals_need_a_login_and_are_empty_without_addresses() -> Result<()> {
+    let (pool, _) = farm().await?;
+    let other = pool.register("other").await?;
+    for (path, field) in
+        [(SERIES, "work"), (EARNINGS, "earned_atomic"), (PAYOUTS, "transfer_atomic")]
+    {
+        pool.problem(path, 401).await?;
+        assert_eq!(total(&other.get(path).await?.expect(200)?, field)?, 0);
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn stopped_and_banned_workers_are_not_online_in_any_response() -> Result<()> {
+    let (pool, farm) = farm().await?;
+    pool.clock.advance(2 * HOUR_MS);
+    for _ in 0..3 {
+        pool.clock.advance(60_000);
+        credit_workers(&pool, ALICE, &["new"; 12], 10)?;
+    }
+    pool.clock.advance(300_000);
+    credit_workers(&pool, ALICE, &["attic", "garage"], 10)?;
+    propose(&pool, ban_worker(ALICE, "attic", "invalid shares", pool.clock.now_ms() + HOUR_MS))?;
+
+    let miner = format!("/api/v1/miners/{ALICE}");
+    let workers = pool.json(&format!("{miner}/workers")).await?;
+    let states = column(&workers["items"], "state");
+    assert_eq!(states, json!(["banned", "ok", "offline"]));
+    let sums = pool.json(&miner).await?;
+    let counts = ["active", "offline", "banned"].map(|state| sums["workers"][state].as_u64());
+    assert_eq!(counts, [Some(1), Some(2), Some(1)]);
+    assert_eq!(list_workers(&farm, "only=active").await?, json!(["garage"]));
+    assert_eq!(
+        farm.get(GROUPS).await?.expect(200)?["ungrouped"]["workers"],
+        json!({ "active": 1, "offline": 3, "banned": 1 })
+    );
+    let active = json!({ "miners": 1, "workers": 1 });
+    assert_eq!(pool.json("/api/v1/pool").await?["active"], active);
     Ok(())
 }

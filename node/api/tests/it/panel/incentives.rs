@@ -81,7 +81,7 @@ async fn forecast_and_change_reject_the_same_rules() -> anyhow::Result<()> {
     for (rules, status, expected_detail) in cases {
         let body = settings_body(&fixture, rules).await?;
         for (path, body) in [(FORECAST, body.clone()), (SETTINGS, by_otto(body))] {
-            let (found, response) = fixture.socket.request(Method::POST, path, Some(&body)).await?;
+            let (found, response) = fixture.socket.try_post(path, &body).await?;
             let detail = response["detail"].as_str().unwrap_or_default();
             assert!(found == status && detail.contains(expected_detail), "{path}: {response}");
         }

@@ -6,8 +6,8 @@ use raftpool_api::LocalBans;
 use raftpool_api::dto::ban::NodeBan;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::manage_user::Action;
-use raftpool_ledger::command::{CredentialKind, ReportBlock, Role};
-use raftpool_ledger::testing::{create_token, log_in, manage_user};
+use raftpool_ledger::command::{CredentialKind, Role};
+use raftpool_ledger::testing::{create_token, log_in, manage_user, report_block};
 use raftpool_ledger::tokens::{token_hash, token_id};
 use raftpool_ledger::users::STEP_UP_MS;
 use reqwest::Method;
@@ -68,12 +68,7 @@ fn changes(settings: &Value, deposit_index: u64) -> Vec<(&'static str, &'static 
 }
 
 fn stray_block() -> Body {
-    Body::ReportBlock(ReportBlock {
-        hash: vec![0xee; 32],
-        height: 7,
-        topoheight: 8,
-        amount_atomic: 900,
-    })
+    report_block([0xee; 32], 7, 8, 900)
 }
 
 #[tokio::test]
@@ -241,11 +236,7 @@ async fn last_owner_cannot_be_removed_and_only_owners_manage_operators() -> anyh
         fixture.post("owner", path, body.clone(), "refused").await?;
         fixture.post("cashier", path, body.clone(), "forbidden").await?;
         let (path, body) = (format!("/admin/v1{path}"), by_otto(body));
-        assert_eq!(
-            fixture.socket.request(Method::POST, &path, Some(&body)).await?.0,
-            409,
-            "{path}"
-        );
+        assert_eq!(fixture.socket.try_post(&path, &body).await?.0, 409, "{path}");
     }
     fixture
         .post("support", "/users/reset-factors", json!({"name": "cashier"}), "forbidden")

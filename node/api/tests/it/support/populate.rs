@@ -3,10 +3,11 @@
 use std::sync::atomic::Ordering;
 
 use raftpool_ledger::command::{
-    BatchId, ChangeSettings, ConfirmPayout, CreditShares, OrphanBlock, Payee, RecordBlock,
-    RejectCount, RejectReason, ReservePayout, Scheme, Settings, SettleBlock, Share, SignPayout,
-    WorkerReport, command::Body,
+    BatchId, ChangeSettings, ConfirmPayout, CreditShares, Payee, RecordBlock, RejectCount,
+    RejectReason, ReservePayout, Scheme, Settings, SettleBlock, Share, SignPayout, WorkerReport,
+    command::Body,
 };
+use raftpool_ledger::testing::orphan_block;
 
 use super::{ALICE, NETWORK_DIFFICULTY, NOW_MS, TestPool};
 
@@ -106,13 +107,8 @@ impl TestPool {
     }
 
     pub fn orphan_block(&self, number: u8) -> anyhow::Result<()> {
-        let reason = "not in the stable chain".into();
-        self.propose(Body::OrphanBlock(OrphanBlock {
-            hash: vec![number; 32],
-            reason,
-            keeps_weights: true,
-            is_manual: false,
-        }))?;
+        let reason = "not in the stable chain";
+        self.propose(orphan_block([number; 32], reason))?;
         Ok(())
     }
 

@@ -119,13 +119,6 @@ mod tests {
     #[test]
     fn committed_command_reference_is_up_to_date() {
         let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/reference/commands.md");
-        if std::env::var_os("UPDATE_EXPECT").is_some() {
-            std::fs::write(&file, reference()).unwrap();
-        }
-        assert_eq!(
-            std::fs::read_to_string(&file).unwrap(),
-            reference(),
-            "a command has changed: run `make generated`"
-        );
+        raftpool_testkit::assert_up_to_date(file, &reference());
     }
 }

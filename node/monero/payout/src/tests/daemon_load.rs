@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use raftpool_ledger::command::{Payee, ReservePayout, command::Body};
+use raftpool_ledger::testing::{reserve_inputs, sample_payee};
 use raftpool_monero_chain::daemon::KeyImageStatus::{self, SpentInChain, Unspent};
 use raftpool_monero_chain::regtest::address;
 use raftpool_monero_chain::transport::{BoxFuture, Bytes};
@@ -77,18 +77,11 @@ impl Fixture {
         let (chain, ledger) = (Arc::new(ForkingDaemon::default()), Ledger::new(&address(0)));
         for id in 1..=3 {
             ledger.credit(&address(id), XMR);
-            ledger.commit(Body::ReservePayout(ReservePayout {
-                payout_id: id,
-                nonce: id,
-                term: 1,
-                payees: vec![Payee {
-                    address: address(id).to_string(),
-                    debit_atomic: XMR,
-                    transfer_atomic: XMR - XMR / 100,
-                }],
-                inputs: vec![vec![u8::try_from(id).unwrap(); 32]],
-                ..ReservePayout::default()
-            }));
+            ledger.commit(reserve_inputs(
+                id,
+                vec![sample_payee(&address(id).to_string(), XMR, XMR - XMR / 100)],
+                vec![vec![u8::try_from(id).unwrap(); 32]],
+            ));
         }
         let daemons = DaemonSet::new(Network::Regtest, vec![Daemon::new(chain.clone())]);
         daemons.poll().await;

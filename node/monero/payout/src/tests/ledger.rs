@@ -6,13 +6,10 @@ use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use raftpool_ledger::cluster::{Leadership, read};
 use raftpool_ledger::coin::CoinCluster;
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{
-    AddCoin, BeginAnew, Command, FinalizeVersion, HoldAddress, PausePayouts, Scheme, Settings,
-    Share,
-};
+use raftpool_ledger::command::{AddCoin, BeginAnew, Command, HoldAddress, Scheme, Settings, Share};
 use raftpool_ledger::testing::{
-    MemoryCluster, change_settings, credit_shares, record_block, sample_settings, sample_share,
-    settle_block,
+    MemoryCluster, change_settings, credit_shares, finalize_at, record_block, sample_settings,
+    sample_share, set_paused, settle_block,
 };
 use raftpool_ledger::view::{LedgerView, Payout};
 use raftpool_ledger::weights::MINERS_PER_STEP;
@@ -59,11 +56,9 @@ impl Ledger {
             settings: Some(settings.into()),
             reason: "test".into(),
         };
-        for body in [
-            Body::FinalizeVersion(FinalizeVersion { version, reason: "test".into(), term: 1 }),
-            change_settings(sample_settings()),
-            Body::AddCoin(add),
-        ] {
+        for body in
+            [finalize_at(version, 1), change_settings(sample_settings()), Body::AddCoin(add)]
+        {
             let command = compose("test", ledger.now_ms(), body);
             let committed = ledger.memory.propose_now(command).unwrap();
             assert_eq!(committed.outcome, Outcome::Done);
@@ -138,11 +133,7 @@ impl Ledger {
     }
 
     pub(super) fn pause(&self, paused: bool) {
-        self.commit(Body::PausePayouts(PausePayouts {
-            paused,
-            reason: "test".into(),
-            ..PausePayouts::default()
-        }));
+        self.commit(set_paused(paused, "test"));
     }
 
     pub(super) fn hold(&self, miner: &Address, is_held: bool) {

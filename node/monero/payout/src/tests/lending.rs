@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use raftpool_coin::payout::WalletErrorKind;
 use raftpool_ledger::cluster::BoxFuture;
-use raftpool_ledger::command::{Payee, ReservePayout, command::Body};
+use raftpool_ledger::testing::{reserve_inputs, sample_payee};
 use raftpool_monero_chain::regtest::address;
 use raftpool_monero_chain::transport::Bytes;
 use raftpool_monero_chain::{
@@ -72,18 +72,11 @@ fn with_payout(pool: &Address, payee: &Address) -> Arc<Ledger> {
 /// Opens a payout of 1 XMR with a fee budget of 0.01 XMR.
 pub(super) fn reserve(ledger: &Ledger, payee: &Address) {
     ledger.credit(payee, 2 * XMR);
-    ledger.commit(Body::ReservePayout(ReservePayout {
-        payout_id: 1,
-        nonce: 1,
-        term: 1,
-        payees: vec![Payee {
-            address: payee.to_string(),
-            debit_atomic: XMR + XMR / 100,
-            transfer_atomic: XMR,
-        }],
-        inputs: vec![vec![1; 32]],
-        ..ReservePayout::default()
-    }));
+    ledger.commit(reserve_inputs(
+        1,
+        vec![sample_payee(&payee.to_string(), XMR + XMR / 100, XMR)],
+        vec![vec![1; 32]],
+    ));
 }
 
 #[tokio::test]

@@ -1,7 +1,7 @@
 //! Tests settlement and payouts with the real `monerod` and `monero-wallet-rpc`.
 
 use anyhow::Result;
-use raftpool_ledger::command::{OrphanBlock, command::Body};
+use raftpool_ledger::testing::orphan_block;
 use raftpool_ledger::view::{BlockStatus, PayoutStatus};
 use raftpool_monero_chain::Hash;
 use raftpool_monero_chain::regtest::{self, BLOCKS_FOR_RINGS, integrated_address};
@@ -35,12 +35,7 @@ async fn settle_blocks(fixture: &mut PayoutFixture) -> Result<()> {
     let (pool, standard) = (fixture.pool.address().clone(), fixture.payees.address().clone());
     let integrated = integrated_address(&standard, 7);
     let found = fixture.find_block(&pool, &standard).await?;
-    fixture.ledger.commit(Body::OrphanBlock(OrphanBlock {
-        hash: found.to_vec(),
-        reason: "by mistake".into(),
-        keeps_weights: true,
-        is_manual: false,
-    }));
+    fixture.ledger.commit(orphan_block(found, "by mistake"));
     fixture.find_block(&pool, &integrated).await?;
     let foreign = fixture.find_block(&regtest::address(0), &standard).await?;
     fixture.find_block(&pool, &standard).await?;

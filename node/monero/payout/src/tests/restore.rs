@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use anyhow::{Result, bail};
 use raftpool_coin::payout::{EntryKind, HistoryEntry, PayoutCoin};
-use raftpool_ledger::command::{ImportBalances, OpeningBalance, command::Body};
+use raftpool_ledger::testing::import_balance;
 use raftpool_ledger::view::PayoutStatus;
 use raftpool_monero_chain::regtest::{self, BLOCKS_FOR_RINGS, RegtestDaemon, RegtestWallet};
 use raftpool_monero_chain::{Address, DaemonSet, Hash, Network};
@@ -117,15 +117,7 @@ impl Leader {
 }
 
 fn import(ledger: &Ledger, miner: &Address) {
-    ledger.commit(Body::ImportBalances(ImportBalances {
-        balances: vec![OpeningBalance {
-            miner: miner.to_string(),
-            amount_atomic: XMR,
-            threshold_atomic: 0,
-        }],
-        reason: "test".into(),
-        is_undo: false,
-    }));
+    ledger.commit(import_balance(&miner.to_string(), XMR));
     ledger.begin_next_round();
 }
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 use raftpool_ledger::cluster::BoxFuture;
-use raftpool_ledger::command::{OrphanBlock, command::Body};
+use raftpool_ledger::testing::discard_block;
 use raftpool_monero_chain::regtest::address;
 use raftpool_monero_chain::transport::Bytes;
 use raftpool_monero_chain::{Address, Daemon, DaemonSet, Network, Transport, TransportError};
@@ -148,12 +148,7 @@ async fn second_daemon_or_operator_unblocks_orphaning() {
             leader.daemons.poll().await;
         } else {
             // The command that `raftpool block discard` proposes.
-            leader.ledger.commit(Body::OrphanBlock(OrphanBlock {
-                hash: vec![7; 32],
-                reason: "the explorer shows another block".into(),
-                keeps_weights: true,
-                is_manual: true,
-            }));
+            leader.ledger.commit(discard_block([7; 32], "the explorer shows another block"));
         }
         leader.check(None).await;
         let ledger = &leader.ledger;

@@ -7,10 +7,10 @@ use axum::http::StatusCode;
 use axum::routing::get;
 use raftpool_base::time::MINUTE_MS;
 use raftpool_ledger::cluster::Leadership;
+use raftpool_ledger::command::Settings;
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{FinalizeVersion, Settings};
 use raftpool_ledger::testing::{
-    MemoryCluster, change_settings, sample_gateway, sample_price, sample_settings,
+    MemoryCluster, change_settings, finalize_at, sample_gateway, sample_price, sample_settings,
 };
 use raftpool_ledger::{COMMAND_VERSION, Outcome, compose};
 use raftpool_testkit::TestClock;
@@ -51,8 +51,7 @@ fn moving() -> String {
 
 fn cluster(version: u32) -> Arc<MemoryCluster> {
     let cluster = Arc::new(MemoryCluster::new());
-    let finalize =
-        Body::FinalizeVersion(FinalizeVersion { version, reason: "test".into(), term: 1 });
+    let finalize = finalize_at(version, 1);
     for body in [change_settings(sample_settings()), finalize] {
         cluster.propose_now(compose("test", 1, body)).unwrap();
     }

@@ -7,8 +7,8 @@ use raftpool_api::dto::selection::Selection;
 use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{
-    Account, BonusRules, ChangeByOwner, CreditMiners, FeeTier, Incentives, OpenOwnerSession,
-    Scheme, SetReferrer, Settings, Share,
+    Account, BonusRules, CreditMiners, FeeTier, Incentives, OpenOwnerSession, Scheme, SetReferrer,
+    Settings, Share,
 };
 use raftpool_ledger::incentives::{MINERS_PER_STEP, start_ms};
 use raftpool_ledger::testing::*;
@@ -48,12 +48,7 @@ impl Fixture {
             challenge: vec![2; 16],
             expires_at_ms: start_ms(day) + 60_000,
         }));
-        fixture.apply(Body::ChangeByOwner(ChangeByOwner {
-            miner: "m1".into(),
-            session_hash: vec![1; 32],
-            referral_code: "abcdefgh".into(),
-            ..ChangeByOwner::default()
-        }));
+        fixture.apply(bind_referral_code("m1", &[1; 32], "abcdefgh"));
         fixture
     }
 

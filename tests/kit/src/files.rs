@@ -1,4 +1,4 @@
-//! Assertions on text and on generated files.
+//! Assertions on text and on generated files, and copies of directories.
 
 use std::path::Path;
 
@@ -34,4 +34,19 @@ pub fn assert_up_to_date(path: impl AsRef<Path>, generated: &str) {
         committed.lines().nth(equal),
         generated.lines().nth(equal),
     );
+}
+
+/// Copies a directory recursively.
+pub fn copy_all(from: &Path, to: &Path) -> std::io::Result<()> {
+    std::fs::create_dir_all(to)?;
+    for entry in std::fs::read_dir(from)? {
+        let entry = entry?;
+        let (kind, target) = (entry.file_type()?, to.join(entry.file_name()));
+        if kind.is_dir() {
+            copy_all(&entry.path(), &target)?;
+        } else if kind.is_file() {
+            std::fs::copy(entry.path(), target)?;
+        }
+    }
+    Ok(())
 }

@@ -1,0 +1,216 @@
+//! The parts of the golden log that each cover one small feature.
+
+use raftpool_ledger::command::by_user::Change;
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::manage_user::Action;
+use raftpool_ledger::command::*;
+use raftpool_ledger::testing::*;
+use raftpool_ledger::users::credential_hash;
+
+/// A report, a jump that an operator accepts, and a manual price that is cleared.
+/// Requires command version 8.
+pub fn price() -> Vec<Body> {
+    let set = |action: PriceAction, price_nano, set_at_ms| {
+        Body::SetPrice(SetPrice {
+            action: action.into(),
+            price: Some(Price {
+                currency: "USD".into(),
+                price_nano,
+                set_at_ms,
+                expires_at_ms: set_at_ms + 1_800_000,
+            }),
+            reason: "golden".into(),
+        })
+    };
+    vec![
+        set(PriceAction::Report, 50_000_000, 1),
+        set(PriceAction::Report, 90_000_000, 2),
+        set(PriceAction::Accept, 90_000_000, 2),
+        set(PriceAction::Override, 70_000_000, 3),
+        set(PriceAction::Clear, 0, 0),
+    ]
+}
+
+/// Fee recipients and withdrawals.
+pub fn pool_fees() -> Vec<Body> {
+    let reason = || "golden".to_owned();
+    let fund = |from: Account, to: Account| {
+        Body::MoveFunds(MoveFunds {
+            from: from.into(),
+            to: to.into(),
+            amount_atomic: 100_000,
+            reason: reason(),
+            ..MoveFunds::default()
+        })
+    };
+    vec![
+        fund(Account::Deposits, Account::Reserve),
+        fund(Account::Reserve, Account::FeesPps),
+        Body::WithdrawFees(WithdrawFees {
+            miner: "owner".into(),
+            amount_atomic: 50_000,
+            number: 1,
+            reason: reason(),
+        }),
+        change_settings(Settings {
+            fee_recipients_bps: [("owner".into(), 7_000), ("partner".into(), 3_000)].into(),
+            ..sample_settings()
+        }),
+        Body::PayFeeRecipients(PayFeeRecipients {}),
+    ]
+}
+
+/// Branding commands in the golden log.
+pub fn branding() -> Vec<Body> {
+    let link = BrandLink { label: "Support".into(), url: "mailto:help@acme.example".into() };
+    vec![Body::SetBranding(SetBranding {
+        reason: "golden".into(),
+        name: Some("Acme Hash".into()),
+        accent_colour: Some("#1d4ed8".into()),
+        headline: Some("Mine with Acme".into()),
+        announcement: Some("Maintenance on Friday".into()),
+        links: Some(BrandLinks { items: vec![link] }),
+        terms: Some("One.\nTwo.".into()),
+        logo: Some(b"\x89PNG\r\n\x1a\n".to_vec()),
+        headline_coin: 0,
+    })]
+}
+
+/// Requires command version 12 and a second coin.
+pub fn second_coin_headline() -> Body {
+    Body::SetBranding(SetBranding {
+        reason: "golden".into(),
+        headline: Some("Mine Monero with Acme".into()),
+        headline_coin: SAMPLE_COIN.field(),
+        ..SetBranding::default()
+    })
+}
+
+/// The start of the pool's history in its wallet.
+/// Finalizes command version 12, which it requires.
+pub fn wallet_history() -> Vec<Body> {
+    vec![
+        Body::FinalizeVersion(FinalizeVersion { version: 12, reason: "golden".into(), term: 1 }),
+        Body::RecordWalletHistory(RecordWalletHistory {
+            pool_address: sample_settings().pool_address,
+            start: Some(WalletStart { topoheight: 70, nonce: 3 }),
+            funding: Some(WalletFunding { tx_hash: vec![12; 32], topoheight: 60 }),
+        }),
+    ]
+}
+
+/// A move to another wallet.
+pub fn wallet_move() -> Vec<Body> {
+    vec![
+        Body::MoveWallet(MoveWallet {
+            network: sample_settings().network,
+            pool_address: "new pool".into(),
+            defunct_payout_ids: (1..=9).collect(),
+            reason: "golden".into(),
+        }),
+        Body::ReconcilePayouts(ReconcilePayouts {
+            is_complete: true,
+            reason: "golden".into(),
+            ..ReconcilePayouts::default()
+        }),
+        Body::PausePayouts(PausePayouts { reason: "golden".into(), ..PausePayouts::default() }),
+    ]
+}
+
+/// A destination that the wallet signs for, its removal, and one that awaits a signature.
+pub fn destinations() -> Vec<Body> {
+    vec![
+        log_in(110, CredentialKind::Session, "destination"),
+        sample_destination("destination", "seller", Provider::Paypal, 8),
+        sign_destination("seller", 8),
+        Body::ChangeByOwner(ChangeByOwner {
+            miner: "seller".into(),
+            session_hash: credential_hash("destination").to_vec(),
+            removes_destination: true,
+            ..ChangeByOwner::default()
+        }),
+        log_in(110, CredentialKind::Session, "unsigned destination"),
+        sample_destination("unsigned destination", "seller", Provider::Paypal, 9),
+    ]
+}
+
+/// One settled and one unsettled refund.
+pub fn refunds() -> Vec<Body> {
+    vec![
+        note_refund(1, 100),
+        settle_refund(1, 100, Account::Unspecified),
+        note_sale(1, SaleResult::Reversed),
+    ]
+}
+
+/// A commission payee that is signed for and confirmed, and one that awaits a removed payee's consent.
+/// Must run after the wallet move.
+pub fn payees() -> Vec<Body> {
+    let incentives = Incentives { referral_bps: 1_000, ..Incentives::default() };
+    // Minutes pass between commands, so each sensitive change needs a new session.
+    let log_in = |session| log_in(145, CredentialKind::Session, session);
+    let choose = |session, payee: &str| {
+        let (code, payee) = ("payeecode".into(), payee.into());
+        as_user(session, Change::SetReferrer(SetReferrer { code, payee }))
+    };
+    vec![
+        change_settings(Settings {
+            pool_address: "new pool".into(),
+            incentives: Some(incentives.into()),
+            ..sample_settings()
+        }),
+        register_user(145, "payees", "payees"),
+        follow_address("payees", "a"),
+        follow_address("payees", "b"),
+        log_in("first payee"),
+        choose("first payee", "a"),
+        log_in("signed payee"),
+        choose("signed payee", "b"),
+        sign_payee(145, "a", "b"),
+        manage_user(145, Action::ConfirmPayee("b".into())),
+        log_in("removed payee"),
+        as_user("removed payee", Change::UnfollowAddress("a".into())),
+        log_in("unsigned payee"),
+        choose("unsigned payee", "b"),
+    ]
+}
+
+/// A funds move by an owner while two approvals are required.
+/// Must run after the wallet move.
+pub fn approvals() -> Vec<Body> {
+    let deposit = MoveFunds {
+        from: Account::Deposits.into(),
+        to: Account::Bonus.into(),
+        amount_atomic: 5,
+        reason: "golden".into(),
+        ..MoveFunds::default()
+    };
+    vec![
+        change_settings(Settings {
+            pool_address: "new pool".into(),
+            payout_approval_above_atomic: Some(1),
+            payout_two_approvals: true,
+            ..sample_settings()
+        }),
+        log_in(2, CredentialKind::PanelSession, "moving"),
+        as_operator("moving", Body::MoveFunds(deposit)),
+    ]
+}
+
+/// An invitation for a node, and its redemption.
+pub fn node_invitations() -> Vec<Body> {
+    vec![
+        Body::InviteNode(InviteNode {
+            hash: vec![1; 32],
+            lifetime_ms: 3_600_000,
+            replaces_node_id: 3,
+            reason: "golden".into(),
+        }),
+        Body::RedeemNodeInvitation(RedeemNodeInvitation {
+            hash: vec![1; 32],
+            claim: vec![2; 32],
+            node_ids_up_to: 3,
+            address: "node-4:5078".into(),
+        }),
+    ]
+}

@@ -1,0 +1,79 @@
+//! Script commands for the pool's wallet and imported balances, with `show history` and
+//! `show wallet`.
+
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::{
+    ImportBalances, MoveWallet, OpeningBalance, RecordWalletHistory, WalletFunding, WalletStart,
+};
+use raftpool_ledger::view::LedgerView;
+
+use super::{Result, ScriptArgs, hash, number};
+
+/// `import MINER:AMOUNT[:THRESHOLD]... [undo=1]`
+pub(super) fn import(args: &ScriptArgs<'_>) -> Result<Body> {
+    let balances = args.names.iter().map(|arg| {
+        let mut parts = arg.split(':');
+        Ok(OpeningBalance {
+            miner: parts.next().unwrap_or_default().into(),
+            amount_atomic: parts.next().map_or(Ok(0), number)?,
+            threshold_atomic: parts.next().map_or(Ok(0), number)?,
+        })
+    });
+    Ok(Body::ImportBalances(ImportBalances {
+        balances: balances.collect::<Result<_>>()?,
+        reason: "switch".into(),
+        is_undo: args.number("undo", 0)? > 0,
+    }))
+}
+
+/// `history [topoheight=N nonce=N] [funding=TX height=N] [address=POOL]`
+pub(super) fn record_history(args: &ScriptArgs<'_>) -> Result<Body> {
+    let start =
+        WalletStart { topoheight: args.number("topoheight", 0)?, nonce: args.number("nonce", 0)? };
+    let funding = WalletFunding {
+        tx_hash: hash(args.text("funding", "")),
+        topoheight: args.number("height", 0)?,
+    };
+    Ok(Body::RecordWalletHistory(RecordWalletHistory {
+        pool_address: args.text("address", "pool").into(),
+        start: args.fields.contains_key("topoheight").then_some(start),
+        funding: args.fields.contains_key("funding").then_some(funding),
+    }))
+}
+
+pub(super) fn show_history(view: &LedgerView<'_>) -> String {
+    let history = view.wallet_history().unwrap();
+    let start = history.start.map(|it| (it.topoheight, it.nonce));
+    let funding = history.funding.map(|it| it.topoheight);
+    format!("start {start:?}, funded at {funding:?}")
+}
+
+/// `wallet ADDRESS [network=NAME] [defunct=PAYOUT]`
+pub(super) fn move_wallet(args: &ScriptArgs<'_>) -> Result<Body> {
+    let defunct = args.fields.get("defunct").map(|id| number(id));
+    Ok(Body::MoveWallet(MoveWallet {
+        network: args.text("network", "devnet").into(),
+        pool_address: args.name(0)?.into(),
+        defunct_payout_ids: Vec::from_iter(defunct.transpose()?),
+        reason: args.text("reason", "seed-stolen").into(),
+    }))
+}
+
+pub(super) fn show_wallet(view: &LedgerView<'_>) -> String {
+    let (settings, wallet) = (view.settings(), view.wallet_history().unwrap());
+    let settings = settings.unwrap().unwrap();
+    format!(
+        "{} on {} after {:?}, from payout {} and block {}\n\
+         nonce floor {}, accepted {}, abandoned {:?}, paused {}, has samples {}",
+        settings.pool_address,
+        settings.network,
+        view.former_addresses().unwrap(),
+        wallet.first_payout_id,
+        wallet.first_block_number,
+        view.payout_nonce_floor().unwrap(),
+        view.payout_unexplained_nonce().unwrap(),
+        view.abandoned_payout_ids().unwrap(),
+        view.payouts_paused().unwrap().is_some(),
+        view.network_fees().unwrap().is_some(),
+    )
+}
