@@ -22,6 +22,7 @@ pub(crate) struct Permission {
     /// The request body's schema, or `None` for a GET.
     pub(crate) body: Option<SchemaFn>,
     pub(crate) response: SchemaFn,
+    is_panel_only: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -33,6 +34,26 @@ pub(crate) enum Effect {
     Change,
 }
 
+impl AdminEndpoint {
+    /// Keeps the endpoint off the admin socket.
+    pub(super) fn panel_only(mut self) -> Self {
+        if let Some(permission) = &mut self.description {
+            permission.is_panel_only = true;
+        }
+        self
+    }
+
+    pub(super) fn is_on_socket(&self) -> bool {
+        self.description.as_ref().is_none_or(|permission| !permission.is_panel_only)
+    }
+}
+
+impl Permission {
+    fn new(role: Role, effect: Effect, body: Option<SchemaFn>, response: SchemaFn) -> Self {
+        Self { role, effect, body, response, is_panel_only: false }
+    }
+}
+
 pub(super) fn socket_only<E>(_: &E) -> Option<Permission> {
     None
 }
@@ -41,12 +62,12 @@ pub(super) fn read<T: ToSchema>(_: &Get<At<T>>, role: Role) -> Option<Permission
 where
     At<T>: PartialSchema,
 {
-    Some(Permission { role, effect: Effect::Read, body: None, response: indexed_schema::<T> })
+    Some(Permission::new(role, Effect::Read, None, indexed_schema::<T>))
 }
 
 /// A read whose response has no log index.
 pub(super) fn read_unindexed<T: ToSchema>(_: &Get<T>, role: Role) -> Option<Permission> {
-    Some(Permission { role, effect: Effect::Read, body: None, response: schema_ref::<T> })
+    Some(Permission::new(role, Effect::Read, None, schema_ref::<T>))
 }
 
 /// A read with a request body.
@@ -54,13 +75,11 @@ pub(super) fn query<B: ToSchema, T: ToSchema>(_: &Post<B, At<T>>, role: Role) ->
 where
     At<T>: PartialSchema,
 {
-    let response = indexed_schema::<T>;
-    Some(Permission { role, effect: Effect::Read, body: Some(schema_ref::<B>), response })
+    Some(Permission::new(role, Effect::Read, Some(schema_ref::<B>), indexed_schema::<T>))
 }
 
 pub(super) fn change<B: ToSchema, T: ToSchema>(_: &Post<B, T>, role: Role) -> Option<Permission> {
-    let response = schema_ref::<T>;
-    Some(Permission { role, effect: Effect::Change, body: Some(schema_ref::<B>), response })
+    Some(Permission::new(role, Effect::Change, Some(schema_ref::<B>), schema_ref::<T>))
 }
 
 pub(super) fn pause<B: ToSchema, T: ToSchema>(post: &Post<B, T>, role: Role) -> Option<Permission> {

@@ -1,9 +1,11 @@
 //! The table of admin endpoints. The routers of the admin socket and the panel, the panel's role
 //! check and OpenAPI document, and the clients' constants in [`crate::paths`] all come from it.
 //!
-//! A row has a name, the request and response types, the path, the handler and the panel's
-//! [access](super::access). Handlers do not check permissions. The ledger authorizes every command
-//! again, but reads and node-local actions, such as lifting an IP ban, rely on this table alone.
+//! A row has a name, the request and response types, the path, the handler, the panel's
+//! [access](super::access), and optionally `panel_only()` or `body_bytes_max(..)`.
+//!
+//! Handlers do not check permissions. The ledger authorizes every command again, but reads and
+//! node-local actions, such as lifting an IP ban, rely on this table alone.
 
 use std::sync::LazyLock;
 
@@ -65,21 +67,21 @@ use crate::{
 
 /// Declares a typed constant for each row, and a list of all rows.
 macro_rules! endpoints {
-    ($list:ident; $(
+    ($(
         $(#[$doc:meta])+
         $name:ident: $type:ty = $path:literal
-            => $handler:path, $access:ident($($role:ident)?) $(, body_bytes_max = $limit:path)?;
+            => $handler:path, $access:ident($($role:ident)?) $(, $option:ident($($value:path)?))?;
     )+) => {
         $($(#[$doc])+ pub const $name: $type = <$type>::new($path);)+
 
-        pub(crate) static $list: LazyLock<Vec<AdminEndpoint>> = LazyLock::new(|| vec![$(
+        pub(crate) static ENDPOINTS: LazyLock<Vec<AdminEndpoint>> = LazyLock::new(|| vec![$(
             Endpoint::new(<$type>::METHOD, $path, $handler, $access(&$name $(, $role)?))
-                $(.body_bytes_max($limit))?,
+                $(.$option($($value)?))?,
         )+]);
     };
 }
 
-endpoints! { SHARED;
+endpoints! {
     /// Lists the pool's coins.
     COINS: Get<At<CoinList>> = "/admin/v1/coins"
         => routes::coins, read(Viewer);
@@ -89,24 +91,44 @@ endpoints! { SHARED;
     /// The audit log, newest first (`search`, `before`, `limit`).
     CHANGES: Get<At<PageBack<ChangeByHand>>> = "/admin/v1/changes"
         => routes::changes, read(Viewer);
+    /// The logged-in operator, and the changes that their role permits.
+    OPERATOR: Get<Operator> = "/admin/v1/operator"
+        => panel::routes::operator, read_unindexed(Viewer), panel_only();
+    /// The main figures of a coin.
+    OVERVIEW: Get<At<PoolOverview>> = "/admin/v1/overview"
+        => pool::admin::show, read(Viewer), panel_only();
+    /// The health findings and the status of the nodes.
+    HEALTH: Get<At<PoolHealth>> = "/admin/v1/health"
+        => panel::routes::health, read(Viewer), panel_only();
+    /// The runbook for a finding.
+    RUNBOOK: Get<Runbook> = "/admin/v1/runbooks/{name}"
+        => panel::routes::runbook, read_unindexed(Viewer), panel_only();
+
     /// The current settings.
     SETTINGS: Get<At<SettingsInForce>> = "/admin/v1/settings"
         => settings::admin::show, read(Viewer);
     /// Replaces the settings.
     CHANGE_SETTINGS: Post<SettingsRequest, Changed> = "/admin/v1/settings"
         => settings::admin::change, change(Owner);
-    /// The pool's branding.
-    BRANDING: Get<At<BrandingSettings>> = "/admin/v1/branding"
-        => branding::admin::show, read(Viewer);
-    /// Changes the branding.
-    SET_BRANDING: Post<BrandingRequest, Changed> = "/admin/v1/branding"
-        => branding::admin::change, change(Owner), body_bytes_max = branding::admin::BODY_BYTES_MAX;
     /// Estimates the cost of proposed incentives. Repeat the request until it has a result.
     FORECAST: Post<ForecastRequest, At<ForecastAnswer>> = "/admin/v1/settings/forecast"
         => incentives::forecast::forecast, query(Owner);
     /// Returns warnings about proposed settings.
     REVIEW_SETTINGS: Post<ReviewRequest, At<SettingsReview>> = "/admin/v1/settings/review"
         => settings::review::review, query(Owner);
+    /// The pool's branding.
+    BRANDING: Get<At<BrandingSettings>> = "/admin/v1/branding"
+        => branding::admin::show, read(Viewer);
+    /// Changes the branding.
+    SET_BRANDING: Post<BrandingRequest, Changed> = "/admin/v1/branding"
+        => branding::admin::change, change(Owner), body_bytes_max(branding::admin::BODY_BYTES_MAX);
+    /// The current price, and the latest one of each origin.
+    PRICE: Get<At<PriceStatus>> = "/admin/v1/price"
+        => price::admin::show, read(Viewer);
+    /// Sets, accepts or clears a price.
+    CHANGE_PRICE: Post<PriceRequest, Changed> = "/admin/v1/price"
+        => price::admin::change, change(Owner);
+
     /// The ledger accounts, and the reserve's risk of depletion.
     ACCOUNTS: Get<At<AccountsAndReserve>> = "/admin/v1/accounts"
         => ledger::admin::accounts, read(Viewer);
@@ -128,6 +150,7 @@ endpoints! { SHARED;
     /// The pool's income per day (`since_ms`, `from_index`).
     INCOME: Get<At<IncomePage>> = "/admin/v1/income"
         => finance::admin::income, read(Viewer);
+
     /// Verifies the ledger from the last checkpoint, or all of it and its archive (`full`).
     VERIFY: Get<At<Verified>> = "/admin/v1/ledger/verify"
         => ledger::verify::verify, socket_only();
@@ -144,10 +167,10 @@ endpoints! { SHARED;
 
     /// Credits or reverses a batch of opening balances.
     IMPORT: Post<ImportRequest, Changed> = "/admin/v1/imports"
-        => finance::import::import, socket_only(), body_bytes_max = finance::import::BODY_BYTES_MAX;
+        => finance::import::import, socket_only(), body_bytes_max(finance::import::BODY_BYTES_MAX);
     /// Returns the opening balances of some addresses.
     IMPORT_LOOKUP: Post<ImportLookup, OpeningBalances> = "/admin/v1/imports/lookup"
-        => finance::import::lookup, socket_only(), body_bytes_max = finance::import::BODY_BYTES_MAX;
+        => finance::import::lookup, socket_only(), body_bytes_max(finance::import::BODY_BYTES_MAX);
     /// The wallet's surplus and its past recipients.
     IMPORT_WALLET: Get<ImportWallet> = "/admin/v1/imports/wallet"
         => finance::import::wallet, socket_only();
@@ -161,139 +184,37 @@ endpoints! { SHARED;
     /// Simulates a payout run.
     SIMULATION: Get<At<Simulation>> = "/admin/v1/payouts/simulation"
         => payouts::admin::simulation, read(Viewer);
-    /// Pauses payouts.
-    PAUSE: Post<PauseRequest, Changed> = "/admin/v1/payouts/pause"
-        => payouts::admin::pause, pause(Support);
-    /// Resumes payouts.
-    RESUME: Post<PauseRequest, Changed> = "/admin/v1/payouts/resume"
-        => payouts::admin::resume, change(Cashier);
-    /// Cancels an unsigned payout.
-    RELEASE: Post<ReleaseRequest, Changed> = "/admin/v1/payouts/release"
-        => payouts::admin::release, change(Cashier);
     /// Approves a payout for signing.
     APPROVE: Post<DecisionRequest, Changed> = "/admin/v1/payouts/approve"
         => payouts::admin::approve, change(Cashier);
     /// Cancels a payout that awaits approval.
     REJECT: Post<DecisionRequest, Changed> = "/admin/v1/payouts/reject"
         => payouts::admin::reject, change(Cashier);
+    /// Cancels an unsigned payout.
+    RELEASE: Post<ReleaseRequest, Changed> = "/admin/v1/payouts/release"
+        => payouts::admin::release, change(Cashier);
     /// Abandons a signed payout.
     ABANDON: Post<AbandonRequest, Changed> = "/admin/v1/payouts/abandon"
         => payouts::admin::abandon, socket_only();
+    /// Pauses payouts.
+    PAUSE: Post<PauseRequest, Changed> = "/admin/v1/payouts/pause"
+        => payouts::admin::pause, pause(Support);
+    /// Resumes payouts.
+    RESUME: Post<PauseRequest, Changed> = "/admin/v1/payouts/resume"
+        => payouts::admin::resume, change(Cashier);
     /// The differences between a restored ledger and the chain.
     RECONCILIATION: Get<At<Reconciliation>> = "/admin/v1/payouts/reconciliation"
         => payouts::reconcile::preview, socket_only();
     /// Records those differences.
     RECONCILE: Post<ReconcileRequest, Changed> = "/admin/v1/payouts/reconciliation"
         => payouts::reconcile::reconcile, socket_only();
-
     /// Lists the addresses whose payouts are on hold (`after`, `limit`).
     HOLDS: Get<At<Holds>> = "/admin/v1/holds"
         => payouts::admin::holds, read(Viewer);
     /// Places or lifts a hold.
     HOLD: Post<HoldRequest, Changed> = "/admin/v1/holds"
         => payouts::admin::hold, change(Support);
-    /// Finds miners by a part of their address (`search`, `after`, `limit`).
-    MINERS: Get<At<MinersFound>> = "/admin/v1/miners"
-        => miners::admin::search, read(Viewer);
-    /// The miners with the highest hashrate (`limit`).
-    TOP_MINERS: Get<At<LargestMiners>> = "/admin/v1/miners/top"
-        => workers::admin::largest, read(Viewer);
-    /// A miner's workers, with their connections on all nodes (`after`, `limit`).
-    MINER_WORKERS: Get<At<MinerWorkers>> = "/admin/v1/miners/{address}/workers"
-        => workers::admin::list, read(Viewer);
-    /// A miner's payout terms.
-    MINER_TERMS: Get<At<MinerTerms>> = "/admin/v1/miners/{address}"
-        => payouts::admin::miner, read(Viewer);
-    /// Sets a miner's payout threshold and scheme.
-    SET_PREFERENCES: Post<PreferencesRequest, Changed> = "/admin/v1/miners/preferences"
-        => payouts::admin::set_preferences, change(Cashier);
 
-    /// Lists the addresses that have tokens (`after`, `limit`).
-    TOKEN_RULES: Get<At<TokenRules>> = "/admin/v1/tokens"
-        => tokens::admin::rules, read(Viewer);
-    /// Lists the tokens of an address.
-    TOKENS: Get<At<Tokens>> = "/admin/v1/tokens/{address}"
-        => tokens::admin::tokens, read(Viewer);
-    /// Creates a token.
-    MAKE_TOKEN: Post<MakeTokenRequest, TokenMade> = "/admin/v1/tokens/make"
-        => tokens::admin::create, change(Cashier);
-    /// Revokes a token.
-    REVOKE_TOKEN: Post<RevokeTokenRequest, Changed> = "/admin/v1/tokens/revoke"
-        => tokens::admin::revoke, change(Support);
-    /// Sets whether an address requires a token.
-    REQUIRE_TOKEN: Post<RequireTokenRequest, Changed> = "/admin/v1/tokens/require"
-        => tokens::admin::require, change(Cashier);
-
-    /// Lists bans (`after_miner`, `after_worker`).
-    BANS: Get<At<Bans>> = "/admin/v1/bans"
-        => bans::admin::list, read(Viewer);
-    /// Bans a worker, an address or a network on all nodes.
-    BAN: Post<BanRequest, BanImposed> = "/admin/v1/bans"
-        => bans::impose::ban, change(Support);
-    /// Lifts a ban.
-    LIFT_BAN: Post<LiftRequest, Changed> = "/admin/v1/bans/lift"
-        => bans::admin::lift, change(Support);
-
-    /// Lists users (`search`: a name prefix or an address; `operators`, `pending`, `after`, `limit`).
-    USERS: Get<At<Users>> = "/admin/v1/users"
-        => accounts::admin::list, read(Viewer);
-    /// One user.
-    USER: Get<At<UserDetail>> = "/admin/v1/users/by-name/{name}"
-        => accounts::admin::show, read(Viewer);
-    /// Creates a user, such as the first owner.
-    CREATE_USER: Post<CreateUserRequest, Changed> = "/admin/v1/users/create"
-        => accounts::admin::create, socket_only();
-    /// Re-encrypts a batch of users' secrets with this node's current key.
-    RESEAL: Post<ResealRequest, ResealStep> = "/admin/v1/users/reseal"
-        => accounts::reseal::step, socket_only();
-    /// Sets a user's password.
-    SET_PASSWORD: Post<PasswordRequest, Changed> = "/admin/v1/users/password"
-        => accounts::admin::set_password, socket_only();
-    /// Confirms a user's new commission address in place of a wallet signature.
-    CONFIRM_PAYEE: Post<PayeeConfirmation, Changed> = "/admin/v1/users/confirm-payee"
-        => accounts::admin::confirm_payee, socket_only();
-    /// Assigns or removes a user's role.
-    SET_ROLE: Post<RoleRequest, Changed> = "/admin/v1/users/role"
-        => accounts::admin::set_role, change(Owner);
-    /// Suspends or activates a user.
-    SUSPEND_USER: Post<SuspendRequest, Changed> = "/admin/v1/users/suspend"
-        => accounts::admin::suspend, change(Support);
-    /// Removes a user's second factors.
-    RESET_FACTORS: Post<UserRequest, Changed> = "/admin/v1/users/reset-factors"
-        => accounts::admin::reset_factors, change(Support);
-    /// Clears a user's failed login attempts.
-    UNLOCK_USER: Post<UserRequest, Changed> = "/admin/v1/users/unlock"
-        => accounts::admin::unlock, change(Support);
-    /// Revokes a user's sessions, tokens and links.
-    LOG_OUT_USER: Post<UserRequest, Changed> = "/admin/v1/users/log-out"
-        => accounts::admin::log_out, change(Support);
-    /// Deletes a user.
-    DELETE_USER: Post<UserRequest, Changed> = "/admin/v1/users/delete"
-        => accounts::admin::delete, change(Owner);
-
-    /// The current price, and the latest one of each origin.
-    PRICE: Get<At<PriceStatus>> = "/admin/v1/price"
-        => price::admin::show, read(Viewer);
-    /// Sets, accepts or clears a price.
-    CHANGE_PRICE: Post<PriceRequest, Changed> = "/admin/v1/price"
-        => price::admin::change, change(Owner);
-
-    /// The state of the payment gateways, today's budget and the open sales.
-    GATEWAYS: Get<At<GatewayStatus>> = "/admin/v1/gateways"
-        => gateways::admin::status, read(Viewer);
-    /// Pauses a gateway.
-    PAUSE_GATEWAY: Post<GatewayRequest, Changed> = "/admin/v1/gateways/pause"
-        => gateways::admin::pause, pause(Support);
-    /// Resumes a gateway.
-    RESUME_GATEWAY: Post<GatewayRequest, Changed> = "/admin/v1/gateways/resume"
-        => gateways::admin::resume, change(Cashier);
-    /// Lets on-chain payouts resume before a gateway is reconciled.
-    WAIVE_RECONCILIATION: Post<GatewayRequest, Changed> = "/admin/v1/gateways/waive"
-        => gateways::admin::waive, socket_only();
-    /// Ends the waiting period of a miner's destination.
-    CONFIRM_DESTINATION: Post<DestinationConfirmation, Changed> =
-        "/admin/v1/gateways/confirm-destination"
-        => gateways::admin::confirm, socket_only();
     /// Lists sales, newest first (`address`, `before`, `limit`).
     SALES: Get<At<SalesPage>> = "/admin/v1/sales"
         => gateways::sales::list, read(Viewer);
@@ -315,6 +236,64 @@ endpoints! { SHARED;
     /// Records a payment that a restored ledger lacks.
     RECORD_SALE: Post<SaleRecord, Changed> = "/admin/v1/sales/record"
         => gateways::sales::record, socket_only();
+    /// The state of the payment gateways, today's budget and the open sales.
+    GATEWAYS: Get<At<GatewayStatus>> = "/admin/v1/gateways"
+        => gateways::admin::status, read(Viewer);
+    /// Pauses a gateway.
+    PAUSE_GATEWAY: Post<GatewayRequest, Changed> = "/admin/v1/gateways/pause"
+        => gateways::admin::pause, pause(Support);
+    /// Resumes a gateway.
+    RESUME_GATEWAY: Post<GatewayRequest, Changed> = "/admin/v1/gateways/resume"
+        => gateways::admin::resume, change(Cashier);
+    /// Lets on-chain payouts resume before a gateway is reconciled.
+    WAIVE_RECONCILIATION: Post<GatewayRequest, Changed> = "/admin/v1/gateways/waive"
+        => gateways::admin::waive, socket_only();
+    /// Ends the waiting period of a miner's destination.
+    CONFIRM_DESTINATION: Post<DestinationConfirmation, Changed> =
+        "/admin/v1/gateways/confirm-destination"
+        => gateways::admin::confirm, socket_only();
+
+    /// Finds miners by a part of their address (`search`, `after`, `limit`).
+    MINERS: Get<At<MinersFound>> = "/admin/v1/miners"
+        => miners::admin::search, read(Viewer);
+    /// The miners with the highest hashrate (`limit`).
+    TOP_MINERS: Get<At<LargestMiners>> = "/admin/v1/miners/top"
+        => workers::admin::largest, read(Viewer);
+    /// A miner's workers, with their connections on all nodes (`after`, `limit`).
+    MINER_WORKERS: Get<At<MinerWorkers>> = "/admin/v1/miners/{address}/workers"
+        => workers::admin::list, read(Viewer);
+    /// A miner's payout terms.
+    MINER_TERMS: Get<At<MinerTerms>> = "/admin/v1/miners/{address}"
+        => payouts::admin::miner, read(Viewer);
+    /// Sets a miner's payout threshold and scheme.
+    SET_PREFERENCES: Post<PreferencesRequest, Changed> = "/admin/v1/miners/preferences"
+        => payouts::admin::set_preferences, change(Cashier);
+
+    /// Lists bans (`after_miner`, `after_worker`).
+    BANS: Get<At<Bans>> = "/admin/v1/bans"
+        => bans::admin::list, read(Viewer);
+    /// Bans a worker, an address or a network on all nodes.
+    BAN: Post<BanRequest, BanImposed> = "/admin/v1/bans"
+        => bans::impose::ban, change(Support);
+    /// Lifts a ban.
+    LIFT_BAN: Post<LiftRequest, Changed> = "/admin/v1/bans/lift"
+        => bans::admin::lift, change(Support);
+
+    /// Lists the addresses that have tokens (`after`, `limit`).
+    TOKEN_RULES: Get<At<TokenRules>> = "/admin/v1/tokens"
+        => tokens::admin::rules, read(Viewer);
+    /// Lists the tokens of an address.
+    TOKENS: Get<At<Tokens>> = "/admin/v1/tokens/{address}"
+        => tokens::admin::tokens, read(Viewer);
+    /// Creates a token.
+    MAKE_TOKEN: Post<MakeTokenRequest, TokenMade> = "/admin/v1/tokens/make"
+        => tokens::admin::create, change(Cashier);
+    /// Revokes a token.
+    REVOKE_TOKEN: Post<RevokeTokenRequest, Changed> = "/admin/v1/tokens/revoke"
+        => tokens::admin::revoke, change(Support);
+    /// Sets whether an address requires a token.
+    REQUIRE_TOKEN: Post<RequireTokenRequest, Changed> = "/admin/v1/tokens/require"
+        => tokens::admin::require, change(Cashier);
 
     /// Lists blocks that pay the pool but are not in the ledger.
     STRAY_BLOCKS: Get<At<StrayBlocks>> = "/admin/v1/blocks/stray"
@@ -338,6 +317,52 @@ endpoints! { SHARED;
     BLOCK_SIMULATION: Get<At<BlockProof>> = "/admin/v1/blocks/simulation"
         => ledger::admin::simulate_block, socket_only();
 
+    /// Lists users (`search`: name prefix or address; `operators`, `pending`, `after`, `limit`).
+    USERS: Get<At<Users>> = "/admin/v1/users"
+        => accounts::admin::list, read(Viewer);
+    /// One user.
+    USER: Get<At<UserDetail>> = "/admin/v1/users/by-name/{name}"
+        => accounts::admin::show, read(Viewer);
+    /// Creates a user, such as the first owner.
+    CREATE_USER: Post<CreateUserRequest, Changed> = "/admin/v1/users/create"
+        => accounts::admin::create, socket_only();
+    /// Re-encrypts a batch of users' secrets with this node's current key.
+    RESEAL: Post<ResealRequest, ResealStep> = "/admin/v1/users/reseal"
+        => accounts::reseal::step, socket_only();
+    /// Sets a user's password.
+    SET_PASSWORD: Post<PasswordRequest, Changed> = "/admin/v1/users/password"
+        => accounts::admin::set_password, socket_only();
+    /// Confirms a user's new commission address in place of a wallet signature.
+    CONFIRM_PAYEE: Post<PayeeConfirmation, Changed> = "/admin/v1/users/confirm-payee"
+        => accounts::admin::confirm_payee, socket_only();
+    /// Assigns or removes a user's role.
+    SET_ROLE: Post<RoleRequest, Changed> = "/admin/v1/users/role"
+        => accounts::admin::set_role, change(Owner);
+    /// Lists the open invitations of operators.
+    INVITATIONS: Get<At<Invitations>> = "/admin/v1/invitations"
+        => accounts::invitations::list, read(Viewer), panel_only();
+    /// Creates an invitation.
+    INVITE: Post<InviteRequest, InvitationCreated> = "/admin/v1/invitations/create"
+        => accounts::invitations::create, change(Owner), panel_only();
+    /// Revokes an invitation.
+    REVOKE_INVITATION: Post<UserRequest, Changed> = "/admin/v1/invitations/revoke"
+        => accounts::invitations::revoke, change(Owner), panel_only();
+    /// Suspends or activates a user.
+    SUSPEND_USER: Post<SuspendRequest, Changed> = "/admin/v1/users/suspend"
+        => accounts::admin::suspend, change(Support);
+    /// Clears a user's failed login attempts.
+    UNLOCK_USER: Post<UserRequest, Changed> = "/admin/v1/users/unlock"
+        => accounts::admin::unlock, change(Support);
+    /// Revokes a user's sessions, tokens and links.
+    LOG_OUT_USER: Post<UserRequest, Changed> = "/admin/v1/users/log-out"
+        => accounts::admin::log_out, change(Support);
+    /// Removes a user's second factors.
+    RESET_FACTORS: Post<UserRequest, Changed> = "/admin/v1/users/reset-factors"
+        => accounts::admin::reset_factors, change(Support);
+    /// Deletes a user.
+    DELETE_USER: Post<UserRequest, Changed> = "/admin/v1/users/delete"
+        => accounts::admin::delete, change(Owner);
+
     /// The status of the cluster's members.
     CLUSTER: Get<ClusterStatus> = "/admin/v1/cluster"
         => cluster::admin::status, socket_only();
@@ -357,31 +382,6 @@ endpoints! { SHARED;
     /// Creates a backup. The request body is ignored.
     BACK_UP: Post<(), CreatedBackup> = "/admin/v1/backups"
         => backups::admin::create, socket_only();
-}
-
-// The admin socket does not serve these.
-endpoints! { PANEL_ONLY;
-    /// The logged-in operator, and the changes that their role permits.
-    OPERATOR: Get<Operator> = "/admin/v1/operator"
-        => panel::routes::operator, read_unindexed(Viewer);
-    /// The main figures of a coin.
-    OVERVIEW: Get<At<PoolOverview>> = "/admin/v1/overview"
-        => pool::admin::show, read(Viewer);
-    /// The health findings and the status of the nodes.
-    HEALTH: Get<At<PoolHealth>> = "/admin/v1/health"
-        => panel::routes::health, read(Viewer);
-    /// The runbook for a finding.
-    RUNBOOK: Get<Runbook> = "/admin/v1/runbooks/{name}"
-        => panel::routes::runbook, read_unindexed(Viewer);
-    /// Lists the open invitations of operators.
-    INVITATIONS: Get<At<Invitations>> = "/admin/v1/invitations"
-        => accounts::invitations::list, read(Viewer);
-    /// Creates an invitation.
-    INVITE: Post<InviteRequest, InvitationCreated> = "/admin/v1/invitations/create"
-        => accounts::invitations::create, change(Owner);
-    /// Revokes an invitation.
-    REVOKE_INVITATION: Post<UserRequest, Changed> = "/admin/v1/invitations/revoke"
-        => accounts::invitations::revoke, change(Owner);
 }
 
 macro_rules! change_requests {

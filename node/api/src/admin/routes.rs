@@ -6,7 +6,7 @@ use axum::{Extension, Router};
 
 use super::body::AdminResult;
 use super::changes::Admin;
-use super::endpoints::SHARED;
+use super::endpoints::ENDPOINTS;
 use super::types::Status;
 use crate::audit::types::ChangeByHand;
 use crate::cluster::types::ClusterStatus;
@@ -29,7 +29,7 @@ const CHANGES_SCANNED_MAX: usize = 5_000;
 
 /// Returns one coin's router for the admin socket.
 pub(crate) fn router(admin: Admin) -> Router {
-    endpoint::router(SHARED.iter())
+    endpoint::router(ENDPOINTS.iter().filter(|endpoint| endpoint.is_on_socket()))
         .fallback(unknown_path)
         .method_not_allowed_fallback(method_not_allowed)
         .layer(DefaultBodyLimit::max(BODY_BYTES_MAX))

@@ -10,18 +10,13 @@ use raftpool_ledger::operators::role_name;
 
 use crate::accounts::Caller;
 use crate::admin::Peer;
-use crate::admin::access::{AdminEndpoint, Effect, Permission};
-use crate::admin::endpoints::{PANEL_ONLY, SHARED};
+use crate::admin::access::{Effect, Permission};
+use crate::admin::endpoints::ENDPOINTS;
 use crate::http::problem::{self, Problem};
-
-/// Returns the endpoints that the panel routes, including those that it denies to everybody.
-pub(super) fn endpoints() -> impl Iterator<Item = &'static AdminEndpoint> {
-    SHARED.iter().chain(PANEL_ONLY.iter())
-}
 
 /// Returns the path and permission of each endpoint that some role may call.
 pub(super) fn permissions() -> impl Iterator<Item = (&'static str, &'static Permission)> {
-    endpoints().filter_map(|endpoint| Some((endpoint.path, endpoint.description.as_ref()?)))
+    ENDPOINTS.iter().filter_map(|endpoint| Some((endpoint.path, endpoint.description.as_ref()?)))
 }
 
 /// Middleware that admits a request only if the table allows it for the caller's role.

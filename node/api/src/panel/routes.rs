@@ -19,6 +19,7 @@ use super::types::{Operator, PoolHealth, Runbook};
 use super::{permissions, runbooks};
 use crate::accounts::{self, Caller};
 use crate::admin::access::Effect;
+use crate::admin::endpoints::ENDPOINTS;
 use crate::admin::{self, Admin};
 use crate::cluster::types::ClusterStatus;
 use crate::coins::split_page;
@@ -34,7 +35,7 @@ const PAGES: &str = "/panel";
 
 /// Returns the routes for the admin API, login and the pages.
 pub(super) fn router(admin: Admin, site: Arc<Site>) -> Router {
-    endpoint::router(permissions::endpoints())
+    endpoint::router(ENDPOINTS.iter())
         .route_layer(middleware::from_fn(permissions::authorize))
         .merge(crate::endpoints::login_router())
         .merge(accounts::invitee::router::<Admin>())
@@ -53,15 +54,17 @@ pub(crate) async fn operator(
     let role = caller.record.role();
     let has_price = admin.reader.read(None, |view| view.is_price_set_in_panel());
     let has_price = has_price.await?.value;
-    let allowed = permissions::permissions()
+    let mut allowed: Vec<_> = permissions::permissions()
         .filter(|(_, permission)| permission.effect != Effect::Read && permission.role <= role)
-        .filter(|(path, _)| has_price || *path != paths::CHANGE_PRICE.path());
+        .filter(|(path, _)| has_price || *path != paths::CHANGE_PRICE.path())
+        .collect();
+    allowed.sort_by_key(|(_, permission)| permission.role);
     let accounts = admin.accounts.as_ref();
     Ok(Json(Operator {
         name: caller.name.clone(),
         role: role.into(),
         has_second_factor: has_second_factor(&caller.record),
-        may_post: allowed.map(|(path, _)| path.to_owned()).collect(),
+        may_post: allowed.into_iter().map(|(path, _)| path.to_owned()).collect(),
         setting_fields: crate::settings::types::fields(&admin.coins.get(admin.coin_id)?.params),
         whole_currencies: WHOLE_CURRENCIES.to_vec(),
         site_url: accounts.and_then(|it| it.site_url()).map(str::to_owned),

@@ -181,6 +181,24 @@ async fn dangerous_operations_are_available_only_on_socket() -> anyhow::Result<(
 }
 
 #[tokio::test]
+async fn socket_does_not_serve_panel_only_endpoints() -> anyhow::Result<()> {
+    let fixture = PanelFixture::start().await?;
+    for (method, path) in [
+        (Method::GET, "/operator"),
+        (Method::GET, "/overview"),
+        (Method::GET, "/health"),
+        (Method::GET, "/runbooks/NodeDown"),
+        (Method::GET, "/invitations"),
+        (Method::POST, "/invitations/create"),
+        (Method::POST, "/invitations/revoke"),
+    ] {
+        let path = format!("/admin/v1{path}");
+        assert_eq!(fixture.socket.request(method, &path, None).await?.0, 404, "{path}");
+    }
+    Ok(())
+}
+
+#[tokio::test]
 async fn node_local_action_needs_role_and_step_up() -> anyhow::Result<()> {
     let fixture = PanelFixture::start().await?;
     let ban = NodeBan::of_ip(IP.parse()?, "bad shares".into(), 2 * NOW_MS);
