@@ -53,7 +53,7 @@ use certificate_check::CertificateProblem;
 use document::ParseError;
 
 pub use accounts::AccountsSection;
-pub use acme::{AcmeSection, Proof};
+pub use acme::{AcmeChallenge, AcmeSection};
 pub(crate) use api::CERTIFICATE_FILE;
 pub use api::{ApiSection, ApiTlsSection};
 pub use archive::ArchiveSection;
@@ -66,7 +66,7 @@ pub use gateways::GatewaysSection;
 pub use health::HealthSection;
 pub use init::{Membership, NewNode, NewWallet};
 pub use location::LocationSection;
-pub use notifications::NoticesSection;
+pub use notifications::NotificationsSection;
 pub use price::{PriceSection, PriceSource};
 pub use public::PublicSection;
 pub use raftpool_config::ConfigError;

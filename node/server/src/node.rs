@@ -445,7 +445,7 @@ pub fn raft_config(config: &Config, on_fatal: OnFatal) -> anyhow::Result<RaftNod
             address: cluster.address.clone(),
             certificates: cluster.certificates.clone(),
             seeds: cluster.peers.clone(),
-            authority: cluster.authority.clone(),
+            authority: cluster.ca_directory.clone(),
             connect_from: cluster.connect_from,
         });
     }

@@ -308,16 +308,14 @@ pub struct BanConfig {
     /// Minimum number of shares in the window before a worker can be banned.
     pub shares_min: u64,
     /// Percentage of invalid shares at which a worker is banned. 0 disables these bans.
-    #[serde(rename = "invalid_percent")]
-    pub bad_percent: u32,
+    pub invalid_percent: u32,
     /// Duration of a worker ban, which applies on every node.
     pub duration_ms: u64,
     /// Number of banned workers at which their IP address is blocked. 0 disables this check.
     pub workers_per_ip: usize,
     /// Number of connections sending malformed data at which their IP address is blocked. 0
     /// disables this check.
-    #[serde(rename = "malformed_per_ip")]
-    pub garbage_per_ip: usize,
+    pub malformed_per_ip: usize,
     /// Duration of an IP address block, which applies only on this node.
     pub ip_duration_ms: u64,
 }
@@ -330,10 +328,10 @@ impl Default for BanConfig {
         Self {
             window_ms: 600_000,
             shares_min: 50,
-            bad_percent: 50,
+            invalid_percent: 50,
             duration_ms: 600_000,
             workers_per_ip: 3,
-            garbage_per_ip: 20,
+            malformed_per_ip: 20,
             ip_duration_ms: 600_000,
         }
     }
@@ -342,9 +340,9 @@ impl Default for BanConfig {
 impl BanConfig {
     fn check(&self) -> Result<(), ConfigError> {
         require(
-            self.bad_percent <= 100,
+            self.invalid_percent <= 100,
             "stratum.bans.invalid_percent",
-            format!("{} exceeds the maximum of 100", self.bad_percent),
+            format!("{} exceeds the maximum of 100", self.invalid_percent),
         )?;
         require(self.shares_min > 0, "stratum.bans.shares_min", "must be at least 1".into())?;
         let times = [
@@ -390,7 +388,7 @@ mod tests {
         assert!(problem(|bad| bad.starting_difficulty = 1).contains("starting_difficulty"));
         assert!(problem(|bad| bad.listen.clear()).contains("stratum.listen"));
         assert_eq!(
-            problem(|bad| bad.bans.bad_percent = 101),
+            problem(|bad| bad.bans.invalid_percent = 101),
             "stratum.bans.invalid_percent: 101 exceeds the maximum of 100"
         );
     }

@@ -19,7 +19,7 @@ fn strict(config: &mut StratumConfig) {
     config.connections_per_ip_max = 20;
     config.connects_per_minute_per_ip_max = 60;
     config.bans.shares_min = 5;
-    config.bans.garbage_per_ip = 10;
+    config.bans.malformed_per_ip = 10;
 }
 
 /// Moves the chain beyond the grace period while no honest share is in flight, so that only the
@@ -72,7 +72,7 @@ async fn assert_survives_attack(
     let mut retry_interval = tokio::time::interval(Duration::from_millis(500));
     loop {
         retry_interval.tick().await;
-        assert!(tokio::time::Instant::now() < deadline, "never let in");
+        assert!(tokio::time::Instant::now() < deadline, "never admitted");
         if let Some(miner) = HonestMiner::try_connect(pool.address(), HONEST).await {
             honest.push(miner);
             break;

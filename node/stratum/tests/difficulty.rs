@@ -131,7 +131,7 @@ async fn overload_raises_fixed_difficulty_and_credits_raised_value() {
 async fn invalid_share_flood_does_not_raise_honest_difficulty() {
     let mut config = overloaded();
     config.verification = Verification::Full;
-    config.bans.bad_percent = 0;
+    config.bans.invalid_percent = 0;
     config.unproven_requests_per_second = 100_000;
     config.target_share_interval_ms = 2_000;
     let pool = Pool::with(config).await;

@@ -108,7 +108,7 @@ async fn accepted_shares_are_credited_once_under_random_faults() {
         let mut one_by_one =
             StratumConfig { no_quorum_wait_ms: 150, batch_shares_max: 1, ..config() };
         // The duplicates of the second round can reach the ban threshold before its last share.
-        one_by_one.bans.bad_percent = 0;
+        one_by_one.bans.invalid_percent = 0;
         let pool = Pool::with(one_by_one).await;
         let mut client = pool.miner(MINER, "x").await;
         let job = client.job.clone().unwrap();

@@ -63,7 +63,7 @@ async fn repeated_malformed_lines_close_connection() {
 #[tokio::test]
 async fn random_bytes_at_most_close_connection() {
     // Otherwise this much garbage would get the IP address banned.
-    let pool = Pool::configured(|config| config.bans.garbage_per_ip = 0).await;
+    let pool = Pool::configured(|config| config.bans.malformed_per_ip = 0).await;
     let seed = 0x5eed_u64;
     println!("seed {seed}");
     let mut random = seed;
@@ -161,7 +161,7 @@ async fn share_flood_does_not_starve_other_miners() {
         config.shares_in_flight_per_connection = 500;
         config.unproven_requests_per_second = 1_000_000;
         // A ban could close the connection before the whole flood is read.
-        config.bans.bad_percent = 0;
+        config.bans.invalid_percent = 0;
     })
     .await;
     let mut flooder = pool.miner(MINER, "d=1000000").await;

@@ -37,7 +37,7 @@ impl Member {
         is_new_ledger: bool,
         work: impl AsyncFnOnce(Arc<dyn Cluster>) -> Result<()>,
     ) -> Result<()> {
-        ensure!(self.process.stop().await, "node {} ended badly", self.id);
+        ensure!(self.process.stop().await, "node {} did not stop cleanly", self.id);
         let file = Config::load(&self.process.config_file(), [])?;
         let section = file.raw.cluster.context("it runs alone")?;
         let directory = self.data_directory();
@@ -54,7 +54,7 @@ impl Member {
                 address: section.address,
                 certificates: section.certificates,
                 seeds: section.peers,
-                authority: section.authority,
+                authority: section.ca_directory,
                 connect_from: section.connect_from,
             }),
             ..RaftNodeConfig::new(directory, identity, on_fatal)

@@ -38,7 +38,7 @@ pub struct ApiConfig {
     /// Listen address. Port 0 picks a free port.
     pub listen: SocketAddr,
     /// Additional listen addresses.
-    pub listen_also: Vec<SocketAddr>,
+    pub additional_listen: Vec<SocketAddr>,
     /// Maximum number of open connections. Excess connections are closed immediately.
     pub connections_max: usize,
     /// Maximum number of open connections per IP address. An unlisted proxy counts as one address.
@@ -78,7 +78,7 @@ impl ApiConfig {
     pub fn new(listen: SocketAddr) -> Self {
         Self {
             listen,
-            listen_also: Vec::new(),
+            additional_listen: Vec::new(),
             connections_max: 1024,
             connections_per_ip_max: 256,
             reads_max: 16,
@@ -197,7 +197,7 @@ impl ApiServer {
         };
         let first = listen(config.listen).await?;
         let mut others = Vec::new();
-        for address in &config.listen_also {
+        for address in &config.additional_listen {
             others.push(listen(*address).await?);
         }
         Ok(Self { first, others })

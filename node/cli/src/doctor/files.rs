@@ -56,7 +56,7 @@ fn files(config: &Config) -> anyhow::Result<Vec<(String, PathBuf)>> {
             files.push(("cluster.certificates".into(), cluster.certificates.join(name)));
         }
         for name in [AUTHORITY_CERTIFICATE, AUTHORITY_KEY] {
-            let path = cluster.authority.as_ref().map(|directory| directory.join(name));
+            let path = cluster.ca_directory.as_ref().map(|directory| directory.join(name));
             files.extend(path.map(|path| ("cluster.ca_directory".into(), path)));
         }
     }

@@ -84,7 +84,7 @@ impl RawConfig {
 
     /// Returns warnings about valid settings that leave an account feature unusable.
     pub fn account_warnings(&self) -> Vec<String> {
-        let (notifications, api) = (&self.notices, &self.api);
+        let (notifications, api) = (&self.notifications, &self.api);
         let has_transport = notifications.mail.is_some()
             || notifications.sms.is_some()
             || notifications.telegram.is_some();

@@ -13,14 +13,14 @@ const NAMES_MAX: usize = 100;
 /// Maximum length of a DNS name.
 const NAME_BYTES_MAX: usize = 253;
 
-/// How the pool proves that it answers for its names.
+/// How the pool proves that it controls its domain names.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub enum Proof {
-    /// Every node answers over HTTP, on port 80.
+pub enum AcmeChallenge {
+    /// Every node serves the challenge over HTTP, on port 80.
     #[default]
     Http,
-    /// The name servers of `[dns]` do.
+    /// The name servers of `[dns]` serve the challenge.
     Dns,
 }
 
@@ -42,12 +42,11 @@ pub struct AcmeSection {
     pub directory: String,
     /// Challenge type. With "http" (HTTP-01), every node must be reachable on port 80. With "dns"
     /// (DNS-01), the name servers configured in `[dns]` respond to the challenge.
-    #[serde(default, deserialize_with = "forms::case_insensitive", rename = "challenge")]
-    pub proof: Proof,
+    #[serde(default, deserialize_with = "forms::case_insensitive")]
+    pub challenge: AcmeChallenge,
     /// PEM file with the CA certificates to trust when connecting to the ACME directory. Defaults
     /// to the system trust store.
-    #[serde(rename = "ca_file")]
-    pub trust: Option<PathBuf>,
+    pub ca_file: Option<PathBuf>,
 }
 
 impl AcmeSection {
@@ -75,9 +74,9 @@ impl AcmeSection {
             format!("must contain 1 to {NAMES_MAX} names"),
         )?;
         for name in &self.names {
-            let bare = match self.proof {
-                Proof::Http => name.as_str(),
-                Proof::Dns => name.strip_prefix("*.").unwrap_or(name),
+            let bare = match self.challenge {
+                AcmeChallenge::Http => name.as_str(),
+                AcmeChallenge::Dns => name.strip_prefix("*.").unwrap_or(name),
             };
             let is_label = |label: &str| {
                 !label.is_empty() && label.bytes().all(|c| c.is_ascii_alphanumeric() || c == b'-')
@@ -90,7 +89,7 @@ impl AcmeSection {
             )?;
             let is_in_zone = zone.is_some_and(|zone| is_within(bare, zone));
             require(
-                self.proof == Proof::Http || is_in_zone,
+                self.challenge == AcmeChallenge::Http || is_in_zone,
                 "api.tls.acme.challenge",
                 format!("the \"dns\" challenge requires {name} to be within this node's dns.zone"),
             )?;

@@ -27,9 +27,9 @@ pub struct ApiSection {
     #[schemars(with = "String")]
     pub listen: SocketAddr,
     /// Additional addresses to listen on, such as port 80 alongside port 443.
-    #[serde(deserialize_with = "forms::addresses", rename = "additional_listen")]
+    #[serde(deserialize_with = "forms::addresses")]
     #[schemars(with = "Vec<String>")]
-    pub listen_also: Vec<SocketAddr>,
+    pub additional_listen: Vec<SocketAddr>,
     /// Origins allowed to read the API from a browser (CORS), such as "https://pool.example", or
     /// "*" for any origin.
     #[serde(deserialize_with = "forms::texts")]
@@ -126,12 +126,12 @@ impl Default for ApiSection {
             event_streams_max,
             event_streams_per_ip_max,
             listen,
-            listen_also,
+            additional_listen,
             ..
         } = ApiConfig::new(SocketAddr::from(([127, 0, 0, 1], 8000)));
         Self {
             listen,
-            listen_also,
+            additional_listen,
             tls: None,
             cors_origins,
             proxied_from,
@@ -148,7 +148,7 @@ impl ApiSection {
         let files_max = self.files_max.unwrap_or(usize::MAX);
         let defaults = ApiConfig::new(self.listen);
         ApiConfig {
-            listen_also: self.listen_also.clone(),
+            additional_listen: self.additional_listen.clone(),
             cors_origins: self.cors_origins.clone(),
             proxied_from: self.proxied_from.clone(),
             requests_per_minute_per_ip_max: self.requests_per_minute_per_ip_max,

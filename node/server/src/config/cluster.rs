@@ -26,8 +26,7 @@ pub struct ClusterSection {
     /// Directory of the cluster's certificate authority (CA). This node uses it to renew each
     /// member's certificate one month after it was issued. Defaults to `certificates` if that
     /// directory contains `ca.key`. Anyone who has `ca.key` can impersonate any node.
-    #[serde(rename = "ca_directory")]
-    pub authority: Option<PathBuf>,
+    pub ca_directory: Option<PathBuf>,
     /// Addresses of other nodes. This node contacts them when it starts with an empty data
     /// directory, and when it cannot reach the members at their last known addresses.
     #[serde(default)]

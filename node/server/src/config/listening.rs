@@ -15,7 +15,7 @@ impl RawConfig {
         let custom = self.stratum.listener.iter();
         listeners.extend(custom.map(|addr| ("stratum.listener.address", addr.address)));
         listeners.push(("api.listen", self.api.listen));
-        let additional = self.api.listen_also.iter();
+        let additional = self.api.additional_listen.iter();
         listeners.extend(additional.map(|addr| ("api.additional_listen", *addr)));
         listeners.extend(self.health.listen.map(|addr| ("health.listen", addr)));
         let panel = self.panel.as_ref();

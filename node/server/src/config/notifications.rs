@@ -30,7 +30,7 @@ const TLS_PORT: u16 = 465;
 /// `[notifications]`
 #[derive(Debug, Clone, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
-pub struct NoticesSection {
+pub struct NotificationsSection {
     /// Whether accounts can send notifications to their own URLs: webhooks, Discord and ntfy.
     pub webhooks: bool,
     /// Private networks that these URLs are allowed to reach. Every account can then reach any port
@@ -39,12 +39,11 @@ pub struct NoticesSection {
     #[schemars(with = "Vec<String>")]
     pub allowed_networks: Vec<IpNet>,
     /// Public networks that these URLs must not reach. List your own networks here.
-    #[serde(deserialize_with = "forms::networks", rename = "denied_networks")]
+    #[serde(deserialize_with = "forms::networks")]
     #[schemars(with = "Vec<String>")]
-    pub refused_networks: Vec<IpNet>,
+    pub denied_networks: Vec<IpNet>,
     /// PEM file with CA certificates to trust in addition to the system trust store.
-    #[serde(rename = "ca_file")]
-    pub trust: Option<PathBuf>,
+    pub ca_file: Option<PathBuf>,
     /// Email notifications, sent through an SMTP relay.
     pub mail: Option<MailSection>,
     /// SMS notifications, sent through exactly one of the three providers below.
@@ -53,13 +52,13 @@ pub struct NoticesSection {
     pub telegram: Option<TelegramSection>,
 }
 
-impl Default for NoticesSection {
+impl Default for NotificationsSection {
     fn default() -> Self {
         Self {
             webhooks: true,
             allowed_networks: Vec::new(),
-            refused_networks: Vec::new(),
-            trust: None,
+            denied_networks: Vec::new(),
+            ca_file: None,
             mail: None,
             sms: None,
             telegram: None,
@@ -124,9 +123,9 @@ impl RawConfig {
         if let Some(leak) = self.clone().remove_leaking_channels().pop() {
             return Err(leak);
         }
-        let notifications = &self.notices;
-        let trust = notifications.trust.as_ref();
-        let trust = trust.map(|file| read_text("notifications.ca_file", file));
+        let notifications = &self.notifications;
+        let ca_file = notifications.ca_file.as_ref();
+        let ca_file = ca_file.map(|file| read_text("notifications.ca_file", file));
         let telegram = notifications.telegram.as_ref();
         let config = raftpool_notify::Config {
             pool_name: self.public.pool_name.as_deref().unwrap_or("Raftpool").into(),
@@ -135,8 +134,8 @@ impl RawConfig {
             telegram: telegram.map(TelegramSection::read).transpose()?,
             has_webhooks: notifications.webhooks,
             allowed_networks: notifications.allowed_networks.clone(),
-            denied_networks: notifications.refused_networks.clone(),
-            ca_certs_pem: trust.transpose()?.map(String::into_bytes),
+            denied_networks: notifications.denied_networks.clone(),
+            ca_certs_pem: ca_file.transpose()?.map(String::into_bytes),
         };
         Transports::new(config, Arc::new(SystemClock)).map_err(|error| ConfigError::Value {
             key: "notifications".into(),
@@ -148,22 +147,22 @@ impl RawConfig {
     /// and returns the reasons. Blocks.
     pub(crate) fn remove_leaking_channels(&mut self) -> Vec<ConfigError> {
         let mut leaks = Vec::new();
-        for (key, file) in self.notices.clone().secret_files_mut() {
+        for (key, file) in self.notifications.clone().secret_files_mut() {
             let Err(leak) = self.check_not_own_secret(key, file) else {
                 continue;
             };
             leaks.push(leak);
             match key {
-                MAIL_PASSWORD => self.notices.mail = None,
-                TELEGRAM_TOKEN => self.notices.telegram = None,
-                _ => self.notices.sms = None,
+                MAIL_PASSWORD => self.notifications.mail = None,
+                TELEGRAM_TOKEN => self.notifications.telegram = None,
+                _ => self.notifications.sms = None,
             }
         }
         leaks
     }
 }
 
-impl NoticesSection {
+impl NotificationsSection {
     pub(super) fn check(&self) -> Result<(), ConfigError> {
         self.mail.iter().try_for_each(MailSection::check)?;
         self.sms.iter().try_for_each(SmsSection::check)?;

@@ -35,15 +35,15 @@ pub(super) fn resolve(raw: &mut RawConfig, config: &Path) -> Result<(), ConfigEr
         if let Some(key) = &mut tls.key {
             resolve("api.tls.key", key)?;
         }
-        if let Some(trust) = tls.acme.as_mut().and_then(|acme| acme.trust.as_mut()) {
-            resolve("api.tls.acme.ca_file", trust)?;
+        if let Some(ca_file) = tls.acme.as_mut().and_then(|acme| acme.ca_file.as_mut()) {
+            resolve("api.tls.acme.ca_file", ca_file)?;
         }
     }
     for (key, file) in raw.secret_files_mut() {
         resolve(key, file)?;
     }
-    if let Some(trust) = &mut raw.notices.trust {
-        resolve("notifications.ca_file", trust)?;
+    if let Some(ca_file) = &mut raw.notifications.ca_file {
+        resolve("notifications.ca_file", ca_file)?;
     }
     if let Some(directory) = &mut raw.archive.directory {
         resolve("archive.directory", directory)?;
@@ -63,8 +63,8 @@ pub(super) fn resolve(raw: &mut RawConfig, config: &Path) -> Result<(), ConfigEr
     }
     if let Some(cluster) = &mut raw.cluster {
         resolve("cluster.certificates", &mut cluster.certificates)?;
-        if let Some(authority) = &mut cluster.authority {
-            resolve("cluster.ca_directory", authority)?;
+        if let Some(directory) = &mut cluster.ca_directory {
+            resolve("cluster.ca_directory", directory)?;
         }
     }
     Ok(())

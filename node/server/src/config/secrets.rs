@@ -20,7 +20,7 @@ impl RawConfig {
     }
 
     pub(super) fn secret_files_mut(&mut self) -> Vec<(&'static str, &mut PathBuf)> {
-        let mut files = self.notices.secret_files_mut();
+        let mut files = self.notifications.secret_files_mut();
         files.extend(self.gateways.secret_files_mut());
         if let Some(accounts) = &mut self.accounts {
             files.push(("accounts.key_file", &mut accounts.key_file));

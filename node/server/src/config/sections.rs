@@ -23,11 +23,11 @@ use super::coins::{CoinConfig, CoinSections};
 use super::dns::DnsSection;
 use super::gateways::GatewaysSection;
 use super::health::HealthSection;
-use super::notifications::NoticesSection;
+use super::notifications::NotificationsSection;
 use super::price::PriceSection;
 use super::public::PublicSection;
 
-/// The whole file. `Deserialize` refuses unknown keys in every section.
+/// The whole file. Every section rejects unknown keys.
 #[derive(Debug, Clone, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(extend("x-aliases" = super::aliases::schema(), "x-coins" = super::coins::schema()))]
@@ -61,8 +61,8 @@ pub struct RawConfig {
     /// this node.
     pub panel: Option<PanelConfig>,
     /// Notification channels. Use the same settings on every node.
-    #[serde(default, rename = "notifications")]
-    pub notices: NoticesSection,
+    #[serde(default)]
+    pub notifications: NotificationsSection,
     /// The listener for health checks and metrics.
     #[serde(default)]
     pub health: HealthSection,
@@ -124,7 +124,7 @@ impl PoolSection {
     }
 }
 
-/// `[node]`: this node alone.
+/// `[node]`: the settings that are specific to this node.
 #[derive(Debug, Clone, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NodeSection {
@@ -171,13 +171,13 @@ impl NodeSection {
     }
 }
 
-/// Form of the log lines.
+/// The format of log lines.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum LogFormat {
-    /// One readable line each.
+    /// One human-readable line per event.
     Text,
-    /// One JSON object each.
+    /// One JSON object per event.
     Json,
 }
 
@@ -214,7 +214,7 @@ impl RawConfig {
             dns.check()?;
         }
         self.check_accounts()?;
-        self.notices.check()?;
+        self.notifications.check()?;
         self.gateways.check()?;
         if let Some(cluster) = &self.cluster {
             cluster.check()?;

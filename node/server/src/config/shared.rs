@@ -311,7 +311,7 @@ mod tests {
         let cluster = raw.cluster.as_ref().unwrap();
         assert_eq!((cluster.address.as_str(), cluster.listen.port()), ("second:6000", 6000));
         assert_eq!((cluster.election_timeout_ms, cluster.connect_from), (900, None));
-        assert_eq!((&cluster.certificates, &cluster.authority), (&at("certificates"), &None));
+        assert_eq!((&cluster.certificates, &cluster.ca_directory), (&at("certificates"), &None));
         assert_eq!(raw.public.pool_name.as_deref(), Some("Example"));
         assert_eq!((raw.public.region.as_deref(), &raw.public.node_name), (Some("West"), &None));
         assert_eq!(raw.accounts.as_ref().unwrap().url.as_deref(), Some("https://first.example"));

@@ -62,7 +62,8 @@ impl AcmeManager {
         failure: Arc<Mutex<Option<String>>>,
         raft: Arc<RaftNode>,
     ) -> anyhow::Result<Self> {
-        let transport = Transport::new(section.trust.as_deref()).context("api.tls.acme.ca_file")?;
+        let transport =
+            Transport::new(section.ca_file.as_deref()).context("api.tls.acme.ca_file")?;
         let schedule = RenewalSchedule::default();
         let renewal = RenewalTask { section, store, failure, raft, transport, schedule };
         let listening = Arc::new(Notify::new());

@@ -48,7 +48,7 @@ impl NodeAccounts {
             keys: keys.clone(),
             site_url: config.site_url(),
             pool_name: config.public.pool_name.clone(),
-            sender: Arc::new(NodeDirectSender::new(transports.clone(), &config.notices)),
+            sender: Arc::new(NodeDirectSender::new(transports.clone(), &config.notifications)),
             gateways: gateways.clone(),
             registry: registry.clone(),
             hashing_nice: section.hashing_nice.into(),

@@ -73,7 +73,7 @@ impl BlockedAddresses {
     /// Records a connection that sent malformed data before authorization. Returns whether this
     /// caused a block.
     pub(crate) fn malformed(&self, ip: IpAddr) -> bool {
-        let limit = self.config.garbage_per_ip;
+        let limit = self.config.malformed_per_ip;
         self.count_offence(source_of(ip), |record| {
             record.malformed = record.malformed.saturating_add(1);
             (record.malformed, limit, REASON_MALFORMED)
@@ -203,7 +203,7 @@ mod tests {
         BlockedAddresses::new(BanConfig {
             window_ms: WINDOW_MS,
             workers_per_ip: 3,
-            garbage_per_ip: 4,
+            malformed_per_ip: 4,
             ip_duration_ms: BAN_MS,
             ..BanConfig::default()
         })

@@ -64,7 +64,7 @@ async fn other_miners_get_login_lines_without_pacing() {
         miner.write_all(format!("{request}\n").as_bytes()).await.unwrap();
         let mut buffer = [0; 4_096];
         let read = tokio::time::timeout(DEADLINE, miner.read(&mut buffer));
-        let read = read.await.expect("an answer in time").unwrap();
+        let read = read.await.expect("a response in time").unwrap();
         let lines = String::from_utf8_lossy(&buffer[..read]).lines().count();
         let expected = if request["id"] == 1 { 1 } else { 3 };
         assert_eq!(lines, expected, "the answer, the difficulty and the job");
@@ -240,7 +240,7 @@ async fn unlisted_proxy_is_rejected_but_never_banned() {
             config.listeners.push(listener(protocol, encryption));
         }
     }
-    config.bans.garbage_per_ip = 2;
+    config.bans.malformed_per_ip = 2;
     let pool = Pool::with(config).await;
     let old = b"PROXY TCP4 203.0.113.7 127.0.0.1 4444 5077\r\n".to_vec();
     let mut count = 0.0;

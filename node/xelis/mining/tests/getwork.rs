@@ -1,10 +1,15 @@
 //! Getwork: compatibility with the official miner and tnn-miner, and share validation.
 
+use std::net::SocketAddr;
 use std::sync::atomic::Ordering;
 
 use axum::Extension;
+use axum::extract::ConnectInfo;
 use axum::http::uri::Scheme;
 use futures_util::SinkExt;
+use hyper::server::conn::http1;
+use hyper_util::rt::TokioIo;
+use hyper_util::service::TowerToHyperService;
 use raftpool_chain::MinerWork;
 use raftpool_stratum::StratumConfig;
 use raftpool_testkit::{eventually, hide_stalls, with_timeout};
@@ -333,7 +338,7 @@ async fn unresponsive_miner_is_pinged_and_closed() {
     let mut alive = pool.getwork_miner(MINER, "alive").await;
     let unresponsive = pool.getwork_miner(MINER, "silent").await;
     tokio::select! {
-        _ = alive.close_reason() => panic!("it answered"),
+        _ = alive.close_reason() => panic!("it responded"),
         () = pool.until_disconnects("idle", 1.0) => {}
     }
     drop(unresponsive);
@@ -384,6 +389,27 @@ async fn difficulty_adjusts_and_is_sent_with_each_job() {
 }
 
 #[tokio::test]
+async fn job_that_overflows_the_socket_is_completed_and_followed_by_the_newest() {
+    let pool = Pool::configured(|config| config.write_timeout_ms = 60_000).await;
+    // Smaller than a job.
+    let (near, far) = tokio::io::duplex(128);
+    let remote = ConnectInfo(SocketAddr::from(([127, 0, 0, 1], 1)));
+    let routes = TowerToHyperService::new(pool.getwork_routes().layer(Extension(remote)));
+    tokio::spawn(http1::Builder::new().serve_connection(TokioIo::new(far), routes).with_upgrades());
+    let mut slow = GetworkClient::over(near, &format!("/getwork/{MINER}/slow")).await.unwrap();
+    slow.next_job().await;
+    let mut healthy = pool.getwork_miner(OTHER_MINER, "w").await;
+    for height in 101..=104 {
+        pool.new_template(template(height));
+        while healthy.next_job().await.height != height {}
+    }
+    assert!(slow.next_job().await.height <= 101);
+    let newest = slow.next_job().await;
+    assert_eq!(newest.height, 104);
+    assert_eq!(slow.submit(&newest.work).await, Ok(()));
+}
+
+#[tokio::test]
 async fn slow_reader_is_dropped_without_affecting_others() {
     let mut config = StratumConfig {
         write_timeout_ms: 300,
@@ -391,7 +417,7 @@ async fn slow_reader_is_dropped_without_affecting_others() {
         ..config()
     };
     // Otherwise the miner would be banned before the buffers fill.
-    config.bans.bad_percent = 0;
+    config.bans.invalid_percent = 0;
     let pool = Pool::with(config).await;
     let mut slow = pool.getwork_miner(MINER, "slow").await;
     // Send shares without reading responses until both directions are full.

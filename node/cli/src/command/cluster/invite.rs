@@ -51,7 +51,7 @@ pub(super) async fn execute(args: &InviteArgs) -> anyhow::Result<()> {
     let new_text = config.raw.cluster.is_none().then(|| config.text_with_cluster(&address));
     let new_text = new_text.transpose()?;
     let existing = config.raw.cluster.as_ref().map(|cluster| {
-        CertificateAuthority::load(cluster.authority.as_ref().unwrap_or(&cluster.certificates))
+        CertificateAuthority::load(cluster.ca_directory.as_ref().unwrap_or(&cluster.certificates))
             .context("cannot invite: run this command on a node that has the CA key")
     });
     let existing = existing.transpose()?;

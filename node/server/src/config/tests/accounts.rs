@@ -41,7 +41,7 @@ fn mail_port_and_encryption_default_from_each_other() {
         ("port = 465\nencryption = \"STARTTLS\"", (465, false)),
     ] {
         let config = parse(&format!("{MINIMAL}{MAIL}{keys}"), &[]).unwrap();
-        let mail = config.raw.notices.mail.unwrap().read().unwrap();
+        let mail = config.raw.notifications.mail.unwrap().read().unwrap();
         assert_eq!((mail.port, matches!(mail.tls, MailTls::Implicit)), expected, "{keys}");
     }
 }

@@ -149,7 +149,7 @@ fn subsections_follow_the_alias_of_their_section() {
         ("notifications.mail", "RAFTPOOL__NOTICES__MAIL__HOST"),
     ] {
         let config = parse(&file(section, mail), &[(name, "b.example")]).unwrap();
-        let mail = config.raw.notices.mail.unwrap();
+        let mail = config.raw.notifications.mail.unwrap();
         assert_eq!(mail.host, "b.example");
         assert_eq!(mail.from, "pool@pool.example");
     }
@@ -159,7 +159,7 @@ fn subsections_follow_the_alias_of_their_section() {
         ("RAFTPOOL__NOTIFICATIONS__MAIL", "{ host = \"a.example\", from = \"a@a.example\" }"),
     ];
     let config = parse(MINIMAL, &variables).unwrap();
-    assert_eq!(config.raw.notices.mail.unwrap().host, "b.example");
+    assert_eq!(config.raw.notifications.mail.unwrap().host, "b.example");
 }
 
 #[test]
@@ -168,7 +168,7 @@ fn aliases_work_in_inline_table_of_a_variable() {
     let tls = |keys: &str| format!("{{ acme = {{ {}, {keys} }} }}", ACME.replace('\n', ", "));
     let config = parse(MINIMAL, &[(name, &tls("trust = \"/ca.pem\""))]).unwrap();
     let acme = config.raw.api.tls.unwrap().acme.unwrap();
-    assert_eq!(acme.trust.as_deref(), Some(Path::new("/ca.pem")));
+    assert_eq!(acme.ca_file.as_deref(), Some(Path::new("/ca.pem")));
     check_error(
         MINIMAL,
         &[(name, &tls("trust = \"a\", ca_file = \"b\""))],

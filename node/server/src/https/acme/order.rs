@@ -11,7 +11,7 @@ use raftpool_proto::node::ChallengeText;
 
 use super::store::{self, serialize_account};
 use super::transport::Transport;
-use crate::config::{AcmeSection, Proof};
+use crate::config::{AcmeChallenge, AcmeSection};
 
 /// Problem type for an account that the CA does not know (RFC 8555, section 6.7).
 const NO_SUCH_ACCOUNT: &str = "urn:ietf:params:acme:error:accountDoesNotExist";
@@ -78,9 +78,9 @@ pub(super) async fn begin(
     let names: Vec<_> = names.collect();
     let ordered = account.new_order(&NewOrder::new(&names)).await;
     let mut order = ordered.context("cannot order a certificate")?;
-    let texts = match section.proof {
-        Proof::Http => Vec::new(),
-        Proof::Dns => texts(&mut order).await?,
+    let texts = match section.challenge {
+        AcmeChallenge::Http => Vec::new(),
+        AcmeChallenge::Dns => texts(&mut order).await?,
     };
     Ok((order, texts))
 }
@@ -90,9 +90,9 @@ pub(super) async fn begin(
 /// # Errors
 /// Fails if validation fails, or if the CA rejects a request or times out.
 pub(super) async fn finish(section: &AcmeSection, mut order: Order) -> anyhow::Result<String> {
-    let kind = match section.proof {
-        Proof::Http => ChallengeType::Http01,
-        Proof::Dns => ChallengeType::Dns01,
+    let kind = match section.challenge {
+        AcmeChallenge::Http => ChallengeType::Http01,
+        AcmeChallenge::Dns => ChallengeType::Dns01,
     };
     if !validate(&mut order, &kind).await? {
         let doubts = validation_errors(&mut order).await;

@@ -7,15 +7,15 @@ use raftpool_api::notifications::{self, DirectMessage, DirectSender, Recipient};
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_notify::{Contact, Message, Transport, Transports};
 
-use crate::config::NoticesSection;
+use crate::config::NotificationsSection;
 
 pub(super) struct NodeDirectSender {
     transports: Arc<Transports>,
-    section: NoticesSection,
+    section: NotificationsSection,
 }
 
 impl NodeDirectSender {
-    pub(super) fn new(transports: Arc<Transports>, section: &NoticesSection) -> Self {
+    pub(super) fn new(transports: Arc<Transports>, section: &NotificationsSection) -> Self {
         let section = section.clone();
         Self { transports, section }
     }

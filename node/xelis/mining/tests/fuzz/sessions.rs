@@ -56,9 +56,9 @@ fn start(runtime: &Runtime) -> Pool {
         connections_per_ip_max: 1_000_000,
         connections_per_network_max: 1_000_000,
         bans: BanConfig {
-            bad_percent: 0,
+            invalid_percent: 0,
             workers_per_ip: 0,
-            garbage_per_ip: 0,
+            malformed_per_ip: 0,
             ..BanConfig::default()
         },
         ..config()
@@ -118,7 +118,7 @@ impl Script {
                 break;
             }
             let result = tokio::time::timeout(LINE_DEADLINE, self.session.handle_line(&line)).await;
-            let reply = result.expect("a share has no answer");
+            let reply = result.expect("a share has no response");
             let size = reply.text.len();
             assert!(size <= REPLY_BYTES_MAX, "{size} bytes answer {line:.99}");
             for output in reply.text.lines() {
