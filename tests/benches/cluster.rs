@@ -119,7 +119,7 @@ async fn send_shares(
             latencies_us.push(at.elapsed().as_micros() as u64);
         }
     }
-    ensure!(miner.rejected.is_empty(), "refused: {:?}", miner.rejected.first());
+    ensure!(miner.rejected.is_empty(), "rejected: {:?}", miner.rejected.first());
     Ok(latencies_us)
 }
 

@@ -49,7 +49,7 @@ pub async fn resolve(servers: &[SocketAddr], name: &str) -> Result<Vec<IpAddr>> 
             return Ok(texts.filter_map(|text| text.parse().ok()).collect());
         }
     }
-    None.context("no name server answers")
+    None.context("no name server responds")
 }
 
 async fn query_once(

@@ -118,7 +118,7 @@ impl Load {
     pub async fn stop_and_compare(self, nodes: &[Arc<Member>]) -> Result<Tally> {
         let tallies = self.stop().await;
         for node in nodes {
-            wait::until_ok("the books have every share", || async {
+            wait::until_ok("the ledger has every share", || async {
                 let mut violations = Vec::new();
                 for miner in MINERS {
                     let credited = credited_by_worker(&node.process, miner).await?;

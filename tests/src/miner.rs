@@ -192,7 +192,7 @@ impl ScriptedMiner {
             Some(2) => {}
             Some(id) => {
                 if self.pending.remove(&id).is_none() {
-                    bail!("an answer to nothing: {message}");
+                    bail!("a response without a request: {message}");
                 }
                 match message["result"] == json!(true) {
                     true => self.accepted += 1,

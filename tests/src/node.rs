@@ -90,7 +90,7 @@ impl NodeProcess {
                 self.remove_addresses_file();
                 Ok(self.log()[before..].to_owned())
             }
-            Err(_) => bail!("{} runs, but should refuse to", self.name),
+            Err(_) => bail!("{} started, but should have failed", self.name),
         }
     }
 
@@ -285,7 +285,7 @@ impl NodeProcess {
     /// Runs `raftpool ledger verify` on the stopped node. Fails if a ledger invariant is violated.
     pub fn verify_ledger(&self) -> Result<()> {
         let verified = self.run_cli(&["ledger", "verify"], &[]);
-        verified.map(drop).context("the books do not verify")
+        verified.map(drop).context("the ledger does not verify")
     }
 
     pub fn name(&self) -> &str {

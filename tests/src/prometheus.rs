@@ -99,10 +99,10 @@ impl Prometheus {
     /// Waits until every target has been scraped for a whole window.
     pub async fn wait_for_scrapes(&self) -> Result<()> {
         let query = "min(count_over_time(up[1h]))";
-        wait::until_true("every node was asked again and again", || async {
+        wait::until_true("every node was scraped repeatedly", || async {
             let response = self.get(&format!("/api/v1/query?query={query}")).await?;
             let value = response["data"]["result"][0]["value"][1].as_str();
-            let times: u32 = value.context("no node was asked")?.parse()?;
+            let times: u32 = value.context("no node was scraped")?.parse()?;
             Ok(times > 15)
         })
         .await

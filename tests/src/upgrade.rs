@@ -264,7 +264,7 @@ pub async fn run_script_with(
             let restart_marker = member.directory().join("restart");
             if restart_marker.exists() {
                 let name = member.process.name();
-                ensure!(member.process.stop().await, "{name} ended badly");
+                ensure!(member.process.stop().await, "{name} did not stop cleanly");
                 while_stopped(&member).await?;
                 member.process.start(&[]).await?;
                 std::fs::remove_file(restart_marker)?;

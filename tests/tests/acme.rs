@@ -186,7 +186,7 @@ async fn failed_validation_is_reported_and_plain_http_keeps_working() -> Result<
     let section = format!("{{ acme = {{ {} }} }}", authority.section(&[tls::NAME]));
     pool.start_node(&[(VARIABLE, &section)]).await?;
     let message = "domain validation failed";
-    wait::until_true("the node says why it has none", || async {
+    wait::until_true("the node logs why it has no certificate", || async {
         Ok(pool.node_log().contains(message))
     })
     .await

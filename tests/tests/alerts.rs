@@ -170,7 +170,7 @@ async fn diverged_node_exits_and_raises_alerts_after_restart() -> Result<()> {
     ensure!((alive, ready) == (200, 503), "{alive} and {ready}");
     let error = corrupted.process.cli_error(&["node", "status"], &[])?;
     ensure!(error.contains("cluster replace"), "{error}");
-    ensure!(corrupted.process.stop().await, "it does not end when it is told to");
+    ensure!(corrupted.process.stop().await, "it did not stop cleanly");
     load.stop().await;
     Ok(())
 }

@@ -113,7 +113,7 @@ async fn garbage_on_the_stratum_port_does_not_affect_other_miners() -> Result<()
         ["xel:vs3mfyywt0fjys0rgslue7mm4wr23xdgejsjk0ld7f2kxng4d4nqqnkdufz", "xet:broken", ""]
     {
         let login = pool.node.connect_miner(address, "w", "x").await;
-        ensure!(login.is_err(), "{address} was let in");
+        ensure!(login.is_err(), "{address} was admitted");
     }
     honest.submit_and_wait(20).await?;
     ensure!(honest.accepted == 20, "an honest miner suffered: {:?}", honest.rejected);

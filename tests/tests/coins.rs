@@ -93,7 +93,7 @@ async fn scenario(pool: &ClusterPool, sim: &SimulatedNetwork) -> Result<()> {
     }
     change(&restored)?;
     restored.verify_ledger()?;
-    ensure!(restored.stop().await, "the restored node ended badly");
+    ensure!(restored.stop().await, "the restored node did not stop cleanly");
     export(&restored)
 }
 
@@ -105,7 +105,7 @@ async fn add_coin(pool: &ClusterPool, sim: &SimulatedNetwork) -> Result<()> {
     ensure!(list_coins(third).await? == [json!(["xelis", "XEL", 8, true])]);
     for id in [1, 2] {
         let member = pool.member(id)?;
-        ensure!(member.process.stop().await, "node {id} ended badly");
+        ensure!(member.process.stop().await, "node {id} did not stop cleanly");
         member.process.append_to_config(&coin_section(sim, &sim.addresses.pool_address))?;
         member.process.start(&[]).await?;
         wait_for_listeners(&member.process).await?;

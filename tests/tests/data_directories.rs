@@ -220,7 +220,7 @@ async fn every_recorded_ledger_opens_and_accepts_new_shares() -> Result<()> {
             ensure_contains(&archive, "no history has been archived")?;
         }
         node.run_cli(&["ledger", "verify"], &["--full"])?;
-        ensure!(node.stop().await, "the node ended badly");
+        ensure!(node.stop().await, "the node did not stop cleanly");
         node.verify_ledger()?;
     }
     Ok(())

@@ -132,7 +132,7 @@ async fn wait_for_stratum(node: &NodeProcess) -> Result<()> {
 /// Retries until the ledger is reconciled with the chain and the missing transactions are recorded.
 async fn reconcile(through: PoolView<'_>) -> Result<String> {
     let PoolView { network, node } = through;
-    wait::until("the books are reconciled", RECOVERY_TIMEOUT, || async {
+    wait::until("the ledger is reconciled", RECOVERY_TIMEOUT, || async {
         network.produce_blocks(1).await?;
         let args = ["--apply", "--reason", "restore drill"];
         node.run_cli(&["payout", "reconcile"], &args).map(Some)

@@ -74,7 +74,7 @@ async fn truncated_in_burst(server: SocketAddr) -> Result<Vec<Message>> {
 async fn wait_for_addresses(server: SocketAddr, expected: &[&str]) -> Result<()> {
     wait::until_true("the name points to the right nodes", || async {
         let response = query(server, "pool.example.", RecordType::A).await?;
-        let seen = texts(&response.context("no answer")?);
+        let seen = texts(&response.context("no response")?);
         Ok(seen.iter().eq(expected))
     })
     .await
@@ -122,14 +122,14 @@ async fn responses_conform_to_dns_and_are_rate_limited() -> Result<()> {
         [("nobody.pool.example.", ResponseCode::NXDomain), ("example.com.", ResponseCode::Refused)];
     for (name, code) in codes {
         let response = query(server, name, RecordType::A).await?;
-        let response = response.context("no answer")?;
+        let response = response.context("no response")?;
         ensure!(response.metadata.response_code == code, "{name}: {response}");
     }
     let everything = query(server, "pool.example.", RecordType::ANY).await?;
-    let everything = texts(&everything.context("no answer")?);
+    let everything = texts(&everything.context("no response")?);
     ensure!(everything == BTreeSet::from(["RFC8482 ".to_owned()]));
     let authority = query(server, "pool.example.", RecordType::NS).await?;
-    let authority = authority.context("no answer")?;
+    let authority = authority.context("no response")?;
     ensure!(authority.answers.len() == 2 && authority.additionals.len() == 4);
 
     // Far above the per-source rate limit, some responses are truncated. TCP keeps working.

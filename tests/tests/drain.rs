@@ -153,7 +153,7 @@ async fn drain_commands_are_reflected_in_readiness_status_and_metrics() -> Resul
     ensure!(process.probe("/readyz?for=api").await? == 200);
     ensure!(process.metric("raftpool_node_draining").await? == 1.0);
     fixture.wait_for_miners(other).await?;
-    wait::until_true("the others tell of it", || async {
+    wait::until_true("the other nodes report the drain", || async {
         let table = fixture.pool.health().await?;
         ensure_contains(&table.status.to_string(), "\"drain_phase\":\"drained\"")?;
         let phase = fixture.drain_phase(drained, other).await?;

@@ -90,7 +90,7 @@ impl Drill {
         let server: SocketAddr = (self.hosts.host(via).ip, DNS_PORT).into();
         wait::until_true("the name points to the right nodes", || async {
             let response = query(server, "pool.example.", RecordType::A).await?;
-            let seen = texts(&response.context("no answer")?);
+            let seen = texts(&response.context("no response")?);
             Ok(seen == expected)
         })
         .await
@@ -179,7 +179,7 @@ impl Drill {
         self.wait_until_evacuated(id, &miners, "upgraded").await?;
         drain.await??;
         let process = &self.pool.member(id)?.process;
-        ensure!(process.stop().await, "{} ended badly", process.name());
+        ensure!(process.stop().await, "{} did not stop cleanly", process.name());
         process.start(&[]).await?;
         process.run_cli(&["node", "undrain"], &[])?;
         self.wait_for_recovery().await

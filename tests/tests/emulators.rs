@@ -168,7 +168,7 @@ async fn mine(
     let survivor = pool.members().into_iter().find(|member| member.id != leader);
     let survivor = survivor.context("another node")?;
     let stored = tokio::spawn(async move {
-        wait::until_true("the difficulty is in the books", || async {
+        wait::until_true("the difficulty is in the ledger", || async {
             let known = stored_difficulty(&survivor, &transport.worker()).await?;
             Ok(transport.is_fixed() || known >= reached)
         })

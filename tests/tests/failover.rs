@@ -165,7 +165,7 @@ async fn duplicate_node_exits_and_both_report_the_conflict() -> Result<()> {
     let log = copy.start_expecting_failure().await?;
     let id = original.id;
     ensure!(log.contains(&format!("node {id} is already running at {before}")), "{log}");
-    wait::until_true("the other one says it too", || async {
+    wait::until_true("the original node reports the duplicate", || async {
         let problems = pool.health().await?.status["problems"].to_string();
         let is_reported = problems.contains(&format!("node {id} is running twice"));
         Ok(is_reported)

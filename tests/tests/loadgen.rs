@@ -183,7 +183,7 @@ async fn simulated_miners_fail_over_when_their_node_dies() -> Result<()> {
     let path = format!("/api/v1/miners/{}", MINERS[0]);
     let shares = |min: u64| {
         let (other, path) = (&other, &path);
-        wait::until("shares are booked", DEADLINE, move || async move {
+        wait::until("shares are credited", DEADLINE, move || async move {
             let miner = other.process.api_if_found(path).await?;
             let shares = miner.and_then(|miner| miner["shares"].as_u64());
             Ok(shares.filter(|shares| *shares >= min))
@@ -208,7 +208,7 @@ async fn simulated_miners_fail_over_when_their_node_dies() -> Result<()> {
     // P1 and P2: every accepted share is credited exactly once.
     let (accepted, unacknowledged) = (report.accepted(), report.unanswered());
     let credited = shares(accepted).await?;
-    ensure!(credited <= accepted + unacknowledged, "{credited} booked: {report}");
+    ensure!(credited <= accepted + unacknowledged, "{credited} credited: {report}");
     Ok(())
 }
 

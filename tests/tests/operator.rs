@@ -382,7 +382,7 @@ async fn non_utf8_paths_and_variables_are_tolerated() -> Result<()> {
         wait::until_true("the node listens", || async { Ok(folder.join("node.json").exists()) });
     let listened = listens.await;
     drop(node.stdin.take());
-    ensure!(node.wait()?.success(), "the node ended badly");
+    ensure!(node.wait()?.success(), "the node did not stop cleanly");
     listened?;
     for args in
         [["config", "check"], ["ledger", "verify"], ["backup", "create"], ["backup", "list"]]

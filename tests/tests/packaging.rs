@@ -224,7 +224,7 @@ async fn add_listener(process: &NodeProcess) -> Result<()> {
     );
     let text = std::fs::read_to_string(&file)? + &listener;
     std::fs::write(&file, text)?;
-    ensure!(process.stop().await, "{} ended badly", process.name());
+    ensure!(process.stop().await, "{} did not stop cleanly", process.name());
     process.start(&[]).await
 }
 
@@ -320,7 +320,7 @@ async fn behind_the_haproxy_config_failover_loses_no_accepted_share() -> Result<
     balancer.wait_for(leader, "DOWN").await?;
     ensure!(acknowledged == 12, "{acknowledged} shares were acknowledged");
     let survivor = pool.member(if leader == 1 { 2 } else { 1 })?;
-    wait::until_ok("every acknowledged share is in the books", || async {
+    wait::until_ok("every acknowledged share is in the ledger", || async {
         let credited = credited(&survivor.process).await?;
         ensure!(credited >= acknowledged, "{credited} of {acknowledged}");
         Ok(())

@@ -132,7 +132,7 @@ async fn a_payout_that_does_not_move_is_reported_with_its_cause() -> Result<()> 
     .await?;
     let reason = "standstill: payouts are stalled: wallet request failed (topoheight)";
     // The alarm is raised only after 40 s without progress.
-    wait::until("the API says why", 2 * DEADLINE, || async {
+    wait::until("the API reports the cause", 2 * DEADLINE, || async {
         let response = pool.api("/api/v1/pool").await?;
         let mut alarms = response["node"]["payout_alarms"].as_array().into_iter().flatten();
         let has_reason = |alarm: &Value| alarm.as_str().is_some_and(|alarm| alarm.contains(reason));
@@ -141,7 +141,7 @@ async fn a_payout_that_does_not_move_is_reported_with_its_cause() -> Result<()> 
     .await?;
     let node = &pool.node;
     // The status that nodes exchange can be up to a second old.
-    wait::until_true("the status says why", || async {
+    wait::until_true("the status reports the cause", || async {
         let output = node.run_cli(&["payout", "status"], &[])?;
         Ok(output.contains(reason))
     })
@@ -165,7 +165,7 @@ async fn a_payout_that_does_not_move_is_reported_with_its_cause() -> Result<()> 
     })
     .await?;
     let balance = doctor_output.lines().find(|line| line.contains(" wallet: "));
-    let balance = balance.context("the doctor says nothing of the wallet")?;
+    let balance = balance.context("doctor does not report the wallet")?;
     ensure!(!balance.ends_with(" 0.00000000 XEL"), "{balance}");
     Ok(())
 }

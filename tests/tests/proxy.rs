@@ -139,6 +139,6 @@ async fn connection_to_a_stopped_node_is_closed() -> Result<()> {
     let socket = TcpSocket::new_v4()?;
     socket.bind(SocketAddr::new(source_address(1), 0))?;
     let mut rejected = socket.connect(front.address()).await?;
-    ensure!(receive(&mut rejected).await?.is_empty(), "somebody answers");
+    ensure!(receive(&mut rejected).await?.is_empty(), "a node responds");
     Ok(())
 }

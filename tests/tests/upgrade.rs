@@ -159,7 +159,7 @@ impl UpgradeFixture {
         pool.network.control("auto_mine", json!({"every_ms": null})).await?;
         pool.wait_for_same_ledger().await?;
         for member in pool.members() {
-            ensure!(member.process.stop().await, "node {} ended badly", member.id);
+            ensure!(member.process.stop().await, "node {} did not stop cleanly", member.id);
             member.process.verify_ledger()?;
         }
         Ok(())
@@ -236,7 +236,7 @@ impl MinerPair {
 
 /// Stops a node, replaces its binary, and restarts it.
 async fn restart_with(pool: &ClusterPool, member: &Member, program: &Path) -> Result<()> {
-    ensure!(member.process.stop().await, "node {} ended badly", member.id);
+    ensure!(member.process.stop().await, "node {} did not stop cleanly", member.id);
     std::fs::copy(program, member.program())?;
     member.process.start(&[]).await?;
     pool.wait_healthy(HEALING_DEADLINE).await?;
@@ -416,7 +416,7 @@ async fn accounts_begin_only_when_the_upgrade_is_finalized() -> Result<()> {
     }
     pool.retry_command(&["finalize"], &[]).await?;
     for api in &apis {
-        wait::until_true("the node has heard of it", || async {
+        wait::until_true("the node serves accounts", || async {
             let service = TestBrowser::new(*api).get("/service").await?.expect(200)?;
             Ok(service["state"] == "on")
         })

@@ -147,7 +147,7 @@ async fn two_diverged_nodes_keep_running_until_a_third_breaks_the_tie() {
     let (right, wrong) = (nodes.get(1), nodes.get(3));
     load(&right, 1..=150).await;
     for node in [&right, &wrong] {
-        eventually_async("the difference is told", async || node.status().divergence.is_some())
+        eventually_async("the difference is reported", async || node.status().divergence.is_some())
             .await;
         let text = node.status().divergence.unwrap();
         assert!(text.contains("the correct one cannot be determined"), "{text}");

@@ -69,7 +69,7 @@ async fn committed_proposal_completes_when_applied_under_the_next_leader() {
         let proposer = proposer.clone();
         async move { proposer.propose(batch(7)).await }
     });
-    eventually_async("the leader has committed and answered it", async || {
+    eventually_async("the leader has committed it and responded", async || {
         credited(&first, 7) == 1 && first.status().in_flight == 0
     })
     .await;

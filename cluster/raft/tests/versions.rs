@@ -88,7 +88,7 @@ async fn old_learner_blocks_finalization_and_old_binary_cannot_rejoin() {
     nodes.stop(3).await;
     nodes.adjust = |_| {};
     nodes.start(3).await;
-    eventually_async("the learner answers", async || finalize(&one).await.is_ok()).await;
+    eventually_async("the learner responds", async || finalize(&one).await.is_ok()).await;
 
     nodes.adjust = late_nodes_are_old;
     nodes.start(4).await;

@@ -14,7 +14,7 @@ use raftpool_store::{BackupRequest, Identity, OfflineLedger, Store, StoreError, 
 fn open_error(directory: &Path, identity: Identity) -> StoreError {
     let mut options = options(directory);
     options.identity = identity;
-    Store::open(&options).err().expect("the directory is refused")
+    Store::open(&options).err().expect("the directory is rejected")
 }
 
 /// Fills a log so that all entries are in its newest write-ahead file.
@@ -175,7 +175,7 @@ async fn offline_ledger_changes_no_file_and_locks_out_the_node() {
     let ledger = OfflineLedger::open(path).unwrap().unwrap();
     let reason = ledger.read(|state| LedgerView::new(state).payouts_paused());
     assert_eq!(reason.unwrap().as_deref(), Some("newest"));
-    assert!(OfflineLedger::open(path).unwrap().is_some(), "others may look");
+    assert!(OfflineLedger::open(path).unwrap().is_some(), "others have access");
     let error = open_error(path, IDENTITY);
     assert!(matches!(error, InUse { .. }), "{error}");
     drop(ledger);

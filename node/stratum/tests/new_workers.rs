@@ -43,7 +43,7 @@ async fn rejections_before_first_share_are_visible_and_later_recorded() {
     // The earlier rejections are included in the next batch.
     let next = client.find_nonce(&job, 4, true, good + 1);
     assert!(is_accepted(&client.submit(&job.id, next).await));
-    eventually("the refusals are booked", || {
+    eventually("the rejections are recorded", || {
         let recorded = pool.ledger_worker(MINER, "rig1").unwrap().rejects;
         let count = |reason: RejectReason| recorded.get(&i32::from(reason)).copied();
         count(RejectReason::LowDifficulty) == Some(2) && count(RejectReason::JobNotFound) == Some(1)

@@ -122,12 +122,12 @@ impl ClusterPool {
                 Err(_) => last_error = String::from_utf8_lossy(&output.stderr).into(),
             }
         }
-        bail!("nobody tells the cluster's status: {last_error}")
+        bail!("no node reports the cluster's status: {last_error}")
     }
 
     /// Waits until the ledgers of all nodes verify with the same digest at the same index.
     pub async fn wait_for_same_ledger(&self) -> Result<()> {
-        wait::until_ok("all nodes have the same books", || async {
+        wait::until_ok("all nodes have the same ledger", || async {
             let mut reports = Vec::new();
             for member in self.members() {
                 reports.push(member.process.run_cli(&["ledger", "verify"], &[])?);

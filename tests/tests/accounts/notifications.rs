@@ -67,7 +67,7 @@ async fn replace_key(pool: &ClusterPool, member: &Member) -> Result<()> {
 
 async fn check_key_mismatch(member: &Member) -> Result<()> {
     let node = &member.process;
-    wait::until_ok("metric and doctor tell of the key", || async {
+    wait::until_ok("the metric and doctor report the key", || async {
         ensure!(node.metric("raftpool_accounts_key_mismatch").await? == 1.0);
         let stdout = run(&["doctor".as_ref(), node.config_file().as_os_str()])?.stdout;
         let problem = "PROBLEM  accounts: accounts are encrypted with key";
@@ -111,7 +111,7 @@ async fn approve_twice(view: PoolView<'_>) -> Result<()> {
 }
 
 async fn check_history_and_unsubscribe(miner: &mut TestBrowser, mail: &Value) -> Result<()> {
-    wait::until_ok("the notice is noted as sent", || async {
+    wait::until_ok("the notification is recorded as sent", || async {
         let history = miner.clone().get("/notices").await?.expect(200)?;
         let notifications = history["items"].as_array().context("items")?.iter();
         let payouts_sent =

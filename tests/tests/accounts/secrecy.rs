@@ -63,7 +63,7 @@ async fn secrets_and_contacts_never_appear_in_node_output() -> Result<()> {
         let log = member.process.log();
         secrets.check_absent("the log", log.as_bytes(), "node is listening")?;
         secrets.check_absent("a node's files", &files(member.directory())?, NAME)?;
-        let ledger = OfflineLedger::open(&member.data_directory())?.context("no books")?;
+        let ledger = OfflineLedger::open(&member.data_directory())?.context("no ledger")?;
         secrets.check_absent("the books", &ledger.read(records)?, NAME)?;
     }
     let mut backed_up = Vec::new();

@@ -99,7 +99,7 @@ async fn restart_until_credited(pool: &ClusterPool) -> Result<()> {
 }
 
 async fn assert_paid_once(member: &Member, miners: &TestMiners, day: u64) -> Result<()> {
-    ensure!(member.process.stop().await, "it ended badly");
+    ensure!(member.process.stop().await, "it did not stop cleanly");
     let check = |view: LedgerView<'_>| {
         for (miner, address) in miners.0.iter().enumerate() {
             let ledger = view.miner(address)?.context("no miner")?;
@@ -111,6 +111,6 @@ async fn assert_paid_once(member: &Member, miners: &TestMiners, day: u64) -> Res
         }
         miners.assert_credited_once(&view, day)
     };
-    let ledger = OfflineLedger::open(&member.data_directory())?.context("no books")?;
+    let ledger = OfflineLedger::open(&member.data_directory())?.context("no ledger")?;
     ledger.read(|state| Ok(check(LedgerView::new(state))))?
 }

@@ -172,7 +172,7 @@ fn replace_in_config(node: &NodeProcess, old: &str, new: &str) -> Result<()> {
 }
 
 async fn restart(node: &NodeProcess) -> Result<()> {
-    ensure!(node.stop().await, "{} ended badly", node.name());
+    ensure!(node.stop().await, "{} did not stop cleanly", node.name());
     node.start(&[]).await
 }
 

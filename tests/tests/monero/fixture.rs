@@ -68,7 +68,7 @@ impl MoneroFixture {
     pub async fn add_coin(&self) -> Result<()> {
         for id in [1, 3] {
             let member = self.pool.member(id)?;
-            ensure!(member.process.stop().await, "node {id} ended badly");
+            ensure!(member.process.stop().await, "node {id} did not stop cleanly");
             self.configure(&member.process, id == 1)?;
             member.process.start(&[]).await?;
         }

@@ -224,7 +224,7 @@ impl Pool {
             addresses.wallet,
             xelis.password_file()
         );
-        ensure!(node.stop().await, "node 3 ended badly");
+        ensure!(node.stop().await, "node 3 did not stop cleanly");
         let original = std::fs::read_to_string(node.config_file())?;
         let mut replaced: toml::Table = original.parse()?;
         replaced.extend(sections.parse::<toml::Table>()?);

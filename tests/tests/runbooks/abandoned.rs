@@ -135,7 +135,7 @@ async fn rising_base_fee_is_covered_by_margin_or_higher_fee_variant() -> Result<
     let (base_fee, is_executed) = fill(5, 1_300_000).await?;
     ensure!(base_fee > 15_000 && !is_executed, "{base_fee}");
     pool.control("drop_mempool", json!({})).await?;
-    wait::until_true("a dearer variant is pending", || async {
+    wait::until_true("a variant with a higher fee is pending", || async {
         Ok(pool.network_state().await?["mempool"] != json!([]))
     })
     .await?;

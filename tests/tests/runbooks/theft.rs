@@ -181,14 +181,14 @@ async fn restart_each_node(pool: &ClusterPool, new: PoolView<'_>) -> Result<()> 
     ensure_contains(&stale, "but this node's is")?;
 
     let third = pool.member(3)?;
-    ensure!(third.process.stop().await, "node 3 ended badly");
+    ensure!(third.process.stop().await, "node 3 did not stop cleanly");
     check_doctor_reports_the_address(&third.process)?;
     let message_count = third.process.log().matches(MOVED).count();
     third.process.start(&[]).await?;
     wait_until_not_mining(&third.process, message_count + 1).await?;
     for id in [2, 3, 1] {
         let member = pool.member(id)?;
-        ensure!(member.process.stop().await, "node {id} ended badly");
+        ensure!(member.process.stop().await, "node {id} did not stop cleanly");
         if id == 2 {
             // This needs the vote of node 3, whose configuration has the old address.
             run_all(new, ["raftpool payout pause CONFIG"].into_iter(), &[]).await?;
@@ -250,7 +250,7 @@ async fn restore(pool: &ClusterPool, new: &SimulatedNetwork, backup: &Path) -> R
     switch_network(node, old, new)?;
     let new = PoolView { network: new, node };
     follow_runbook(new, RUNBOOK, MOVE, &[]).await?;
-    ensure!(node.stop().await, "the restored node ended badly");
+    ensure!(node.stop().await, "the restored node did not stop cleanly");
     node.start(&[]).await?;
     follow_runbook(new, RUNBOOK, RESUME, &[]).await?;
     check_paid_once_from_the_new_wallet(new).await

@@ -310,9 +310,9 @@ impl TestPool {
             ..compose("test", self.clock.now_ms(), body)
         })?;
         match committed.outcome {
-            Outcome::Rejected(rejection) => anyhow::bail!("refused: {rejection}"),
+            Outcome::Rejected(rejection) => anyhow::bail!("rejected: {rejection}"),
             Outcome::SharesCredited { rejected, .. } if !rejected.is_empty() => {
-                anyhow::bail!("shares refused: {rejected:?}")
+                anyhow::bail!("shares rejected: {rejected:?}")
             }
             outcome => Ok(outcome),
         }

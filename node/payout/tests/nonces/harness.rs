@@ -145,7 +145,7 @@ impl PayoutFixture {
     pub(crate) fn propose(&self, body: Body) -> Outcome {
         let now_ms = raftpool_ledger::Clock::now_ms(self.clock.as_ref());
         let committed = self.ledger.propose_now(compose("test", now_ms, body));
-        committed.expect("the ledger takes what a test proposes").outcome
+        committed.expect("no fault is injected").outcome
     }
 
     pub(crate) fn daemon(&self) -> FakeDaemon {

@@ -35,7 +35,7 @@ async fn found_block_is_paid_out_and_shown_in_status_and_metrics() {
     fixture.mine_to_stability();
     eventually("the payout is final", || fixture.is_all_paid() && fixture.confirmed().len() == 1)
         .await;
-    eventually("the status tells", || {
+    eventually("the status is updated", || {
         let acted = service.status().payouts_acted;
         acted.is_some_and(|last| matches!(last.step, PayoutStep::Confirmed { .. }))
     })
@@ -66,7 +66,7 @@ async fn leadership_change_wakes_service_before_its_timer() {
     fixture.ledger.set_leadership(Leadership { leader_id: Some(2), ..old });
     let deps = fixture.deps(fixture.ledger.clone(), None);
     let service = PayoutService::start(fixture.config.clone(), deps).unwrap();
-    eventually("the first look", || service.status().payouts.is_some()).await;
+    eventually("the first wallet check", || service.status().payouts.is_some()).await;
     assert_eq!(service.status().payouts.unwrap().step, PayoutStep::NotLeading);
     assert!(fixture.payouts().is_empty());
     fixture.ledger.set_leadership(Leadership { term: 2, ..old });

@@ -147,7 +147,7 @@ async fn ledger_rejection_of_share_includes_reason() {
     pool.cluster.change_settings(|settings| settings.solo_offered = false);
     assert_rejected(&client.share(1).await, 20, "solo");
     pool.cluster.change_settings(|settings| settings.solo_offered = true);
-    assert!(is_accepted(&client.share(1).await), "never booked, so it may come again");
+    assert!(is_accepted(&client.share(1).await), "never credited, so it may be resubmitted");
 }
 
 #[tokio::test]

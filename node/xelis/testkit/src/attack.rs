@@ -221,7 +221,7 @@ impl HonestMiner {
     /// worker.
     pub async fn connect(server: SocketAddr, number: u8) -> Self {
         let miner = Self::try_connect(server, number).await;
-        miner.expect("a miner is let in while there is no attack")
+        miner.expect("a miner is admitted while there is no attack")
     }
 
     /// Like `connect`, but returns `None` if the node rejects the miner.

@@ -255,7 +255,7 @@ async fn a_block_goes_to_all_and_one_acceptance_is_enough() {
     let (first, second, set) = start_two(QUICK).await;
     let template = template(&set).await;
     first.set(|state| state.submit = Reply::error(-32004, "INVALID_TIPS", "no such tip"));
-    let response = set.submit_block(&template.header).await.expect("an answer");
+    let response = set.submit_block(&template.header).await.expect("a response");
     assert_eq!(response, SubmitBlockResponse::Accepted);
     eventually("both got it", || {
         first.endpoint.count("submit_block") == 1 && second.endpoint.count("submit_block") == 1
@@ -265,10 +265,10 @@ async fn a_block_goes_to_all_and_one_acceptance_is_enough() {
     second.set(|state| {
         state.submit = Reply::error(-32004, "ALREADY_IN_CHAIN", "Block is already in chain")
     });
-    let response = set.submit_block(&template.header).await.expect("an answer");
+    let response = set.submit_block(&template.header).await.expect("a response");
     assert_eq!(response, SubmitBlockResponse::AlreadyInChain);
     second.set(|state| state.submit = Reply::error(-32004, "INVALID_TIPS", "neither"));
-    let response = set.submit_block(&template.header).await.expect("an answer");
+    let response = set.submit_block(&template.header).await.expect("a response");
     assert!(matches!(response, SubmitBlockResponse::Rejected { .. }));
 }
 
@@ -278,7 +278,7 @@ async fn block_reaches_all_daemons_despite_a_hang_or_cancellation() {
     let template = template(&set).await;
     first.set(|state| state.submit = Reply::Never);
     let response = with_timeout("the second's answer", set.submit_block(&template.header)).await;
-    assert_eq!(response.expect("an answer"), SubmitBlockResponse::Accepted);
+    assert_eq!(response.expect("a response"), SubmitBlockResponse::Accepted);
 
     let cancelled = tokio::time::timeout(Duration::ZERO, set.submit_block(&template.header)).await;
     assert!(cancelled.is_err());
@@ -325,7 +325,7 @@ async fn transaction_goes_to_all_and_healthy_daemons_take_precedence() {
     ];
     let set = DaemonSet::start_with(daemons, Network::Devnet, QUICK);
     with_timeout("the first checks", set.board.wait_until_checked()).await;
-    let response = set.submit_transaction(&[7]).await.expect("an answer");
+    let response = set.submit_transaction(&[7]).await.expect("a response");
     assert_eq!(response, SubmitTransactionResponse::Accepted);
     for daemon in [&first, &second] {
         let endpoint = &daemon.endpoint;
@@ -340,7 +340,7 @@ async fn transaction_goes_to_all_and_healthy_daemons_take_precedence() {
     second.set(|state| state.height = 50);
     wait_for_health(&set, &[true, false], "the second lags").await;
     first.set(|state| state.submit = Reply::error(-32004, "INVALID_TX_FEE", "too low"));
-    let response = set.submit_transaction(&[7]).await.expect("an answer");
+    let response = set.submit_transaction(&[7]).await.expect("a response");
     assert!(matches!(response, SubmitTransactionResponse::Rejected { .. }), "{response:?}");
 
     second.set(|state| state.submit = Reply::Never);

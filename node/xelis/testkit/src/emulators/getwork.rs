@@ -69,7 +69,7 @@ impl GetworkEmulator {
         let url = format!("ws://pool.example/getwork/{address}/{path}");
         let opened = tokio_tungstenite::client_async(url, wire);
         let opened = tokio::time::timeout(READ_TIMEOUT, opened).await;
-        let (socket, _) = opened.expect("no answer in time").map_err(|_| Disconnected)?;
+        let (socket, _) = opened.expect("no response in time").map_err(|_| Disconnected)?;
         let mut miner = Self {
             kind,
             socket,

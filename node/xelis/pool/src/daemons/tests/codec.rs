@@ -18,7 +18,7 @@ fn round_trip(reply: Answer) -> Answer {
     let response = DaemonResponse { answer: Some(reply) };
     let bytes = response.encode_to_vec();
     let received = DaemonResponse::decode(&*bytes).expect("what was written is readable");
-    received.answer.expect("an answer")
+    received.answer.expect("a response")
 }
 
 macro_rules! read {

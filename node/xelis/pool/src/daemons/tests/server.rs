@@ -207,7 +207,7 @@ async fn hung_daemon_call_times_out() {
     fixture.daemons[&2].hold(Some("template"));
     let call = Call::Template(pool().as_str().to_owned());
     let reply = with_timeout("the answer", send_call(&fixture, 1, call)).await;
-    match reply.expect("an answer").answer {
+    match reply.expect("a response").answer {
         Some(Answer::Error(error)) => {
             assert!(error.is_ambiguous);
             assert!(error.text.contains("within 2000 ms"), "{}", error.text);
