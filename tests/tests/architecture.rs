@@ -139,11 +139,11 @@ const MAY_USE_ALL: &[&str] = &[
 /// down its build.
 const UNREACHABLE: &[(&str, &[&str])] = &[
     ("raftpool-ledger", &["tokio", "rocksdb", "librocksdb-sys", "openraft"]),
-    ("raftpool-stratum", &["raftpool-config", "rocksdb", "openraft"]),
+    ("raftpool-stratum", &["rocksdb", "openraft"]),
     ("raftpool-xelis-mining", &["rocksdb", "openraft"]),
     ("raftpool-monero-mining", &["rocksdb", "openraft"]),
-    ("raftpool-payout", &["raftpool-config", "rocksdb", "openraft"]),
-    ("raftpool-api", &["raftpool-config", "rocksdb", "openraft"]),
+    ("raftpool-payout", &["rocksdb", "openraft"]),
+    ("raftpool-api", &["rocksdb", "openraft"]),
     ("raftpool-pow", &["tokio"]),
     ("raftpool-testkit", &["rocksdb", "openraft", "raftpool-coin"]),
     ("raftpool", &["raftpool-testkit"]),
