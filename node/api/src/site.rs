@@ -62,7 +62,8 @@ struct Asset {
     /// Compressed on first use: most files belong to other pages or languages.
     gzipped: OnceLock<Option<Bytes>>,
     content_type: HeaderValue,
-    etag: HeaderValue,
+    /// Computed on first use, so that a file that nobody requests is never read into memory.
+    etag: OnceLock<HeaderValue>,
 }
 
 impl Site {
@@ -80,10 +81,10 @@ impl Site {
             inline_hashes(&text, "style"),
         );
         let asset =
-            |file: &SiteFile| (format!("/{}", file.path), Asset::new(file.path, file.bytes));
+            |file: &SiteFile| (format!("/{}", file.path), Asset::new(file.path, file.bytes.into()));
         Self {
             files: files.iter().map(asset).collect(),
-            page: Asset::new("index.html", with_default_coin(text, default_coin).as_bytes()),
+            page: Asset::new("index.html", with_default_coin(text, default_coin).into()),
             policy,
         }
     }
@@ -130,12 +131,12 @@ impl Site {
 
     fn branded_page(&self, branding: &Branding) -> Option<Asset> {
         let html = with_branding(str::from_utf8(&self.page.bytes).ok()?, branding)?;
-        Some(Asset::new("index.html", html.as_bytes()))
+        Some(Asset::new("index.html", html.into()))
     }
 
     /// Returns an identifier that changes whenever the page does.
     pub(crate) fn version(&self) -> String {
-        let etag = self.page.etag.to_str().unwrap_or_default();
+        let etag = self.page.etag().to_str().unwrap_or_default();
         etag.chars().filter(char::is_ascii_hexdigit).take(12).collect()
     }
 }
@@ -187,7 +188,7 @@ fn is_file(path: &str) -> bool {
 }
 
 impl Asset {
-    fn new(path: &str, bytes: &[u8]) -> Self {
+    fn new(path: &str, bytes: Bytes) -> Self {
         let content_type = content_type_of(path);
         let is_text = !content_type.starts_with("image/") || content_type.starts_with("image/svg");
         let gzipped = match is_text && bytes.len() >= COMPRESSED_BYTES_MIN {
@@ -195,11 +196,15 @@ impl Asset {
             false => OnceLock::from(None),
         };
         Self {
-            bytes: Bytes::copy_from_slice(bytes),
+            etag: OnceLock::new(),
+            bytes,
             gzipped,
             content_type: HeaderValue::from_static(content_type),
-            etag: entity_tag(bytes),
         }
+    }
+
+    fn etag(&self) -> &HeaderValue {
+        self.etag.get_or_init(|| entity_tag(&self.bytes))
     }
 
     fn respond(&self, request_headers: &HeaderMap, cache_control: HeaderValue) -> Response {
@@ -211,7 +216,7 @@ impl Asset {
         let mut headers = HeaderMap::new();
         headers.insert(header::CONTENT_TYPE, self.content_type.clone());
         headers.insert(header::CACHE_CONTROL, cache_control);
-        headers.insert(header::ETAG, self.etag.clone());
+        headers.insert(header::ETAG, self.etag().clone());
         headers.insert(header::VARY, HeaderValue::from_static("accept-encoding"));
         let gzipped = takes_gzip.then(|| self.gzipped.get_or_init(|| gzip(&self.bytes)));
         let body = match gzipped.and_then(Option::as_ref) {
@@ -292,6 +297,14 @@ mod tests {
         let site = Site::new(Vec::new(), &Coin::default());
         assert!(!site.policy.contains("script-src 'self'"), "{}", site.policy);
         assert_eq!(site.policy.matches("'sha256-").count(), 2, "{}", site.policy);
+    }
+
+    #[test]
+    fn embedded_files_are_neither_copied_nor_read_at_startup() {
+        let file = SiteFile { path: "assets/a.js", bytes: b"a()" };
+        let site = Site::new(vec![file], &Coin::default());
+        let asset = &site.files["/assets/a.js"];
+        assert_eq!((asset.bytes.as_ptr(), asset.etag.get()), (file.bytes.as_ptr(), None));
     }
 
     #[test]
