@@ -14,6 +14,7 @@ use raftpool_ledger::testing::{
 use raftpool_ledger::{Cluster, Outcome, StateRead};
 
 use super::*;
+use crate::http::reading::DOWNLOAD_ARCHIVE_ROWS_MAX;
 use crate::ledger::export::export;
 use crate::ledger::export::selection::Selection;
 use crate::miners::public::rewards_of;
@@ -183,6 +184,17 @@ fn yearly_statement_reads_one_index_key_and_one_record_per_line() {
     assert_eq!(days.values().map(|day| day.lines).sum::<u64>(), BLOCKS - 1);
     let reads = counting.take() as u64;
     assert!(reads <= 2 * BLOCKS + 15, "{reads} reads");
+}
+
+#[test]
+fn pruned_year_of_860_blocks_a_day_fits_the_budget_of_a_download() {
+    let (cluster, archive) = pruned_pool();
+    let state = cluster.state();
+    let state = ArchivedState::new(&state, &*archive);
+    let days = LedgerView::new(&state).statement_days(&address(3), 0, start_ms(365)).unwrap();
+    assert_eq!(days.values().map(|day| day.lines).sum::<u64>(), BLOCKS - 1);
+    let rows_per_year = archive.take_rows_read() * 860 * 366 / (BLOCKS - 1);
+    assert!(rows_per_year <= DOWNLOAD_ARCHIVE_ROWS_MAX as u64 / 2, "{rows_per_year} rows");
 }
 
 #[test]
