@@ -7,6 +7,7 @@ use std::time::Duration;
 use anyhow::{Context, ensure};
 use clap::ValueEnum;
 use futures_util::future::try_join_all;
+use raftpool_base::time::DAY_MS;
 use raftpool_devnet::Dialect;
 use raftpool_raft::Timing;
 use tokio::time::{Instant, sleep};
@@ -22,7 +23,6 @@ use crate::operator;
 use crate::runtime::{fail, note, now_ms, skip_ms};
 use crate::world::{Setup, World};
 
-const DAY_MS: u64 = 86_400_000;
 /// The timing that the manual advises for nodes that are 400 ms apart.
 const DISTANT: Timing = Timing { heartbeat_ms: 400, election_timeout_ms: 1_000 };
 

@@ -11,12 +11,12 @@ use raftpool_ledger::view::{LedgerView, User};
 use raftpool_ledger::{
     Clock, Cluster, Rejection, SECURITY_VERSION, StateError, UserRejection, compose,
 };
+use raftpool_net::limit::source_of;
 use raftpool_secrets::{Keyring, Purpose};
 use tokio::sync::Semaphore;
 
 use super::hashing::{Hashing, ReservedLane};
 use super::{Accounts, bad_field};
-use crate::http::client_ip::network_of;
 use crate::http::problem::{self, Problem};
 use crate::http::proposing;
 use crate::http::rate_limit::IpRateLimiter;
@@ -141,7 +141,7 @@ impl UserService {
 
     /// Returns the keyed hash by which the ledger identifies a client's network.
     pub(crate) fn network_hash(&self, ip: IpAddr) -> Vec<u8> {
-        let network = network_of(ip).to_string();
+        let network = source_of(ip).to_string();
         let hash = self.keys().hash(Purpose::NETWORK, &[network.as_bytes()]);
         hash.to_vec()
     }

@@ -5,12 +5,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use raftpool_base::time::{DAY_MS, HOUR_MS};
 use raftpool_ledger::StateError;
 use raftpool_ledger::series::Step;
 use raftpool_ledger::view::{LedgerView, SeriesQuery};
 use tokio::sync::Mutex;
 
-use super::charts::{DAY_MS, HOUR_MS};
 use crate::http::app::App;
 use crate::pool::types::Active;
 

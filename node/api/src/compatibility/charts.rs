@@ -3,9 +3,6 @@
 use raftpool_ledger::series::Step;
 use raftpool_ledger::view::{SeriesQuery, Span};
 
-pub(super) const HOUR_MS: u64 = Step::Hour.length_ms();
-pub(super) const DAY_MS: u64 = Step::Day.length_ms();
-
 /// Minimum elapsed time of a span. A younger span has too few shares for a meaningful rate.
 const ELAPSED_MIN_MS: u64 = 60_000;
 

@@ -8,6 +8,7 @@ use futures_util::StreamExt;
 use raftpool_ledger::StateError;
 use raftpool_ledger::cluster::ClusterEvent;
 use raftpool_ledger::view::{self, LedgerView};
+use raftpool_net::limit::ConnectionLimiter;
 use tokio::sync::{broadcast, watch};
 use tokio::time::{Instant, MissedTickBehavior};
 
@@ -17,7 +18,6 @@ use crate::cluster::control::ClusterControl;
 use crate::cluster::types::Nodes;
 use crate::http::json::to_text;
 use crate::http::reading::{At, Reader};
-use crate::http::server::connections::Connections;
 use crate::miners::types::Miner;
 use crate::pool::summary::PoolCache;
 use crate::pool::types::Pool;
@@ -53,7 +53,7 @@ pub(crate) struct Hub {
     /// Empty before the first poll.
     cluster_id: watch::Sender<String>,
     /// Limits the number of open streams.
-    pub(super) slots: Connections,
+    pub(super) slots: ConnectionLimiter,
     /// Identifies the running binary and the site that it serves.
     pub(super) build: String,
     /// Maximum lifetime of a stream.
@@ -91,7 +91,7 @@ impl Hub {
         reader: Reader,
         pool: Arc<PoolCache>,
         control: Arc<dyn ClusterControl>,
-        slots: Connections,
+        slots: ConnectionLimiter,
         build: String,
         stream_age_max: Duration,
         stopped: watch::Receiver<bool>,

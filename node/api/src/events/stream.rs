@@ -11,6 +11,7 @@ use futures_util::Stream;
 use futures_util::stream;
 use raftpool_ledger::StateError;
 use raftpool_ledger::view::LedgerView;
+use raftpool_net::limit::Slot;
 use serde::Serialize;
 use tokio::sync::{broadcast, watch};
 use tokio::time::Instant;
@@ -23,7 +24,6 @@ use crate::dto::enums::ResetReason;
 use crate::http::json::to_text;
 use crate::http::problem::{self, Problem};
 use crate::http::reading::At;
-use crate::http::server::connections::Slot;
 use crate::pool::summary::PoolCache;
 use crate::pool::types::Pool;
 

@@ -1,6 +1,7 @@
 //! Group earnings. The ledger credits addresses rather than workers, so each day's credits to an
 //! address are apportioned by that day's work.
 
+use raftpool_base::time::DAY_MS;
 use raftpool_ledger::StateError;
 use raftpool_ledger::series::Step;
 use raftpool_ledger::view::{LedgerView, SeriesQuery, Span};
@@ -8,8 +9,6 @@ use raftpool_ledger::view::{LedgerView, SeriesQuery, Span};
 use super::series::{GroupSlice, Spans};
 use super::types::{GroupDay, GroupEarnings};
 use crate::miners::earnings::Credits;
-
-const DAY_MS: u64 = Step::Day.length_ms();
 
 /// Number of days in a response, including today.
 const DAYS: u64 = 8;

@@ -2,15 +2,14 @@
 
 use std::collections::VecDeque;
 
+use raftpool_base::time::DAY_MS;
 use raftpool_ledger::StateError;
 use raftpool_ledger::command::Account;
-use raftpool_ledger::series::Step;
 use raftpool_ledger::view::{EntryKind, JournalEntry, JournalLine, LedgerView};
 
 use super::types::{DayEarnings, MinerEarnings};
 use crate::ledger::statement::statement_page;
 
-const DAY_MS: u64 = Step::Day.length_ms();
 /// Number of days in a response, including today.
 const DAYS: u64 = 14;
 /// Maximum number of lines read for one response. A fast chain has 17,280 blocks a day.

@@ -11,11 +11,8 @@ use super::types::{Gauges, HealthFinding, Severity};
 use crate::cluster::node_types::Daemon;
 use crate::cluster::types::{ClusterNode, ClusterStatus, Health};
 use crate::dto::enums::Role;
+use raftpool_base::time::{DAY_MS, HOUR_MS, MINUTE_MS};
 use raftpool_ledger::text::{duration, pluralize};
-
-const MINUTE_MS: u64 = 60_000;
-const HOUR_MS: u64 = 60 * MINUTE_MS;
-const DAY_MS: u64 = 24 * HOUR_MS;
 
 const LAG_ENTRIES_MAX: u64 = 1_000;
 const DAEMONS_APART_HEIGHTS_MAX: u64 = 20;

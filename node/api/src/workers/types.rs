@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use raftpool_base::time::{DAY_MS, HOUR_MS};
 use raftpool_ledger::series::Step;
 use raftpool_ledger::view::{self, SeriesQuery};
 use raftpool_ledger::worker_state::Presence;
@@ -14,9 +15,6 @@ use crate::dto::number::time_ms;
 use crate::dto::{Decimal, rejects};
 
 pub(crate) use raftpool_ledger::worker_state::OfflineAfter;
-
-const HOUR_MS: u64 = 3_600_000;
-const DAY_MS: u64 = 86_400_000;
 
 /// Hashrates estimated from accepted work, in hashes per second.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]

@@ -1,15 +1,13 @@
 //! A miner's daily earnings and statement pagination.
 
 use anyhow::{Context, Result};
+use raftpool_base::time::{DAY_MS, HOUR_MS};
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Account, MoveFunds};
 use raftpool_ledger::testing::finalize_version;
 use serde_json::{Value, json};
 
 use crate::support::{ALICE, NOW_MS, TestPool};
-
-const HOUR_MS: u64 = 3_600_000;
-const DAY_MS: u64 = 24 * HOUR_MS;
 
 /// Creates a pool in which Alice is the only miner and receives 99% of each block.
 async fn single_miner_pool() -> Result<TestPool> {

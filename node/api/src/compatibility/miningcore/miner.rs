@@ -3,13 +3,14 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
+use raftpool_base::time::{DAY_MS, HOUR_MS};
 use raftpool_ledger::StateError;
 use raftpool_ledger::series::Step;
 use raftpool_ledger::view::{self, BlockStatus, LedgerView};
 use serde_json::{Map, Value, json};
 
 use super::request::{Routed, Scope};
-use crate::compatibility::charts::{Chart, DAY_MS, HOUR_MS};
+use crate::compatibility::charts::Chart;
 use crate::compatibility::history::{BLOCKS_SCANNED_MAX, Payment, scan_blocks, scan_payments};
 use crate::compatibility::overview::{read, unpaid_atomic};
 use crate::compatibility::values::{Reply, coins, iso_time, link, number, respond};

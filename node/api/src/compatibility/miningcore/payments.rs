@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use raftpool_base::time::DAY_MS;
 use raftpool_ledger::coin::Currency;
 use raftpool_ledger::command::Account;
 use raftpool_ledger::view::entry_kind_name;
@@ -9,7 +10,6 @@ use serde_json::{Value, json};
 
 use super::request::{Routed, Scope};
 use crate::cluster::node_info::PoolMetadata;
-use crate::compatibility::charts::DAY_MS;
 use crate::compatibility::history::{Payment, scan_payments};
 use crate::compatibility::overview::read;
 use crate::compatibility::privacy::is_listed;

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use axum::extract::State;
+use raftpool_base::time::{DAY_MS, HOUR_MS};
 use raftpool_ledger::StateError;
 use raftpool_ledger::coin::Coin;
 use raftpool_ledger::series::Step;
@@ -14,7 +15,7 @@ use super::request::{PAGE_SIZE_DEFAULT, Routed};
 use crate::cluster::node_info::PoolMetadata;
 use crate::cluster::types::ClusterStatus;
 use crate::compatibility::activity::activity;
-use crate::compatibility::charts::{Chart, DAY_MS, HOUR_MS};
+use crate::compatibility::charts::Chart;
 use crate::compatibility::history::scan_blocks;
 use crate::compatibility::overview::{Overview, overview_value, read, read_overview};
 use crate::compatibility::privacy::is_listed;

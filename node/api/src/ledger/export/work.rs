@@ -77,7 +77,7 @@ impl MovedDays {
             };
             before = Some(last.index);
             for audit in audits {
-                if let Change::TimeRewound { by_ms } = audit.change {
+                if let Change::TimeRewound(by_ms) = audit.change {
                     days.push(day_of(audit.time_ms)..=day_of(audit.time_ms.saturating_add(by_ms)));
                 }
             }

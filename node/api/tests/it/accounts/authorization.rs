@@ -2,6 +2,7 @@
 //! serve accounts.
 
 use raftpool_api::ApiConfig;
+use raftpool_base::time::MINUTE_MS;
 use raftpool_secrets::Keyring;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;

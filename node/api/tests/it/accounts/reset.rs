@@ -2,6 +2,8 @@
 
 use std::time::{Duration, Instant};
 
+use raftpool_base::time::{DAY_MS, MINUTE_MS};
+
 use super::*;
 use crate::notifications::add_confirmed;
 use crate::support::{ALICE, BOB};

@@ -1,5 +1,6 @@
 //! Securing an account, login by email address, and wrong sealing keys.
 
+use raftpool_base::time::DAY_MS;
 use raftpool_secrets::Keyring;
 
 use super::*;

@@ -1,6 +1,8 @@
 //! Guarantee P13: a destination requires the wallet's signature and is visible to its owner and to
 //! operators.
 
+use raftpool_base::time::DAY_MS;
+
 use super::*;
 use crate::browser::PASSWORD;
 use crate::socket::AdminSocket;

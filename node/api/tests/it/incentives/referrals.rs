@@ -1,5 +1,7 @@
 //! Referral codes: creation, binding, and visibility to both parties.
 
+use raftpool_base::time::DAY_MS;
+
 use super::*;
 use crate::browser::signed;
 use crate::socket::AdminSocket;

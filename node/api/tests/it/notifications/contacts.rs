@@ -2,6 +2,7 @@
 
 use anyhow::{Context, Result};
 use raftpool_api::notifications::unsubscribe_url;
+use raftpool_base::time::HOUR_MS;
 use raftpool_ledger::notifications::WRONG_CODES_MAX;
 use raftpool_ledger::view::LedgerView;
 use raftpool_secrets::{Purpose, StartToken};
@@ -13,7 +14,7 @@ use super::{
     latest_offline_notification, report_offline,
 };
 use crate::browser::{Browser, Reply};
-use crate::groups::{HOUR_MS, column, farm};
+use crate::groups::{column, farm};
 use crate::support::{BOB, keys};
 
 async fn send(browser: &Browser, id: u64, action: &str) -> Result<Reply> {

@@ -1,13 +1,14 @@
 //! Notification rules, quiet hours and history, verified through the outbox.
 
 use anyhow::{Context, Result};
+use raftpool_base::time::HOUR_MS;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{ClaimNotices, Delivery, NoteNotices, NoticeResult};
 use serde_json::{Value, json};
 
 use super::{CONTACTS, NOTIFICATIONS, add_confirmed, latest_offline_notification, report_offline};
 use crate::browser::{Browser, Reply};
-use crate::groups::{HOUR_MS, column, create_group, farm, propose};
+use crate::groups::{column, create_group, farm, propose};
 use crate::support::{ALICE, BOB};
 
 async fn set(browser: &Browser, rules: Value) -> Result<Reply> {
