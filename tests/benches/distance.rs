@@ -86,7 +86,6 @@ impl Regions {
             },
             snapshot_entries: 100_000,
             log_entries_kept: 50_000,
-            program: std::env::var_os("RAFTPOOL_BENCH_BINARY").map(Into::into),
             ..ClusterOptions::default()
         });
         let regions = Self { pool: pool.await?, round_trip };

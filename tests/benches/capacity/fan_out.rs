@@ -1,82 +1,39 @@
-//! Measures the time between the first and the last of many miners receiving a job, both from a
-//! node and from a baseline of two threads that only write the same line. Both use the same reader
-//! code, in alternating rounds.
+//! Measures how long a job takes to reach many miners, both from a node and from a baseline of two
+//! threads that only write the same line, in alternating rounds.
+//!
+//! The kernel records when each job arrives, and the sockets are read only afterwards. Like real
+//! miners, the readers therefore take no CPU time from the writers, and the result does not depend
+//! on how this benchmark is compiled.
 
-use std::io::Write;
+use std::io::{self, Write};
 use std::net::{SocketAddr, TcpListener, TcpStream};
-use std::time::{Duration, Instant};
+use std::os::fd::AsRawFd;
+use std::time::Duration;
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
 use raftpool_tests::processes::{DEADLINE, MINERS, Pool, PoolOptions};
 use serde_json::json;
-use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
-use tokio::sync::mpsc;
-use tokio::time::{sleep, timeout};
+use tokio::time::sleep;
 
 use crate::median;
 
 const MINER_COUNT: usize = 5_000;
 const ROUNDS: usize = 31;
+/// Longer than a broadcast.
 const PAUSE: Duration = Duration::from_millis(200);
+/// Longer than the interval at which the node ranks its miners.
+const RANKING: Duration = Duration::from_secs(6);
 
-/// Connections that report when a job reaches them.
-struct Readers {
-    receipts: mpsc::UnboundedReceiver<Instant>,
+/// Returns a miner's relative hashrate. Every tenth miner is large, and together they have 80 %.
+fn hashrate(rig: usize) -> u32 {
+    if rig.is_multiple_of(10) { 36 } else { 1 }
 }
 
-impl Readers {
-    fn new() -> (mpsc::UnboundedSender<Instant>, Self) {
-        let (sender, receipts) = mpsc::unbounded_channel();
-        (sender, Self { receipts })
-    }
-
-    /// Waits until every connection has received another job. Returns the milliseconds between the
-    /// first and the last.
-    async fn spread_ms(&mut self) -> Result<f64> {
-        // Poll instead of waking on each receipt, which would take CPU time from the code being
-        // measured.
-        let all = async {
-            while self.receipts.len() < MINER_COUNT {
-                sleep(PAUSE).await;
-            }
-        };
-        timeout(DEADLINE, all).await.context("a job for everyone")?;
-        let times: Vec<_> = std::iter::from_fn(|| self.receipts.try_recv().ok()).collect();
-        let first = times.iter().min().context("no receipt")?;
-        let last = times.iter().max().context("no receipt")?;
-        Ok(last.duration_since(*first).as_secs_f64() * 1e3)
-    }
-}
-
-async fn connect(
-    address: SocketAddr,
-    greeting: &str,
-    receipts: mpsc::UnboundedSender<Instant>,
-) -> Result<()> {
-    let mut stream = tokio::net::TcpStream::connect(address).await?;
-    stream.write_all(greeting.as_bytes()).await?;
-    tokio::spawn(async move {
-        let (mut reader, mut line) = (BufReader::with_capacity(512, stream), String::new());
-        while reader.read_line(&mut line).await.is_ok_and(|read| read > 0) {
-            if line.contains("mining.notify") && receipts.send(Instant::now()).is_err() {
-                return;
-            }
-            line.clear();
-        }
-    });
-    Ok(())
-}
-
-fn write_to_all(sockets: &[TcpStream], line: &str) -> Result<()> {
-    std::thread::scope(|scope| {
-        let write = |half: &[TcpStream]| {
-            half.iter().try_for_each(|mut socket| socket.write_all(line.as_bytes()))
-        };
-        let (one, other) = sockets.split_at(sockets.len() / 2);
-        let thread = scope.spawn(move || write(one));
-        write(other)?;
-        Ok(thread.join().ok().context("a writer panicked")??)
-    })
+/// The delays of one broadcast after its first arrival.
+struct Delays {
+    last_ms: f64,
+    /// The mean, weighted by hashrate.
+    weighted_ms: f64,
 }
 
 pub async fn run() -> Result<()> {
@@ -86,34 +43,125 @@ pub async fn run() -> Result<()> {
             .await?;
     pool.control("produce_blocks", json!({"count": 2})).await?;
     let listener = TcpListener::bind("127.0.0.1:0")?;
-    let ((to_node, mut node_readers), (to_loop, mut loop_readers)) =
-        (Readers::new(), Readers::new());
-    let mut sockets = Vec::new();
+    let (mut node_readers, mut loop_readers, mut writers) = (Vec::new(), Vec::new(), Vec::new());
     for rig in 0..MINER_COUNT {
-        let hello = json!({"id": 1, "method": "mining.subscribe", "params": ["bench", ["xel/v3"]]});
-        let login = [MINERS[0], &format!("rig{}", rig % 100), "d=1000"];
-        let login = json!({"id": 2, "method": "mining.authorize", "params": login});
-        connect(pool.stratum(), &format!("{hello}\n{login}\n"), to_node.clone()).await?;
-        connect(listener.local_addr()?, "", to_loop.clone()).await?;
-        let socket = listener.accept()?.0;
-        socket.set_nodelay(true)?;
-        sockets.push(socket);
+        node_readers.push(log_in(pool.stratum(), rig)?);
+        loop_readers.push(connect(listener.local_addr()?)?);
+        let writer = listener.accept()?.0;
+        writer.set_nodelay(true)?;
+        writers.push(writer);
     }
-    node_readers.spread_ms().await?;
-    let job = json!(["1f", "19b57a3c2e0", "ab".repeat(32), "xel/v3", true]);
-    let line = json!({"id": 1, "method": "mining.notify", "params": job}).to_string() + "\n";
-    let (mut node_ms, mut loop_ms) = (Vec::new(), Vec::new());
-    for _ in 0..ROUNDS {
+    sleep(RANKING).await;
+    let job = json!(["1f".repeat(8), "2e".repeat(8), "ab".repeat(32), "xel/v3", true]);
+    let line = json!({"id": null, "method": "mining.notify", "params": job}).to_string() + "\n";
+    let mut rounds = Vec::new();
+    for _ in 0..3 * ROUNDS {
         pool.control("produce_blocks", json!({"count": 1})).await?;
-        node_ms.push(node_readers.spread_ms().await?);
-        write_to_all(&sockets, &line)?;
-        loop_ms.push(loop_readers.spread_ms().await?);
+        let node = delays(&node_readers).await?;
+        write_to_all(&writers, &line)?;
+        rounds.extend(node.zip(delays(&loop_readers).await?));
+        if rounds.len() == ROUNDS {
+            break;
+        }
     }
-    let (node_ms, loop_ms) = (median(node_ms), median(loop_ms));
-    println!(
-        "| new job to the last of {MINER_COUNT} miners, over a bare two-thread write loop | {:.2} \
-         ({node_ms:.0} ms, {loop_ms:.0} ms) |",
-        node_ms / loop_ms
-    );
+    ensure!(rounds.len() == ROUNDS, "other messages disturbed most rounds");
+    let loop_ms = median(rounds.iter().map(|(_, bare)| bare.last_ms).collect());
+    let print = |measure: &str, of: fn(&Delays) -> f64| {
+        let ratio = median(rounds.iter().map(|(node, bare)| of(node) / bare.last_ms).collect());
+        let node_ms = median(rounds.iter().map(|(node, _)| of(node)).collect());
+        println!(
+            "| new job to {measure}, over a bare two-thread write loop | {ratio:.2} \
+             ({node_ms:.1} ms, {loop_ms:.1} ms) |"
+        );
+    };
+    print(&format!("the last of {MINER_COUNT} miners"), |delays| delays.last_ms);
+    print("those miners, weighted by hashrate", |delays| delays.weighted_ms);
     Ok(())
+}
+
+fn log_in(address: SocketAddr, rig: usize) -> Result<TcpStream> {
+    let hello = json!({"id": 1, "method": "mining.subscribe", "params": ["bench", ["xel/v3"]]});
+    let difficulty = format!("d={}", 100_000 * hashrate(rig));
+    let login = [MINERS[0], &format!("rig{}", rig % 100), &difficulty];
+    let login = json!({"id": 2, "method": "mining.authorize", "params": login});
+    let mut socket = connect(address)?;
+    socket.write_all(format!("{hello}\n{login}\n").as_bytes())?;
+    while !receive(&socket)?.0.contains("mining.notify") {}
+    Ok(socket)
+}
+
+fn write_to_all(sockets: &[TcpStream], line: &str) -> Result<()> {
+    std::thread::scope(|scope| {
+        let write = |half: &[TcpStream]| {
+            for mut socket in half {
+                socket.write_all(line.as_bytes())?;
+            }
+            io::Result::Ok(())
+        };
+        let (one, other) = sockets.split_at(sockets.len() / 2);
+        let thread = scope.spawn(move || write(one));
+        write(other)?;
+        Ok(thread.join().ok().context("a writer panicked")??)
+    })
+}
+
+/// Reads a job from every socket. Returns `None` if a ping or a second job followed one, because a
+/// read reports only the arrival of its last byte.
+async fn delays(readers: &[TcpStream]) -> Result<Option<Delays>> {
+    sleep(PAUSE).await;
+    let (mut arrivals, mut is_disturbed) = (Vec::new(), false);
+    for reader in readers {
+        let (text, arrival) = loop {
+            let (text, arrival) = receive(reader)?;
+            if text.contains("mining.notify") {
+                break (text, arrival);
+            }
+        };
+        is_disturbed |= text.lines().rev().skip(1).any(|line| line.contains("mining.notify"));
+        arrivals.push(arrival.context("the kernel recorded no arrival time")?);
+    }
+    let first = *arrivals.iter().min().context("no miners")?;
+    let (mut last_ms, mut weighted_ms, mut total) = (0.0, 0.0, 0.0);
+    for (rig, arrival) in arrivals.into_iter().enumerate() {
+        let (delay_ms, weight) = ((arrival - first).as_secs_f64() * 1e3, f64::from(hashrate(rig)));
+        last_ms = delay_ms.max(last_ms);
+        weighted_ms += delay_ms * weight;
+        total += weight;
+    }
+    Ok((!is_disturbed).then_some(Delays { last_ms, weighted_ms: weighted_ms / total }))
+}
+
+/// Opens a connection on which the kernel records arrival times.
+fn connect(address: SocketAddr) -> Result<TcpStream> {
+    let socket = TcpStream::connect(address)?;
+    socket.set_read_timeout(Some(DEADLINE))?;
+    let (fd, on): (_, libc::c_int) = (socket.as_raw_fd(), 1);
+    let (value, size) = ((&raw const on).cast(), size_of_val(&on) as libc::socklen_t);
+    // SAFETY: `value` points to `size` bytes.
+    let result =
+        unsafe { libc::setsockopt(fd, libc::SOL_SOCKET, libc::SO_TIMESTAMPNS, value, size) };
+    ensure!(result == 0, io::Error::last_os_error());
+    Ok(socket)
+}
+
+/// Waits for input, and returns it with its arrival time since the Unix epoch.
+fn receive(socket: &TcpStream) -> Result<(String, Option<Duration>)> {
+    #[repr(C)]
+    struct Timestamp(libc::cmsghdr, libc::timespec);
+
+    let mut bytes = [0_u8; 4_096];
+    let mut buffer = libc::iovec { iov_base: bytes.as_mut_ptr().cast(), iov_len: bytes.len() };
+    // SAFETY: both are C structures, for which zero is valid.
+    let (mut message, mut control): (libc::msghdr, Timestamp) = unsafe { std::mem::zeroed() };
+    (message.msg_iov, message.msg_iovlen) = (&raw mut buffer, 1);
+    message.msg_control = (&raw mut control).cast();
+    message.msg_controllen = size_of::<Timestamp>() as _;
+    // SAFETY: `message` points to live buffers of the stated sizes.
+    let read = unsafe { libc::recvmsg(socket.as_raw_fd(), &raw mut message, 0) };
+    let read = usize::try_from(read).map_err(|_| io::Error::last_os_error())?;
+    ensure!(read > 0, "the connection was closed");
+    let Timestamp(header, time) = control;
+    let arrival = Duration::new(time.tv_sec.try_into()?, time.tv_nsec.try_into()?);
+    let text = String::from_utf8_lossy(&bytes[..read]).into_owned();
+    Ok((text, (header.cmsg_type == libc::SCM_TIMESTAMPNS).then_some(arrival)))
 }

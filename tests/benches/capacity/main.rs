@@ -3,7 +3,8 @@
 //! hash for each share and then accepts it regardless.
 //!
 //! `RAFTPOOL_BENCH_WORKERS` (default 19,000) sets the number of workers. Arguments select rows:
-//! `hash`, `idle`, `cost`, `fan-out`, `crowd`, `failover`, `leader`.
+//! `hash`, `idle`, `cost`, `fan-out`, `crowd`, `failover`, `leader`. `RAFTPOOL_BENCH_BINARY` names
+//! the binary to run; with a release build, `idle` and `fan-out` need no optimised benchmark.
 
 mod fan_out;
 mod leader_changes;
@@ -143,8 +144,14 @@ fn lost(report: &LoadReport, from_s: usize, length_s: usize) -> Result<f64> {
 async fn idle() -> Result<()> {
     let pool = Pool::start(options(1_000, 0)).await?;
     sleep(Duration::from_secs(10)).await;
-    let mib = pool.node.resident_bytes().await? >> 20;
-    println!("| resident memory of an idle node | {mib} MiB |");
+    let id = pool.node.id().await.context("no node")?;
+    let status = std::fs::read_to_string(format!("/proc/{id}/status"))?;
+    let mib = |name: &str| {
+        let rest = status.lines().find_map(|line| line.strip_prefix(name))?;
+        Some(rest.trim().strip_suffix(" kB")?.parse::<u64>().ok()? >> 10)
+    };
+    let (all, files) = mib("VmRSS:").zip(mib("RssFile:")).context("no resident size")?;
+    println!("| resident memory of an idle node | {all} MiB ({files} MiB of mapped files) |");
     Ok(())
 }
 
