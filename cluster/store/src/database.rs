@@ -148,7 +148,12 @@ impl Database {
 
     /// Rewrites the ledger's tables without their deleted records. Blocks.
     pub(crate) fn compact_ledger(&self) {
-        self.db.compact_range_cf(self.family(family::LEDGER), None::<&[u8]>, None::<&[u8]>);
+        // By default RocksDB only moves a table that overlaps no other to the last level. It would
+        // rewrite that table at some later time, and the next backup would have to read it again.
+        let mut options = rocksdb::CompactOptions::default();
+        options.set_bottommost_level_compaction(rocksdb::BottommostLevelCompaction::ForceOptimized);
+        let whole = None::<&[u8]>;
+        self.db.compact_range_cf_opt(self.family(family::LEDGER), whole, whole, &options);
     }
 
     /// Runs [`Self::compact_ledger`] on its own thread. A request during a compaction repeats it.
