@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock};
 
+use raftpool_base::error::chain;
 use rocksdb::{
     BlockBasedIndexType, BlockBasedOptions, Cache, ColumnFamily, ColumnFamilyDescriptor, DB,
     DBCompressionType, DBRecoveryMode, LogLevel, Options, WriteBatch, WriteOptions,
@@ -275,7 +276,7 @@ impl Drop for RemoveOnDrop {
             && let Err(error) = files::remove_directory(directory)
         {
             // Leftovers are removed at the next start.
-            tracing::warn!(error = error.chain(), "cannot remove an old state directory");
+            tracing::warn!(error = chain(&error), "cannot remove an old state directory");
         }
     }
 }
