@@ -238,7 +238,7 @@ fn rewind_applies_to_every_coin() {
     assert_eq!(times, [[time_ms; 2]; 2]);
 }
 
-/// Promise P3.
+/// Guarantee P3.
 #[test]
 fn restore_ends_sessions_and_pauses_payouts_of_added_coin() {
     let mut ledger = two_coins();

@@ -58,7 +58,6 @@ pub type TestHooksLoader = fn() -> anyhow::Result<TestHooks>;
 #[command(max_term_width = 100, disable_help_subcommand = true)]
 #[command(help_template = help::groups::template(), after_help = examples::FIRST_STEPS)]
 struct Cli {
-    /// What to do.
     #[command(subcommand)]
     command: Command,
     /// Name or symbol of the coin, for commands about one coin; defaults to $RAFTPOOL_COIN, or to

@@ -70,15 +70,12 @@ const EXAMPLES: &str = r"Examples:
 #[command(args_conflicts_with_subcommands = true)]
 #[command(after_help = EXAMPLES)]
 pub struct DemoArgs {
-    /// What to do to a demo that runs
     #[command(subcommand)]
     action: Option<DemoAction>,
-    /// How to run one
     #[command(flatten)]
     run: DemoRunArgs,
 }
 
-/// What to do to a demo that runs.
 #[derive(Debug, Subcommand)]
 pub(crate) enum DemoAction {
     /// Kill a node to simulate a crash; the demo restarts it after 20 seconds
@@ -107,7 +104,6 @@ pub(crate) struct WalletArgs {
     directory: PathBuf,
 }
 
-/// How the demo runs.
 #[derive(Debug, Args)]
 pub(crate) struct DemoRunArgs {
     /// Directory for the demo's data and logs

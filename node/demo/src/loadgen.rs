@@ -136,7 +136,7 @@ pub struct LoadgenArgs {
     exit_on_stdin_close: bool,
 }
 
-/// What emulated miners speak.
+/// The protocol of the emulated miners.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum ProtocolName {
     /// JSON lines over TCP, used by nearly all miners

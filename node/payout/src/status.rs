@@ -166,7 +166,7 @@ pub enum ScanStep {
 }
 
 impl ScanStep {
-    /// Whether anything was changed, so that another look is worth while at once.
+    /// Returns whether the step changed anything, in which case the next one should run at once.
     pub fn acted(&self) -> bool {
         matches!(self, Self::Reported { .. } | Self::Reopened { .. } | Self::Published { .. })
     }

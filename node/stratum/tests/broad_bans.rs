@@ -49,7 +49,7 @@ async fn address_ban_applies_to_all_protocols_nodes_and_worker_names() {
     assert!(is_accepted(&back.share(3).await));
 }
 
-/// Promise P1.
+/// Guarantee P1.
 #[tokio::test]
 async fn share_in_flight_during_address_ban_is_credited() {
     let pool = Pool::start().await;

@@ -1,4 +1,5 @@
-//! Two coins with different decimals, archived from one ledger into one directory (promises P4, P8).
+//! Two coins with different decimals, archived from one ledger into one directory (guarantees P4,
+//! P8).
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

@@ -84,7 +84,7 @@ fn a_network_ban_covers_its_addresses_until_it_is_lifted_or_expires() {
     ledger.assert_invalid(create_ban("a", "", "", 1), "until_ms");
 }
 
-/// Promise P1: a share that was verified before the ban is still credited after it.
+/// Guarantee P1: a share that was verified before the ban is still credited after it.
 #[test]
 fn ban_keeps_past_work_and_credits_shares_in_flight() {
     let mut ledger = TestLedger::new();

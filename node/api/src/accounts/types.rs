@@ -36,13 +36,13 @@ pub struct AccountService {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum AccountServiceState {
-    /// They can.
+    /// Accounts are available.
     On,
-    /// The operator has not switched them on.
+    /// The operator has not enabled accounts.
     Off,
-    /// An upgrade of the pool is not finalized.
+    /// The pool's upgrade is not finalized.
     NotFinalized,
-    /// Not over plain HTTP.
+    /// Accounts are unavailable over plain HTTP.
     TlsRequired,
 }
 
@@ -50,11 +50,11 @@ pub enum AccountServiceState {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Access {
-    /// The cookie of a log-in.
+    /// A session cookie.
     Session,
     /// An API token.
     Token,
-    /// An API token that changes nothing.
+    /// An API token with read-only access.
     ReadOnlyToken,
     /// A read-only link.
     Link,
@@ -211,19 +211,19 @@ pub struct PendingChange {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum PendingKind {
-    /// It cannot reset the password yet.
+    /// The new wallet cannot reset the password yet.
     WalletAdded,
-    /// It still can.
+    /// The removed wallet can still reset the password.
     WalletRemoved,
-    /// It cannot reset the password yet.
+    /// The new contact cannot reset the password yet.
     ContactAdded,
-    /// It still can, and still gets security notifications.
+    /// The removed contact can still reset the password, and still receives security notifications.
     ContactRemoved,
-    /// A reset still asks for the earlier ones.
+    /// A password reset still requires the previous factors.
     FactorsChanged,
-    /// The address is to get the commissions.
+    /// Commissions will be paid to the address.
     PayeeChanged,
-    /// The address is to be paid through a payment gateway.
+    /// The address will be paid through a payment gateway.
     PayoutMethodChanged,
 }
 
@@ -386,9 +386,9 @@ pub struct NewPasskey {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum SigningPurpose {
-    /// That an account owns its address.
+    /// Proves that an account owns the address.
     Own,
-    /// That the account which owns its address gets a new password.
+    /// Resets the password of the account that owns the address.
     Reset,
 }
 

@@ -151,12 +151,12 @@ pub struct ReverseRequest {
     pub index: u64,
 }
 
-/// The answer of `GET /admin/v1/ledger/verify`, beside the index.
+/// Response of `GET /admin/v1/ledger/verify`.
 #[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
 pub struct Verified {
-    /// Digest of the books that were verified, hexadecimal.
+    /// Digest of the verified ledger, in hexadecimal.
     pub digest: String,
-    /// Each broken invariant, with what was found; empty when all hold.
+    /// A description of each violated invariant; empty if all hold.
     pub violations: Vec<String>,
 }
 

@@ -1,4 +1,4 @@
-//! Imposing a ban on a worker, an address or a network.
+//! Banning a worker, an address or a network.
 
 use axum::extract::State;
 use axum::http::HeaderValue;

@@ -25,11 +25,11 @@ use crate::input::{shorten, trimmed};
 const PARTS_MAX: usize = 100;
 
 query_params! {
-    /// A stray block, and how it is to be distributed.
+    /// Selects a stray block and the scheme for its distribution.
     Wanted {
         /// The block's hash.
         hash: Option<String>,
-        /// The scheme under which it was found; PPLNS when not given.
+        /// The scheme under which the block was found; defaults to PPLNS.
         scheme: Option<String>,
         /// The miner to credit, if the scheme is solo.
         miner: Option<String>,

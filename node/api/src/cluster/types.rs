@@ -11,11 +11,11 @@ use crate::panel::types::{HealthFinding, Vitals};
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Health {
-    /// Every member does what it should.
+    /// Every member is working.
     Healthy,
-    /// The pool works, but something is wrong: see the problems.
+    /// The pool works, but has at least one problem.
     Degraded,
-    /// No majority: nothing is acknowledged.
+    /// There is no quorum, so no share is acknowledged.
     NoQuorum,
 }
 

@@ -45,39 +45,39 @@ macro_rules! api_enums {
 api_enums! {
     /// Status of a found block.
     BlockState as "BlockState" {
-        /// Found; the chain may still drop it.
+        /// Found, but not yet stable.
         Maturing = "maturing",
-        /// Paid by the chain for good.
+        /// Stable, and paid by the chain.
         Settled = "settled",
-        /// Given up.
+        /// Not part of the stable chain.
         Orphaned = "orphaned",
     }
     /// Status of a payout. `released` means that it was cancelled before it was signed.
     PayoutStage as "PayoutStage" {
-        /// Taken from balances; nothing is signed.
+        /// The balances are reserved; no transaction is signed.
         Reserved = "reserved",
-        /// Signed; it is being sent, or waits to be final.
+        /// The transaction is being broadcast, or is not yet final.
         Signed = "signed",
-        /// Executed by the chain for good.
+        /// The transaction is final.
         Confirmed = "confirmed",
-        /// Given back before anything was signed.
+        /// Cancelled before it was signed.
         Released = "released",
-        /// Given up after it was signed.
+        /// Abandoned after it was signed.
         Abandoned = "abandoned",
     }
     /// The type of a public incident.
     IncidentKind as "IncidentKind" {
-        /// Nobody is paid until payouts are resumed.
+        /// Payouts were paused.
         PayoutsPaused = "payouts_paused",
-        /// Payouts go on.
+        /// Payouts were resumed.
         PayoutsResumed = "payouts_resumed",
-        /// Restored books were compared with the chain, so that payouts may be resumed.
+        /// A restored ledger was reconciled with the chain, so payouts may resume.
         PayoutsReconciled = "payouts_reconciled",
-        /// A payout was undone before it was signed, and its balances given back.
+        /// A payout was cancelled before it was signed, and its balances were returned.
         PayoutRejected = "payout_rejected",
-        /// A payout was given up although it was signed.
+        /// A payout was abandoned after it was signed.
         PayoutAbandoned = "payout_abandoned",
-        /// The rules of the pool were changed.
+        /// The pool's settings were changed.
         SettingsChanged = "settings_changed",
     }
     /// The type of a manual change.
@@ -140,16 +140,16 @@ api_enums! {
     LeftOutReason as "LeftOutReason" {
         BelowThreshold = "below_threshold",
         Held = "held",
-        /// The day's payouts have taken as much as they may.
+        /// The daily payout limit has been reached.
         DailyLimit = "daily_limit",
-        /// The wallet has refused it of late.
+        /// The wallet recently failed on this address.
         Quarantined = "quarantined",
-        /// The network's fee would take too much of it.
+        /// The network fee would be too large a part of the balance.
         FeeTooHigh = "fee_too_high",
         PoolItself = "pool_itself",
-        /// The payout has as many payees as it may.
+        /// The payout has the maximum number of payees.
         NoRoom = "no_room",
-        /// The plan left it out for another reason.
+        /// Excluded for another reason.
         NotPlanned = "not_planned",
         /// The address is paid through a payment gateway.
         Gateway = "gateway",
@@ -162,9 +162,9 @@ api_enums! {
     }
     /// The reason that the client must fetch all data again.
     ResetReason as "ResetReason" {
-        /// The client's place is too far back.
+        /// The client's last event is too old to resume from.
         TooOld = "too_old",
-        /// This node has not come that far.
+        /// The client's last event is ahead of this node.
         TooNew = "too_new",
         /// The client has not read for a minute.
         TooSlow = "too_slow",
@@ -193,13 +193,13 @@ api_enums! {
     /// accepted share for 5 to 15 minutes, depending on its share rate, and for at least 20 share
     /// intervals) or `banned` (its shares are temporarily rejected).
     WorkerState as "WorkerStateName" {
-        /// It works.
+        /// Submitting shares normally.
         Ok = "ok",
-        /// It works at less than half of its usual speed.
+        /// Below half of its usual hashrate.
         Low = "low",
-        /// It has stopped submitting shares.
+        /// No longer submitting shares.
         Offline = "offline",
-        /// The pool takes none of its shares for the time being.
+        /// Its shares are temporarily rejected.
         Banned = "banned",
     }
     /// Cause of a rejection whose error code has several.
@@ -275,11 +275,11 @@ ledger_enums! {
         OperatorRole::Cashier,
         OperatorRole::Owner,
     ].into_iter(), role_name;
-    /// Who may make an account: everybody, whom an operator approves, or nobody.
+    /// Who may create an account: anyone, applicants that an operator approves, or nobody.
     RegistrationName of Registration:
         [Registration::Open, Registration::Approved, Registration::Closed].into_iter(),
         registration_name;
-    /// Whether operators need a second factor.
+    /// Whether operators need two-factor authentication.
     SecondFactorRuleName of SecondFactorRule:
         [SecondFactorRule::Auto, SecondFactorRule::Required, SecondFactorRule::Optional].into_iter(),
         second_factor_rule_name;

@@ -1,4 +1,4 @@
-//! Moving money between accounts, and reversing a move.
+//! Moving funds between accounts, and reversing a move.
 
 use axum::extract::State;
 use raftpool_ledger::command::command::Body;

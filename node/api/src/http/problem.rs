@@ -41,68 +41,68 @@ macro_rules! kinds {
 // Errors of the public API.
 kinds! {
     PUBLIC:
-    /// A query parameter is unknown, repeated, or has a value that cannot be used.
+    /// A query parameter is unknown, repeated or invalid.
     BAD_PARAMETER = BAD_REQUEST "bad_parameter": "Invalid query parameter";
-    /// A part of the path cannot be what it stands for.
+    /// A path parameter is invalid.
     BAD_PATH = BAD_REQUEST "bad_path": "Invalid path parameter";
-    /// The thing asked for is not in the ledger.
+    /// The requested record is not in the ledger.
     NOT_FOUND = NOT_FOUND "not_found": "Not found";
     /// No resource has this path.
     UNKNOWN_PATH = NOT_FOUND "unknown_path": "Unknown endpoint";
-    /// The resource exists, but not with this method.
+    /// The resource does not support this method.
     METHOD_NOT_ALLOWED = METHOD_NOT_ALLOWED "method_not_allowed": "Method not allowed";
-    /// The request came with a body.
+    /// The endpoint accepts no request body.
     BODY_NOT_ALLOWED = PAYLOAD_TOO_LARGE "body_not_allowed": "Request body not allowed";
-    /// An address asks too often.
+    /// The client exceeded its rate limit.
     TOO_MANY_REQUESTS = TOO_MANY_REQUESTS "too_many_requests": "Rate limit exceeded";
-    /// As many streams of events are open as may be.
+    /// The limit of open event streams has been reached.
     TOO_MANY_STREAMS = TOO_MANY_REQUESTS "too_many_streams": "Too many event streams";
-    /// This node has not applied the wanted index yet.
+    /// This node has not applied the requested index yet.
     INDEX_NOT_REACHED = SERVICE_UNAVAILABLE "index_not_reached": "Log index not reached";
-    /// Too many reads are under way.
+    /// Too many reads are in progress.
     BUSY = SERVICE_UNAVAILABLE "busy": "Too many requests in progress";
     /// The request did not finish before its deadline.
     TOO_SLOW = SERVICE_UNAVAILABLE "too_slow": "Request timed out";
-    /// The ledger of this node cannot be read.
+    /// This node's ledger cannot be read.
     LEDGER_UNREADABLE = SERVICE_UNAVAILABLE "ledger_unreadable": "Ledger unavailable on this node";
-    /// The body is not what the resource takes.
+    /// The request body is invalid.
     BAD_BODY = BAD_REQUEST "bad_body": "Invalid request body";
-    /// The text that was signed is not one of the pool's, or not good any more.
+    /// The signed challenge was not issued by this pool, or is no longer valid.
     CHALLENGE_REFUSED = BAD_REQUEST "challenge_refused": "Challenge rejected";
-    /// The signature is not one of the address over the text.
+    /// The signature does not match the address and the challenge.
     SIGNATURE_WRONG = UNAUTHORIZED "signature_wrong": "Invalid signature";
-    /// Only the owner of the address may ask.
+    /// The endpoint requires an owner session of the address.
     SESSION_REQUIRED = UNAUTHORIZED "session_required": "Proof of address ownership required";
-    /// The command was committed and its outcome is a refusal.
+    /// The command was committed, and the ledger rejected it.
     REFUSED = CONFLICT "refused": "Rejected by the ledger";
     /// The command is not in the log and never will be.
     NOT_ACCEPTED = SERVICE_UNAVAILABLE "not_accepted": "Command not accepted by the cluster";
-    /// What is of one owner alone is told only while a majority confirms that the node is up to date.
+    /// Private data is served only while a majority confirms that this node is current.
     NOT_CONFIRMED = SERVICE_UNAVAILABLE "not_confirmed": "This node cannot confirm that it is up to date";
     /// The command may or may not be in the log.
     OUTCOME_UNKNOWN = GATEWAY_TIMEOUT "outcome_unknown": "Command outcome unknown";
-    /// Storage or consensus of this node has stopped for good.
+    /// This node's storage or consensus has failed permanently.
     NODE_STOPPED = INTERNAL_SERVER_ERROR "node_stopped": "Node stopped";
-    /// The node has no key for accounts.
+    /// The node has no accounts key.
     ACCOUNTS_OFF = NOT_FOUND "accounts_off": "Accounts are disabled on this pool";
-    /// Nodes of a release without accounts may be members.
+    /// The cluster may still have members of a release without accounts.
     NOT_FINALIZED = CONFLICT "not_finalized": "Upgrade not finalized";
-    /// The node's key file is not that of the books.
+    /// The node's accounts key does not match the ledger.
     KEY_MISSING = SERVICE_UNAVAILABLE "key_missing": "Accounts key missing on this node";
-    /// Passwords and sessions could be read on this way.
+    /// Passwords and sessions are not accepted over plain HTTP.
     TLS_REQUIRED = FORBIDDEN "tls_required": "HTTPS required for accounts";
-    /// A page of another site has made the request.
+    /// The request came from another site's page.
     CROSS_SITE = FORBIDDEN "cross_site": "Cross-site request denied";
-    /// There is no open session, token or link of an account.
+    /// The request has no valid session, token or link.
     LOGIN_REQUIRED = UNAUTHORIZED "login_required": "Login required";
-    /// A name, password, code or passkey is not taken.
+    /// The name, password, code or passkey is wrong.
     LOGIN_WRONG = UNAUTHORIZED "login_wrong": "Invalid credentials";
-    /// The account has a second factor, and none is given.
+    /// The account requires two-factor authentication, and the request has no factor.
     SECOND_FACTOR_REQUIRED = UNAUTHORIZED "second_factor_required": "Two-factor authentication \
         required";
-    /// The session's last proof is too old for this.
+    /// The session must reauthenticate for this request.
     STEP_UP_REQUIRED = FORBIDDEN "step_up_required": "Reauthentication required";
-    /// The account, or this token or link of it, may not.
+    /// The account, token or link lacks the permission.
     FORBIDDEN = FORBIDDEN "forbidden": "Permission denied";
     /// The payment provider is not configured on this node, or does not respond.
     GATEWAY_UNAVAILABLE = SERVICE_UNAVAILABLE "gateway_unavailable": "Payment provider unavailable";
@@ -113,23 +113,23 @@ kinds! {
 // Errors that only operators see.
 kinds! {
     _:
-    /// The resource is read with GET, or changed with POST, and not the other way.
+    /// GET was used for a change, or POST for a read.
     WRONG_METHOD = METHOD_NOT_ALLOWED "wrong_method": "Method not allowed";
-    /// The ledger is not in the state that the request was made for.
+    /// The ledger has changed since the request was prepared.
     OVERTAKEN = CONFLICT "overtaken": "Request conflicts with the current ledger state";
-    /// A signed payout is not known to be impossible.
+    /// A signed payout may still execute.
     MAY_EXECUTE = CONFLICT "may_execute": "The payout may still execute";
-    /// The books cannot be reconciled with the chain now.
+    /// The ledger cannot be reconciled with the chain now.
     NOT_RECONCILED = CONFLICT "not_reconciled": "Cannot reconcile the ledger now";
-    /// What the chain pays for a block is not known, or is not what the operator says.
+    /// The block's reward is unknown, or differs from the operator's amount.
     BLOCK_NOT_CONFIRMED = CONFLICT "block_not_confirmed": "Cannot confirm the block";
-    /// The wallet does not show the money that is to be entered into the ledger, or cannot be asked.
+    /// The wallet does not show the deposit, or cannot be queried.
     NOT_IN_WALLET = CONFLICT "not_in_wallet": "The wallet does not cover this amount";
-    /// No backup was made.
+    /// The backup failed.
     NO_BACKUP = SERVICE_UNAVAILABLE "no_backup": "Backup not created";
-    /// What a payout run would do cannot be said now.
+    /// A payout cannot be simulated now.
     NOT_SIMULATED = SERVICE_UNAVAILABLE "not_simulated": "Cannot simulate the payout run";
-    /// The cluster does not make a change of its members.
+    /// The cluster rejected a membership change.
     MEMBERS_REFUSED = CONFLICT "members_refused": "Membership change rejected";
 }
 

@@ -54,19 +54,19 @@ pub(crate) async fn export_all(
 }
 
 query_params! {
-    /// Which lines of the journal are wanted.
+    /// Filters for journal lines.
     Selected {
-        /// Only changes of this account.
+        /// Include only changes to this account.
         account: Option<Account>,
-        /// Only parts of this miner.
+        /// Include only this miner's lines.
         miner: Option<String>,
-        /// Only entries about the block of this number.
+        /// Include only entries for this block number.
         block: Option<u64>,
-        /// Only entries about this payout.
+        /// Include only entries for this payout.
         payout: Option<u64>,
-        /// Nothing older, in milliseconds since the Unix epoch.
+        /// Inclusive start time, in milliseconds since the Unix epoch.
         since_ms: Option<u64>,
-        /// Only what is older, in milliseconds since the Unix epoch.
+        /// Exclusive end time, in milliseconds since the Unix epoch.
         until_ms: Option<u64>,
     }
 }

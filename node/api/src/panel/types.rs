@@ -67,11 +67,11 @@ pub struct PoolHealth {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Severity {
-    /// Now: shares or money are at stake.
+    /// Shares or funds are at risk, and an operator must act now.
     Critical,
     /// Today.
     Warning,
-    /// It may be meant so.
+    /// May be intentional.
     Info,
 }
 
@@ -339,26 +339,26 @@ pub struct UserRequest {
     pub name: String,
 }
 
-/// The body of `POST /admin/v1/users/reseal`.
+/// Request body for `POST /admin/v1/users/reseal`.
 #[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ResealRequest {
-    /// Who asks.
+    /// Author of the change.
     pub author: String,
-    /// What `next_after` said; null at first.
+    /// The `next_after` of the previous step; null for the first step.
     pub after: Option<String>,
 }
 
-/// One step of moving the accounts to the key that seals.
+/// The result of one step of re-encrypting the accounts with the current key.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct ResealStep {
-    /// The id of that key.
+    /// ID of the current key.
     pub key_id: u32,
-    /// Values that this step has moved.
+    /// Number of values that this step re-encrypted.
     pub resealed: u64,
-    /// Values that other keys still seal.
+    /// Number of values that are still encrypted with other keys.
     pub left: u64,
-    /// Where to go on; null after the last account.
+    /// Cursor for the next step; null after the last account.
     pub next_after: Option<String>,
 }
 

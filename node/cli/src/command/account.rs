@@ -74,7 +74,6 @@ pub(crate) enum AccountCommand {
     Delete(AccountArgs),
 }
 
-/// Which account, and why.
 #[derive(Debug, Args)]
 pub(crate) struct AccountArgs {
     #[command(flatten)]
@@ -86,10 +85,8 @@ pub(crate) struct AccountArgs {
     reason: OptionalReason,
 }
 
-/// A new account.
 #[derive(Debug, Args)]
 pub(crate) struct CreateArgs {
-    /// Its name and password
     #[command(flatten)]
     new: PasswordArgs,
     /// Role in the admin panel
@@ -97,10 +94,8 @@ pub(crate) struct CreateArgs {
     role: String,
 }
 
-/// Whose password, and which.
 #[derive(Debug, Args)]
 pub(crate) struct PasswordArgs {
-    /// Which account, and why
     #[command(flatten)]
     account: AccountArgs,
     /// File containing the password; if omitted, a password is generated and printed once
@@ -111,17 +106,14 @@ pub(crate) struct PasswordArgs {
 /// An account and its new commission address.
 #[derive(Debug, Args)]
 pub(crate) struct PayeeArgs {
-    /// Which account, and why
     #[command(flatten)]
     account: AccountArgs,
     /// New commission address, of any coin, exactly as the account shows it
     address: String,
 }
 
-/// Whose role, and which.
 #[derive(Debug, Args)]
 pub(crate) struct RoleArgs {
-    /// Which account, and why
     #[command(flatten)]
     account: AccountArgs,
     /// New role in the admin panel

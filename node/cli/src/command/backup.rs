@@ -63,7 +63,6 @@ pub(crate) enum BackupCommand {
     Restore(OneBackupArgs),
 }
 
-/// Which backup.
 #[derive(Debug, Args)]
 pub(crate) struct OneBackupArgs {
     #[command(flatten)]
@@ -75,7 +74,6 @@ pub(crate) struct OneBackupArgs {
     remote: bool,
 }
 
-/// Which backup to verify, and how thoroughly.
 #[derive(Debug, Args)]
 pub(crate) struct VerifyArgs {
     #[command(flatten)]

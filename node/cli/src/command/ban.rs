@@ -43,7 +43,6 @@ pub(crate) enum BanCommand {
     Lift(LiftArgs),
 }
 
-/// Whom to ban, for how long, and why.
 #[derive(Debug, Args)]
 pub(crate) struct AddArgs {
     #[command(flatten)]
@@ -63,7 +62,6 @@ pub(crate) struct AddArgs {
     reason: String,
 }
 
-/// Whose ban ends, and why.
 #[derive(Debug, Args)]
 pub(crate) struct LiftArgs {
     #[command(flatten)]

@@ -66,7 +66,6 @@ pub(crate) enum BlockCommand {
     Simulate(SimulateArgs),
 }
 
-/// Which block, and what came of looking at it.
 #[derive(Debug, Args)]
 pub(crate) struct AcknowledgeArgs {
     #[command(flatten)]
@@ -78,7 +77,6 @@ pub(crate) struct AcknowledgeArgs {
     reason: String,
 }
 
-/// Which block, and what it paid.
 #[derive(Debug, Args)]
 pub(crate) struct ConfirmArgs {
     #[command(flatten)]
@@ -93,10 +91,8 @@ pub(crate) struct ConfirmArgs {
     reason: String,
 }
 
-/// Which block, and how much of the answer.
 #[derive(Debug, Args)]
 pub(crate) struct SimulateArgs {
-    /// Which node to ask, and how to show the answer
     #[command(flatten)]
     query: QueryArgs,
     /// Block reward, in atomic units or with the coin's symbol, such as "2.5 XEL";

@@ -41,7 +41,6 @@ pub(crate) enum BrandingCommand {
     Set(Box<SetArgs>),
 }
 
-/// The fields to change, and why.
 #[derive(Debug, Args)]
 #[command(group(ArgGroup::new("change").required(true).multiple(true)))]
 pub(crate) struct SetArgs {

@@ -39,7 +39,7 @@ pub(crate) enum ConfigCommand {
     Init(Box<InitArgs>),
 }
 
-/// What a new node is to be.
+/// Type of a new node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum NodeKind {
     /// A single-node pool, which can grow into a cluster later
@@ -50,7 +50,6 @@ pub(crate) enum NodeKind {
     Edge,
 }
 
-/// A new node.
 #[derive(Debug, Args)]
 pub(crate) struct InitArgs {
     /// Type of node

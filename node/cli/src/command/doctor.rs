@@ -22,7 +22,6 @@ const EXIT_PROBLEM: u8 = 2;
 #[derive(Debug, Args)]
 #[command(after_help = examples::DOCTOR)]
 pub(crate) struct DoctorArgs {
-    /// Which node to examine, and how to show what is found
     #[command(flatten)]
     query: QueryArgs,
 }

@@ -29,10 +29,8 @@ const STATUS_INTERVAL: Duration = Duration::from_secs(10);
 #[command(args_conflicts_with_subcommands = true, subcommand_negates_reqs = true)]
 #[command(after_help = examples::MINER)]
 pub(crate) struct MinerCommand {
-    /// What to do about a miner of the pool
     #[command(subcommand)]
     action: Option<MinerAction>,
-    /// How to mine
     #[command(flatten)]
     mine: Option<MinerArgs>,
 }
@@ -44,7 +42,7 @@ impl MinerCommand {
     }
 }
 
-/// A miner of the pool, as its operator sees it.
+/// Operator commands for one of the pool's miners.
 #[derive(Debug, Subcommand)]
 pub(crate) enum MinerAction {
     /// Show a miner's balance, payout threshold and payout scheme
@@ -61,7 +59,6 @@ pub(crate) enum MinerAction {
     Adjust(adjust::AdjustArgs),
 }
 
-/// Where and how to mine.
 #[derive(Debug, Args)]
 pub(crate) struct MinerArgs {
     /// Pool to mine on; repeat for failover pools, in order of preference

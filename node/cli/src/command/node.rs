@@ -43,7 +43,6 @@ pub(crate) enum NodeCommand {
     Status(QueryArgs),
 }
 
-/// How to drain.
 #[derive(Debug, Args)]
 pub(crate) struct DrainArgs {
     #[command(flatten)]

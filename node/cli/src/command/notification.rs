@@ -27,7 +27,6 @@ pub(crate) enum NotificationCommand {
     Test(TestArgs),
 }
 
-/// Where to send it.
 #[derive(Debug, Args)]
 pub(crate) struct TestArgs {
     #[command(flatten)]

@@ -34,7 +34,6 @@ pub(crate) enum PriceCommand {
     Clear(ChangeArgs),
 }
 
-/// A manual price.
 #[derive(Debug, Args)]
 pub(crate) struct SetArgs {
     #[command(flatten)]

@@ -48,7 +48,6 @@ pub(crate) enum TokenCommand {
     Require(RequireTokenArgs),
 }
 
-/// For which address, and for whom.
 #[derive(Debug, Args)]
 pub(crate) struct CreateTokenArgs {
     #[command(flatten)]
@@ -72,7 +71,6 @@ pub(crate) struct CreateTokenArgs {
     output: OutputFormat,
 }
 
-/// Which token, and why.
 #[derive(Debug, Args)]
 pub(crate) struct RevokeTokenArgs {
     #[command(flatten)]
@@ -85,7 +83,6 @@ pub(crate) struct RevokeTokenArgs {
     reason: OptionalReason,
 }
 
-/// Which address, and why.
 #[derive(Debug, Args)]
 pub(crate) struct RequireTokenArgs {
     #[command(flatten)]

@@ -142,7 +142,7 @@ impl LoadedCertificate {
             let certified = CertifiedKey::new(chain, signer.clone());
             certified.keys_match().map(|()| certified)
         };
-        // Some authorities deliver the chain with their own certificate first.
+        // Some CAs deliver the chain with their own certificate first.
         if certify(chain[chain.len() - 1..].to_vec()).is_ok() {
             chain.reverse();
         }

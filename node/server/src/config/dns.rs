@@ -16,7 +16,7 @@ const TTL_S_MAX: u32 = 86_400;
 /// Maximum length of a TXT record string.
 const TEXT_BYTES_MAX: usize = 255;
 
-/// `[dns]`: without the section there is no name server.
+/// `[dns]`: without this section, the node runs no name server.
 #[derive(Debug, Clone, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct DnsSection {

@@ -66,15 +66,15 @@ impl Default for NotificationsSection {
     }
 }
 
-/// When the connection to the mail server becomes encrypted.
+/// When the connection to the mail server is encrypted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum MailEncryption {
-    /// After the greeting.
+    /// Upgraded with STARTTLS after the greeting.
     StartTls,
-    /// From the first byte.
+    /// TLS from the start.
     Tls,
-    /// Not at all: only for a relay on this machine.
+    /// Never; only for a relay on this host.
     None,
 }
 

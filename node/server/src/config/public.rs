@@ -9,7 +9,7 @@ use super::ConfigError;
 /// Maximum length of a name or URL in this section.
 const TEXT_BYTES_MAX: usize = 256;
 
-/// `[public]`: all of it is shown to everybody.
+/// `[public]`: every value is public.
 #[derive(Debug, Clone, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct PublicSection {

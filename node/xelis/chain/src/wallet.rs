@@ -120,7 +120,7 @@ pub struct WalletSpend {
 /// One transfer in the wallet's history.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SpentTransfer {
-    /// The plain address of the receiver, also when an integrated one was paid.
+    /// The recipient's plain address, even if an integrated address was paid.
     pub address: String,
     /// The attached data, as in [`Address::data_json`]; JSON null if the wallet cannot decrypt it.
     pub data: Option<serde_json::Value>,

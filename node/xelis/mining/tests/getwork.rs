@@ -125,7 +125,7 @@ async fn duplicate_share_is_credited_once() {
     let responses = [client.response().await, client.response().await];
     assert!(responses.contains(&Ok(())), "{responses:?}");
     assert!(responses.contains(&Err("duplicate share".into())), "{responses:?}");
-    // Also when the same work hash went out anew, with another timestamp.
+    // This also holds when the same work hash was sent again with another timestamp.
     while client.job.as_ref().unwrap().work.timestamp_ms == work.timestamp_ms {
         client.next_job().await;
     }

@@ -1,4 +1,4 @@
-//! Following and owning addresses.
+//! Tracking and owning addresses.
 
 use super::*;
 use crate::browser::signed;

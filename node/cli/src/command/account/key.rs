@@ -12,7 +12,6 @@ use raftpool_api::paths;
 
 use crate::arguments::ConfigArgs;
 
-/// Which file.
 #[derive(Debug, Args)]
 pub(crate) struct KeyArgs {
     /// Path of the key file; an existing file is never overwritten

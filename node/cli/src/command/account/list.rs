@@ -11,10 +11,8 @@ use crate::arguments::{OutputFormat, QueryArgs};
 
 const PAGE_SIZE: u8 = 100;
 
-/// Which accounts.
 #[derive(Debug, Args)]
 pub(crate) struct ListArgs {
-    /// Which node to ask, and how to show the answer
     #[command(flatten)]
     query: QueryArgs,
     /// List only accounts whose name starts with this text, or that track this address

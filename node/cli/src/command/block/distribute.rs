@@ -12,7 +12,6 @@ use raftpool_client::pool_coin::PoolCoin;
 
 use crate::arguments::ConfigArgs;
 
-/// Which stray block, and how it was found.
 #[derive(Debug, Args)]
 pub(crate) struct DistributeArgs {
     #[command(flatten)]

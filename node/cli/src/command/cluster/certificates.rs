@@ -27,7 +27,6 @@ pub(crate) enum AuthorityCommand {
     },
 }
 
-/// For whom a certificate is made.
 #[derive(Debug, Args)]
 pub(crate) struct IssueArgs {
     /// Node ID

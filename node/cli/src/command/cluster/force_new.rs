@@ -10,7 +10,6 @@ use raftpool::recovery::{
 };
 use raftpool_store::bootstrap_new_cluster;
 
-/// What a cluster is founded anew with.
 #[derive(Debug, Args)]
 pub(crate) struct ForceNewArgs {
     /// Configuration file of the stopped node, with certificates for the new cluster

@@ -8,7 +8,6 @@ use raftpool_client::admin_client::AdminClient;
 
 use crate::arguments::{NodeArgs, RequiredReason};
 
-/// Which node to add.
 #[derive(Debug, Args)]
 pub(crate) struct AddArgs {
     /// Configuration file of the cluster member that receives the request
@@ -20,7 +19,6 @@ pub(crate) struct AddArgs {
     address: String,
 }
 
-/// Which nodes to give a vote.
 #[derive(Debug, Args)]
 pub(crate) struct PromoteArgs {
     /// Configuration file of the cluster member that receives the request
@@ -33,7 +31,6 @@ pub(crate) struct PromoteArgs {
     force: bool,
 }
 
-/// Which node to replace by which.
 #[derive(Debug, Args)]
 pub(crate) struct ReplaceArgs {
     /// Configuration file of the cluster member that receives the request
@@ -47,7 +44,6 @@ pub(crate) struct ReplaceArgs {
     address: String,
 }
 
-/// Which node to remove.
 #[derive(Debug, Args)]
 pub(crate) struct RemoveArgs {
     /// Configuration file of the cluster member that receives the request
@@ -59,7 +55,6 @@ pub(crate) struct RemoveArgs {
     force: bool,
 }
 
-/// Which node shall lead.
 #[derive(Debug, Args)]
 pub(crate) struct TransferArgs {
     /// Configuration file of the cluster member that receives the request
@@ -68,7 +63,6 @@ pub(crate) struct TransferArgs {
     node: u32,
 }
 
-/// Whose older certificates to refuse.
 #[derive(Debug, Args)]
 pub(crate) struct RevokeArgs {
     /// Configuration file of the cluster member that receives the request
@@ -77,7 +71,6 @@ pub(crate) struct RevokeArgs {
     node: u32,
 }
 
-/// What to finalize, and why.
 #[derive(Debug, Args)]
 pub(crate) struct FinalizeArgs {
     /// Configuration file of the cluster member that receives the request
@@ -90,7 +83,6 @@ pub(crate) struct FinalizeArgs {
     reason: String,
 }
 
-/// Why the ledger's time is set.
 #[derive(Debug, Args)]
 pub(crate) struct SetTimeArgs {
     /// Configuration file of a node whose clock is correct

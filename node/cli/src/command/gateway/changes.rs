@@ -18,7 +18,6 @@ use raftpool_ledger::sales::{provider_title, state_name};
 use super::reports::reconciliation;
 use crate::arguments::{ConfigArgs, OptionalReason};
 
-/// Which sale, and why.
 #[derive(Debug, Args)]
 pub(crate) struct SaleArgs {
     #[command(flatten)]
@@ -29,7 +28,6 @@ pub(crate) struct SaleArgs {
     reason: OptionalReason,
 }
 
-/// The outcome of a sale.
 #[derive(Debug, Args)]
 pub(crate) struct ResolveArgs {
     #[command(flatten)]
@@ -71,7 +69,6 @@ pub(crate) struct SettleArgs {
     reason: String,
 }
 
-/// Which gateway, and why.
 #[derive(Debug, Args)]
 pub(crate) struct ProviderArgs {
     #[command(flatten)]
@@ -83,7 +80,6 @@ pub(crate) struct ProviderArgs {
     reason: OptionalReason,
 }
 
-/// Which gateway is paused, and for how long.
 #[derive(Debug, Args)]
 pub(crate) struct PauseArgs {
     #[command(flatten)]
@@ -94,7 +90,6 @@ pub(crate) struct PauseArgs {
     until_reconciled: bool,
 }
 
-/// Which gateway's reconciliation.
 #[derive(Debug, Args)]
 pub(crate) struct ReconcileArgs {
     #[command(flatten)]
@@ -105,7 +100,6 @@ pub(crate) struct ReconcileArgs {
     waive: bool,
 }
 
-/// A payment as the provider lists it.
 #[derive(Debug, Args)]
 pub(crate) struct RecordArgs {
     #[command(flatten)]
@@ -127,7 +121,6 @@ pub(crate) struct RecordArgs {
     provider_id: String,
 }
 
-/// Whose destination, and how it was verified.
 #[derive(Debug, Args)]
 pub(crate) struct ConfirmArgs {
     #[command(flatten)]

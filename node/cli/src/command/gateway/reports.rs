@@ -15,7 +15,6 @@ use crate::arguments::{ConfigArgs, OutputFormat, QueryArgs};
 
 const NOT_OFFERED: &str = "no payment gateway is offered\n";
 
-/// Which sales.
 #[derive(Debug, Args)]
 pub(crate) struct ListArgs {
     #[command(flatten)]
@@ -28,7 +27,6 @@ pub(crate) struct ListArgs {
     limit: usize,
 }
 
-/// Which month.
 #[derive(Debug, Args)]
 pub(crate) struct ExportArgs {
     #[command(flatten)]

@@ -49,7 +49,6 @@ const COLUMNS: [&str; 14] = [
 /// Additional CSV columns for a non-default coin.
 const COIN_COLUMNS: [&str; 3] = ["coin", "symbol", "decimals"];
 
-/// What to export, and how.
 #[derive(Debug, Args)]
 pub(crate) struct ExportArgs {
     #[command(flatten)]
@@ -81,7 +80,7 @@ pub(crate) struct ExportArgs {
     until: Option<u64>,
 }
 
-/// Form of an export.
+/// Format of an export.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum ExportFormat {
     /// JSON Lines, as read by `raftpool ledger replay`

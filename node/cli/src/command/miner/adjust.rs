@@ -12,7 +12,6 @@ use crate::arguments::{ConfigArgs, RequiredReason};
 /// The ledger account that holds the miners' balances.
 const BALANCE_ACCOUNT: &str = "mature";
 
-/// Whose balance changes, by how much, and why.
 #[derive(Debug, Args)]
 #[command(group = ArgGroup::new("amount").required(true))]
 pub(crate) struct AdjustArgs {

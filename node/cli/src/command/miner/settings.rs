@@ -15,7 +15,6 @@ use raftpool_client::pool_coin::PoolCoin;
 use crate::amount::AmountInput;
 use crate::arguments::{ConfigArgs, OptionalReason, OutputFormat};
 
-/// Which miner.
 #[derive(Debug, Args)]
 pub(crate) struct ShowMinerArgs {
     #[command(flatten)]
@@ -28,7 +27,6 @@ pub(crate) struct ShowMinerArgs {
     output: OutputFormat,
 }
 
-/// Which miner, and what it wants.
 #[derive(Debug, Args)]
 pub(crate) struct SetMinerArgs {
     #[command(flatten)]

@@ -13,7 +13,6 @@ use raftpool_client::coin_option::{Access, CoinOption};
 
 use crate::arguments::{ChangeArgs, ConfigArgs, OptionalReason};
 
-/// Which payout is decided about, and why.
 #[derive(Debug, Args)]
 pub(crate) struct DecideArgs {
     #[command(flatten)]
@@ -24,7 +23,6 @@ pub(crate) struct DecideArgs {
     reason: OptionalReason,
 }
 
-/// Which payout is given up, and why.
 #[derive(Debug, Args)]
 pub(crate) struct AbandonArgs {
     #[command(flatten)]

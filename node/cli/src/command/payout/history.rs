@@ -12,7 +12,6 @@ use raftpool_client::pool_coin::PoolCoin;
 
 use crate::arguments::{ConfigArgs, OutputFormat};
 
-/// Which payouts are shown.
 #[derive(Debug, Args)]
 pub(crate) struct HistoryArgs {
     #[command(flatten)]

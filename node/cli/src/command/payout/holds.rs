@@ -10,7 +10,6 @@ use serde_json::json;
 
 use crate::arguments::{ConfigArgs, OptionalReason, OutputFormat, QueryArgs};
 
-/// Which address, and why.
 #[derive(Debug, Args)]
 pub(crate) struct HoldArgs {
     #[command(flatten)]

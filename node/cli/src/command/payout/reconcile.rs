@@ -17,7 +17,6 @@ use crate::arguments::ConfigArgs;
 /// Exit code when the ledger cannot be reconciled yet.
 const EXIT_BLOCKED: u8 = 2;
 
-/// How restored books are compared with the chain.
 #[derive(Debug, Args)]
 pub(crate) struct ReconcileArgs {
     #[command(flatten)]

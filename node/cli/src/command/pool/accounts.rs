@@ -13,7 +13,6 @@ use raftpool_client::pool_coin::PoolCoin;
 use crate::amount::AmountInput;
 use crate::arguments::{ConfigArgs, QueryArgs, RequiredReason};
 
-/// Money to move, and why.
 #[derive(Debug, Args)]
 pub(crate) struct MoveArgs {
     #[command(flatten)]
@@ -39,7 +38,6 @@ pub(crate) struct MoveArgs {
     force: bool,
 }
 
-/// Which move is reversed, and why.
 #[derive(Debug, Args)]
 pub(crate) struct ReverseArgs {
     #[command(flatten)]

@@ -18,10 +18,8 @@ use crate::arguments::{OutputFormat, QueryArgs};
 
 const PAGE_SIZE: u8 = 100;
 
-/// How far to look back.
 #[derive(Debug, Args)]
 pub(crate) struct ChangesArgs {
-    /// Which node to ask, and how to show it
     #[command(flatten)]
     query: QueryArgs,
     /// Maximum number of changes to list

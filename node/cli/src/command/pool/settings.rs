@@ -25,7 +25,6 @@ use crate::arguments::{OptionalReason, OutputFormat, QueryArgs};
 const APPROVAL_KEY: &str = "payout_approval_above_atomic";
 const NEVER: &str = "never";
 
-/// Which settings, and why.
 #[derive(Debug, Args)]
 pub(crate) struct ApplyArgs {
     /// Configuration file of the node, containing the new settings

@@ -15,7 +15,6 @@ use crate::arguments::{ConfigArgs, OutputFormat};
 
 const PAGE_SIZE: u8 = 100;
 
-/// Which tokens.
 #[derive(Debug, Args)]
 pub(crate) struct ListTokensArgs {
     #[command(flatten)]

@@ -14,7 +14,7 @@ use crate::{
     network::Network,
 };
 
-/// Limits of the health checks.
+/// Thresholds of the health checks.
 #[derive(Debug, Clone, Copy)]
 pub struct HealthSettings {
     /// Time between two checks of a daemon.

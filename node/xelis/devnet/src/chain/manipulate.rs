@@ -37,7 +37,7 @@ impl Production {
     }
 }
 
-/// A manipulation that this chain does not allow.
+/// The chain does not allow this manipulation.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ManipulationError {
     /// A produced block violated a consensus rule.
