@@ -45,7 +45,7 @@ async fn doctor_checks_running_and_stopped_nodes() -> Result<()> {
     ensure!(severity(&findings, "settings").is_err(), "{findings:?}");
     let (findings, _) = run_doctor(&pool, &[("RAFTPOOL__SETTINGS__PPLNS_FEE_BPS", "250")])?;
     ensure!(severity(&findings, "settings")? == "warning");
-    pool.node.run_cli(&["payout", "pause"], &["--reason", "a look at the books"])?;
+    pool.node.run_cli(&["payout", "pause"], &["--reason", "an audit"])?;
     let (findings, code) = run_doctor(&pool, &[])?;
     ensure!(severity(&findings, "payouts")? == "warning" && code == Some(1), "{findings:?}");
 

@@ -263,7 +263,7 @@ async fn reading_a_stopped_nodes_ledger_modifies_no_file() -> Result<()> {
     let before = file_metadata(&[&data])?;
     let summary = pool.node.run_cli(&["ledger", "verify"], &[])?;
     ensure_contains(&summary, "every invariant holds")?;
-    let export = pool.directory().join("books.jsonl").display().to_string();
+    let export = pool.directory().join("ledger.jsonl").display().to_string();
     pool.node.run_cli(&["ledger", "export"], &["--output", &export])?;
     ensure!(file_metadata(&[&data])? == before, "{:?}", file_metadata(&[&data])?);
     Ok(())
@@ -329,14 +329,14 @@ async fn root_writes_files_as_the_data_directory_owner() -> Result<()> {
 #[tokio::test(flavor = "multi_thread")]
 async fn failed_export_leaves_the_existing_file_unchanged() -> Result<()> {
     let (pool, ..) = stopped_pool().await?;
-    let export = pool.directory().join("books.csv");
-    fs::write(&export, "the old books")?;
+    let export = pool.directory().join("ledger.csv");
+    fs::write(&export, "an old export")?;
     let file = export.display().to_string();
     let options = ["--output", &file, "--miner", "WRONG"];
     pool.node.cli_error(&["ledger", "export"], &options)?;
     fs::rename(pool.directory().join("data"), pool.directory().join("away"))?;
     pool.node.cli_error(&["ledger", "export"], &["--output", &file])?;
-    ensure!(fs::read_to_string(&export)? == "the old books");
+    ensure!(fs::read_to_string(&export)? == "an old export");
     Ok(())
 }
 

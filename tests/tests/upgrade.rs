@@ -208,7 +208,7 @@ impl MinerPair {
         ensure!(paid.accepted == expected, "refused: {:?}", paid.rejected);
         ensure!(
             unpaid.accepted == 0,
-            "node {}: a share that is not in the books was accepted",
+            "node {}: a share that is not in the ledger was accepted",
             self.node
         );
         // The wording of 0.1.0 and 0.2.0, and that of later versions.

@@ -128,11 +128,11 @@ impl Default for PayoutConfig {
 impl PayoutConfig {
     pub(crate) fn validate(&self) -> Result<(), StartError> {
         let counts = [
-            ("orphan_sightings", self.orphan_observations),
-            ("foreign_sightings", self.foreign_observations),
+            ("orphan_observations", self.orphan_observations),
+            ("foreign_observations", self.foreign_observations),
             ("fee_share_max_percent", self.fee_share_max_percent),
             ("builds_max", self.builds_max),
-            ("refusals_max", self.rejections_max),
+            ("rejections_max", self.rejections_max),
             ("variants_max", self.variants_max),
         ];
         for (field, value) in counts {

@@ -153,14 +153,14 @@ mod tests {
     #[test]
     fn unfinished_write_leaves_no_trace() {
         let directory = tempfile::tempdir().unwrap();
-        let path = directory.path().join("books.csv");
+        let path = directory.path().join("ledger.csv");
         fs::write(&path, "old").unwrap();
         for begin in [AtomicFile::replacing(&path), AtomicFile::replacing(&path)] {
             let mut pending = begin.unwrap();
             pending.write_all(&[b'x'; 100_000]).unwrap();
         }
         assert_eq!(fs::read_to_string(&path).unwrap(), "old");
-        assert_eq!(names(directory.path()), ["books.csv"]);
+        assert_eq!(names(directory.path()), ["ledger.csv"]);
     }
 
     #[test]

@@ -12,6 +12,7 @@ pub(crate) mod disconnect;
 mod drain;
 pub(crate) mod handshake;
 pub(crate) mod listener;
+mod maintenance;
 pub(crate) mod proxy_header;
 mod regulation;
 pub(crate) mod rejection_limiter;
@@ -19,7 +20,6 @@ mod serve;
 mod slot;
 mod start;
 mod tokens;
-mod upkeep;
 
 pub use drain::DrainHandle;
 pub use start::{NodeIdentity, StratumDeps};

@@ -114,7 +114,7 @@ fn options(workers: usize, verifier_threads: usize) -> PoolOptions {
 async fn restart(node: &NodeProcess, variables: &[(&str, &str)]) -> Result<SocketAddr> {
     node.stop().await;
     node.start(variables).await?;
-    wait::until("it serves", DEADLINE, || async { Ok(node.stratum()) }).await
+    wait::until("the node serves", DEADLINE, || async { Ok(node.stratum()) }).await
 }
 
 fn start_workers(nodes: &[SocketAddr], count: usize, hashrate: u64) -> Result<Loadgen> {
@@ -194,12 +194,12 @@ async fn crowd(workers: usize, hashrate: u64, interval_max_ms: &str) -> Result<(
     let pool = Pool::start(options(workers, 0)).await?;
     let longest = ("RAFTPOOL__STRATUM__SHARE_INTERVAL_MAX_MS", interval_max_ms);
     let stratum = restart(&pool.node, &[COST_ONLY, longest]).await?;
-    let api = pool.node.addresses().context("its addresses")?.api;
+    let api = pool.node.addresses().context("the node has no addresses")?.api;
     TestBrowser::register(api, NAME).await?;
     let started = Instant::now();
     let load = start_workers(&[stratum], workers, hashrate)?;
     // Without share interval regulation, the node rejects most workers, so a timeout is expected.
-    let _ = wait::until("all are there", Duration::from_secs(40), || async {
+    let _ = wait::until("all workers are connected", Duration::from_secs(40), || async {
         sleep(Duration::from_millis(500)).await;
         let connected = pool.node.metric("raftpool_stratum_workers").await?;
         Ok((connected >= workers as f64).then_some(()))
@@ -213,7 +213,7 @@ async fn crowd(workers: usize, hashrate: u64, interval_max_ms: &str) -> Result<(
     println!(
         "| work lost, {workers} workers of about {hashrate} H/s, `share_interval_max_ms = \
          {interval_max_ms}` | {percent:.3} % (arrival {arrived_s} s; {state}) |\n\
-         | logins beside that load and a storm of wrong ones | {logins} |"
+         | logins under that load and a flood of failed logins | {logins} |"
     );
     Ok(())
 }

@@ -64,7 +64,7 @@ async fn secrets_and_contacts_never_appear_in_node_output() -> Result<()> {
         secrets.check_absent("the log", log.as_bytes(), "node is listening")?;
         secrets.check_absent("a node's files", &files(member.directory())?, NAME)?;
         let ledger = OfflineLedger::open(&member.data_directory())?.context("no ledger")?;
-        secrets.check_absent("the books", &ledger.read(records)?, NAME)?;
+        secrets.check_absent("the ledger", &ledger.read(records)?, NAME)?;
     }
     let mut backed_up = Vec::new();
     for backup in list_backups(&member.directory().join("backups"))? {

@@ -47,7 +47,7 @@ async fn old_and_new_cli_exports_are_compatible_without_incentives() -> Result<(
     };
     let export = |format| pool.node.run_cli(&["ledger", "export"], &[format]);
     let config = pool.config_file().display().to_string();
-    let file = pool.directory().join("books.jsonl").display().to_string();
+    let file = pool.directory().join("ledger.jsonl").display().to_string();
 
     let table = export("--format=csv")?;
     ensure_contains(&table, "payout_confirmed")?;

@@ -1,4 +1,4 @@
-//! Consent to a new commission payee (promise P13).
+//! Consent to a new commission payee (guarantee P13).
 //!
 //! From `ACCESS_VERSION` on, an account that has had a payee only proposes another one. The wallet of
 //! the previous payee must sign for it, or an operator must confirm it on the admin socket. A payee that

@@ -62,7 +62,7 @@ async fn readiness_conditions_depend_on_purpose() -> anyhow::Result<()> {
     assert_eq!(probes.ready().await?, [503, 200, 200], "an old template");
     set(&info.template_fresh, "template_fresh", true);
     set(&info.caught_up, "caught_up", false);
-    assert_eq!(probes.ready().await?, [503, 503, 200], "books that lag");
+    assert_eq!(probes.ready().await?, [503, 503, 200], "a lagging ledger");
     set(&info.caught_up, "caught_up", true);
     let leader = |leader_id| Leadership { node_id: 1, term: 2, leader_id };
     cluster.set_leadership(leader(Some(2)));

@@ -371,7 +371,7 @@ fn assert_paid_once(fixture: &PayoutFixture, hashes: &[Hash], new: &Leader) {
     fixture.check_ledger();
     let state = fixture.ledger.state();
     let violations = raftpool_ledger::verify(&state).expect("the state is readable");
-    assert_eq!(violations, [], "the books");
+    assert_eq!(violations, [], "the ledger");
     let paused = fixture.view(|view| view.payouts_paused());
     assert_eq!(paused, None, "nobody had to be asked");
     assert_eq!((new.driver.alarms(), new.settler.alarms()), (vec![], vec![]));

@@ -369,7 +369,7 @@ impl PayoutFixture {
                 + miner.paid_atomic
                 + miner.network_fees_atomic;
             let (address, debt) = (&miner.address, miner.debt_atomic);
-            assert_eq!(miner.earned_atomic + debt, accounted, "books of {address}");
+            assert_eq!(miner.earned_atomic + debt, accounted, "accounts of {address}");
             assert!(debt <= debt_max(address), "{address} was overpaid");
         }
         let chain = self.chain.lock();

@@ -1,4 +1,4 @@
-//! No payee delays another's payout while several payouts are open (promise P9).
+//! No payee delays another's payout while several payouts are open (guarantee P9).
 
 use std::collections::BTreeMap;
 use std::time::Duration;

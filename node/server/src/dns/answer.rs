@@ -160,7 +160,7 @@ mod tests {
     #[test]
     fn corrupt_queries_get_a_bounded_response_or_none() {
         let mut random = StdRng::seed_from_u64(raftpool_testkit::seed(7));
-        let (zone, roster, valid) = (zone(), member_list(60), request());
+        let (zone, members, valid) = (zone(), member_list(60), request());
         for _ in 0..20_000 {
             let mut bytes = valid.clone();
             for _ in 0..random.random_range(1..6) {
@@ -168,7 +168,7 @@ mod tests {
                 bytes[index] = random.random();
             }
             bytes.truncate(random.random_range(0..=bytes.len() + 8).min(bytes.len()));
-            if let Some(reply) = answer(&bytes, &zone, &roster, QueryMode::Udp) {
+            if let Some(reply) = answer(&bytes, &zone, &members, QueryMode::Udp) {
                 assert!(reply.len() <= usize::from(UDP_BYTES_MAX), "{bytes:?}");
                 assert_eq!(reply[..2], bytes[..2], "{bytes:?}");
             }

@@ -367,15 +367,15 @@ mod tests {
             is_ready: id == 2,
             connections: 0,
         };
-        let reply = |text: &str, roster: &Members| {
+        let reply = |text: &str, members: &Members| {
             let name = Name::from_ascii(text).unwrap();
-            zone().reply(&name, RecordType::A, DNSClass::IN, roster)
+            zone().reply(&name, RecordType::A, DNSClass::IN, members)
         };
         let coins = BTreeMap::from([("other".to_owned(), vec![host(1), host(2)])]);
         let answers = reply("Other.pool.example.", &member_list().with_coins(coins)).answers;
         let addresses: Vec<_> = answers.iter().map(|it| it.data.to_string()).collect();
         assert_eq!(addresses, ["192.0.2.2"]);
-        let code = |roster: &Members| reply("xelis.pool.example.", roster).code;
+        let code = |members: &Members| reply("xelis.pool.example.", members).code;
         assert_eq!(code(&member_list()), ResponseCode::NXDomain);
         assert_eq!(code(&Members::default()), ResponseCode::ServFail);
     }

@@ -258,13 +258,13 @@ mod tests {
 
     #[test]
     fn rejections_are_summed_over_ip_addresses() {
-        let newcomers = tracker();
+        let workers = tracker();
         let reason = RejectReason::LowDifficulty;
-        newcomers.note_reject(key(1, "xet:a", "rig"), reason, "too low", 10);
-        newcomers.note_reject(key(1, "xet:a", "rig"), RejectReason::Stale, "old", 20);
-        newcomers.note_reject(key(2, "xet:a", "rig"), reason, "too low, again", 30);
-        newcomers.note_reject(key(2, "xet:b", "rig"), reason, "too low", 40);
-        let found = newcomers.of("xet:a");
+        workers.note_reject(key(1, "xet:a", "rig"), reason, "too low", 10);
+        workers.note_reject(key(1, "xet:a", "rig"), RejectReason::Stale, "old", 20);
+        workers.note_reject(key(2, "xet:a", "rig"), reason, "too low, again", 30);
+        workers.note_reject(key(2, "xet:b", "rig"), reason, "too low", 40);
+        let found = workers.of("xet:a");
         let expected = WorkerRejections {
             worker: "rig".into(),
             first_at_ms: 10,
@@ -275,28 +275,28 @@ mod tests {
         };
         assert_eq!(found, [expected]);
 
-        let taken = newcomers.take(key(1, "xet:a", "rig"));
+        let taken = workers.take(key(1, "xet:a", "rig"));
         assert_eq!(taken, BTreeMap::from([(reason, 1), (RejectReason::Stale, 1)]));
-        assert!(newcomers.take(key(1, "xet:a", "rig")).is_empty());
-        assert_eq!(newcomers.gauge.get(), 2);
-        newcomers.prune(30 + RETENTION_MS);
-        assert_eq!(newcomers.of("xet:a"), []);
-        assert_eq!(newcomers.of("xet:b").len(), 1);
-        newcomers.prune(40 + RETENTION_MS);
-        let table = newcomers.table.lock();
+        assert!(workers.take(key(1, "xet:a", "rig")).is_empty());
+        assert_eq!(workers.gauge.get(), 2);
+        workers.prune(30 + RETENTION_MS);
+        assert_eq!(workers.of("xet:a"), []);
+        assert_eq!(workers.of("xet:b").len(), 1);
+        workers.prune(40 + RETENTION_MS);
+        let table = workers.table.lock();
         assert!(table.sources.is_empty() && table.by_use.is_empty());
     }
 
     #[test]
     fn name_flood_evicts_only_entries_of_its_own_ip_address() {
-        let newcomers = tracker();
+        let workers = tracker();
         let reason = RejectReason::Malformed;
-        newcomers.note_reject(key(1, "xet:a", "honest"), reason, "", 0);
+        workers.note_reject(key(1, "xet:a", "honest"), reason, "", 0);
         for number in 0..10_000 {
             let name = format!("evil-{number}");
-            newcomers.note_reject(key(2, "xet:a", &name), reason, "", number);
+            workers.note_reject(key(2, "xet:a", &name), reason, "", number);
         }
-        let names: Vec<_> = newcomers.of("xet:a");
+        let names: Vec<_> = workers.of("xet:a");
         assert_eq!(names.len(), WORKERS_MAX + 1);
         assert!(names.iter().any(|one| one.worker == "honest"));
         assert!(names.iter().any(|one| one.worker == "evil-9999"));
@@ -304,18 +304,18 @@ mod tests {
 
     #[test]
     fn least_recently_used_ip_address_is_evicted() {
-        let newcomers = tracker();
+        let workers = tracker();
         let reason = RejectReason::Malformed;
         let bound = u32::try_from(SOURCES_MAX).unwrap();
         for host in 0..bound {
-            newcomers.note_reject(key(host, "xet:a", &host.to_string()), reason, "", 0);
+            workers.note_reject(key(host, "xet:a", &host.to_string()), reason, "", 0);
         }
-        newcomers.note_reject(key(0, "xet:a", "0"), reason, "", 0);
-        newcomers.note_reject(key(bound, "xet:a", "last"), reason, "", 0);
-        let found = newcomers.of("xet:a");
+        workers.note_reject(key(0, "xet:a", "0"), reason, "", 0);
+        workers.note_reject(key(bound, "xet:a", "last"), reason, "", 0);
+        let found = workers.of("xet:a");
         assert_eq!(found.len(), SOURCES_MAX);
         let has = |name: &str| found.iter().any(|one| one.worker == name);
         assert!(has("0") && has("last") && !has("1") && has("2"));
-        assert_eq!(newcomers.gauge.get(), i64::from(bound));
+        assert_eq!(workers.gauge.get(), i64::from(bound));
     }
 }

@@ -21,7 +21,7 @@ use super::handshake::Port;
 use super::listener::Listener;
 use super::regulation::Regulation;
 use super::rejection_limiter::RejectionLimiter;
-use super::{StratumServer, tokens, upkeep};
+use super::{StratumServer, maintenance, tokens};
 use crate::abuse::ban_proposer::BanProposer;
 use crate::abuse::bans::Bans;
 use crate::abuse::blocked_addresses::BlockedAddresses;
@@ -112,13 +112,13 @@ impl StratumServer {
             tracing::info!(%address, speaks = ?protocol, ?encryption, "listening for miners");
             connections.spawn(acceptors[index].clone().run(listener));
         }
-        connections.spawn(upkeep::prune_idle(shared.clone(), drain.clone()));
+        connections.spawn(maintenance::prune_idle(shared.clone(), drain.clone()));
         connections.spawn(Regulation::new(shared.clone(), &config).run(drain.clone()));
         connections.spawn(tokens::watch(shared.clone(), drain.clone()));
         connections.spawn(ban_proposer.run(drain.clone()));
         let certificate = config.certificate.map(|certificate| {
             let metrics = shared.metrics.clone();
-            tokio::spawn(upkeep::watch_certificate(certificate, metrics))
+            tokio::spawn(maintenance::watch_certificate(certificate, metrics))
         });
         Ok(Self {
             shared,

@@ -36,11 +36,11 @@ pub const PAYOUT_STEPS: [&str; 14] = [
 ];
 
 /// Kills the leader, or cuts it off, in the instant in which it reaches `step`. Returns `false`
-/// without awaiting `duration` if it does not get there within `patience`.
+/// without awaiting `duration` if it does not get there within `wait_max`.
 pub async fn interrupt_payout(
     world: &Arc<World>,
     fault: Fault,
-    (step, patience): (&'static str, Duration),
+    (step, wait_max): (&'static str, Duration),
     duration: impl Future<Output = ()>,
 ) -> anyhow::Result<bool> {
     let (sprung, victim) = oneshot::channel();
@@ -58,7 +58,7 @@ pub async fn interrupt_payout(
         let _ = sprung.send((leader, partition));
     };
     *world.trap.lock() = Some(Trap { step, action: Box::new(action) });
-    let Ok(Ok((leader, _partition))) = timeout(patience, victim).await else {
+    let Ok(Ok((leader, _partition))) = timeout(wait_max, victim).await else {
         world.trap.lock().take_if(|trap| trap.step == step);
         note(format_args!("the leader has not reached {step}"));
         return Ok(false);
