@@ -3,12 +3,10 @@
 //! Membership can change while other tasks use the cluster, so all methods take shared references.
 //! Call [`ClusterPool::members`] each time instead of caching its result.
 
-mod clock;
 mod commands;
-mod crash;
+mod faults;
 mod in_process;
 mod member;
-mod strays;
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -28,7 +26,7 @@ use crate::proxy::Links;
 use crate::wait;
 
 pub use commands::Health;
-pub use member::{Member, copy_all, free_address};
+pub use member::Member;
 
 /// Maximum time for a cluster to become healthy after all faults have ended.
 pub const HEALING_DEADLINE: Duration = Duration::from_secs(90);
@@ -83,6 +81,13 @@ impl Default for ClusterOptions {
             program: None,
             is_plain: false,
         }
+    }
+}
+
+impl ClusterOptions {
+    /// Returns the default options without proxies and fault injection.
+    pub fn plain() -> Self {
+        Self { is_plain: true, ..Self::default() }
     }
 }
 
@@ -149,9 +154,9 @@ impl ClusterPool {
         }
         self.wait_healthy(HEALING_DEADLINE).await?;
         let initial_members = &initial_members;
-        wait::until("every node serves miners", DEADLINE, || async move {
+        wait::until_true("every node serves miners", || async move {
             let mut all = initial_members.iter();
-            Ok(all.all(|member| member.process.stratum().is_some()).then_some(()))
+            Ok(all.all(|member| member.process.stratum().is_some()))
         })
         .await
     }

@@ -2,38 +2,38 @@
 //! file conventions.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
+use cargo_metadata::DependencyKind::Development;
 use cargo_metadata::{DependencyKind, Metadata, MetadataCommand, PackageId};
+use raftpool_tests::files::{files_under, repository};
 
-/// Allowed dependencies of each crate (ARCHITECTURE, components). The node and the tests may use
-/// any crate.
+/// Allowed dependencies of each crate (ARCHITECTURE, components). The node and the tests,
+/// including those of each crate, may use any crate. Every crate may use `raftpool-base`.
 const ALLOWED: &[(&str, &[&str])] = &[
     ("raftpool-proto", &[]),
     ("raftpool-ledger", &["raftpool-proto"]),
     ("raftpool-store", &["raftpool-proto", "raftpool-ledger"]),
     ("raftpool-raft", &["raftpool-proto", "raftpool-ledger", "raftpool-store"]),
     ("raftpool-pow", &[]),
-    ("raftpool-chain", &["raftpool-pow"]),
-    ("raftpool-monero-chain", &["raftpool-coin", "raftpool-ledger"]),
+    ("raftpool-chain", &["raftpool-net", "raftpool-pow"]),
+    ("raftpool-monero-chain", &["raftpool-net", "raftpool-coin", "raftpool-ledger"]),
     ("raftpool-devnet", &["raftpool-chain", "raftpool-pow"]),
     ("raftpool-coin", &["raftpool-ledger"]),
-    ("raftpool-stratum", &["raftpool-ledger", "raftpool-coin"]),
+    (
+        "raftpool-stratum",
+        &["raftpool-config", "raftpool-leader", "raftpool-net", "raftpool-ledger", "raftpool-coin"],
+    ),
     (
         "raftpool-xelis-mining",
         &["raftpool-ledger", "raftpool-coin", "raftpool-stratum", "raftpool-chain", "raftpool-pow"],
     ),
-    ("raftpool-payout", &["raftpool-ledger", "raftpool-coin"]),
     (
-        "raftpool-xelis-payout",
-        // The payout service is only used in tests.
-        &["raftpool-ledger", "raftpool-coin", "raftpool-chain", "raftpool-payout"],
+        "raftpool-payout",
+        &["raftpool-config", "raftpool-leader", "raftpool-ledger", "raftpool-coin"],
     ),
-    (
-        "raftpool-monero-payout",
-        // The payout service is only used in tests.
-        &["raftpool-ledger", "raftpool-coin", "raftpool-monero-chain", "raftpool-payout"],
-    ),
+    ("raftpool-xelis-payout", &["raftpool-ledger", "raftpool-coin", "raftpool-chain"]),
+    ("raftpool-monero-payout", &["raftpool-ledger", "raftpool-coin", "raftpool-monero-chain"]),
     ("raftpool-randomx", &[]),
     (
         "raftpool-monero-mining",
@@ -45,21 +45,95 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "raftpool-randomx",
         ],
     ),
+    ("raftpool-base", &[]),
+    ("raftpool-leader", &["raftpool-ledger"]),
+    ("raftpool-net", &[]),
     ("raftpool-secrets", &[]),
-    ("raftpool-storage", &[]),
-    ("raftpool-archive", &["raftpool-proto", "raftpool-ledger", "raftpool-storage"]),
-    ("raftpool-notify", &["raftpool-ledger", "raftpool-secrets"]),
+    ("raftpool-storage", &["raftpool-net"]),
+    (
+        "raftpool-archive",
+        &["raftpool-leader", "raftpool-proto", "raftpool-ledger", "raftpool-storage"],
+    ),
+    (
+        "raftpool-notify",
+        &["raftpool-leader", "raftpool-net", "raftpool-ledger", "raftpool-secrets"],
+    ),
     (
         "raftpool-gateway",
-        // The notify crate is only used for its HTTP client.
-        &["raftpool-ledger", "raftpool-secrets", "raftpool-notify"],
+        &["raftpool-leader", "raftpool-net", "raftpool-ledger", "raftpool-secrets"],
     ),
-    ("raftpool-api", &["raftpool-ledger", "raftpool-secrets"]),
-    ("raftpool-miner", &["raftpool-chain", "raftpool-pow"]),
-    ("raftpool", &["raftpool-node"]),
+    (
+        "raftpool-api",
+        &[
+            "raftpool-config",
+            "raftpool-net",
+            "raftpool-ledger",
+            "raftpool-payout",
+            "raftpool-secrets",
+        ],
+    ),
+    ("raftpool-miner", &["raftpool-net", "raftpool-chain", "raftpool-pow"]),
+    ("raftpool-config", &["raftpool-ledger"]),
+    (
+        "raftpool-adapter",
+        &[
+            "raftpool-api",
+            "raftpool-coin",
+            "raftpool-config",
+            "raftpool-ledger",
+            "raftpool-payout",
+            "raftpool-proto",
+            "raftpool-raft",
+            "raftpool-stratum",
+        ],
+    ),
+    (
+        "raftpool-xelis-pool",
+        &[
+            "raftpool-adapter",
+            "raftpool-api",
+            "raftpool-coin",
+            "raftpool-config",
+            "raftpool-ledger",
+            "raftpool-payout",
+            "raftpool-proto",
+            "raftpool-stratum",
+            "raftpool-chain",
+            "raftpool-pow",
+            "raftpool-xelis-mining",
+            "raftpool-xelis-payout",
+        ],
+    ),
+    (
+        "raftpool-monero-pool",
+        &[
+            "raftpool-adapter",
+            "raftpool-api",
+            "raftpool-coin",
+            "raftpool-config",
+            "raftpool-ledger",
+            "raftpool-payout",
+            "raftpool-proto",
+            "raftpool-stratum",
+            "raftpool-monero-chain",
+            "raftpool-monero-mining",
+            "raftpool-monero-payout",
+            "raftpool-randomx",
+        ],
+    ),
+    ("raftpool", &["raftpool-cli", "raftpool-node"]),
 ];
 
-const MAY_USE_ALL: &[&str] = &["raftpool-node", "raftpool-tests", "raftpool-sim"];
+const MAY_USE_ALL: &[&str] = &[
+    "raftpool-node",
+    "raftpool-client",
+    "raftpool-demo",
+    "raftpool-cli",
+    "raftpool-testkit",
+    "raftpool-xelis-testkit",
+    "raftpool-tests",
+    "raftpool-sim",
+];
 
 /// Libraries that a crate must not depend on, even transitively, because they would add I/O or slow
 /// down its build.
@@ -71,16 +145,15 @@ const UNREACHABLE: &[(&str, &[&str])] = &[
     ("raftpool-payout", &["rocksdb", "openraft"]),
     ("raftpool-api", &["rocksdb", "openraft"]),
     ("raftpool-pow", &["tokio"]),
+    ("raftpool-testkit", &["rocksdb", "openraft", "raftpool-coin"]),
+    ("raftpool", &["raftpool-testkit"]),
+    ("raftpool-sim", &["raftpool-cli", "raftpool-client", "raftpool-demo"]),
     ("raftpool-randomx", &["tokio"]),
 ];
 
-fn root() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("tests lie in the root").to_owned()
-}
-
 fn metadata() -> Metadata {
     MetadataCommand::new()
-        .manifest_path(root().join("Cargo.toml"))
+        .manifest_path(repository().join("Cargo.toml"))
         .other_options(vec!["--locked".into(), "--offline".into()])
         .exec()
         .expect("cargo metadata")
@@ -108,9 +181,9 @@ fn crates_depend_only_along_the_allowed_edges() {
         else {
             continue;
         };
-        for dependency in &package.dependencies {
-            if workspace.contains(&dependency.name) && !allowed.contains(&dependency.name.as_str())
-            {
+        for dependency in package.dependencies.iter().filter(|it| it.kind != Development) {
+            let name = dependency.name.as_str();
+            if workspace.contains(name) && name != "raftpool-base" && !allowed.contains(&name) {
                 violations.push(format!("{} -> {}", package.name, dependency.name));
             }
         }
@@ -188,7 +261,7 @@ fn each_crate_has_one_integration_test_binary_that_includes_every_file() {
             let directory = main.parent().expect("a directory");
             for entry in directory.read_dir_utf8().expect("list a directory") {
                 let path = entry.expect("an entry").into_path();
-                let is_module = path.extension() == Some("rs") || path.join("mod.rs").exists();
+                let is_module = path.extension() == Some("rs");
                 let line = format!("mod {};", path.file_stem().expect("a name"));
                 if is_module && path != **main && !declared.contains(&line) {
                     violations.push(format!("{main} lacks `{line}`"));
@@ -204,8 +277,8 @@ fn source_files_follow_conventions() {
     let mut violations = Vec::new();
     for file in source_files() {
         let text = std::fs::read_to_string(&file).expect("read a source file");
-        let name = file.strip_prefix(root()).expect("inside the root").display().to_string();
-        let is_test = name.contains("/tests") || is_tool(&name);
+        let name = file.strip_prefix(repository()).expect("inside the root").display().to_string();
+        let is_test = name.contains("/tests") || name.contains("/testkit/") || is_tool(&name);
         let code = text.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default();
         let lines = code.lines().count();
         if !is_test && lines > 500 {
@@ -251,19 +324,7 @@ fn is_tool(name: &str) -> bool {
 }
 
 fn source_files() -> Vec<PathBuf> {
-    let mut files = Vec::new();
-    let mut pending: Vec<PathBuf> =
-        ["proto", "cluster", "node", "tests"].iter().map(|name| root().join(name)).collect();
-    while let Some(directory) = pending.pop() {
-        for entry in std::fs::read_dir(directory).expect("list a directory") {
-            let path = entry.expect("an entry").path();
-            if path.is_dir() {
-                pending.push(path);
-            } else if path.extension().is_some_and(|extension| extension == "rs") {
-                files.push(path);
-            }
-        }
-    }
-    files.sort();
-    files
+    let list = |name| files_under(&repository().join(name), |_| false).expect("list a directory");
+    let files = ["proto", "cluster", "node", "tests"].into_iter().flat_map(list);
+    files.filter(|path| path.extension().is_some_and(|extension| extension == "rs")).collect()
 }

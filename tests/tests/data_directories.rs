@@ -14,13 +14,14 @@ use std::process::Command;
 use anyhow::{Context, Result, ensure};
 use raftpool_ledger::COMMAND_VERSION;
 use raftpool_store::FORMAT_VERSION;
+use raftpool_testkit::is_updating;
 use raftpool_tests::account::{PASSWORD, TestBrowser};
 use raftpool_tests::command::{ensure_contains, run, run_cli};
 use raftpool_tests::configuration;
 use raftpool_tests::devnet::SimulatedNetwork;
 use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::node::NodeProcess;
-use raftpool_tests::processes::{DEADLINE, MINERS, PoolOptions};
+use raftpool_tests::processes::{MINERS, PoolOptions};
 use raftpool_tests::upgrade::Release;
 use raftpool_tests::wait;
 use serde_json::Value;
@@ -114,7 +115,7 @@ async fn extract(
 /// Starts the node and returns its stratum address.
 async fn serve(node: &NodeProcess) -> Result<SocketAddr> {
     node.start(&[]).await?;
-    wait::until("miners are served", DEADLINE, || async { Ok(node.stratum()) }).await
+    node.wait_for_stratum().await
 }
 
 fn latest_backup(directory: &Path) -> Result<String> {
@@ -139,8 +140,7 @@ async fn every_supported_version_has_a_small_recording() -> Result<()> {
     ensure!(is_current, "a released format is missing");
     let previous = format!("release-{}", Release::Previous.version());
     ensure!(newest.name == previous, "{previous} is missing");
-    if std::env::var_os("UPDATE_EXPECT").is_some() && !recording_path(&previous, "tar.gz").exists()
-    {
+    if is_updating() && !recording_path(&previous, "tar.gz").exists() {
         record::record(&previous).await?;
     }
     for Recording { name, .. } in RECORDED {
@@ -178,14 +178,14 @@ async fn wait_until_settled(node: &NodeProcess, contents: Contents) -> Result<Va
         ],
     };
     let config = node.config_file().display().to_string();
-    wait::until("the node has no other findings", DEADLINE, || async {
+    wait::until_ok("the node has no other findings", || async {
         let output = run(&["cluster", "status", &config, "--output=json"])?;
         let status: Value = serde_json::from_slice(&output.stdout)?;
         let mut findings = status["findings"].as_array().into_iter().flatten();
         let is_expected = findings.all(|it| expected.iter().any(|key| it["key"] == *key));
         let is_settled = output.status.success() || (!expected.is_empty() && is_expected);
         ensure!(is_settled, "{status}");
-        Ok(Some(status))
+        Ok(status)
     })
     .await
 }
@@ -207,8 +207,7 @@ async fn every_recorded_ledger_opens_and_accepts_new_shares() -> Result<()> {
         ensure!(has_history, "{totals}");
         let history = oldest_history_rows(&node).await?;
         let mut miner = ScriptedMiner::connect(stratum, MINERS[1], "late", "x").await?;
-        miner.submit_fresh(3).await?;
-        miner.read_responses().await?;
+        miner.submit_and_wait(3).await?;
         ensure!(miner.accepted == 3, "{:?}", miner.rejected);
         let status = wait_until_settled(&node, contents).await?;
         let finalized = recording.finalized_version;
@@ -221,7 +220,7 @@ async fn every_recorded_ledger_opens_and_accepts_new_shares() -> Result<()> {
             ensure_contains(&archive, "no history has been archived")?;
         }
         node.run_cli(&["ledger", "verify"], &["--full"])?;
-        ensure!(node.stop().await, "the node ended badly");
+        ensure!(node.stop().await, "the node did not stop cleanly");
         node.verify_ledger()?;
     }
     Ok(())

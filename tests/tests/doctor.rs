@@ -5,7 +5,7 @@ use std::os::unix::net::UnixDatagram;
 use std::process::Command;
 
 use anyhow::{Context, Result, ensure};
-use raftpool_tests::cluster::free_address;
+use raftpool_testkit::free_address;
 use raftpool_tests::command::{ensure_contains, run};
 use raftpool_tests::processes::{DEADLINE, Pool, executable};
 use raftpool_tests::scenario::hashing_options;
@@ -45,7 +45,7 @@ async fn doctor_checks_running_and_stopped_nodes() -> Result<()> {
     ensure!(severity(&findings, "settings").is_err(), "{findings:?}");
     let (findings, _) = run_doctor(&pool, &[("RAFTPOOL__SETTINGS__PPLNS_FEE_BPS", "250")])?;
     ensure!(severity(&findings, "settings")? == "warning");
-    pool.node.run_cli(&["payout", "pause"], &["--reason", "a look at the books"])?;
+    pool.node.run_cli(&["payout", "pause"], &["--reason", "an audit"])?;
     let (findings, code) = run_doctor(&pool, &[])?;
     ensure!(severity(&findings, "payouts")? == "warning" && code == Some(1), "{findings:?}");
 
@@ -86,7 +86,7 @@ async fn fatal_problems_are_listed_first_with_advice() -> Result<()> {
     pool.stop_node().await;
     let taken = TcpListener::bind("127.0.0.1:0")?;
     let taken = format!("\"{}\"", taken.local_addr()?);
-    let unreachable = format!("[\"http://{}\"]", free_address()?);
+    let unreachable = format!("[\"http://{}\"]", free_address());
     let cases = [
         ("RAFTPOOL__API__LISTEN", taken.as_str(), "api.listen"),
         ("RAFTPOOL__DAEMON__URLS", unreachable.as_str(), "daemon"),

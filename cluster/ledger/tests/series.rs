@@ -2,20 +2,22 @@
 
 use std::collections::BTreeMap;
 
+use raftpool_base::time::DAY_MS;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{CreditShares, RejectCount, WorkerReport};
 use raftpool_ledger::series::Step;
-use raftpool_ledger::state::{MemoryState, Overlay};
-use raftpool_ledger::testing::{change_settings, credit_shares, sample_settings, sample_share};
+use raftpool_ledger::state::MemoryState;
+use raftpool_ledger::testing::{
+    apply_entry, change_settings, credit_shares, sample_settings, sample_share,
+};
 use raftpool_ledger::view::{LedgerView, SPANS_MAX, SeriesQuery, Span};
-use raftpool_ledger::{EntryContext, apply, compose, verify};
+use raftpool_ledger::{EntryContext, compose, verify};
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
 
 const START_MS: u64 = 1_700_000_000_000;
 const MINERS: [&str; 2] = ["a", "b"];
 const WORKERS: [&str; 3] = ["", "w", "x"];
-const DAY_MS: u64 = 86_400_000;
 
 /// The work or rejects that one command recorded for one worker.
 struct Recorded {
@@ -47,11 +49,8 @@ impl Pool {
 
     fn apply(&mut self, body: Body) {
         self.index += 1;
-        let mut overlay = Overlay::new(&self.state);
         let entry = EntryContext { index: self.index, term: 1 };
-        apply(&mut overlay, entry, &compose("test", self.time_ms, body)).unwrap();
-        let changes = overlay.into_changes();
-        self.state.commit(changes);
+        apply_entry(&mut self.state, entry, &compose("test", self.time_ms, body)).unwrap();
     }
 
     fn work(&mut self, miner: &'static str, worker: &'static str, difficulty: u64) {
@@ -143,11 +142,7 @@ fn pause_ms(random: &mut StdRng) -> u64 {
 
 #[test]
 fn every_span_equals_the_sum_of_its_recorded_work() {
-    let seed = match std::env::var("RAFTPOOL_TEST_SEED") {
-        Ok(text) => text.parse().unwrap(),
-        Err(_) => 7,
-    };
-    println!("seed {seed}");
+    let seed = raftpool_testkit::seed(7);
     let mut random = StdRng::seed_from_u64(seed);
     for _ in 0..20 {
         let mut pool = Pool::new();

@@ -12,13 +12,13 @@ use std::collections::BTreeMap;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Account, PublishNetworkSample, Scheme, Settings, Share};
 use raftpool_ledger::reserve::ReserveLevel;
-use raftpool_ledger::state::{MemoryState, Overlay};
+use raftpool_ledger::state::MemoryState;
 use raftpool_ledger::testing::{
-    change_settings, credit_shares, move_funds, record_block, sample_settings, sample_share,
-    settle_block,
+    apply_entry, change_settings, credit_shares, move_funds, record_block, sample_settings,
+    sample_share, settle_block,
 };
 use raftpool_ledger::view::LedgerView;
-use raftpool_ledger::{EntryContext, apply, compose, verify};
+use raftpool_ledger::{EntryContext, compose, verify};
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
 
@@ -61,10 +61,7 @@ impl Pool {
     fn apply(&mut self, body: Body) {
         self.index += 1;
         let entry = EntryContext { index: self.index, term: 1 };
-        let mut overlay = Overlay::new(&self.state);
-        apply(&mut overlay, entry, &compose("test", 1_000, body)).unwrap();
-        let changes = overlay.into_changes();
-        self.state.commit(changes);
+        apply_entry(&mut self.state, entry, &compose("test", 1_000, body)).unwrap();
     }
 
     /// Submits one share, which solves a block with probability `difficulty / network`. A found
@@ -109,12 +106,6 @@ fn mean(samples: &[f64]) -> (f64, f64) {
     (mean, (squares / (count - 1.0) / count).sqrt())
 }
 
-fn seed() -> u64 {
-    let seed = std::env::var("RAFTPOOL_TEST_SEED").map_or(7, |text| text.parse().unwrap());
-    println!("seed {seed}");
-    seed
-}
-
 /// Returns a network sample of 1,000 blocks, each with fees of `FEES`.
 fn fee_sample() -> Body {
     Body::PublishNetworkSample(PublishNetworkSample {
@@ -137,7 +128,7 @@ fn all_schemes() -> Settings {
 /// does not pay out.
 #[test]
 fn every_scheme_pays_the_expected_value_minus_its_fee() {
-    let seed = seed();
+    let seed = raftpool_testkit::seed(7);
     let schemes = [
         ("pplns", Scheme::Pplns, 1.125 * 0.99),
         ("solo", Scheme::Solo, 1.125 * 0.995),
@@ -176,7 +167,7 @@ fn every_scheme_pays_the_expected_value_minus_its_fee() {
 /// not hop. The network difficulty and the pool's hashrate vary throughout.
 #[test]
 fn hopping_gains_under_proportional_rewards_but_not_under_pplns() {
-    let seed = seed();
+    let seed = raftpool_testkit::seed(7);
     let (mut gain, mut gain_by_rounds) = (Vec::new(), Vec::new());
     for run in 0..30 {
         let mut pool = Pool::new(Settings { pplns_fee_bps: 0, ..sample_settings() }, seed + run);
@@ -229,7 +220,7 @@ fn reserve_ruin_rate_matches_the_formula() {
     /// A share's fraction of a block. `PAID` is the payment for it.
     const PART: f64 = 0.25;
     const PAID: f64 = PART * 0.9;
-    let seed = seed();
+    let seed = raftpool_testkit::seed(7);
     let settings = Settings {
         pps_fee_bps: 1_000,
         pps_offered: true,

@@ -2,47 +2,21 @@
 //!
 //! The file system controls access: the socket belongs to the node's user and has mode 0600, and
 //! connections from any other user except root are closed. Every operator change that involves
-//! money is a ledger command with an author and a reason. The [panel](crate::panel) serves some of
-//! the same handlers. Membership changes are written to the log by Raft.
+//! money is a ledger command with an author and a reason. Membership changes are written to the log
+//! by Raft. Start reading at `endpoints`, the table that the [panel](crate::panel) shares.
 //!
 //! The author is supplied by the client and is not verified. The peer's user ID, which cannot be
 //! forged, is logged next to it.
 
-mod backups;
-mod bans;
-mod body;
-mod branding;
-mod changes;
-mod credited;
-mod distribution;
-mod drain;
-mod finance;
-mod forecast;
-mod funds;
-mod gateways;
-mod import;
-mod impose;
-pub(crate) mod invitations;
-mod ledger;
-mod members;
-mod miners;
-pub(crate) mod overview;
-mod payouts;
-mod price;
-mod reconcile;
-mod reseal;
-mod review;
+pub(crate) mod access;
+pub(crate) mod body;
+pub(crate) mod changes;
+pub(crate) mod endpoints;
+pub(crate) mod readers;
 mod routes;
-mod sales;
-mod sales_export;
-mod settings;
 mod socket;
-mod strays;
-mod tokens;
-mod users;
-mod verify;
-mod wallet;
-mod workers;
+pub mod source;
+pub mod types;
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -54,14 +28,14 @@ use tokio::sync::watch;
 use tokio::task::{JoinHandle, JoinSet};
 
 use crate::coins::by_coin;
-use crate::server::serving::{ConnectionTimeouts, drain_connections, serve};
+use crate::http::server::serving::{ConnectionTimeouts, drain_connections, serve};
 use socket::Socket;
 
+pub use crate::ledger::verify::Verifier;
 pub(crate) use changes::{Admin, Peer};
 pub use changes::{AdminCoinDeps, AdminDeps};
-pub(crate) use routes::{BODY_BYTES_MAX, method_not_allowed, resources};
+pub(crate) use routes::{BODY_BYTES_MAX, method_not_allowed};
 pub use socket::AdminError;
-pub use verify::Verifier;
 
 /// Maximum number of open connections.
 const CONNECTIONS_MAX: usize = 32;

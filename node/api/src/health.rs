@@ -14,10 +14,10 @@ use axum::extract::State;
 use axum::http::{StatusCode, Uri};
 use axum::response::{IntoResponse, Response};
 
-use crate::dto::node::{ConditionState, Readiness};
-use crate::node_info::Condition;
-use crate::parameters::RawParams;
-use crate::problem::Problem;
+use crate::cluster::node_info::Condition;
+use crate::cluster::node_types::Readiness;
+use crate::http::parameters::RawParams;
+use crate::http::problem::Problem;
 
 pub(crate) use checks::Checks;
 pub use server::{HealthCoinDeps, HealthDeps, HealthError, HealthServer};
@@ -50,7 +50,7 @@ fn respond_livez(checks: &Arc<Checks>, uri: &Uri) -> Result<Response, Problem> {
         return Ok(verbose_response("livez", &[liveness]));
     }
     let status = status_of(liveness.met);
-    Ok((status, Json(ConditionState::from(liveness))).into_response())
+    Ok((status, Json(liveness)).into_response())
 }
 
 /// `GET /readyz` on the private listener.

@@ -1,5 +1,5 @@
 //! The HTTP server: the REST API under `/api/v1`, an event stream, metrics, health checks and the
-//! dashboard's files. Start reading at [`server`].
+//! dashboard's files. Start reading at `endpoints`, the table of the public API.
 //!
 //! Operators use [`admin`], on a Unix domain socket, and the [`panel`]. The crate accesses the
 //! cluster only through the [`raftpool_ledger::Cluster`] handle. The state of the running process
@@ -7,28 +7,29 @@
 //!
 //! # Requests
 //!
+//! Each subject, such as `blocks`, `miners` or `payouts`, has one folder with its types, its ledger
+//! reads (`readers`) and its handlers (`public` and `admin`).
+//!
 //! | Module | Contents |
 //! |---|---|
-//! | [`dto`] | The response types. An enumerated value that only a newer node knows is preserved (`dto::open_enum`) |
-//! | `readers`, `reading` | Build responses from the ledger, in a single read per request |
-//! | `parameters` | The request parameters |
-//! | `routes`, [`admin`], `router` | The handlers, and the mapping from paths to handlers |
-//! | [`paths`] | The endpoints that the CLI uses, with their request and response types |
-//! | `guard`, `owners` | The checks common to all requests; proof of address ownership |
-//! | `accounts`, `groups`, `notices` | Login ([`Accounts`]), and the endpoints for logged-in users |
-//! | [`panel`] | Exposes the admin socket's handlers to the roles in `panel::rights` |
+//! | `endpoints` | The public endpoints, from which their router and OpenAPI document are derived |
+//! | [`paths`] | The admin endpoints, with the request and response types that the CLI uses |
+//! | [`dto`] | Shared response types. An enumerated value that only a newer node knows is preserved (`dto::open_enum`) |
+//! | `http::parameters`, `http::reading` | Request parameters; a single ledger read per request |
+//! | `http::guard`, `owners` | The checks common to all requests; proof of address ownership |
+//! | `accounts`, `groups`, [`notifications`] | Login ([`Accounts`]), and the handlers for logged-in users |
+//! | [`admin`], [`panel`] | The admin socket, and the listener that exposes its handlers to operators by role |
 //! | `panel::health` | The source of all health reports |
 //! | `compatibility` | The read APIs of Miningcore and xelis-pool, over the same readers |
-//! | `openapi` | Generates the OpenAPI document from the code |
 //!
 //! # Serving
 //!
 //! | Module | Contents |
 //! |---|---|
-//! | `server::apps` | A router and handler state for each coin, with limits shared between coins |
+//! | `http::server::apps` | A router and handler state for each coin, with limits shared between coins |
 //! | `coins::routing` | Removes the prefix `/coins/NAME` and selects the router |
-//! | `server::tls` | Distinguishes TLS from plain HTTP by the first byte |
-//! | `server::http2`, `server::https` | HTTP/2 when it is negotiated over TLS; redirects of pages to HTTPS |
+//! | `http::server::tls` | Distinguishes TLS from plain HTTP by the first byte |
+//! | `http::server::http2`, `http::server::https` | HTTP/2 when it is negotiated over TLS; redirects of pages to HTTPS |
 //! | `events` | One task reads the journal once a second for all subscribers, so every node reports the same events under the same indexes |
 //! | `health` | `/livez` and each coin's `/readyz`, on a listener that shares no connections, rate limits or reads with the API |
 //!
@@ -47,78 +48,61 @@
 #![forbid(unsafe_code)]
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]
 
-pub mod bans;
-pub mod control;
-pub mod drain;
-pub mod export;
-pub mod input;
-pub mod issuer;
-pub mod node_info;
-pub mod notifications;
-pub mod panel;
-pub mod paths;
-pub mod payouts;
-
-mod backups;
-pub mod server;
-
-pub mod admin;
-
 mod accounts;
-mod app;
+pub mod admin;
+mod audit;
+mod backups;
+mod bans;
+mod blocks;
 mod branding;
-mod client_ip;
+mod cluster;
 mod coins;
 mod compatibility;
+pub mod dto;
+mod endpoints;
 mod events;
+mod finance;
 mod gateways;
 mod groups;
-mod guard;
 mod health;
-mod json;
-mod miner_stats;
-mod naming;
-mod openapi;
-mod origins;
-mod owners;
-mod privacy;
-mod private;
-mod proposing;
-mod rate_limit;
-mod referral_code;
-mod router;
-mod routes;
-mod site;
-mod spreadsheet;
-mod summary;
-mod weights;
-
-mod parameters;
-mod problem;
-mod readers;
-mod reading;
-
-pub mod dto;
-mod number;
-
+mod http;
+mod incentives;
+pub mod input;
+mod issuer;
+mod ledger;
 mod metrics;
+mod miners;
+mod network;
+pub mod notifications;
+mod owners;
+pub mod panel;
+pub mod paths;
+mod payouts;
+mod pool;
+mod price;
+mod series;
+mod settings;
+mod site;
+mod tokens;
+mod workers;
 
 pub use accounts::{ACCOUNT_SECRET_PREFIXES, AccountDeps, Accounts, AccountsError, is_key_correct};
 pub use admin::{AdminCoinDeps, AdminDeps, AdminError, AdminServer, Verifier};
 pub use backups::{BackupControl, CreatedBackup};
 pub use bans::LocalBans;
-pub use control::{ClusterControl, MemberChangeError, MemberChangeStatus};
-pub use drain::DrainControl;
-pub use gateways::{GatewayAccess, Onboarding, OnboardingError};
-pub use health::{HealthCoinDeps, HealthDeps, HealthError, HealthServer};
-pub use issuer::TokenIssuer;
-pub use node_info::{
+pub use cluster::control;
+pub use cluster::control::{ClusterControl, MemberChangeError, MemberChangeStatus};
+pub use cluster::drain::DrainControl;
+pub use cluster::node_info::{
     BuildInfo, Condition, NodeInfo, NodeInfoSource, PayoutInfo, PoolMetadata, TemplateInfo,
 };
-pub use openapi::openapi_json;
-pub use payouts::{BlockOrigin, BlockPayment, PayoutInspector, ReconciliationReport};
-pub use problem::ProblemBody;
-pub use reading::At;
-pub use server::{ApiConfig, ApiDeps, ApiError, ApiServer, ApiTls, CoinDeps};
+pub use gateways::{GatewayAccess, Onboarding, OnboardingError};
+pub use health::{HealthCoinDeps, HealthDeps, HealthError, HealthServer};
+pub use http::openapi::openapi_json;
+pub use http::problem::ProblemBody;
+pub use http::reading::At;
+pub use http::server::{ApiConfig, ApiDeps, ApiError, ApiServer, ApiTls, CoinDeps};
+pub use http::spreadsheet::CsvWriter;
+pub use issuer::TokenIssuer;
+pub use payouts::{BlockOrigin, PayoutInspector};
 pub use site::SiteFile;
-pub use spreadsheet::CsvWriter;

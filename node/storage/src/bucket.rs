@@ -1,6 +1,5 @@
 //! Objects in an S3-compatible bucket.
 
-use std::error::Error;
 use std::fmt;
 use std::io;
 use std::ops::Range;
@@ -68,7 +67,7 @@ impl BucketClient {
         if !is_printable(&bucket.key_id) || !is_printable(&bucket.region) {
             return Err(invalid(format!("invalid key ID or region for {name}")));
         }
-        let transport = Transport::new(&bucket.url, bucket.ca_pem.as_deref()).map_err(invalid)?;
+        let transport = Transport::new(&bucket.url, bucket.ca_pem.as_deref())?;
         let retry = RetryConfig { max_retries: RETRIES_MAX, ..RetryConfig::default() };
         // Without both parts of the key, the library would query the instance metadata service.
         let mut builder = AmazonS3Builder::new()
@@ -253,10 +252,7 @@ fn to_object(key: &str, found: &ObjectMeta) -> Object {
 
 /// Reports the innermost cause, because each of the library's layers repeats the text of the next.
 fn storage_error(object: String, error: &object_store::Error) -> StorageError {
-    let mut cause: &(dyn Error + 'static) = error;
-    while let Some(source) = cause.source() {
-        cause = source;
-    }
+    let cause = raftpool_base::error::causes(error).last().unwrap_or(error);
     let source = cause.to_string().into();
     match cause.is::<Denial>() {
         true => StorageError::Denied { object, source },

@@ -20,7 +20,7 @@ use crate::dialect::rejection::RequestRejection;
 use crate::difficulty::vardiff::Vardiff;
 use crate::login::authorize::Authorizer;
 use crate::login::guard::Credentials;
-use crate::server::disconnect::DisconnectSignal;
+use crate::server::disconnect::{DisconnectReason, DisconnectSignal};
 use crate::server::listener::{PortOptions, Protocol};
 use crate::share::submit::SeenShares;
 
@@ -56,8 +56,8 @@ pub struct ConnectionInfo {
 }
 
 impl ConnectionInfo {
-    /// Waits until the server wants the connection closed, and returns the reason as a metric label.
-    pub async fn disconnect_requested(&self) -> &'static str {
+    /// Waits until the server wants the connection closed, and returns the reason.
+    pub async fn disconnect_requested(&self) -> DisconnectReason {
         self.ticket.disconnect.wait().await.reason
     }
 
@@ -190,6 +190,11 @@ impl Client {
         let difficulty = difficulty.min(maximum).max(1);
         self.job_difficulty.store(difficulty, Ordering::Relaxed);
         Some(difficulty)
+    }
+
+    /// Returns a measure of the worker's hashrate; 0 until the client is authorized.
+    pub(crate) fn estimated_difficulty(&self) -> u64 {
+        self.vardiff.lock().as_ref().map_or(0, Vardiff::estimate)
     }
 
     /// Returns whether a difficulty change is waiting for the next job.

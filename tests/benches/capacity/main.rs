@@ -3,7 +3,8 @@
 //! hash for each share and then accepts it regardless.
 //!
 //! `RAFTPOOL_BENCH_WORKERS` (default 19,000) sets the number of workers. Arguments select rows:
-//! `hash`, `idle`, `cost`, `fan-out`, `crowd`, `failover`, `leader`.
+//! `hash`, `idle`, `cost`, `fan-out`, `crowd`, `failover`, `leader`. `RAFTPOOL_BENCH_BINARY` names
+//! the binary to run; with a release build, `idle` and `fan-out` need no optimised benchmark.
 
 mod fan_out;
 mod leader_changes;
@@ -113,7 +114,7 @@ fn options(workers: usize, verifier_threads: usize) -> PoolOptions {
 async fn restart(node: &NodeProcess, variables: &[(&str, &str)]) -> Result<SocketAddr> {
     node.stop().await;
     node.start(variables).await?;
-    wait::until("it serves", DEADLINE, || async { Ok(node.stratum()) }).await
+    wait::until("the node serves", DEADLINE, || async { Ok(node.stratum()) }).await
 }
 
 fn start_workers(nodes: &[SocketAddr], count: usize, hashrate: u64) -> Result<Loadgen> {
@@ -143,8 +144,14 @@ fn lost(report: &LoadReport, from_s: usize, length_s: usize) -> Result<f64> {
 async fn idle() -> Result<()> {
     let pool = Pool::start(options(1_000, 0)).await?;
     sleep(Duration::from_secs(10)).await;
-    let mib = pool.node.resident_bytes().await? >> 20;
-    println!("| resident memory of an idle node | {mib} MiB |");
+    let id = pool.node.id().await.context("no node")?;
+    let status = std::fs::read_to_string(format!("/proc/{id}/status"))?;
+    let mib = |name: &str| {
+        let rest = status.lines().find_map(|line| line.strip_prefix(name))?;
+        Some(rest.trim().strip_suffix(" kB")?.parse::<u64>().ok()? >> 10)
+    };
+    let (all, files) = mib("VmRSS:").zip(mib("RssFile:")).context("no resident size")?;
+    println!("| resident memory of an idle node | {all} MiB ({files} MiB of mapped files) |");
     Ok(())
 }
 
@@ -187,12 +194,12 @@ async fn crowd(workers: usize, hashrate: u64, interval_max_ms: &str) -> Result<(
     let pool = Pool::start(options(workers, 0)).await?;
     let longest = ("RAFTPOOL__STRATUM__SHARE_INTERVAL_MAX_MS", interval_max_ms);
     let stratum = restart(&pool.node, &[COST_ONLY, longest]).await?;
-    let api = pool.node.addresses().context("its addresses")?.api;
+    let api = pool.node.addresses().context("the node has no addresses")?.api;
     TestBrowser::register(api, NAME).await?;
     let started = Instant::now();
     let load = start_workers(&[stratum], workers, hashrate)?;
     // Without share interval regulation, the node rejects most workers, so a timeout is expected.
-    let _ = wait::until("all are there", Duration::from_secs(40), || async {
+    let _ = wait::until("all workers are connected", Duration::from_secs(40), || async {
         sleep(Duration::from_millis(500)).await;
         let connected = pool.node.metric("raftpool_stratum_workers").await?;
         Ok((connected >= workers as f64).then_some(()))
@@ -206,7 +213,7 @@ async fn crowd(workers: usize, hashrate: u64, interval_max_ms: &str) -> Result<(
     println!(
         "| work lost, {workers} workers of about {hashrate} H/s, `share_interval_max_ms = \
          {interval_max_ms}` | {percent:.3} % (arrival {arrived_s} s; {state}) |\n\
-         | logins beside that load and a storm of wrong ones | {logins} |"
+         | logins under that load and a flood of failed logins | {logins} |"
     );
     Ok(())
 }

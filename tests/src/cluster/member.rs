@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use anyhow::{Context, Result};
+use raftpool_testkit::{copy_all, free_address};
 
 use super::ClusterOptions;
 use crate::configuration::{self, MemberSettings};
@@ -57,11 +58,11 @@ impl Member {
             environment.push((FAULT_FILE_VARIABLE.to_owned(), fault_file));
         }
         if options.has_crash_file {
-            let crash_file = super::crash::crash_file(root).display().to_string();
+            let crash_file = super::faults::crash_file(root).display().to_string();
             environment.push((CRASH_FILE_VARIABLE.to_owned(), crash_file));
         }
         if options.has_clock_file {
-            let [shared, own] = [root, &directory].map(super::clock::clock_file);
+            let [shared, own] = [root, &directory].map(super::faults::clock_file);
             let files = format!("{}:{}", shared.display(), own.display());
             environment.push((CLOCK_FILE_VARIABLE.to_owned(), files));
         }
@@ -87,7 +88,7 @@ impl Member {
             address: match (&proxy, &host) {
                 (Some(proxy), _) => proxy.address(),
                 (None, Some(host)) => (host.ip, PEER_PORT).into(),
-                (None, None) => free_address()?,
+                (None, None) => free_address(),
             },
             proxy,
             process,
@@ -132,11 +133,6 @@ impl Member {
     /// Returns the address at which peers reach the node.
     pub fn address(&self) -> SocketAddr {
         self.address
-    }
-
-    /// Returns the path of the admin socket.
-    pub fn admin_socket(&self) -> PathBuf {
-        self.data_directory().join("admin.sock")
     }
 
     /// Returns the binary used at the next start, if the cluster was created with a custom one.
@@ -189,36 +185,7 @@ impl Member {
     }
 }
 
-/// Reserves a loopback address for a server that needs an explicit port, or must restart on the
-/// same one.
-///
-/// The port stays reserved until this process exits: Linux never assigns a bound port to another
-/// socket, but lets a server with `SO_REUSEADDR` listen on it.
-pub fn free_address() -> Result<SocketAddr> {
-    let socket = tokio::net::TcpSocket::new_v4()?;
-    socket.set_reuseaddr(true)?;
-    socket.bind(SocketAddr::from(([127, 0, 0, 1], 0)))?;
-    let address = socket.local_addr().context("find a free port");
-    std::mem::forget(socket);
-    address
-}
-
 /// Returns a lookup for the node's peer listener, whose address changes with each start.
 fn backend(addresses_file: PathBuf) -> crate::proxy::Backend {
     Arc::new(move || crate::node::addresses_in(&addresses_file)?.peer)
-}
-
-/// Copies a directory recursively.
-pub fn copy_all(from: &Path, to: &Path) -> std::io::Result<()> {
-    std::fs::create_dir_all(to)?;
-    for entry in std::fs::read_dir(from)? {
-        let entry = entry?;
-        let (kind, target) = (entry.file_type()?, to.join(entry.file_name()));
-        if kind.is_dir() {
-            copy_all(&entry.path(), &target)?;
-        } else if kind.is_file() {
-            std::fs::copy(entry.path(), target)?;
-        }
-    }
-    Ok(())
 }

@@ -2,7 +2,7 @@
 //! ledger.
 
 use std::collections::BTreeMap;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -11,18 +11,18 @@ use anyhow::{Context, Result, ensure};
 use raftpool_archive::{
     ArchiveDirectory, Archiver, ArchiverDeps, Holdings, Members, Peers, Report, StepHook,
 };
+use raftpool_leader::ControlLoop;
 use raftpool_ledger::archive::{ArchivedState, Segment, Stage};
-use raftpool_ledger::cluster::{
-    BoxFuture, BoxStream, ClusterEvent, Committed, Leadership, ProposeError, Query, ReadError, read,
-};
+use raftpool_ledger::cluster::{BoxFuture, Leadership, read};
 use raftpool_ledger::coin::CoinId;
-use raftpool_ledger::command::{Command, Settings};
+use raftpool_ledger::command::Settings;
 use raftpool_ledger::state::MemoryState;
 use raftpool_ledger::testing::{MemoryCluster, sample_settings};
 use raftpool_ledger::view::LedgerView;
-use raftpool_ledger::{Clock, Cluster, compose};
+use raftpool_ledger::{Cluster, StateError, compose};
 use raftpool_proto::node::{ArchiveRequest, ArchiveResponse};
 use raftpool_storage::Storage;
+use raftpool_testkit::{ClusterHooks, TestClock};
 use raftpool_tests::history::{History, NEW_YEAR, address};
 use tempfile::TempDir;
 
@@ -92,8 +92,9 @@ impl ArchiveFixture {
         let archiver = Archiver::new(ArchiverDeps {
             coin: CoinId::DEFAULT,
             coin_name: "xelis".into(),
-            cluster: node.clone(),
-            clock: node.clone(),
+            cluster: node.handle(),
+            // Ledger time is monotonic, so a reading of 0 leaves it unchanged.
+            clock: TestClock::at(0),
             holdings,
             peers: node,
             remote: self.remote.clone().map(Storage::directory),
@@ -115,7 +116,7 @@ impl ArchiveFixture {
         let mut reports = BTreeMap::new();
         for _ in 0..count {
             for (node_id, mut archiver) in std::mem::take(&mut self.archivers) {
-                match tokio::spawn(async move { (archiver.round().await, archiver) }).await {
+                match tokio::spawn(async move { (archiver.step().await, archiver) }).await {
                     Ok((report, archiver)) => {
                         reports.insert(node_id, report);
                         self.archivers.insert(node_id, archiver);
@@ -144,18 +145,8 @@ impl ArchiveFixture {
         let archive = ArchiveDirectory::new(self.directory(node_id));
         let (text, violations) = read(&self.network.ledger, |state| {
             let state = ArchivedState::new(state, &archive);
-            let (view, mut text) = (LedgerView::new(&state), String::new());
-            for miner in (0..MINERS).step_by(4).map(address) {
-                let mut before = None;
-                loop {
-                    let page = view.statement(&miner, before, 100)?;
-                    let Some((last, _)) = page.last() else { break };
-                    before = Some(last.index);
-                    text += &format!("{page:?}");
-                }
-                text += &format!("{:?}", view.credits(&miner, None, 200)?);
-            }
-            Ok((text, view.verify()?))
+            let view = LedgerView::new(&state);
+            Ok((history_text(&view, (0..MINERS).step_by(4))?, view.verify()?))
         })?;
         ensure!(violations.is_empty(), "{violations:?}");
         Ok(text)
@@ -169,13 +160,6 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 struct Node {
     node_id: u64,
     network: Arc<Network>,
-}
-
-impl Clock for Node {
-    /// Ledger time is monotonic, so returning 0 leaves it unchanged.
-    fn now_ms(&self) -> u64 {
-        0
-    }
 }
 
 impl Peers for Node {
@@ -193,28 +177,38 @@ impl Peers for Node {
     }
 }
 
-impl Cluster for Node {
-    fn propose(&self, command: Command) -> BoxFuture<'_, Result<Committed, ProposeError>> {
-        self.network.ledger.propose(command)
+impl ClusterHooks for Node {
+    fn ledger(&self) -> &MemoryCluster {
+        &self.network.ledger
     }
 
-    fn read(&self, query: Query<'_>) -> Result<u64, ReadError> {
-        self.network.ledger.read(query)
+    fn known_leadership(&self) -> Leadership {
+        let leader_id = Some(self.network.leader_id.load(Ordering::SeqCst));
+        Leadership { node_id: self.node_id, term: 1, leader_id }
     }
+}
 
-    fn linearize(&self) -> BoxFuture<'_, Result<u64, ReadError>> {
-        self.network.ledger.linearize()
-    }
+pub fn flip_a_bit(path: &Path) -> Result<()> {
+    let mut bytes = std::fs::read(path)?;
+    bytes[10] ^= 1;
+    Ok(std::fs::write(path, bytes)?)
+}
 
-    fn leadership(&self) -> Leadership {
-        Leadership {
-            node_id: self.node_id,
-            term: 1,
-            leader_id: Some(self.network.leader_id.load(Ordering::SeqCst)),
+/// Formats the complete statements and the credits of the given miners.
+pub fn history_text(
+    view: &LedgerView<'_>,
+    miners: impl Iterator<Item = u64>,
+) -> Result<String, StateError> {
+    let mut text = String::new();
+    for miner in miners.map(address) {
+        let mut before = None;
+        loop {
+            let page = view.statement(&miner, before, 100)?;
+            let Some((last, _)) = page.last() else { break };
+            before = Some(last.index);
+            text += &format!("{page:?}");
         }
+        text += &format!("{:?}", view.credits(&miner, None, 200)?);
     }
-
-    fn watch(&self) -> BoxStream<ClusterEvent> {
-        self.network.ledger.watch()
-    }
+    Ok(text)
 }

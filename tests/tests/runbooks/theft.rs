@@ -37,15 +37,10 @@ async fn after_a_theft_the_miner_is_paid_from_the_new_wallet_exactly_once() -> R
         },
         // Prevents unplanned elections.
         election_timeout_ms: 3_000,
-        is_plain: true,
-        ..ClusterOptions::default()
+        ..ClusterOptions::plain()
     })
     .await?;
-    let result = recover(&pool, &chain_file).await;
-    if result.is_err() {
-        pool.keep_files();
-    }
-    result
+    recover(&pool, &chain_file).await.inspect_err(|_| pool.keep_files())
 }
 
 async fn recover(pool: &ClusterPool, chain_file: &Path) -> Result<()> {
@@ -90,7 +85,7 @@ async fn recover(pool: &ClusterPool, chain_file: &Path) -> Result<()> {
 /// has force-abandoned.
 async fn steal(old: PoolView<'_>, chain_file: &Path) -> Result<()> {
     let PoolView { network, node } = old;
-    network.control("produce_blocks", json!({"count": 2})).await?;
+    network.produce_blocks(2).await?;
     find_block(old).await?;
     mine_until_paid(old).await?;
     find_block(old).await?;
@@ -168,9 +163,9 @@ fn check_doctor_reports_the_address(node: &NodeProcess) -> Result<()> {
 }
 
 async fn wait_until_not_mining(node: &NodeProcess, message_count: usize) -> Result<()> {
-    wait::until("the node stops mining", DEADLINE, || async {
+    wait::until_true("the node stops mining", || async {
         let has_logged_reason = node.log().matches(MOVED).count() >= message_count;
-        Ok((has_logged_reason && node.stratum().is_none()).then_some(()))
+        Ok(has_logged_reason && node.stratum().is_none())
     })
     .await?;
     ensure!(node.probe("/readyz?for=stratum").await? == 503);
@@ -186,24 +181,21 @@ async fn restart_each_node(pool: &ClusterPool, new: PoolView<'_>) -> Result<()> 
     ensure_contains(&stale, "but this node's is")?;
 
     let third = pool.member(3)?;
-    ensure!(third.process.stop().await, "node 3 ended badly");
+    ensure!(third.process.stop().await, "node 3 did not stop cleanly");
     check_doctor_reports_the_address(&third.process)?;
     let message_count = third.process.log().matches(MOVED).count();
     third.process.start(&[]).await?;
     wait_until_not_mining(&third.process, message_count + 1).await?;
     for id in [2, 3, 1] {
         let member = pool.member(id)?;
-        ensure!(member.process.stop().await, "node {id} ended badly");
+        ensure!(member.process.stop().await, "node {id} did not stop cleanly");
         if id == 2 {
             // This needs the vote of node 3, whose configuration has the old address.
             run_all(new, ["raftpool payout pause CONFIG"].into_iter(), &[]).await?;
         }
         switch_network(&member.process, &pool.network, new.network)?;
         member.process.start(&[]).await?;
-        wait::until("the node mines again", DEADLINE, || async {
-            Ok(member.process.stratum().map(drop))
-        })
-        .await?;
+        member.process.wait_for_stratum().await?;
     }
     pool.retry_command(&["transfer"], &["1"]).await
 }
@@ -258,7 +250,7 @@ async fn restore(pool: &ClusterPool, new: &SimulatedNetwork, backup: &Path) -> R
     switch_network(node, old, new)?;
     let new = PoolView { network: new, node };
     follow_runbook(new, RUNBOOK, MOVE, &[]).await?;
-    ensure!(node.stop().await, "the restored node ended badly");
+    ensure!(node.stop().await, "the restored node did not stop cleanly");
     node.start(&[]).await?;
     follow_runbook(new, RUNBOOK, RESUME, &[]).await?;
     check_paid_once_from_the_new_wallet(new).await

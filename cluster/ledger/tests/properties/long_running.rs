@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 
 use proptest::strategy::{Strategy, ValueTree};
 use proptest::test_runner::{Config, RngAlgorithm, TestRng, TestRunner};
+use raftpool_base::time::DAY_MS;
 use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::manage_user::Action;
@@ -19,7 +20,6 @@ use rand::{Rng, SeedableRng};
 
 use super::Log;
 use super::model::{Model, summary};
-use super::rules::DAY_MS;
 use super::steps::{self, Step};
 
 const SCENARIOS: u64 = 250;
@@ -69,7 +69,7 @@ const REQUIRED_CASES: [(&str, u64); 33] = [
 
 #[test]
 fn incentives_equal_the_naive_model_over_100_000_commands() {
-    let seed: u64 = std::env::var("RAFTPOOL_TEST_SEED").map_or(7, |text| text.parse().unwrap());
+    let seed = raftpool_testkit::seed(7);
     let mut seen = BTreeMap::<String, u64>::new();
     let mut commands = 0;
     for seed in seed..seed + SCENARIOS {
@@ -124,8 +124,7 @@ impl Scenario {
         };
         let users = scenario.users.map(register);
         // The model implements the rules of this version.
-        let finalize =
-            Body::FinalizeVersion(FinalizeVersion { version: 3, reason: "test".into(), term: 1 });
+        let finalize = finalize_at(3, 1);
         for body in steps::prologue().into_iter().chain([finalize]).chain(users) {
             scenario.apply(body);
         }
@@ -382,12 +381,7 @@ impl Scenario {
     /// Opens an owner session for `miner` and returns its hash.
     fn sign(&mut self, miner: &str) -> Vec<u8> {
         let byte = self.unique_number() as u8;
-        self.apply(Body::OpenOwnerSession(OpenOwnerSession {
-            miner: miner.into(),
-            session_hash: vec![byte; 32],
-            challenge: vec![byte; 16],
-            expires_at_ms: self.now_ms + 60_000,
-        }));
+        self.apply(open_owner_session(miner, &[byte; 32], self.now_ms + 60_000));
         vec![byte; 32]
     }
 

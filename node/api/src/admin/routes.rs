@@ -1,35 +1,24 @@
-//! The `/admin/v1` router, and general handlers that read the ledger or propose a command.
-//!
-//! Membership handlers are in `members`, bans in `bans`, stray blocks in `strays`, and operator
-//! decisions on payouts in `payouts`.
+//! The admin socket's router, and the handlers that belong to no single subject.
 
 use axum::extract::{DefaultBodyLimit, OriginalUri, State};
 use axum::http::Method;
-use axum::routing::{get, post};
 use axum::{Extension, Router};
-use raftpool_ledger::SECURITY_VERSION;
-use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{PausePayouts, ReleasePayout};
 
-use super::body::{AdminResult, JsonBody, parse_body};
-use super::changes::{Admin, Author, Peer};
-use super::settings::{self, SettingsClient};
-use super::{
-    backups, bans, distribution, drain, finance, forecast, funds, import, impose, ledger, members,
-    miners, payouts, price, reconcile, strays, tokens, users, workers,
-};
+use super::body::AdminResult;
+use super::changes::Admin;
+use super::endpoints::ENDPOINTS;
+use super::types::Status;
+use crate::audit::types::ChangeByHand;
+use crate::cluster::types::ClusterStatus;
 use crate::coins::Unserved;
+use crate::coins::types::CoinList;
 use crate::dto::PageBack;
-use crate::dto::admin::{Changed, PauseRequest, ReleaseRequest, Status};
-use crate::dto::audit::ChangeByHand;
-use crate::dto::cluster::ClusterStatus;
-use crate::dto::coin::CoinList;
-use crate::dto::enums::ChangeKind;
+use crate::http::endpoint;
+use crate::http::parameters::{QueryParams, Rows, query_params};
+use crate::http::problem::{self, Problem};
+use crate::http::reading::At;
 use crate::input::shorten;
-use crate::parameters::{QueryParams, Rows, query_params};
-use crate::paths;
-use crate::problem::{self, Problem};
-use crate::reading::At;
+use crate::settings::admin::SettingsClient;
 
 /// Maximum request body size. The largest valid body has two sets of settings with 200 addresses
 /// each.
@@ -39,69 +28,22 @@ pub(crate) const BODY_BYTES_MAX: usize = 64 * 1024;
 const CHANGES_SCANNED_MAX: usize = 5_000;
 
 /// Returns one coin's router for the admin socket.
-pub(super) fn router(admin: Admin) -> Router {
-    resources()
+pub(crate) fn router(admin: Admin) -> Router {
+    endpoint::router(ENDPOINTS.iter().filter(|endpoint| endpoint.is_on_socket()))
         .fallback(unknown_path)
         .method_not_allowed_fallback(method_not_allowed)
         .layer(DefaultBodyLimit::max(BODY_BYTES_MAX))
         .with_state(admin)
 }
 
-/// Returns the admin routes. Handlers read the caller from the [`Peer`] request extension and do
-/// not check permissions.
-pub(crate) fn resources() -> Router<Admin> {
-    Router::new()
-        .route(paths::COINS.path(), get(coins))
-        .route(paths::STATUS.path(), get(status))
-        .route(paths::CHANGES.path(), get(changes))
-        .route(paths::PAUSE.path(), post(pause))
-        .route(paths::RESUME.path(), post(resume))
-        .route(paths::RELEASE.path(), post(release))
-        .route(paths::SETTINGS.path(), get(settings::show).post(settings::change))
-        .route(paths::FORECAST.path(), post(forecast::forecast))
-        .route(paths::EXPORT.path(), get(ledger::export_all))
-        .route(paths::ACCOUNTS.path(), get(ledger::accounts))
-        .route(paths::MOVE_FUNDS.path(), post(funds::move_funds))
-        .route(paths::REVERSE_MOVE.path(), post(funds::reverse))
-        .route(paths::MOVE_WALLET.path(), post(super::wallet::move_wallet))
-        .route(paths::MINERS.path(), get(miners::search))
-        .route(paths::TOP_MINERS.path(), get(workers::largest))
-        .route(paths::MINER_WORKERS.path(), get(workers::list))
-        .route(paths::BANS.path(), get(bans::list).post(impose::ban))
-        .route(paths::LIFT_BAN.path(), post(bans::lift))
-        .route(paths::STRAY_BLOCKS.path(), get(strays::list))
-        .route(paths::BLOCK_SIMULATION.path(), get(ledger::simulate_block))
-        .route(paths::ACKNOWLEDGE_BLOCK.path(), post(strays::acknowledge))
-        .route(paths::CONFIRM_BLOCK.path(), post(strays::confirm))
-        .route(paths::DISCARD_BLOCK.path(), post(strays::discard))
-        .route(
-            paths::DISTRIBUTION.path(),
-            get(distribution::preview).post(distribution::distribute),
-        )
-        .route(paths::CLUSTER.path(), get(members::status))
-        .route(paths::CHANGE_MEMBERS.path(), post(members::change))
-        .merge(drain::router())
-        .merge(finance::router())
-        .merge(super::branding::router())
-        .merge(import::router())
-        .merge(tokens::router())
-        .merge(payouts::router())
-        .merge(price::router())
-        .merge(super::gateways::router())
-        .merge(super::sales::router())
-        .merge(reconcile::router())
-        .merge(backups::router())
-        .merge(super::verify::router())
-        .merge(users::router())
-}
-
-/// `GET /admin/v1/coins`
-async fn coins(State(admin): State<Admin>, params: QueryParams) -> AdminResult<At<CoinList>> {
+pub(crate) async fn coins(
+    State(admin): State<Admin>,
+    params: QueryParams,
+) -> AdminResult<At<CoinList>> {
     admin.coins.list(&admin.reader, params.min_index).await
 }
 
-/// `GET /admin/v1/status`
-async fn status(
+pub(crate) async fn status(
     State(admin): State<Admin>,
     client: SettingsClient,
     params: QueryParams,
@@ -127,19 +69,17 @@ async fn status(
 query_params! {
     /// A page of changes.
     ChangesPage {
-        /// Only those whose author, kind, subject and reason have all of these words.
+        /// Terms that must all occur in the author, kind, subject or reason.
         search: Option<String>,
-        /// Go on before this row: what `next_before` said.
+        /// Pagination cursor: the `next_before` value of the previous page.
         before: Option<u64>,
-        /// Most rows of the page.
+        /// Maximum number of items to return.
         limit: Rows,
     }
 }
 
-/// `GET /admin/v1/changes?search=&before=&limit=`
-///
 /// Returns the audit log, newest first. A settings change includes the complete settings.
-async fn changes(
+pub(crate) async fn changes(
     State(admin): State<Admin>,
     client: SettingsClient,
     params: QueryParams<ChangesPage>,
@@ -165,68 +105,6 @@ async fn changes(
             })
         })
         .await
-}
-
-/// `POST /admin/v1/payouts/pause`
-async fn pause(
-    State(admin): State<Admin>,
-    Extension(peer): Extension<Peer>,
-    body: JsonBody<PauseRequest>,
-) -> AdminResult<Changed> {
-    set_paused(&admin, peer, body, true).await
-}
-
-/// `POST /admin/v1/payouts/resume`
-async fn resume(
-    State(admin): State<Admin>,
-    Extension(peer): Extension<Peer>,
-    body: JsonBody<PauseRequest>,
-) -> AdminResult<Changed> {
-    set_paused(&admin, peer, body, false).await
-}
-
-async fn set_paused(
-    admin: &Admin,
-    peer: Peer,
-    body: JsonBody<PauseRequest>,
-    paused: bool,
-) -> AdminResult<Changed> {
-    let PauseRequest { author, reason } = parse_body(body)?;
-    let author = Author::new(author, &reason, peer)?;
-    let name = match paused {
-        true => ChangeKind::PayoutsPaused,
-        false => ChangeKind::PayoutsResumed,
-    };
-    let _turn = admin.turn().await?;
-    let body = Body::PausePayouts(PausePayouts { paused, reason, ..PausePayouts::default() });
-    admin.propose(&author, name, body).await
-}
-
-/// `POST /admin/v1/payouts/release`
-async fn release(
-    State(admin): State<Admin>,
-    Extension(peer): Extension<Peer>,
-    body: JsonBody<ReleaseRequest>,
-) -> AdminResult<Changed> {
-    let ReleaseRequest { author, reason, payout_id } = parse_body(body)?;
-    let author = Author::new(author, &reason, peer)?;
-    let _turn = admin.turn().await?;
-    let payout_id = match payout_id {
-        Some(id) => id,
-        None => admin.open_payout_id().await?,
-    };
-    // Capture the term now, so that the ledger rejects the command if it is appended in another
-    // term.
-    let term = admin.cluster.leadership().term;
-    let finalized = admin.reader.read(None, |view| view.finalized_version()).await?;
-    let body = Body::ReleasePayout(ReleasePayout {
-        is_manual: finalized.value.version >= SECURITY_VERSION,
-        payout_id,
-        reason,
-        term,
-    });
-    let released = admin.propose(&author, ChangeKind::PayoutReleased, body).await?;
-    Ok(Changed { payout_id: Some(payout_id), ..released })
 }
 
 /// Fallback for unknown paths.

@@ -2,24 +2,26 @@
 
 use axum::extract::State;
 use axum::routing::{MethodRouter, get};
+use raftpool_base::time::DAY_MS;
 use raftpool_ledger::StateError;
 use raftpool_ledger::coin::CoinParams;
 use raftpool_ledger::series::Step;
 use raftpool_ledger::view::{self, LedgerView, Span};
 use serde_json::{Value, json};
+use utoipa::openapi::path::Parameter;
 
 use super::activity::activity;
-use super::charts::{Chart, DAY_MS};
+use super::charts::Chart;
 use super::history::scan_payments;
 use super::overview::{read, read_overview, unpaid_atomic};
 use super::privacy::is_visible;
 use super::values::{Reply, coins, number, unix_time};
-use crate::app::App;
+use crate::blocks::types::amount_of;
 use crate::dto::Hash;
-use crate::dto::block::amount_of;
-use crate::number::blocks_of_work;
-use crate::parameters::path_params::{OfMiner, PathParams, PathSpec};
-use crate::problem::Problem;
+use crate::dto::number::blocks_of_work;
+use crate::http::app::App;
+use crate::http::parameters::path_params::{OfMiner, PathParams, PathSpec};
+use crate::http::problem::Problem;
 
 /// List lengths, as in the original.
 const BLOCKS_MAX: usize = 100;
@@ -45,6 +47,10 @@ impl PathSpec for LoginPath {
     fn read(mut text: String) -> Result<String, Problem> {
         text.truncate(text.find('+').unwrap_or(text.len()));
         OfMiner::read(text)
+    }
+
+    fn document() -> Vec<Parameter> {
+        OfMiner::document()
     }
 }
 

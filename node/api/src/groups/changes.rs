@@ -11,27 +11,16 @@ use raftpool_ledger::view::User;
 
 use super::params::{OfGroup, address, invalid_field, new_id};
 use super::reads::unknown_group;
+use super::types::{ChangeGroup, ChangeWorkers, ClearWorkers, GroupMade, GroupPrefix, MakeGroup};
 use crate::accounts::Caller;
-use crate::dto::group::{
-    ChangeGroup, ChangeWorkers, ClearWorkers, GroupMade, GroupPrefix, MakeGroup,
-};
+use crate::http::naming;
+use crate::http::parameters::QueryParams;
+use crate::http::parameters::path_params::PathParams;
+use crate::http::private::{JsonBody, created, no_content, parse_body};
+use crate::http::problem::Problem;
 use crate::input::{shorten, trimmed};
-use crate::naming;
-use crate::parameters::QueryParams;
-use crate::parameters::path_params::PathParams;
-use crate::private::{JsonBody, created, no_content, parse_body};
-use crate::problem::Problem;
 
-/// Creates a group.
-#[utoipa::path(
-    post,
-    path = "/api/v1/account/groups",
-    tag = "groups",
-    request_body = MakeGroup,
-    responses((status = 201, description = "The group was created", body = GroupMade)),
-    security(("account" = []))
-)]
-pub(super) async fn make_group(
+pub(crate) async fn make_group(
     _: QueryParams,
     caller: Caller,
     body: JsonBody<MakeGroup>,
@@ -47,17 +36,7 @@ pub(super) async fn make_group(
     Ok(created(index, &GroupMade { index, id }))
 }
 
-/// Renames a group or changes its prefixes.
-#[utoipa::path(
-    patch,
-    path = "/api/v1/account/groups/{id}",
-    tag = "groups",
-    params(OfGroup),
-    request_body = ChangeGroup,
-    responses((status = 204, description = "Success")),
-    security(("account" = []))
-)]
-pub(super) async fn change_group(
+pub(crate) async fn change_group(
     PathParams(id): PathParams<OfGroup>,
     _: QueryParams,
     caller: Caller,
@@ -74,16 +53,7 @@ pub(super) async fn change_group(
     Ok(no_content(caller.change(Change::ChangeGroup(group)).await?))
 }
 
-/// Deletes a group. Its workers keep mining and retain their history and private names.
-#[utoipa::path(
-    delete,
-    path = "/api/v1/account/groups/{id}",
-    tag = "groups",
-    params(OfGroup),
-    responses((status = 204, description = "Success")),
-    security(("account" = []))
-)]
-pub(super) async fn delete_group(
+pub(crate) async fn delete_group(
     PathParams(id): PathParams<OfGroup>,
     _: QueryParams,
     caller: Caller,
@@ -92,16 +62,7 @@ pub(super) async fn delete_group(
     Ok(no_content(caller.change(Change::DeleteGroup(id)).await?))
 }
 
-/// Assigns workers to a group, sets their private names, or hides or unhides them.
-#[utoipa::path(
-    patch,
-    path = "/api/v1/account/workers",
-    tag = "groups",
-    request_body = ChangeWorkers,
-    responses((status = 204, description = "Success")),
-    security(("account" = []))
-)]
-pub(super) async fn change_workers(
+pub(crate) async fn change_workers(
     _: QueryParams,
     caller: Caller,
     body: JsonBody<ChangeWorkers>,
@@ -140,17 +101,7 @@ pub(super) async fn change_workers(
     Ok(no_content(caller.change(Change::ChangeWorkers(change)).await?))
 }
 
-/// Hides all workers that have been offline since a given time. A hidden worker reappears with its
-/// next share.
-#[utoipa::path(
-    put,
-    path = "/api/v1/account/workers/cleared",
-    tag = "groups",
-    request_body = ClearWorkers,
-    responses((status = 204, description = "Success")),
-    security(("account" = []))
-)]
-pub(super) async fn clear_workers(
+pub(crate) async fn clear_workers(
     _: QueryParams,
     caller: Caller,
     body: JsonBody<ClearWorkers>,

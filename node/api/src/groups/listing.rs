@@ -4,19 +4,19 @@ use raftpool_ledger::StateError;
 use raftpool_ledger::view::{LedgerView, User, UserWorker};
 use raftpool_ledger::worker_state::Presence;
 
+use super::types::AccountWorker;
 use super::worker_list::{WORKERS_READ_MAX, addresses_of, group_of};
 use crate::dto::Page;
-use crate::dto::group::AccountWorker;
 use crate::dto::open_enum::ApiEnum;
-use crate::dto::worker::{OfflineAfter, WorkerHealth};
-use crate::parameters::shared::ByName;
-use crate::parameters::{Address, query_params};
+use crate::http::parameters::shared::ByName;
+use crate::http::parameters::{Address, query_params};
+use crate::workers::types::{OfflineAfter, WorkerHealth};
 
 const WORKERS_PER_READ: usize = 500;
 
 query_params! {
-    /// Which of an account's workers.
-    WorkersWanted {
+    /// A filtered page of an account's workers.
+    WorkersParams {
         /// Return only workers in this group; 0 selects workers that are not in any group.
         group: Option<u64>,
         /// Return only workers of this address.
@@ -55,7 +55,7 @@ impl ApiEnum for WorkerFilter {
     }
 }
 
-impl WorkersWanted {
+impl WorkersParams {
     /// Returns a page of matching workers. If the scan limit is reached, the page may be short or
     /// empty and still have a cursor.
     pub(super) fn find(

@@ -6,24 +6,15 @@ use raftpool_ledger::command::QuietHours;
 use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::view::User;
 
+use super::types::NoticeHours;
 use crate::accounts::Caller;
-use crate::dto::notification::NoticeHours;
 use crate::groups::params::invalid_field;
+use crate::http::parameters::QueryParams;
+use crate::http::private::{JsonBody, no_content, parse_body};
+use crate::http::problem::Problem;
 use crate::input::{shorten, trimmed};
-use crate::parameters::QueryParams;
-use crate::private::{JsonBody, no_content, parse_body};
-use crate::problem::Problem;
 
-/// Sets the time zone and quiet hours for notifications.
-#[utoipa::path(
-    put,
-    path = "/api/v1/account/notices/hours",
-    tag = "notices",
-    request_body = NoticeHours,
-    responses((status = 204, description = "Success")),
-    security(("account" = []))
-)]
-pub(super) async fn set_notice_hours(
+pub(crate) async fn set_notice_hours(
     _: QueryParams,
     caller: Caller,
     body: JsonBody<NoticeHours>,

@@ -14,10 +14,10 @@ use raftpool_ledger::view::ContactState;
 use raftpool_secrets::{Keyring, Purpose};
 
 use crate::accounts::UserService;
-use crate::parameters::path_params::{PathParams, path_params};
-use crate::parameters::{QueryParams, pattern_schema};
-use crate::private::no_content;
-use crate::problem::{self, Problem};
+use crate::http::parameters::path_params::{PathParams, path_params};
+use crate::http::parameters::{QueryParams, pattern_schema};
+use crate::http::private::no_content;
+use crate::http::problem::{self, Problem};
 
 const UNSUBSCRIBE: Purpose = Purpose("unsubscribe");
 
@@ -42,15 +42,7 @@ pub fn unsubscribe_url(keys: &Keyring, site_url: &str, user: u64, contact: u64) 
     format!("{}/api/v1/account/unsubscribe/{token}", site_url.trim_end_matches('/'))
 }
 
-/// Redirects to the unsubscribe confirmation page, without changing anything.
-#[utoipa::path(
-    get,
-    path = "/api/v1/account/unsubscribe/{token}",
-    tag = "notices",
-    params(OfLink),
-    responses((status = 303, description = "Redirect to the confirmation page in `Location`"))
-)]
-pub(super) async fn unsubscribe_page(
+pub(crate) async fn unsubscribe_page(
     PathParams(token): PathParams<OfLink>,
     _: QueryParams,
     service: UserService,
@@ -60,17 +52,7 @@ pub(super) async fn unsubscribe_page(
     Ok(Redirect::to(&format!("/account/unsubscribe#{token}")))
 }
 
-/// Disables the contact that an unsubscribe link belongs to (RFC 8058).
-///
-/// No login is required, and the request body is ignored.
-#[utoipa::path(
-    post,
-    path = "/api/v1/account/unsubscribe/{token}",
-    tag = "notices",
-    params(OfLink),
-    responses((status = 204, description = "The contact no longer receives notifications"))
-)]
-pub(super) async fn unsubscribe(
+pub(crate) async fn unsubscribe(
     PathParams(token): PathParams<OfLink>,
     _: QueryParams,
     service: UserService,

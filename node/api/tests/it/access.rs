@@ -4,9 +4,12 @@
 use std::sync::Arc;
 
 use anyhow::{Context, ensure};
+use raftpool_base::time::MINUTE_MS;
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{FinalizeVersion, MakeToken, PausePayouts};
+use raftpool_ledger::command::{FinalizeVersion, MakeToken};
 use raftpool_ledger::compose;
+use raftpool_ledger::testing::set_paused;
+use raftpool_testkit::ClusterHooks;
 use reqwest::Method;
 use serde_json::{Value, json};
 
@@ -15,8 +18,6 @@ use crate::owners::{
     challenge_text, change, create_session, miner_path, open, send, sign, status_and_code,
 };
 use crate::support::{ALICE, NOW_MS, TestPool};
-
-const MINUTE_MS: u64 = 60_000;
 
 fn finalize(pool: &TestPool) -> anyhow::Result<()> {
     pool.propose(Body::FinalizeVersion(FinalizeVersion {
@@ -29,8 +30,7 @@ fn finalize(pool: &TestPool) -> anyhow::Result<()> {
 
 /// Advances the ledger time without advancing the node's clock.
 fn advance_ledger_time(pool: &TestPool, since_ms: u64) -> anyhow::Result<()> {
-    let pause = PausePayouts { reason: "time goes by".into(), ..PausePayouts::default() };
-    let command = compose("test", NOW_MS + since_ms, Body::PausePayouts(pause));
+    let command = compose("test", NOW_MS + since_ms, set_paused(false, "time goes by"));
     pool.cluster.propose_now(command)?;
     Ok(())
 }
@@ -205,7 +205,7 @@ async fn slow_downloads_do_not_block_summary_or_sign_in() -> anyhow::Result<()> 
         |inner| {
             let cluster = FaultyCluster::over(inner);
             slow = Some(cluster.clone());
-            cluster
+            cluster.handle()
         },
     );
     let (pool, slow) = (Arc::new(pool.await?), slow.context("it was wrapped")?);

@@ -16,17 +16,14 @@ use raftpool_api::dto::payout_rules::{NonceInsight, Simulation};
 use raftpool_api::dto::rejection::RefusedWorker;
 use raftpool_api::dto::worker::Session;
 use raftpool_api::{
-    BlockPayment, BuildInfo, ClusterControl, Condition, DrainControl, LocalBans, MemberChangeError,
+    BuildInfo, ClusterControl, Condition, DrainControl, LocalBans, MemberChangeError,
     MemberChangeStatus, NodeInfo, NodeInfoSource, PayoutInfo, PayoutInspector, TemplateInfo,
     TokenIssuer,
 };
-use raftpool_ledger::Clock;
-use raftpool_ledger::cluster::{
-    BoxFuture, BoxStream, Cluster, ClusterEvent, Committed, Leadership, ProposeError, Query,
-    ReadError,
-};
-use raftpool_ledger::command::Command;
+use raftpool_ledger::cluster::{BoxFuture, ReadError};
 use raftpool_ledger::testing::MemoryCluster;
+use raftpool_payout::{Payment, Reconciliation, Statements};
+use raftpool_testkit::ClusterHooks;
 use serde_json::json;
 use tokio::sync::watch;
 
@@ -262,12 +259,8 @@ impl PayoutInspector for TestPayouts {
         nonce.clone()
     }
 
-    fn reconciliation(
-        &self,
-        _: Vec<raftpool_api::dto::reconcile::StatedTransfer>,
-        _: Vec<String>,
-    ) -> BoxFuture<'_, Result<raftpool_api::ReconciliationReport, String>> {
-        Box::pin(async { Ok(raftpool_api::ReconciliationReport::default()) })
+    fn reconciliation(&self, _: Statements) -> BoxFuture<'_, Result<Reconciliation, String>> {
+        Box::pin(async { Ok(Reconciliation::default()) })
     }
 
     fn simulate(&self) -> BoxFuture<'_, Result<Simulation, String>> {
@@ -287,10 +280,10 @@ impl PayoutInspector for TestPayouts {
         Box::pin(async { simulation })
     }
 
-    fn block_payment(&self, hash: [u8; 32]) -> BoxFuture<'_, Result<BlockPayment, String>> {
+    fn block_payment(&self, hash: [u8; 32]) -> BoxFuture<'_, Result<Payment, String>> {
         let payment = match hash[0] {
             0 => Err("it is not stable yet".to_owned()),
-            _ => Ok(BlockPayment {
+            _ => Ok(Payment {
                 amount_atomic: 6_000_000_000,
                 fees_atomic: 5_950_000_000,
                 topoheight: 390,
@@ -326,14 +319,6 @@ impl PayoutInspector for TestPayouts {
 
 /// A miner that this node has rejected and that is not in the ledger.
 pub const REJECTED_MINER: &str = "xet:refused";
-
-pub struct TestClock;
-
-impl Clock for TestClock {
-    fn now_ms(&self) -> u64 {
-        NOW_MS
-    }
-}
 
 impl NodeInfoSource for TestNodeInfo {
     fn liveness(&self) -> Condition {
@@ -465,8 +450,12 @@ impl FaultyCluster {
     }
 }
 
-impl Cluster for FaultyCluster {
-    fn read(&self, query: Query<'_>) -> Result<u64, ReadError> {
+impl ClusterHooks for FaultyCluster {
+    fn ledger(&self) -> &MemoryCluster {
+        &self.inner
+    }
+
+    fn before_read(&self) -> Result<(), ReadError> {
         let mut reads = self.reads.lock().expect("lock");
         if reads.0 == ReadMode::Hang {
             self.hanging.send_modify(|hanging| *hanging += 1);
@@ -474,27 +463,9 @@ impl Cluster for FaultyCluster {
             let is_hanging = |now: &mut (ReadMode, usize)| now.1 == began;
             reads = self.released.wait_while(reads, is_hanging).expect("lock");
         }
-        let (mode, _) = *reads;
-        drop(reads);
-        match mode {
+        match reads.0 {
             ReadMode::Fail => Err(ReadError::NotCurrent("the disk is gone".into())),
-            _ => self.inner.read(query),
+            _ => Ok(()),
         }
-    }
-
-    fn propose(&self, command: Command) -> BoxFuture<'_, Result<Committed, ProposeError>> {
-        self.inner.propose(command)
-    }
-
-    fn linearize(&self) -> BoxFuture<'_, Result<u64, ReadError>> {
-        self.inner.linearize()
-    }
-
-    fn leadership(&self) -> Leadership {
-        self.inner.leadership()
-    }
-
-    fn watch(&self) -> BoxStream<ClusterEvent> {
-        self.inner.watch()
     }
 }

@@ -3,19 +3,19 @@
 //! The recorded miner has two online workers, one that is offline and one that is banned. It was paid on
 //! chain and then through PayPal, and its latest PayPal payment awaits approval.
 
-use std::path::Path;
-
 use anyhow::{Context, Result, ensure};
+use raftpool_base::time::MINUTE_MS;
 use raftpool_ledger::Clock;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{
-    BanWorker, BatchId, CredentialKind, CreditShares, GatewaySettings, SaleResult, Share,
+    BatchId, CredentialKind, CreditShares, GatewaySettings, SaleResult, Share,
 };
 use raftpool_ledger::testing::{
-    attempt_sale, log_in, note_sale, record_block, reserve_sale, sample_gateway, sample_price,
-    sample_share,
+    attempt_sale, ban_worker, log_in, note_sale, record_block, reserve_sale, sample_gateway,
+    sample_price, sample_share,
 };
 use raftpool_ledger::view::LedgerView;
+use raftpool_testkit::assert_up_to_date;
 use reqwest::Method;
 use serde_json::{Map, Value, json};
 
@@ -32,7 +32,6 @@ const BANNED_WORKER: &str = "laptop";
 /// The number of the last settled block, which is also every byte of its hash.
 const BLOCK: u8 = 10;
 const REWARD_ATOMIC: u64 = 43_867_692;
-const MINUTE_MS: u64 = 60_000;
 
 #[rustfmt::skip]
 const PUBLIC: [&str; 15] = [
@@ -52,14 +51,8 @@ async fn committed_response_fixtures_are_up_to_date() -> Result<()> {
     let fixture = PanelFixture::start().await?;
     fill(&fixture).await?;
     let recorded = format!("{:#}\n", record(&fixture).await?);
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../dashboard/responses.json");
-    if std::env::var_os("UPDATE_EXPECT").is_some() {
-        std::fs::write(&path, &recorded)?;
-    }
-    ensure!(
-        std::fs::read_to_string(&path)? == recorded,
-        "dashboard/responses.json is out of date: run `make openapi` and commit it"
-    );
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../dashboard/responses.json");
+    assert_up_to_date(path, &recorded);
     Ok(())
 }
 
@@ -118,12 +111,12 @@ async fn fill(fixture: &PanelFixture) -> Result<()> {
     mine_block(pool, BLOCK, &WORKERS[..3])?;
     pool.settle_block(BLOCK, REWARD_ATOMIC)?;
     mine_block(pool, BLOCK + 1, &WORKERS[..3])?;
-    pool.propose(Body::BanWorker(BanWorker {
-        miner: MINER.into(),
-        worker: BANNED_WORKER.into(),
-        reason: "Suspected botnet".into(),
-        until_ms: pool.clock.now_ms() + 3 * 24 * 60 * MINUTE_MS,
-    }))?;
+    pool.propose(ban_worker(
+        MINER,
+        BANNED_WORKER,
+        "Suspected botnet",
+        pool.clock.now_ms() + 3 * 24 * 60 * MINUTE_MS,
+    ))?;
     Ok(())
 }
 

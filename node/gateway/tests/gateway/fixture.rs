@@ -1,67 +1,46 @@
 //! A pool with one miner who is paid through a fake provider, and a leader that can be crashed.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
 
 use parking_lot::Mutex;
 use prometheus::Registry;
+use raftpool_base::time::{DAY_MS, MINUTE_MS};
 use raftpool_gateway::fake::{CLIENT_ID, Fake, FakePayment, SECRET};
 use raftpool_gateway::{
     Alarm, AlarmKind, Driver, DriverDeps, Metrics, PayPal, Provider, REQUEST_TIMEOUT, Status,
     Stripe, Transport,
 };
-use raftpool_ledger::cluster::{
-    BoxFuture, BoxStream, ClusterEvent, Committed, Leadership, ProposeError, Query, ReadError,
-};
+use raftpool_leader::ControlLoop;
+use raftpool_ledger::cluster::Leadership;
 use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{
-    AddressProof, BeginAnew, Command, FinalizeVersion, GatewaySettings, OpenOwnerSession,
-    PauseGateway, Price, PriceAction, Provider as ProviderId, ResolveSale, SaleState,
-    SetDestination, SetPrice, Settings,
+    AddressProof, BeginAnew, Command, GatewaySettings, OpenOwnerSession, PauseGateway, Price,
+    PriceAction, Provider as ProviderId, ResolveSale, SaleState, SetDestination, SetPrice,
+    Settings,
 };
 use raftpool_ledger::sales::{Gateway, Sale};
 use raftpool_ledger::state::MemoryState;
-use raftpool_ledger::testing::{self, MemoryCluster};
+use raftpool_ledger::testing::{self, MemoryCluster, finalize_at};
 use raftpool_ledger::view::LedgerView;
 use raftpool_ledger::{
     ACCESS_VERSION, COMMAND_VERSION, Clock, Cluster, Outcome, StateError, compose,
 };
-use raftpool_notify::http::Client;
+use raftpool_net::http::Client;
 use raftpool_secrets::{Keyring, Purpose};
+use raftpool_testkit::{ClusterHooks, TestClock};
 use tokio::sync::Notify;
 
-pub const MINUTE_MS: u64 = 60_000;
-pub const HOUR_MS: u64 = 60 * MINUTE_MS;
-pub const DAY_MS: u64 = 24 * HOUR_MS;
 pub const MINER: &str = "miner";
 const USER_ID: u64 = 1;
 const SESSION: &str = "session";
 
-pub struct TestClock(AtomicU64);
-
-impl TestClock {
-    pub fn start() -> Arc<Self> {
-        Arc::new(Self(AtomicU64::new(1_800_000_000_000)))
-    }
-
-    pub fn advance(&self, by_ms: u64) {
-        self.0.fetch_add(by_ms, Ordering::Relaxed);
-    }
-}
-
-impl Clock for TestClock {
-    fn now_ms(&self) -> u64 {
-        self.0.load(Ordering::Relaxed)
-    }
+pub fn new_clock() -> Arc<TestClock> {
+    TestClock::at(1_800_000_000_000)
 }
 
 pub fn transport(fake: &Fake) -> Transport {
-    Transport {
-        client: Client::without_ca_certs().unwrap(),
-        base_url: fake.url(),
-        timeout: REQUEST_TIMEOUT,
-    }
+    Transport { client: Client::without_ca_certs(), base_url: fake.url(), timeout: REQUEST_TIMEOUT }
 }
 
 /// Returns a fake provider, a client for it, and a destination that it can pay.
@@ -97,30 +76,21 @@ impl Leader {
     }
 }
 
-impl Cluster for Leader {
-    fn propose(&self, command: Command) -> BoxFuture<'_, Result<Committed, ProposeError>> {
-        Box::pin(async move {
-            self.pass_crash_point().await;
-            let committed = self.cluster.propose_now(command);
-            self.pass_crash_point().await;
-            committed
-        })
+impl ClusterHooks for Leader {
+    fn ledger(&self) -> &MemoryCluster {
+        &self.cluster
     }
 
-    fn read(&self, query: Query<'_>) -> Result<u64, ReadError> {
-        self.cluster.read(query)
+    async fn before_propose(&self, _: &Command) {
+        self.pass_crash_point().await;
     }
 
-    fn linearize(&self) -> BoxFuture<'_, Result<u64, ReadError>> {
-        self.cluster.linearize()
+    async fn after_propose(&self, _: &Command) {
+        self.pass_crash_point().await;
     }
 
-    fn leadership(&self) -> Leadership {
+    fn known_leadership(&self) -> Leadership {
         self.leadership
-    }
-
-    fn watch(&self) -> BoxStream<ClusterEvent> {
-        self.cluster.watch()
     }
 }
 
@@ -154,7 +124,7 @@ impl GatewayFixture {
         price: u64,
         version: u32,
     ) -> Self {
-        let (clock, registry) = (TestClock::start(), Registry::new());
+        let (clock, registry) = (new_clock(), Registry::new());
         let (fake, provider, destination) = connect(id, &clock).await;
         let keys = Arc::new(Keyring::parse(&Keyring::line(1, &[7; 32])).unwrap());
         let user = USER_ID.to_be_bytes();
@@ -205,11 +175,7 @@ impl GatewayFixture {
 
     fn set_up(&self, gateway: GatewaySettings, sealed: Vec<u8>, version: u32) {
         self.apply(testing::change_settings(testing::sample_settings()));
-        self.apply(Body::FinalizeVersion(FinalizeVersion {
-            version,
-            reason: "test".into(),
-            term: 1,
-        }));
+        self.apply(finalize_at(version, 1));
         self.apply(testing::change_settings(Settings {
             gateway: Some(Box::new(gateway)),
             ..testing::sample_settings()
@@ -249,12 +215,13 @@ impl GatewayFixture {
         let mut leadership = self.cluster.leadership();
         leadership.term += 1;
         self.cluster.set_leadership(leadership);
-        self.deps.cluster = Arc::new(Leader {
+        let leader = Arc::new(Leader {
             cluster: self.cluster.clone(),
             leadership,
             crash_point: self.crash_point.clone(),
             crashed: self.crashed.clone(),
         });
+        self.deps.cluster = leader.handle();
         std::mem::replace(&mut self.driver, Driver::new(self.deps.clone()))
     }
 

@@ -6,17 +6,15 @@ use std::sync::Arc;
 use bytes::BytesMut;
 use raftpool_ledger::command::RejectReason;
 use raftpool_stratum::{
-    Client, LineSession, MalformedLines, Next, Protocol, RejectionKind, RequestId,
-    RequestRejection, ShareResponse, SubmittedShare, TOO_FAST, TOO_MANY_REQUESTS,
+    Client, DisconnectReason, LineSession, MalformedLines, Next, Protocol, RejectionKind,
+    RequestId, RequestRejection, ShareResponse, SubmittedShare, TOO_MANY_REQUESTS,
 };
 
 use crate::coin::{Context, Monero};
 use crate::jobs::{JOBS_KEPT, Job};
-use crate::messages::{self, Call, JobMessage, Login, Request, Submit};
+use crate::messages::{self, Call, IssuedJob, Login, Request, Submit};
 use crate::work::{Work, extra_nonce, share_difficulty};
 
-/// Close reason for connections that are dropped because the node has no jobs.
-const NO_JOBS: &str = "no_jobs";
 const NOT_LOGGED_IN: &str = "log in first";
 
 /// A job as sent to this miner.
@@ -54,11 +52,11 @@ impl LineSession<Monero> for Session {
             if self.requests_before_login > context.requests_before_authorization_max() {
                 let message = "too many requests before the login";
                 self.reject_line(RejectionKind::TooMany, message, context, out);
-                return Next::Close("chatty");
+                return Next::Close(DisconnectReason::Chatty);
             }
             if !context.allows_request(self.client.remote()) {
                 self.reject_line(RejectionKind::TooMany, TOO_MANY_REQUESTS, context, out);
-                return Next::Close(TOO_FAST);
+                return Next::Close(DisconnectReason::TooFast);
             }
         }
         match messages::parse(line) {
@@ -66,7 +64,7 @@ impl LineSession<Monero> for Session {
             Err(problem) => {
                 self.reject_line(RejectionKind::Malformed, problem, context, out);
                 match self.malformed_lines.note(context.malformed_lines_max()) {
-                    true => Next::Close("malformed"),
+                    true => Next::Close(DisconnectReason::Malformed),
                     false => Next::Continue,
                 }
             }
@@ -81,12 +79,11 @@ impl LineSession<Monero> for Session {
     }
 
     fn job(&mut self, job: &Arc<Job>, context: &Context, out: &mut BytesMut) {
-        let Some(message) = self.issue_job(job, context) else {
-            return;
-        };
-        match self.login_id.take() {
-            Some(id) => messages::write_login(out, &id, &message),
-            None => messages::write_notification(out, "job", &message),
+        let login_id = self.login_id.take();
+        match (self.issue_job(job, context), login_id) {
+            (Some(job), Some(id)) => messages::write_login(out, &id, &job),
+            (Some(job), None) => messages::write_job(out, &job),
+            (None, _) => {}
         }
     }
 
@@ -99,7 +96,7 @@ impl LineSession<Monero> for Session {
     /// long as it is connected.
     fn jobs_withdrawn(&mut self, context: &Context, out: &mut BytesMut) -> Next {
         self.close_message(no_jobs(context), out);
-        Next::Close(NO_JOBS)
+        Next::Close(DisconnectReason::NoJobs)
     }
 
     fn redirect(&self, context: &Context, out: &mut BytesMut) {
@@ -142,7 +139,7 @@ impl Session {
             Call::GetJob => match context.coin().board().current() {
                 None => messages::write_error(out, &id, no_jobs(context)),
                 Some(job) => match self.issue_job(&job, context) {
-                    Some(message) => messages::write_result(out, &id, &message),
+                    Some(job) => messages::write_requested_job(out, &id, &job),
                     None => messages::write_error(out, &id, NOT_LOGGED_IN),
                 },
             },
@@ -182,7 +179,7 @@ impl Session {
         let Some(job) = context.coin().board().current() else {
             context.note_rejected_request(remote, RejectionKind::Unavailable, no_jobs(context));
             messages::write_error(out, &id, no_jobs(context));
-            return Next::Close(NO_JOBS);
+            return Next::Close(DisconnectReason::NoJobs);
         };
         match self.authorize(login, &job, context) {
             Ok(remarks) => {
@@ -202,7 +199,9 @@ impl Session {
                 // XMRig logs in only once per connection and would hang if this one stayed open.
                 match was_authorized {
                     true => Next::Continue,
-                    false => Next::Close(rejection.closes.unwrap_or("unauthorized")),
+                    false => {
+                        Next::Close(rejection.closes.unwrap_or(DisconnectReason::Unauthorized))
+                    }
                 }
             }
         }
@@ -234,23 +233,20 @@ impl Session {
 
     /// Issues `job` with a new ID and extra nonce, because XMRig disconnects on a duplicate job.
     /// Returns `None` before login.
-    fn issue_job(&mut self, job: &Arc<Job>, context: &Context) -> Option<JobMessage> {
+    fn issue_job<'a>(&'a mut self, job: &'a Arc<Job>, context: &Context) -> Option<IssuedJob<'a>> {
         let difficulty = context.difficulty_for(&self.client, job)?;
         let number = context.unique_number();
         if self.sent.len() >= JOBS_KEPT {
             self.sent.pop_front();
         }
         self.sent.push_back(SentJob { number, job: job.clone(), difficulty });
-        let template = &job.template;
-        let work = template.work(&extra_nonce(context.coin().identity, number));
-        Some(JobMessage {
-            blob: hex::encode(work.blob()),
-            job_id: format!("{}{number:x}", self.tag),
-            target: hex::encode(share_difficulty(difficulty).target()),
-            algo: template.algorithm.name().to_owned(),
-            height: template.height,
-            seed_hash: hex::encode(template.seed_hash.0),
-            id: format!("{}{:x}", self.tag, self.client.id()),
+        Some(IssuedJob {
+            template: &job.template,
+            extra_nonce: extra_nonce(context.coin().identity, number),
+            difficulty,
+            tag: &self.tag,
+            job_id: number,
+            session_id: self.client.id(),
         })
     }
 

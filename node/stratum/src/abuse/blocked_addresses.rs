@@ -8,11 +8,12 @@
 //! An IPv6 host gets a /64, which counts as one address.
 
 use std::collections::{BTreeSet, HashMap};
-use std::net::{IpAddr, Ipv6Addr};
+use std::net::IpAddr;
 use std::sync::atomic::{AtomicU8, Ordering};
 use std::time::Duration;
 
 use parking_lot::Mutex;
+use raftpool_net::limit::source_of;
 use tokio::time::Instant;
 
 use crate::abuse::decrement;
@@ -72,7 +73,7 @@ impl BlockedAddresses {
     /// Records a connection that sent malformed data before authorization. Returns whether this
     /// caused a block.
     pub(crate) fn malformed(&self, ip: IpAddr) -> bool {
-        let limit = self.config.garbage_per_ip;
+        let limit = self.config.malformed_per_ip;
         self.count_offence(source_of(ip), |record| {
             record.malformed = record.malformed.saturating_add(1);
             (record.malformed, limit, REASON_MALFORMED)
@@ -191,17 +192,6 @@ fn worker_hash(address: &str, worker: &str) -> u64 {
     u64::from_be_bytes([a, b, c, d, e, f, g, h])
 }
 
-/// Returns the key under which `ip` is tracked: the IPv4 address, or the IPv6 /64.
-pub(crate) fn source_of(ip: IpAddr) -> IpAddr {
-    match ip.to_canonical() {
-        IpAddr::V6(ip) => {
-            let [a, b, c, d, ..] = ip.segments();
-            Ipv6Addr::new(a, b, c, d, 0, 0, 0, 0).into()
-        }
-        ip => ip,
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -213,7 +203,7 @@ mod tests {
         BlockedAddresses::new(BanConfig {
             window_ms: WINDOW_MS,
             workers_per_ip: 3,
-            garbage_per_ip: 4,
+            malformed_per_ip: 4,
             ip_duration_ms: BAN_MS,
             ..BanConfig::default()
         })

@@ -13,8 +13,8 @@ use std::sync::atomic::AtomicU64;
 use governor::{DefaultKeyedRateLimiter, Quota, RateLimiter};
 use raftpool_ledger::Clock;
 use raftpool_ledger::view::{Admission, TokenError, TokenPolicy};
+use raftpool_net::limit::source_of;
 
-use crate::abuse::blocked_addresses::source_of;
 use crate::dialect::rejection::{RejectionKind, RequestRejection};
 use crate::login::username::Login;
 use crate::metrics::Metrics;
@@ -130,7 +130,7 @@ impl LoginGuard {
 
     /// Logs a configuration mismatch between a proxy and a listener.
     pub(crate) fn note_proxy(&self, proxy: SocketAddr, problem: &ProxyProblem) {
-        let (reason, detail) = (problem.reason, problem.to_operator);
+        let (reason, detail) = (problem.reason.label(), problem.to_operator);
         if self.proxies.check_key(&source_of(proxy.ip())).is_ok() {
             tracing::warn!(%proxy, reason, detail, "miners behind a proxy cannot receive jobs");
         }
@@ -154,12 +154,12 @@ impl LoginGuard {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::testing::{FixedClock, metrics};
+    use crate::testing::{clock, metrics};
 
     #[test]
     fn ipv6_addresses_of_one_host_share_the_rejection_limit() {
         let started = std::time::Instant::now();
-        let guard = LoginGuard::new(Arc::new(FixedClock), metrics());
+        let guard = LoginGuard::new(clock(), metrics());
         let rejection = RequestRejection::unauthorized("test");
         let is_over_limit = |number: u16, subnet: u16| {
             let ip = IpAddr::from([0x2001, 0xdb8, 0, subnet, 0, 0, 0, number]);

@@ -8,18 +8,20 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use raftpool_coin::Payees;
 use raftpool_ledger::{Clock, Cluster};
+use raftpool_net::tls::server_config;
 use tokio::net::TcpListener;
 use tokio::runtime::Handle;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
 use super::accept::Acceptor;
+use super::broadcast::Broadcast;
 use super::connection::Timeouts;
 use super::handshake::Port;
 use super::listener::Listener;
 use super::regulation::Regulation;
 use super::rejection_limiter::RejectionLimiter;
-use super::{StratumServer, tokens, upkeep};
+use super::{StratumServer, maintenance, tokens};
 use crate::abuse::ban_proposer::BanProposer;
 use crate::abuse::bans::Bans;
 use crate::abuse::blocked_addresses::BlockedAddresses;
@@ -86,14 +88,13 @@ impl StratumServer {
     ///
     /// # Errors
     ///
-    /// Fails if a setting is invalid, an address is in use, or threads or metrics cannot be
-    /// created.
+    /// Fails if an address is in use, the coin does not support a listener's protocol, or threads or
+    /// metrics cannot be created. The node has validated the keys with [`StratumConfig::check`].
     pub async fn start<C: Coin>(
         config: StratumConfig,
         deps: StratumDeps,
         coin: Arc<C>,
     ) -> Result<Self, StratumError> {
-        config.check()?;
         let listeners = listen(if config.is_simulated { &[] } else { &config.listeners }).await?;
         let addresses = listeners.iter().map(|(_, address)| *address).collect();
         let (stop, blocks) = (CancellationToken::new(), TaskTracker::new());
@@ -103,6 +104,7 @@ impl StratumServer {
 
         let shared = context.shared.clone();
         let (connections, drain) = (shared.connections.clone(), shared.drain.clone());
+        connections.spawn(Broadcast::new(context.clone()).run());
         let acceptors = ports.into_iter().map(|port| Acceptor::new(shared.clone(), port));
         let acceptors: Vec<_> = acceptors.collect();
         for (index, (listener, address)) in listeners.into_iter().enumerate() {
@@ -110,13 +112,13 @@ impl StratumServer {
             tracing::info!(%address, speaks = ?protocol, ?encryption, "listening for miners");
             connections.spawn(acceptors[index].clone().run(listener));
         }
-        connections.spawn(upkeep::prune_idle(shared.clone(), drain.clone()));
+        connections.spawn(maintenance::prune_idle(shared.clone(), drain.clone()));
         connections.spawn(Regulation::new(shared.clone(), &config).run(drain.clone()));
         connections.spawn(tokens::watch(shared.clone(), drain.clone()));
         connections.spawn(ban_proposer.run(drain.clone()));
         let certificate = config.certificate.map(|certificate| {
             let metrics = shared.metrics.clone();
-            tokio::spawn(upkeep::watch_certificate(certificate, metrics))
+            tokio::spawn(maintenance::watch_certificate(certificate, metrics))
         });
         Ok(Self {
             shared,
@@ -149,9 +151,7 @@ fn open_ports<C: Coin>(
     config: &StratumConfig,
     context: &Arc<Context<C>>,
 ) -> Result<Vec<Port>, StratumError> {
-    let tls = config.certificate.as_ref();
-    let tls = tls.map(|certificate| certificate.server_config());
-    let tls = tls.transpose().map_err(StratumError::Tls)?;
+    let tls = config.certificate.clone().map(|certificate| Arc::new(server_config(certificate)));
     let port = |listener: &Listener| {
         let Listener { address, protocol, .. } = listener;
         let handler =
@@ -224,7 +224,8 @@ fn build<C: Coin>(
         requests_before_authorization_max: config.requests_before_authorization_max,
         shares_in_flight_max: config.shares_in_flight_per_connection,
     });
-    let context = Arc::new(Context { shared, coin, verifier, validator });
+    let new_recipients = Mutex::default();
+    let context = Arc::new(Context { shared, coin, verifier, validator, new_recipients });
     Ok((context, batcher, ban_proposer))
 }
 

@@ -1,0 +1,10 @@
+//! The cluster and its nodes: status, connection details, membership and draining.
+
+pub(crate) mod admin;
+pub mod connect_types;
+pub mod control;
+pub mod drain;
+pub(crate) mod node_info;
+pub mod node_types;
+pub(crate) mod public;
+pub mod types;

@@ -1,0 +1,131 @@
+//! Handlers that create, list, revoke and require mining tokens.
+
+use axum::extract::rejection::PathRejection;
+use axum::extract::{Path, State};
+use axum::http::HeaderValue;
+use axum::response::{IntoResponse, Response};
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::{MakeToken, RequireToken, RevokeToken};
+use raftpool_ledger::tokens::{TOKEN_ID_BYTES, TOKEN_LABEL_BYTES_MAX};
+
+use super::types::{
+    MakeTokenRequest, RequireTokenRequest, RevokeTokenRequest, Token, TokenMade, TokenRule,
+    TokenRules, Tokens,
+};
+use crate::admin::body::{AdminResult, Authored, body_address, path_address};
+use crate::admin::changes::{Admin, check_line};
+use crate::admin::types::Changed;
+use crate::dto::Page;
+use crate::dto::enums::ChangeKind;
+use crate::http::naming;
+use crate::http::parameters::QueryParams;
+use crate::http::parameters::shared::ByName;
+use crate::http::problem::{self, INDEX_HEADER, Problem};
+use crate::http::reading::At;
+use crate::input::shorten;
+use crate::issuer::NewToken;
+
+pub(crate) async fn rules(
+    State(admin): State<Admin>,
+    params: QueryParams<ByName>,
+) -> AdminResult<At<TokenRules>> {
+    let ByName { after, limit } = params.params;
+    let source = admin.source().await;
+    admin
+        .reader
+        .read(params.min_index, move |view| {
+            let rules = view.token_rules(after.as_deref(), limit + 1)?;
+            let rules = Page::new(rules, limit, |rule| rule.address.clone(), TokenRule::from);
+            Ok(TokenRules { source, rules })
+        })
+        .await
+}
+
+pub(crate) async fn tokens(
+    State(admin): State<Admin>,
+    params: QueryParams,
+    path: Result<Path<String>, PathRejection>,
+) -> AdminResult<At<Tokens>> {
+    let address = path_address(&admin, path)?;
+    let source = admin.source().await;
+    let now_ms = admin.now_ms();
+    admin
+        .reader
+        .read(params.min_index, move |view| {
+            let (gate, beginning) = (view.token_policy(&address)?, view.last_restore()?);
+            let items = gate.tokens.into_iter();
+            Ok(Tokens {
+                source,
+                address,
+                is_required: gate.is_required,
+                items: items.map(|token| Token::new(token, now_ms, beginning.as_ref())).collect(),
+            })
+        })
+        .await
+}
+
+pub(crate) async fn create(
+    State(admin): State<Admin>,
+    Authored(author, request): Authored<MakeTokenRequest>,
+) -> AdminResult<TokenMade> {
+    let address = body_address(&admin, &request.address)?;
+    let label = naming::label(&request.label)?;
+    if !label.is_empty() {
+        check_line("label", &label, TOKEN_LABEL_BYTES_MAX)?;
+    }
+    let worker = request.worker.as_deref().map(naming::worker).transpose()?;
+    let token = NewToken::generate(&*admin.issuer);
+    let body = Body::MakeToken(MakeToken {
+        miner: address.clone(),
+        token_hash: token.hash.to_vec(),
+        ending: token.ending().to_owned(),
+        label,
+        worker: worker.unwrap_or_default(),
+        expires_at_ms: request.expires_at_ms.unwrap_or(0),
+        reason: request.reason,
+    });
+    let Changed { index, change, .. } =
+        admin.lock_and_propose(&author, ChangeKind::TokenMade, body).await?;
+    Ok(TokenMade { index, change, address, id: token.id(), token: token.text })
+}
+
+pub(crate) async fn revoke(
+    State(admin): State<Admin>,
+    Authored(author, request): Authored<RevokeTokenRequest>,
+) -> AdminResult<Changed> {
+    let miner = body_address(&admin, &request.address)?;
+    let mut token_id = vec![0; TOKEN_ID_BYTES];
+    hex::decode_to_slice(&request.id, &mut token_id).map_err(|_| {
+        let detail = format!(
+            "id: expected 16 hex digits, as shown in the token list, got \"{}\"",
+            shorten(&request.id)
+        );
+        Problem::new(problem::BAD_BODY, detail)
+    })?;
+    let body = Body::RevokeToken(RevokeToken { miner, token_id, reason: request.reason });
+    admin.lock_and_propose(&author, ChangeKind::TokenRevoked, body).await
+}
+
+pub(crate) async fn require(
+    State(admin): State<Admin>,
+    Authored(author, request): Authored<RequireTokenRequest>,
+) -> AdminResult<Changed> {
+    let miner = body_address(&admin, &request.address)?;
+    let change = match request.is_required {
+        true => ChangeKind::TokenRequired,
+        false => ChangeKind::TokenNotRequired,
+    };
+    let body = Body::RequireToken(RequireToken {
+        miner,
+        is_required: request.is_required,
+        reason: request.reason,
+    });
+    admin.lock_and_propose(&author, change, body).await
+}
+
+impl IntoResponse for TokenMade {
+    fn into_response(self) -> Response {
+        let index = HeaderValue::from(self.index);
+        ([(INDEX_HEADER, index)], axum::Json(self)).into_response()
+    }
+}

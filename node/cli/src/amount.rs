@@ -1,0 +1,120 @@
+//! Parses amounts entered by the user.
+
+use raftpool_api::input::{NumberError, ParsedNumber, number, trimmed};
+use raftpool_base::decimal::Decimal;
+use raftpool_ledger::coin::Currency;
+
+/// A whole number of atomic units, or a number of coins with a symbol. Conversion is deferred
+/// because the command line is parsed before the coin is known.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct AmountInput {
+    text: String,
+    number: ParsedNumber,
+    symbol: Option<String>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub(crate) enum AmountError {
+    /// The input is not a number, or is ambiguous.
+    #[error(transparent)]
+    Number(#[from] NumberError),
+    /// The input and a description of the problem.
+    #[error("invalid amount `{0}`: {1}")]
+    Invalid(String, String),
+}
+
+impl AmountInput {
+    /// Parses an amount. Fails if it is not valid in any currency.
+    pub(crate) fn parse(input: &str) -> Result<Self, AmountError> {
+        let text = trimmed(input);
+        let (digits, symbol) = match text.find(|character: char| character.is_ascii_alphabetic()) {
+            Some(start) if start > 0 => (&text[..start], Some(text[start..].to_owned())),
+            _ => (text, None),
+        };
+        let amount = Self { text: text.to_owned(), number: number(digits)?, symbol };
+        if amount.symbol.is_none() && !amount.number.fraction.is_empty() {
+            return Err(amount.invalid(
+                "expected a whole number of atomic units, or an amount with its unit, the coin's \
+                 symbol",
+            ));
+        }
+        Ok(amount)
+    }
+
+    /// Returns the amount in atomic units of `currency`. Fails if it has another symbol, has too
+    /// many decimals or is too large.
+    pub(crate) fn atomic(&self, currency: Currency) -> Result<u64, AmountError> {
+        let ParsedNumber { whole, fraction } = &self.number;
+        let (expected, decimals) = (currency.symbol(), currency.decimals());
+        let places = match &self.symbol {
+            None => 0,
+            Some(symbol) if !symbol.eq_ignore_ascii_case(expected) => {
+                return Err(self.invalid(&format!(
+                    "expected {expected}, the unit of the selected coin; correct the unit or --coin"
+                )));
+            }
+            Some(_) if fraction.len() > decimals as usize => {
+                return Err(self.invalid(&format!("expected at most {decimals} decimal places")));
+            }
+            Some(_) => decimals,
+        };
+        let atomic = Decimal::from_parts(whole, fraction).and_then(|number| number.exact(places));
+        atomic.ok_or_else(|| self.invalid("the number is too large"))
+    }
+
+    fn invalid(&self, problem: &str) -> AmountError {
+        AmountError::Invalid(self.text.clone(), problem.to_owned())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use raftpool_ledger::coin::CoinParams;
+
+    use super::*;
+
+    const XEL: Currency = CoinParams::DEFAULT.currency;
+    const XMR: Currency = Currency::new("XMR", 12).expect("a valid symbol");
+
+    fn read(input: &str, currency: Currency) -> Result<u64, String> {
+        let atomic = AmountInput::parse(input).and_then(|amount| amount.atomic(currency));
+        atomic.map_err(|error| error.to_string())
+    }
+
+    #[test]
+    fn parses_atomic_units_and_amounts_with_symbol() {
+        for (input, currency, expected) in [
+            ("150000000", XEL, 150_000_000),
+            (" 150,000,000 ", XMR, 150_000_000),
+            ("1.5 XEL", XEL, 150_000_000),
+            ("1,5xel", XEL, 150_000_000),
+            ("0.00000001 Xel", XEL, 1),
+            ("1 000 XEL", XEL, 100_000_000_000),
+            ("1.5 xmr", XMR, 1_500_000_000_000),
+            ("0.000000000001XMR", XMR, 1),
+        ] {
+            assert_eq!(read(input, currency), Ok(expected), "{input}");
+        }
+    }
+
+    #[test]
+    fn invalid_amount_is_rejected_with_cause() {
+        for (input, currency, expected) in [
+            ("1.5", XEL, "an amount with its unit"),
+            ("1,000 XEL", XEL, "write 1000 or 1.0"),
+            ("1,000", XEL, "write 1000 or 1.0"),
+            ("0.000000001 XEL", XEL, "8 decimal places"),
+            ("0.0000000000001 XMR", XMR, "12 decimal places"),
+            ("99999999999999999999", XEL, "too large"),
+            ("20000000 XMR", XMR, "too large"),
+            ("2 XEL", XMR, "expected XMR"),
+            ("2 XMR", XEL, "expected XEL"),
+            ("1e5", XEL, "expected XEL"),
+            ("XEL", XEL, "invalid number"),
+            ("-1", XEL, "invalid number"),
+        ] {
+            let error = read(input, currency).unwrap_err();
+            assert!(error.contains(expected), "{input}: {error}");
+        }
+    }
+}

@@ -1,0 +1,122 @@
+//! Arguments shared by several commands, and parsers for typed or pasted input.
+
+use std::path::PathBuf;
+
+use clap::Args;
+use raftpool_api::input::{first_invisible, trimmed, without_whitespace};
+use raftpool_client::admin_client::AdminClient;
+pub(crate) use raftpool_client::admin_client::OutputFormat;
+use raftpool_client::coin_option::{Access, CoinOption};
+
+/// The node that a command applies to.
+#[derive(Debug, Args)]
+pub(crate) struct ConfigArgs {
+    /// Configuration file of the node
+    pub(crate) config: PathBuf,
+}
+
+/// Arguments of a command that prints a report.
+#[derive(Debug, Args)]
+pub(crate) struct QueryArgs {
+    #[command(flatten)]
+    pub(crate) node: ConfigArgs,
+    /// Output format
+    #[arg(long, value_enum, default_value_t = OutputFormat::Text)]
+    pub(crate) output: OutputFormat,
+}
+
+/// Arguments of a change that needs no other input.
+#[derive(Debug, Args)]
+pub(crate) struct ChangeArgs {
+    #[command(flatten)]
+    pub(crate) node: ConfigArgs,
+    #[command(flatten)]
+    pub(crate) reason: OptionalReason,
+}
+
+/// The node that receives a request.
+#[derive(Debug, Args)]
+pub(crate) struct NodeArgs {
+    /// Configuration file of the node that receives the request
+    pub(crate) config: PathBuf,
+}
+
+#[derive(Debug, Default, Args)]
+pub(crate) struct OptionalReason {
+    /// Reason for the change: one line, stored permanently in the ledger
+    #[arg(long, value_name = "TEXT")]
+    reason: Option<String>,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct RequiredReason {
+    /// Reason for the change: one line, stored permanently in the ledger
+    #[arg(long, value_name = "TEXT")]
+    reason: String,
+}
+
+impl ConfigArgs {
+    /// Returns a client for a command that concerns the whole pool.
+    pub(crate) fn client(&self) -> anyhow::Result<AdminClient> {
+        AdminClient::from_config_file(&self.config)
+    }
+
+    /// Returns a client for the coin that the operator selected.
+    pub(crate) async fn coin_client(
+        &self,
+        option: &CoinOption,
+        access: Access,
+    ) -> anyhow::Result<AdminClient> {
+        self.client()?.select(option, access).await
+    }
+}
+
+impl OptionalReason {
+    /// Returns the reason to store: the operator's, or a note that `action` was given none.
+    pub(crate) fn text(&self, action: &str) -> String {
+        let note = || format!("{action} from the command line; no reason given");
+        self.reason.clone().unwrap_or_else(note)
+    }
+}
+
+impl RequiredReason {
+    pub(crate) fn text(&self) -> String {
+        self.reason.clone()
+    }
+}
+
+/// Parses a miner's address or an IP address, removing whitespace.
+pub(crate) fn address(input: &str) -> Result<String, String> {
+    non_empty(without_whitespace(input))
+}
+
+/// Parses a name, rejecting invisible characters.
+pub(crate) fn name(input: &str) -> Result<String, String> {
+    let name = trimmed(input);
+    match first_invisible(name) {
+        Some(character) => {
+            Err(format!("the name contains an invisible character ({character}); type it again"))
+        }
+        None => non_empty(name.to_owned()),
+    }
+}
+
+fn non_empty(text: String) -> Result<String, String> {
+    match text.is_empty() {
+        true => Err("the value must not be empty".into()),
+        false => Ok(text),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn invisible_characters_are_stripped_or_reported() {
+        assert_eq!(address("\u{feff}xel:ab\n cd\u{a0}").as_deref(), Ok("xel:abcd"));
+        assert_eq!(name(" rig 1 ").as_deref(), Ok("rig 1"));
+        assert!(name("rig\u{200b}1").unwrap_err().contains("U+200B"));
+        assert!(address(" ").is_err());
+    }
+}

@@ -1,0 +1,236 @@
+//! Generates the short configuration file of a new node.
+
+use std::path::Path;
+
+use raftpool_api::input::trimmed;
+use raftpool_config::forms;
+use raftpool_ledger::settings::NETWORKS;
+use toml::Value;
+
+use super::{Config, ConfigError};
+use crate::coins::{self, CoinKind};
+
+const HEADER: &str = "\
+# Raftpool node configuration. `raftpool config reference` describes every key, and
+# `raftpool config check FILE` validates this file. Relative paths start at its directory.
+# To see and change fees and payout thresholds, use `raftpool pool show` and `raftpool pool set`.
+";
+
+/// The values to configure for a new node.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct NewNode {
+    /// The coin's network, such as mainnet.
+    pub network: String,
+    /// The address that receives block rewards. Its coin becomes the pool's default coin.
+    pub pool_address: String,
+    /// The node's ID in the cluster.
+    pub id: u32,
+    /// The directory that stores the ledger.
+    pub data_directory: String,
+    /// Daemon URLs (`http://host:port`), in order of preference. If empty, the local daemon.
+    pub daemons: Vec<String>,
+    /// `None` for a standalone node.
+    pub membership: Option<Membership>,
+    /// `None` if the node sends no payouts.
+    pub wallet: Option<NewWallet>,
+}
+
+/// The cluster addresses of a new node and its peers.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Membership {
+    /// The address advertised to the other nodes: a host and port, or a service name.
+    pub address: String,
+    /// Addresses of the other nodes.
+    pub peers: Vec<String>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct NewWallet {
+    /// URL of the RPC server (`http://host:port`).
+    pub url: String,
+    pub username: String,
+    /// Path of the password file, relative to the configuration file. It need not exist yet.
+    pub password_file: String,
+}
+
+impl NewNode {
+    /// Generates and validates the text of the configuration file. `path` is used only in errors;
+    /// nothing is written.
+    pub fn to_text(&self, path: &Path) -> Result<String, ConfigError> {
+        let mut text = self.sections(self.coin()?);
+        // Skip the secrets, because the operator has not created the password file yet.
+        let raw = Config::parse_without_secrets(path, &text, [])?.raw;
+        let listen = Vec::from_iter(raw.stratum.listen.iter().map(ToString::to_string));
+        text += &section("stratum", "Miners connect here.", [("listen", listen.into())]);
+        let listen = raw.api.listen.to_string();
+        let comment = "The site and the API. Set up HTTPS before you make them public.";
+        text += &section("api", comment, [("listen", listen.into())]);
+        Ok(text)
+    }
+
+    /// Returns the coin of the pool's address, even if the address is for another network.
+    fn coin(&self) -> Result<&'static dyn CoinKind, ConfigError> {
+        let mut problems = Vec::new();
+        for kind in coins::built_in() {
+            let check = |network: &str| {
+                kind.addresses(network)?.canonical(trimmed(&self.pool_address)).map(drop)
+            };
+            match check(&forms::name(&self.network)) {
+                Err(problem) if NETWORKS.iter().all(|network| check(network).is_err()) => {
+                    problems.push(format!("for {}, {problem}", kind.coin().display_name));
+                }
+                _ => return Ok(kind),
+            }
+        }
+        Err(ConfigError::value("pool.address", problems.join("; ")))
+    }
+
+    fn sections(&self, kind: &dyn CoinKind) -> String {
+        let coin = kind.coin();
+        // Releases before 0.4.0 reject the key, so it is omitted where it is not needed.
+        let name = (!coin.params.is_implicit()).then(|| ("coin", coin.name.as_str().into()));
+        let pool = [
+            ("network", self.network.as_str().into()),
+            ("address", self.pool_address.as_str().into()),
+        ];
+        let mut text = HEADER.to_owned();
+        text += &section("pool", "", name.into_iter().chain(pool));
+        let directory = self.data_directory.as_str().into();
+        let id = i64::from(self.id).into();
+        text += &section("node", "", [("id", id), ("data_directory", directory)]);
+        if let Some(membership) = &self.membership {
+            let keys = [
+                ("address", membership.address.as_str().into()),
+                ("peers", membership.peers.clone().into()),
+                ("certificates", "certificates".into()),
+            ];
+            text += &section("cluster", "", keys);
+        }
+        let urls = match self.daemons.is_empty() {
+            true => vec![kind.local_daemon_url().to_owned()],
+            false => self.daemons.clone(),
+        };
+        text += &section("daemon", "", [("urls", urls.into())]);
+        if let Some(wallet) = &self.wallet {
+            let keys = [
+                ("url", wallet.url.as_str().into()),
+                ("username", wallet.username.as_str().into()),
+                ("password_file", wallet.password_file.as_str().into()),
+            ];
+            text += &section("wallet", "", keys);
+        }
+        let comment = "Hourly backups. Prefer another disk, and add a remote copy.";
+        text + &section("backup", comment, [("directory", self.backup_directory().into())])
+    }
+
+    /// Returns a sibling of the data directory, because backups must outlive its contents.
+    fn backup_directory(&self) -> String {
+        let data = Path::new(&self.data_directory);
+        let sibling = match data.file_name() {
+            Some(name) => data.with_file_name(format!("{}-backups", name.display())),
+            None => data.join("../backups"),
+        };
+        sibling.display().to_string()
+    }
+}
+
+fn section(
+    name: &str,
+    comment: &str,
+    keys: impl IntoIterator<Item = (&'static str, Value)>,
+) -> String {
+    let mut text = format!("\n[{name}]\n");
+    if !comment.is_empty() {
+        text += &format!("# {comment}\n");
+    }
+    for (key, value) in keys {
+        text += &format!("{key} = {value}\n");
+    }
+    text
+}
+
+#[cfg(test)]
+mod tests {
+    use raftpool_monero_chain::regtest;
+
+    use super::*;
+
+    fn node() -> NewNode {
+        NewNode {
+            network: "mainnet".into(),
+            pool_address: "xel:vs3mfyywt0fjys0rgslue7mm4wr23xdgejsjk0ld7f2kxng4d4nqqnkdufz".into(),
+            id: 2,
+            data_directory: "/var/lib/raftpool".into(),
+            daemons: vec!["http://127.0.0.1:8080".into(), "http://10.0.0.9:8080".into()],
+            membership: None,
+            wallet: None,
+        }
+    }
+
+    fn config_of(node: &NewNode) -> super::super::RawConfig {
+        let path = Path::new("raftpool.toml");
+        Config::parse_without_secrets(path, &node.to_text(path).unwrap(), []).unwrap().raw
+    }
+
+    #[test]
+    fn generated_file_is_short_and_has_given_values_and_backups() {
+        let standalone = config_of(&node());
+        assert_eq!((standalone.node.id, standalone.daemon.urls.len()), (2, 2));
+        assert_eq!(standalone.node.data_directory, Path::new("/var/lib/raftpool"));
+        assert_eq!(standalone.backup.unwrap().directory, Path::new("/var/lib/raftpool-backups"));
+        assert!(
+            standalone.cluster.is_none() && standalone.wallet.is_none() && standalone.dns.is_none()
+        );
+
+        let member = NewNode {
+            membership: Some(Membership {
+                address: "node-2.pool.example:5078".into(),
+                peers: vec!["node-1.pool.example:5078".into()],
+            }),
+            wallet: Some(NewWallet {
+                url: "http://127.0.0.1:8081".into(),
+                username: "payer".into(),
+                password_file: "secret".into(),
+            }),
+            ..node()
+        };
+        let config = config_of(&member);
+        let cluster = config.cluster.unwrap();
+        assert_eq!(cluster.address, "node-2.pool.example:5078");
+        assert_eq!(cluster.peers, ["node-1.pool.example:5078"]);
+        assert_eq!(config.wallet.unwrap().username.as_deref(), Some("payer"));
+        let text = member.to_text(Path::new("raftpool.toml")).unwrap();
+        assert!(text.lines().count() < 40 && text.contains("config reference"), "{text}");
+        assert!(!text.contains("coin ="), "{text}");
+    }
+
+    #[test]
+    fn address_selects_the_coin_and_its_defaults() {
+        let xelis = config_of(&NewNode { daemons: Vec::new(), ..node() });
+        assert_eq!(xelis.daemon.urls, ["http://127.0.0.1:8080"]);
+        let pool_address = regtest::address(1).to_string();
+        let monero = config_of(&NewNode { pool_address, daemons: Vec::new(), ..node() });
+        assert_eq!(monero.daemon.urls, ["http://127.0.0.1:18081"]);
+        assert_eq!(monero.stratum.listen[0].port(), 3333);
+        assert_eq!((monero.pool.coin.as_str(), monero.coin_configs().len()), ("monero", 1));
+    }
+
+    #[test]
+    fn invalid_values_are_rejected_with_their_key() {
+        let assert_rejected = |node: NewNode, expected: &str| {
+            let error = node.to_text(Path::new("raftpool.toml")).unwrap_err();
+            let shown = format!("{:#}", anyhow::Error::from(error));
+            assert!(shown.contains(expected), "{shown}");
+        };
+        let network = "moon".into();
+        assert_rejected(NewNode { network, ..node() }, "invalid network `moon`");
+        let pool_address = "xet:nonsense\"".into();
+        assert_rejected(NewNode { pool_address, ..node() }, "pool.address");
+        let id = 0;
+        assert_rejected(NewNode { id, ..node() }, "node.id: must be at least 1");
+        let (network, pool_address) = ("stagenet".into(), regtest::address(1).to_string());
+        assert_rejected(NewNode { network, pool_address, ..node() }, "address: invalid Monero");
+        let daemons = vec!["ftp://host".into()];
+        assert_rejected(NewNode { daemons, ..node() }, "daemon.urls");
+    }
+}

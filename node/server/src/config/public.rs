@@ -1,0 +1,125 @@
+//! The `[public]` section: information about this node and the pool that is shown to everyone.
+
+use raftpool_config::{forms, require};
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use super::ConfigError;
+
+/// Maximum length of a name or URL in this section.
+const TEXT_BYTES_MAX: usize = 256;
+
+/// `[public]`: every value is public.
+#[derive(Debug, Clone, Default, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct PublicSection {
+    /// Display name of the pool. Use the same value on every node.
+    pub pool_name: Option<String>,
+    /// Display name of this node.
+    pub node_name: Option<String>,
+    /// Location of this node, shown to help miners choose a server.
+    pub region: Option<String>,
+    /// Public base URL of this node's API. The site uses it to fail over to this node when the node
+    /// that served the page goes down.
+    pub api_url: Option<String>,
+    /// Host name or IP address at which miners reach this node. Defaults to the listen address,
+    /// unless that is a wildcard address.
+    #[serde(deserialize_with = "forms::host")]
+    pub miner_host: Option<String>,
+    /// URL for contacting the pool's operator.
+    pub contact_url: Option<String>,
+    /// Block explorer URL for a block. `{hash}` is replaced with the block hash.
+    pub explorer_block_url: Option<String>,
+    /// Block explorer URL for a transaction. `{hash}` is replaced with the transaction hash.
+    pub explorer_transaction_url: Option<String>,
+    /// Block explorer URL for an address. `{address}` is replaced with the address.
+    pub explorer_address_url: Option<String>,
+    /// The pool ids of the Miningcore-compatible API. `/api/pools` lists the first; the others are
+    /// aliases of it. If the list is empty, the id is the coin's name: "xelis".
+    pub miningcore_pool_ids: Vec<String>,
+}
+
+impl PublicSection {
+    /// Fills in a coin's section with the keys of `[public]` that are not specific to a coin.
+    pub(crate) fn inheriting(self, node: &Self) -> Self {
+        let node = node.clone();
+        Self {
+            pool_name: self.pool_name.or(node.pool_name),
+            node_name: node.node_name,
+            region: node.region,
+            api_url: node.api_url,
+            miner_host: self.miner_host.or(node.miner_host),
+            contact_url: self.contact_url.or(node.contact_url),
+            ..self
+        }
+    }
+
+    pub(super) fn check(&self) -> Result<(), ConfigError> {
+        let texts = [
+            ("public.pool_name", &self.pool_name),
+            ("public.node_name", &self.node_name),
+            ("public.region", &self.region),
+            ("public.miner_host", &self.miner_host),
+        ];
+        for (key, text) in texts {
+            let Some(text) = text else { continue };
+            require(
+                (1..=TEXT_BYTES_MAX).contains(&text.len()) && !text.chars().any(char::is_control),
+                key,
+                format!("must be a single line of 1 to {TEXT_BYTES_MAX} bytes"),
+            )?;
+        }
+        let urls = [
+            ("public.api_url", &self.api_url, None),
+            ("public.contact_url", &self.contact_url, None),
+            ("public.explorer_block_url", &self.explorer_block_url, Some("{hash}")),
+            ("public.explorer_transaction_url", &self.explorer_transaction_url, Some("{hash}")),
+            ("public.explorer_address_url", &self.explorer_address_url, Some("{address}")),
+        ];
+        for (key, url, placeholder) in urls {
+            if let Some(url) = url {
+                check_url(key, url, placeholder)?;
+            }
+        }
+        for id in &self.miningcore_pool_ids {
+            let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte);
+            require(
+                (1..=TEXT_BYTES_MAX).contains(&id.len()) && id.bytes().all(is_allowed),
+                "public.miningcore_pool_ids",
+                format!("each id must have 1 to {TEXT_BYTES_MAX} letters, digits or any of -_."),
+            )?;
+        }
+        Ok(())
+    }
+}
+
+/// Validates a URL. An invalid one would be a dead link on the site or weaken its Content Security
+/// Policy.
+pub(super) fn check_url(
+    key: &'static str,
+    url: &str,
+    placeholder: Option<&str>,
+) -> Result<(), ConfigError> {
+    let rest =
+        ["https://", "http://", "mailto:"].iter().find_map(|scheme| url.strip_prefix(scheme));
+    let is_plain = url.bytes().all(|byte| byte.is_ascii_graphic() && !b"\"'<>;,".contains(&byte));
+    let is_link = rest.is_some_and(|rest| !rest.is_empty()) && is_plain;
+    require(
+        is_link && url.len() <= TEXT_BYTES_MAX,
+        key,
+        format!("invalid URL `{url}`: expected a URL such as \"https://pool.example\""),
+    )?;
+    if key == "public.api_url" {
+        require(
+            url.starts_with("http") && !url.ends_with('/'),
+            key,
+            format!("`{url}` must start with https:// or http:// and must not end with a slash"),
+        )?;
+    }
+    match placeholder {
+        Some(placeholder) => {
+            require(url.contains(placeholder), key, format!("`{url}` must contain {placeholder}"))
+        }
+        None => Ok(()),
+    }
+}

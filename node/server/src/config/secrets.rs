@@ -1,0 +1,69 @@
+//! Lists and checks the files that hold the accounts key and credentials for other services.
+
+use std::os::unix::fs::PermissionsExt;
+use std::path::{Path, PathBuf};
+
+use raftpool_config::require;
+use raftpool_config::text::read_secret;
+
+use super::ConfigError;
+use super::backup::REMOTE_KEYS;
+use super::certificate_check::WORLD_READABLE;
+use super::sections::RawConfig;
+
+impl RawConfig {
+    /// Returns each secret file with its configuration key.
+    pub fn secret_files(&self) -> Vec<(&'static str, PathBuf)> {
+        let mut copy = self.clone();
+        let files = copy.secret_files_mut().into_iter();
+        files.map(|(key, file)| (key, file.clone())).collect()
+    }
+
+    pub(super) fn secret_files_mut(&mut self) -> Vec<(&'static str, &mut PathBuf)> {
+        let mut files = self.notifications.secret_files_mut();
+        files.extend(self.gateways.secret_files_mut());
+        if let Some(accounts) = &mut self.accounts {
+            files.push(("accounts.key_file", &mut accounts.key_file));
+        }
+        let remote = self.backup.as_mut().and_then(|it| it.remote.as_mut());
+        files.extend(remote.and_then(|remote| remote.secret_file_mut(&REMOTE_KEYS)));
+        let (remote, keys) = (self.archive.remote.as_mut(), &super::archive::REMOTE_KEYS);
+        files.extend(remote.and_then(|remote| remote.secret_file_mut(keys)));
+        files
+    }
+
+    /// Rejects a credential for another service that is a wallet's password or the accounts key.
+    /// Contents are compared as well as paths, because links and systemd credentials give one secret
+    /// several paths.
+    pub(super) fn check_not_own_secret(
+        &self,
+        key: &'static str,
+        file: &Path,
+    ) -> Result<(), ConfigError> {
+        let content = |file: &Path| read_secret(key, file).ok();
+        let credential = content(file);
+        let mut secrets = self.wallet_password_files();
+        if let Some(accounts) = &self.accounts {
+            secrets.push(("accounts.key_file".into(), accounts.key_file.clone()));
+        }
+        secrets.iter().try_for_each(|(own_key, own)| {
+            let is_same = own == file || (credential.is_some() && credential == content(own));
+            let problem = format!(
+                "{} holds the same secret as {own_key}, which must not be sent to another service; \
+                 use a separate credential, and change that secret if this channel was ever used",
+                file.display()
+            );
+            require(!is_same, key, problem)
+        })
+    }
+
+    pub(super) fn secret_file_warnings(&self) -> impl Iterator<Item = String> {
+        self.secret_files().into_iter().filter_map(|(key, file)| {
+            let mode = file.metadata().ok()?.permissions().mode();
+            let file = file.display();
+            (mode & WORLD_READABLE != 0).then(|| {
+                format!("{key}: {file} is world-readable; restrict access with `chmod o-r`")
+            })
+        })
+    }
+}

@@ -1,0 +1,431 @@
+//! Builds this node's status report for its peers, including its share and hash rates over the last
+//! minute.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::net::SocketAddr;
+use std::sync::{Arc, OnceLock};
+use std::time::Duration;
+
+use parking_lot::Mutex;
+use raftpool_adapter::clock::Moment;
+use raftpool_api::dto::open_enum::ApiEnum;
+use raftpool_api::dto::panel::{Fault, Vitals};
+use raftpool_api::panel::{JOBS_FAULT, TEST_MODE_FAULT};
+use raftpool_base::time::DAY_MS;
+use raftpool_ledger::coin::CoinId;
+use raftpool_proto::node::{DaemonReport, NodeReport, PublicFacts};
+use raftpool_raft::{PeerStatus, RaftNode, RaftStatus};
+use tokio::time::Instant;
+
+use super::KEY_FAULT;
+use super::clock_monitor::ledger_time_ms;
+use super::coin::{NodeCoin, NodeCoins};
+use super::drain::DrainState;
+use super::live_info::{payout_alarms, payout_status};
+use super::sampler::Observations;
+use super::serving::Serving;
+use crate::config::PublicSection;
+use crate::disk::Level;
+use crate::formatting::duration;
+use crate::system::now_ms;
+
+/// Interval for sampling the accepted share and work counters.
+const SAMPLE_INTERVAL: Duration = Duration::from_secs(5);
+/// Number of samples over which rates are computed. They span one minute.
+const SAMPLES: usize = 13;
+/// How far the ledger's time may be ahead of the clock.
+const CLOCK_AHEAD_MAX_MS: u64 = 60_000;
+/// Certificates that expire sooner are reported as an error.
+const CERTIFICATE_DAYS_MIN: u64 = 21;
+
+/// Fault kind for an expired peer certificate or CA certificate.
+pub(crate) const EXPIRED_FAULT: &str = "certificate_expired";
+
+/// The name of [`CUT_OFF_FAULT`](raftpool_api::panel::CUT_OFF_FAULT) between nodes. Version 0.3.0
+/// treats any kind that it does not know as a payout alarm.
+pub(super) const CUT_OFF_WIRE_FAULT: &str = "address";
+
+/// Fault kind for a configured coin that cannot be added to the ledger.
+const COIN_FAULT: &str = "coin";
+
+/// Builds this node's status reports.
+pub(super) struct Reporter {
+    raft: Arc<RaftNode>,
+    coins: NodeCoins,
+    drain: DrainState,
+    started: Moment,
+    api_address: OnceLock<SocketAddr>,
+    samples: Mutex<BTreeMap<CoinId, VecDeque<Sample>>>,
+    /// Updated by the background tasks.
+    pub(super) observed: Arc<Observations>,
+    /// Public information, excluding the endpoints.
+    public: PublicFacts,
+}
+
+/// A reading of the shares and work accepted since the process started.
+#[derive(Debug, Clone, Copy)]
+struct Sample {
+    at: Instant,
+    shares: u64,
+    work: u64,
+}
+
+impl Reporter {
+    /// Creates the reporter and starts sampling.
+    pub(super) fn start(
+        raft: Arc<RaftNode>,
+        coins: NodeCoins,
+        drain: DrainState,
+        public: &PublicSection,
+    ) -> Arc<Self> {
+        let reporter = Arc::new(Self {
+            raft,
+            coins,
+            drain,
+            started: Moment::now(now_ms),
+            api_address: OnceLock::new(),
+            samples: Mutex::default(),
+            observed: Arc::default(),
+            public: PublicFacts {
+                name: public.node_name.clone().unwrap_or_default(),
+                region: public.region.clone().unwrap_or_default(),
+                api_url: public.api_url.clone().unwrap_or_default(),
+                endpoints: Vec::new(),
+            },
+        });
+        let weak = Arc::downgrade(&reporter);
+        tokio::spawn(async move {
+            let mut ticks = tokio::time::interval(SAMPLE_INTERVAL);
+            loop {
+                ticks.tick().await;
+                let Some(reporter) = weak.upgrade() else {
+                    return;
+                };
+                reporter.sample();
+            }
+        });
+        reporter
+    }
+
+    pub(super) fn set_api_address(&self, address: SocketAddr) {
+        // The address does not change during the lifetime of the process.
+        let _ = self.api_address.set(address);
+    }
+
+    /// Builds a report of the process's current state.
+    pub(super) fn report(&self) -> NodeReport {
+        let status = self.raft.status();
+        let common = NodeReport {
+            version: env!("CARGO_PKG_VERSION").into(),
+            revision: crate::embedded::get().revision.map(Into::into),
+            started_at_ms: self.started.ms(),
+            api_address: self.api_address.get().map_or_else(String::new, ToString::to_string),
+            database_bytes: status.log.database_bytes + status.state.database_bytes,
+            drain_phase: self
+                .drain
+                .get()
+                .map_or_else(String::new, |(phase, _)| phase.wire_name().to_owned()),
+            ..NodeReport::default()
+        };
+        let faults = self.faults(status);
+        let mut report = self.coin_report(&self.coins[0], common.clone(), &faults);
+        for coin in &self.coins[1..] {
+            let own = self.coin_report(coin, common.clone(), &faults);
+            report.coins.insert(coin.id.number(), own);
+        }
+        report
+    }
+
+    /// Adds one coin's state and faults to the node-level report and faults.
+    fn coin_report(&self, coin: &NodeCoin, mut report: NodeReport, faults: &[Fault]) -> NodeReport {
+        let (shares_thousandths, work) = self.rates(coin);
+        report.shares_per_second_thousandths = shares_thousandths;
+        report.work_per_second_hashes = work;
+        report.public = Some(self.public_info(coin));
+        report.is_unconfigured = coin.config.is_none();
+        let served = coin.serving.inspect(|serving| add_serving_state(&mut report, serving));
+        let mut health = served.unwrap_or_default();
+        match coin.availability(&self.raft) {
+            Ok(()) => report.serving = true,
+            Err(reason) => report.waiting_reason = reason,
+        }
+        for fault in faults {
+            report.errors.push(fault.detail.clone());
+            health.faults.push(fault.clone());
+        }
+        // These are not added to the errors, which are shown as reasons why a node does not serve
+        // or pay.
+        health.faults.extend(coin.price_faults.lock().clone());
+        for alarm in coin.gateway_alarms.lock().values().flatten() {
+            health.faults.push(fault(alarm.kind.name(), &alarm.detail));
+        }
+        for mode in coin.test_modes() {
+            let detail = mode.to_string();
+            health.faults.push(fault(TEST_MODE_FAULT, &detail));
+        }
+        // A coin that fails before it is in the ledger has no status of its own.
+        if coin.id.is_default() {
+            let gateways = self.observed.gateways.get();
+            health.faults.extend(gateways.and_then(|it| it.fault()));
+            let pending = self.coins.iter().filter(|coin| !coin.is_added());
+            for detail in pending.filter_map(|coin| coin.failure()) {
+                health.faults.push(fault(COIN_FAULT, &detail));
+            }
+        }
+        health.gauges = coin.gauges.lock().clone();
+        report.vitals_json = serde_json::to_string(&health).unwrap_or_default();
+        report
+    }
+
+    /// Returns the node-level faults, which apply whether or not the node is serving.
+    fn faults(&self, status: RaftStatus) -> Vec<Fault> {
+        let limit = self.raft.round_trip_max();
+        let (peer, now_ms) = (status.peer.as_ref(), now_ms());
+        let expired = peer.and_then(|peer| expired_error(peer, now_ms));
+        let expiring = peer.filter(|_| expired.is_none());
+        let reload = peer.and_then(|peer| peer.reload_problem.as_ref());
+        let reload = reload.map(|it| {
+            format!("cannot load the peer certificates, so the next start will fail: {it}")
+        });
+        let (level, free_bytes) = *self.observed.disk.lock();
+        let disk = |at| (level == at).then(|| disk_error(free_bytes));
+        let channels = self.observed.notifications.get();
+        let errors = [
+            ("clock", self.observed.clock_offset_ms.lock().map(offset_error)),
+            ("ledger_time", clock_error(ledger_time_ms(&self.raft), now_ms)),
+            ("disk_low", disk(Level::Low)),
+            ("disk_full", disk(Level::Full)),
+            ("dry_run", status.failed_dry_run),
+            ("notifications", channels.and_then(|it| it.failing(now_ms))),
+            (EXPIRED_FAULT, expired),
+            ("certificate_reload", reload),
+            ("ca_key", self.raft.authority_problem()),
+            ("stopped", status.stopped),
+            ("diverged", status.divergence),
+            ("twin", status.duplicate),
+            (CUT_OFF_WIRE_FAULT, status.address_problem),
+            ("distance", latency_error(&status.round_trips, limit)),
+            ("certificate", expiring.and_then(|peer| certificate_error(peer, now_ms))),
+            (KEY_FAULT, self.observed.key_status.borrow().problem.clone()),
+        ];
+        let archive_faults = self.observed.archive.get().map(|archive| archive.faults());
+        let errors = errors.into_iter().chain(archive_faults.into_iter().flatten());
+        errors.filter_map(|(kind, error)| Some(fault(kind, &error?))).collect()
+    }
+
+    /// Returns the public information: the node's names and, once it is mining, its endpoints.
+    fn public_info(&self, coin: &NodeCoin) -> PublicFacts {
+        let endpoints = coin.serving.inspect_mining(|mining| mining.endpoints.clone());
+        PublicFacts { endpoints: endpoints.unwrap_or_default(), ..self.public.clone() }
+    }
+
+    fn sample(&self) {
+        for coin in self.coins.iter() {
+            let sample = Sample::of(coin);
+            let mut samples = self.samples.lock();
+            let samples = samples.entry(coin.id).or_default();
+            samples.push_back(sample);
+            if samples.len() > SAMPLES {
+                samples.pop_front();
+            }
+        }
+    }
+
+    /// Returns the accepted shares per second, in thousandths, and the work per second, in hashes.
+    fn rates(&self, coin: &NodeCoin) -> (u64, u64) {
+        let now = Sample::of(coin);
+        let samples = self.samples.lock();
+        let first = samples.get(&coin.id).and_then(VecDeque::front);
+        first.map_or((0, 0), |first| rates_between(*first, now))
+    }
+}
+
+impl Sample {
+    fn of(coin: &NodeCoin) -> Self {
+        let accepted = coin.serving.inspect_mining(|mining| mining.stratum.accepted());
+        let (shares, work) = accepted.unwrap_or_default();
+        let at = Instant::now();
+        Self { at, shares, work }
+    }
+}
+
+/// Reports a round-trip time above `limit`. Late heartbeat responses make leadership unstable.
+fn latency_error(round_trips: &BTreeMap<u64, Duration>, limit: Duration) -> Option<String> {
+    let (node_id, slowest) = round_trips.iter().max_by_key(|(_, time)| **time)?;
+    (*slowest > limit).then(|| {
+        format!(
+            "the round-trip time to node {node_id} is {} ms, above the {} ms limit for stable \
+             leadership: set `cluster.election_timeout_ms` to {} or more on every node",
+            slowest.as_millis(),
+            limit.as_millis(),
+            3 * slowest.as_millis()
+        )
+    })
+}
+
+fn disk_error(free_bytes: u64) -> String {
+    let free = free_bytes >> 20;
+    format!(
+        "only {free} MiB of disk space is free: free up space, but do not delete anything in the \
+         data directory"
+    )
+}
+
+fn offset_error(offset_ms: i64) -> String {
+    let side = if offset_ms > 0 { "ahead" } else { "behind" };
+    format!(
+        "the system clock is {} {side}; the node ignores it because neither the chain nor the \
+         other nodes confirm it",
+        duration(offset_ms.unsigned_abs())
+    )
+}
+
+fn expired_error(peer: &PeerStatus, now_ms: u64) -> Option<String> {
+    let message = if peer.authority_expires_at_ms <= now_ms {
+        "the cluster's CA certificate has expired: add a new one to `ca.pem` on every node"
+    } else if peer.certificate_expires_at_ms <= now_ms {
+        "the node certificate has expired: run `raftpool cluster issue` before any node restarts"
+    } else {
+        return None;
+    };
+    Some(message.to_owned())
+}
+
+/// Reports a certificate that expires within weeks and has not been renewed.
+fn certificate_error(peer: &PeerStatus, now_ms: u64) -> Option<String> {
+    let days_left = |expires_at_ms: u64| expires_at_ms.saturating_sub(now_ms) / DAY_MS;
+    let authority = days_left(peer.authority_expires_at_ms);
+    if authority < CERTIFICATE_DAYS_MIN {
+        return Some(format!(
+            "the cluster's CA certificate expires in {authority} days: add a new one alongside it \
+             in `ca.pem` on every node"
+        ));
+    }
+    let days = days_left(peer.certificate_expires_at_ms);
+    (days < CERTIFICATE_DAYS_MIN).then(|| {
+        let reason = peer.renewal_problem.as_deref();
+        let reason = reason.unwrap_or("renewal has not been requested yet");
+        format!(
+            "the node certificate expires in {days} days: {reason}; issue a new one with \
+             `raftpool cluster issue`"
+        )
+    })
+}
+
+/// Reports a ledger time that is ahead of the clock, which happens after a node proposes with a
+/// wrong clock.
+fn clock_error(ledger_ms: u64, now_ms: u64) -> Option<String> {
+    let ahead_ms = ledger_ms.saturating_sub(now_ms);
+    (ahead_ms > CLOCK_AHEAD_MAX_MS).then(|| {
+        format!(
+            "the ledger's time is {} ahead of this node's clock, which delays payouts by the same \
+             amount: reset it with `raftpool cluster set-time`",
+            duration(ahead_ms)
+        )
+    })
+}
+
+fn rates_between(first: Sample, last: Sample) -> (u64, u64) {
+    let elapsed_ms = u64::try_from((last.at - first.at).as_millis()).unwrap_or(u64::MAX);
+    // The interval is too short for a meaningful rate.
+    if elapsed_ms < 500 {
+        return (0, 0);
+    }
+    let per_second = |count: u64, scale: u128| {
+        let scaled = u128::from(count) * scale * 1_000 / u128::from(elapsed_ms);
+        u64::try_from(scaled).unwrap_or(u64::MAX)
+    };
+    let shares = last.shares.saturating_sub(first.shares);
+    let work = last.work.saturating_sub(first.work);
+    (per_second(shares, 1_000), per_second(work, 1))
+}
+
+fn fault(kind: &str, detail: &str) -> Fault {
+    Fault { kind: kind.into(), detail: detail.into() }
+}
+
+/// Adds the state of a serving node to `report`, and returns its health details for the panel.
+fn add_serving_state(report: &mut NodeReport, serving: &Serving) -> Vitals {
+    let mut faults = Vec::new();
+    if let Some(mining) = &serving.mining {
+        report.connections = mining.stratum.connections() as u64;
+        if let Some(detail) = serving.chain.jobs_fault() {
+            faults.push(fault(JOBS_FAULT, &detail));
+        }
+    }
+    let daemons = serving.chain.daemons();
+    let reports = daemons.iter().map(|daemon| DaemonReport {
+        name: daemon.name.clone(),
+        healthy: daemon.healthy,
+        height: daemon.height,
+        problem: daemon.problem.clone().unwrap_or_default(),
+    });
+    report.daemons = reports.collect();
+    if !daemons.is_empty() && !daemons.iter().any(|daemon| daemon.healthy) {
+        let error = "no local daemon is usable; falling back to the daemons of other nodes";
+        report.errors.push(error.into());
+        faults.push(fault("no_daemon", error));
+    }
+    if let Some(template) = serving.chain.template() {
+        report.template_height = Some(template.height);
+        report.template_received_at_ms = Some(template.received_at_ms);
+    }
+    let status = serving.payouts.status();
+    report.errors.extend(payout_alarms(&status));
+    let alarms = status.alarms.iter();
+    faults.extend(alarms.map(|alarm| fault(alarm.kind.as_str(), &alarm.detail)));
+    report.payout_status = payout_status(status);
+    Vitals { daemons, faults, ..Vitals::default() }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn ledger_time_ahead_of_clock_is_an_error() {
+        assert_eq!(clock_error(CLOCK_AHEAD_MAX_MS, 0), None);
+        assert_eq!(clock_error(0, 9_999_999), None);
+        let error = clock_error(CLOCK_AHEAD_MAX_MS + 7_001, 7_000).unwrap();
+        assert!(error.contains("1 minute ahead"), "{error}");
+    }
+
+    #[test]
+    fn high_latency_error_suggests_an_election_timeout() {
+        let ms = Duration::from_millis;
+        let round_trips = BTreeMap::from([(2, ms(1)), (3, ms(210))]);
+        assert_eq!(latency_error(&round_trips, ms(210)), None);
+        let error = latency_error(&round_trips, ms(125)).unwrap();
+        assert!(error.contains("node 3") && error.contains("to 630 or"), "{error}");
+    }
+
+    #[test]
+    fn expiring_certificates_are_reported_with_renewal_problem() {
+        let peer = |certificate_days, authority_days, problem: Option<&str>| PeerStatus {
+            listening: None,
+            address: String::new(),
+            certificate_expires_at_ms: certificate_days * DAY_MS,
+            authority_expires_at_ms: authority_days * DAY_MS,
+            certificate_generation: 1,
+            renewal_problem: problem.map(str::to_owned),
+            reload_problem: None,
+        };
+        assert_eq!(certificate_error(&peer(21, 21, Some("late")), 0), None);
+        let error = certificate_error(&peer(20, 900, Some("no member keeps it")), 0).unwrap();
+        assert!(error.contains("20 days: no member keeps it"), "{error}");
+        let error = certificate_error(&peer(90, 9, None), 0).unwrap();
+        assert!(error.contains("CA certificate expires in 9 days"), "{error}");
+    }
+
+    #[test]
+    fn rates_use_the_elapsed_time() {
+        let first = Sample { at: Instant::now(), shares: 10, work: 1_000 };
+        let later = |seconds_milli| Sample {
+            at: first.at + Duration::from_millis(seconds_milli),
+            shares: 25,
+            work: 16_000,
+        };
+        assert_eq!(rates_between(first, later(10_000)), (1_500, 1_500));
+        assert_eq!(rates_between(first, later(100)), (0, 0), "too short to tell");
+    }
+}
