@@ -13,6 +13,7 @@
 use std::time::{Duration, Instant};
 
 use anyhow::{Result, ensure};
+use raftpool::open_files::OTHER_FILES;
 use raftpool_miner::load::LoadReport;
 use raftpool_tests::environment::number;
 use raftpool_tests::loadgen::Loadgen;
@@ -25,8 +26,6 @@ const JOBS: usize = 15;
 const PAUSE: Duration = Duration::from_millis(700);
 /// Maximum time for all miners to connect.
 const CONNECT_DEADLINE: Duration = Duration::from_secs(300);
-/// File descriptors that a node or load generator needs in addition to its connections.
-const OTHER_FILES: usize = 300;
 
 fn main() -> Result<()> {
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
@@ -151,17 +150,17 @@ fn median(mut values: Vec<f64>) -> f64 {
 
 /// Returns the configured number of miners, capped by the open file limit.
 fn count(variable: &str, default: u64) -> Result<usize> {
-    let wanted = usize::try_from(number(variable, default)?)?;
-    // Child processes inherit the limit.
-    let files = (wanted + OTHER_FILES) as u64;
-    match raftpool::system::raise_open_file_limit(files) {
-        Ok(()) => Ok(wanted),
+    let wanted = number(variable, default)?;
+    // Child processes inherit the limit. The node needs a tenth more slots than it has miners.
+    let count = match raftpool::system::raise_open_file_limit(wanted + wanted / 10 + OTHER_FILES) {
+        Ok(()) => wanted,
         Err(allowed) => {
-            let possible = usize::try_from(allowed)?.saturating_sub(OTHER_FILES);
+            let possible = allowed.saturating_sub(OTHER_FILES) * 10 / 11;
             println!(
                 "{possible} instead of {wanted} miners: the system allows {allowed} open files"
             );
-            Ok(possible)
+            possible
         }
-    }
+    };
+    Ok(usize::try_from(count)?)
 }

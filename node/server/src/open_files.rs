@@ -7,7 +7,7 @@ use crate::config::RawConfig;
 use crate::system::raise_open_file_limit;
 
 /// File descriptors needed besides miner connections: for the store, peers and the API.
-const OTHER_FILES: u64 = 2_048;
+pub const OTHER_FILES: u64 = 2_048;
 
 /// The file descriptors that a node needs and has.
 #[derive(Debug, Clone, Copy)]
