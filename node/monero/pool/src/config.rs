@@ -43,7 +43,7 @@ const DAEMON_PASSWORD_KEY: &str = "options.daemon_password_file";
 #[derive(Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 pub(super) struct Options {
-    /// How shares are hashed: "fast" needs 2.3 GiB of memory, "light" needs 256 MiB and is nine times
+    /// How shares are hashed: "fast" needs 2.3 GiB of memory, "light" needs 256 MiB and is much
     /// slower, and "auto" uses fast mode while enough memory is available.
     #[serde(deserialize_with = "case_insensitive")]
     pub(super) randomx_mode: RandomxMode,

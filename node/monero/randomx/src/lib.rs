@@ -65,6 +65,6 @@ pub enum Mode {
     Auto,
     /// Hashes with a 256 MiB cache per seed.
     Light,
-    /// Hashes with a 2,080 MiB dataset, about nine times as fast as light mode.
+    /// Hashes with a 2,080 MiB dataset, several times as fast as light mode.
     Fast,
 }
