@@ -190,7 +190,7 @@ spec:
                 matchLabels: { app.kubernetes.io/name: raftpool }
       containers:
         - name: raftpool
-          image: raftpool:0.4.0
+          image: raftpool:0.5.0
           args: [run, /etc/raftpool/raftpool.toml]
           env:
             - name: RAFTPOOL__NODE__ID

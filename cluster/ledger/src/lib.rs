@@ -145,6 +145,7 @@ pub use state::{StateError, StateRead};
 pub use users::rejection::UserRejection;
 pub use verify::{Checkpoint, VerificationReport, verify, verify_from};
 pub use version::supported::{ACCESS_VERSION, ARCHIVE_VERSION, COINS_VERSION, WALLET_VERSION};
+pub use version::supported::{REPAIR_VERSION, TERMS_VERSION};
 pub use version::{COMMAND_FORMAT, COMMAND_VERSION, FIRST_COMMAND_VERSION, SECURITY_VERSION};
 
 /// Items used by the doctests of typed keys.

@@ -5,7 +5,14 @@ pub const COMMAND_FORMAT: u32 = 1;
 
 /// The latest command version that this binary supports, which is the highest in the command table.
 /// Each node announces it to its peers.
-pub const COMMAND_VERSION: u32 = 12;
+pub const COMMAND_VERSION: u32 = 13;
+
+/// The version from which a share carries the terms of its job, and the ledger records each
+/// address's luck and each worker's scheme.
+pub const TERMS_VERSION: u32 = 13;
+
+/// The version that introduced the repair of differences between the ledger and the chain.
+pub const REPAIR_VERSION: u32 = 13;
 
 /// The version that introduced the recorded start of a wallet's history, and wallet moves.
 pub const WALLET_VERSION: u32 = 12;
