@@ -566,6 +566,18 @@ tests:
               runbook: ops/runbooks/ReserveLow.md
   - interval: 1m
     input_series:
+      - { series: 'raftpool_payout_alarm{instance="node-1:9100",reconciler="network",kind="luck_implausible"}', values: '1x10' }
+    alert_rule_test:
+      - { alertname: PayoutAlarm, eval_time: 6m, exp_alerts: [] }
+      - alertname: LuckImplausible
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: { severity: 'ticket' }
+            exp_annotations:
+              summary: 'a miner or the pool finds implausibly few blocks'
+              runbook: ops/runbooks/LuckImplausible.md
+  - interval: 1m
+    input_series:
       - { series: 'raftpool_credits_due{instance="node-1:9100"}', values: '1x90' }
       - { series: 'raftpool_credits_due{instance="node-2:9100"}', values: '1x90' }
       - { series: 'raftpool_credits_due{instance="node-3:9100"}', values: '0x90' }
@@ -930,6 +942,7 @@ tests:
       - { alertname: PayoutsPaused, eval_time: 2h, exp_alerts: [] }
       - { alertname: PayoutAlarm, eval_time: 2h, exp_alerts: [] }
       - { alertname: ReserveLow, eval_time: 2h, exp_alerts: [] }
+      - { alertname: LuckImplausible, eval_time: 2h, exp_alerts: [] }
       - { alertname: ReserveExhausted, eval_time: 2h, exp_alerts: [] }
       - { alertname: CreditsOverdue, eval_time: 2h, exp_alerts: [] }
       - { alertname: CertificateExpiring, eval_time: 2h, exp_alerts: [] }

@@ -211,7 +211,7 @@ groups:
           summary: '{{ with $labels.coin }}{{ . }}: {{ end }}payouts have been paused for an hour'
           runbook: ops/runbooks/PayoutsPaused.md
       - alert: PayoutAlarm
-        expr: 'max by (coin, kind) (raftpool_payout_alarm{kind!~"insolvent|foreign_spend|abandoned_executed|unexplained_nonce|daemons_disagree|daemon_missing|implausible_reward|history_pruned|stray_blocks|foreign_miner|approval_wanted|standstill|reserve_low|reserve_exhausted|credits_overdue"}) == 1'
+        expr: 'max by (coin, kind) (raftpool_payout_alarm{kind!~"insolvent|foreign_spend|abandoned_executed|unexplained_nonce|daemons_disagree|daemon_missing|implausible_reward|history_pruned|stray_blocks|foreign_miner|approval_wanted|standstill|luck_implausible|reserve_low|reserve_exhausted|credits_overdue"}) == 1'
         for: 5m
         labels: { severity: ticket }
         annotations:
@@ -224,6 +224,13 @@ groups:
         annotations:
           summary: '{{ with $labels.coin }}{{ . }}: {{ end }}the PPS and FPPS reserve is low'
           runbook: ops/runbooks/ReserveLow.md
+      - alert: LuckImplausible
+        expr: 'max by (coin) (raftpool_payout_alarm{kind="luck_implausible"}) == 1'
+        for: 5m
+        labels: { severity: ticket }
+        annotations:
+          summary: '{{ with $labels.coin }}{{ . }}: {{ end }}a miner or the pool finds implausibly few blocks'
+          runbook: ops/runbooks/LuckImplausible.md
       - alert: ReserveExhausted
         expr: 'max by (coin) (raftpool_payout_alarm{kind="reserve_exhausted"}) == 1'
         for: 5m

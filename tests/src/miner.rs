@@ -116,6 +116,14 @@ impl ScriptedMiner {
         self.read_responses().await
     }
 
+    /// Submits a nonce that does not solve a block, and reads the response. The share difficulty
+    /// must be 1.
+    pub async fn withhold_blocks(&mut self, network_difficulty: u64) -> Result<()> {
+        while self.next_nonce_meets(network_difficulty)? {}
+        self.submit(self.next_nonce).await?;
+        self.read_responses().await
+    }
+
     fn next_nonce_meets(&mut self, difficulty: u64) -> Result<bool> {
         let [_, timestamp, work_hash, algorithm] = self.job.as_ref().context("a job")?;
         let mut work = [0; WORK_SIZE];

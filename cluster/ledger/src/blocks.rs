@@ -29,7 +29,7 @@ use crate::record::encode_u128;
 use crate::settings::fee_bps;
 use crate::shares::schemes::{AdmittedShare, SchemeSelector};
 use crate::shares::{self, score};
-use crate::{Outcome, key, strays};
+use crate::{Outcome, key, luck, strays};
 
 /// Records a found block and the share that found it.
 ///
@@ -71,6 +71,7 @@ pub(crate) fn record(
         ..new_row(command, admitted)
     };
     store_maturing(draft, &block)?;
+    luck::count_found(draft, &block)?;
     events::block_found(draft, &block)?;
     Ok(Outcome::Done)
 }

@@ -14,11 +14,14 @@ use raftpool_proto::ledger::{self as row, BrandingContent};
 use crate::audits::audit;
 use crate::check::check_reason;
 use crate::coin::CoinId;
-use crate::command::SetBranding;
+use crate::command::{Fact, SecurityEvent, SetBranding};
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::key::Key;
-use crate::{Outcome, Rejection, key};
+use crate::notifications::kinds::security_payload;
+use crate::notifications::outbox::notify_user;
+use crate::version::is_finalized;
+use crate::{Outcome, Rejection, TERMS_VERSION, key};
 
 /// Returns the headline of a coin's home page, or an empty string if none is set.
 pub fn headline_of(branding: &Branding, coin: CoinId) -> &str {
@@ -61,6 +64,7 @@ pub(crate) fn set(ledger: &mut Draft<'_>, command: &SetBranding) -> Result<Outco
     }
     if after != before {
         ledger.put(key::branding(), &after);
+        notify_operators(ledger, &before, &after)?;
         let change = row::audit::Change::BrandingChanged(BrandingChanged {
             before: Some(Box::new(before)),
             after: Some(Box::new(after)),
@@ -68,6 +72,47 @@ pub(crate) fn set(ledger: &mut Draft<'_>, command: &SetBranding) -> Result<Outco
         audit(ledger, &command.reason, change)?;
     }
     Ok(Outcome::Done)
+}
+
+/// One owner could otherwise send the miners elsewhere unnoticed. The notification omits the new
+/// texts, so that it cannot be used to mislead the other operators as well.
+fn notify_operators(
+    ledger: &mut Draft<'_>,
+    before: &Branding,
+    after: &Branding,
+) -> Result<(), CommandError> {
+    let Branding {
+        name,
+        headline,
+        coin_headlines,
+        announcement,
+        links,
+        terms_hash,
+        logo_hash,
+        accent_colour: _,
+    } = after;
+    let parts = [
+        ("name", *name != before.name),
+        ("headline", *headline != before.headline || *coin_headlines != before.coin_headlines),
+        ("announcement", *announcement != before.announcement),
+        ("links", *links != before.links),
+        ("terms", *terms_hash != before.terms_hash),
+        ("logo", *logo_hash != before.logo_hash),
+    ];
+    let changed: Vec<_> =
+        parts.into_iter().filter_map(|(part, differs)| differs.then_some(part)).collect();
+    if changed.is_empty() || !is_finalized(ledger, TERMS_VERSION)? {
+        return Ok(());
+    }
+    let event = Fact {
+        name: ledger.author.to_owned(),
+        text: changed.join(", "),
+        ..security_payload(SecurityEvent::BrandingChanged)
+    };
+    for operator in ledger.view().operators()? {
+        notify_user(ledger, &operator, event.clone())?;
+    }
+    Ok(())
 }
 
 fn set_headline(branding: &mut Branding, coin: CoinId, headline: &str) {

@@ -27,6 +27,7 @@
 //! | `journal`, `accounts` | Double-entry accounting. An overpayment becomes the miner's debt |
 //! | `accounts::opening` | Credits balances imported from another pool, once per address |
 //! | `shares::batches` | Rejects batches that were already applied |
+//! | `luck` | Expected and found blocks of each address and of the pool, and implausible gaps between them |
 //! | `blocks::weights`, `blocks::settlement` | Freeze each miner's weight when a block is found, and distribute the reward |
 //! | `payouts::reconcile`, `payouts::recovery` | Record on-chain payments that are missing from the ledger, and offset them against repeated credits |
 //! | `payouts::moved` | Funds that an operator moved, which stay subject to approval until they are paid |
@@ -76,6 +77,7 @@ pub mod window;
 pub mod worker_state;
 
 mod blocks;
+pub mod luck;
 pub mod network;
 pub mod price;
 pub mod reserve;

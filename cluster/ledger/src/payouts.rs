@@ -21,6 +21,7 @@ pub(crate) mod inputs;
 mod late;
 pub(crate) mod moved;
 mod open;
+pub(crate) mod origins;
 mod pause;
 mod reconcile;
 pub(crate) mod recovery;

@@ -28,7 +28,7 @@ use crate::series::step::Owner;
 use crate::series::{self, Rejects, Work};
 use crate::shares::schemes::{AdmittedShare, SchemeSelector};
 use crate::shares::workers::{clamp_for_meter, close_worker, credit_worker, open_worker, report};
-use crate::{Outcome, key, window};
+use crate::{Outcome, key, luck, window};
 
 /// Maximum number of shares, and of worker reports, in one batch.
 pub const BATCH_ITEMS_MAX: usize = 65_536;
@@ -74,6 +74,8 @@ pub(crate) fn has_referral_code(share: &Share) -> bool {
 struct MinerTotals<'a> {
     sum: Work,
     window_score: u128,
+    /// Expected blocks, as a score.
+    expected_score: u128,
     paid: PaidWork,
     workers: BTreeMap<&'a str, Work>,
     /// Referral code of the miner's first share in the batch.
@@ -109,6 +111,7 @@ pub(crate) fn credit_work(
             MinerTotals { referral_code: work.referral_code, ..MinerTotals::default() }
         });
         part.sum.add(work.difficulty);
+        part.expected_score += luck::expected_score(work.score);
         part.workers.entry(work.worker).or_default().add(work.difficulty);
         match scheme {
             Scheme::Pplns => part.window_score += work.score,
@@ -123,7 +126,8 @@ pub(crate) fn credit_work(
         pool.add(work.difficulty);
         round_score += work.score;
     }
-    credit_pool(draft, pool, round_score)?;
+    let expected_score = parts.values().map(|part| part.expected_score).sum();
+    credit_pool(draft, pool, round_score, expected_score)?;
     let mut scores = Vec::with_capacity(order.len());
     let set_aside_bps = set_aside_bps(settings);
     for address in order {
@@ -134,13 +138,19 @@ pub(crate) fn credit_work(
     window::append(draft, settings, &scores)
 }
 
-fn credit_pool(draft: &mut Draft<'_>, work: Work, round_score: u128) -> Result<(), CommandError> {
+fn credit_pool(
+    draft: &mut Draft<'_>,
+    work: Work,
+    round_score: u128,
+    expected_score: u128,
+) -> Result<(), CommandError> {
     let mut totals = draft.get_or_default(&key::totals())?;
     totals.shares = add(totals.shares, work.shares, "number of shares")?;
     totals.work = encode_u128(add_wide(decode_u128(&totals.work)?, work.work, "pool work")?);
     // Saturating is safe: the round effort is only displayed and does not affect payments.
     let round_score = decode_u128(&totals.round_score)?.saturating_add(round_score);
     totals.round_score = encode_u128(round_score);
+    luck::count_work(draft, None, &mut totals.luck, expected_score)?;
     let meter = totals.meter.get_or_insert_default();
     meter::add(meter, draft.time_ms, clamp_for_meter(work.work));
     let no_rejects = Rejects::new();
@@ -176,6 +186,7 @@ fn credit_miner(
     miner.shares = add(miner.shares, part.sum.shares, "miner shares")?;
     miner.work = encode_u128(add_wide(decode_u128(&miner.work)?, part.sum.work, "miner work")?);
     miner.last_share_ms = draft.time_ms;
+    luck::count_work(draft, Some(address), &mut miner.luck, part.expected_score)?;
     let (number, no_rejects) = (miner.number, Rejects::new());
     let owner = Owner::Miner(number);
     series::record_work(draft, owner, &mut miner.running, part.sum, &no_rejects)?;

@@ -11,6 +11,7 @@ pub mod fixture;
 mod groups;
 mod invitations;
 mod log_in;
+mod luck;
 mod moved_funds;
 mod node_invitations;
 mod operator_limits;

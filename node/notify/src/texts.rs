@@ -226,6 +226,7 @@ impl Writer<'_> {
         }
     }
 
+    #[expect(clippy::too_many_lines, reason = "a table of texts")]
     fn security(&self, fact: &Fact) -> String {
         use SecurityEvent as E;
         let (address, contact) = (self.address(&fact.miner), self.contact(fact.contact_id));
@@ -281,6 +282,13 @@ impl Writer<'_> {
                 "A first 2FA method was added to the operator account {}",
                 defang(&fact.name)
             ),
+            E::BrandingChanged => {
+                format!(
+                    "The operator {} changed the site's {}",
+                    defang(&fact.name),
+                    defang(&fact.text)
+                )
+            }
             E::TokenCreated => "An API token was created".into(),
             E::LinkCreated => "A read-only link was created".into(),
             E::TermsChanged => {
@@ -314,8 +322,8 @@ impl Writer<'_> {
 
 /// Returns whether the pool caused the event. Securing the account does not undo these.
 fn is_by_pool(fact: &Fact) -> bool {
-    use SecurityEvent::{BalanceDebited, SaleTermsChanged};
-    matches!(fact.security(), BalanceDebited | SaleTermsChanged)
+    use SecurityEvent::{BalanceDebited, BrandingChanged, SaleTermsChanged};
+    matches!(fact.security(), BalanceDebited | BrandingChanged | SaleTermsChanged)
 }
 
 fn is_sale(fact: &Fact) -> bool {

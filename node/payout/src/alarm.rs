@@ -58,6 +58,8 @@ pub enum AlarmKind {
     ApprovalWanted,
     /// The pool is configured to pay the network fee, but its funds are too low.
     PoolFeesTooLow,
+    /// An address or the pool has found implausibly few blocks for its work.
+    LuckImplausible,
     /// The reserve that funds PPS and FPPS is below 1.5 times its required amount.
     ReserveLow,
     /// The reserve is exhausted: new PPS and FPPS work is credited under PPLNS or rejected.
@@ -94,6 +96,7 @@ impl AlarmKind {
         Self::PayeeQuarantined,
         Self::ApprovalWanted,
         Self::PoolFeesTooLow,
+        Self::LuckImplausible,
         Self::ReserveLow,
         Self::ReserveExhausted,
         Self::AbandonedExecuted,
@@ -126,6 +129,7 @@ impl AlarmKind {
             Self::PayeeQuarantined => "payee_quarantined",
             Self::ApprovalWanted => "approval_wanted",
             Self::PoolFeesTooLow => "pool_fees_too_low",
+            Self::LuckImplausible => "luck_implausible",
             Self::ReserveLow => "reserve_low",
             Self::ReserveExhausted => "reserve_exhausted",
             Self::AbandonedExecuted => "abandoned_executed",

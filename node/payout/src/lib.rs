@@ -67,6 +67,7 @@
 mod credits;
 mod decision;
 mod driver;
+mod luck;
 mod plan;
 mod pps_reserve;
 mod scanner;
@@ -101,6 +102,7 @@ pub use alarm::{Alarm, AlarmKind};
 pub use chain::slots::NonceInfo;
 pub use config::PayoutConfig;
 pub use crash_point::{PayoutPoint, StepHook, UnknownCrashPoint};
+pub use luck::luck_probability;
 pub use past_recipients::{PastPayments, PastRecipient};
 pub use plan::simulation::{LeftOut, LeftOutReason, Simulation};
 pub use queries::PayoutQueries;

@@ -19,7 +19,7 @@ use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::journal::Subject;
 use crate::shares::schemes::is_paid_per_share;
-use crate::{Outcome, Rejection, StateError, key, reserve, strays};
+use crate::{Outcome, Rejection, StateError, key, luck, reserve, strays};
 
 /// Orphans a block that is not part of the stable chain.
 pub(crate) fn orphan(
@@ -46,6 +46,7 @@ pub(crate) fn orphan(
     if is_paid_per_share(block.scheme()) {
         reserve::record_income(draft, &block, 0)?;
     }
+    luck::count_orphaned(draft, &block)?;
     close(draft, &block, |totals| &mut totals.blocks_orphaned)?;
     Ok(Outcome::Done)
 }
@@ -68,6 +69,7 @@ pub(crate) fn reopen(
     draft.begin_entry(EntryKind::BlockReopened, subject, &command.reason);
     draft.transfer(Account::Expected, Account::Immature, block.expected_atomic)?;
     block.is_reopened = true;
+    luck::count_reopened(draft, &block)?;
     let reference = row::Reference { number: block.number };
     draft.put(key::block(block.number), &block);
     draft.put(key::block_maturing(block.number), &reference);

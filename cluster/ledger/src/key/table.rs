@@ -73,6 +73,7 @@ records! {
     MINER_NUMBER [0x23] PerCoin miner_number(number: u64) -> row::MinerNumber;
     SPAN [0x24] PerCoin span(owner: Owner<'_>, step: Step, number: u64) -> row::Span;
     OPENING_BALANCE [0x25] PerCoin opening_balance(address: &str) -> row::Imported, given;
+    LUCK_FINDINGS [0xb0] PerCoin luck_findings() -> row::LuckFindings, given;
 
     BLOCK [0x30] PerCoin block(number: u64) -> row::Block;
     BLOCK_NUMBER [0x31] PerCoin block_number(hash: &[u8]) -> row::Reference;

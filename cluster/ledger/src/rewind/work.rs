@@ -29,6 +29,11 @@ pub(super) fn rewind(draft: &mut Draft<'_>, now: Now) -> Result<(), CommandError
             miner.counted_day = 0;
         }
     })?;
+    rewrite_one(draft, key::luck_findings(), |record| {
+        for finding in &mut record.findings {
+            now.cap(&mut finding.time_ms);
+        }
+    })?;
     rewrite(draft, key::all_workers(), |worker| {
         now.cap(&mut worker.last_share_ms);
         running(&mut worker.running, now);

@@ -2,7 +2,7 @@
 
 use raftpool_ledger::branding::{LOGO_BYTES_MAX, headline_of};
 use raftpool_ledger::coin::CoinId;
-use raftpool_ledger::version_needed;
+use raftpool_ledger::{TERMS_VERSION, version_needed};
 
 use super::fixture::*;
 
@@ -24,6 +24,27 @@ fn logo(size: usize) -> Vec<u8> {
     let mut image = PNG.to_vec();
     image.resize(size, 7);
     image
+}
+
+#[test]
+fn operators_are_notified_of_changed_texts() {
+    let notified = |version, role: Role| {
+        let mut ledger = TestLedger::established(version);
+        ledger.apply_ok(manage_user(1, manage_user::Action::SetRole(role.into())));
+        ledger.author = "ann".into();
+        for _ in 0..2 {
+            ledger.apply_ok(set(|it| {
+                it.announcement = Some("The pool has moved".into());
+                it.terms = Some("Mine elsewhere.".into());
+            }));
+        }
+        let facts = ledger.notifications().into_iter().flat_map(|it| it.facts);
+        let facts = facts.filter(|it| it.security() == SecurityEvent::BrandingChanged);
+        facts.map(|it| format!("{}: {}", it.name, it.text)).collect::<Vec<_>>()
+    };
+    assert_eq!(notified(TERMS_VERSION, Role::Viewer), ["ann: announcement, terms"]);
+    assert!(notified(TERMS_VERSION, Role::None).is_empty());
+    assert!(notified(TERMS_VERSION - 1, Role::Viewer).is_empty());
 }
 
 #[test]

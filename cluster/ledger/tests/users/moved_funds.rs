@@ -146,6 +146,43 @@ fn reverse(index: u64) -> Body {
 }
 
 #[test]
+fn payout_names_who_moved_how_much_from_whom() {
+    let debit = |miner, coins| move_miner_funds(Mature, FeesPplns, miner, coins * COIN);
+    let give = |miner, coins| move_miner_funds(FeesPplns, Mature, miner, coins * COIN);
+    let advance = |coins| move_miner_funds(Deposits, Mature, "own", coins * COIN);
+    let explained = |before: &[Body], after: &[Body]| {
+        let mut pool = with_operators(ACCESS_VERSION, two_approvals());
+        pool.apply_ok(credit("own", 30 * COIN));
+        before.iter().for_each(|body| by_owner(&mut pool, body.clone()));
+        let balance_atomic = pool.view().miner("own").unwrap().unwrap().balance_atomic;
+        reserve(&mut pool, "own", balance_atomic);
+        after.iter().for_each(|body| by_owner(&mut pool, body.clone()));
+        let moves = pool.view().moves_in([("own", balance_atomic)]).unwrap().into_iter();
+        let lines = moves.map(|it| {
+            let origin = it.origin.unwrap();
+            let from = origin.miner.unwrap_or(format!("{:?}", origin.account));
+            format!("{} {} from {from}", origin.author, it.amount_atomic / COIN)
+        });
+        lines.collect::<Vec<_>>()
+    };
+    let plain = [debit("b", 25), give("own", 25)];
+    let disguises: [&[Body]; 5] = [
+        &plain,
+        &[debit("b", 20), debit("b", 5), give("own", 10), give("own", 15)],
+        &[debit("b", 25), give("other", 25), debit("other", 25), give("own", 25)],
+        &[advance(25), debit("b", 25)],
+        &[advance(25), debit("b", 25), give("own", 25), debit("own", 25)],
+    ];
+    for steps in disguises {
+        assert_eq!(explained(steps, &[]), ["ann 25 from b"], "{steps:?}");
+    }
+    assert_eq!(explained(&plain, &[advance(25)]), ["ann 25 from b"]);
+    let mixed = [debit("b", 5), advance(25)];
+    assert_eq!(explained(&mixed, &[]), ["ann 20 from Deposits", "ann 5 from b"]);
+    assert!(explained(&[debit("b", 25)], &[]).is_empty());
+}
+
+#[test]
 fn splitting_moved_funds_pays_at_most_the_limit_per_day() {
     let paid = before_and_after(|version| {
         let mut pool = with_operators(version, two_approvals());

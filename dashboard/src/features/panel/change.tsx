@@ -35,6 +35,8 @@ type Props<P extends ChangePath> = {
   submit?: string;
   /** Label of the button that closes the dialog, for actions where "Cancel" is ambiguous. */
   dismiss?: string;
+  /** Shown before everything else. */
+  warning?: ReactNode;
   text?: string;
   /** The affected address or name. */
   about?: string;
@@ -177,6 +179,7 @@ function ChangeForm<P extends ChangePath>(props: Props<P>) {
           </Button>
         }
       >
+        {props.warning}
         {props.about && <Code>{props.about}</Code>}
         {props.text && <p>{props.text}</p>}
         {props.children}

@@ -17,6 +17,7 @@ import { Panel } from "@/ui/panel";
 import { Amount } from "@/ui/pool/amount";
 import { When } from "@/ui/when";
 import { ChangeButton, useOperator } from "./change";
+import { MovedFunds } from "./moved";
 import { Code, DetailItem, MinerLink } from "./parts";
 import { type Column, List, Table } from "./table";
 
@@ -195,6 +196,7 @@ function Decisions({ sale }: { sale: Sale }) {
           {...messages.approve(id, sum, paymentOf(sale))}
           about={address}
           kind="primary"
+          warning={<MovedFunds moves={sale.moved} />}
           defaultReason={frame.approved}
           body={() => ({ sale_id: id })}
         />

@@ -107,7 +107,7 @@ function Miner({ address }: { address: string }) {
   );
 }
 
-function Terms({ address, preferences, hold, ...miner }: Read<"/miners/{address}">) {
+function Terms({ address, preferences, hold, luck, ...miner }: Read<"/miners/{address}">) {
   const own = preferences.own_threshold_atomic;
   const actions = (
     <>
@@ -163,6 +163,11 @@ function Terms({ address, preferences, hold, ...miner }: Read<"/miners/{address}
         <DetailItem name={messages.inFlight}>
           <Amount atomic={miner.in_flight_atomic} />
         </DetailItem>
+        {luck && (
+          <DetailItem name={messages.blocks}>
+            {messages.luck(luck.found_blocks, luck.expected_blocks, luck.probability)}
+          </DetailItem>
+        )}
         <DetailItem name={messages.threshold}>
           {!own && <Tag>{messages.poolDefault}</Tag>}{" "}
           <Amount atomic={preferences.threshold_atomic} />

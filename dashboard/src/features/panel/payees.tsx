@@ -1,9 +1,11 @@
 // A payout's payees and state.
 
 import type { Schemas } from "@/api/panel";
+import { formatAmount } from "@/lib/amount";
 import { columns, payouts as messages } from "@/lib/messages/panel";
 import { State } from "@/ui/badge";
 import { Amount } from "@/ui/pool/amount";
+import { type Moves, movedTotal } from "./moved";
 import { MinerLink } from "./parts";
 import { Table } from "./table";
 
@@ -15,17 +17,31 @@ const TONES = {
   abandoned: "bad",
 } as const;
 
-/** Largest first, with full addresses, because an attacker can imitate both ends of one. */
-export function Payees({ transfers }: { transfers: readonly Schemas["Transfer"][] }) {
-  const rows = [...transfers].sort((a, b) =>
-    Number(BigInt(b.debit_atomic) - BigInt(a.debit_atomic)),
-  );
+type Props = { transfers: readonly Schemas["Transfer"][]; moves?: Moves | undefined };
+
+/** Moved funds first, then the largest, with full addresses: an attacker can imitate both ends. */
+export function Payees({ transfers, moves = [] }: Props) {
+  const rows = transfers
+    .map((row) => ({ ...row, moved: movedTotal(moves.filter((it) => it.address === row.address)) }))
+    .sort((a, b) => Number(b.moved - a.moved || BigInt(b.debit_atomic) - BigInt(a.debit_atomic)));
   return (
     <Table
       rows={rows}
       keyOf={(row) => row.address}
       columns={[
-        { name: columns.address, cell: (row) => <MinerLink address={row.address} isWhole /> },
+        {
+          name: columns.address,
+          cell: (row) => (
+            <>
+              <MinerLink address={row.address} isWhole />
+              {row.moved > 0n && (
+                <div>
+                  <State tone="warn">{messages.moved(formatAmount(row.moved))}</State>
+                </div>
+              )}
+            </>
+          ),
+        },
         {
           name: messages.debit,
           isNumber: true,

@@ -4,7 +4,7 @@ import { renderPanel, submit } from "@/testing/panel";
 import { problem } from "@/testing/render";
 import { Payouts } from "./payouts";
 
-function show(debit_atomic = "100000000") {
+function show(debit_atomic = "100000000", more = {}) {
   const payout = {
     id: 7,
     status: "reserved",
@@ -14,6 +14,7 @@ function show(debit_atomic = "100000000") {
     transfer_atomic: "100000000",
     transfers: [],
     variants: [],
+    ...more,
   };
   const status = {
     open_payout: payout,
@@ -54,4 +55,25 @@ test.each([
   fireEvent.click(within(dialog).getByText("Approve"));
   const request = { payout_id: 7, reason: "Approved in the panel" };
   await waitFor(() => expect(posted("/payouts/approve")).toEqual([request]));
+});
+
+test("an approver first reads who moved how much from whom", async () => {
+  const transfer = (address: string, amount: string) => ({
+    address,
+    debit_atomic: amount,
+    transfer_atomic: amount,
+  });
+  const origin = { author: "<b>ann</b>", from_account: "mature", from_address: "xet:victim" };
+  show("100000000", {
+    transfers: [transfer("xet:large", "75000000"), transfer("xet:own", "25000000")],
+    moved: [{ address: "xet:own", amount_atomic: "25000000", ...origin }],
+  });
+  const warning = "0.25 XEL of this was moved by <b>ann</b> from xet:victim to xet:own.";
+  await screen.findByText(warning);
+  const [, first, second] = screen.getAllByRole("row");
+  expect(first?.textContent).toMatch(/xet:own.*0.25 XEL moved by an operator/);
+  expect(second?.textContent).not.toContain("moved");
+  fireEvent.click(screen.getByText("Approve"));
+  const dialog = screen.getByLabelText("Approve payout 7");
+  expect(dialog.textContent).toContain(`${warning}1.00 XEL to 2 recipients.`);
 });

@@ -12,6 +12,7 @@ import { When } from "@/ui/when";
 import { ChangeButton, ShowButton, useOperator } from "./change";
 import { Gateways, hasGateways, PaymentDecisions } from "./gateways";
 import { ChallengeExpiry } from "./holds";
+import { MovedFunds } from "./moved";
 import { Code, DetailItem } from "./parts";
 import { Payees, PayoutState } from "./payees";
 import { SectionTabs } from "./section-tabs";
@@ -100,6 +101,7 @@ function Open({ payout }: { payout: Schemas["OpenPayout"] }) {
           path="/payouts/approve"
           {...messages.approve(id, `${sum}. ${fee}`, approvals.length + 1 >= approvals_needed)}
           kind="primary"
+          warning={<MovedFunds moves={payout.moved} />}
           defaultReason={frame.approved}
           body={body}
         />
@@ -120,6 +122,7 @@ function Open({ payout }: { payout: Schemas["OpenPayout"] }) {
   return (
     <Panel title={messages.number(id)} note={`${sum}. ${fee}`} actions={actions} flush>
       <div className="space-y-1 border-b border-line px-5 py-3 text-[0.92rem] max-sm:px-4">
+        <MovedFunds moves={payout.moved} />
         <p className="flex flex-wrap gap-x-4">
           <PayoutState payout={payout} />
           {approvals_needed > 1 && (
@@ -140,7 +143,7 @@ function Open({ payout }: { payout: Schemas["OpenPayout"] }) {
         ))}
       </div>
       <div className="max-h-[32rem] overflow-y-auto">
-        <Payees transfers={payout.transfers} />
+        <Payees transfers={payout.transfers} moves={payout.moved} />
       </div>
     </Panel>
   );

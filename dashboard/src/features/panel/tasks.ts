@@ -6,6 +6,7 @@ import type { Coin } from "@/lib/coin";
 import { payouts } from "@/lib/messages/panel";
 import { todo as messages, nodes } from "@/lib/messages/panel-overview";
 import { formatMoney, PROVIDERS } from "@/lib/sale";
+import { type Moves, movedTotal } from "./moved";
 import { fixed } from "./units";
 
 export type Target = { section: string; tab?: string };
@@ -29,6 +30,7 @@ const PRICE = { section: "money", tab: "price" };
 const TARGETS: Record<string, Target> = {
   GatewayPaused: GATEWAYS,
   GatewayUnavailable: GATEWAYS,
+  LuckImplausible: { section: "miners" },
   PayoutStuck: PAYOUTS,
   PayoutsPaused: PAYOUTS,
   PriceSourceFaulty: PRICE,
@@ -63,9 +65,9 @@ export function openPayoutsOf(status: Read<"/status">): Schemas["OpenPayout"][] 
 export function payoutTasks(of: Coin, status: Read<"/status">): Task[] {
   return openPayoutsOf(status)
     .filter((payout) => payout.awaits_approval)
-    .map(({ id, transfer_atomic, payees }) => {
+    .map(({ id, transfer_atomic, payees, moved = [] }) => {
       const sum = payouts.sum(formatAmount(transfer_atomic, { of }), payees, of.symbol);
-      return approval(of, "ApprovalWanted", id, messages.payout(id, sum));
+      return approval(of, "ApprovalWanted", id, messages.payout(id, sum), moved);
     });
 }
 
@@ -80,13 +82,16 @@ export function paymentTasks(of: Coin, { open_sales }: Read<"/gateways">): Task[
     const minor = group.reduce((sum, { net }) => sum + BigInt(net.replace(".", "")), 0n);
     const sum = formatMoney(fixed(minor, sale.net.split(".")[1]?.length ?? 0), currency);
     const title = messages.payments(group.length, PROVIDERS[provider], sum);
-    return [approval(of, "SaleApprovalWanted", id, title)];
+    const moves = group.flatMap((it) => it.moved ?? []);
+    return [approval(of, "SaleApprovalWanted", id, title, moves)];
   });
 }
 
-function approval({ name }: Coin, runbook: string, id: number, title: string): Task {
-  const key = `${name}/${runbook}/${id}`;
-  return { key, severity: "warning", title, runbook, coinName: name, target: PAYOUTS };
+function approval(of: Coin, runbook: string, id: number, text: string, moves: Moves): Task {
+  const key = `${of.name}/${runbook}/${id}`;
+  const moved = payouts.movedTotal(formatAmount(movedTotal(moves), { of }), of.symbol);
+  const title = moves.length > 0 ? `${text} ${moved}` : text;
+  return { key, severity: "warning", title, runbook, coinName: of.name, target: PAYOUTS };
 }
 
 export function accountTasks({ items, next_after }: Read<"/users">): Task[] {

@@ -51,6 +51,7 @@ export const todo = {
     DaemonsDisagree: "The daemons disagree about the chain.",
     ForeignSpend: "The wallet sent a transaction that the pool did not expect.",
     GatewayUnavailable: "A payment gateway is unavailable.",
+    LuckImplausible: "A miner or the pool finds implausibly few blocks.",
     PayoutStuck: "A payout is stuck.",
     PriceSourceFaulty: "A price source is failing or disagrees.",
     PriceUnavailable: "The pool has no usable price.",

@@ -78,6 +78,13 @@ export const payouts = {
   minersPayFee: (debit: string) =>
     `With the network fee, ${debit} ${coin.symbol} is debited from their balances.`,
   poolPaysFee: "The pool pays the network fee.",
+  moved: (amount: string) => `${amount} ${coin.symbol} moved by an operator`,
+  movedTotal: (amount: string, symbol = coin.symbol) =>
+    `${amount} ${symbol} of this was moved by an operator.`,
+  movedBy: (amount: string, author: string, from: string, to: string) =>
+    `${amount} ${coin.symbol} of this was moved by ${author} from ${from} to ${to}.`,
+  movedIndirectly: (amount: string, to: string) =>
+    `${amount} ${coin.symbol} of this was moved by an operator to ${to}, through a block, a bonus, fees, a returned payment or an old move. Check the audit log.`,
   approvals: (given: number, needed: number) => `${given} of ${count(needed, "approval")}`,
   approvedBy: "Approved by",
   another: "A second operator must also approve.",
@@ -138,6 +145,9 @@ export const miners = {
   held: "On hold",
   debt: "Debt (withheld from earnings)",
   inFlight: "Sending",
+  blocks: "Blocks",
+  luck: (found: number, expected: string, probability: string) =>
+    `${found} found, ${Number(expected).toFixed(1)} expected (probability ${probability})`,
   terms: "Payout settings",
   threshold: "Minimum payout",
   scheme: "Scheme",

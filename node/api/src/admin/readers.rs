@@ -59,7 +59,10 @@ impl Status {
             approvals_needed,
             nonce,
             open_payout,
-            open_payouts: open.into_iter().map(OpenPayout::new).collect(),
+            open_payouts: open
+                .into_iter()
+                .map(|payout| OpenPayout::read(view, payout))
+                .collect::<Result<_, _>>()?,
             settings: view.settings()?.map(AdminSettings::from),
             changes: changes.iter().map(ChangeByHand::brief).collect::<Result<_, _>>()?,
         })
@@ -67,6 +70,12 @@ impl Status {
 }
 
 impl OpenPayout {
+    fn read(view: &LedgerView<'_>, payout: view::Payout) -> Result<Self, StateError> {
+        let payees = payout.payees.iter().filter(|_| payout.awaits_approval());
+        let moves = view.moves_in(payees.map(|it| (it.address.as_str(), it.debit_atomic)))?;
+        Ok(Self { moved: moves.into_iter().map(Into::into).collect(), ..Self::new(payout) })
+    }
+
     fn new(payout: view::Payout) -> Self {
         let approvals = payout.first_approval.iter().chain(&payout.approval);
         let needs_approval = payout.awaits_approval() || payout.approval.is_some();
@@ -77,6 +86,7 @@ impl OpenPayout {
                 false => 0,
             },
             payout: PayoutDetail::from(payout),
+            moved: Vec::new(),
         }
     }
 }

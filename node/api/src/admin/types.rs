@@ -66,6 +66,37 @@ pub struct OpenPayout {
     pub approvals: Vec<Approval>,
     /// Total number of approvals required: 0, 1 or 2.
     pub approvals_needed: u32,
+    /// The moved funds in a payout that awaits approval, largest first.
+    #[serde(default)]
+    pub moved: Vec<MovedFunds>,
+}
+
+/// A part of a payment that one operator moved to its recipient while two approvals were required.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct MovedFunds {
+    /// The recipient.
+    pub address: String,
+    /// The amount.
+    pub amount_atomic: Decimal,
+    /// The operator; null if no recent audit entry names the recipient, as with a bonus.
+    pub author: Option<String>,
+    /// Name of the ledger account that the funds came from; null if `author` is.
+    pub from_account: Option<String>,
+    /// The miner whose balance the funds came from, if any.
+    pub from_address: Option<String>,
+}
+
+impl From<view::Move> for MovedFunds {
+    fn from(moved: view::Move) -> Self {
+        let origin = moved.origin.as_ref();
+        Self {
+            address: moved.to,
+            amount_atomic: moved.amount_atomic.into(),
+            author: origin.map(|it| it.author.clone()),
+            from_account: origin.map(|it| view::account_name(it.account).to_owned()),
+            from_address: origin.and_then(|it| it.miner.clone()),
+        }
+    }
 }
 
 /// An operator's approval to sign a payout.

@@ -4,7 +4,8 @@
 //! luck of 0.5. Orphaned blocks count like any other.
 
 use raftpool_ledger::view;
-use serde::Serialize;
+use raftpool_payout::luck_probability;
+use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::dto::number::{blocks_of_work, ratio};
@@ -21,6 +22,30 @@ pub struct Effort {
     pub round_effort: String,
     /// Averages over the last 10 and the last 100 blocks.
     pub items: Vec<RecentEffort>,
+    /// The pool's expected and found blocks; null until work has been counted.
+    pub luck: Option<Luck>,
+}
+
+/// Expected and found blocks under all reward schemes. Work from before the upgrade to 0.5.0 was
+/// finalized is not counted.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct Luck {
+    /// The number of blocks that the accepted work finds on average, as a decimal.
+    pub expected_blocks: String,
+    /// Found blocks, except those that were submitted late and orphaned.
+    pub found_blocks: u64,
+    /// The probability of finding at most this many blocks, such as "0.423" or "1.9e-22".
+    pub probability: String,
+}
+
+impl From<raftpool_ledger::luck::Luck> for Luck {
+    fn from(luck: raftpool_ledger::luck::Luck) -> Self {
+        Self {
+            expected_blocks: blocks_of_work(luck.total.expected_score),
+            found_blocks: luck.total.found,
+            probability: luck_probability(luck.total),
+        }
+    }
 }
 
 /// Average effort over recent blocks.

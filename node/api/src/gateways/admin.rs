@@ -4,7 +4,7 @@ use axum::extract::State;
 use raftpool_ledger::StateError;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{ConfirmDestination, PauseGateway, WaiveReconciliation};
-use raftpool_ledger::sales::{Gateway, PROVIDERS, fiat_value};
+use raftpool_ledger::sales::{Gateway, PROVIDERS, awaits_approval, fiat_value};
 use raftpool_ledger::view::LedgerView;
 
 use super::sale_types::GatewayTerms;
@@ -45,7 +45,6 @@ fn read(view: &LedgerView<'_>, source: Source, now_ms: u64) -> Result<GatewaySta
     }
     let used_minor = view.daily_sales_minor(now_ms)?;
     let remaining_minor = terms.daily_limit_minor.saturating_sub(used_minor);
-    let open_sales = view.open_sales()?.into_iter().map(SaleDetail::from);
     let refunded_sales = view.refunded_sales()?.into_iter().map(SaleDetail::from);
     Ok(GatewayStatus {
         source,
@@ -57,9 +56,20 @@ fn read(view: &LedgerView<'_>, source: Source, now_ms: u64) -> Result<GatewaySta
             bought_atomic: accounts.bought_atomic.into(),
         },
         gateways,
-        open_sales: open_sales.collect(),
+        open_sales: open_sales(view)?,
         refunded_sales: refunded_sales.collect(),
     })
+}
+
+fn open_sales(view: &LedgerView<'_>) -> Result<Vec<SaleDetail>, StateError> {
+    let sales = view.open_sales()?;
+    let waiting = sales.iter().filter(|sale| awaits_approval(sale));
+    let moves = view.moves_in(waiting.map(|sale| (sale.miner.as_str(), sale.amount_atomic)))?;
+    let details = sales.into_iter().map(|sale| {
+        let own = moves.iter().filter(|it| it.to == sale.miner && awaits_approval(&sale));
+        SaleDetail { moved: own.cloned().map(Into::into).collect(), ..sale.into() }
+    });
+    Ok(details.collect())
 }
 
 pub(crate) async fn pause(

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::sale_types::{GatewayTerms, SaleReceipt};
-use crate::admin::types::{Approval, Source};
+use crate::admin::types::{Approval, MovedFunds, Source};
 use crate::dto::Decimal;
 use crate::dto::enums::{ProviderName, SaleStateName};
 use crate::dto::number::time_ms;
@@ -82,6 +82,9 @@ pub struct SaleDetail {
     pub approvals: Vec<Approval>,
     /// Number of approvals that it needs.
     pub approvals_needed: u32,
+    /// In `open_sales`, the moved funds in a sale that awaits approval, largest first.
+    #[serde(default)]
+    pub moved: Vec<MovedFunds>,
 }
 
 /// Response of `GET /admin/v1/sales`.
@@ -247,6 +250,7 @@ impl From<Sale> for SaleDetail {
                 (true, true) => 2,
             },
             receipt: sale.into(),
+            moved: Vec::new(),
         }
     }
 }

@@ -11,6 +11,7 @@ use crate::blocks::types::amount_of;
 use crate::cluster::node_info::TemplateInfo;
 use crate::dto::Decimal;
 use crate::dto::enums::Ranking;
+use crate::dto::number::blocks_of_work;
 use crate::payouts::admin_types::Preferences;
 use crate::workers::types::OfflineAfter;
 use crate::workers::types::{Hashrates, WorkerCounts, last_day};
@@ -71,6 +72,8 @@ impl MinerDetail {
             Some(_) => view.sale_minimum_atomic(time_ms)?,
             None => None,
         };
+        // The blocks found by a hidden address are not public.
+        let luck = if view.is_hidden(address)? { None } else { view.miner_luck(address)? };
         // The pool's threshold does not apply to sales.
         let own_threshold = u128::from(terms.own_threshold_atomic);
         Ok(Some(Self {
@@ -85,6 +88,8 @@ impl MinerDetail {
             estimated_day_atomic: next_block(view, template)?.or(newest).map(estimate),
             workers,
             hashrates,
+            luck: luck.map(Into::into),
+            round_effort: luck.map(|luck| blocks_of_work(luck.round_score)),
         }))
     }
 }

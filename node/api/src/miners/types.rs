@@ -6,6 +6,7 @@ use raftpool_ledger::view;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use crate::blocks::effort_types::Luck;
 use crate::dto::enums::{ProviderName, RankingName};
 use crate::dto::keys::RejectCounts;
 use crate::dto::number::{ratio, time_ms};
@@ -67,6 +68,11 @@ pub struct MinerDetail {
     pub workers: WorkerSums,
     /// Hashrate over several periods.
     pub hashrates: Hashrates,
+    /// Expected and found blocks; null for a hidden address, and until work has been counted.
+    pub luck: Option<Luck>,
+    /// Work since the address's last block, where "1.000000" is the expected work of a block; null
+    /// if `luck` is.
+    pub round_effort: Option<String>,
     /// Estimated reward if a PPLNS block were found now and paid the same as was expected of the
     /// latest block; null before the first block.
     pub if_block_now_atomic: Option<Decimal>,

@@ -9,7 +9,7 @@ use crate::admin::Admin;
 use crate::cluster::types::ClusterStatus;
 
 /// Alerts that concern one coin's daemons, wallet or funds.
-const COIN_ALERTS: [Alert; 22] = [
+const COIN_ALERTS: &[Alert] = &[
     Alert::JobsStopped,
     Alert::TestModeOnMainnet,
     Alert::TemplateStale,
@@ -23,6 +23,7 @@ const COIN_ALERTS: [Alert; 22] = [
     Alert::PayoutAlarm,
     Alert::PayoutsPaused,
     Alert::ApprovalWanted,
+    Alert::LuckImplausible,
     Alert::ReserveLow,
     Alert::ReserveExhausted,
     Alert::CreditsOverdue,

@@ -53,7 +53,7 @@ alerts! {
         PriceUnavailable, GatewayUnavailable, GatewayPaused, SaleUnresolved, SaleApprovalWanted,
         PayoutAlarm, ReserveLow, CertificateExpiring, CertificateFaulty, BackupOld,
         BackupNotCopied, AccountsKeyMismatch, NoticesStuck, CreditsOverdue, ClockWrong, DiskLow,
-        DiskFillingUp, ArchiveIncomplete, ArchiveStalled, PriceSourceFaulty;
+        DiskFillingUp, ArchiveIncomplete, ArchiveStalled, PriceSourceFaulty, LuckImplausible;
     Info: MixedVersions, DrainedTooLong, PayoutsPaused, NodeStoppedBefore, NoBackup;
 }
 
@@ -90,6 +90,7 @@ impl Alert {
             "stray_blocks" | "foreign_miner" => Self::StrayBlocks,
             "standstill" => Self::PayoutStuck,
             "approval_wanted" => Self::ApprovalWanted,
+            "luck_implausible" => Self::LuckImplausible,
             "reserve_low" => Self::ReserveLow,
             "reserve_exhausted" => Self::ReserveExhausted,
             "credits_overdue" => Self::CreditsOverdue,

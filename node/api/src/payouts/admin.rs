@@ -261,7 +261,8 @@ pub(crate) async fn miner(
         };
         let terms = view.miner_settings(&address)?;
         let destination = PaymentDestination::read(view, accounts.as_ref(), &address, now_ms)?;
-        Ok(Some(MinerTerms::new(source, miner, terms, destination)))
+        let luck = view.miner_luck(&address)?.map(Into::into);
+        Ok(Some(MinerTerms::new(source, miner, luck, terms, destination)))
     });
     found.await?.or_not_found(|| unknown)
 }

@@ -9,6 +9,7 @@ use utoipa::ToSchema;
 
 use super::types::{PayoutSummary, Transfer, transfers_of};
 use crate::admin::types::Source;
+use crate::blocks::effort_types::Luck;
 use crate::dto::enums::{LeftOutName, SchemeName};
 use crate::dto::{Decimal, Page, PageBack};
 use crate::owners::destination_types::PaymentDestination;
@@ -91,6 +92,9 @@ pub struct MinerTerms {
     /// Amount received in excess of earnings. It is withheld from future earnings.
     #[serde(default)]
     pub debt_atomic: Decimal,
+    /// Expected and found blocks; null until work has been counted.
+    #[serde(default)]
+    pub luck: Option<Luck>,
     /// The miner's preferences and the effective values.
     pub preferences: Preferences,
     /// Author of the preferences; null if none are set.
@@ -246,6 +250,7 @@ impl MinerTerms {
     pub(crate) fn new(
         source: Source,
         miner: view::Miner,
+        luck: Option<Luck>,
         terms: view::MinerSettings,
         destination: Option<PaymentDestination>,
     ) -> Self {
@@ -257,6 +262,7 @@ impl MinerTerms {
             balance_atomic: miner.balance_atomic.into(),
             in_flight_atomic: miner.in_flight_atomic.into(),
             debt_atomic: miner.debt_atomic.into(),
+            luck,
             preferences,
             preferred_by,
             preferred_at_ms,

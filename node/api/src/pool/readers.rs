@@ -123,6 +123,7 @@ impl Effort {
         Ok(Self {
             round_effort: blocks_of_work(view.totals()?.round_score),
             items: items.collect::<Result<_, StateError>>()?,
+            luck: view.pool_luck()?.map(Into::into),
         })
     }
 }

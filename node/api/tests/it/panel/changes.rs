@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use super::fixture::{PanelFixture, column, send_request};
 use crate::gateways::offer_gateways;
 use crate::socket::by_otto;
-use crate::support::ALICE;
+use crate::support::{ALICE, BOB};
 
 #[tokio::test]
 async fn two_approvals_require_two_distinct_operators() -> Result<()> {
@@ -32,6 +32,23 @@ async fn two_approvals_require_two_distinct_operators() -> Result<()> {
     assert_eq!(column(&status["approvals"], "author"), ["cashier", "owner"]);
     assert_eq!(status["open_payout"]["awaits_approval"], false);
     assert_eq!(fixture.read("/payouts").await?["items"][0]["approved_by"], "cashier, owner");
+    Ok(())
+}
+
+#[tokio::test]
+async fn approver_sees_who_moved_funds_from_whom() -> Result<()> {
+    let fixture = PanelFixture::start().await?;
+    fixture.require_approvals(true)?;
+    for (from, to, miner) in [("mature", "fees_pplns", BOB), ("fees_pplns", "mature", ALICE)] {
+        let body = json!({"from": from, "to": to, "miner": miner, "amount_atomic": "25"});
+        fixture.post("owner", "/funds/move", body, "ok").await?;
+    }
+    fixture.pool.reserve(3, &[(ALICE, 100_000)])?;
+    let moved = json!([{
+        "address": ALICE, "amount_atomic": "25", "author": "owner",
+        "from_account": "mature", "from_address": BOB,
+    }]);
+    assert_eq!(fixture.read("/status").await?["open_payouts"][0]["moved"], moved);
     Ok(())
 }
 

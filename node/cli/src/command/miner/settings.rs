@@ -6,6 +6,7 @@ use clap::Args;
 use raftpool::formatting::{ago, sanitize};
 use raftpool::system::{now_ms, user_name};
 use raftpool_api::dto::Decimal;
+use raftpool_api::dto::effort::Luck;
 use raftpool_api::dto::payout_rules::{MinerTerms, PreferencesRequest};
 use raftpool_api::{At, paths};
 use raftpool_client::admin_client::encode_path_segment;
@@ -113,6 +114,13 @@ fn describe_settings(terms: &MinerTerms, now_ms: u64, coin: &PoolCoin) -> String
     if let Some(author) = &terms.preferred_by {
         let when = ago(terms.preferred_at_ms.unwrap_or(now_ms), now_ms);
         let _ = writeln!(lines, "set       by {} {when}", sanitize(author));
+    }
+    if let Some(Luck { expected_blocks, found_blocks, probability }) = &terms.luck {
+        let _ = writeln!(
+            lines,
+            "blocks    {found_blocks} found, {expected_blocks} expected (probability of at most \
+             this many: {probability})"
+        );
     }
     if let Some(hold) = &terms.hold {
         let (author, reason) = (sanitize(&hold.author), sanitize(&hold.reason));

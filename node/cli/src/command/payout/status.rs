@@ -4,7 +4,7 @@ use std::fmt::Write;
 
 use raftpool::formatting::{ago, duration, pluralize, sanitize};
 use raftpool::system::now_ms;
-use raftpool_api::dto::admin::{Approval, Status};
+use raftpool_api::dto::admin::{Approval, MovedFunds, Status};
 use raftpool_api::dto::audit::ChangeByHand;
 use raftpool_api::dto::payout::{PayoutDetail, PayoutSummary, Variant};
 use raftpool_api::dto::payout_rules::NonceInsight;
@@ -84,6 +84,9 @@ fn describe_open(status: &Status, now_ms: u64, coin: &PoolCoin) -> Vec<Line> {
     for (open, approvals, needed) in all {
         let id = open.summary.id;
         lines.push(("open", describe_payout(&open.summary, now_ms, coin)));
+        let listed = status.open_payouts.iter().filter(|it| it.payout.summary.id == id);
+        let moves = listed.flat_map(|it| &it.moved);
+        lines.extend(moves.map(|moved| ("  MOVED", describe_moved(moved, coin))));
         if open.summary.awaits_approval {
             let required = match (needed, approvals.len()) {
                 (0 | 1, _) => "an operator's approval",
@@ -98,6 +101,15 @@ fn describe_open(status: &Status, now_ms: u64, coin: &PoolCoin) -> Vec<Line> {
         lines.extend(nonce.and_then(|nonce| describe_nonce(nonce, now_ms, coin)));
     }
     lines
+}
+
+fn describe_moved(moved: &MovedFunds, coin: &PoolCoin) -> String {
+    let from = moved.from_address.as_ref().or(moved.from_account.as_ref());
+    let origin = match moved.author.as_ref().zip(from) {
+        Some((author, from)) => format!("by {} from {from}", sanitize(author)),
+        None => "by an operator".to_owned(),
+    };
+    format!("{} {origin} to {}", coin.amount(moved.amount_atomic), moved.address)
 }
 
 fn describe_payout(payout: &PayoutSummary, now_ms: u64, coin: &PoolCoin) -> String {
