@@ -45,6 +45,10 @@ pub enum Bug {
     ConfirmEarly,
     /// A block is settled with more than the chain has paid
     SettleTooMuch,
+    /// A block is settled with less than the chain has paid
+    SettleTooLittle,
+    /// PPS and FPPS shares are paid for a reward that is a tenth too high
+    WrongRate,
     /// The leader pays only with its own wallet
     NoPeerWallets,
     /// A node follows every jump of its host's clock
@@ -159,6 +163,9 @@ impl Cluster for Wrapped {
                 {
                     id.sequence = self.sequence.fetch_add(1, Relaxed) + 1;
                 }
+                for share in credit.shares.iter_mut().filter(|_| self.has(Bug::WrongRate)) {
+                    share.expected_reward_atomic += share.expected_reward_atomic / 10;
+                }
                 let shares = credit.shares.len();
                 return Box::pin(self.credit(command, shares));
             }
@@ -168,6 +175,9 @@ impl Cluster for Wrapped {
             }
             Some(Body::SettleBlock(settle)) if self.has(Bug::SettleTooMuch) => {
                 settle.amount_atomic += 1
+            }
+            Some(Body::SettleBlock(settle)) if self.has(Bug::SettleTooLittle) => {
+                settle.amount_atomic -= 1
             }
             _ => {}
         }

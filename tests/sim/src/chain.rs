@@ -5,13 +5,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, ErrorKind};
 use std::sync::Arc;
 
+use anyhow::Context;
 use parking_lot::Mutex;
+use raftpool_base::time::HOUR_MS;
 use raftpool_chain::{BlockHeader, BoxFuture, Hash, RpcTransport};
 use raftpool_devnet::{Control, Devnet, DevnetConfig, Dialect, DifficultyRule, Endpoint};
-use serde_json::Value;
+use serde_json::{Value, json};
 use tokio_util::sync::CancellationToken;
 
-use crate::runtime::{fail, now_ms};
+use crate::model::{Block, SAMPLE_BLOCKS};
+use crate::runtime::{fail, now_ms, skip_ms};
 use crate::world::World;
 
 /// Interval between the blocks of other miners.
@@ -19,9 +22,16 @@ pub const BLOCK_TIME_MS: u64 = 1_000;
 pub const STABLE_DEPTH: u64 = 8;
 pub const DAEMON_PORT: u16 = 8_000;
 pub const WALLET_PORT: u16 = 9_000;
+/// The operator's own blocks, which keep the reserve from running out by chance.
+const CAPITAL_BLOCKS: u64 = 60;
+/// Makes FPPS pay noticeably more than PPS.
+const GAS_ATOMIC: u64 = 500_000_000;
 
 pub struct Chain {
     pub control: Control,
+    pub difficulty: u64,
+    /// What the wallet held before the pool was created.
+    pub capital_atomic: u64,
     /// The height of each template that a daemon has served, by work hash.
     heights: Mutex<BTreeMap<String, u64>>,
     /// Transactions that are known to have been committed to a ledger.
@@ -31,9 +41,9 @@ pub struct Chain {
 
 impl Chain {
     /// One share in `difficulty` is a block.
-    pub async fn start(nodes: usize, difficulty: u128, dialect: Dialect) -> anyhow::Result<Self> {
+    pub async fn start(nodes: usize, difficulty: u64, dialect: Dialect) -> anyhow::Result<Self> {
         let mut config = DevnetConfig {
-            difficulty: DifficultyRule::Fixed(difficulty),
+            difficulty: DifficultyRule::Fixed(difficulty.into()),
             block_time_ms: BLOCK_TIME_MS,
             stable_depth: STABLE_DEPTH,
             daemons: nodes,
@@ -46,8 +56,47 @@ impl Chain {
         (config.listen.daemon_port, config.listen.wallet_port) = (DAEMON_PORT, WALLET_PORT);
         let devnet = Devnet::start(config).await?;
         let control = devnet.control();
-        control.produce_blocks(STABLE_DEPTH, None)?;
-        Ok(Self { control, heights: Mutex::default(), stored: Mutex::default(), _devnet: devnet })
+        control.produce_blocks(CAPITAL_BLOCKS, Some(&control.wallet_address()))?;
+        control.produce_blocks(SAMPLE_BLOCKS as u64 - CAPITAL_BLOCKS - STABLE_DEPTH, None)?;
+        control.call_contract(GAS_ATOMIC)?;
+        control.produce_blocks(3 * STABLE_DEPTH, None)?;
+        // Blocks that are as new as the pool would be reported as stray.
+        skip_ms(HOUR_MS);
+        control.produce_blocks(1, None)?;
+        Ok(Self {
+            capital_atomic: balance_atomic(&control),
+            control,
+            difficulty,
+            heights: Mutex::default(),
+            stored: Mutex::default(),
+            _devnet: devnet,
+        })
+    }
+
+    pub fn wallet_atomic(&self) -> u64 {
+        balance_atomic(&self.control)
+    }
+
+    /// Returns the ordered blocks, as an explorer shows them.
+    pub async fn blocks(&self) -> anyhow::Result<Vec<Block>> {
+        let pool = self.control.wallet_address();
+        let mut blocks = Vec::new();
+        for topoheight in 0..=self.control.state().topoheight {
+            let params = json!({"topoheight": topoheight});
+            let method = "get_block_at_topoheight";
+            let request = json!({"jsonrpc": "2.0", "id": 0, "method": method, "params": params});
+            let block = self.control.call(Endpoint::Daemon, 0, request).await?["result"].take();
+            let number = |name| block[name].as_u64().with_context(|| format!("no {name}: {block}"));
+            let is_found = topoheight > CAPITAL_BLOCKS && block["miner"] == pool;
+            blocks.push(Block {
+                hash: serde_json::from_value::<Hash>(block["hash"].clone())?.0,
+                time_ms: number("timestamp")?,
+                reward_atomic: number("miner_reward")?,
+                fees_atomic: number("total_fees")?,
+                share: is_found.then_some(number("nonce")? as usize),
+            });
+        }
+        Ok(blocks)
     }
 
     /// Returns whether a job is so far behind that its block could not be paid.
@@ -63,6 +112,12 @@ impl Chain {
         self.heights.lock().insert(header.work_hash().to_string(), header.height);
         Some(())
     }
+}
+
+fn balance_atomic(control: &Control) -> u64 {
+    let wallet = control.wallet_address();
+    let account = control.state().accounts.into_iter().find(|account| account.address == wallet);
+    account.map_or(0, |account| account.balance_atomic)
 }
 
 /// One process's connections to its daemon and wallet.

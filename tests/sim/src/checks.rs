@@ -1,5 +1,7 @@
 //! The guarantees, as miners and the chain observe them. The first violation ends the run.
 
+mod funds;
+
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -11,6 +13,7 @@ use tokio::time::{Instant, sleep};
 
 use crate::chain::BLOCK_TIME_MS;
 use crate::miner::Miner;
+use crate::model::Share;
 use crate::node::{Machine, PAYOUT_THRESHOLD_ATOMIC};
 use crate::runtime::{fail, note, now_ms};
 use crate::world::World;
@@ -23,6 +26,8 @@ pub const RELEASE_SECONDS: u64 = 15;
 const PAYOUT_SECONDS: u64 = 120;
 /// The time within which every node serves again once the faults have ended.
 const RECOVERY_SECONDS: u64 = 30;
+/// The time within which a node that serves again stores the shares and blocks that it still has.
+const RETRY_MS: u64 = 10_000;
 /// The clock skew that nodes tolerate.
 const LEDGER_AHEAD_MAX_MS: u64 = 60_000;
 
@@ -138,6 +143,7 @@ pub async fn recover(world: &World) {
         note(format_args!("a miner lost at most {:?} of work", lost.unwrap_or_default()));
     }
     let since = Instant::now();
+    let since_ms = now_ms();
     let is_home = |miner: &Miner| {
         miner.return_home();
         miner.state.lock().last_accepted.is_some_and(|(site, at)| site == miner.home && at >= since)
@@ -147,10 +153,15 @@ pub async fn recover(world: &World) {
         (away.count() == 0).then_some(())
     };
     world.until("every node accepts shares", RECOVERY_SECONDS, all_home).await;
+    for share in &mut world.history.lock().shares {
+        if share.stored_ms.min < since_ms {
+            share.stored_ms.max = share.stored_ms.max.min(now_ms() + RETRY_MS);
+        }
+    }
     note("every node accepts shares");
 }
 
-/// Stops the miners, waits until everything is paid, and checks guarantees P1 to P4.
+/// Stops the miners, waits until everything is paid, and checks guarantees P1 to P4 and P14.
 pub async fn audit(world: &World) -> anyhow::Result<()> {
     check_shares(world).await?;
     world.miners.iter().for_each(|miner| miner.state.lock().is_stopped = true);
@@ -162,7 +173,9 @@ pub async fn audit(world: &World) -> anyhow::Result<()> {
         .await;
     let (index, digest) = check_ledgers(world).await?;
     check_shares(world).await?;
-    check_funds(world)?;
+    funds::check(world).await?;
+    let ledger_ms = world.view(|view| view.time_ms()).context("no node runs")?;
+    ensure!(ledger_ms <= now_ms() + LEDGER_AHEAD_MAX_MS, "a wrong clock has entered the ledger");
     let totals = world.view(|view| view.totals()).context("no node runs")?;
     note(format_args!(
         "passed with {} shares, {} blocks and {} payouts; digest {} at index {index}",
@@ -186,18 +199,20 @@ fn is_all_paid(view: &LedgerView<'_>) -> view::Result<bool> {
 pub async fn check_shares(world: &World) -> anyhow::Result<()> {
     let newest = async || {
         let leader = world.leader()?.process()?;
-        let accepted: Vec<_> =
-            world.miners.iter().map(|it| it.state.lock().receipts.clone()).collect();
-        leader.raft.linearize().await.ok().map(|_| (leader, accepted))
+        let shares = world.history.lock().shares.clone();
+        leader.raft.linearize().await.ok().map(|_| (leader, shares))
     };
     let (leader, before) = world.until("there is a leader", RECOVERY_SECONDS, newest).await;
-    for (miner, receipts) in world.miners.iter().zip(before) {
-        for (number, receipt) in receipts.iter().enumerate() {
+    let after = world.history.lock().shares.clone();
+    for miner in &world.miners {
+        let logins = miner.state.lock().logins;
+        for number in 0..logins {
             let (home, name) = (miner.home, format!("w{number}"));
             let worker = leader.view(|view| view.worker(&miner.address, &name));
             let credited = worker.context("the leader has stopped")?.map_or(0, |it| it.shares);
-            let (accepted, submitted) =
-                (receipt.accepted, miner.state.lock().receipts[number].submitted);
+            let is_own = |share: &&Share| share.miner == home && share.worker == number;
+            let accepted = before.iter().filter(is_own).filter(|it| it.is_accepted).count() as u64;
+            let submitted = after.iter().filter(is_own).count() as u64;
             ensure!(
                 credited >= accepted,
                 "P1: miner {home} {name}: {accepted} shares accepted, {credited} credited"
@@ -227,31 +242,4 @@ async fn check_ledgers(world: &World) -> anyhow::Result<(u64, [u8; 32])> {
         ensure!(violations.is_empty(), "P4: {violations:?}");
     }
     Ok(summaries[0])
-}
-
-/// Guarantees P3 and P4: the chain has paid what the ledger says, and the wallet holds the rest.
-fn check_funds(world: &World) -> anyhow::Result<()> {
-    let (chain, wallet) = (world.chain.control.state(), world.chain.control.wallet_address());
-    for miner in &world.miners {
-        let payments = chain.executed.iter().flat_map(|transaction| &transaction.payments);
-        let received: u64 = payments.filter(|(to, _)| *to == miner.address).map(|it| it.1).sum();
-        let recorded = world.view(|view| view.miner(&miner.address)).flatten();
-        let (home, paid) = (miner.home, recorded.map_or(0, |it| it.paid_atomic));
-        ensure!(
-            received == paid,
-            "P3: miner {home} received {received}, but the ledger has paid {paid}"
-        );
-    }
-    let account = chain.accounts.iter().find(|account| account.address == wallet);
-    let balance = account.map_or(0, |it| it.balance_atomic) + world.observed.lock().stolen_atomic;
-    let ledger =
-        world.view(|view| Ok((view.accounts()?.expected_in_wallet_atomic(), view.time_ms()?)));
-    let (expected, ledger_ms) = ledger.context("no node runs")?;
-    // The wallet has more if a node died before it had recorded a block.
-    ensure!(
-        i128::from(balance) >= expected,
-        "P4: the wallet has {balance}, but the ledger expects {expected}"
-    );
-    ensure!(ledger_ms <= now_ms() + LEDGER_AHEAD_MAX_MS, "a wrong clock has entered the ledger");
-    Ok(())
 }

@@ -69,7 +69,7 @@ pub enum Fault {
     Transfer,
     /// A node, running or lost, is replaced by a new one
     Replacement,
-    /// An operator pauses payouts, holds an address, cancels a payout or changes the fee
+    /// An operator pauses payouts, holds an address or cancels a payout
     Commands,
     /// Every machine is lost, and a backup is restored
     Restore,

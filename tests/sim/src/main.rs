@@ -8,7 +8,8 @@
 //! | `runtime` | The paused clock, seeded randomness and ordered blocking work |
 //! | `network`, `disk`, `chain` | What a node is connected to |
 //! | `world`, `node`, `miner`, `operator` | The cluster and its users |
-//! | `faults`, `scenarios` | What happens in a run |
+//! | `faults`, `terms`, `scenarios` | What happens in a run |
+//! | `model` | What each miner has earned, computed without the pool's code |
 //! | `checks` | The guarantees, checked against the miners' receipts and the chain |
 //! | `bugs` | Deliberate bugs, which show that the checks work |
 
@@ -20,11 +21,13 @@ mod checks;
 mod disk;
 mod faults;
 mod miner;
+mod model;
 mod network;
 mod node;
 mod operator;
 mod runtime;
 mod scenarios;
+mod terms;
 mod world;
 
 use std::process::{Command, ExitCode, Stdio};

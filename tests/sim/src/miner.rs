@@ -9,15 +9,18 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
+use raftpool_ledger::view::scheme_name;
 use serde_json::{Value, json};
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 use crate::checks;
+use crate::model::{Bounds, Scheme, Share};
 use crate::network::{FIRST_MINER, Socket};
 use crate::node::{MINING_PORT, Machine};
-use crate::runtime::note;
+use crate::runtime::{note, now_ms};
+use crate::terms::ledger_scheme;
 use crate::world::World;
 
 const LOGIN_TIMEOUT: Duration = Duration::from_secs(3);
@@ -29,13 +32,14 @@ pub struct Miner {
     /// The site of its first choice among the nodes.
     pub home: usize,
     pub address: String,
+    pub login_scheme: Option<Scheme>,
     pub state: Mutex<MinerState>,
 }
 
 #[derive(Default)]
 pub struct MinerState {
-    /// One for each login, whose position is the worker's name.
-    pub receipts: Vec<Receipt>,
+    /// Each login has its number as the worker's name.
+    pub logins: usize,
     /// The site of the node that has given it a job.
     pub site: Option<usize>,
     /// The site and time of its latest accepted share on a current job.
@@ -47,21 +51,14 @@ pub struct MinerState {
     session: Option<mpsc::UnboundedSender<Order>>,
 }
 
-/// What one connection has submitted. Any share that was not accepted may still be credited.
-#[derive(Debug, Clone, Copy, Default)]
-pub struct Receipt {
-    pub submitted: u64,
-    pub accepted: u64,
-}
-
 enum Order {
     SubmitShare,
     ReturnHome,
 }
 
 impl Miner {
-    pub fn new(home: usize, address: String) -> Arc<Self> {
-        Arc::new(Self { home, address, state: Mutex::default() })
+    pub fn new(home: usize, address: String, login_scheme: Option<Scheme>) -> Arc<Self> {
+        Arc::new(Self { home, address, login_scheme, state: Mutex::default() })
     }
 
     pub fn start(self: &Arc<Self>, world: &Arc<World>) {
@@ -98,7 +95,7 @@ impl Miner {
                 miner: &self,
                 world: &world,
                 machine,
-                worker: self.state.lock().receipts.len(),
+                worker: self.state.lock().logins,
                 job: None,
                 pending: BTreeMap::new(),
                 farewell: None,
@@ -118,14 +115,20 @@ impl Miner {
     }
 }
 
+#[derive(Clone)]
+struct Job {
+    id: Value,
+    work_hash: String,
+    received_ms: u64,
+}
+
 /// One connection.
 struct Session<'a> {
     miner: &'a Miner,
     world: &'a World,
     machine: &'a Machine,
     worker: usize,
-    /// The ID and work hash of the latest job.
-    job: Option<(Value, String)>,
+    job: Option<Job>,
     /// When each share without a response was sent, and whether its job was current.
     pending: BTreeMap<u64, (Instant, bool)>,
     /// The node's reason for ending the connection.
@@ -139,7 +142,9 @@ impl Session<'_> {
         let host = FIRST_MINER + self.miner.home as u64;
         let connecting = self.world.network.connect(host, self.machine.id, MINING_PORT);
         let mut lines = BufReader::new(timeout(LOGIN_TIMEOUT, connecting).await??).lines();
-        let login = json!([self.miner.address, format!("w{}", self.worker), "x"]);
+        let option = |scheme| format!("scheme={}", scheme_name(ledger_scheme(scheme)));
+        let password = self.miner.login_scheme.map_or("x".to_owned(), option);
+        let login = json!([self.miner.address, format!("w{}", self.worker), password]);
         send(lines.get_mut(), json!("subscribe"), "mining.subscribe", json!(["sim", ["xel/v3"]]))
             .await?;
         send(lines.get_mut(), json!("login"), "mining.authorize", login).await?;
@@ -165,30 +170,37 @@ impl Session<'_> {
     }
 
     async fn submit(&mut self, socket: &mut BufReader<Socket>) -> io::Result<()> {
-        let (job_id, work_hash) = self.job.clone().ok_or(ErrorKind::NotConnected)?;
-        let number = {
-            let receipt = &mut self.miner.state.lock().receipts[self.worker];
-            receipt.submitted += 1;
-            receipt.submitted
-        };
-        self.pending.insert(number, (Instant::now(), !self.world.chain.is_outdated(&work_hash)));
-        let share = json!([format!("w{}", self.worker), job_id, format!("{number:016x}")]);
+        let job = self.job.clone().ok_or(ErrorKind::NotConnected)?;
+        // The nonce is the receipt's position, so a block on the chain names its share.
+        let number = self.world.history.lock().shares.len() as u64;
+        self.world.history.lock().shares.push(Share {
+            miner: self.miner.home,
+            worker: self.worker,
+            login_scheme: self.miner.login_scheme,
+            job_ms: job.received_ms,
+            stored_ms: Bounds::at_least(now_ms()),
+            is_accepted: false,
+        });
+        self.pending
+            .insert(number, (Instant::now(), !self.world.chain.is_outdated(&job.work_hash)));
+        let share = json!([format!("w{}", self.worker), job.id, format!("{number:016x}")]);
         send(socket, json!(number), "mining.submit", share).await
     }
 
     fn handle(&mut self, mut message: Value, orders: &mpsc::UnboundedSender<Order>) {
         if message["method"] == "mining.notify" {
             let work_hash = message["params"][2].as_str().unwrap_or_default().to_owned();
-            if self.job.replace((message["params"][0].take(), work_hash)).is_none() {
+            let job = Job { id: message["params"][0].take(), work_hash, received_ms: now_ms() };
+            if self.job.replace(job).is_none() {
                 self.begin_mining(orders);
             }
-        } else if let Some((sent, is_current)) =
-            message["id"].as_u64().and_then(|id| self.pending.remove(&id))
+        } else if let Some((number, (sent, is_current))) =
+            message["id"].as_u64().and_then(|id| self.pending.remove_entry(&id))
         {
             let is_accepted = message["result"] == true;
             if is_accepted {
+                self.world.history.lock().shares[number as usize].accept(now_ms());
                 let mut state = self.miner.state.lock();
-                state.receipts[self.worker].accepted += 1;
                 if is_current {
                     state.last_accepted = Some((self.machine.site, sent));
                 }
@@ -214,7 +226,7 @@ impl Session<'_> {
         ));
         checks::check_admission(self.world, self.machine);
         let mut state = self.miner.state.lock();
-        state.receipts.push(Receipt::default());
+        state.logins += 1;
         (state.site, state.session) = (Some(self.machine.site), Some(orders.clone()));
     }
 

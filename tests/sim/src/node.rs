@@ -37,6 +37,8 @@ use crate::world::World;
 pub const MINING_PORT: u16 = 5_077;
 const PEER_PORT: u16 = 5_078;
 pub const PAYOUT_THRESHOLD_ATOMIC: u64 = 5_000_000;
+pub const PPLNS_FEE_BPS: u32 = 500;
+pub const REBATE_BPS: u32 = 5_000;
 
 pub struct Machine {
     pub id: u64,
@@ -382,8 +384,8 @@ orphan_margin_heights = 8
 [settings]
 payout_threshold_atomic = {PAYOUT_THRESHOLD_ATOMIC}
 payout_interval_ms = 1000
-pplns_fee_bps = 500
-incentives.tiers = [{{ days_min = 1, rebate_bps = 5000 }}]
+pplns_fee_bps = {PPLNS_FEE_BPS}
+incentives.tiers = [{{ days_min = 1, rebate_bps = {REBATE_BPS} }}]
 "#,
         pool = world.chain.control.wallet_address(),
         address = network::address(id, PEER_PORT),

@@ -26,6 +26,7 @@ pub async fn create_cluster(world: &Arc<World>) -> anyhow::Result<()> {
     first.start().await?;
     first.process().context("the node has died")?.raft.bootstrap_cluster().await?;
     add_other_nodes(world).await?;
+    crate::terms::open_pool(world).await;
     world.miners.iter().for_each(|miner| miner.start(world));
     Ok(())
 }
@@ -62,7 +63,7 @@ pub async fn promote(world: &World, ids: &[u64]) {
 
 /// Creates a backup, loses every machine after `meanwhile`, and restores the backup to new ones.
 pub async fn lose_and_restore(world: &Arc<World>, meanwhile: impl Future) -> anyhow::Result<()> {
-    let receipts: Vec<_> = world.miners.iter().map(|it| it.state.lock().receipts.clone()).collect();
+    let saved_ms = now_ms();
     let backed_up = async || {
         let leader = leader(world)?;
         leader.linearize().await.ok()?;
@@ -91,10 +92,8 @@ pub async fn lose_and_restore(world: &Arc<World>, meanwhile: impl Future) -> any
     // Responses that were on their way arrive before the new cluster starts.
     tokio::time::sleep(std::time::Duration::from_secs(1)).await;
     world.observed.lock().commits.clear();
-    for (miner, saved) in world.miners.iter().zip(receipts) {
-        for (number, receipt) in miner.state.lock().receipts.iter_mut().enumerate() {
-            receipt.accepted = saved.get(number).map_or(0, |saved| saved.accepted);
-        }
+    for share in &mut world.history.lock().shares {
+        share.is_accepted &= share.stored_ms.max < saved_ms;
     }
     first.start().await?;
     add_other_nodes(world).await?;

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use anyhow::{Context, ensure};
 use clap::ValueEnum;
-use futures_util::future::try_join_all;
+use futures_util::future::{join, try_join_all};
 use raftpool_base::time::DAY_MS;
 use raftpool_devnet::Dialect;
 use raftpool_raft::Timing;
@@ -21,6 +21,7 @@ use crate::network::LATENCY_MAX_MS;
 use crate::node::Machine;
 use crate::operator;
 use crate::runtime::{fail, note, now_ms, skip_ms};
+use crate::terms;
 use crate::world::{Setup, World};
 
 /// The timing that the manual advises for nodes that are 400 ms apart.
@@ -31,6 +32,8 @@ pub enum Scenario {
     /// Overlapping faults of up to three kinds, then one lasting fault; consecutive seeds take each
     /// kind in turn
     Random,
+    /// The reward schemes and their settings change, without any fault
+    Earnings,
     /// The leader of a local cluster is killed
     Election,
     /// Two of three nodes are killed
@@ -53,6 +56,7 @@ pub async fn run(options: &Options) -> anyhow::Result<()> {
     recover(world).await;
     match options.scenario {
         Scenario::Random => random(world, options).await?,
+        Scenario::Earnings => earnings(world).await,
         Scenario::Election => election(world).await?,
         Scenario::LostMajority => lost_majority(world).await?,
         Scenario::Drain => drain(world).await?,
@@ -72,6 +76,7 @@ fn setup(options: &Options) -> Setup {
         share_interval: Duration::from_secs(2),
         dialect: any(&Dialect::ALL),
         renews_certificates: options.scenario == Scenario::Calendar,
+        mixes_schemes: matches!(options.scenario, Scenario::Random | Scenario::Earnings),
         bug: options.bug,
     };
     match options.scenario {
@@ -102,8 +107,15 @@ async fn random(world: &Arc<World>, options: &Options) -> anyhow::Result<()> {
         pause(0, 10_000).await;
         inject(world, any(&enabled), pause(100, 6_000)).await
     });
+    let changing = async {
+        terms::change(world).await;
+        if rand::random_ratio(1, 4) {
+            exhaust_reserve(world).await;
+        }
+        terms::change(world).await;
+    };
     tokio::select! {
-        result = try_join_all(overlapping) => result.map(drop)?,
+        (result, ()) = join(try_join_all(overlapping), changing) => result.map(drop)?,
         () = checks::check_reads(world) => {}
     }
     recover(world).await;
@@ -111,12 +123,34 @@ async fn random(world: &Arc<World>, options: &Options) -> anyhow::Result<()> {
 
     if lasting.spares_majority() {
         watch_miners(world);
-        inject(world, lasting, outlast_losses(world)).await?;
+        let changing = async {
+            pause(0, 15_000).await;
+            terms::change(world).await;
+        };
+        join(inject(world, lasting, outlast_losses(world)), changing).await.0?;
     } else {
         inject(world, lasting, pause(5_000, 20_000)).await?;
     }
     recover(world).await;
     Ok(())
+}
+
+/// Without faults, the model leaves almost no room for a wrong amount.
+async fn earnings(world: &World) {
+    for _ in 0..4 {
+        pause(8_000, 12_000).await;
+        terms::change(world).await;
+    }
+    if rand::random() {
+        exhaust_reserve(world).await;
+    }
+    pause(8_000, 12_000).await;
+}
+
+async fn exhaust_reserve(world: &World) {
+    terms::set_reserve_exhausted(world, true).await;
+    pause(2_000, 6_000).await;
+    terms::set_reserve_exhausted(world, false).await;
 }
 
 /// Lasts until the pool has paid, and a miner whose work is wasted would have reached the limit.

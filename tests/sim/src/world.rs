@@ -15,7 +15,9 @@ use tokio::time::{Instant, sleep};
 use crate::bugs::Bug;
 use crate::chain::Chain;
 use crate::checks::Observations;
+use crate::faults::any;
 use crate::miner::Miner;
+use crate::model::{History, Scheme};
 use crate::network::Network;
 use crate::node::{Machine, Process};
 use crate::runtime::fail;
@@ -37,6 +39,8 @@ pub struct Setup {
     pub dialect: Dialect,
     /// Whether the nodes hold the CA.
     pub renews_certificates: bool,
+    /// Whether miners use all four reward schemes, instead of only PPLNS.
+    pub mixes_schemes: bool,
     pub bug: Option<Bug>,
 }
 
@@ -56,15 +60,19 @@ pub struct World {
     pub last_node_id: AtomicU64,
     pub trap: Mutex<Option<Trap>>,
     pub observed: Mutex<Observations>,
+    pub history: Mutex<History>,
 }
 
 impl World {
     pub async fn new(setup: Setup) -> anyhow::Result<Arc<Self>> {
         // The pool finds a block about every four seconds.
-        let difficulty = 4_000 * setup.nodes as u128 / setup.share_interval.as_millis();
+        let difficulty = 4_000 * setup.nodes as u64 / setup.share_interval.as_millis() as u64;
         let chain = Chain::start(setup.nodes, difficulty, setup.dialect).await?;
-        let miner =
-            |home| Miner::new(home, chain.control.address_from_seed(&format!("miner {home}")));
+        let miner = |home| {
+            let address = chain.control.address_from_seed(&format!("miner {home}"));
+            let has_login_scheme = setup.mixes_schemes && home % 3 == 0;
+            Miner::new(home, address, has_login_scheme.then(|| any(&Scheme::ALL)))
+        };
         Ok(Arc::new(Self {
             setup,
             network: Network::new(setup.latency_ms),
@@ -74,6 +82,7 @@ impl World {
             last_node_id: AtomicU64::new(0),
             trap: Mutex::default(),
             observed: Mutex::default(),
+            history: Mutex::default(),
         }))
     }
 

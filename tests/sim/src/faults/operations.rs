@@ -4,8 +4,8 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
 use raftpool::simulation::{avoid_leadership, leave};
+use raftpool_ledger::command::HoldAddress;
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{ChangeSettings, HoldAddress};
 use tokio::time::sleep;
 
 use super::{Fault, Injection, PAYOUT_STEPS, any, interrupt_payout};
@@ -61,18 +61,8 @@ impl Injection<'_> {
             Body::HoldAddress(HoldAddress { miner: miner.clone(), is_held, reason: reason() })
         };
         let payout = world.view(|view| view.open_payout()).flatten();
-        let change = world.view(|view| view.settings()).flatten().map(|mut settings| {
-            settings.pplns_fee_bps = rand::random_range(100..1_000);
-            Body::ChangeSettings(ChangeSettings {
-                settings: Some(settings),
-                reason: reason(),
-                replaces: None,
-            })
-        });
         let release = payout.and_then(|payout| operator::release(world, payout.id));
-        for body in
-            [Some(operator::pause(true)), Some(hold(true)), release, change].into_iter().flatten()
-        {
+        for body in [Some(operator::pause(true)), Some(hold(true)), release].into_iter().flatten() {
             if rand::random() {
                 // Only a known outcome rules out that the command takes effect after its reversal.
                 let proposed = async || operator::propose(world, body.clone()).await;

@@ -1,0 +1,137 @@
+//! Compares the chain, the ledger and the model of earnings, once everything is paid.
+
+use std::collections::BTreeMap;
+
+use anyhow::{Context, ensure};
+use raftpool_ledger::command::Account;
+use raftpool_ledger::view::{self, EntryKind, LedgerView};
+
+use crate::miner::Miner;
+use crate::model::{Bounds, Model};
+use crate::node::{PPLNS_FEE_BPS, REBATE_BPS};
+use crate::operator::TASK_SECONDS;
+use crate::runtime::note;
+use crate::world::World;
+
+pub async fn check(world: &World) -> anyhow::Result<()> {
+    let chain = world.chain.blocks().await?;
+    let history = world.history.lock().clone();
+    let model = Model { history, chain, network_difficulty: world.chain.difficulty };
+    check_wallet(world, &model).await?;
+    for miner in &world.miners {
+        let statement = world.view(|view| Statement::read(view, &miner.address));
+        let statement = statement.context("no node runs")?;
+        check_income(world, &model, miner, statement.rebates_atomic)?;
+        check_statement(&model, miner.home, statement)?;
+    }
+    Ok(())
+}
+
+/// Guarantee P4: the wallet holds exactly what the ledger expects, and the stray blocks that the
+/// pool has reported.
+async fn check_wallet(world: &World, model: &Model) -> anyhow::Result<()> {
+    let mut stray_atomic = 0;
+    for block in &model.chain {
+        let Some(share) = block.share else { continue };
+        if world.view(|view| view.block(&block.hash)).flatten().is_none() {
+            ensure!(!model.history.shares[share].is_accepted, "P1: an accepted block is lost");
+            let is_reported = async || {
+                world.view(|view| view.stray_blocks())?.into_iter().find(|it| it.hash == block.hash)
+            };
+            world.until("P4: a stray block is reported", TASK_SECONDS, is_reported).await;
+            stray_atomic += block.amount_atomic();
+        }
+    }
+    let balance = world.chain.wallet_atomic() + world.observed.lock().stolen_atomic;
+    let accounts = world.view(|view| view.accounts()).context("no node runs")?;
+    let expected = accounts.expected_in_wallet_atomic() + i128::from(stray_atomic);
+    ensure!(
+        i128::from(balance) == expected,
+        "P4: the wallet has {balance}, but the ledger expects {expected}"
+    );
+    Ok(())
+}
+
+/// Guarantees P3 and P14: the chain has paid what the ledger says, and with the balance and the
+/// network fees, that is what the miner has earned.
+fn check_income(
+    world: &World,
+    model: &Model,
+    miner: &Miner,
+    rebates_atomic: u64,
+) -> anyhow::Result<()> {
+    let mut received = 0;
+    let mut network_fees = Bounds::default();
+    for transaction in world.chain.control.state().executed {
+        let payees = transaction.payments.len() as u64;
+        for (_, amount) in transaction.payments.iter().filter(|(to, _)| *to == miner.address) {
+            received += amount;
+            network_fees = network_fees + Bounds::exactly(transaction.fee_atomic).times(1, payees);
+        }
+    }
+    let home = miner.home;
+    let record = world.view(|view| view.miner(&miner.address)).flatten().unwrap_or_default();
+    let paid = record.paid_atomic;
+    ensure!(
+        received == paid,
+        "P3: miner {home} received {received}, but the ledger has paid {paid}"
+    );
+
+    let earned = model.earnings(home);
+    // Only runs with constant terms last long enough for a rebate.
+    let fees = earned.times(PPLNS_FEE_BPS.into(), (10_000 - PPLNS_FEE_BPS).into());
+    let rebates_max = fees.times(REBATE_BPS.into(), 10_000).max;
+    ensure!(rebates_atomic <= rebates_max, "P14: miner {home} has {rebates_atomic} of rebates");
+    let income = Bounds::exactly(received + record.balance_atomic - rebates_atomic) + network_fees;
+    note(format_args!(
+        "miner {home} has {}, and earned {} to {}",
+        income.min, earned.min, earned.max
+    ));
+    ensure!(income.overlaps(earned), "P14: miner {home} has {income:?}, but earned {earned:?}");
+    Ok(())
+}
+
+/// Checks each credit by itself, so that the wide range of one cannot hide an error in another.
+fn check_statement(model: &Model, miner: usize, mut statement: Statement) -> anyhow::Result<()> {
+    let compare = |what: &str, credited: u64, earned: Bounds| {
+        ensure!(
+            earned.overlaps(Bounds::exactly(credited)),
+            "P14: miner {miner} was credited {credited} for {what}, but earned {earned:?}"
+        );
+        Ok(())
+    };
+    for (topoheight, block) in model.chain.iter().enumerate() {
+        let credited = statement.blocks_atomic.remove(&block.hash).unwrap_or(0);
+        compare(&format!("block {topoheight}"), credited, model.block_reward(block, miner))?;
+    }
+    compare("unknown blocks", statement.blocks_atomic.values().sum(), Bounds::default())?;
+    compare("shares", statement.shares_atomic, model.share_payments(miner))
+}
+
+/// What the pool says that it has credited to a miner.
+#[derive(Default)]
+struct Statement {
+    blocks_atomic: BTreeMap<[u8; 32], u64>,
+    shares_atomic: u64,
+    rebates_atomic: u64,
+}
+
+impl Statement {
+    fn read(view: &LedgerView<'_>, address: &str) -> view::Result<Self> {
+        let blocks = view.blocks(None, usize::MAX)?;
+        let mut statement = Self::default();
+        for (entry, line) in view.statement(address, None, usize::MAX)? {
+            let block = blocks.iter().find(|block| Some(block.number) == entry.block_number);
+            let sum = match (entry.kind, block) {
+                (EntryKind::WorkPaid, _) => &mut statement.shares_atomic,
+                (EntryKind::RebatesPaid, _) => &mut statement.rebates_atomic,
+                (EntryKind::BlockSettled | EntryKind::BlockDistributed, Some(block)) => {
+                    statement.blocks_atomic.entry(block.hash).or_default()
+                }
+                _ => continue,
+            };
+            *sum += line.amounts.get(&Account::Mature).map_or(0, |it| it.unsigned_abs());
+        }
+        Ok(statement)
+    }
+}
