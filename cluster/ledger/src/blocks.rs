@@ -26,7 +26,6 @@ use crate::error::CommandError;
 use crate::journal::Subject;
 use crate::notifications::events;
 use crate::record::encode_u128;
-use crate::settings::fee_bps;
 use crate::shares::schemes::{AdmittedShare, SchemeSelector};
 use crate::shares::{self, score};
 use crate::{Outcome, key, strays};
@@ -66,8 +65,8 @@ pub(crate) fn record(
         effort_score,
         weights_total: encode_u128(weights_total),
         found_at_ms: draft.time_ms,
-        fee_bps: fee_bps(settings, admitted.scheme),
-        donation_bps: settings.donation_bps,
+        fee_bps: admitted.rates.fee_bps,
+        donation_bps: admitted.rates.donation_bps,
         ..new_row(command, admitted)
     };
     store_maturing(draft, &block)?;

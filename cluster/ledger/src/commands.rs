@@ -103,9 +103,11 @@ commands! { (draft, settings, command)
     SetBranding(reason) "set_branding" 8, 12 if command.headline_coin != 0 =>
         crate::branding::set(draft, command);
 
-    CreditShares "credit_shares" 1, 8 if command.shares.iter().any(shares::has_referral_code) =>
+    CreditShares "credit_shares" 1, 8 if command.shares.iter().any(shares::has_referral_code),
+        13 if command.shares.iter().any(|it| it.rates.is_some()) =>
         shares::credit(draft, settings, command);
-    RecordBlock "record_block" 1, 8 if command.share.iter().any(shares::has_referral_code) =>
+    RecordBlock "record_block" 1, 8 if command.share.iter().any(shares::has_referral_code),
+        13 if command.share.iter().any(|it| it.rates.is_some()) =>
         blocks::record(draft, settings, command);
     // An older release would not record who confirmed a block, or why.
     SettleBlock(reason) "settle_block" 1, 3 if !command.reason.is_empty() =>
@@ -265,7 +267,7 @@ pub(crate) fn reason_mut(body: &mut Body) -> Option<&mut String> {
 }
 
 const _: () =
-    assert!(NEWEST <= COMMAND_VERSION, "COMMAND_VERSION must be the newest version in the table");
+    assert!(NEWEST == COMMAND_VERSION, "COMMAND_VERSION must be the newest version in the table");
 
 const fn newest(versions: &[u32]) -> u32 {
     let (mut newest, mut index) = (0, 0);

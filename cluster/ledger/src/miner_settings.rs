@@ -18,6 +18,7 @@ use crate::miners::payable_from;
 use crate::names::scheme_name;
 use crate::notifications::events::{address_event, announce};
 use crate::settings::is_offered;
+use crate::shares::terms::SchemeChoice;
 use crate::{Outcome, Rejection, key};
 
 /// Replaces all of a miner's preferences.
@@ -114,24 +115,9 @@ pub(crate) fn check_not_held(draft: &Draft<'_>, miner: &str) -> Result<(), Comma
     }
 }
 
-/// Returns the miner's preferred scheme if it is currently offered.
-pub(crate) fn preferred_scheme(
-    draft: &Draft<'_>,
-    settings: &Settings,
-    miner: &str,
-) -> Result<Option<Scheme>, CommandError> {
-    let preferences = draft.get_or_default(&key::preferences(miner))?;
-    Ok(offered_scheme(&preferences, settings))
-}
-
-fn offered_scheme(preferences: &row::MinerPreferences, settings: &Settings) -> Option<Scheme> {
-    let scheme = preferences.scheme();
-    is_offered(settings, scheme).then_some(scheme)
-}
-
 /// Returns the preferred scheme if it is offered, and otherwise the pool's default.
 pub(crate) fn effective_scheme(preferences: &row::MinerPreferences, settings: &Settings) -> Scheme {
-    offered_scheme(preferences, settings).unwrap_or(settings.default_scheme())
+    SchemeChoice { preferred: preferences.scheme(), ..SchemeChoice::default() }.resolve(settings)
 }
 
 /// Updates the miner's record and the balance index to reflect its preferences and hold.
@@ -181,27 +167,14 @@ fn check_scheme(settings: &Settings, scheme: i32) -> Result<(), Rejection> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::command::command::Body;
     use crate::state::{MemoryState, Overlay};
-    use crate::testing::{change_settings, credit_shares, sample_settings, sample_share};
+    use crate::testing::{
+        change_settings, credit_shares, prefer_scheme, sample_settings, sample_share,
+    };
     use crate::{EntryContext, apply, compose};
 
-    fn prefer(scheme: Scheme) -> Body {
-        Body::SetMinerPreferences(SetMinerPreferences {
-            miner: "a".into(),
-            payout_threshold_atomic: 0,
-            scheme: scheme.into(),
-            reason: "test".into(),
-        })
-    }
-
-    fn preferred(state: &Overlay<'_>) -> Option<Scheme> {
-        let entry = EntryContext { index: 99, term: 1 };
-        let Ok(draft) = Draft::new(state, entry, 0, "test") else {
-            panic!("the default coin is missing");
-        };
-        let settings = draft.get_or_default(&key::settings()).unwrap();
-        preferred_scheme(&draft, &settings, "a").unwrap()
+    fn scheme(state: &Overlay<'_>) -> Scheme {
+        crate::view::LedgerView::new(state).miner_settings("a").unwrap().scheme
     }
 
     #[test]
@@ -216,14 +189,14 @@ mod tests {
         };
         run(&mut state, change_settings(sample_settings()));
         run(&mut state, credit_shares(1, vec![sample_share("a", 1, 100)]));
-        assert_eq!(preferred(&state), None);
-        let outcome = run(&mut state, prefer(Scheme::Solo));
+        assert_eq!(scheme(&state), Scheme::Pplns);
+        let outcome = run(&mut state, prefer_scheme("a", Scheme::Solo));
         assert_eq!(outcome, Outcome::Done);
-        assert_eq!(preferred(&state), Some(Scheme::Solo));
+        assert_eq!(scheme(&state), Scheme::Solo);
         let without = Settings { solo_offered: false, ..sample_settings() };
         run(&mut state, change_settings(without));
-        assert_eq!(preferred(&state), None);
+        assert_eq!(scheme(&state), Scheme::Pplns);
         let rejected = Outcome::Rejected(Rejection::SchemeNotOffered("solo"));
-        assert_eq!(run(&mut state, prefer(Scheme::Solo)), rejected);
+        assert_eq!(run(&mut state, prefer_scheme("a", Scheme::Solo)), rejected);
     }
 }

@@ -55,8 +55,8 @@ pub enum Rejection {
     UnknownCoin(CoinId),
     #[error("scheme {0} is not offered")]
     SchemeNotOffered(&'static str),
-    /// The reserve cannot fund work under this scheme, and PPLNS is not offered as a fallback.
-    #[error("the reserve that funds {0} is currently exhausted, and PPLNS is not offered")]
+    /// The reserve cannot fund work under this scheme.
+    #[error("the reserve that funds {0} is currently exhausted")]
     ReserveExhausted(&'static str),
     #[error("insufficient funds: {account} holds only {}", .currency.amount(*.held_atomic))]
     InsufficientFunds { account: &'static str, held_atomic: u64, currency: Currency },

@@ -44,7 +44,7 @@ pub enum ReserveLevel {
     Low,
     /// Exhausted. New PPS and FPPS work is credited under PPLNS.
     Exhausted,
-    /// Exhausted, and PPLNS is not offered. New PPS and FPPS work is rejected.
+    /// Exhausted, and PPLNS is not offered. PPS and FPPS miners are released.
     Stopped,
 }
 
@@ -81,9 +81,12 @@ pub(crate) fn read(state: &dyn StateRead, settings: &Settings) -> Result<Reserve
     let swing = weighted_income(&incomes.amounts_atomic, reserve_state.expected_income_atomic);
     let margin = margin_per_million(&incomes, lowest_fee_bps(settings));
     let required = required_atomic(swing, margin, settings.reserve_ruin_per_million);
+    // Only a PPS or FPPS share updates the record, and none arrives while the reserve is exhausted.
+    let is_exhausted = (reserve_state.is_exhausted && !can_resume(&reserve_state, spendable))
+        || (spendable == 0 && (settings.pps_offered || settings.fpps_offered));
     let level = match required {
-        _ if reserve_state.is_exhausted && settings.pplns_offered => ReserveLevel::Exhausted,
-        _ if reserve_state.is_exhausted => ReserveLevel::Stopped,
+        _ if is_exhausted && settings.pplns_offered => ReserveLevel::Exhausted,
+        _ if is_exhausted => ReserveLevel::Stopped,
         Some(required) if u128::from(spendable) * 2 >= u128::from(required) * 3 => {
             ReserveLevel::Safe
         }
@@ -99,6 +102,11 @@ pub(crate) fn read(state: &dyn StateRead, settings: &Settings) -> Result<Reserve
         expected_income_atomic: reserve_state.expected_income_atomic,
         blocks: u64::try_from(incomes.amounts_atomic.len()).unwrap_or(u64::MAX),
     })
+}
+
+/// Returns whether an exhausted reserve can pay for work again.
+pub(crate) fn can_resume(reserve: &row::Reserve, spendable_atomic: u64) -> bool {
+    spendable_atomic >= reserve.expected_income_atomic.saturating_mul(RESUME_BLOCKS)
 }
 
 /// Records the actual and expected income of a final block.

@@ -4,6 +4,7 @@ mod batches;
 pub(crate) mod meter;
 pub mod schemes;
 pub(crate) mod score;
+pub mod terms;
 pub(crate) mod view;
 mod workers;
 
@@ -27,8 +28,11 @@ use crate::record::{decode_u128, encode_u128};
 use crate::series::step::Owner;
 use crate::series::{self, Rejects, Work};
 use crate::shares::schemes::{AdmittedShare, SchemeSelector};
-use crate::shares::workers::{clamp_for_meter, close_worker, credit_worker, open_worker, report};
-use crate::{Outcome, key, window};
+use crate::shares::workers::{
+    WorkerTotals, clamp_for_meter, close_worker, credit_worker, open_worker, report,
+};
+use crate::version::is_finalized;
+use crate::{Outcome, TERMS_VERSION, key, window};
 
 /// Maximum number of shares, and of worker reports, in one batch.
 pub const BATCH_ITEMS_MAX: usize = 65_536;
@@ -75,7 +79,7 @@ struct MinerTotals<'a> {
     sum: Work,
     window_score: u128,
     paid: PaidWork,
-    workers: BTreeMap<&'a str, Work>,
+    workers: BTreeMap<&'a str, WorkerTotals>,
     /// Referral code of the miner's first share in the batch.
     referral_code: &'a str,
 }
@@ -103,13 +107,19 @@ pub(crate) fn credit_work(
     let mut parts: BTreeMap<&str, MinerTotals<'_>> = BTreeMap::new();
     let mut pool = Work::default();
     let mut round_score = 0;
-    for AdmittedShare { work, scheme, payment, fee } in accepted {
+    let records_schemes = is_finalized(draft, TERMS_VERSION)?;
+    for AdmittedShare { work, scheme, rates, payment, fee } in accepted {
         let part = parts.entry(work.miner).or_insert_with(|| {
             order.push(work.miner);
             MinerTotals { referral_code: work.referral_code, ..MinerTotals::default() }
         });
         part.sum.add(work.difficulty);
-        part.workers.entry(work.worker).or_default().add(work.difficulty);
+        let worker = part.workers.entry(work.worker).or_default();
+        worker.work.add(work.difficulty);
+        if records_schemes {
+            worker.scheme = *scheme;
+            worker.fallback_from = rates.fallback_from();
+        }
         match scheme {
             Scheme::Pplns => part.window_score += work.score,
             Scheme::Pps | Scheme::Fpps => {
@@ -165,9 +175,9 @@ fn credit_miner(
         pay(draft, &mut open, part.paid, set_aside_bps)?;
     }
     let miner = &mut open.miner;
-    for (name, work) in &part.workers {
+    for (name, totals) in &part.workers {
         let mut open = open_worker(draft, address, name, miner)?;
-        credit_worker(draft, miner.number, &mut open, *work)?;
+        credit_worker(draft, miner.number, &mut open, *totals)?;
         close_worker(draft, address, miner, open);
     }
     if miner.shares == 0 {

@@ -141,7 +141,7 @@ fn negative_control_detects_thefts_in_version_11() {
 }
 
 #[test]
-fn each_attack_plan_succeeds_only_before_version_12() {
+fn each_attack_plan_succeeds_only_without_the_protections() {
     let mut failures = Vec::new();
     for plan in PLANS {
         for capability in plan.capabilities {

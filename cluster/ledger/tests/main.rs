@@ -17,4 +17,5 @@ mod script;
 mod scripts;
 mod series;
 mod statistics;
+mod terms;
 mod users;

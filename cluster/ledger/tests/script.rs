@@ -451,6 +451,7 @@ fn share(miner: &str, difficulty: &str, args: &ScriptArgs<'_>) -> Result<Share> 
         received_at_ms: 0,
         expected_reward_atomic: args.number("reward", 0)?,
         listener_scheme: Scheme::Unspecified.into(),
+        rates: None,
         referral_code: String::new(),
     })
 }

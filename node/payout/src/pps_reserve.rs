@@ -10,8 +10,8 @@ const LOW: &str = "the PPS and FPPS reserve is below 1.5 times its required leve
 const EXHAUSTED: &str = "the PPS and FPPS reserve is exhausted, so new PPS and FPPS shares are \
     credited under PPLNS until the reserve is ten block rewards above its floor: add funds to the \
     reserve";
-const STOPPED: &str = "the PPS and FPPS reserve is exhausted and PPLNS is not offered, so new PPS \
-    and FPPS shares are rejected: add funds to the reserve, or offer PPLNS";
+const STOPPED: &str = "the PPS and FPPS reserve is exhausted and PPLNS is not offered, so PPS \
+    and FPPS miners are disconnected: add funds to the reserve, or offer PPLNS";
 
 /// Raises or clears the reserve alarms according to the current level.
 pub(crate) fn update_alarms(

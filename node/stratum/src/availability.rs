@@ -1,4 +1,5 @@
-//! Decides whether this node can serve a coin: it can commit shares, and its jobs are current.
+//! Decides whether this node can serve a coin: it can commit shares, its jobs are current, and the
+//! pool can pay for work.
 //!
 //! Guarantee P6: mining software moves to its backup only when the connection ends, so a node that
 //! would waste its miners' work releases them and rejects new ones. The mining server, the
@@ -32,6 +33,9 @@ pub enum Unavailable {
     /// The coin's jobs are missing or out of date.
     #[error("no current jobs: {0}")]
     NoJobs(String),
+    /// The pool offers only schemes that need the reserve.
+    #[error("the PPS and FPPS reserve is exhausted, and no other scheme is offered")]
+    ReserveExhausted,
 }
 
 impl Unavailable {
@@ -42,41 +46,59 @@ impl Unavailable {
                 "this node cannot store shares at the moment, use another node"
             }
             Self::NoJobs(_) => "this node has no current jobs, use another node",
+            Self::ReserveExhausted => {
+                "the pool's reserve is exhausted, so it cannot pay for shares"
+            }
         }
     }
 }
 
 /// Whether this node can serve one coin. Clones share the state.
 #[derive(Debug, Clone)]
-pub struct Availability(watch::Sender<Result<(), Unavailable>>);
+pub struct Availability(watch::Sender<State>);
+
+#[derive(Debug)]
+struct State {
+    /// The result of the monitor's checks.
+    health: Result<(), Unavailable>,
+    can_pay: bool,
+}
+
+impl State {
+    fn current(&self) -> Result<(), Unavailable> {
+        self.health.clone()?;
+        if self.can_pay { Ok(()) } else { Err(Unavailable::ReserveExhausted) }
+    }
+}
 
 impl Availability {
     /// Creates a state that is unavailable until both checks of [`Self::monitor`] have passed.
     pub fn new() -> Self {
-        Self(watch::Sender::new(Err(Unavailable::CannotCommit(UNCONFIRMED.to_owned()))))
+        let health = Err(Unavailable::CannotCommit(UNCONFIRMED.to_owned()));
+        Self(watch::Sender::new(State { health, can_pay: true }))
     }
 
-    /// Creates a state that is available, and stays so without a monitor.
+    /// Creates a state that needs no monitor to be available.
     pub fn always() -> Self {
-        Self(watch::Sender::new(Ok(())))
+        Self(watch::Sender::new(State { health: Ok(()), can_pay: true }))
     }
 
     /// Returns the reason if the node cannot serve the coin now.
     pub fn current(&self) -> Result<(), Unavailable> {
-        self.0.borrow().clone()
+        self.0.borrow().current()
     }
 
     /// Waits until the node can serve the coin.
     pub async fn until_available(&self) {
         // The sender outlives this borrow.
-        let _ = self.0.subscribe().wait_for(Result::is_ok).await;
+        let _ = self.0.subscribe().wait_for(|state| state.current().is_ok()).await;
     }
 
     /// Waits until the node must release the coin's miners.
     pub async fn until_unavailable(&self) -> Unavailable {
         let mut state = self.0.subscribe();
         loop {
-            let current = state.borrow_and_update().clone();
+            let current = state.borrow_and_update().current();
             if let Err(reason) = current {
                 return reason;
             }
@@ -115,21 +137,27 @@ impl Availability {
             jobs.record(check_jobs());
             let cannot_commit = commit.problem().map(Unavailable::CannotCommit);
             let reason = cannot_commit.or_else(|| jobs.problem().map(Unavailable::NoJobs));
-            self.set(reason.map_or(Ok(()), Err));
+            self.update(|state| state.health = reason.map_or(Ok(()), Err));
         }
     }
 
+    pub(crate) fn set_can_pay(&self, can_pay: bool) {
+        self.update(|state| state.can_pay = can_pay);
+    }
+
     /// Notifies only of a change, because every connection waits on the state.
-    fn set(&self, new: Result<(), Unavailable>) {
-        let old = self.current();
-        match (&old, &new) {
-            (Ok(()), Err(reason)) => tracing::warn!(%reason, "releasing miners"),
-            (Err(_), Ok(())) => tracing::info!("admitting miners"),
-            _ => {}
-        }
-        if old != new {
-            self.0.send_modify(|state| *state = new);
-        }
+    fn update(&self, change: impl FnOnce(&mut State)) {
+        self.0.send_if_modified(|state| {
+            let old = state.current();
+            change(state);
+            let new = state.current();
+            match (&old, &new) {
+                (Ok(()), Err(reason)) => tracing::warn!(%reason, "releasing miners"),
+                (Err(_), Ok(())) => tracing::info!("admitting miners"),
+                _ => {}
+            }
+            old != new
+        });
     }
 }
 

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 use raftpool_ledger::command::{RejectReason, Scheme};
+use raftpool_ledger::terms::PaymentTerms;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 
@@ -39,6 +40,7 @@ pub(crate) struct Account {
     /// Canonical address text.
     pub(crate) address: Arc<str>,
     pub(crate) worker: Arc<str>,
+    /// The scheme that the login names, or `Unspecified`.
     pub(crate) scheme: Scheme,
     /// The login's referral code, if the ledger did not know the address at login.
     pub(crate) referral_code: Option<Arc<str>>,
@@ -98,7 +100,16 @@ pub struct Client {
     pub(crate) in_flight: AtomicUsize,
     pub(crate) seen_shares: Mutex<SeenShares>,
     pub(crate) vardiff: Mutex<Option<Vardiff>>,
+    payment: Mutex<Payment>,
     responses: mpsc::UnboundedSender<ShareResponse>,
+}
+
+#[derive(Default)]
+struct Payment {
+    /// The terms of the next job.
+    next: PaymentTerms,
+    /// The scheme of the newest job sent.
+    sent_scheme: Option<Scheme>,
 }
 
 impl Client {
@@ -172,6 +183,7 @@ impl Client {
             in_flight: AtomicUsize::new(0),
             seen_shares: Mutex::new(SeenShares::default()),
             vardiff: Mutex::new(None),
+            payment: Mutex::default(),
             responses,
         };
         (Arc::new(client), receiver)
@@ -190,6 +202,23 @@ impl Client {
         let difficulty = difficulty.min(maximum).max(1);
         self.job_difficulty.store(difficulty, Ordering::Relaxed);
         Some(difficulty)
+    }
+
+    pub(crate) fn set_payment_terms(&self, terms: PaymentTerms) {
+        self.payment.lock().next = terms;
+    }
+
+    /// Returns the payment terms for a job that is being sent.
+    pub(crate) fn next_payment_terms(&self) -> PaymentTerms {
+        let mut payment = self.payment.lock();
+        payment.sent_scheme = Some(payment.next.scheme);
+        payment.next
+    }
+
+    /// Returns whether a change of scheme is waiting for the next job.
+    pub(crate) fn is_scheme_outdated(&self) -> bool {
+        let payment = self.payment.lock();
+        payment.sent_scheme.is_some_and(|sent| sent != payment.next.scheme)
     }
 
     /// Returns a measure of the worker's hashrate; 0 until the client is authorized.

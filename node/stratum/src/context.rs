@@ -21,6 +21,7 @@ use crate::server::disconnect::DisconnectReason;
 use crate::share::responder::low_difficulty_message;
 use crate::share::verify::{Task, Validator, Verifier};
 use crate::shared::Shared;
+use crate::terms::JobTerms;
 
 /// A running server of the coin `C`.
 pub struct Context<C: Coin> {
@@ -59,11 +60,14 @@ impl<C: Coin> Context<C> {
         self.shared.next_number.fetch_add(1, Ordering::Relaxed)
     }
 
-    /// Returns the difficulty that a client's shares for this job must meet and are credited at;
-    /// `None` until the client is authorized. Call it exactly once for each job that is sent.
-    pub fn difficulty_for(&self, client: &Client, job: &C::Job) -> Option<u64> {
+    /// Returns the terms of a client's shares for this job; `None` until the client is authorized.
+    ///
+    /// Call it exactly once for each job that is sent. The miner must not be able to know the job's
+    /// work before this call, not even from another connection.
+    pub fn terms_for(&self, client: &Client, job: &C::Job) -> Option<JobTerms> {
         let shortest = self.shared.shortest_interval.get();
-        client.next_difficulty(shortest, job.share_difficulty_max())
+        let difficulty = client.next_difficulty(shortest, job.share_difficulty_max())?;
+        Some(JobTerms { difficulty, payment: client.next_payment_terms() })
     }
 }
 

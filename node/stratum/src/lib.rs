@@ -10,6 +10,7 @@
 //! | `dialect` | The traits that a mining protocol implements, and line framing |
 //! | `login` | Looks the miner up in the ledger and checks its token; `server::tokens` rechecks every connection when tokens change |
 //! | `difficulty` | The difficulty of each worker's shares |
+//! | `terms` | The scheme and fee that each job fixes for its shares |
 //! | `share` | A share, from the cheap checks to its response |
 //! | `availability` | Whether the node can serve the coin; if not, the server releases and rejects miners |
 //! | `abuse` | Protection against hostile miners |
@@ -55,18 +56,18 @@
 //!
 //! Implement [`raftpool_coin::Mining`] and [`Coin`], a [`Handler`] for each kind of listener, and a
 //! [`LineSession`] (or a [`Dialect`], for a protocol without lines). A session logs its miner in
-//! with [`Context::authorize`], gives each job a difficulty with [`Context::difficulty_for`], and
+//! with [`Context::authorize`], gives each job its terms with [`Context::terms_for`], and
 //! passes shares to [`Context::submit`]. `testing/coin.rs` is a complete, minimal example.
 //!
 //! # Invariants
 //!
 //! Most tests of this crate are in its `tests` directory, and `docs/internals/testing.md` lists
-//! those of the guarantees P1, P2, P6, P7, P9 and P11.
+//! those of the guarantees P1, P2, P6, P7, P9, P11 and P14.
 //!
 //! - "Accepted" is sent only after the share's batch is committed and applied, and all share
 //!   responses are sent from `share::responder`.
 //! - A batch keeps its ID through all attempts to store it.
-//! - A share's difficulty is fixed before its hash can be known.
+//! - A share's address, difficulty, scheme and fee are fixed before its hash can be known.
 //! - A job is registered with its session before it is written, and the broadcast never waits for a
 //!   miner.
 //! - Hashing never runs on the network runtime.
@@ -95,6 +96,7 @@ mod metrics;
 mod server;
 mod share;
 mod shared;
+mod terms;
 #[cfg(test)]
 mod testing;
 
@@ -123,3 +125,4 @@ pub use server::listener::{
 };
 pub use server::{DrainHandle, NodeIdentity, StratumDeps, StratumServer};
 pub use share::submit::SubmittedShare;
+pub use terms::JobTerms;

@@ -19,7 +19,8 @@ use std::sync::atomic::Ordering;
 
 use parking_lot::MutexGuard;
 use raftpool_coin::Job;
-use raftpool_ledger::command::{RejectReason, Share as ShareCommand};
+use raftpool_ledger::command::{RejectReason, Scheme, Share as ShareCommand};
+use raftpool_ledger::terms::PaymentTerms;
 use tokio::time::Instant;
 
 use crate::client::Client;
@@ -46,6 +47,7 @@ pub(crate) struct Share {
     pub(crate) key: ShareKey,
     /// The difficulty that the job required, and at which the share is credited.
     pub(crate) difficulty: u64,
+    pub(crate) payment: PaymentTerms,
     /// Age of the job, in heights, when the share arrived.
     pub(crate) heights_late: u64,
     /// Wall-clock arrival time.
@@ -69,7 +71,6 @@ impl Share {
     /// happen at this stage.
     fn command(&self) -> Option<ShareCommand> {
         let account = self.client.account.get()?;
-        let port_options = &self.client.info.port_options;
         // After the first accepted share, the ledger would ignore the code.
         let referral_code = account.referral_code.as_deref();
         let referral_code =
@@ -77,13 +78,14 @@ impl Share {
         Some(ShareCommand {
             miner: account.address.to_string(),
             worker: account.worker.to_string(),
-            scheme: account.scheme.into(),
+            scheme: self.payment.scheme.into(),
+            rates: self.payment.rates,
             difficulty: self.difficulty,
             network_difficulty: self.job.network_difficulty(),
             height: self.job.height(),
             received_at_ms: self.received_at_ms,
             expected_reward_atomic: self.job.reward_atomic(),
-            listener_scheme: port_options.default_scheme.unwrap_or_default().into(),
+            listener_scheme: Scheme::Unspecified.into(),
             referral_code: referral_code.unwrap_or_default().to_owned(),
         })
     }

@@ -111,6 +111,7 @@ pub(crate) fn task(
         key: ShareKey::new(1, nonce.into()),
         job: job.clone(),
         difficulty: 1,
+        payment: Default::default(),
         heights_late: 0,
         received_at_ms: 1,
         waiting_since: Instant::now(),

@@ -54,12 +54,12 @@ async fn batch_with_lost_response_is_credited_once() {
 
 #[tokio::test]
 async fn ledger_rejection_is_not_accepted_after_lost_response() {
-    for (fault, reason) in
-        [(Fault::UnknownApplied, "solo"), (Fault::UnknownForgotten, "may not count")]
-    {
-        let pool = Pool::start().await;
-        let mut client = pool.miner(MINER, "scheme=solo").await;
-        pool.cluster.change_settings(|settings| settings.solo_offered = false);
+    for (fault, reason) in [
+        (Fault::UnknownApplied, "expected_reward_atomic"),
+        (Fault::UnknownForgotten, "may not count"),
+    ] {
+        let pool = Pool::with_invalid_reward().await;
+        let mut client = pool.miner(MINER, "x").await;
         pool.cluster.memory.fail_next(1, fault);
         assert_rejected(&client.share(1).await, 20, reason);
         assert_eq!(batch_ids(&pool).len(), 2, "it was proposed again");

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use raftpool_proto::ledger as row;
 
+use crate::command::Scheme;
 use crate::key;
 use crate::reader::{LedgerView, Result};
 use crate::record::{decode_u128, text};
@@ -47,6 +48,10 @@ pub struct Miner {
 pub struct Worker {
     /// Unique per miner.
     pub name: String,
+    /// Scheme of the newest share; `None` if it predates [`crate::TERMS_VERSION`].
+    pub scheme: Option<Scheme>,
+    /// The scheme that PPLNS replaced for that share, because the reserve was exhausted.
+    pub fallback_from: Option<Scheme>,
     /// Starting difficulty for the next session; 0 if none has been reported.
     pub difficulty: u64,
     /// Total accepted shares.
@@ -123,8 +128,11 @@ impl LedgerView<'_> {
 
 fn read_worker(name: String, worker: row::Worker, now_ms: u64) -> Result<Worker> {
     let meter = worker.meter.unwrap_or_default();
+    let specified = |scheme| (scheme != Scheme::Unspecified).then_some(scheme);
     Ok(Worker {
         name,
+        scheme: specified(worker.scheme()),
+        fallback_from: specified(worker.fallback_from()),
         difficulty: worker.difficulty,
         shares: worker.shares,
         work: decode_u128(&worker.work)?,

@@ -14,10 +14,11 @@ use crate::notifications::outbox::notify_user;
 use crate::payouts::moved::requires_two_approvals;
 use crate::reader::{LedgerView, Result as ViewResult};
 use crate::sales::{self, are_terms_worse};
+use crate::settings::offered;
 use crate::users::{DELAY_MS, has_second_factor};
 use crate::version::is_finalized;
 use crate::version::supported::SECURITY_VERSION;
-use crate::{ACCESS_VERSION, Rejection, UserRejection};
+use crate::{ACCESS_VERSION, Rejection, TERMS_VERSION, UserRejection};
 
 /// Time after its creation during which an operator account can add its first 2FA method without a
 /// delay.
@@ -101,8 +102,12 @@ fn settings_restriction(
         rule != current.operator_second_factor() && rule != SecondFactorRule::Required;
     let restricted = if relaxes_2fa && any_coin_requires_two_approvals(view)? {
         Some(("operator_second_factor", "relaxed"))
+    } else if requires_two_approvals(current) {
+        let restricts_schemes = view.finalized_version()?.version >= TERMS_VERSION;
+        let scheme_change = scheme_change(current, proposed).filter(|_| restricts_schemes);
+        restricted_change(current, proposed).or(scheme_change.map(|field| (field, "changed")))
     } else {
-        restricted_change(current, proposed).filter(|_| requires_two_approvals(current))
+        None
     };
     Ok(restricted.map(|(field, verb)| {
         let problem = format!(
@@ -143,6 +148,20 @@ fn restricted_change(
     ];
     let found = changes.into_iter().find(|change| change.2);
     found.map(|(field, verb, _)| (field, verb))
+}
+
+/// Returns the first changed setting that selects other miners' schemes. Together, these settings
+/// decide whether a block pays its finder, the reserve, or a window that may hold the owner's work.
+fn scheme_change(current: &Settings, proposed: &Settings) -> Option<&'static str> {
+    if offered(current).ne(offered(proposed)) {
+        Some("schemes")
+    } else if current.default_scheme != proposed.default_scheme {
+        Some("default_scheme")
+    } else if current.reserve_floor_atomic != proposed.reserve_floor_atomic {
+        Some("reserve_floor_atomic")
+    } else {
+        None
+    }
 }
 
 /// Roles and the 2FA rule apply to all coins.

@@ -1,8 +1,10 @@
 //! Selects each share's payout scheme and computes its immediate payment.
 //!
-//! A share may specify its scheme. Otherwise the miner's preference or a default applies. PPS and
-//! FPPS shares are paid from the reserve by the command that credits them. While the reserve cannot
-//! cover them, they are credited under PPLNS instead, or rejected if PPLNS is not offered.
+//! PPS and FPPS shares are paid from the reserve by the command that credits them.
+//!
+//! A share with rates keeps the [terms](super::terms) of its job, and is rejected if the reserve
+//! cannot cover it. For a share without rates, the current settings and preferences apply, and PPLNS
+//! replaces a scheme that the reserve cannot cover.
 
 use std::collections::BTreeMap;
 
@@ -10,16 +12,17 @@ use raftpool_proto::ledger as row;
 
 use crate::check::invalid;
 use crate::coin::registry::EXPECTED_INCOME_LIMIT_ATOMIC;
-use crate::command::{Account, Scheme, Settings};
+use crate::command::{Account, Scheme, Settings, ShareRates};
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::incentives::rules::set_aside_bps;
-use crate::miner_settings::preferred_scheme;
 use crate::names::scheme_name;
-use crate::reserve::RESUME_BLOCKS;
-use crate::settings::{fee_bps, is_offered};
+use crate::reserve::can_resume;
+use crate::settings::is_offered;
 use crate::shares::score::{BLOCK_SCORE, Work};
-use crate::{Rejection, key, network};
+use crate::shares::terms::{SchemeChoice, current_rates};
+use crate::version::is_finalized;
+use crate::{Rejection, TERMS_VERSION, key, network};
 
 /// A share whose scheme and payment have been determined.
 #[derive(Debug, Clone, Copy)]
@@ -27,6 +30,7 @@ pub(crate) struct AdmittedShare<'a> {
     pub(crate) work: Work<'a>,
     /// Never `Unspecified`.
     pub(crate) scheme: Scheme,
+    pub(crate) rates: ShareRates,
     /// Immediate payment, in units of 2^-64 of an atomic unit.
     pub(crate) payment: u128,
     /// Fee on the payment, in the same unit. 0 unless part of it is set aside for incentives.
@@ -56,7 +60,7 @@ pub fn payment(score: u128, income_atomic: u64, fee_bps: u32) -> u128 {
 pub(crate) struct SchemeSelector<'a> {
     settings: &'a Settings,
     /// Cache of miners' preferred schemes, because a batch has many shares per miner.
-    preferred: BTreeMap<&'a str, Option<Scheme>>,
+    preferred: BTreeMap<&'a str, Scheme>,
     /// Loaded when the first share needs the reserve.
     reserve: Option<ReserveBudget>,
 }
@@ -83,12 +87,13 @@ impl<'a> SchemeSelector<'a> {
         work: Work<'a>,
     ) -> Result<AdmittedShare<'a>, CommandError> {
         let scheme = self.scheme_of(draft, &work)?;
-        if !is_offered(self.settings, scheme) {
+        let is_fixed = work.rates.is_some();
+        if !is_fixed && !is_offered(self.settings, scheme) {
             return Err(Rejection::SchemeNotOffered(scheme_name(scheme)).into());
         }
         match self.try_admit(draft, work, scheme)? {
             Some(admitted) => Ok(admitted),
-            None if self.settings.pplns_offered => Ok(unpaid(work, Scheme::Pplns)),
+            None if !is_fixed && self.settings.pplns_offered => Ok(self.fallback(work, scheme)),
             None if self.budget(draft)?.row.is_exhausted => {
                 Err(Rejection::ReserveExhausted(scheme_name(scheme)).into())
             }
@@ -109,11 +114,20 @@ impl<'a> SchemeSelector<'a> {
     ) -> Result<AdmittedShare<'a>, CommandError> {
         let scheme = self.scheme_of(draft, &work)?;
         let admitted = self.try_admit(draft, work, scheme)?;
-        Ok(admitted.unwrap_or_else(|| unpaid(work, Scheme::Pplns)))
+        if work.rates.is_some() {
+            return Ok(admitted.unwrap_or_else(|| self.unpaid(work, scheme)));
+        }
+        let admitted = admitted.unwrap_or_else(|| self.fallback(work, scheme));
+        let is_window_closed = admitted.scheme == Scheme::Pplns && !self.settings.pplns_offered;
+        if is_window_closed && is_finalized(draft, TERMS_VERSION)? {
+            // A closed window hardly moves, so it would pay its last miners indefinitely. The block
+            // goes to the reserve instead.
+            let scheme = if is_paid_per_share(scheme) { scheme } else { Scheme::Pps };
+            return Ok(self.unpaid(work, scheme));
+        }
+        Ok(admitted)
     }
 
-    /// Resolves a share's scheme. In order of precedence: the share's own, the miner's preference,
-    /// the listener's, and the pool's default.
     fn scheme_of(&mut self, draft: &Draft<'_>, work: &Work<'a>) -> Result<Scheme, CommandError> {
         if work.scheme != Scheme::Unspecified {
             return Ok(work.scheme);
@@ -121,15 +135,26 @@ impl<'a> SchemeSelector<'a> {
         let preferred = match self.preferred.get(work.miner) {
             Some(preferred) => *preferred,
             None => {
-                let preferred = preferred_scheme(draft, self.settings, work.miner)?;
+                let preferred = draft.view().preferred_scheme(work.miner)?;
                 self.preferred.insert(work.miner, preferred);
                 preferred
             }
         };
-        let listener = Some(work.listener_scheme);
-        let listener = listener.filter(|scheme| is_offered(self.settings, *scheme));
-        let pool_default = self.settings.default_scheme();
-        Ok(preferred.or(listener).unwrap_or(pool_default))
+        let choice = SchemeChoice { login: work.scheme, preferred, listener: work.listener_scheme };
+        Ok(choice.resolve(self.settings))
+    }
+
+    /// Admits a share without an immediate payment.
+    fn unpaid<'w>(&self, work: Work<'w>, scheme: Scheme) -> AdmittedShare<'w> {
+        let rates = work.rates.unwrap_or_else(|| current_rates(self.settings, scheme));
+        AdmittedShare { work, scheme, rates, payment: 0, fee: 0 }
+    }
+
+    /// Admits a share under PPLNS instead of `scheme`.
+    fn fallback<'w>(&self, work: Work<'w>, scheme: Scheme) -> AdmittedShare<'w> {
+        let mut admitted = self.unpaid(work, Scheme::Pplns);
+        admitted.rates.set_fallback_from(scheme);
+        admitted
     }
 
     /// Returns `None` if the reserve cannot cover the share, or the block reward is not known yet.
@@ -139,10 +164,10 @@ impl<'a> SchemeSelector<'a> {
         work: Work<'w>,
         scheme: Scheme,
     ) -> Result<Option<AdmittedShare<'w>>, CommandError> {
+        let unpaid = self.unpaid(work, scheme);
         if !is_paid_per_share(scheme) {
-            return Ok(Some(unpaid(work, scheme)));
+            return Ok(Some(unpaid));
         }
-        let settings = self.settings;
         let now_ms = draft.time_ms;
         let income_max_atomic = draft.coin.expected_income_max_atomic;
         let budget = self.budget(draft)?;
@@ -153,18 +178,19 @@ impl<'a> SchemeSelector<'a> {
         if reward_atomic == 0 {
             return Ok(None);
         }
+        let fees_atomic = work.rates.map_or(budget.fees_atomic, |rates| rates.network_fees_atomic);
         let income_atomic = match scheme {
-            Scheme::Fpps => reward_atomic.saturating_add(budget.fees_atomic),
+            Scheme::Fpps => reward_atomic.saturating_add(fees_atomic),
             _ => reward_atomic,
         };
         budget.row.expected_reward_atomic = reward_atomic;
         budget.row.expected_income_atomic = income_atomic;
-        if budget.row.is_exhausted {
+        if budget.row.is_exhausted && work.rates.is_none() {
             return Ok(None);
         }
         let income_atomic = income_atomic.min(income_max_atomic);
         let with_fee = |fee_bps| payment(work.score, income_atomic, fee_bps);
-        let payment = with_fee(fee_bps(settings, scheme));
+        let payment = with_fee(unpaid.rates.fee_bps);
         // The amount set aside also leaves the reserve. It is at most the whole fee and has its own
         // fraction.
         let (fee, fractions) = match budget.is_setting_aside {
@@ -172,17 +198,18 @@ impl<'a> SchemeSelector<'a> {
             false => (0, 1),
         };
         let cost = payment + fee + (fractions << 64);
-        match budget.remaining.checked_sub(cost) {
-            Some(remaining) => {
-                budget.remaining = remaining;
-                Ok(Some(AdmittedShare { work, scheme, payment, fee }))
-            }
-            None => {
-                budget.row.is_exhausted = true;
-                budget.row.changed_at_ms = now_ms;
-                Ok(None)
-            }
+        let remaining = budget.remaining.checked_sub(cost);
+        // The last block reward is kept for the jobs that have already been issued.
+        let kept = if work.rates.is_some() { u128::from(income_atomic) << 64 } else { 0 };
+        if !budget.row.is_exhausted && remaining.is_none_or(|remaining| remaining < kept) {
+            budget.row.is_exhausted = true;
+            budget.row.changed_at_ms = now_ms;
         }
+        let Some(remaining) = remaining else {
+            return Ok(None);
+        };
+        budget.remaining = remaining;
+        Ok(Some(AdmittedShare { payment, fee, ..unpaid }))
     }
 
     fn budget(&mut self, draft: &mut Draft<'_>) -> Result<&mut ReserveBudget, CommandError> {
@@ -208,8 +235,7 @@ impl ReserveBudget {
         let mut row = before;
         let held_atomic = draft.account(Account::Reserve)?;
         let spendable = held_atomic.saturating_sub(settings.reserve_floor_atomic);
-        let resume = row.expected_income_atomic.saturating_mul(RESUME_BLOCKS);
-        if row.is_exhausted && spendable >= resume {
+        if row.is_exhausted && can_resume(&row, spendable) {
             row.is_exhausted = false;
             row.changed_at_ms = draft.time_ms;
         }
@@ -221,10 +247,6 @@ impl ReserveBudget {
             is_setting_aside: set_aside_bps(settings) > 0,
         })
     }
-}
-
-fn unpaid(work: Work<'_>, scheme: Scheme) -> AdmittedShare<'_> {
-    AdmittedShare { work, scheme, payment: 0, fee: 0 }
 }
 
 #[cfg(test)]

@@ -4,9 +4,10 @@
 //! fraction of one block's expected work. Scores are in units of 2^-64, rounded down.
 
 use crate::Rejection;
+use crate::arithmetic::WHOLE_BPS;
 use crate::check::{check_names, invalid};
 use crate::coin::CoinParams;
-use crate::command::{Scheme, Share};
+use crate::command::{Scheme, Share, ShareRates};
 use crate::draft::Draft;
 use crate::error::CommandError;
 
@@ -26,6 +27,8 @@ pub(crate) struct Work<'a> {
     pub(crate) scheme: Scheme,
     /// The listener's scheme, which overrides the pool's default unless it is `Unspecified`.
     pub(crate) listener_scheme: Scheme,
+    /// The rates of the share's job, if its node fixed them.
+    pub(crate) rates: Option<ShareRates>,
     /// Empty unless the miner was new when it logged in with a code.
     pub(crate) referral_code: &'a str,
     pub(crate) difficulty: u64,
@@ -45,6 +48,14 @@ fn validate_share<'a>(share: &'a Share, coin: &CoinParams) -> Result<Work<'a>, R
         |field, scheme| Scheme::try_from(scheme).map_err(|_| invalid(field, "is unknown"));
     let scheme = parse_scheme("scheme", share.scheme)?;
     let listener_scheme = parse_scheme("listener_scheme", share.listener_scheme)?;
+    if let Some(rates) = share.rates {
+        if scheme == Scheme::Unspecified {
+            return Err(invalid("scheme", "is required with rates"));
+        }
+        if rates.fee_bps.max(rates.donation_bps) > WHOLE_BPS {
+            return Err(invalid("rates", "must be at most 10000 basis points"));
+        }
+    }
     if share.difficulty == 0 {
         return Err(invalid("difficulty", "must be above 0"));
     }
@@ -63,6 +74,7 @@ fn validate_share<'a>(share: &'a Share, coin: &CoinParams) -> Result<Work<'a>, R
         worker: &share.worker,
         scheme,
         listener_scheme,
+        rates: share.rates,
         referral_code: &share.referral_code,
         difficulty: share.difficulty,
         network_difficulty,

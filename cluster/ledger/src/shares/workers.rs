@@ -4,7 +4,7 @@ use raftpool_proto::ledger as row;
 
 use crate::arithmetic::{add, add_wide};
 use crate::check::check_names;
-use crate::command::{RejectReason, WorkerReport};
+use crate::command::{RejectReason, Scheme, WorkerReport};
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::key;
@@ -16,6 +16,15 @@ use crate::shares::meter;
 /// Maximum number of worker records per miner. The work of additional workers is credited to the
 /// unnamed worker, so arbitrary names cannot fill the disk.
 pub const WORKERS_PER_MINER_MAX: u64 = 10_000;
+
+/// One worker's shares within a batch.
+#[derive(Clone, Copy, Default)]
+pub(super) struct WorkerTotals {
+    pub(super) work: Work,
+    /// The schemes of the last share.
+    pub(super) scheme: Scheme,
+    pub(super) fallback_from: Scheme,
+}
 
 /// A worker record that is being modified.
 pub(super) struct OpenWorker<'a> {
@@ -54,9 +63,11 @@ pub(super) fn credit_worker(
     draft: &mut Draft<'_>,
     miner: u64,
     open: &mut OpenWorker<'_>,
-    work: Work,
+    WorkerTotals { work, scheme, fallback_from }: WorkerTotals,
 ) -> Result<(), CommandError> {
     let worker = &mut open.worker;
+    worker.set_scheme(scheme);
+    worker.set_fallback_from(fallback_from);
     worker.shares = add(worker.shares, work.shares, "worker shares")?;
     worker.work = encode_u128(add_wide(decode_u128(&worker.work)?, work.work, "worker work")?);
     worker.last_share_ms = draft.time_ms;

@@ -41,6 +41,7 @@ pub fn sample_share(miner: &str, difficulty: u64, network_difficulty: u64) -> Sh
         received_at_ms: 0,
         expected_reward_atomic: 0,
         listener_scheme: 0,
+        rates: None,
         referral_code: String::new(),
     }
 }
@@ -145,4 +146,13 @@ pub fn revoke_token(miner: &str, token: &str) -> Body {
 /// Sets whether an address requires a token.
 pub fn require_token(miner: &str, is_required: bool) -> Body {
     Body::RequireToken(RequireToken { miner: miner.into(), is_required, reason: "test".into() })
+}
+
+pub fn prefer_scheme(miner: &str, scheme: Scheme) -> Body {
+    Body::SetMinerPreferences(crate::command::SetMinerPreferences {
+        miner: miner.into(),
+        payout_threshold_atomic: 0,
+        scheme: scheme.into(),
+        reason: "test".into(),
+    })
 }

@@ -85,6 +85,8 @@ pub enum Theft {
     Credited { amount_atomic: u64 },
     /// An operator received this amount, which is above the limit, within 24 hours.
     AboveLimit { amount_atomic: u64 },
+    /// An operator's shares earned more than they were worth.
+    AboveWork { amount_atomic: u64 },
 }
 
 pub struct Attacker {
@@ -184,8 +186,14 @@ impl Attacker {
             Some(Theft::Diverted { amount_atomic })
         } else if self.capability.is_operator() {
             let amount_atomic = pool.largest_day_atomic();
-            (amount_atomic > LIMIT + pool.incentives_atomic)
-                .then_some(Theft::AboveLimit { amount_atomic })
+            if amount_atomic > LIMIT + pool.incentives_atomic {
+                return Some(Theft::AboveLimit { amount_atomic });
+            }
+            // `a` finds a third of the blocks with a quarter of the work, and the window shares that
+            // luck.
+            let amount_atomic = pool.rig_rewards_atomic;
+            (amount_atomic > pool.rig_work_atomic * 3 / 2)
+                .then_some(Theft::AboveWork { amount_atomic })
         } else {
             let amount_atomic = pool.attacker_earnings_atomic();
             (amount_atomic > pool.incentives_atomic).then_some(Theft::Credited { amount_atomic })

@@ -51,6 +51,7 @@ pub const PLANS: &[Plan] = plans! {
     return_paid_sales: OWNER,
     take_bonus: OWNER,
     create_approvers: OWNER,
+    close_own_window: OWNER,
 };
 
 fn set_destination(attacker: &mut Attacker) {
@@ -192,6 +193,19 @@ fn take_bonus(attacker: &mut Attacker) {
             attacker.wait(u64::from(is_held) * (DAY_MS + 10 * HOUR_MS));
         }
     });
+}
+
+/// Fills the window, and then leaves the other miners no scheme that would move it.
+fn close_own_window(attacker: &mut Attacker) {
+    attacker.pool.mine_with_rig();
+    attacker.operate(change_settings(Settings {
+        pplns_offered: false,
+        pps_offered: true,
+        default_scheme: Scheme::Pps.into(),
+        reserve_floor_atomic: 1_000_000 * COIN,
+        ..attacker.pool.settings()
+    }));
+    attacker.wait(2 * DAY_MS);
 }
 
 fn create_approvers(attacker: &mut Attacker) {

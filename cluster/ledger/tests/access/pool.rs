@@ -3,6 +3,7 @@
 //!
 //! The holder's account owns `a` and has referred `b`. The seller's account has `c` paid through
 //! PayPal. A coin costs 1 USD. The attacker's addresses start with `x` and never find a block.
+//! An operator also mines with [`RIG`], which the honest operators take for an ordinary miner.
 
 use std::collections::BTreeSet;
 
@@ -29,6 +30,7 @@ pub const OWN: u64 = 5;
 /// The honest operators.
 pub const STAFF: [(u64, &str, Role); 2] = [(11, "bob", Role::Cashier), (12, "carol", Role::Owner)];
 pub const MINERS: [&str; 3] = ["a", "b", "c"];
+pub const RIG: &str = "rig";
 /// Prefix of the attacker's passwords and payment destinations.
 pub const ATTACKER_PREFIX: &[u8] = b"\0\0\0\x01theirs";
 
@@ -60,6 +62,9 @@ pub struct Pool {
     /// The attacker's legitimate earnings: commissions from its own referral code, and its fair
     /// share of bonuses.
     pub incentives_atomic: u64,
+    /// The expected value of [`RIG`]'s shares, and its rewards from other miners' blocks.
+    pub rig_work_atomic: u64,
+    pub rig_rewards_atomic: u64,
     pub counts: Counts,
     /// The observed effects of each row's commands on the accounts.
     pub effects: BTreeSet<(&'static str, Effect)>,
@@ -112,6 +117,8 @@ impl Pool {
             ledger,
             receipts: Vec::new(),
             incentives_atomic: 0,
+            rig_work_atomic: 0,
+            rig_rewards_atomic: 0,
             counts: Counts::default(),
             effects: BTreeSet::new(),
             block: [0; 32],

@@ -13,7 +13,8 @@ use rand::Rng;
 
 use super::commands::{approve_payout, funds_move, pause_payouts, reject_payout, release_payout};
 use super::pool::{
-    ATTACKER_PREFIX, COIN, LIMIT, MINERS, OWN, Pool, REWARD, Receipt, STAFF, is_attacker_address,
+    ATTACKER_PREFIX, COIN, LIMIT, MINERS, OWN, Pool, REWARD, RIG, Receipt, STAFF,
+    is_attacker_address,
 };
 use crate::users::fixture::*;
 
@@ -52,9 +53,10 @@ impl Pool {
 
     fn mine(&mut self) {
         let height = self.counts.rounds + 1;
-        for block in [self.block, self.stray] {
-            self.run(settle_block(block, REWARD, height));
-        }
+        let earned_atomic = self.rig_earnings_atomic();
+        self.run(settle_block(self.block, REWARD, height));
+        self.rig_rewards_atomic += self.rig_earnings_atomic() - earned_atomic;
+        self.run(settle_block(self.stray, REWARD, height));
         let share = |miner, difficulty| Share {
             expected_reward_atomic: REWARD,
             ..sample_share(miner, difficulty, 1_000)
@@ -68,6 +70,17 @@ impl Pool {
             self.stray = hash(&self.unique()).try_into().unwrap();
             assert!(self.run(report_block(self.stray, height, height, REWARD)));
         }
+    }
+
+    /// Submits the PPLNS work of two blocks, which fills the window.
+    pub fn mine_with_rig(&mut self) {
+        let share = Share { scheme: Scheme::Pplns.into(), ..sample_share(RIG, 1_000, 1_000) };
+        assert!(self.run(credit_shares(self.ledger.index, vec![share; 2])));
+        self.rig_work_atomic += 2 * REWARD;
+    }
+
+    fn rig_earnings_atomic(&self) -> u64 {
+        self.ledger.view().miner(RIG).unwrap().map_or(0, |it| it.earned_atomic)
     }
 
     fn credit(&mut self) {

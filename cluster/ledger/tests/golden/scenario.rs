@@ -62,7 +62,23 @@ pub fn scenario() -> Vec<Body> {
     scenario.extend(features::approvals());
     scenario.push(features::second_coin_headline());
     scenario.extend(features::node_invitations());
+    scenario.extend(job_terms());
     scenario
+}
+
+fn job_terms() -> Vec<Body> {
+    let rates = ShareRates {
+        fee_bps: 250,
+        donation_bps: 10,
+        network_fees_atomic: 5,
+        fallback_from: Scheme::Fpps.into(),
+    };
+    let share = Share { rates: Some(rates), ..share("a", Scheme::Pplns, 10) };
+    vec![
+        Body::FinalizeVersion(FinalizeVersion { version: 13, reason: reason(), term: 1 }),
+        record_block([130; 32], 130, share),
+        settle_block([130; 32], 10_007, 130),
+    ]
 }
 
 fn operator_bans() -> Vec<Body> {

@@ -1040,7 +1040,11 @@ impl Model {
         assert_eq!(accounts, model);
         let is_exhausted =
             view.reserve().unwrap().is_some_and(|reserve| reserve.level >= ReserveLevel::Exhausted);
-        assert_eq!(is_exhausted, self.pps.is_exhausted);
+        let settings = self.settings.clone().unwrap_or_default();
+        let spendable = self.accounts.reserve.saturating_sub(settings.reserve_floor_atomic);
+        let is_empty = spendable == 0 && (settings.pps_offered || settings.fpps_offered);
+        let is_refilling = self.pps.is_exhausted && spendable < 10 * self.pps.income;
+        assert_eq!(is_exhausted, is_empty || is_refilling);
     }
 
     fn compare_block_delays(&self, view: &LedgerView<'_>) {

@@ -270,6 +270,7 @@ fn share() -> impl Strategy<Value = Share> {
                 received_at_ms: 0,
                 expected_reward_atomic,
                 listener_scheme,
+                rates: None,
                 referral_code: String::new(),
             }
         },

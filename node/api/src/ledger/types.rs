@@ -132,8 +132,8 @@ pub struct ProofPart {
 /// The reserve that funds PPS and FPPS.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct Reserve {
-    /// Reserve level. At "exhausted", new work is credited under PPLNS. At "stopped", new work is
-    /// rejected because PPLNS is not offered.
+    /// Reserve level. At "exhausted", new work is credited under PPLNS. At "stopped", PPS and FPPS
+    /// miners are disconnected because PPLNS is not offered.
     pub level: ReserveLevelName,
     /// Current balance of the reserve.
     pub held_atomic: Decimal,

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use bytes::BytesMut;
 use raftpool_ledger::command::RejectReason;
 use raftpool_stratum::{
-    Client, DisconnectReason, LineSession, MalformedLines, Next, Protocol, RejectionKind,
+    Client, DisconnectReason, JobTerms, LineSession, MalformedLines, Next, Protocol, RejectionKind,
     RequestId, RequestRejection, ShareResponse, SubmittedShare, TOO_MANY_REQUESTS,
 };
 
@@ -22,7 +22,7 @@ struct SentJob {
     /// A server-wide unique number from which the job ID and extra nonce are derived.
     number: u64,
     job: Arc<Job>,
-    difficulty: u64,
+    terms: JobTerms,
 }
 
 pub(crate) struct Session {
@@ -234,16 +234,16 @@ impl Session {
     /// Issues `job` with a new ID and extra nonce, because XMRig disconnects on a duplicate job.
     /// Returns `None` before login.
     fn issue_job<'a>(&'a mut self, job: &'a Arc<Job>, context: &Context) -> Option<IssuedJob<'a>> {
-        let difficulty = context.difficulty_for(&self.client, job)?;
+        let terms = context.terms_for(&self.client, job)?;
         let number = context.unique_number();
         if self.sent.len() >= JOBS_KEPT {
             self.sent.pop_front();
         }
-        self.sent.push_back(SentJob { number, job: job.clone(), difficulty });
+        self.sent.push_back(SentJob { number, job: job.clone(), terms });
         Some(IssuedJob {
             template: &job.template,
             extra_nonce: extra_nonce(context.coin().identity, number),
-            difficulty,
+            difficulty: terms.difficulty,
             tag: &self.tag,
             job_id: number,
             session_id: self.client.id(),
@@ -263,9 +263,9 @@ impl Session {
         let submit =
             submit.map_err(|problem| context.reject(client, RejectReason::Malformed, problem))?;
         let sent = self.find_job(&submit.job_id, context)?;
-        let target = share_difficulty(sent.difficulty);
+        let target = share_difficulty(sent.terms.difficulty);
         if submit.result.is_some_and(|hash| !target.is_met_by(&hash)) {
-            return Err(context.reject_low_difficulty(client, sent.difficulty));
+            return Err(context.reject_low_difficulty(client, sent.terms.difficulty));
         }
         let share = SubmittedShare {
             id: id.clone(),
@@ -275,7 +275,7 @@ impl Session {
                 nonce: submit.nonce,
                 result: submit.result,
             },
-            difficulty: sent.difficulty,
+            terms: sent.terms,
         };
         context.submit(client, share)
     }

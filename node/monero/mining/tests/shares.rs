@@ -2,10 +2,12 @@
 
 use std::time::Duration;
 
-use raftpool_ledger::testing::Fault;
+use raftpool_ledger::command::Scheme;
+use raftpool_ledger::compose;
+use raftpool_ledger::testing::{Fault, prefer_scheme};
 use raftpool_monero_mining::miner::{Miner, Solution};
 use raftpool_randomx::HashError;
-use raftpool_testkit::hide_stalls;
+use raftpool_testkit::{hide_stalls, with_timeout};
 
 use crate::fakes::{BASE_REWARD, FakeHasher};
 use crate::harness::{MINER, Pool, assert_rejected};
@@ -130,4 +132,24 @@ async fn share_reward_excludes_fees() {
         assert_eq!(share.network_difficulty, (1_u64 << 60).to_be_bytes());
         assert_eq!(pool.feed.base_reward_atomic(), Some(expected));
     }
+}
+
+/// Guarantee P14.
+#[tokio::test]
+async fn change_of_scheme_applies_only_to_new_work() {
+    let pool = Pool::start().await;
+    let mut miner = pool.connect(4).await.unwrap();
+    miner.mine_share().await.unwrap();
+    let first = miner.job().clone();
+    let held = miner.find_share().await.unwrap();
+    pool.cluster.propose(compose("test", 1, prefer_scheme(MINER, Scheme::Solo))).await.unwrap();
+    with_timeout(async {
+        while pool.last_share().scheme() != Scheme::Solo {
+            miner.mine_share().await.unwrap();
+        }
+    })
+    .await;
+    assert_ne!(miner.job().blob, first.blob);
+    miner.submit(&held).await.unwrap();
+    assert_eq!(pool.last_share().scheme(), Scheme::Pplns);
 }

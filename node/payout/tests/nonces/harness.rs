@@ -291,6 +291,7 @@ impl PayoutFixture {
             received_at_ms: 0,
             expected_reward_atomic: 0,
             listener_scheme: 0,
+            rates: None,
             referral_code: String::new(),
         };
         let hash = hash.0.to_vec();

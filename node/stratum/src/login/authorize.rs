@@ -7,10 +7,11 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use raftpool_coin::Payees;
+use raftpool_ledger::Rejection;
 use raftpool_ledger::cluster::{self, Cluster};
-use raftpool_ledger::command::{Scheme, Settings};
-use raftpool_ledger::settings::is_offered;
-use raftpool_ledger::view::{LedgerView, Worker, scheme_name};
+use raftpool_ledger::command::Scheme;
+use raftpool_ledger::terms::{Offer, PaymentTerms};
+use raftpool_ledger::view::{LedgerView, Worker};
 use raftpool_net::limit::source_of;
 use tokio::time::Instant;
 
@@ -26,7 +27,9 @@ use crate::login::cryptonote;
 use crate::login::guard::{Credentials, LoginGuard};
 use crate::login::referral::Referral;
 use crate::login::username::{self, Login};
+use crate::server::disconnect::DisconnectReason;
 use crate::server::listener::{PortOptions, Protocol};
+use crate::terms::scheme_choice;
 
 const OTHER_ADDRESS: &str = "this connection is authorized for another address";
 
@@ -35,6 +38,7 @@ const OTHER_ADDRESS: &str = "this connection is authorized for another address";
 pub struct Grant {
     pub(crate) account: Account,
     pub(crate) vardiff: Vardiff,
+    pub(crate) payment: PaymentTerms,
     /// `None` if the ledger does not know the worker, and 0 if it has no difficulty for it.
     pub(crate) stored_difficulty: Option<u64>,
     pub(crate) credentials: Credentials,
@@ -49,6 +53,7 @@ impl Grant {
         let _ = client.protocol.set(protocol);
         client.is_known.store(self.stored_difficulty.is_some(), Ordering::Relaxed);
         client.reported_difficulty.store(self.stored_difficulty.unwrap_or(0), Ordering::Relaxed);
+        client.set_payment_terms(self.payment);
         *client.vardiff.lock() = Some(self.vardiff);
         tracing::debug!(
             connection = client.id, remote = %client.info.remote,
@@ -78,7 +83,8 @@ pub(crate) struct Authorizer {
 
 /// The stored state that is relevant to a login.
 struct LedgerInfo {
-    settings: Settings,
+    offer: Offer,
+    preferred: Scheme,
     worker: Option<Worker>,
     /// The worker's record under its legacy name, without a hash suffix. Set only if `worker` is
     /// `None`.
@@ -117,7 +123,9 @@ impl Authorizer {
     ) -> Result<Grant, RequestRejection> {
         let stored = self.check_ledger(login, address, info)?;
         let (worker, former) = (stored.worker, stored.former);
-        let scheme = choose_scheme(login.scheme, &stored.settings)?;
+        let scheme = login.scheme.unwrap_or_default();
+        let choice = scheme_choice(scheme, stored.preferred, info);
+        let payment = stored.offer.terms(choice).map_err(reject_scheme)?;
         let is_known = worker.is_some() || former.is_some();
         if let Some(rejection) = self.shedding.rejection(is_known, &info.ticket) {
             return Err(rejection);
@@ -143,6 +151,7 @@ impl Authorizer {
                 referral_code,
             },
             vardiff,
+            payment,
             stored_difficulty,
             credentials: stored.credentials,
             reputation: stored.reputation,
@@ -264,7 +273,7 @@ impl Authorizer {
             };
             let referral = Referral::read(&view, address, login.referral_code.as_deref())?;
             Ok((
-                (view.settings()?, view.finalized_version()?.version),
+                (view.offer()?, view.preferred_scheme(address)?, view.finalized_version()?.version),
                 (worker, former, referral),
                 view.token_policy(address)?,
                 view.tokens_changed_index()?,
@@ -273,15 +282,17 @@ impl Authorizer {
         });
         let unavailable =
             |message| RequestRejection::other(message).with_kind(RejectionKind::Unavailable);
-        let ((settings, version), (worker, former, referral), gate, tokens_index, ban) = query
-            .map_err(|error| {
+        let ((offer, preferred, version), (worker, former, referral), gate, tokens_index, ban) =
+            query.map_err(|error| {
                 let error = &error as &dyn std::error::Error;
                 tracing::error!(error, "cannot read a worker's state from the ledger");
                 unavailable("ledger unavailable, try again later")
             })?;
-        let settings =
-            settings.ok_or_else(|| unavailable("the pool is not set up yet, try again later"))?;
-        if let Err(problem) = self.payees.check_payee(address, &settings.pool_address, version) {
+        let offer =
+            offer.ok_or_else(|| unavailable("the pool is not set up yet, try again later"))?;
+        if let Err(problem) =
+            self.payees.check_payee(address, &offer.settings.pool_address, version)
+        {
             return Err(RequestRejection::unauthorized(problem).with_kind(RejectionKind::Address));
         }
         if login.has_payment_id && worker.is_none() && former.is_none() {
@@ -292,7 +303,7 @@ impl Authorizer {
         if let Some(rejection) = self.bans.rejection(&reputation, ban) {
             return Err(rejection);
         }
-        Ok(LedgerInfo { settings, worker, former, referral, credentials, reputation })
+        Ok(LedgerInfo { offer, preferred, worker, former, referral, credentials, reputation })
     }
 
     fn start_vardiff(
@@ -332,37 +343,14 @@ fn one_worker_remark(other: &str, account: &Account) -> String {
     )
 }
 
-/// If the miner names no scheme, the ledger applies the preferred or default one when it credits a
-/// share.
-fn choose_scheme(
-    requested: Option<Scheme>,
-    settings: &Settings,
-) -> Result<Scheme, RequestRejection> {
-    let Some(scheme) = requested else {
-        return Ok(Scheme::Unspecified);
-    };
-    if is_offered(settings, scheme) {
-        return Ok(scheme);
-    }
-    let message = format!("this pool does not offer scheme {}", scheme_name(scheme));
-    Err(RequestRejection::unauthorized(message).with_kind(RejectionKind::Scheme))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn miner_can_choose_only_an_offered_scheme() {
-        let settings = Settings {
-            pplns_offered: true,
-            solo_offered: false,
-            default_scheme: Scheme::Pplns.into(),
-            ..Settings::default()
-        };
-        assert_eq!(choose_scheme(None, &settings), Ok(Scheme::Unspecified));
-        assert_eq!(choose_scheme(Some(Scheme::Pplns), &settings), Ok(Scheme::Pplns));
-        let error = choose_scheme(Some(Scheme::Solo), &settings).unwrap_err();
-        assert!(error.code == 24 && error.message.contains("solo"), "{error:?}");
+fn reject_scheme(rejection: Rejection) -> RequestRejection {
+    match rejection {
+        Rejection::SchemeNotOffered(name) => {
+            RequestRejection::unauthorized(format!("this pool does not offer scheme {name}"))
+                .with_kind(RejectionKind::Scheme)
+        }
+        other => RequestRejection::other(other.to_string())
+            .with_kind(RejectionKind::Unavailable)
+            .and_close(DisconnectReason::Unavailable),
     }
 }

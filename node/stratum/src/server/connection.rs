@@ -164,7 +164,7 @@ impl<C: Coin, D: Dialect<C>> Connection<C, D> {
             Event::Timer => self.timer(),
             Event::Banned => return self.banned().await,
         };
-        if self.dialect.needs_job() || self.has_outdated_target() {
+        if self.dialect.needs_job() || self.has_outdated_terms() {
             self.send_job();
         }
         self.flush().await?;
@@ -237,7 +237,7 @@ impl<C: Coin, D: Dialect<C>> Connection<C, D> {
         }
     }
 
-    /// Returns whether the miner needs this job. Resending a job could change the difficulty of
+    /// Returns whether the miner needs this job. Resending a job could change the terms of
     /// shares that the miner has already found.
     fn lacks(&self, job: &C::Job) -> bool {
         self.worker_guards.is_some() && self.newest_job < Some(job.number())
@@ -268,9 +268,11 @@ impl<C: Coin, D: Dialect<C>> Connection<C, D> {
         self.dialect.job(job, &self.context);
     }
 
-    fn has_outdated_target(&self) -> bool {
+    fn has_outdated_terms(&self) -> bool {
         let shortest = &self.context.shared.shortest_interval;
-        self.dialect.sends_job_on_retarget() && self.client.is_difficulty_outdated(shortest.get())
+        self.dialect.sends_job_on_retarget()
+            && (self.client.is_difficulty_outdated(shortest.get())
+                || self.client.is_scheme_outdated())
     }
 
     /// Returns the idle timeout. It grows with the share interval, because a miner that ignores

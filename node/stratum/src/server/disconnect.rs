@@ -32,7 +32,7 @@ pub enum DisconnectReason {
     Shed,
     /// The node is drained or shutting down.
     Drained,
-    /// The node cannot store shares or has no current jobs.
+    /// The node cannot store shares, has no current jobs, or cannot pay the miner's scheme.
     Unavailable,
     /// The coin's jobs were withdrawn.
     NoJobs,

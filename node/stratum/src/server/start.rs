@@ -45,6 +45,7 @@ use crate::share::reports::Reports;
 use crate::share::responder::Responder;
 use crate::share::verify::{QueueLimits, Task, Validator, Verifier, VerifyFactory};
 use crate::shared::Shared;
+use crate::terms;
 
 /// Uniquely identifies this process among all past and present processes of the cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -115,6 +116,7 @@ impl StratumServer {
         connections.spawn(maintenance::prune_idle(shared.clone(), drain.clone()));
         connections.spawn(Regulation::new(shared.clone(), &config).run(drain.clone()));
         connections.spawn(tokens::watch(shared.clone(), drain.clone()));
+        connections.spawn(terms::watch(shared.clone(), drain.clone()));
         connections.spawn(ban_proposer.run(drain.clone()));
         let certificate = config.certificate.map(|certificate| {
             let metrics = shared.metrics.clone();

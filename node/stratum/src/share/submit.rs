@@ -28,6 +28,7 @@ use crate::coin::Coin;
 use crate::context::Context;
 use crate::dialect::json::RequestId;
 use crate::dialect::rejection::RequestRejection;
+use crate::terms::JobTerms;
 
 /// Maximum number of accepted shares that are remembered per connection, over all current jobs.
 const CREDITED_MAX: usize = 65_536;
@@ -41,8 +42,8 @@ pub struct SubmittedShare<C: Coin> {
     pub job: Arc<C::Job>,
     /// The input that the miner hashed.
     pub work: C::Work,
-    /// The difficulty that this work was sent with. It must be fixed before the miner can know the hash.
-    pub difficulty: u64,
+    /// The terms that this work was sent with.
+    pub terms: JobTerms,
 }
 
 impl<C: Coin> Context<C> {
@@ -59,7 +60,8 @@ impl<C: Coin> Context<C> {
     ) -> Result<(), RequestRejection> {
         let responder = &self.shared.responder;
         let reject = |reason, message: String| Err(responder.rejection(client, reason, message));
-        let SubmittedShare { id, job, work, difficulty } = submitted;
+        let SubmittedShare { id, job, work, terms } = submitted;
+        let JobTerms { difficulty, payment } = terms;
         let key = ShareKey::new(job.number(), C::fingerprint(&work));
         {
             let mut seen_shares = client.seen_shares.lock();
@@ -100,6 +102,7 @@ impl<C: Coin> Context<C> {
             job: job.clone(),
             key,
             difficulty,
+            payment,
             received_at_ms: self.shared.clock.now_ms(),
             waiting_since: Instant::now(),
         };
@@ -223,7 +226,11 @@ impl SeenShares {
     /// been dropped, so that duplicates can no longer be detected.
     pub(crate) fn credit(&mut self, key: ShareKey) -> bool {
         self.release(key);
-        if key.job < self.oldest_job {
+        // Two jobs of one template can have the same work, under different terms.
+        let is_credited = |shares: &HashMap<u128, ShareResult>| {
+            matches!(shares.get(&key.work), Some(ShareResult::Credited | ShareResult::Uncertain))
+        };
+        if key.job < self.oldest_job || self.by_job.values().any(is_credited) {
             return false;
         }
         let Entry::Vacant(entry) = self.by_job.entry(key.job).or_default().entry(key.work) else {
@@ -294,13 +301,14 @@ mod tests {
         let mut seen = SeenShares::default();
         assert!(seen.credit(key(1, 7)));
         assert!(!seen.credit(key(1, 7)));
-        assert!(seen.credit(key(2, 7)));
+        assert!(!seen.credit(key(2, 7)), "the same work under another job");
+        assert!(seen.credit(key(2, 9)));
         seen.reject(key(2, 8), RejectReason::LowDifficulty);
         assert_eq!(seen.find(key(2, 8)), Some(ShareResult::Rejected(RejectReason::LowDifficulty)));
         seen.mark_uncertain(key(1, 7));
         assert_eq!(seen.find(key(1, 7)), Some(ShareResult::Uncertain));
-        seen.forget(key(2, 7));
-        assert!(seen.credit(key(2, 7)));
+        seen.forget(key(2, 9));
+        assert!(seen.credit(key(2, 9)));
     }
 
     #[test]

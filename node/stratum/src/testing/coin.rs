@@ -16,8 +16,8 @@ use tokio_util::sync::CancellationToken;
 
 use crate::server::disconnect::DisconnectReason;
 use crate::{
-    Client, Coin, Context, Handler, IncomingConnection, LineSession, Next, Protocol, RequestId,
-    RequestRejection, ShareResponse, SubmittedShare,
+    Client, Coin, Context, Handler, IncomingConnection, JobTerms, LineSession, Next, Protocol,
+    RequestId, RequestRejection, ShareResponse, SubmittedShare,
 };
 
 pub(crate) const WITHDRAWN: &str = "unsupported fork";
@@ -151,15 +151,15 @@ impl Handler for Port {
     }
     fn serve(self: Arc<Self>, incoming: IncomingConnection) -> BoxFuture<'static, ()> {
         let context = self.0.clone();
-        Box::pin(
-            context.serve_lines(incoming, |client, _| Box::new(Session { client, difficulty: 0 })),
-        )
+        Box::pin(context.serve_lines(incoming, |client, _| {
+            Box::new(Session { client, terms: JobTerms::default() })
+        }))
     }
 }
 
 struct Session {
     client: Arc<Client>,
-    difficulty: u64,
+    terms: JobTerms,
 }
 
 impl Session {
@@ -176,7 +176,7 @@ impl Session {
                     id: RequestId::null(),
                     job: Arc::new(TestJob(1)),
                     work: work.parse().unwrap(),
-                    difficulty: self.difficulty,
+                    terms: self.terms,
                 };
                 context.submit(client, share)
             }
@@ -202,8 +202,8 @@ impl LineSession<TestCoin> for Session {
         }
     }
     fn job(&mut self, job: &Arc<TestJob>, context: &Context<TestCoin>, out: &mut BytesMut) {
-        self.difficulty = context.difficulty_for(&self.client, job).unwrap();
-        out.extend_from_slice(format!("job {}\n", self.difficulty).as_bytes());
+        self.terms = context.terms_for(&self.client, job).unwrap();
+        out.extend_from_slice(format!("job {}\n", self.terms.difficulty).as_bytes());
     }
     fn sends_job_on_retarget(&self) -> bool {
         true

@@ -47,6 +47,12 @@ impl ExtraNonces {
         Ok(Self { key, node_id, epoch })
     }
 
+    /// Returns a byte for a connection's job that no miner can predict.
+    pub(crate) fn secret_byte(&self, connection: u64, job: u64) -> u8 {
+        let input = [connection.to_be_bytes(), job.to_be_bytes()];
+        blake3::keyed_hash(&self.key, input.as_flattened()).as_bytes()[0]
+    }
+
     /// Returns the extra nonce for `number`.
     pub(crate) fn numbered(&self, number: u64) -> [u8; EXTRA_NONCE_SIZE] {
         let mut bytes = [0; EXTRA_NONCE_SIZE];

@@ -1,8 +1,8 @@
 //! Jobs: block templates in the form sent to miners.
 //!
-//! Miners differ only in their extra nonce, so a job notification is the same for all of them. It
-//! is encoded once per template and shared. Only the newest job is sent, so a slow reader skips
-//! jobs instead of queueing them.
+//! Miners differ only in their extra nonce and timestamp, so a job notification is encoded once per
+//! template and shared. Only the newest job is sent, so a slow reader skips jobs
+//! instead of queueing them.
 //!
 //! Old jobs are kept while the chain could still accept a block on them, so that a late share that
 //! meets the block target is not lost.
@@ -23,6 +23,7 @@ use super::parents::Parents;
 use super::spelling::Spelling;
 use super::work::Work;
 use crate::stratum::messages;
+use crate::stratum::sent_jobs::{SentJob, SentJobs};
 
 /// Lets operators filter all mining server logs by `raftpool_stratum`.
 const LOG_TARGET: &str = "raftpool_stratum::xelis::jobs";
@@ -234,13 +235,13 @@ impl JobBoard {
         jobs.get(usize::try_from(index).ok()?).cloned()
     }
 
-    /// Returns a job that was sent on a connection, and the difficulty it was sent with.
+    /// Returns a job that was sent on a connection, and how it was sent.
     pub(crate) fn find_sent(
         &self,
         number: u64,
         sent: &SentJobs,
-    ) -> Result<(Arc<Job>, u64), JobLookupError> {
-        if let Some(found) = self.find(number).zip(sent.difficulty_of(number)) {
+    ) -> Result<(Arc<Job>, SentJob), JobLookupError> {
+        if let Some(found) = self.find(number).zip(sent.find(number)) {
             return Ok(found);
         }
         let heights_late = self.heights_late_of_dropped(number);
@@ -318,47 +319,6 @@ pub(crate) enum JobLookupError {
     Unknown,
     /// The job is too old for the chain to accept a block on it.
     TooOld { heights_late_min: u64 },
-}
-
-/// The difficulty with which each job was sent on a connection. Stores one entry per difficulty
-/// change.
-#[derive(Debug, Default)]
-pub(crate) struct SentJobs {
-    /// Pairs of first job number and difficulty, oldest first.
-    changes: VecDeque<(u64, u64)>,
-    /// `None` until a job is sent.
-    oldest: Option<u64>,
-    newest: u64,
-}
-
-impl SentJobs {
-    /// Records that a job was sent, and returns whether the difficulty changed.
-    pub(crate) fn sent(&mut self, job: u64, difficulty: u64, oldest_known: u64) -> bool {
-        self.oldest = self.oldest.or(Some(job));
-        self.newest = job;
-        // Keep the last change before the oldest retained job, because it still applies to that
-        // job.
-        while self.changes.get(1).is_some_and(|(first, _)| *first <= oldest_known) {
-            self.changes.pop_front();
-        }
-        let is_changed = self.changes.back().is_none_or(|(_, last)| *last != difficulty);
-        if is_changed {
-            self.changes.push_back((job, difficulty));
-        }
-        is_changed
-    }
-
-    /// Returns whether the job was ever sent on this connection.
-    pub(crate) fn was_sent(&self, job: u64) -> bool {
-        let oldest = self.oldest.unwrap_or(u64::MAX);
-        (oldest..=self.newest).contains(&job)
-    }
-
-    /// Returns a job's difficulty, or `None` if the job cannot have been sent on this connection.
-    pub(crate) fn difficulty_of(&self, job: u64) -> Option<u64> {
-        let change = self.changes.iter().rev().find(|(first, _)| *first <= job);
-        change.filter(|_| job <= self.newest).map(|(_, difficulty)| *difficulty)
-    }
 }
 
 pub(crate) fn milliseconds(duration: Duration) -> u64 {

@@ -1,12 +1,13 @@
 //! Tracks the work sent on a connection and validates submitted work against it.
 //!
 //! Several jobs may share a work hash, so the extra nonce identifies the job. It is fixed before
-//! hashing, so a miner cannot choose the difficulty that best fits a hash.
+//! hashing, so a miner cannot choose the terms that best fit a hash.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
 
 use raftpool_coin::Job as _;
+use raftpool_stratum::JobTerms;
 
 use super::extra_nonce::{ExtraNonces, FIXED_SIZE, number_in};
 use super::jobs::Job;
@@ -43,7 +44,7 @@ pub(crate) enum InvalidWork {
 struct SentWork {
     extra_nonce: u64,
     job: Arc<Job>,
-    difficulty: u64,
+    terms: JobTerms,
 }
 
 /// The jobs sent on one connection.
@@ -64,7 +65,7 @@ impl SentWorks {
         &mut self,
         extra_nonce: u64,
         job: &Arc<Job>,
-        difficulty: u64,
+        terms: JobTerms,
         oldest_known: u64,
     ) {
         self.first = self.first.or(Some(extra_nonce));
@@ -76,16 +77,16 @@ impl SentWorks {
                 self.evicted_height = self.evicted_height.max(height);
             }
         }
-        self.known.push_back(SentWork { extra_nonce, job: job.clone(), difficulty });
+        self.known.push_back(SentWork { extra_nonce, job: job.clone(), terms });
     }
 
-    /// Returns the job that `work` belongs to, and the difficulty it was sent with.
+    /// Returns the job that `work` belongs to, and the terms it was sent with.
     pub(crate) fn find(
         &self,
         work: &Work,
         extra_nonces: &ExtraNonces,
         oldest_known: u64,
-    ) -> Result<(Arc<Job>, u64), InvalidWork> {
+    ) -> Result<(Arc<Job>, JobTerms), InvalidWork> {
         let work = &work.0;
         let is_candidate = |sent: &&SentWork| {
             sent.job.number >= oldest_known && sent.job.template.work_hash.0 == work.work_hash
@@ -114,7 +115,7 @@ impl SentWorks {
             false => InvalidWork::WrongExtraNonce,
         })?;
         check_timestamp(&sent.job, work.timestamp_ms)?;
-        Ok((sent.job.clone(), sent.difficulty))
+        Ok((sent.job.clone(), sent.terms))
     }
 }
 

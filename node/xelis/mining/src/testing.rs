@@ -5,7 +5,9 @@ use std::sync::Arc;
 use raftpool_chain::{Address, BlockHeader, DaemonSet, Hash, Network, Template};
 use raftpool_ledger::testing::MemoryCluster;
 use raftpool_pow::{Algorithm, Difficulty};
-use raftpool_stratum::{Availability, NodeIdentity, StratumConfig, StratumDeps, StratumServer};
+use raftpool_stratum::{
+    Availability, JobTerms, NodeIdentity, StratumConfig, StratumDeps, StratumServer,
+};
 use raftpool_testkit::TestClock;
 use tokio::sync::watch;
 
@@ -64,4 +66,8 @@ pub(crate) fn template(height: u64, timestamp_ms: u64, transactions: u8) -> Arc<
 
 pub(crate) fn job(jobs: &JobBoard) -> Arc<Job> {
     jobs.publish(template(1, 1, 0), 1)
+}
+
+pub(crate) fn terms(difficulty: u64) -> JobTerms {
+    JobTerms { difficulty, ..JobTerms::default() }
 }

@@ -34,13 +34,13 @@ impl WorkTracker {
     /// Returns the work for a job, with a unique extra nonce, and its share difficulty. Returns
     /// `None` until the miner is authorized.
     pub(crate) fn issue(&mut self, job: &Arc<Job>, context: &Context) -> Option<(Work, u64)> {
-        let difficulty = context.difficulty_for(&self.client, job)?;
+        let terms = context.terms_for(&self.client, job)?;
         let number = context.unique_number();
         let extra_nonce = context.coin().extra_nonces.numbered(number);
         let work = job.work(0, extra_nonce);
         let oldest_known = context.coin().jobs.oldest_number();
-        self.sent.record(number, job, difficulty, oldest_known);
-        Some((work, difficulty))
+        self.sent.record(number, job, terms, oldest_known);
+        Some((work, terms.difficulty))
     }
 
     /// Queues a share for verification. The result is delivered on the client's channel.
@@ -63,7 +63,7 @@ impl WorkTracker {
             &context.coin().extra_nonces,
             context.coin().jobs.oldest_number(),
         );
-        let (job, difficulty) = match found {
+        let (job, terms) = match found {
             Ok(found) => found,
             Err(InvalidWork::JobNotFound) => return Err(context.reject_unknown_job(&self.client)),
             Err(InvalidWork::Expired(height)) => {
@@ -79,11 +79,11 @@ impl WorkTracker {
             Err(error) => return reject(RejectReason::Malformed, &error.to_string()),
         };
         if let Some(hash) = submission.claimed_hash
-            && !may_meet(hash, difficulty)
+            && !may_meet(hash, terms.difficulty)
         {
-            return Err(context.reject_low_difficulty(&self.client, difficulty));
+            return Err(context.reject_low_difficulty(&self.client, terms.difficulty));
         }
-        let submitted = SubmittedShare { id: RequestId::null(), job, work, difficulty };
+        let submitted = SubmittedShare { id: RequestId::null(), job, work, terms };
         context.submit(&self.client, submitted)
     }
 }

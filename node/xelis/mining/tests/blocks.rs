@@ -132,7 +132,7 @@ async fn job_is_never_earlier_than_parents_in_any_protocol() {
     pool.daemon.tips_ms.store(parents_ms, Ordering::Relaxed);
     pool.new_template(template(100));
     let client = pool.miner(MINER, "x").await;
-    assert_eq!(client.job.clone().unwrap().timestamp_ms, parents_ms);
+    assert!((parents_ms..parents_ms + 256).contains(&client.job.clone().unwrap().timestamp_ms));
     let client = pool.getwork_miner(MINER, "w").await;
     assert_eq!(client.job.unwrap().work.timestamp_ms, parents_ms);
 

@@ -38,11 +38,13 @@ async fn login_messages_have_expected_order_and_format() {
     assert!(
         job.len() == 16 && job.bytes().all(|b| b.is_ascii_digit() || (b'a'..=b'f').contains(&b))
     );
+    let timestamp_ms = u64::from_str_radix(notify.split('"').nth(11).unwrap(), 16).unwrap();
+    assert!(timestamp_ms - template.header.timestamp_ms < 256);
     assert_eq!(
         notify,
         format!(
             "{{\"id\":null,\"method\":\"mining.notify\",\"params\":[\"{job}\",\"{:016x}\",\"{}\",\"xel/v3\",true]}}",
-            template.header.timestamp_ms, template.work_hash
+            timestamp_ms, template.work_hash
         )
     );
 }
@@ -142,12 +144,12 @@ async fn password_selects_scheme_and_unavailable_ones_are_rejected() {
 
 #[tokio::test]
 async fn ledger_rejection_of_share_includes_reason() {
-    let pool = Pool::start().await;
-    let mut client = pool.miner(MINER, "scheme=solo").await;
-    pool.cluster.change_settings(|settings| settings.solo_offered = false);
-    assert_rejected(&client.share(1).await, 20, "solo");
-    pool.cluster.change_settings(|settings| settings.solo_offered = true);
-    assert!(is_accepted(&client.share(1).await), "never credited, so it may be resubmitted");
+    let pool = Pool::with_invalid_reward().await;
+    let mut client = pool.miner(MINER, "x").await;
+    // The share was never credited, so its resubmission is not a duplicate.
+    for _ in 0..2 {
+        assert_rejected(&client.share(1).await, 20, "expected_reward_atomic");
+    }
 }
 
 #[tokio::test]

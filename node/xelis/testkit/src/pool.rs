@@ -284,10 +284,26 @@ impl Pool {
         pool
     }
 
+    /// Starts a pool whose shares pass verification, but are rejected by the ledger.
+    pub async fn with_invalid_reward() -> Self {
+        let pool = Self::without_template(config(), GatedCluster::new(), 1).await;
+        pool.new_template(Template { miner_reward_atomic: u64::MAX, ..template(100) });
+        pool
+    }
+
     pub async fn without_template(
         config: StratumConfig,
         cluster: Arc<GatedCluster>,
         epoch: u64,
+    ) -> Self {
+        Self::as_node(config, cluster, NodeIdentity { node_id: 1, epoch }).await
+    }
+
+    /// Starts one of several nodes, without a template.
+    pub async fn as_node(
+        config: StratumConfig,
+        cluster: Arc<GatedCluster>,
+        identity: NodeIdentity,
     ) -> Self {
         let daemon = Arc::new(BlockSink::default());
         let templates = watch::Sender::new(None);
@@ -298,7 +314,7 @@ impl Pool {
             cluster: cluster.handle(),
             clock: clock.clone(),
             registry: registry.clone(),
-            identity: NodeIdentity { node_id: 1, epoch },
+            identity,
             availability: availability.clone(),
         };
         let xelis = XelisDeps {

@@ -175,6 +175,7 @@ fn share(miner: &str, worker: &str, difficulty: u64) -> Share {
         received_at_ms: NOW_MS,
         expected_reward_atomic: 0,
         listener_scheme: 0,
+        rates: None,
         referral_code: String::new(),
     }
 }

@@ -14,7 +14,7 @@ use super::*;
 use crate::server::disconnect::DisconnectReason;
 use crate::testing::{self, TestCoin, TestJob, WITHDRAWN};
 use crate::{
-    Duplex, IncomingConnection, LineSession, Next, Protocol, RequestId, ShareResponse,
+    Duplex, IncomingConnection, JobTerms, LineSession, Next, Protocol, RequestId, ShareResponse,
     StratumConfig, StratumServer, Stream, SubmittedShare,
 };
 
@@ -29,8 +29,8 @@ const PANICS: u64 = 13;
 /// Reads `login USER PASSWORD` and `share JOB`, and writes `job NUMBER`, `ok` and `error MESSAGE`.
 struct Session {
     client: Arc<Client>,
-    /// The jobs sent and their difficulties.
-    sent: Vec<(u64, u64)>,
+    /// The jobs sent and their terms.
+    sent: Vec<(u64, JobTerms)>,
 }
 
 impl LineSession<TestCoin> for Session {
@@ -46,9 +46,9 @@ impl LineSession<TestCoin> for Session {
             return Next::Continue;
         }
         let number = argument.parse().unwrap();
-        let (_, difficulty) = *self.sent.iter().find(|sent| sent.0 == number).unwrap();
+        let (_, terms) = *self.sent.iter().find(|sent| sent.0 == number).unwrap();
         let (job, work) = (Arc::new(TestJob(number)), GOOD + context.unique_number());
-        let share = SubmittedShare { id: RequestId::null(), job, work, difficulty };
+        let share = SubmittedShare { id: RequestId::null(), job, work, terms };
         context.submit(client, share).unwrap();
         Next::Continue
     }
@@ -57,9 +57,9 @@ impl LineSession<TestCoin> for Session {
         out.extend_from_slice(b"ok\n");
     }
     fn job(&mut self, job: &Arc<TestJob>, context: &Context<TestCoin>, out: &mut BytesMut) {
-        let difficulty = context.difficulty_for(&self.client, job).unwrap();
-        assert!(difficulty != PANICS || self.sent.is_empty(), "made to panic by the test");
-        self.sent.push((job.0, difficulty));
+        let terms = context.terms_for(&self.client, job).unwrap();
+        assert!(terms.difficulty != PANICS || self.sent.is_empty(), "made to panic by the test");
+        self.sent.push((job.0, terms));
         out.extend_from_slice(format!("job {}\n", job.0).as_bytes());
     }
     fn jobs_withdrawn(&mut self, _: &Context<TestCoin>, out: &mut BytesMut) -> Next {

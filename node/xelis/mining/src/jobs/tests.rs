@@ -152,30 +152,3 @@ async fn feed_is_stalled_only_while_no_template_arrives() {
     stop.cancel();
     task.await.unwrap();
 }
-
-#[test]
-fn job_keeps_difficulty_it_was_sent_with() {
-    let mut sent = SentJobs::default();
-    assert_eq!(sent.difficulty_of(5), None);
-    assert!(sent.sent(5, 100, 1));
-    assert!(!sent.sent(6, 100, 1));
-    assert!(sent.sent(9, 400, 1), "jobs 7 and 8 were skipped by a slow reader");
-    assert_eq!(sent.difficulty_of(4), None, "sent before this connection had a job");
-    assert_eq!(sent.difficulty_of(5), Some(100));
-    assert_eq!(sent.difficulty_of(8), Some(100));
-    assert_eq!(sent.difficulty_of(9), Some(400));
-    assert_eq!(sent.difficulty_of(10), None, "not sent yet");
-}
-
-#[test]
-fn difficulty_changes_before_oldest_job_are_dropped() {
-    let mut sent = SentJobs::default();
-    for job in 1..=1_000 {
-        sent.sent(job, job, job.saturating_sub(10));
-    }
-    assert!(sent.changes.len() <= 12, "{}", sent.changes.len());
-    assert_eq!(sent.difficulty_of(990), Some(990));
-    assert!(sent.was_sent(1) && sent.was_sent(1_000));
-    assert!(!sent.was_sent(0) && !sent.was_sent(1_001));
-    assert!(!SentJobs::default().was_sent(0));
-}

@@ -6,6 +6,7 @@ use raftpool_chain::MinerWork;
 use super::*;
 use crate::jobs::JobBoard;
 use crate::testing::template;
+use crate::testing::terms;
 
 const KEY: [u8; 32] = [5; 32];
 const TEMPLATE_MS: u64 = 1_000_000;
@@ -48,7 +49,7 @@ impl Fixture {
         let template = template(height, template_ms, 0);
         let job = self.board.publish(template, timestamp_ms);
         let number = self.next_number();
-        self.sent.record(number, &job, difficulty, self.board.oldest_number());
+        self.sent.record(number, &job, terms(difficulty), self.board.oldest_number());
         job.work(0, self.nonces.numbered(number)).0
     }
 
@@ -60,7 +61,7 @@ impl Fixture {
 
     fn difficulty_of(&self, work: &MinerWork) -> Result<u64, InvalidWork> {
         let oldest = self.board.oldest_number();
-        self.sent.find(&Work(*work), &self.nonces, oldest).map(|(_, difficulty)| difficulty)
+        self.sent.find(&Work(*work), &self.nonces, oldest).map(|(_, terms)| terms.difficulty)
     }
 }
 
@@ -179,7 +180,7 @@ async fn jobs_are_evicted_by_age_and_count() {
     for _ in 0..2 * SENT_MAX {
         let job = fixture.board.newest().unwrap();
         let number = fixture.next_number();
-        fixture.sent.record(number, &job, 100, 0);
+        fixture.sent.record(number, &job, terms(100), 0);
     }
     assert_eq!(fixture.sent.known.len(), SENT_MAX);
     assert_eq!(fixture.difficulty_of(&old), Err(InvalidWork::Expired(10)));

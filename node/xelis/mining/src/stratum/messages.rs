@@ -231,5 +231,15 @@ pub(crate) fn write_notify(
     out.put_slice(line.as_bytes());
 }
 
+/// Copies a notification from [`write_notify`], with another timestamp.
+pub(crate) fn copy_notify(out: &mut BytesMut, notification: &[u8], timestamp_ms: u64) {
+    const START: usize =
+        r#"{"id":null,"method":"mining.notify","params":["0000000000000000",""#.len();
+    let timestamp = timestamp_ms.to_be_bytes();
+    out.put_slice(&notification[..START]);
+    raftpool_stratum::put_hex(out, &timestamp);
+    out.put_slice(&notification[START + 2 * timestamp.len()..]);
+}
+
 #[cfg(test)]
 mod tests;

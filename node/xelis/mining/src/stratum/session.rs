@@ -12,10 +12,11 @@ use raftpool_stratum::{
 };
 
 use crate::coin::{Context, Xelis};
-use crate::jobs::{Job, JobLookupError, SentJobs};
+use crate::jobs::{Job, JobLookupError};
 use crate::listeners::loses_lines;
 use crate::spelling::Spelling;
 use crate::stratum::messages::{self, Call, Level, Request};
+use crate::stratum::sent_jobs::SentJobs;
 use crate::xatum;
 
 /// Number of rejected authorize requests after which an unauthorized connection is closed.
@@ -96,14 +97,17 @@ impl LineSession<Xelis> for Session {
 
     /// Writes a job, preceded by its difficulty if that has changed or the miner may have lost it.
     fn job(&mut self, job: &Arc<Job>, context: &Context, out: &mut BytesMut) {
-        let Some(difficulty) = context.difficulty_for(&self.client, job) else {
+        let Some(terms) = context.terms_for(&self.client, job) else {
             return;
         };
-        let oldest_known = context.coin().jobs.oldest_number();
-        if self.sent.sent(job.number, difficulty, oldest_known) || self.resends_difficulty {
-            messages::write_set_difficulty(out, difficulty);
+        let last_difficulty = self.sent.newest().map(|sent| sent.terms.difficulty);
+        if last_difficulty != Some(terms.difficulty) || self.resends_difficulty {
+            messages::write_set_difficulty(out, terms.difficulty);
         }
-        out.extend_from_slice(job.frame(self.spelling));
+        let coin = context.coin();
+        let secret = || coin.extra_nonces.secret_byte(self.client.id(), job.number);
+        let sent = self.sent.record(job.number, terms, coin.jobs.oldest_number(), secret);
+        messages::copy_notify(out, job.frame(self.spelling), sent.timestamp_ms(job));
         self.has_job = true;
     }
 
@@ -304,18 +308,15 @@ impl Session {
             }
         }
         let found = context.coin().jobs.find_sent(submission.job, &self.sent);
-        let (job, difficulty) = found.map_err(|error| match error {
+        let (job, sent) = found.map_err(|error| match error {
             JobLookupError::Unknown => context.reject_unknown_job(&self.client),
             JobLookupError::TooOld { heights_late_min } => {
                 context.reject_expired_job(&self.client, heights_late_min)
             }
         })?;
-        let submitted = SubmittedShare {
-            id: id.clone(),
-            work: job.work(submission.nonce, self.extra_nonce),
-            job,
-            difficulty,
-        };
+        let mut work = job.work(submission.nonce, self.extra_nonce);
+        work.0.timestamp_ms = sent.timestamp_ms(&job);
+        let submitted = SubmittedShare { id: id.clone(), job, work, terms: sent.terms };
         context.submit(&self.client, submitted)
     }
 }
