@@ -84,6 +84,12 @@ pub trait Mining: Payees {
     /// must return false if the chain could not pay for it.
     fn is_block(&self, job: &Self::Job, hash: &[u8; 32]) -> bool;
 
+    /// Returns whether the miner has sent a hash that satisfies [`Mining::is_block`]. Such work is
+    /// verified first, and [`Mining::hash`] must reject it as invalid if the claim is false.
+    fn claims_block(&self, _job: &Self::Job, _work: &Self::Work) -> bool {
+        false
+    }
+
     /// Builds the block for work that satisfies [`Mining::is_block`].
     fn block(&self, job: &Self::Job, work: &Self::Work, count: CountSubmission) -> FoundBlock;
 }

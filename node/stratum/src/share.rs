@@ -6,6 +6,7 @@
 //! destructor.
 
 pub(crate) mod blocks;
+pub(crate) mod claims;
 pub(crate) mod credit;
 mod fair_queue;
 pub(crate) mod proposer;
@@ -27,7 +28,6 @@ use crate::client::Client;
 use crate::dialect::json::RequestId;
 use crate::dialect::rejection::RequestRejection;
 use fair_queue::Lane;
-use raftpool_net::limit::source_of;
 use responder::Responder;
 use submit::{SeenShares, ShareKey};
 
@@ -59,12 +59,7 @@ pub(crate) struct Share {
 impl Share {
     /// Returns the share's lane in the verification queue.
     fn lane(&self) -> Lane {
-        Lane {
-            connection: self.client.id,
-            source: source_of(self.client.info.remote.ip()),
-            is_trusted: self.client.is_trusted(),
-            is_proven: self.client.is_proven(),
-        }
+        Lane::of(&self.client)
     }
 
     /// Returns the ledger command for the share. It is `None` only without an account, which cannot

@@ -21,6 +21,7 @@ use crate::metrics::Metrics;
 use crate::server::connected_workers::ConnectedWorkers;
 use crate::server::connection::Timeouts;
 use crate::server::rejection_limiter::RejectionLimiter;
+use crate::share::claims::BlockClaims;
 use crate::share::reports::Reports;
 use crate::share::responder::Responder;
 
@@ -49,6 +50,7 @@ pub(crate) struct Shared {
     pub(crate) new_workers: Arc<NewWorkers>,
 
     pub(crate) shortest_interval: ShortestInterval,
+    pub(crate) block_claims: Arc<BlockClaims>,
     pub(crate) responder: Arc<Responder>,
     pub(crate) reports: Arc<Reports>,
 

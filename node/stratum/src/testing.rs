@@ -116,5 +116,5 @@ pub(crate) fn task(
         received_at_ms: 1,
         waiting_since: Instant::now(),
     };
-    Task { share, job, work: nonce }
+    Task { share, job, work: nonce, claim: None }
 }

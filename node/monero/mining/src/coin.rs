@@ -160,6 +160,10 @@ impl Mining for Monero {
         job.template.difficulty.is_met_by(hash) && self.board().can_be_paid(job)
     }
 
+    fn claims_block(&self, job: &Job, work: &Work) -> bool {
+        work.result.is_some_and(|hash| self.is_block(job, &hash))
+    }
+
     fn block(&self, job: &Job, work: &Work, count: CountSubmission) -> FoundBlock {
         let submission = Submission {
             block: job.template.block(&work.extra_nonce, work.nonce),

@@ -2,10 +2,12 @@
 
 use raftpool_ledger::cluster;
 use raftpool_ledger::view::LedgerView;
+use raftpool_stratum::StratumConfig;
 use raftpool_testkit::eventually;
+use serde_json::json;
 
 use crate::fakes::BASE_REWARD;
-use crate::harness::{Pool, assert_rejected};
+use crate::harness::{MINER, Pool, assert_error, assert_rejected};
 
 const SUBMISSIONS: &str = "raftpool_stratum_block_submissions_total";
 
@@ -85,4 +87,50 @@ async fn block_retries_stop_when_tip_changes() {
     pool.grow(|_| {}).await;
     eventually("the block is rejected", || count("refused") == 1).await;
     assert_eq!(count("accepted"), 0);
+}
+
+#[tokio::test]
+async fn block_overtakes_a_full_queue_unless_its_miner_has_lied() {
+    // With each of these limits, one share is being hashed, three wait, and the fifth is rejected.
+    let limits: [fn(&mut StratumConfig); 3] = [
+        |config| config.shares_in_flight_per_connection = 4,
+        |config| config.unverified_shares_per_ip_max = 3,
+        |config| config.verification_queue_max = 3,
+    ];
+    for (limit, has_lied) in limits.into_iter().flat_map(|limit| [(limit, false), (limit, true)]) {
+        let pool = Pool::start_with(|config, _| {
+            config.verifier_threads = 1;
+            limit(config);
+        })
+        .await;
+        let mut socket = pool.socket().await;
+        let login = socket.call("login", json!({"login": format!("{MINER}.rig+1")})).await;
+        let share = |nonce: u8, result: Option<String>| {
+            let job_id = &login["result"]["job"]["job_id"];
+            let params =
+                json!({"job_id": job_id, "nonce": hex::encode([nonce; 4]), "result": result});
+            json!({"id": nonce, "method": "submit", "params": params}).to_string()
+        };
+        let claim = |nonce| share(nonce, Some(hex::encode([0; 32])));
+        if has_lied {
+            assert_error(&socket.request(&claim(8)).await, "wrong result");
+        }
+        pool.hasher.0.lock().recorded.insert(vec![9; 4], [0; 32]);
+        pool.hasher.0.lock().is_paused = true;
+        socket.send(&share(1, None)).await;
+        eventually("the hasher is busy", || pool.hasher.0.lock().nonces.contains(&vec![1; 4]))
+            .await;
+        for line in [share(2, None), share(3, None), share(4, None), claim(9)] {
+            socket.send(&line).await;
+        }
+        let rejected = socket.request(&share(5, None)).await;
+        pool.hasher.resume();
+        assert_error(&rejected, "not checked");
+        assert_eq!(rejected["id"], if has_lied { 9 } else { 5 });
+        if !has_lied {
+            eventually("the block is submitted", || pool.metric(SUBMISSIONS, "accepted") == 1)
+                .await;
+            assert_eq!(pool.hasher.0.lock().nonces[1], [9; 4]);
+        }
+    }
 }

@@ -4,7 +4,7 @@ use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
 
 use monero::consensus::{deserialize, serialize};
-use parking_lot::Mutex;
+use parking_lot::{Condvar, Mutex};
 use raftpool_monero_chain::transport::{BoxFuture, Bytes};
 use raftpool_monero_chain::{Transport, TransportError};
 use raftpool_monero_mining::Hasher;
@@ -169,11 +169,22 @@ pub struct HasherState {
     pub failures: VecDeque<HashError>,
     /// The hashes of recorded shares, by nonce.
     pub recorded: HashMap<Vec<u8>, Hash>,
+    /// Makes each call wait for [`FakeHasher::resume`].
+    pub is_paused: bool,
+    /// The nonces of all calls, in order.
+    pub nonces: Vec<Vec<u8>>,
 }
 
 /// Hashes with BLAKE3 and tracks seeds like the real hasher.
 #[derive(Default)]
-pub struct FakeHasher(pub Mutex<HasherState>);
+pub struct FakeHasher(pub Mutex<HasherState>, Condvar);
+
+impl FakeHasher {
+    pub fn resume(&self) {
+        self.0.lock().is_paused = false;
+        self.1.notify_all();
+    }
+}
 
 impl Hasher for FakeHasher {
     fn set_seed(&self, seed: Seed) {
@@ -197,6 +208,8 @@ impl Hasher for FakeHasher {
             return Err(HashError::NotReady);
         }
         let mut state = self.0.lock();
+        state.nonces.push(blob[39..43].to_vec());
+        self.1.wait_while(&mut state, |state| state.is_paused);
         if let Some(failure) = state.failures.pop_front() {
             return Err(failure);
         }

@@ -202,9 +202,12 @@ impl Pool {
 pub struct Socket(BufReader<TcpStream>);
 
 impl Socket {
+    pub async fn send(&mut self, line: &str) {
+        self.0.write_all(format!("{line}\n").as_bytes()).await.unwrap();
+    }
+
     pub async fn request(&mut self, line: &str) -> Value {
-        let line = format!("{line}\n");
-        self.0.write_all(line.as_bytes()).await.unwrap();
+        self.send(line).await;
         self.read().await
     }
 

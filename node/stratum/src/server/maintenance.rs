@@ -27,6 +27,7 @@ pub(super) async fn prune_idle(shared: Arc<Shared>, drain: CancellationToken) {
                 shared.limits.prune_idle();
                 shared.guard.prune_idle();
                 shared.bans.prune();
+                shared.block_claims.prune();
                 shared.new_workers.prune(shared.clock.now_ms());
             }
         }

@@ -217,6 +217,7 @@ fn build<C: Coin>(
         bans,
         new_workers,
         shortest_interval: ShortestInterval::default(),
+        block_claims: Arc::default(),
         responder,
         reports,
         timeouts: Timeouts::of(config),

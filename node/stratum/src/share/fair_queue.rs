@@ -7,15 +7,20 @@
 //! new miner is served even while the pool is busy.
 //!
 //! A flood therefore delays another miner's single share by a few shares, not by the length of the
-//! flood. This includes block candidates, which cannot be recognized before they are hashed.
+//! flood. Shares that [claim a block](super::claims) go first, but leave every fourth turn to the rest.
 
 use std::collections::{HashMap, VecDeque};
 use std::net::IpAddr;
 
+use raftpool_net::limit::source_of;
+
 use crate::abuse::decrement;
+use crate::client::Client;
 
 /// Maximum number of consecutive turns for trusted miners while others wait.
 const TRUSTED_IN_A_ROW: u32 = 3;
+/// Maximum number of consecutive turns for claimed blocks while other shares wait.
+const URGENT_IN_A_ROW: u32 = 3;
 
 /// Identifies the sender of an item.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -29,9 +34,31 @@ pub(crate) struct Lane {
     pub(crate) is_proven: bool,
 }
 
+impl Lane {
+    pub(crate) fn of(client: &Client) -> Self {
+        Self {
+            connection: client.id,
+            source: source_of(client.info.remote.ip()),
+            is_trusted: client.is_trusted(),
+            is_proven: client.is_proven(),
+        }
+    }
+
+    /// Anyone can use a known name, so only work earns a connection its own group.
+    pub(super) fn group(self) -> Group {
+        if self.is_trusted && self.is_proven {
+            Group::Connection(self.connection)
+        } else {
+            Group::Source(self.source)
+        }
+    }
+}
+
 /// A queue that serves its lanes round-robin.
 #[derive(Debug)]
 pub(crate) struct FairQueue<T> {
+    urgent: VecDeque<T>,
+    urgent_in_a_row: u32,
     trusted: Tier<T>,
     untrusted: Tier<T>,
     by_source: HashMap<IpAddr, usize>,
@@ -56,6 +83,8 @@ pub(crate) enum PushResult<T> {
 impl<T> FairQueue<T> {
     pub(crate) fn new(items_max: usize, per_source_max: usize) -> Self {
         Self {
+            urgent: VecDeque::new(),
+            urgent_in_a_row: 0,
             trusted: Tier::new(),
             untrusted: Tier::new(),
             by_source: HashMap::new(),
@@ -65,6 +94,7 @@ impl<T> FairQueue<T> {
         }
     }
 
+    /// Returns the number of items that count toward the limits.
     pub(crate) fn len(&self) -> usize {
         self.trusted.items + self.untrusted.items
     }
@@ -88,8 +118,25 @@ impl<T> FairQueue<T> {
         displaced.map_or(PushResult::Queued, PushResult::Displaced)
     }
 
-    /// Removes the oldest item of the next lane in turn.
+    /// Queues an item ahead of the lanes. The caller must limit the number of such items.
+    pub(crate) fn push_urgent(&mut self, lane: Lane, item: T) {
+        if lane.is_proven {
+            self.urgent.push_front(item);
+        } else {
+            self.urgent.push_back(item);
+        }
+    }
+
+    /// Removes an urgent item, or the oldest item of the next lane in turn.
     pub(crate) fn pop(&mut self) -> Option<T> {
+        if self.len() == 0 {
+            return self.urgent.pop_front();
+        }
+        if self.urgent_in_a_row < URGENT_IN_A_ROW && !self.urgent.is_empty() {
+            self.urgent_in_a_row += 1;
+            return self.urgent.pop_front();
+        }
+        self.urgent_in_a_row = 0;
         let is_untrusted_turn = self.in_a_row >= TRUSTED_IN_A_ROW;
         let queued = match is_untrusted_turn || self.trusted.items == 0 {
             true => self.untrusted.pop().map(|queued| (queued, 0)),
@@ -103,12 +150,8 @@ impl<T> FairQueue<T> {
     }
 
     fn tier_and_group(&mut self, lane: Lane) -> (&mut Tier<T>, Group) {
-        match lane.is_trusted {
-            // Anyone can use a known name, so only work earns a connection its own turn.
-            true if lane.is_proven => (&mut self.trusted, Group::Connection(lane.connection)),
-            true => (&mut self.trusted, Group::Source(lane.source)),
-            false => (&mut self.untrusted, Group::Source(lane.source)),
-        }
+        let tier = if lane.is_trusted { &mut self.trusted } else { &mut self.untrusted };
+        (tier, lane.group())
     }
 
     /// Evicts an item to make room for one from `lane`, if fairness allows it.
@@ -137,7 +180,7 @@ struct Queued<T> {
 
 /// The unit of round-robin scheduling within a tier.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-enum Group {
+pub(super) enum Group {
     Connection(u64),
     Source(IpAddr),
 }
@@ -405,5 +448,16 @@ mod tests {
         let displaced = PushResult::Displaced((3, 1));
         assert_eq!(queue.push(trusted(5), (5, 0)), displaced, "who has most");
         assert_eq!(drain(&mut queue), [(3, 0), (5, 0)]);
+    }
+
+    #[test]
+    fn urgent_items_go_first_but_cannot_starve_the_lanes() {
+        let source = [127, 0, 0, 1].into();
+        let new = Lane { connection: 1, source, is_trusted: true, is_proven: false };
+        let mut queue = FairQueue::new(1, 1);
+        assert_eq!(queue.push(new, 's'), PushResult::Queued);
+        "abcd".chars().for_each(|item| queue.push_urgent(new, item));
+        queue.push_urgent(Lane { is_proven: true, ..new }, 'P');
+        assert_eq!(std::iter::from_fn(|| queue.pop()).collect::<String>(), "Pabscd");
     }
 }

@@ -21,6 +21,7 @@ use raftpool_ledger::view::reject_reason_name;
 use tokio::time::Instant;
 
 use super::Share;
+use super::fair_queue::Lane;
 use super::responder::{DUPLICATE, Responder, low_difficulty_message};
 use super::verify::Task;
 use crate::client::Client;
@@ -63,6 +64,11 @@ impl<C: Coin> Context<C> {
         let SubmittedShare { id, job, work, terms } = submitted;
         let JobTerms { difficulty, payment } = terms;
         let key = ShareKey::new(job.number(), C::fingerprint(&work));
+        let claim = if self.coin.claims_block(&job, &work) {
+            self.shared.block_claims.admit(Lane::of(client))
+        } else {
+            None
+        };
         {
             let mut seen_shares = client.seen_shares.lock();
             seen_shares.forget_jobs_before(self.coin.oldest_job_number());
@@ -84,7 +90,9 @@ impl<C: Coin> Context<C> {
                     result.resubmission_error(difficulty, heights_late, responder);
                 return reject(reason, message);
             }
-            if !has_room || client.shares_in_flight() >= self.shared.shares_in_flight_max {
+            let is_full =
+                !has_room || client.shares_in_flight() >= self.shared.shares_in_flight_max;
+            if is_full && claim.is_none() {
                 client.note_unverified(difficulty);
                 let rejected = &self.shared.metrics.abuse.verification_rejected;
                 rejected.of("connection").inc();
@@ -106,7 +114,7 @@ impl<C: Coin> Context<C> {
             received_at_ms: self.shared.clock.now_ms(),
             waiting_since: Instant::now(),
         };
-        self.verify(Task { share, job, work });
+        self.verify(Task { share, job, work, claim });
         Ok(())
     }
 
@@ -116,6 +124,7 @@ impl<C: Coin> Context<C> {
                 self.validator.verify(&mut self.coin.new_hasher(), task);
             }
             None => self.validator.credit_if_fresh(task.share, &task.job),
+            Some(verifier) if task.claim.is_some() => verifier.push_urgent(task.share.lane(), task),
             Some(verifier) => {
                 if let Some((task, crowded)) = verifier.push(task.share.lane(), task) {
                     self.validator.reject_queue_full(task.share, crowded);

@@ -18,6 +18,7 @@ use tokio::time::Instant;
 
 use super::Share;
 use super::blocks::FoundBlocks;
+use super::claims::BlockClaim;
 use super::fair_queue::{FairQueue, Lane, PushResult};
 use super::responder::{DUPLICATE, Responder, low_difficulty_message};
 use crate::error::StratumError;
@@ -36,6 +37,8 @@ pub(crate) struct Task<C: Mining> {
     pub(crate) share: Share,
     pub(crate) job: Arc<C::Job>,
     pub(crate) work: C::Work,
+    /// Set if the share has priority as a claimed block.
+    pub(crate) claim: Option<BlockClaim>,
 }
 
 /// Limits of the verification queue.
@@ -128,6 +131,12 @@ impl<T> Verifier<T> {
         }
     }
 
+    /// Queues a task ahead of the others, and outside their limits.
+    pub(crate) fn push_urgent(&self, lane: Lane, task: T) {
+        self.shared.state.lock().queue.push_urgent(lane, (task, std::time::Instant::now()));
+        self.shared.wake.notify_one();
+    }
+
     /// Signals the threads to exit once the queue is empty.
     pub(crate) fn stop(&self) {
         self.shared.state.lock().is_stopping = true;
@@ -207,6 +216,9 @@ impl<C: Mining> Validator<C> {
         match hashed {
             Ok(hash) => self.validate(task, &hash),
             Err(HashError::Invalid(message)) => {
+                if let Some(claim) = task.claim {
+                    claim.refute();
+                }
                 self.reject_permanently(task.share, RejectReason::Malformed, message);
             }
             Err(HashError::Unavailable(message)) => {
@@ -219,7 +231,7 @@ impl<C: Mining> Validator<C> {
     /// Checks first for a block, regardless of other problems, then the difficulty, then the age.
     /// Garbage for an old job is as expensive to verify as any other, so it must not pass as merely
     /// stale.
-    fn validate(&self, Task { share, job, work }: Task<C>, hash: &[u8; 32]) {
+    fn validate(&self, Task { share, job, work, .. }: Task<C>, hash: &[u8; 32]) {
         if self.coin.is_block(&job, hash) {
             if let Some(share) = self.remember(share) {
                 let submissions = self.responder.metrics.block_submissions.clone();
