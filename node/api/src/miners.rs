@@ -8,5 +8,6 @@ pub(crate) mod public;
 pub(crate) mod readers;
 pub mod rejection_types;
 pub mod reward_types;
+pub(crate) mod scheme;
 pub(crate) mod stats;
 pub mod types;

@@ -17,6 +17,7 @@ use super::types::{
     UnsignedPayee,
 };
 use crate::dto::number::ratio;
+use crate::miners::scheme::SchemesInEffect;
 
 type Result<T> = std::result::Result<T, StateError>;
 
@@ -131,7 +132,7 @@ impl<'v, 's> IncentivesReader<'v, 's> {
             applicable.map_or(0, |(rules, metrics)| rebate_bps(rules, address, metrics));
         Ok(FeeToday {
             rebate_bps,
-            fee: self.scheme_fee(self.view.miner_settings(address)?.scheme, rebate_bps),
+            fee: self.scheme_fee(SchemesInEffect::read(self.view, address)?.main, rebate_bps),
             open_fees_atomic: self.view.open_fees_atomic(address)?.into(),
         })
     }

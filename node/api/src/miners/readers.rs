@@ -1,10 +1,12 @@
 //! Reads miner details and rankings.
 
 use raftpool_ledger::StateError;
+use raftpool_ledger::command::Scheme;
 use raftpool_ledger::series::Step;
 use raftpool_ledger::settings::fee_bps;
 use raftpool_ledger::view::{self, LedgerView};
 
+use super::scheme::SchemesInEffect;
 use super::stats::MinerStats;
 use super::types::{Miner, MinerDetail, TopMiner, TopMiners, WorkerSums};
 use crate::blocks::types::amount_of;
@@ -46,6 +48,7 @@ impl MinerDetail {
         // The ledger limits the workers per miner, so this read is bounded.
         let workers = view.workers(address, None, usize::MAX)?;
         let states = WorkerCounts::read(view, address, &workers, time_ms, offline)?;
+        let schemes = SchemesInEffect::new(&workers, terms.scheme);
         let workers = WorkerSums::of(&workers, states);
         let spans = view.miner_series(address, last_day(time_ms))?;
         let spans = spans.unwrap_or_default();
@@ -59,10 +62,16 @@ impl MinerDetail {
         let newest = view.blocks(None, 1)?.pop();
         let newest = newest.map(|block| (amount_of(&block), block.network_difficulty));
         let if_block_now = newest.map(|(amount, _)| view.window_part_of(amount, address));
-        let fee = settings.as_ref().map_or(0, |settings| fee_bps(settings, terms.scheme));
-        let estimate = |(amount, difficulty): (u64, u128)| {
-            estimated_day_atomic(hashrate, amount, difficulty, fee).into()
-        };
+        let fees_atomic = view.network_fees()?.map_or(0, |fees| fees.average_fees_atomic);
+        let estimated_day =
+            next_block(template, fees_atomic).or(newest).map(|(amount, difficulty)| {
+                schemes.average(|scheme| {
+                    let fee = settings.as_ref().map_or(0, |settings| fee_bps(settings, scheme));
+                    // PPS is the only scheme that does not pay transaction fees.
+                    let unpaid = if scheme == Scheme::Pps { fees_atomic } else { 0 };
+                    estimated_day_atomic(hashrate, amount.saturating_sub(unpaid), difficulty, fee)
+                })
+            });
         let payout_provider = match view.is_paid_in_fiat(address)? {
             true => view.destination(address)?.map(|(_, it)| it.provider()),
             false => None,
@@ -82,7 +91,9 @@ impl MinerDetail {
             preferences: Preferences::new(&terms),
             on_hold: terms.hold.is_some(),
             if_block_now_atomic: if_block_now.transpose()?.map(Decimal::from),
-            estimated_day_atomic: next_block(view, template)?.or(newest).map(estimate),
+            estimated_day_atomic: estimated_day.map(Decimal::from),
+            scheme: schemes.main.into(),
+            fallback_from: schemes.fallback_from.map(Into::into),
             workers,
             hashrates,
         }))
@@ -91,15 +102,10 @@ impl MinerDetail {
 
 /// Returns the next block's reward, including average fees, and its difficulty. The site's
 /// calculator uses the same values.
-fn next_block(
-    view: &LedgerView<'_>,
-    template: Option<&TemplateInfo>,
-) -> Result<Option<(u64, u128)>, StateError> {
-    let fees_atomic = view.network_fees()?.map_or(0, |fees| fees.average_fees_atomic);
-    Ok(template.and_then(|template| {
-        let amount_atomic = template.miner_reward_atomic?.saturating_add(fees_atomic);
-        Some((amount_atomic, template.network_difficulty.parse().ok()?))
-    }))
+fn next_block(template: Option<&TemplateInfo>, fees_atomic: u64) -> Option<(u64, u128)> {
+    let template = template?;
+    let amount_atomic = template.miner_reward_atomic?.saturating_add(fees_atomic);
+    Some((amount_atomic, template.network_difficulty.parse().ok()?))
 }
 
 /// Returns the expected blocks per day times the block reward after the fee.

@@ -6,7 +6,7 @@ use raftpool_ledger::view;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::dto::enums::{ProviderName, RankingName};
+use crate::dto::enums::{ProviderName, RankingName, SchemeName};
 use crate::dto::keys::RejectCounts;
 use crate::dto::number::{ratio, time_ms};
 use crate::dto::{Decimal, rejects, with_string_keys};
@@ -61,6 +61,10 @@ pub struct MinerDetail {
     pub payout_threshold_atomic: Option<Decimal>,
     /// The miner's preferences and the effective values.
     pub preferences: Preferences,
+    /// The reward scheme in effect for most of the miner's hashrate.
+    pub scheme: SchemeName,
+    /// The scheme that PPLNS replaces for a worker, because the reserve is exhausted; otherwise null.
+    pub fallback_from: Option<SchemeName>,
     /// Whether an operator has put the miner's payouts on hold. The miner continues to earn.
     pub on_hold: bool,
     /// Totals for the miner's workers.
@@ -70,7 +74,7 @@ pub struct MinerDetail {
     /// Estimated reward if a PPLNS block were found now and paid the same as was expected of the
     /// latest block; null before the first block.
     pub if_block_now_atomic: Option<Decimal>,
-    /// Estimated daily earnings, after the fee of the miner's scheme and before any rebate. Based on
+    /// Estimated daily earnings, after the fee of each worker's scheme and before any rebate. Based on
     /// the last hour's hashrate (the last ten minutes' for a miner who started within the hour), and
     /// on the difficulty, next reward and average fees of `/api/v1/network`. A node that lacks these
     /// uses the pool's latest block, and returns null if there is none.

@@ -26,6 +26,7 @@ use crate::http::parameters::shared::ByName;
 use crate::http::parameters::{QueryParams, Rows, query_params};
 use crate::http::problem::{self, Problem};
 use crate::http::reading::At;
+use crate::miners::scheme::SchemesInEffect;
 use crate::owners::destination_types::PaymentDestination;
 use crate::settings::types::scheme;
 
@@ -261,7 +262,8 @@ pub(crate) async fn miner(
         };
         let terms = view.miner_settings(&address)?;
         let destination = PaymentDestination::read(view, accounts.as_ref(), &address, now_ms)?;
-        Ok(Some(MinerTerms::new(source, miner, terms, destination)))
+        let schemes = SchemesInEffect::read(view, &address)?;
+        Ok(Some(MinerTerms::new(source, miner, terms, &schemes, destination)))
     });
     found.await?.or_not_found(|| unknown)
 }

@@ -11,6 +11,7 @@ use super::types::{PayoutSummary, Transfer, transfers_of};
 use crate::admin::types::Source;
 use crate::dto::enums::{LeftOutName, SchemeName};
 use crate::dto::{Decimal, Page, PageBack};
+use crate::miners::scheme::SchemesInEffect;
 use crate::owners::destination_types::PaymentDestination;
 
 /// Request body for `POST /admin/v1/payouts/approve` and `.../reject`.
@@ -93,6 +94,10 @@ pub struct MinerTerms {
     pub debt_atomic: Decimal,
     /// The miner's preferences and the effective values.
     pub preferences: Preferences,
+    /// The reward scheme in effect for most of the miner's hashrate.
+    pub scheme: Option<SchemeName>,
+    /// The scheme that PPLNS replaces for a worker, because the reserve is exhausted; otherwise null.
+    pub fallback_from: Option<SchemeName>,
     /// Author of the preferences; null if none are set.
     pub preferred_by: Option<String>,
     /// Time at which the preferences were set; null if none are set.
@@ -247,6 +252,7 @@ impl MinerTerms {
         source: Source,
         miner: view::Miner,
         terms: view::MinerSettings,
+        schemes: &SchemesInEffect,
         destination: Option<PaymentDestination>,
     ) -> Self {
         let preferences = Preferences::new(&terms);
@@ -258,6 +264,8 @@ impl MinerTerms {
             in_flight_atomic: miner.in_flight_atomic.into(),
             debt_atomic: miner.debt_atomic.into(),
             preferences,
+            scheme: Some(schemes.main.into()),
+            fallback_from: schemes.fallback_from.map(Into::into),
             preferred_by,
             preferred_at_ms,
             hold: terms.hold.map(Hold::from),

@@ -9,7 +9,7 @@ use raftpool_ledger::worker_state::Presence;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::dto::enums::{ProtocolName, WorkerStateName};
+use crate::dto::enums::{ProtocolName, SchemeName, WorkerStateName};
 use crate::dto::keys::RejectCounts;
 use crate::dto::number::time_ms;
 use crate::dto::{Decimal, rejects};
@@ -38,6 +38,10 @@ pub struct Hashrates {
 pub struct Worker {
     /// Worker name, unique within the miner.
     pub name: String,
+    /// Reward scheme of the last accepted share; null if none is recorded.
+    pub scheme: Option<SchemeName>,
+    /// The scheme that PPLNS replaces for that share, because the reserve is exhausted; otherwise null.
+    pub fallback_from: Option<SchemeName>,
     /// Starting difficulty of the worker's next session; null if none has been reported yet.
     pub difficulty: Option<Decimal>,
     /// Total accepted shares.
@@ -200,6 +204,8 @@ impl From<view::Worker> for Worker {
     fn from(worker: view::Worker) -> Self {
         Self {
             difficulty: (worker.difficulty > 0).then(|| worker.difficulty.into()),
+            scheme: worker.scheme.map(Into::into),
+            fallback_from: worker.fallback_from.map(Into::into),
             shares: worker.shares,
             work: worker.work.into(),
             rejects: rejects(&worker.rejects),

@@ -1,6 +1,10 @@
 //! Derived and live data in responses: the network, mining endpoints, hashrates, worker states,
 //! rewards, and rejections of workers that are not in the ledger.
 
+use raftpool_ledger::command::{Account, Scheme, Settings, Share};
+use raftpool_ledger::testing::{
+    change_settings, credit_shares, finalize_version, move_funds, sample_settings, sample_share,
+};
 use serde_json::{Value, json};
 
 use crate::doubles::REJECTED_MINER;
@@ -219,6 +223,40 @@ async fn earnings_estimate_uses_current_difficulty_and_recent_hashrate() -> anyh
         let day = hashrate * 86_400 * 99 * block / (decimal(&network["difficulty"])? * 100);
         assert!(day > 0, "{miner}");
         assert_eq!(decimal(&miner["estimated_day_atomic"])?, day, "{rate}");
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn miner_sees_the_scheme_in_effect_and_an_estimate_with_its_fee() -> anyhow::Result<()> {
+    let pool = TestPool::empty().await?;
+    let settings =
+        Settings { pps_offered: true, pps_fee_bps: 400, pplns_fee_bps: 100, ..sample_settings() };
+    pool.propose(change_settings(settings))?;
+    pool.propose(finalize_version(1))?;
+    let share = Share {
+        scheme: Scheme::Pps.into(),
+        expected_reward_atomic: 1_000,
+        ..sample_share(ALICE, 1 << 30, 1 << 40)
+    };
+    // The reserve is empty for the first share.
+    for (sequence, scheme, fallback_from, percent) in
+        [(1, "pplns", Some("pps"), 99), (2, "pps", None, 96)]
+    {
+        pool.propose(credit_shares(sequence, vec![share.clone()]))?;
+        pool.propose(move_funds(Account::Deposits, Account::Reserve, 1_000_000))?;
+        let miner = pool.json(&format!("/api/v1/miners/{ALICE}")).await?;
+        let workers = pool.json(&format!("/api/v1/miners/{ALICE}/workers")).await?;
+        for shown in [&miner, &workers["items"][0]] {
+            assert_eq!(shown["scheme"], scheme);
+            assert_eq!(shown["fallback_from"], json!(fallback_from));
+        }
+        let network = pool.json("/api/v1/network").await?;
+        let hashrate = u128::from(miner["hashrates"]["ten_minutes"].as_u64().unwrap_or(0));
+        let day = hashrate * 86_400 * percent * decimal(&network["next_reward_atomic"])?
+            / (decimal(&network["difficulty"])? * 100);
+        assert!(day > 0, "{miner}");
+        assert_eq!(decimal(&miner["estimated_day_atomic"])?, day, "{scheme}");
     }
     Ok(())
 }

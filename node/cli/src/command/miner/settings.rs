@@ -109,7 +109,14 @@ fn describe_settings(terms: &MinerTerms, now_ms: u64, coin: &PoolCoin) -> String
             format!("{effective} (pool default; the miner's choice, {own}, is not offered)")
         }
     };
+    let scheme = match terms.scheme.as_ref().filter(|mined| *mined != effective) {
+        Some(mined) => format!("{mined} for its latest shares; the setting is {scheme}"),
+        None => scheme,
+    };
     let _ = writeln!(lines, "scheme    {scheme}");
+    if let Some(chosen) = &terms.fallback_from {
+        let _ = writeln!(lines, "fallback  pplns replaces {chosen} while the reserve is exhausted");
+    }
     if let Some(author) = &terms.preferred_by {
         let when = ago(terms.preferred_at_ms.unwrap_or(now_ms), now_ms);
         let _ = writeln!(lines, "set       by {} {when}", sanitize(author));
@@ -152,7 +159,7 @@ mod tests {
             "hold": {"address": "xel:a", "reason": "r", "author": "eve", "since_ms": 0},
             "destination": {"provider": "paypal", "account": "a@b.example", "awaits_signature": true},
         });
-        let response = serde_json::from_value(response).unwrap();
+        let mut response = serde_json::from_value(response).unwrap();
         assert_eq!(
             describe_settings(&response, 60_000, &PoolCoin::default()),
             "miner     xel:a\n\
@@ -163,5 +170,13 @@ mod tests {
              held      by eve 1 minute ago: r\n\
              gateway   paypal to a@b.example (awaits the wallet's signature)\n"
         );
+        response.scheme = serde_json::from_value(json!("pplns")).unwrap();
+        response.fallback_from = serde_json::from_value(json!("pps")).unwrap();
+        let text = describe_settings(&response, 60_000, &PoolCoin::default());
+        assert!(
+            text.contains("scheme    pplns for its latest shares; the setting is solo"),
+            "{text}"
+        );
+        assert!(text.contains("pplns replaces pps"), "{text}");
     }
 }
