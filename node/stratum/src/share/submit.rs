@@ -21,6 +21,7 @@ use raftpool_ledger::view::reject_reason_name;
 use tokio::time::Instant;
 
 use super::Share;
+use super::fair_queue::Lane;
 use super::responder::{DUPLICATE, Responder, low_difficulty_message};
 use super::verify::Task;
 use crate::client::Client;
@@ -28,6 +29,7 @@ use crate::coin::Coin;
 use crate::context::Context;
 use crate::dialect::json::RequestId;
 use crate::dialect::rejection::RequestRejection;
+use crate::terms::JobTerms;
 
 /// Maximum number of accepted shares that are remembered per connection, over all current jobs.
 const CREDITED_MAX: usize = 65_536;
@@ -41,8 +43,8 @@ pub struct SubmittedShare<C: Coin> {
     pub job: Arc<C::Job>,
     /// The input that the miner hashed.
     pub work: C::Work,
-    /// The difficulty that this work was sent with. It must be fixed before the miner can know the hash.
-    pub difficulty: u64,
+    /// The terms that this work was sent with.
+    pub terms: JobTerms,
 }
 
 impl<C: Coin> Context<C> {
@@ -59,8 +61,14 @@ impl<C: Coin> Context<C> {
     ) -> Result<(), RequestRejection> {
         let responder = &self.shared.responder;
         let reject = |reason, message: String| Err(responder.rejection(client, reason, message));
-        let SubmittedShare { id, job, work, difficulty } = submitted;
+        let SubmittedShare { id, job, work, terms } = submitted;
+        let JobTerms { difficulty, payment } = terms;
         let key = ShareKey::new(job.number(), C::fingerprint(&work));
+        let claim = if self.coin.claims_block(&job, &work) {
+            self.shared.block_claims.admit(Lane::of(client))
+        } else {
+            None
+        };
         {
             let mut seen_shares = client.seen_shares.lock();
             seen_shares.forget_jobs_before(self.coin.oldest_job_number());
@@ -82,7 +90,9 @@ impl<C: Coin> Context<C> {
                     result.resubmission_error(difficulty, heights_late, responder);
                 return reject(reason, message);
             }
-            if !has_room || client.shares_in_flight() >= self.shared.shares_in_flight_max {
+            let is_full =
+                !has_room || client.shares_in_flight() >= self.shared.shares_in_flight_max;
+            if is_full && claim.is_none() {
                 client.note_unverified(difficulty);
                 let rejected = &self.shared.metrics.abuse.verification_rejected;
                 rejected.of("connection").inc();
@@ -100,10 +110,11 @@ impl<C: Coin> Context<C> {
             job: job.clone(),
             key,
             difficulty,
+            payment,
             received_at_ms: self.shared.clock.now_ms(),
             waiting_since: Instant::now(),
         };
-        self.verify(Task { share, job, work });
+        self.verify(Task { share, job, work, claim });
         Ok(())
     }
 
@@ -113,6 +124,7 @@ impl<C: Coin> Context<C> {
                 self.validator.verify(&mut self.coin.new_hasher(), task);
             }
             None => self.validator.credit_if_fresh(task.share, &task.job),
+            Some(verifier) if task.claim.is_some() => verifier.push_urgent(task.share.lane(), task),
             Some(verifier) => {
                 if let Some((task, crowded)) = verifier.push(task.share.lane(), task) {
                     self.validator.reject_queue_full(task.share, crowded);
@@ -223,7 +235,11 @@ impl SeenShares {
     /// been dropped, so that duplicates can no longer be detected.
     pub(crate) fn credit(&mut self, key: ShareKey) -> bool {
         self.release(key);
-        if key.job < self.oldest_job {
+        // Two jobs of one template can have the same work, under different terms.
+        let is_credited = |shares: &HashMap<u128, ShareResult>| {
+            matches!(shares.get(&key.work), Some(ShareResult::Credited | ShareResult::Uncertain))
+        };
+        if key.job < self.oldest_job || self.by_job.values().any(is_credited) {
             return false;
         }
         let Entry::Vacant(entry) = self.by_job.entry(key.job).or_default().entry(key.work) else {
@@ -294,13 +310,14 @@ mod tests {
         let mut seen = SeenShares::default();
         assert!(seen.credit(key(1, 7)));
         assert!(!seen.credit(key(1, 7)));
-        assert!(seen.credit(key(2, 7)));
+        assert!(!seen.credit(key(2, 7)), "the same work under another job");
+        assert!(seen.credit(key(2, 9)));
         seen.reject(key(2, 8), RejectReason::LowDifficulty);
         assert_eq!(seen.find(key(2, 8)), Some(ShareResult::Rejected(RejectReason::LowDifficulty)));
         seen.mark_uncertain(key(1, 7));
         assert_eq!(seen.find(key(1, 7)), Some(ShareResult::Uncertain));
-        seen.forget(key(2, 7));
-        assert!(seen.credit(key(2, 7)));
+        seen.forget(key(2, 9));
+        assert!(seen.credit(key(2, 9)));
     }
 
     #[test]
