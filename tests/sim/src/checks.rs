@@ -18,6 +18,8 @@ use crate::node::{Machine, PAYOUT_THRESHOLD_ATOMIC};
 use crate::runtime::{fail, note, now_ms};
 use crate::world::World;
 
+pub use funds::check_rates;
+
 /// The most work that a miner may lose to a fault of a minority.
 pub const LOST_WORK_MAX: Duration = Duration::from_secs(20);
 /// Guarantee P6: the time within which a node that cannot store shares releases its miners.

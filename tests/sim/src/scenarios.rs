@@ -54,6 +54,7 @@ pub async fn run(options: &Options) -> anyhow::Result<()> {
     let world = &World::new(setup).await?;
     operator::create_cluster(world).await?;
     recover(world).await;
+    checks::check_rates(world).await?;
     match options.scenario {
         Scenario::Random => random(world, options).await?,
         Scenario::Earnings => earnings(world).await,

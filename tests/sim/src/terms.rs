@@ -36,6 +36,7 @@ pub async fn open_pool(world: &World) {
     };
     if world.setup.mixes_schemes {
         terms.fees_bps = random_fees();
+        terms.default = any(&Scheme::ALL);
     }
     let body = settings_for(world, &terms).await;
     apply(world, terms, body).await;

@@ -1,4 +1,4 @@
-//! Compares the chain, the ledger and the model of earnings, once everything is paid.
+//! Compares the chain, the ledger and the model of earnings.
 
 use std::collections::BTreeMap;
 
@@ -13,10 +13,9 @@ use crate::operator::TASK_SECONDS;
 use crate::runtime::note;
 use crate::world::World;
 
+/// Must be called once everything is paid.
 pub async fn check(world: &World) -> anyhow::Result<()> {
-    let chain = world.chain.blocks().await?;
-    let history = world.history.lock().clone();
-    let model = Model { history, chain, network_difficulty: world.chain.difficulty };
+    let model = model(world).await?;
     check_wallet(world, &model).await?;
     for miner in &world.miners {
         let statement = world.view(|view| Statement::read(view, &miner.address));
@@ -93,19 +92,38 @@ fn check_income(
 
 /// Checks each credit by itself, so that the wide range of one cannot hide an error in another.
 fn check_statement(model: &Model, miner: usize, mut statement: Statement) -> anyhow::Result<()> {
-    let compare = |what: &str, credited: u64, earned: Bounds| {
-        ensure!(
-            earned.overlaps(Bounds::exactly(credited)),
-            "P14: miner {miner} was credited {credited} for {what}, but earned {earned:?}"
-        );
-        Ok(())
-    };
     for (topoheight, block) in model.chain.iter().enumerate() {
         let credited = statement.blocks_atomic.remove(&block.hash).unwrap_or(0);
-        compare(&format!("block {topoheight}"), credited, model.block_reward(block, miner))?;
+        compare(miner, &format!("block {topoheight}"), credited, model.block_reward(block, miner))?;
     }
-    compare("unknown blocks", statement.blocks_atomic.values().sum(), Bounds::default())?;
-    compare("shares", statement.shares_atomic, model.share_payments(miner))
+    compare(miner, "unknown blocks", statement.blocks_atomic.values().sum(), Bounds::default())?;
+    compare(miner, "shares", statement.shares_atomic, model.share_payments(miner))
+}
+
+/// Checks the PPS and FPPS credits so far. A statement has only their sum, whose range is narrow
+/// until the first fault or change of terms.
+pub async fn check_rates(world: &World) -> anyhow::Result<()> {
+    let model = model(world).await?;
+    for miner in &world.miners {
+        let statement = world.view(|view| Statement::read(view, &miner.address));
+        let credited = statement.context("no node runs")?.shares_atomic;
+        compare(miner.home, "shares", credited, model.share_payments(miner.home))?;
+    }
+    Ok(())
+}
+
+fn compare(miner: usize, what: &str, credited: u64, earned: Bounds) -> anyhow::Result<()> {
+    ensure!(
+        earned.overlaps(Bounds::exactly(credited)),
+        "P14: miner {miner} was credited {credited} for {what}, but earned {earned:?}"
+    );
+    Ok(())
+}
+
+async fn model(world: &World) -> anyhow::Result<Model> {
+    let chain = world.chain.blocks().await?;
+    let history = world.history.lock().clone();
+    Ok(Model { history, chain, network_difficulty: world.chain.difficulty })
 }
 
 /// What the pool says that it has credited to a miner.
