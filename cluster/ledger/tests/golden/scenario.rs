@@ -63,6 +63,7 @@ pub fn scenario() -> Vec<Body> {
     scenario.push(features::second_coin_headline());
     scenario.extend(features::node_invitations());
     scenario.extend(job_terms());
+    scenario.push(missing_blocks());
     scenario
 }
 
@@ -79,6 +80,14 @@ fn job_terms() -> Vec<Body> {
         record_block([130; 32], 130, share),
         settle_block([130; 32], 10_007, 130),
     ]
+}
+
+fn missing_blocks() -> Body {
+    Body::CreditShares(CreditShares {
+        batch: Some(BatchId { node_id: 13, epoch: 1, sequence: 1 }),
+        shares: vec![share("a", Scheme::Solo, 1_000_000); 40],
+        workers: Vec::new(),
+    })
 }
 
 fn operator_bans() -> Vec<Body> {
