@@ -73,6 +73,7 @@ impl GatedCluster {
             pplns_offered: true,
             solo_offered: true,
             default_scheme: Scheme::Pplns.into(),
+            reserve_ruin_per_million: 1_000,
             payout_threshold_atomic: 1,
             payout_interval_ms: 1,
             payout_payees_max: 255,
@@ -81,7 +82,8 @@ impl GatedCluster {
         change(&mut settings);
         let change =
             ChangeSettings { replaces: None, settings: Some(settings), reason: "test".into() };
-        self.command(1, Body::ChangeSettings(change));
+        let outcome = self.command(1, Body::ChangeSettings(change));
+        assert!(!matches!(outcome, Outcome::Rejected(_)), "{outcome:?}");
     }
 
     /// Applies an operator command, bypassing the gate.
