@@ -30,20 +30,23 @@ pub enum Release {
     First,
     /// 0.2.0, the second commit in `tests/earlier-releases`.
     Second,
-    /// 0.3.0, the commit in `tests/previous-release`.
+    /// 0.3.0, the third commit in `tests/earlier-releases`.
+    Third,
+    /// 0.4.0, the commit in `tests/previous-release`.
     Previous,
 }
 
 impl Release {
     /// Every release, oldest first.
-    pub const ALL: [Self; 3] = [Self::First, Self::Second, Self::Previous];
+    pub const ALL: [Self; 4] = [Self::First, Self::Second, Self::Third, Self::Previous];
 
     /// Returns the version as it appears in the changelog.
     pub fn version(self) -> &'static str {
         match self {
             Self::First => "0.1.0",
             Self::Second => "0.2.0",
-            Self::Previous => "0.3.0",
+            Self::Third => "0.3.0",
+            Self::Previous => "0.4.0",
         }
     }
 
@@ -52,7 +55,8 @@ impl Release {
         match self {
             Self::First => 2,
             Self::Second => 3,
-            Self::Previous => 11,
+            Self::Third => 11,
+            Self::Previous => 12,
         }
     }
 

@@ -46,7 +46,7 @@ enum Contents {
 }
 
 /// The previous release must be last.
-const RECORDED: [Recording; 3] = [
+const RECORDED: [Recording; 4] = [
     Recording {
         name: "version-3",
         store_format: 3,
@@ -63,6 +63,12 @@ const RECORDED: [Recording; 3] = [
         name: "release-0.3.0",
         store_format: 3,
         finalized_version: 11,
+        contents: Contents::Coins,
+    },
+    Recording {
+        name: "release-0.4.0",
+        store_format: 3,
+        finalized_version: 12,
         contents: Contents::Coins,
     },
 ];

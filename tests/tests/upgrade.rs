@@ -249,6 +249,11 @@ async fn an_upgrade_from_the_previous_release_and_back_loses_no_share_and_no_job
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn an_upgrade_from_the_third_release_and_back_loses_no_share_and_no_job() -> Result<()> {
+    upgrade_and_roll_back(Release::Third).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn an_upgrade_from_the_second_release_and_back_loses_no_share_and_no_job() -> Result<()> {
     upgrade_and_roll_back(Release::Second).await
 }
@@ -323,6 +328,11 @@ async fn an_upgrade_from_the_first_release_is_lossless_and_finalizes() -> Result
 #[tokio::test(flavor = "multi_thread")]
 async fn nodes_of_the_previous_release_and_this_one_work_under_either_leader() -> Result<()> {
     mixed_cluster(Release::Previous).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn nodes_of_the_third_release_and_this_one_work_under_either_leader() -> Result<()> {
+    mixed_cluster(Release::Third).await
 }
 
 #[tokio::test(flavor = "multi_thread")]

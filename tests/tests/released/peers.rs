@@ -61,6 +61,15 @@ struct Exchange {
 }
 
 impl Call {
+    /// Clears a response's offer to stream entries, because only unary calls can be recorded and
+    /// replayed. A stream carries the same messages.
+    fn without_streaming(&self, schema: &Schema, response: &Encoded) -> Result<Encoded> {
+        let output = schema.method(&self.method)?.output();
+        let mut response = DynamicMessage::decode(output, response.0.as_slice())?;
+        response.clear_field_by_name("can_stream");
+        Ok(Encoded(response.encode_to_vec()))
+    }
+
     fn decode(&self, schema: &Schema) -> Result<DynamicMessage> {
         let request = self.request.first().context("no request")?;
         let input = schema.method(&self.method)?.input();
@@ -88,7 +97,7 @@ impl Exchange {
         Ok(DynamicMessage::decode(output, self.response.0.as_slice())?)
     }
 
-    /// Returns the encoded `NodeRequest` and `NodeResponse` of an `BaseFeeParams` RPC.
+    /// Returns the encoded `NodeRequest` and `NodeResponse` of an `Ask` RPC.
     fn node_messages(&self, schema: &Schema) -> Result<(Vec<u8>, Vec<u8>)> {
         let request = bytes(&self.call.decode(schema)?, "request")?;
         Ok((request, bytes(&self.decode_response(schema)?, "response")?))
@@ -179,8 +188,8 @@ fn check_decoding(schema: &Schema, recording: &Recording) -> Result<()> {
             _ => {}
         }
     }
-    // These two RPCs need an unresponsive leader or an expiring certificate.
-    missing.retain(|method| method != "PreVote" && method != "Renew");
+    // These RPCs need an unresponsive leader, an expiring certificate or a streaming proxy.
+    missing.retain(|method| !["PreVote", "Renew", "StreamEntries"].contains(&method.as_str()));
     ensure!(missing.is_empty(), "not recorded: {missing:?}");
     Ok(())
 }
@@ -402,5 +411,10 @@ async fn a_node_follows_and_leads_the_recorded_nodes_of_0_2_0() -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_node_follows_and_leads_the_recorded_nodes_of_0_3_0() -> Result<()> {
+    check(Release::Third).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_node_follows_and_leads_the_recorded_nodes_of_0_4_0() -> Result<()> {
     check(Release::Previous).await
 }

@@ -150,7 +150,9 @@ impl Certificates {
         let trailers = body.trailers().unwrap_or(&head.headers);
         let text = |name| trailers.get(name).and_then(|value| value.to_str().ok());
         match text("grpc-status").context("no status")?.parse::<u32>()? {
-            OK => Ok(Ok(unframe(&body.to_bytes())?.pop().context("no response")?)),
+            OK => {
+                Ok(unframe(&body.to_bytes())?.pop().map_or_else(|| unavailable("no response"), Ok))
+            }
             code => Ok(Err((code, text("grpc-message").unwrap_or("").to_owned()))),
         }
     }

@@ -32,6 +32,7 @@ struct Node {
 
 struct Recorder {
     program: PathBuf,
+    schema: Schema,
     network: SimulatedNetwork,
     certificates: Certificates,
     exchanges: Arc<Mutex<Vec<Exchange>>>,
@@ -44,6 +45,7 @@ pub async fn record(program: &Path, schema: &Schema) -> Result<Recording> {
     println!("recording in {}", directory.path().display());
     let recorder = Recorder {
         program: program.to_owned(),
+        schema: schema.clone(),
         network: SimulatedNetwork::start(directory.path(), &PoolOptions::default()).await?,
         certificates: Certificates::issue(directory.path())?,
         exchanges: Arc::default(),
@@ -105,9 +107,11 @@ impl Recorder {
     async fn proxy(&self, id: u64, node: SocketAddr) -> Result<SocketAddr> {
         let (certificates, exchanges) = (self.certificates.clone(), self.exchanges.clone());
         let consensus = Arc::new(Mutex::new(()));
+        let schema = self.schema.clone();
         let handler = move |call: Call| {
             let (certificates, exchanges) = (certificates.clone(), exchanges.clone());
             let consensus = consensus.clone();
+            let schema = schema.clone();
             async move {
                 // One at a time, so that the recorded order is the order of processing.
                 let _guard = match CONSENSUS.contains(&call.method.as_str()) {
@@ -116,11 +120,11 @@ impl Recorder {
                 };
                 let reply = certificates.send(node, &call).await;
                 let response = reply.unwrap_or_else(unavailable)?;
+                let forwarded = call.without_streaming(&schema, &response);
                 if call.from != call.to {
-                    let response = response.clone();
                     exchanges.lock().await.push(Exchange { call, response });
                 }
-                Ok(response)
+                forwarded.or_else(unavailable)
             }
         };
         self.certificates.serve(id, handler).await

@@ -80,7 +80,7 @@ impl RecordedPeers {
             }
             _ => None,
         };
-        Ok(found.context("not recorded")?.response.clone())
+        call.without_streaming(&self.schema, &found.context("not recorded")?.response)
     }
 
     /// Returns a clock response with the current time. Given the recorded time, the node would
