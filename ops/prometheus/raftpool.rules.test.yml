@@ -354,6 +354,42 @@ tests:
               runbook: ops/runbooks/DaemonUnhealthy.md
   - interval: 1m
     input_series:
+      - { series: 'raftpool_payout_alarm{instance="node-1:9100",coin="monero",kind="not_backed_up"}', values: '0x10 1x10' }
+    alert_rule_test:
+      - { alertname: PayoutNotBackedUp, eval_time: 10m, exp_alerts: [] }
+      - alertname: PayoutNotBackedUp
+        eval_time: 17m
+        exp_alerts:
+          - exp_labels: { coin: 'monero', severity: 'ticket' }
+            exp_annotations:
+              summary: 'monero: a payout was sent that is missing from the backups'
+              runbook: ops/runbooks/PayoutNotBackedUp.md
+  - interval: 1m
+    input_series:
+      - { series: 'raftpool_chain_warning{instance="node-1:9100",coin="monero",kind="fork_ahead"}', values: '0x10 1x10' }
+    alert_rule_test:
+      - { alertname: ForkAhead, eval_time: 10m, exp_alerts: [] }
+      - alertname: ForkAhead
+        eval_time: 17m
+        exp_alerts:
+          - exp_labels: { coin: 'monero', severity: 'ticket' }
+            exp_annotations:
+              summary: 'monero: a hard fork is scheduled that this release does not support'
+              runbook: ops/runbooks/ForkAhead.md
+  - interval: 1m
+    input_series:
+      - { series: 'raftpool_chain_warning{instance="node-1:9100",coin="monero",kind="network_stalled"}', values: '0x10 1x10' }
+    alert_rule_test:
+      - { alertname: NetworkStalled, eval_time: 10m, exp_alerts: [] }
+      - alertname: NetworkStalled
+        eval_time: 17m
+        exp_alerts:
+          - exp_labels: { coin: 'monero', severity: 'ticket' }
+            exp_annotations:
+              summary: 'monero: the network finds no blocks, and miners will be released unless it recovers'
+              runbook: ops/runbooks/NetworkStalled.md
+  - interval: 1m
+    input_series:
       - { series: 'raftpool_daemon_height{instance="node-1:9100",daemon="d:8080"}', values: '100x10' }
       - { series: 'raftpool_daemon_height{instance="node-2:9100",daemon="e:8080"}', values: '130x10' }
     alert_rule_test:
@@ -915,6 +951,9 @@ tests:
       - { alertname: JobsStopped, eval_time: 2h, exp_alerts: [] }
       - { alertname: TestModeOnMainnet, eval_time: 2h, exp_alerts: [] }
       - { alertname: DaemonUnhealthy, eval_time: 2h, exp_alerts: [] }
+      - { alertname: PayoutNotBackedUp, eval_time: 2h, exp_alerts: [] }
+      - { alertname: ForkAhead, eval_time: 2h, exp_alerts: [] }
+      - { alertname: NetworkStalled, eval_time: 2h, exp_alerts: [] }
       - { alertname: DaemonsApart, eval_time: 2h, exp_alerts: [] }
       - { alertname: NoSharesAccepted, eval_time: 2h, exp_alerts: [] }
       - { alertname: RejectRateHigh, eval_time: 2h, exp_alerts: [] }

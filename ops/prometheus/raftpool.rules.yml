@@ -118,6 +118,20 @@ groups:
         annotations:
           summary: '{{ with $labels.coin }}{{ . }}: {{ end }}daemon {{ $labels.daemon }} is unhealthy and is not used by {{ $labels.instance }}'
           runbook: ops/runbooks/DaemonUnhealthy.md
+      - alert: NetworkStalled
+        expr: 'max by (coin) (raftpool_chain_warning{kind="network_stalled"}) == 1'
+        for: 1m
+        labels: { severity: ticket }
+        annotations:
+          summary: '{{ with $labels.coin }}{{ . }}: {{ end }}the network finds no blocks, and miners will be released unless it recovers'
+          runbook: ops/runbooks/NetworkStalled.md
+      - alert: ForkAhead
+        expr: 'max by (coin) (raftpool_chain_warning{kind="fork_ahead"}) == 1'
+        for: 5m
+        labels: { severity: ticket }
+        annotations:
+          summary: '{{ with $labels.coin }}{{ . }}: {{ end }}a hard fork is scheduled that this release does not support'
+          runbook: ops/runbooks/ForkAhead.md
       - alert: DaemonsApart
         expr: 'max by (coin) (raftpool_daemon_height) - on (coin) group_right () min by (coin, instance) (raftpool_daemon_height) > 20'
         for: 5m
@@ -211,7 +225,7 @@ groups:
           summary: '{{ with $labels.coin }}{{ . }}: {{ end }}payouts have been paused for an hour'
           runbook: ops/runbooks/PayoutsPaused.md
       - alert: PayoutAlarm
-        expr: 'max by (coin, kind) (raftpool_payout_alarm{kind!~"insolvent|foreign_spend|abandoned_executed|unexplained_nonce|daemons_disagree|daemon_missing|implausible_reward|history_pruned|stray_blocks|foreign_miner|approval_wanted|standstill|reserve_low|reserve_exhausted|credits_overdue"}) == 1'
+        expr: 'max by (coin, kind) (raftpool_payout_alarm{kind!~"insolvent|foreign_spend|abandoned_executed|unexplained_nonce|daemons_disagree|daemon_missing|implausible_reward|history_pruned|stray_blocks|foreign_miner|approval_wanted|standstill|reserve_low|reserve_exhausted|credits_overdue|not_backed_up"}) == 1'
         for: 5m
         labels: { severity: ticket }
         annotations:
@@ -380,6 +394,13 @@ groups:
         annotations:
           summary: 'backups of {{ $labels.instance }} are not being copied off the host'
           runbook: ops/runbooks/BackupNotCopied.md
+      - alert: PayoutNotBackedUp
+        expr: 'max by (coin) (raftpool_payout_alarm{kind="not_backed_up"}) == 1'
+        for: 1m
+        labels: { severity: ticket }
+        annotations:
+          summary: '{{ with $labels.coin }}{{ . }}: {{ end }}a payout was sent that is missing from the backups'
+          runbook: ops/runbooks/PayoutNotBackedUp.md
       - alert: ApiErrors
         expr: 'sum by (instance) (rate(raftpool_http_requests_total{status="5xx"}[5m])) / sum by (instance) (rate(raftpool_http_requests_total[5m])) > 0.05'
         for: 5m

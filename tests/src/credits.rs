@@ -178,6 +178,7 @@ impl Writer {
             }
             .into_coin(),
             registry: Default::default(),
+            backups: None,
             step_hook: None,
         })
     }

@@ -310,15 +310,18 @@ async fn backups_run_on_schedule_and_after_payouts_and_are_rotated() -> Result<(
     })
     .await?;
     node.wait_for_metric("raftpool_backup_copied_timestamp_seconds", |value| value > 0.0).await?;
-    let newest = complete_backups(node)?.pop().context("no backup")?;
-    let copied = elsewhere.join(newest).display().to_string();
-    node.run_cli(&["backup", "verify"], &[&copied])?;
+    wait::until_ok("the newest backup is copied", || async {
+        let newest = complete_backups(node)?.pop().context("no backup")?;
+        node.run_cli(&["backup", "verify"], &[&elsewhere.join(newest).display().to_string()])
+    })
+    .await?;
     for _ in 0..3 {
         pool.network.produce_blocks(1).await?;
         pool.node.run_cli(&["backup", "create"], &[])?;
     }
     let kept = complete_backups(&pool.node)?;
-    ensure!(kept.len() == 2, "keep = 2, but there are {kept:?}");
+    // The last backup of the previous hour is retained if the test has crossed into a new one.
+    ensure!((2..=3).contains(&kept.len()), "keep = 2, but there are {kept:?}");
     for backup in &kept {
         let verified = pool.node.run_cli(&["backup", "verify"], &[backup])?;
         ensure_contains(&verified, "every invariant holds")?;

@@ -5,6 +5,7 @@
 //! storing the payout's transaction. Node 2 has no Monero section, and completes the payout.
 
 mod address;
+mod disaster;
 mod fixture;
 mod mining;
 mod only;

@@ -43,7 +43,9 @@ async fn remote_backups_survive_outage_corruption_and_host_loss() -> Result<()> 
         names.push(back_up(node).await?);
         node.run_cli(&["payout", "resume"], &[])?;
     }
-    ensure!(remote_names(node)? == names[1..], "{names:?}");
+    // The last backup of the previous hour is retained if the test has crossed into a new one.
+    let kept = remote_names(node)?;
+    ensure!(kept.ends_with(&names[1..]) && kept.len() <= 3, "{kept:?} of {names:?}");
     ensure_contains(&node.run_cli(&["backup", "list"], &[])?, "ledger last changed")?;
     let newest = check_corruption(node, &storage).await?;
     check_no_unreferenced_files(&storage).await?;

@@ -134,7 +134,7 @@ commands! { (draft, settings, command)
     ReconcilePayouts(reason) "reconcile_payouts" 2,
         9 if command.spend.as_ref().is_some_and(payouts::inputs::spend_needs_version_9) =>
         payouts::reconcile(draft, settings, command);
-    RecordWalletHistory "record_wallet_history" 12 =>
+    RecordWalletHistory "record_wallet_history" 12, 13 if command.rescanned_topoheight > 0 =>
         payouts::wallet_history::record(draft, settings, command);
     MoveFunds(reason) "move_funds" 1, 3 if funds::involves_bonus_pool(command),
         4 if funds::is_correction(command), 11 if funds::moves_bought_coins(command) =>

@@ -11,6 +11,7 @@
 
 use std::ops::ControlFlow;
 
+use raftpool_base::time::DAY_MS;
 use raftpool_proto::ledger as row;
 
 use crate::check::check_reason;
@@ -21,8 +22,12 @@ use crate::reader::{LedgerView, Result as ViewResult};
 use crate::record::{each, text};
 use crate::state::Direction;
 use crate::version::finalize::raise;
-use crate::version::supported::COMMAND_VERSION;
+use crate::version::is_finalized;
+use crate::version::supported::{COMMAND_VERSION, REPAIR_VERSION};
 use crate::{Outcome, key, notifications, owners, payouts, sales, users};
+
+/// How long an operator is assumed to take for the steps after a restore.
+const RECOVERY_MS_MAX: u64 = 7 * DAY_MS;
 
 /// Details of a restore of the ledger.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -77,9 +82,26 @@ fn restore_coin(draft: &mut Draft<'_>, reason: &str) -> Result<(), CommandError>
         kept_until_ms: before.time_ms,
         author: draft.author.to_owned(),
         reason: reason.to_owned(),
+        unscanned_topoheight: unscanned_topoheight(draft)?,
     };
     draft.put(key::beginning(), &last_restore);
     Ok(())
+}
+
+/// Returns where the scanner resumes. A backup from the middle of a recovery keeps that recovery's
+/// position, because the operator may not have repeated a lost move yet.
+fn unscanned_topoheight(draft: &Draft<'_>) -> Result<u64, CommandError> {
+    if !is_finalized(draft, REPAIR_VERSION)? {
+        return Ok(0);
+    }
+    let kept_until_ms = draft.get_or_default(&key::head())?.time_ms;
+    if let Some(earlier) = draft.get(&key::beginning())?
+        && kept_until_ms.saturating_sub(earlier.time_ms) < RECOVERY_MS_MAX
+    {
+        return Ok(earlier.unscanned_topoheight);
+    }
+    let fees = draft.view().network_fees()?;
+    Ok(fees.map_or(0, |fees| fees.last_topoheight.saturating_add(1)))
 }
 
 /// Only sessions from the last hour can be open, so few records change regardless of the number of

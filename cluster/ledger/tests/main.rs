@@ -13,6 +13,7 @@ mod incentives;
 mod integrity;
 mod memory_cluster;
 mod properties;
+mod repayment;
 mod script;
 mod scripts;
 mod series;

@@ -21,6 +21,8 @@ mod recorded;
 
 mod restore;
 
+mod retention;
+
 use std::collections::BTreeMap;
 use std::io::Write;
 use std::path::{Path, PathBuf};
@@ -39,6 +41,7 @@ pub use self::recorded::ARCHIVE_ATTACHMENT;
 use self::recorded::recorded_files;
 pub use self::restore::{Bootstrap, bootstrap_new_cluster, restore_backup};
 pub use self::restore_attachments::SkippedFile;
+pub use self::retention::expired_backups;
 use crate::database::{family, open_checkpoint, peek_checkpoint};
 use crate::error::StoreError;
 use crate::files;
@@ -103,14 +106,14 @@ pub struct BackupRequest {
     pub created_at_ms: u64,
     /// Version of the binary.
     pub program: String,
-    /// Number of this node's newest backups to keep. At least 1.
+    /// Number of this node's recent, hourly and daily backups to keep; see [`expired_backups`].
     pub kept_max: usize,
     /// Additional immutable files to include. They are listed after the state is captured.
     pub attachments: Vec<Attachment>,
 }
 
 impl StateStore {
-    /// Creates a backup of the current state and removes the oldest backups. Blocks while the
+    /// Creates a backup of the current state and removes expired backups. Blocks while the
     /// changed files are copied.
     ///
     /// An archive file with no intact copy on the node or in a backup is omitted and listed in
@@ -136,7 +139,7 @@ impl StateStore {
         catalog::remove_leftovers(&request.directory, node)?;
         catalog::restrict_permissions(&request.directory, node)?;
         let path = create(core, request, progress)?;
-        let kept_max = request.kept_max.max(1);
+        let kept_max = request.kept_max;
         catalog::prune(&request.directory, core.options.identity, kept_max, &request.attachments)?;
         let info = Ok(BackupInfo::read(&path)?);
         Ok(FoundBackup { path, info })

@@ -64,8 +64,8 @@ mod error;
 
 pub use backup::{
     ARCHIVE_ATTACHMENT, Attachment, BackupFile, BackupInfo, BackupRequest, Bootstrap, Checks,
-    FoundBackup, Progress, SkippedFile, backup_files, bootstrap_new_cluster, list_backups,
-    restore_backup, verify_backup, verify_backup_ledger, verify_backup_with,
+    FoundBackup, Progress, SkippedFile, backup_files, bootstrap_new_cluster, expired_backups,
+    list_backups, restore_backup, verify_backup, verify_backup_ledger, verify_backup_with,
 };
 pub use error::StoreError;
 pub use fail_stop::FailStop;

@@ -1,6 +1,7 @@
 //! The part of the configuration file that a coin reads.
 
 use std::path::PathBuf;
+use std::time::Duration;
 
 use raftpool_config::text::decode;
 use raftpool_config::{ConfigError, forms, require};
@@ -80,9 +81,12 @@ pub struct DaemonSection {
     pub template_poll_ms: u64,
     /// Whether to stop using a daemon that remains without peers, because it may be on a dead
     /// chain. Enabled by default on mainnet and testnet. On mainnet, or if set to `true`, a daemon
-    /// whose newest block is over 3 minutes old is not used either. Set it to `false` to allow
-    /// isolated daemons.
+    /// whose newest block is over 3 minutes old is not used either, unless the whole network has
+    /// stalled. Set it to `false` to allow isolated daemons.
     pub peers_needed: Option<bool>,
+    /// How long to keep mining after the newest block while no daemon or peer knows a better one, as
+    /// after a hard fork. Defaults to 30 minutes for XELIS and 1 hour for Monero.
+    pub stall_timeout_ms: Option<u64>,
 }
 
 impl DaemonSection {
@@ -99,6 +103,11 @@ impl DaemonSection {
             "daemon.template_poll_ms",
             "must be at least 50 to avoid overloading the daemon".into(),
         )
+    }
+
+    /// Returns the configured stall timeout, or the coin's `default`.
+    pub fn stall_timeout_or(&self, default: Duration) -> Duration {
+        self.stall_timeout_ms.map_or(default, Duration::from_millis)
     }
 
     fn default_timeout_ms() -> u64 {
@@ -125,7 +134,7 @@ pub struct WalletSection {
     #[serde(default = "WalletSection::default_timeout_ms")]
     pub timeout_ms: u64,
     /// Daemons to which an offline wallet is reconnected. The URLs must be reachable from the
-    /// wallet's host. If empty, `daemon.urls` is used.
+    /// wallet's host. The wallet cannot log in to a proxy. If empty, `daemon.urls` is used.
     #[serde(default, deserialize_with = "forms::urls")]
     pub daemon_urls: Vec<String>,
 }

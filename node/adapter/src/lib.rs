@@ -9,6 +9,7 @@
 //! | [`config`] | The sections that a coin reads, including `[daemon]` and `[wallet]` |
 //! | [`clock`] | The chain as a time source |
 //! | [`finding`] | The result of a `raftpool doctor` check |
+//! | [`forks`] | The warning about a scheduled hard fork |
 //! | `peers` | Requests to the same coin on other nodes |
 
 #![forbid(unsafe_code)]
@@ -17,6 +18,7 @@
 pub mod clock;
 pub mod config;
 pub mod finding;
+pub mod forks;
 mod peers;
 
 use std::fmt::Debug;
@@ -24,17 +26,18 @@ use std::sync::Arc;
 
 use prometheus::Registry;
 use raftpool_api::dto::node::Daemon;
-use raftpool_api::{Condition, TemplateInfo};
+use raftpool_api::{ChainWarnings, Condition, TemplateInfo};
 use raftpool_coin::Addresses;
 use raftpool_config::ConfigError;
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_ledger::coin::{Coin, CoinParams};
 use raftpool_ledger::command::Provider;
 use raftpool_ledger::{Clock, Cluster};
-use raftpool_payout::{PayoutService, StepHook};
+use raftpool_payout::{BackedUp, PayoutService, StepHook};
 use raftpool_proto::node::node_request::Request;
 use raftpool_proto::node::node_response::Response;
 use raftpool_stratum::{Availability, NodeIdentity, StratumConfig, StratumServer};
+use tokio::sync::watch;
 
 use clock::ChainClock;
 use config::ChainConfig;
@@ -126,6 +129,9 @@ pub trait Chain: Send + Sync + 'static {
     /// Returns the cached state of this node's own daemons.
     fn daemons(&self) -> Vec<Daemon>;
 
+    /// Returns the cached warnings about the network, which do not stop mining.
+    fn warnings(&self) -> ChainWarnings;
+
     /// Returns the latest cached block template.
     fn template(&self) -> Option<TemplateInfo>;
 
@@ -210,6 +216,8 @@ pub struct PayoutStartDeps {
     /// The coin's ledger.
     pub cluster: Arc<dyn Cluster>,
     pub registry: Registry,
+    /// The newest backup that has reached every destination, or `None` if payouts wait for none.
+    pub backups: Option<watch::Receiver<BackedUp>>,
     /// Called at each step of a payout, in tests.
     pub step_hook: Option<StepHook>,
     /// The providers whose miners are paid on chain, because this node must not sell through them.

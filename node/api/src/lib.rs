@@ -94,7 +94,8 @@ pub use cluster::control;
 pub use cluster::control::{ClusterControl, MemberChangeError, MemberChangeStatus};
 pub use cluster::drain::DrainControl;
 pub use cluster::node_info::{
-    BuildInfo, Condition, NodeInfo, NodeInfoSource, PayoutInfo, PoolMetadata, TemplateInfo,
+    BuildInfo, ChainWarnings, Condition, NodeInfo, NodeInfoSource, PayoutInfo, PoolMetadata,
+    TemplateInfo,
 };
 pub use gateways::{GatewayAccess, Onboarding, OnboardingError};
 pub use health::{HealthCoinDeps, HealthDeps, HealthError, HealthServer};

@@ -90,6 +90,15 @@ pub trait PayoutInspector: Send + Sync + 'static {
         Box::pin(async { Ok(Vec::new()) })
     }
 
+    /// Returns the miners' addresses that belong to the pool's wallet.
+    ///
+    /// # Errors
+    ///
+    /// Returns a message for the operator if this node does not run the coin with that wallet.
+    fn own_addresses(&self) -> BoxFuture<'_, Result<Vec<String>, String>> {
+        Box::pin(async { Ok(Vec::new()) })
+    }
+
     /// Returns the topoheight up to which this node has scanned for stray blocks, from memory.
     /// Returns `None` unless it is the leader and has scanned.
     fn scanned_topoheight(&self) -> Option<u64>;

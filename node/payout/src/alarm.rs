@@ -50,6 +50,8 @@ pub enum AlarmKind {
     VariantsExhausted,
     /// The wallet fails to build the open payout.
     BuildFailing,
+    /// A payout was sent although no backup contains it, or a destination lacks that backup.
+    NotBackedUp,
     /// A payout should be in progress, but has not advanced for most of a minute.
     Stalled,
     /// Payees are excluded because the wallet fails on them, or no wallet can pay their addresses.
@@ -90,6 +92,7 @@ impl AlarmKind {
         Self::NonceContested,
         Self::VariantsExhausted,
         Self::BuildFailing,
+        Self::NotBackedUp,
         Self::Stalled,
         Self::PayeeQuarantined,
         Self::ApprovalWanted,
@@ -122,6 +125,7 @@ impl AlarmKind {
             Self::NonceContested => "nonce_contested",
             Self::VariantsExhausted => "variants_exhausted",
             Self::BuildFailing => "build_failing",
+            Self::NotBackedUp => "not_backed_up",
             Self::Stalled => "standstill",
             Self::PayeeQuarantined => "payee_quarantined",
             Self::ApprovalWanted => "approval_wanted",

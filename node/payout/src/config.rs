@@ -37,6 +37,11 @@ pub struct PayoutConfig {
     /// Number of heights past stability before an unordered or unknown block can be marked as
     /// orphaned.
     pub orphan_margin_heights: u64,
+    /// How long a signed payout waits for a backup and its copies off the host. It is then sent
+    /// anyway, with an alarm. Applies only with `backup.after_payouts`.
+    #[serde(rename = "backup_timeout_ms", with = "milliseconds")]
+    #[schemars(with = "u64")]
+    pub backup_timeout: Duration,
 
     /// Minimum interval between steps triggered by ledger changes.
     #[serde(skip)]
@@ -101,6 +106,7 @@ impl Default for PayoutConfig {
             step_interval: Duration::from_secs(5),
             wake_debounce: Duration::from_secs(1),
             orphan_margin_heights: 24,
+            backup_timeout: Duration::from_secs(300),
             orphan_observations: 3,
             foreign_observations: 3,
             observation_gap: Duration::from_secs(10),

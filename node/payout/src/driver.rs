@@ -6,6 +6,7 @@
 //! record, so never before they are committed.
 
 mod abandoned;
+pub(crate) mod backup;
 mod build;
 pub(crate) mod eviction;
 mod fee;
@@ -34,6 +35,7 @@ use crate::alarm::{AlarmKind, Alarms};
 use crate::chain::PoolWallet;
 use crate::chain::slots::{NonceInfo, TakenSlot};
 use crate::context::{Context, Proposal};
+use crate::driver::backup::MissingBackup;
 use crate::driver::isolation::AddressAudit;
 use crate::driver::lanes::{Lane, Turn};
 use crate::driver::snapshot::LedgerSnapshot;
@@ -67,6 +69,7 @@ struct VolatileState {
     lanes: BTreeMap<u64, Lane>,
     /// The turn that acted last.
     acted: Turn,
+    missing_backup: Option<MissingBackup>,
 }
 
 impl VolatileState {
@@ -79,6 +82,7 @@ impl VolatileState {
             defunct: BTreeSet::new(),
             lanes: BTreeMap::new(),
             acted: Turn::Opening,
+            missing_backup: None,
         }
     }
 }
@@ -115,6 +119,7 @@ impl PayoutDriver {
             *self.driver_view.lock() = DriverView::default();
             return PayoutStep::NotLeading;
         };
+        self.update_backup_alarm();
         let step = self.take_turns(term).await;
         let lanes = self.state.lanes.values().chain([&self.lane]);
         *self.driver_view.lock() = DriverView {

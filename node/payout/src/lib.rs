@@ -40,6 +40,7 @@
 //! | `plan::claims` | The payees and inputs of a forcibly abandoned payout go only to a payout with the same anchor |
 //! | `driver::reservation`, `driver::build`, `driver::signed` | Reserve a payout, have it signed, and broadcast it |
 //! | `decision` | Chooses the next action from the state of slots, executions and the mempool |
+//! | `driver::backup` | Delays a broadcast until a backup contains the transaction |
 //! | `driver::lanes` | Drives several open payouts in turn |
 //! | `driver::eviction` | Makes daemons validate a transaction again when blocks keep leaving it out |
 //! | `driver::abandoned` | Charges the payees when an abandoned payout executes later |
@@ -101,6 +102,7 @@ pub use alarm::{Alarm, AlarmKind};
 pub use chain::slots::NonceInfo;
 pub use config::PayoutConfig;
 pub use crash_point::{PayoutPoint, StepHook, UnknownCrashPoint};
+pub use driver::backup::BackedUp;
 pub use past_recipients::{PastPayments, PastRecipient};
 pub use plan::simulation::{LeftOut, LeftOutReason, Simulation};
 pub use queries::PayoutQueries;

@@ -178,7 +178,7 @@ impl Planner<'_> {
                 .ctx
                 .read(|view| view.payable_without(disabled, limits.threshold_atomic, limit))?;
             let is_complete = found.len() < limit;
-            found.retain(|(address, _)| self.isolation.admit(&self.ctx.chain, address));
+            found.retain(|(address, _)| self.isolation.admit(self.ctx, address));
             found.retain(|(address, _)| !claims.payees.contains(address));
             if is_complete || found.len() > limits.payees_max {
                 return Ok(found);

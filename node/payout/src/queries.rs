@@ -12,7 +12,7 @@ use crate::plan::simulation::{Simulation, simulate};
 use crate::reconciliation::{Reconciliation, Statements, reconcile};
 use crate::settler::{Payment, payment};
 use crate::surplus::surplus_atomic;
-use crate::wallet_move::defunct_payout_ids;
+use crate::wallet_move::{defunct_payout_ids, own_addresses};
 
 /// Handle for payout queries that need the chain, the wallet or the driver's state.
 #[derive(Clone)]
@@ -90,6 +90,12 @@ impl PayoutQueries {
     pub async fn defunct_payout_ids(&self) -> Result<Vec<u64>, String> {
         let ids = defunct_payout_ids(&self.ctx).await;
         ids.map_err(|reason| reason.to_string())
+    }
+
+    /// Returns the miners' addresses that belong to the pool's wallet. Fails if this node is
+    /// configured with another wallet.
+    pub async fn own_addresses(&self) -> Result<Vec<String>, String> {
+        own_addresses(&self.ctx).await.map_err(|reason| reason.to_string())
     }
 
     fn check_wallet_is_current(&self) -> Result<(), String> {

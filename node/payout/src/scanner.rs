@@ -8,6 +8,7 @@
 //! read between two reads of the tip, and is cross-checked with a second daemon if there is one.
 
 mod reading;
+mod rescan;
 mod strays;
 mod sums;
 
@@ -84,9 +85,15 @@ impl Scanner {
         self.update_stray_alarm(strays.unacknowledged);
         let settings = settings.ok_or(WaitReason::NoSettings)?;
         crate::pps_reserve::update_alarms(&self.alarms, &settings, reserve, self.ctx.now_ms());
-        self.ctx.check_identity(&settings.network, &settings.pool_address, &self.alarms)?;
+        let identity =
+            self.ctx.check_identity(&settings.network, &settings.pool_address, &self.alarms);
+        // After a move, this node's progress says nothing about the new wallet's blocks.
+        identity.inspect_err(|_| *self.ctx.scanned_up_to.lock() = None)?;
         let before = self.ctx.synced_tip(&self.alarms).await?;
         self.refresh_wallet_history(&before).await;
+        if let Some(step) = self.rescan(&before).await? {
+            return Ok(step);
+        }
         if let Some(step) = self.recheck_orphaned(&before, fees).await? {
             return Ok(step);
         }

@@ -19,7 +19,7 @@ use crate::queries::PayoutQueries;
 use crate::scanner::Scanner;
 use crate::settler::BlockSettler;
 use crate::status::{BlockStep, PayoutStep, ScanStep, ServiceStatus};
-use crate::{PayoutConfig, StepHook};
+use crate::{BackedUp, PayoutConfig, StepHook};
 
 /// Dependencies of the payout service.
 pub struct PayoutDeps {
@@ -30,6 +30,8 @@ pub struct PayoutDeps {
     /// The chain and the wallets.
     pub coin: PayoutCoin,
     pub registry: Registry,
+    /// The newest backup that has reached every destination, or `None` if payouts wait for none.
+    pub backups: Option<watch::Receiver<BackedUp>>,
     /// Called around every externally visible action.
     pub step_hook: Option<StepHook>,
 }
@@ -134,6 +136,7 @@ impl Context {
             config,
             cluster: deps.cluster,
             clock: deps.clock,
+            backups: deps.backups,
             hook: deps.step_hook,
             metrics,
             scanned_up_to: Mutex::default(),

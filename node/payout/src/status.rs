@@ -155,6 +155,8 @@ pub enum ScanStep {
     Reported { hash: String, amount_atomic: u64, currency: Currency },
     /// An orphaned block was reopened because the chain paid it.
     Reopened { hash: String },
+    /// Blocks up to this one were scanned again after a move to another wallet.
+    Rescanned { topoheight: u64 },
     /// A sample was published.
     Published {
         first_topoheight: u64,
@@ -168,7 +170,13 @@ pub enum ScanStep {
 impl ScanStep {
     /// Returns whether the step changed anything, in which case the next one should run at once.
     pub fn acted(&self) -> bool {
-        matches!(self, Self::Reported { .. } | Self::Reopened { .. } | Self::Published { .. })
+        matches!(
+            self,
+            Self::Reported { .. }
+                | Self::Reopened { .. }
+                | Self::Rescanned { .. }
+                | Self::Published { .. }
+        )
     }
 }
 
@@ -195,6 +203,9 @@ impl fmt::Display for ScanStep {
                 write!(f, "reported stray block {hash}: {}", currency.amount(*amount_atomic))
             }
             Self::Reopened { hash } => write!(f, "reopened orphaned block {hash}"),
+            Self::Rescanned { topoheight } => {
+                write!(f, "rescanned blocks up to topoheight {topoheight} for the new wallet")
+            }
             Self::Published { first_topoheight, last_topoheight, fees_atomic, currency } => write!(
                 f,
                 "published {} in fees for topoheights {first_topoheight} to {last_topoheight}",

@@ -16,6 +16,7 @@ pub(crate) async fn surplus_atomic(ctx: &Context) -> Result<i128, WaitReason> {
         // that lacks it.
         wallet_start::record_missing(ctx).await?;
     }
+    ctx.chain.rescans.hurry(ctx.config.wallet_timeout);
     for _ in 1..ATTEMPTS {
         match compute_surplus(ctx).await {
             Err(WaitReason::WalletMoved) => {}

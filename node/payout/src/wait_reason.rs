@@ -44,10 +44,17 @@ pub(crate) enum WaitReason {
     Ended(u64),
     #[error("the wallet's funds are locked or reserved for open payouts")]
     FundsLocked,
+    #[error(
+        "the wallet cannot spend its newest funds until topoheight {topoheight} is stable; the \
+         stable topoheight is {stable}"
+    )]
+    FundsUnstable { topoheight: u64, stable: u64 },
     #[error("the daemon is at height {ours}, but the payout was reserved at {reserved}")]
     BelowReservation { ours: u64, reserved: u64 },
     #[error("payout {payout_id} is awaiting operator approval")]
     AwaitApproval { payout_id: u64 },
+    #[error("payout {payout_id} is signed, and is sent once it is in a backup")]
+    AwaitBackup { payout_id: u64 },
     #[error(
         "transaction {tx} of abandoned payout {payout_id} was executed and cannot be charged to \
          its payees until the upgrade is finalized: run `raftpool cluster finalize`"
@@ -156,6 +163,7 @@ impl WaitReason {
                 | Self::DailyLimit { .. }
                 | Self::PoolFeesTooLow { .. }
                 | Self::AwaitApproval { .. }
+                | Self::AwaitBackup { .. }
         )
     }
 

@@ -3,6 +3,30 @@
 use crate::context::Context;
 use crate::wait_reason::WaitReason;
 
+const MINERS_PER_PAGE: usize = 256;
+
+/// Returns the miners' addresses that belong to the pool's wallet. Some forms, such as Monero's
+/// subaddresses, can be recognized only with the wallet's keys, and therefore only before a move.
+pub(crate) async fn own_addresses(ctx: &Context) -> Result<Vec<String>, WaitReason> {
+    ctx.check_wallet_is_current()?;
+    let coin = &ctx.chain.coin;
+    // The wallet may be lost, which must not prevent the move.
+    if let Err(error) = coin.prepare_settlement().await {
+        tracing::warn!(%error, "cannot recognize all addresses of the pool's wallet");
+    }
+    let mut own = Vec::new();
+    let mut after = None;
+    loop {
+        let page = ctx.read(|view| view.miners(after.as_deref(), MINERS_PER_PAGE))?;
+        let Some(last) = page.last() else {
+            return Ok(own);
+        };
+        after = Some(last.address.clone());
+        own.extend(page.into_iter().map(|miner| miner.address).filter(|it| coin.is_pool(it)));
+        tokio::task::yield_now().await;
+    }
+}
+
 /// Returns the forcibly abandoned payouts that can no longer execute, because another transaction
 /// has irreversibly used their nonce or anchor.
 pub(crate) async fn defunct_payout_ids(ctx: &Context) -> Result<Vec<u64>, WaitReason> {

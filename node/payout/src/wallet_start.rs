@@ -115,6 +115,7 @@ async fn record(ctx: &Context) -> Result<(), WaitReason> {
             true => new_funding(ctx, stored.funding).await?,
             false => None,
         },
+        rescanned_topoheight: 0,
     };
     if command.start.is_some() || command.funding.is_some() {
         let body = Body::RecordWalletHistory(command);

@@ -27,10 +27,21 @@ const SEARCH_DEPTH: usize = 16;
 /// Delay before another rescan of a wallet whose nonce is still wrong.
 const RESCAN_RETRY: Duration = Duration::from_secs(300);
 
-/// The latest rescan of each wallet, keyed by name. A node that loses this state requests another
-/// rescan.
+/// Observation intervals for which a block must stay lost before it causes a rescan. An ordinary
+/// side block is unordered until one of the next blocks merges it.
+const LOST_GAPS: u32 = 3;
+/// Observation intervals between two rescans for lost blocks. The wallet is unusable for one.
+const LOST_RESCAN_GAPS: u32 = 6;
+
+/// Schedules rescans. A node that loses this state requests another rescan.
 #[derive(Default)]
-pub(crate) struct Rescans(Mutex<HashMap<String, Rescan>>);
+pub(crate) struct Rescans {
+    /// The latest rescan of each wallet, keyed by name.
+    latest: Mutex<HashMap<String, Rescan>>,
+    /// When each block that is still lost was first seen to be.
+    lost_since: Mutex<HashMap<[u8; 32], Instant>>,
+    hurried_until: Mutex<Option<Instant>>,
+}
 
 struct Rescan {
     /// The signals that this rescan handled and that are still present.
@@ -194,7 +205,7 @@ async fn check_balance(
     }
     signals.extend(wrong_nonce.map(StaleSignal::Nonce));
     let (name, rescans) = (wallet.name(), &ctx.chain.rescans);
-    if rescans.is_due(&name, &signals) {
+    if rescans.is_due(&name, &signals, ctx.config.observation_gap) {
         let stable_topoheight = ctx.chain.trusted_tip().await?.stable_topoheight;
         let scanned = query_wallet(ctx, "topoheight", wallet.topoheight()).await?;
         query_wallet(ctx, "rescan", wallet.rescan(stable_topoheight.min(scanned))).await?;
@@ -239,27 +250,59 @@ async fn lost_blocks(ctx: &Context) -> Result<Vec<StaleSignal>, WaitReason> {
 }
 
 impl Rescans {
-    /// Returns whether there is an unhandled signal. Also drops signals that have disappeared, so
-    /// that they count again if they return.
-    fn is_due(&self, wallet: &str, signals: &[StaleSignal]) -> bool {
-        let mut rescans = self.0.lock();
-        let Some(last) = rescans.get_mut(wallet) else {
-            return !signals.is_empty();
-        };
-        let may_retry = last.requested_at.elapsed() >= RESCAN_RETRY;
-        let is_retried =
-            |signal: &StaleSignal| may_retry && matches!(signal, StaleSignal::Nonce(_));
-        last.signals.retain(|signal| signals.contains(signal) && !is_retried(signal));
-        signals.iter().any(|signal| !last.signals.contains(signal))
+    /// Makes any lost block cause a rescan at once for the next `time`, for an operator's request
+    /// that needs the exact balance.
+    pub(crate) fn hurry(&self, time: Duration) {
+        *self.hurried_until.lock() = Some(Instant::now() + time);
+    }
+
+    /// Returns whether an unhandled signal needs a rescan now. Also drops signals that have
+    /// disappeared, so that they count again if they return.
+    fn is_due(&self, wallet: &str, signals: &[StaleSignal], gap: Duration) -> bool {
+        let mut unhandled = signals.to_vec();
+        let mut is_rested = true;
+        if let Some(last) = self.latest.lock().get_mut(wallet) {
+            let elapsed = last.requested_at.elapsed();
+            let is_retried = |signal: &StaleSignal| {
+                elapsed >= RESCAN_RETRY && matches!(signal, StaleSignal::Nonce(_))
+            };
+            last.signals.retain(|signal| signals.contains(signal) && !is_retried(signal));
+            unhandled.retain(|signal| !last.signals.contains(signal));
+            is_rested = elapsed >= gap.saturating_mul(LOST_RESCAN_GAPS);
+        }
+        let lasting = self.lost_for(signals, gap.saturating_mul(LOST_GAPS));
+        let is_hurried = self.hurried_until.lock().is_some_and(|until| Instant::now() < until);
+        unhandled.iter().any(|signal| match signal {
+            StaleSignal::LostBlock { hash, .. } => {
+                is_hurried || (is_rested && lasting.contains(hash))
+            }
+            StaleSignal::Nonce(_) => true,
+        })
+    }
+
+    /// Records which blocks are lost, and returns those that have been for at least `time`.
+    fn lost_for(&self, signals: &[StaleSignal], time: Duration) -> Vec<[u8; 32]> {
+        let mut lost_since = self.lost_since.lock();
+        let before = std::mem::take(&mut *lost_since);
+        for signal in signals {
+            if let StaleSignal::LostBlock { hash, .. } = signal {
+                lost_since.insert(*hash, before.get(hash).copied().unwrap_or_else(Instant::now));
+            }
+        }
+        lost_since
+            .iter()
+            .filter(|(_, since)| since.elapsed() >= time)
+            .map(|(hash, _)| *hash)
+            .collect()
     }
 
     fn record(&self, wallet: String, signals: Vec<StaleSignal>) {
         let rescan = Rescan { signals, requested_at: Instant::now() };
-        self.0.lock().insert(wallet, rescan);
+        self.latest.lock().insert(wallet, rescan);
     }
 
     fn was_requested_within(&self, wallet: &str, time: Duration) -> bool {
-        let rescans = self.0.lock();
+        let rescans = self.latest.lock();
         let last = rescans.get(wallet);
         last.is_some_and(|last| last.requested_at.elapsed() < time)
     }

@@ -6,6 +6,7 @@ mod fixtures;
 mod harness;
 mod node_cluster;
 
+mod backup;
 mod crash_matrix;
 mod decision_table;
 mod isolation;
@@ -26,3 +27,4 @@ mod states;
 mod strays;
 mod trust;
 mod untrusted;
+mod wallet_move;

@@ -404,6 +404,7 @@ impl<N: Network> Pool<N> {
                 clock: self.time.clone(),
                 coin: self.network.coin(),
                 registry: prometheus::Registry::new(),
+                backups: None,
                 step_hook: None,
             };
             let context = Arc::new(Context::new(config, parts).unwrap());

@@ -24,7 +24,7 @@ use crate::config::Config;
 
 pub use download::{download, list_remote};
 pub use lost_ledger::{LostLedger, find_lost_ledger};
-pub(crate) use upload::Upload;
+pub(crate) use upload::{NotPruned, Upload};
 
 const INDEX_VERSION: u32 = 1;
 /// How long a remote file counts as verified. Longer than for local files, because providers charge

@@ -136,7 +136,7 @@ impl Node {
         let (backups, backup_tasks) = Backups::start(&raft, &config, &registry)?;
         let (archived, verifier) = archive::open(&config, &raft, &registry, &reporter.observed)?;
         let deps = AdminDeps {
-            backups,
+            backups: backups.clone(),
             verifier,
             accounts: accounts.as_ref().map(|accounts| accounts.api.clone()),
             cluster: archived.clone(),
@@ -168,7 +168,7 @@ impl Node {
         Ok(Self {
             name_server: start_name_server(&config, &control, &registry).await?,
             background: Background::start(&config, &raft, &registry, controls, accounts, observed)?,
-            launcher: Launcher::new(&config, raft.clone(), hooks, state),
+            launcher: Launcher::new(&config, raft.clone(), hooks, state, backups.for_payouts()),
             starting: Mutex::default(),
             config,
             raft,

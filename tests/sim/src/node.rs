@@ -274,6 +274,7 @@ impl Machine {
         let payouts = chain.start_payouts(PayoutStartDeps {
             cluster,
             registry: Registry::new(),
+            backups: None,
             step_hook: Some(Arc::new(move |point: PayoutPoint| {
                 observer.reach_step(node_id, point.as_str())
             })),

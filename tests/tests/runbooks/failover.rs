@@ -7,7 +7,7 @@ use anyhow::{Result, ensure};
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool};
 use raftpool_tests::command::{ensure_contains, run};
 use raftpool_tests::node::NodeProcess;
-use raftpool_tests::processes::{MINERS, PoolOptions};
+use raftpool_tests::processes::{MINERS, Pool, PoolOptions};
 use raftpool_tests::scenario::{
     PoolView, find_block, hashing_options, mine_until_paid, wait_for_current_template,
 };
@@ -133,6 +133,7 @@ async fn a_wallet_that_lost_its_daemon_or_started_before_it_is_reconnected() -> 
     Ok(())
 }
 
+const STALLED: &str = r#"raftpool_chain_warning{kind="network_stalled"}"#;
 const CASE: &str = "If the daemon is stuck";
 
 /// Waits until `doctor` prints all of `expected`.
@@ -169,17 +170,40 @@ async fn a_lone_node_releases_its_miners_while_its_daemon_is_stuck() -> Result<(
     pool.stop_node().await;
     let clock = pool.directory().join("node-clock");
     let clock_name = clock.display().to_string();
-    write_clock_file(&clock, 240_000)?;
+    write_clock_file(&clock, 40 * 60_000)?;
     let variables =
         [(CLOCK_FILE_VARIABLE, clock_name.as_str()), ("RAFTPOOL__DAEMON__PEERS_NEEDED", "true")];
     pool.start_node(&variables).await?;
     doctor_reports(&pool.node, &["it is stuck: its newest block", "DaemonUnhealthy.md"]).await?;
     ensure!(pool.node.probe("/readyz?for=stratum").await? == 503);
-    let connect = || async { pool.node.connect_miner(MINERS[0], "rig", "x").await };
-    ensure!(connect().await.is_err(), "a miner got a job from the stuck daemon");
+    let connect = async |pool: &Pool| pool.node.connect_miner(MINERS[0], "rig", "x").await;
+    ensure!(connect(&pool).await.is_err(), "a miner got a job from the stuck daemon");
+
+    // The daemon's peers have no newer block either, so the operator can keep mining.
+    pool.stop_node().await;
+    let extended = [("RAFTPOOL__DAEMON__STALL_TIMEOUT_MS", "7200000")];
+    pool.start_node(&[&variables[..], &extended].concat()).await?;
+    pool.node.wait_for_probe("/readyz?for=stratum", 200).await?;
+    connect(&pool).await?;
+    doctor_reports(&pool.node, &["has found no block for", "NetworkStalled.md"]).await?;
+    ensure!(pool.node.metric(STALLED).await? == 1.0);
 
     // The node's clock is still ahead, which must not matter once blocks arrive.
     pool.network.produce_blocks(1).await?;
     follow_runbook(&pool, "DaemonUnhealthy", CASE, &[]).await?;
-    connect().await.map(drop)
+    pool.node.wait_for_metric(STALLED, |value| value == 0.0).await?;
+    connect(&pool).await.map(drop)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn doctor_hides_the_login_of_a_proxy_and_reports_that_the_wallet_cannot_use_it() -> Result<()>
+{
+    let pool = start(PoolOptions::default()).await?;
+    let daemon = format!("{:?}", pool.network.addresses.daemon);
+    pool.node.replace_in_config(&daemon, &daemon.replace("://", "://user:hunter2@"))?;
+    let output = run(&["doctor", &pool.config_file().display().to_string()])?;
+    let printed = String::from_utf8([output.stdout, output.stderr].concat())?;
+    ensure!(!printed.contains("hunter2"), "{printed}");
+    ensure_contains(&printed, "daemon: http://***@")?;
+    ensure_contains(&printed, "set wallet.daemon_urls")
 }

@@ -235,7 +235,7 @@ impl Block {
 }
 
 /// Returns the amount that miners share after the pool fee.
-fn after_fee(amount_atomic: u64, fee_bps: u32) -> u64 {
+pub(crate) fn after_fee(amount_atomic: u64, fee_bps: u32) -> u64 {
     amount_atomic.saturating_sub(basis_points(amount_atomic, fee_bps))
 }
 

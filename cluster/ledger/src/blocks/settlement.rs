@@ -23,6 +23,7 @@ use crate::invariant::broken;
 use crate::journal::Subject;
 use crate::payouts::recovery;
 use crate::record::{damaged, decode_u128, encode_u128};
+use crate::strays::repayment;
 use crate::{Outcome, Rejection, key, reserve};
 
 /// Number of weight records that one command distributes.
@@ -50,7 +51,7 @@ pub(crate) fn settle(
         ..row::Settled::default()
     };
     let set_aside_bps = set_aside_bps(settings);
-    let is_offset = is_before_restore(draft, &block)?;
+    let is_offset = draft.view().may_be_paid(&block)?;
     if is_offset {
         recovery::offset_through_today(draft, settings)?;
     }
@@ -59,6 +60,9 @@ pub(crate) fn settle(
             settled.reserve_atomic = amount_atomic;
             draft.transfer(Account::Income, Account::Reserve, amount_atomic)?;
             reserve::record_income(draft, &block, amount_atomic)?;
+            if is_offset {
+                recovery::reduce_advance(draft, amount_atomic)?;
+            }
         }
         Scheme::Solo => {
             let fee = take_fee(draft, &block, &mut settled)?;
@@ -82,6 +86,7 @@ pub(crate) fn settle(
             }
             let shared = amount_atomic.saturating_sub(settled.fee_atomic);
             draft.transfer(Account::Income, Account::Undistributed, shared)?;
+            settled.repayment = draft.view().repayment(&block, shared)?;
             distribute_some(draft, &block, &mut settled, set_aside_bps)?;
         }
     }
@@ -174,7 +179,7 @@ fn distribute_some(
     let mut records = weights::read(draft.state(), number, first, STEPS_PER_COMMAND + 1)?;
     let next = records.split_off(records.len().min(STEPS_PER_COMMAND));
     let mut weight_sum = decode_u128(&settled.distributed_weights)?;
-    let is_offset = is_before_restore(draft, block)?;
+    let is_offset = draft.view().may_be_paid(block)?;
     for (miner, weight) in records.into_iter().flatten() {
         weight_sum = add_wide(weight_sum, weight, "block weights")?;
         let part = share_of(shared, weight, total);
@@ -189,6 +194,10 @@ fn distribute_some(
         }
         let mut open = draft.open_miner_by_number(miner)?;
         draft.transfer_for(&mut open, Account::Undistributed, Account::Mature, part)?;
+        if let Some(repayment) = &mut settled.repayment {
+            let unpaid_atomic = part.saturating_sub(open.miner.prepaid_atomic);
+            recovery::repay(draft, &mut open, repayment::take(repayment, unpaid_atomic))?;
+        }
         if is_offset {
             recovery::offset(draft, &mut open, part)?;
         }
@@ -221,11 +230,6 @@ fn distribute_some(
         draft.transfer(Account::Incentives, Account::FeesPplns, unassigned)?;
     }
     Ok(())
-}
-
-/// Returns whether the block was adopted and is old enough that the lost ledger may have paid it.
-fn is_before_restore(draft: &Draft<'_>, block: &row::Block) -> Result<bool, CommandError> {
-    Ok(block.mined_at_ms > 0 && block.mined_at_ms <= recovery::restored_at_ms(draft)?)
 }
 
 /// Rejects impossible amounts, so that a bad daemon response cannot create funds.

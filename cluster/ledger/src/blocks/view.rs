@@ -95,7 +95,7 @@ impl LedgerView<'_> {
         })
     }
 
-    pub(super) fn block_row(&self, hash: &[u8; 32]) -> Result<Option<row::Block>> {
+    pub(crate) fn block_row(&self, hash: &[u8; 32]) -> Result<Option<row::Block>> {
         match self.load(key::block_number(hash))? {
             Some(reference) => self.load(key::block(reference.number)),
             None => Ok(None),

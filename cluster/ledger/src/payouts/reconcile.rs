@@ -233,6 +233,9 @@ fn record_spend(
         pool_fee_budget_from: fee_budget::set_aside(draft, pool_part)?,
         ..row::Payout::default()
     };
+    if is_restored {
+        recovery::record_advance(draft, &payout.payees, spend.topoheight)?;
+    }
     let mut debits = 0_u64;
     for payee in &payout.payees {
         debits = add(debits, payee.debit_atomic, "debits")?;

@@ -9,13 +9,14 @@
 //! establish.
 //!
 //! The excess has already left the wallet, so the pool's own accounts cover it immediately. Each
-//! offset refunds them.
+//! offset refunds them. The total excess is the *advance*, which adopted PPLNS blocks repay whoever
+//! received it (`strays/repayment.rs`).
 
 use raftpool_proto::ledger as row;
 use row::EntryKind;
 
 use super::fee_budget::SOURCES;
-use crate::command::{Account, Settings};
+use crate::command::{Account, Payee, Settings};
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::incentives::day_of;
@@ -24,7 +25,44 @@ use crate::journal::Subject;
 use crate::key;
 use crate::miners::OpenMiner;
 use crate::version::is_finalized;
-use crate::version::supported::WALLET_VERSION;
+use crate::version::supported::{REPAIR_VERSION, WALLET_VERSION};
+
+/// Adds a recovered payout's excess to the advance. The payees must not have been charged yet.
+pub(super) fn record_advance(
+    draft: &mut Draft<'_>,
+    payees: &[Payee],
+    topoheight: u64,
+) -> Result<(), CommandError> {
+    if payees.is_empty() || !is_finalized(draft, REPAIR_VERSION)? {
+        return Ok(());
+    }
+    let mut recovery = draft.get_or_default(&key::recovery())?;
+    // What an earlier recovery left unrepaid is the pool's loss, not that of later blocks.
+    let mut advance = recovery.advance.filter(|it| !it.is_complete).unwrap_or_default();
+    advance.topoheight = advance.topoheight.max(topoheight);
+    for payee in payees {
+        let miner = draft.get_or_default(&key::miner(&payee.address))?;
+        let excess_atomic = payee.debit_atomic.saturating_sub(miner.balance_atomic);
+        // Charging the payees rejects a total above the supply.
+        advance.amount_atomic = advance.amount_atomic.saturating_add(excess_atomic);
+    }
+    recovery.advance = Some(advance);
+    draft.put(key::recovery(), &recovery);
+    Ok(())
+}
+
+/// Counts an amount that has returned to the pool's accounts against the advance.
+pub(crate) fn reduce_advance(
+    draft: &mut Draft<'_>,
+    amount_atomic: u64,
+) -> Result<(), CommandError> {
+    let mut recovery = draft.get_or_default(&key::recovery())?;
+    if let Some(advance) = &mut recovery.advance {
+        advance.amount_atomic = advance.amount_atomic.saturating_sub(amount_atomic);
+        draft.put(key::recovery(), &recovery);
+    }
+    Ok(())
+}
 
 /// Covers `reconciled` from the pool's accounts, up to their balances.
 ///
@@ -58,6 +96,9 @@ pub(super) fn cover(
     }
     draft.change(key::recovery(), |recovery| {
         recovery.covers.append(&mut covers);
+        if let Some(advance) = &mut recovery.advance {
+            advance.is_complete = true;
+        }
         Ok(())
     })
 }
@@ -115,11 +156,22 @@ pub(crate) fn offset(
     open: &mut OpenMiner,
     credit_atomic: u64,
 ) -> Result<(), CommandError> {
-    let mut left_atomic = credit_atomic.min(open.miner.prepaid_atomic);
-    if left_atomic == 0 {
+    let amount_atomic = credit_atomic.min(open.miner.prepaid_atomic);
+    open.miner.prepaid_atomic -= amount_atomic;
+    repay(draft, open, amount_atomic)
+}
+
+/// Returns part of a miner's new credit to the accounts that covered the advance.
+pub(crate) fn repay(
+    draft: &mut Draft<'_>,
+    open: &mut OpenMiner,
+    amount_atomic: u64,
+) -> Result<(), CommandError> {
+    if amount_atomic == 0 {
         return Ok(());
     }
-    open.miner.prepaid_atomic -= left_atomic;
+    reduce_advance(draft, amount_atomic)?;
+    let mut left_atomic = amount_atomic;
     let mut recovery = draft.get_or_default(&key::recovery())?;
     let mut uncovered_atomic = draft.account(Account::Reconciled)?;
     let mut refund = |to, owed_atomic: &mut u64| {

@@ -11,6 +11,8 @@ use crate::command::{RecordWalletHistory, Settings, WalletFunding, WalletStart};
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::reader::{LedgerView, Result as ViewResult};
+use crate::version::is_finalized;
+use crate::version::supported::REPAIR_VERSION;
 use crate::{Outcome, key};
 
 /// Recorded history of the coin's current wallet.
@@ -26,6 +28,8 @@ pub struct WalletHistory {
     pub start: Option<WalletStart>,
     /// The oldest funds observed in the wallet, on an output-based chain.
     pub funding: Option<WalletFunding>,
+    /// The blocks that remain to be scanned for this wallet after a move in a restored ledger.
+    pub rescan: Option<row::Rescan>,
 }
 
 /// Records the wallet's history. The first reported start is kept, but the funding is overwritten,
@@ -45,12 +49,21 @@ pub(crate) fn record(
     let after = row::WalletHistory {
         start: before.start.or(command.start),
         funding: command.funding.clone().or_else(|| before.funding.clone()),
+        rescan: before.rescan.and_then(|it| remaining(it, command.rescanned_topoheight)),
         ..before
     };
     if after != before {
         draft.put(key::wallet_history(), &after);
     }
     Ok(Outcome::Done)
+}
+
+fn remaining(mut rescan: row::Rescan, rescanned_topoheight: u64) -> Option<row::Rescan> {
+    if rescanned_topoheight > 0 {
+        let next = rescanned_topoheight.checked_add(1)?;
+        rescan.first_topoheight = rescan.first_topoheight.max(next);
+    }
+    (rescan.first_topoheight <= rescan.last_topoheight).then_some(rescan)
 }
 
 /// Starts the history of a new wallet. If `start` is `None`, a node records one as it does for a
@@ -65,9 +78,24 @@ pub(crate) fn restart(
         earlier_blocks: draft.get_or_default(&key::totals())?.blocks,
         start,
         funding: None,
+        rescan: scanned_since_restore(draft)?,
     };
     draft.put(key::wallet_history(), &history);
     Ok(())
+}
+
+/// Returns the blocks that were scanned since the restored backup. The lost cluster may have made
+/// the same move, and mined some of them to the new wallet.
+fn scanned_since_restore(draft: &Draft<'_>) -> Result<Option<row::Rescan>, CommandError> {
+    if !is_finalized(draft, REPAIR_VERSION)? {
+        return Ok(None);
+    }
+    let restore = draft.get(&key::beginning())?;
+    let rescan = restore.zip(draft.view().network_fees()?).map(|(restore, fees)| row::Rescan {
+        first_topoheight: restore.unscanned_topoheight,
+        last_topoheight: fees.last_topoheight,
+    });
+    Ok(rescan.filter(|it| it.first_topoheight <= it.last_topoheight))
 }
 
 impl LedgerView<'_> {
@@ -83,6 +111,7 @@ impl LedgerView<'_> {
             first_block_number: record.earlier_blocks.saturating_add(1),
             start: record.start,
             funding: record.funding,
+            rescan: record.rescan,
         })
     }
 }

@@ -22,6 +22,8 @@ use crate::record::{each, encode_u128};
 use crate::settings::fee_bps;
 use crate::shares::score::network_difficulty;
 use crate::state::Direction;
+use crate::version::is_finalized;
+use crate::version::supported::REPAIR_VERSION;
 use crate::{Outcome, Rejection, blocks, key};
 
 /// PPLNS weights that a stray block can borrow.
@@ -55,6 +57,9 @@ pub(crate) fn adopt(
         is_moved: draft.journal.is_marking,
         ..allocate_row(draft, &stray.hash)?
     };
+    if is_finalized(draft, REPAIR_VERSION)? {
+        block.adopted_topoheight = stray.topoheight;
+    }
     let total = match command.scheme() {
         Scheme::Pplns => borrow_weights(draft, command.weights_block_number, block.number)?,
         _ => 0,

@@ -95,6 +95,7 @@ pub fn wallet_history() -> Vec<Body> {
             pool_address: sample_settings().pool_address,
             start: Some(WalletStart { topoheight: 70, nonce: 3 }),
             funding: Some(WalletFunding { tx_hash: vec![12; 32], topoheight: 60 }),
+            rescanned_topoheight: 0,
         }),
     ]
 }

@@ -26,7 +26,7 @@ pub(super) fn import(args: &ScriptArgs<'_>) -> Result<Body> {
     }))
 }
 
-/// `history [topoheight=N nonce=N] [funding=TX height=N] [address=POOL]`
+/// `history [topoheight=N nonce=N] [funding=TX height=N] [rescanned=N] [address=POOL]`
 pub(super) fn record_history(args: &ScriptArgs<'_>) -> Result<Body> {
     let start =
         WalletStart { topoheight: args.number("topoheight", 0)?, nonce: args.number("nonce", 0)? };
@@ -38,6 +38,7 @@ pub(super) fn record_history(args: &ScriptArgs<'_>) -> Result<Body> {
         pool_address: args.text("address", "pool").into(),
         start: args.fields.contains_key("topoheight").then_some(start),
         funding: args.fields.contains_key("funding").then_some(funding),
+        rescanned_topoheight: args.number("rescanned", 0)?,
     }))
 }
 
@@ -45,7 +46,10 @@ pub(super) fn show_history(view: &LedgerView<'_>) -> String {
     let history = view.wallet_history().unwrap();
     let start = history.start.map(|it| (it.topoheight, it.nonce));
     let funding = history.funding.map(|it| it.topoheight);
-    format!("start {start:?}, funded at {funding:?}")
+    let rescan = history.rescan.map_or(String::new(), |rescan| {
+        format!(", rescan {} to {}", rescan.first_topoheight, rescan.last_topoheight)
+    });
+    format!("start {start:?}, funded at {funding:?}{rescan}")
 }
 
 /// `wallet ADDRESS [network=NAME] [defunct=PAYOUT]`

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use raftpool_base::durable;
 
-use super::{Attachment, BackupInfo, PREFIX, REMOVING, STAGING};
+use super::{Attachment, BackupInfo, PREFIX, REMOVING, STAGING, expired_backups};
 use crate::error::StoreError;
 use crate::files;
 use crate::header::Identity;
@@ -61,7 +61,7 @@ pub(super) fn remove_leftovers(directory: &Path, node: u64) -> Result<(), StoreE
     Ok(())
 }
 
-/// Removes all but the newest `kept_max` backups of a node. A backup is never removed unless its
+/// Removes the expired backups of a node. A backup is never removed unless its
 /// metadata shows that it belongs to the node's ledger.
 ///
 /// Each is renamed first, so that a partially removed directory is not mistaken for a backup. Its
@@ -75,7 +75,7 @@ pub(super) fn prune(
     let node = identity.node_id;
     let mut own = names_of(directory, node)?;
     own.retain(|name| BackupInfo::read(&directory.join(name)).is_ok_and(|it| it.is_of(identity)));
-    for name in own.iter().take(own.len().saturating_sub(kept_max)) {
+    for name in expired_backups(&Vec::from_iter(own.iter().map(String::as_str)), kept_max) {
         let path = directory.join(name);
         let removing = directory.join(format!("{REMOVING}{name}"));
         std::fs::rename(&path, &removing).map_err(StoreError::file("rename", &path))?;

@@ -85,6 +85,7 @@ test("a stray block shows who would be credited before it is distributed", async
       weights_at_ms: 0,
       miners: 1,
       credited_atomic: "297000000",
+      repaid_atomic: "50000000",
       parts: [{ miner: MINER, amount_atomic: "297000000", already_paid_atomic: "100000000" }],
     },
     "POST /admin/v1/blocks/distribution": { change: "funds_moved" },
@@ -92,5 +93,6 @@ test("a stray block shows who would be credited before it is distributed", async
   fireEvent.click(await screen.findByText("Distribute"));
   await screen.findByTitle(MINER);
   await screen.findByText(/^1(\.0+)? XEL of this was already paid before the restore/);
+  await screen.findByText("Paid to other addresses before the restore");
   expect(await send()).toMatchObject({ hash, scheme: "pplns", miner: null, is_forced: false });
 });

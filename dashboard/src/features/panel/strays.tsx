@@ -130,6 +130,11 @@ function Preview({ query }: { query: Record<string, string> }) {
           {plan.weights_at_ms !== null && (
             <DetailItem name={messages.weightsAt}>{formatAbsolute(plan.weights_at_ms)}</DetailItem>
           )}
+          {plan.repaid_atomic !== "0" && (
+            <DetailItem name={messages.repaid}>
+              <Amount atomic={plan.repaid_atomic} />
+            </DetailItem>
+          )}
           <DetailItem name={messages.credited(plan.miners)}>
             <Amount atomic={plan.credited_atomic} />
           </DetailItem>

@@ -287,6 +287,7 @@ export const money = {
   minedAt: "Mined",
   weightsAt: "Weights as of",
   credited: (number: number) => `Credited to ${count(number, "miner")}`,
+  repaid: "Paid to other addresses before the restore",
   alreadyPaid: (amount: string) =>
     `${amount} ${coin.symbol} of this was already paid before the restore`,
   confirm: {

@@ -1,7 +1,5 @@
 //! Distributing a stray block and previewing the distribution. Both build the same command.
 
-use std::cmp::Reverse;
-
 use axum::extract::State;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{AdoptBlock, Scheme};
@@ -117,30 +115,25 @@ fn read_scheme(name: Option<&str>) -> AdminResult<Scheme> {
 
 /// Describes the distribution. The block must already be adopted in `view`.
 fn describe(view: &LedgerView<'_>, plan: &Plan) -> Result<Distribution, StateError> {
-    let (amount_atomic, mined_at_ms) = (plan.stray.amount_atomic, plan.command.mined_at_ms);
-    let mut shares = view.block_shares(&plan.stray.hash, amount_atomic)?;
-    shares.sort_by_key(|(_, amount)| Reverse(*amount));
-    let restore = view.last_restore()?;
-    let is_before_restore = restore.is_some_and(|restore| mined_at_ms <= restore.time_ms);
-    let part = |(miner, amount_atomic): &(String, u64)| {
-        let known = view.miner(miner)?.filter(|_| is_before_restore);
-        let prepaid_atomic = known.map_or(0, |known| known.prepaid_atomic);
-        Ok(DistributionPart {
-            miner: miner.clone(),
-            amount_atomic: (*amount_atomic).into(),
-            already_paid_atomic: prepaid_atomic.min(*amount_atomic).into(),
-        })
-    };
-    let parts = shares.iter().take(PARTS_MAX).map(part);
+    let mut parts = view.adopted_parts(&plan.stray)?;
+    parts.sort_by(|a, b| b.amount_atomic.cmp(&a.amount_atomic).then(a.miner.cmp(&b.miner)));
+    let listed = parts.iter().take(PARTS_MAX).map(|part| DistributionPart {
+        miner: part.miner.clone(),
+        amount_atomic: (part.amount_atomic - part.repaid_atomic).into(),
+        already_paid_atomic: part.prepaid_atomic.into(),
+    });
+    let shared_atomic: u64 = parts.iter().map(|part| part.amount_atomic).sum();
+    let repaid_atomic: u64 = parts.iter().map(|part| part.repaid_atomic).sum();
     Ok(Distribution {
         scheme: plan.command.scheme().into(),
-        amount_atomic: amount_atomic.into(),
-        mined_at_ms,
+        amount_atomic: plan.stray.amount_atomic.into(),
+        mined_at_ms: plan.command.mined_at_ms,
         weights_at_ms: plan.weights.map(|weights| weights.time_ms),
         weights_block_number: Some(plan.command.weights_block_number).filter(|number| *number > 0),
-        miners: shares.len() as u64,
-        credited_atomic: shares.iter().map(|(_, amount)| amount).sum::<u64>().into(),
-        parts: parts.collect::<Result<_, StateError>>()?,
+        miners: parts.len() as u64,
+        credited_atomic: (shared_atomic - repaid_atomic).into(),
+        repaid_atomic: repaid_atomic.into(),
+        parts: listed.collect(),
     })
 }
 

@@ -128,8 +128,13 @@ pub struct Distribution {
     pub weights_block_number: Option<u64>,
     /// Number of miners credited.
     pub miners: u64,
-    /// Total credited to miners. The remainder is the pool fee, or goes to the reserve.
+    /// Total credited to miners. The rest is the pool fee, is repaid, or goes to the reserve.
     pub credited_atomic: Decimal,
+    /// Amount that was paid to other addresses before the ledger was restored. It returns to the
+    /// pool's accounts, which covered those payouts.
+    #[serde(default)]
+    #[schema(required)]
+    pub repaid_atomic: Decimal,
     /// The 100 largest portions.
     pub parts: Vec<DistributionPart>,
 }

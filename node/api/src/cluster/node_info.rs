@@ -1,5 +1,7 @@
 //! Runtime state of the node process, which the node provides to the API.
 
+use std::time::Duration;
+
 use serde::Serialize;
 
 use super::node_types::Daemon;
@@ -96,10 +98,34 @@ pub struct NodeInfo {
     pub miner_connections: u64,
     /// The configured daemons, in order of preference.
     pub daemons: Vec<Daemon>,
+    pub warnings: ChainWarnings,
     pub template: Option<TemplateInfo>,
     /// Number of heights after which a block's position in the chain is final.
     pub stability_heights: u64,
     pub payout: PayoutInfo,
+}
+
+/// Conditions of a coin's network that need an operator's attention, but do not stop mining.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct ChainWarnings {
+    /// The age of the newest block, while the whole network appears to find none.
+    pub stalled_for: Option<Duration>,
+    /// A description of a scheduled hard fork that this release does not support.
+    pub fork: Option<String>,
+}
+
+impl ChainWarnings {
+    /// Returns each kind of warning, with its description if it is active.
+    pub fn by_kind(&self) -> [(&'static str, Option<String>); 2] {
+        let stall = self.stalled_for.map(|age| {
+            format!(
+                "the network has found no block for {} minutes; mining continues until \
+                 daemon.stall_timeout_ms",
+                age.as_secs() / 60
+            )
+        });
+        [("network_stalled", stall), ("fork_ahead", self.fork.clone())]
+    }
 }
 
 /// Version of the running binary.

@@ -2,14 +2,17 @@
 //! (guarantee P13).
 
 use axum::extract::State;
-use raftpool_ledger::command::MoveWallet;
 use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::{HoldAddress, MoveWallet};
+use raftpool_ledger::compose;
 
 use crate::admin::body::{AdminResult, Authored};
 use crate::admin::changes::Admin;
 use crate::admin::types::{Changed, MoveWalletRequest};
 use crate::dto::enums::ChangeKind;
 use crate::http::problem::{self, Problem};
+
+const HOLD_REASON: &str = "belongs to a former wallet of the pool";
 
 pub(crate) async fn move_wallet(
     State(admin): State<Admin>,
@@ -36,5 +39,28 @@ pub(crate) async fn move_wallet(
         defunct_payout_ids,
         reason: request.reason,
     });
+    // The holds come first, so that an interruption cannot leave the former wallet payable.
+    for miner in addresses_to_hold(&admin, &body).await? {
+        let hold = HoldAddress { miner, is_held: true, reason: HOLD_REASON.into() };
+        admin.propose(&author, ChangeKind::AddressHeld, Body::HoldAddress(hold)).await?;
+    }
     admin.propose(&author, ChangeKind::SettingsChanged, body).await
+}
+
+/// Returns the current wallet's addresses that have mined, unless the move will have no effect.
+async fn addresses_to_hold(admin: &Admin, body: &Body) -> AdminResult<Vec<String>> {
+    let command = compose("preview", admin.now_ms(), body.clone());
+    let is_needed = admin.reader.read(None, move |view| {
+        let before = view.settings()?;
+        let after = view.preview(&command, |view| view.settings())?;
+        Ok(view.totals()?.miners > 0 && after.is_ok_and(|after| after != before))
+    });
+    if !is_needed.await?.value {
+        return Ok(Vec::new());
+    }
+    // The payout service still excludes every form that it can recognize without the wallet.
+    Ok(admin.payouts.own_addresses().await.unwrap_or_else(|error| {
+        tracing::warn!(error, "cannot recognize all addresses of the pool's wallet");
+        Vec::new()
+    }))
 }

@@ -273,6 +273,12 @@ fn collect_chain(info: &NodeInfo, now_ms: u64, families: &mut Vec<MetricFamily>)
         "Latest height reported by each daemon that responded.",
         heights.map(|(daemon, height)| ([("daemon", daemon.name.as_str())], height as f64)),
     ));
+    families.push(gauges(
+        "raftpool_chain_warning",
+        "Whether the network finds no blocks (`network_stalled`), or a daemon announces an \
+         unsupported hard fork (`fork_ahead`).",
+        info.warnings.by_kind().map(|(kind, detail)| ([("kind", kind)], number(detail.is_some()))),
+    ));
     if let Some(template) = &info.template {
         let help = "Age of the latest block template.";
         let age = age_ms(now_ms, template.received_at_ms);

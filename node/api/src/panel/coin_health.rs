@@ -9,18 +9,21 @@ use crate::admin::Admin;
 use crate::cluster::types::ClusterStatus;
 
 /// Alerts that concern one coin's daemons, wallet or funds.
-const COIN_ALERTS: [Alert; 22] = [
+const COIN_ALERTS: &[Alert] = &[
     Alert::JobsStopped,
     Alert::TestModeOnMainnet,
     Alert::TemplateStale,
     Alert::DaemonUnhealthy,
     Alert::DaemonsApart,
+    Alert::NetworkStalled,
+    Alert::ForkAhead,
     Alert::DaemonsDisagree,
     Alert::StrayBlocks,
     Alert::WalletBelowLiabilities,
     Alert::ForeignSpend,
     Alert::PayoutStuck,
     Alert::PayoutAlarm,
+    Alert::PayoutNotBackedUp,
     Alert::PayoutsPaused,
     Alert::ApprovalWanted,
     Alert::ReserveLow,

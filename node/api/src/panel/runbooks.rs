@@ -50,6 +50,7 @@ alerts! {
         CommandRejected, JobsStopped, TestModeOnMainnet;
     Warning: NodeDown, LedgerUnreadable, LeaderChangesOften, FollowerLags,
         DaemonUnhealthy, DaemonsApart, DaemonsDisagree, StrayBlocks, PayoutStuck, ApprovalWanted,
+        NetworkStalled, ForkAhead, PayoutNotBackedUp,
         PriceUnavailable, GatewayUnavailable, GatewayPaused, SaleUnresolved, SaleApprovalWanted,
         PayoutAlarm, ReserveLow, CertificateExpiring, CertificateFaulty, BackupOld,
         BackupNotCopied, AccountsKeyMismatch, NoticesStuck, CreditsOverdue, ClockWrong, DiskLow,
@@ -81,6 +82,8 @@ impl Alert {
             JOBS_FAULT => Self::JobsStopped,
             TEST_MODE_FAULT => Self::TestModeOnMainnet,
             PRICE_SOURCE_FAULT => Self::PriceSourceFaulty,
+            "network_stalled" => Self::NetworkStalled,
+            "fork_ahead" => Self::ForkAhead,
             "no_daemon" => Self::DaemonUnhealthy,
             "insolvent" => Self::WalletBelowLiabilities,
             "foreign_spend" | "abandoned_executed" | "unexplained_nonce" => Self::ForeignSpend,
@@ -89,6 +92,7 @@ impl Alert {
             }
             "stray_blocks" | "foreign_miner" => Self::StrayBlocks,
             "standstill" => Self::PayoutStuck,
+            "not_backed_up" => Self::PayoutNotBackedUp,
             "approval_wanted" => Self::ApprovalWanted,
             "reserve_low" => Self::ReserveLow,
             "reserve_exhausted" => Self::ReserveExhausted,

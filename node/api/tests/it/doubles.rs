@@ -341,6 +341,7 @@ impl NodeInfoSource for TestNodeInfo {
 
     fn node(&self) -> NodeInfo {
         NodeInfo {
+            warnings: raftpool_api::ChainWarnings::default(),
             build: BuildInfo { version: "1.2.3".into(), revision: Some("1a2b3c4d5".into()) },
             started_at_ms: NOW_MS - 60_000,
             miner_connections: 7,

@@ -7,6 +7,7 @@ mod review;
 mod set;
 mod settings;
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
@@ -196,6 +197,7 @@ async fn move_wallet(args: &MoveWalletArgs, option: &CoinOption) -> anyhow::Resu
         network: pool.network,
         address: pool.address,
     };
+    let held_before = held_addresses(&client).await?;
     let changed = client.post(paths::MOVE_WALLET, &request).await?;
     println!(
         "moved {} to {} on {} at log index {}",
@@ -208,5 +210,20 @@ async fn move_wallet(args: &MoveWalletArgs, option: &CoinOption) -> anyhow::Resu
         coin.command("payout resume")
     );
     println!("then create a backup with `raftpool backup create`");
+    for address in held_addresses(&client).await?.difference(&held_before) {
+        println!("put {address} on hold, because it belongs to the former wallet");
+    }
     Ok(())
+}
+
+async fn held_addresses(client: &AdminClient) -> anyhow::Result<BTreeSet<String>> {
+    let mut addresses = BTreeSet::new();
+    let mut page = client.get(paths::HOLDS).await?.value.holds;
+    loop {
+        addresses.extend(page.items.into_iter().map(|hold| hold.address));
+        let Some(after) = &page.next_after else {
+            return Ok(addresses);
+        };
+        page = client.get(paths::HOLDS.with("after", after)).await?.value.holds;
+    }
 }

@@ -32,7 +32,12 @@ pub trait PayoutChain: Send + Sync + 'static {
     /// Returns whether a miner's address is any form of the pool's own address. Its balance is
     /// never paid out.
     fn is_pool(&self, address: &str) -> bool {
-        address == self.pool_address()
+        self.is_same_wallet(address, self.pool_address())
+    }
+
+    /// Returns whether two addresses pay the same wallet, as far as that is visible without its keys.
+    fn is_same_wallet(&self, address: &str, other: &str) -> bool {
+        address == other
     }
 
     /// Returns the maximum fees of a block that may be settled based on a single daemon's report.

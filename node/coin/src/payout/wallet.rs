@@ -125,6 +125,8 @@ pub enum WalletErrorKind {
     Payee,
     /// The wallet timed out. A smaller transaction may help.
     TooSlow,
+    /// The spendable balance may be too low, although the reported one is not.
+    ShortOfFunds,
     Unreachable,
     /// The wallet rejected this node's credentials with the given HTTP status.
     Denied(u16),

@@ -3,6 +3,7 @@
 mod blocks;
 mod transactions;
 
+use std::collections::BTreeMap;
 use std::{fmt, sync::Arc};
 
 pub use blocks::{BlockHeader, BlockOutcome, BlockStatus, CoinbaseSum, HEADERS_MAX};
@@ -19,9 +20,10 @@ use crate::{ChainError, Difficulty, Failure, Hash, Network, Transport, Transport
 const CORE_BUSY: i64 = -9;
 const FLUSH_TXPOOL: &str = "flush_txpool";
 
-/// The methods and paths that [`Daemon`] calls, other than `FLUSH_TXPOOL`.
+/// The methods and paths that are called on a borrowed [`Daemon`], other than `FLUSH_TXPOOL`.
 const CALLS: &[&str] = &[
     "get_info",
+    "get_connections",
     "get_block",
     "get_block_template",
     "submit_block",
@@ -82,6 +84,31 @@ struct RawInfo {
     version: String,
 }
 
+/// The daemon omits an empty list, here and in [`RawVersion`].
+#[derive(Deserialize)]
+struct RawConnections {
+    #[serde(default)]
+    connections: Vec<RawConnection>,
+}
+
+#[derive(Deserialize)]
+struct RawConnection {
+    /// The length of the peer's chain, or 0 before the handshake.
+    height: u64,
+}
+
+#[derive(Deserialize)]
+struct RawVersion {
+    #[serde(default)]
+    hard_forks: Vec<RawFork>,
+}
+
+#[derive(Deserialize)]
+struct RawFork {
+    hf_version: u8,
+    height: u64,
+}
+
 impl Daemon {
     pub fn new(transport: Arc<dyn Transport>) -> Self {
         let role = "daemon";
@@ -114,6 +141,23 @@ impl Daemon {
             peers: (!raw.restricted).then_some(incoming.saturating_add(outgoing)),
             version: crate::error::excerpt(&raw.version),
         })
+    }
+
+    /// Returns the median of the tips that the daemon's peers claim, because a single peer may claim
+    /// anything, or `None` without peers. Fails with `--restricted-rpc`.
+    pub async fn peers_tip_height(&self) -> Result<Option<u64>, ChainError> {
+        let raw: RawConnections = self.call("get_connections", json!({})).await?;
+        let tips = raw.connections.iter().filter_map(|peer| peer.height.checked_sub(1));
+        let mut tips = Vec::from_iter(tips);
+        tips.sort_unstable();
+        Ok(tips.get(tips.len() / 2).copied())
+    }
+
+    /// Returns the first height of each block version, including scheduled ones. Empty for a daemon
+    /// that does not report them, such as 0.18.0.0.
+    pub async fn hard_forks(&self) -> Result<BTreeMap<u8, u64>, ChainError> {
+        let raw: RawVersion = self.call("get_version", json!({})).await?;
+        Ok(raw.hard_forks.iter().map(|fork| (fork.hf_version, fork.height)).collect())
     }
 
     /// Forwards a request from another node's [`Daemon`]. Calls that this client never makes, such

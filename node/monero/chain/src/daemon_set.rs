@@ -10,8 +10,8 @@ pub use broadcast::{Broadcast, Outcome};
 use futures_util::future::join_all;
 use futures_util::stream::{FuturesUnordered, StreamExt};
 pub use health::{Health, LAG_BLOCKS_MAX, MemberStatus};
-pub use tip::TIP_AGE_MAX;
 use tip::Tip;
+pub use tip::{STALL_TIMEOUT, TIP_AGE_MAX};
 use tokio::sync::watch;
 use tokio::time::MissedTickBehavior;
 
@@ -24,6 +24,7 @@ pub struct DaemonSet {
     network: Network,
     /// The clock against which blocks are dated, if their age is checked.
     now_ms: Option<fn() -> u64>,
+    stall_timeout: Duration,
     members: Arc<watch::Sender<Vec<MemberStatus>>>,
 }
 
@@ -31,7 +32,7 @@ impl DaemonSet {
     /// Creates a set. No member is healthy until it has been polled.
     pub fn new(network: Network, daemons: Vec<Daemon>) -> Self {
         let members = Arc::new(watch::Sender::new(Vec::new()));
-        let set = Self { network, now_ms: None, members };
+        let set = Self { network, now_ms: None, stall_timeout: STALL_TIMEOUT, members };
         set.set_members(daemons);
         set
     }
@@ -41,6 +42,20 @@ impl DaemonSet {
     #[must_use]
     pub fn with_clock(self, now_ms: fn() -> u64) -> Self {
         Self { now_ms: (self.network == Network::Mainnet).then_some(now_ms), ..self }
+    }
+
+    /// Sets the maximum age of the newest block while no daemon or peer knows a better one.
+    #[must_use]
+    pub fn with_stall_timeout(self, timeout: Duration) -> Self {
+        Self { stall_timeout: timeout.max(TIP_AGE_MAX), ..self }
+    }
+
+    /// Returns the age of the newest block while the daemons are used only because the whole network
+    /// has stalled.
+    pub fn stalled_for(&self) -> Option<Duration> {
+        let members = self.members.borrow();
+        let healthy = members.iter().filter(|member| member.health == Health::Healthy);
+        healthy.filter_map(|member| member.tip.map(Tip::age)).min().filter(|age| *age > TIP_AGE_MAX)
     }
 
     /// Replaces the members. A member whose name is unchanged keeps its health. Of duplicate names,
@@ -163,15 +178,21 @@ impl DaemonSet {
     async fn poll_member(&self, member: MemberStatus) -> String {
         let MemberStatus { daemon, mut tip, .. } = member;
         let (name, result) = (daemon.name(), daemon.info().await);
+        let mut age_max = TIP_AGE_MAX;
         if let (Ok(info), Some(now_ms)) = (&result, self.now_ms) {
-            tip = Some(Tip::observe(tip, &daemon, info, now_ms).await);
+            let observed = Tip::observe(tip, &daemon, info, now_ms).await;
+            // Releasing the miners while the whole network waits for a block would prolong the wait.
+            if observed.age() > TIP_AGE_MAX && self.is_best_known(&daemon, info).await {
+                age_max = self.stall_timeout;
+            }
+            tip = Some(observed);
         }
         self.members.send_if_modified(|members| {
             let before = summary(members);
             let Some(member) = members.iter_mut().find(|known| known.daemon.name() == name) else {
                 return false;
             };
-            member.health = Health::from_poll(&result, tip, self.network);
+            member.health = Health::from_poll(&result, tip, age_max, self.network);
             member.tip = tip;
             member.info = result.ok();
             health::compare_heights(members);
@@ -181,6 +202,15 @@ impl DaemonSet {
             summary(members) != before
         });
         name.to_owned()
+    }
+
+    /// Returns whether the daemon has peers, and neither they nor another member know a better tip.
+    async fn is_best_known(&self, daemon: &Daemon, info: &Info) -> bool {
+        let is_ahead =
+            |other: Info| other.network == info.network && other.tip_height > info.tip_height;
+        !info.is_downloading
+            && !self.statuses().into_iter().any(|member| member.info.is_some_and(is_ahead))
+            && matches!(daemon.peers_tip_height().await, Ok(Some(tip)) if tip <= info.tip_height)
     }
 }
 

@@ -53,6 +53,11 @@ impl PayoutChain for MoneroChain {
         })
     }
 
+    fn is_same_wallet(&self, address: &str, other: &str) -> bool {
+        let parse = |address| Address::parse(address, self.0.network).ok();
+        parse(address).zip(parse(other)).is_some_and(|(one, other)| one.has_keys_of(&other))
+    }
+
     fn unverified_fees_max_atomic(&self) -> u64 {
         UNVERIFIED_FEES_MAX_ATOMIC
     }

@@ -126,6 +126,8 @@ pub(crate) enum Response {
 enum Kind {
     Payee,
     TooSlow,
+    /// Never reported by Monero's wallet, and unknown to earlier releases.
+    ShortOfFunds,
     Unreachable,
     Denied(u16),
     Other,

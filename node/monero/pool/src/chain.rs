@@ -4,12 +4,14 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use parking_lot::Mutex;
+use raftpool_adapter::forks::{ForkSchedule, ForkWatch};
 use raftpool_adapter::{Chain, ChainDeps, CoinPeers, MiningDeps, PayoutStartDeps};
 use raftpool_api::dto::node::Daemon as DaemonState;
-use raftpool_api::{Condition, TemplateInfo};
+use raftpool_api::{ChainWarnings, Condition, TemplateInfo};
 use raftpool_ledger::Clock;
 use raftpool_ledger::cluster::BoxFuture;
-use raftpool_monero_chain::daemon_set::Health;
+use raftpool_monero_chain::daemon_set::{self, Health};
+use raftpool_monero_chain::template::SUPPORTED;
 use raftpool_monero_chain::{Address, Daemon, DaemonSet, Network, TARGET_BLOCK_TIME};
 use raftpool_monero_mining::{Feed, FeedStatus as Jobs, MoneroDeps};
 use raftpool_monero_payout::{LocalWallet, MoneroPayouts, Priority, WalletPeers, WalletServer};
@@ -18,6 +20,7 @@ use raftpool_proto::node::node_request::Request;
 use raftpool_proto::node::node_response::Response;
 use raftpool_randomx::{HasherPool, Launcher, Mode, Settings, Status};
 use raftpool_stratum::{StratumDeps, StratumServer};
+use tokio::sync::watch;
 use tokio::task::JoinSet;
 
 use super::config::{self, Options};
@@ -27,6 +30,8 @@ use super::peers::{CALL_WALLET, DaemonServer, PeerWallets, borrow_daemons};
 const SAMPLE_BLOCKS: u64 = 30;
 /// A transaction can wait many minutes for the next block.
 const STALL_TIMEOUT: Duration = Duration::from_secs(30 * 60);
+const FORK_WATCH: ForkWatch =
+    ForkWatch { version_max: *SUPPORTED.end(), block_time_ms: TARGET_BLOCK_TIME.as_secs() * 1_000 };
 
 pub(super) struct MoneroChain {
     network: Network,
@@ -42,6 +47,7 @@ pub(super) struct MoneroChain {
     daemons: DaemonSet,
     wallet: Option<LocalWallet>,
     fee_priority: Priority,
+    fork_warning: watch::Receiver<Option<String>>,
     daemon_server: DaemonServer,
     wallet_server: Option<WalletServer>,
     /// `None` unless this node mines Monero.
@@ -65,7 +71,9 @@ impl MoneroChain {
         let (network, own) = (config::network_of(&config)?, config::daemons(&config)?);
         let wallet = config::wallet(&config, config.wallet_password.clone())?;
         let wallet = wallet.map(LocalWallet::new);
-        let daemons = DaemonSet::new(network, own.clone()).with_clock(now_ms);
+        let daemons = DaemonSet::new(network, own.clone())
+            .with_clock(now_ms)
+            .with_stall_timeout(config.daemon.stall_timeout_or(daemon_set::STALL_TIMEOUT));
         let interval = Duration::from_millis(config.daemon.template_poll_ms);
         let (mut tasks, polled) = (JoinSet::new(), daemons.clone());
         tasks.spawn(async move { polled.run(interval).await });
@@ -79,6 +87,7 @@ impl MoneroChain {
             payout: config.payout.clone(),
             randomx_mode: config.options::<Options>()?.randomx_mode.into(),
             fee_priority: config.options::<Options>()?.fee_priority.into(),
+            fork_warning: FORK_WATCH.spawn(&mut tasks, own.clone(), fork_schedule),
             daemon_server: DaemonServer::new(own.clone(), daemons.clone()),
             wallet_server: wallet.clone().map(|it| WalletServer::new(it, cluster)),
             peers,
@@ -166,6 +175,7 @@ impl Chain for MoneroChain {
             clock: self.clock.clone(),
             coin: coin.into_coin(),
             registry: deps.registry,
+            backups: deps.backups,
             step_hook: deps.step_hook,
         };
         Ok(PayoutService::start(config, service_deps)?)
@@ -184,6 +194,11 @@ impl Chain for MoneroChain {
             }
         });
         states.collect()
+    }
+
+    fn warnings(&self) -> ChainWarnings {
+        let fork = self.fork_warning.borrow().clone();
+        ChainWarnings { stalled_for: self.daemons.stalled_for(), fork }
     }
 
     fn template(&self) -> Option<TemplateInfo> {
@@ -226,6 +241,11 @@ impl Chain for MoneroChain {
     fn respond(&self, from_node: u64, request: Request) -> BoxFuture<'_, Result<Response, String>> {
         Box::pin(self.serve_peer(from_node, request))
     }
+}
+
+async fn fork_schedule(daemon: Daemon) -> Option<ForkSchedule> {
+    let forks = daemon.hard_forks().await.ok()?;
+    Some(ForkSchedule { height: daemon.info().await.ok()?.tip_height, forks })
 }
 
 /// Only a hint, because miners stay connected during a hasher restart, and the `jobs` condition

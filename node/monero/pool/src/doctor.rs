@@ -5,7 +5,7 @@ use raftpool_adapter::finding::{Finding, error_chain};
 use raftpool_config::ConfigError;
 use raftpool_ledger::text::{ago, pluralize};
 use raftpool_monero_chain::daemon::Info;
-use raftpool_monero_chain::daemon_set::{Health, MemberStatus};
+use raftpool_monero_chain::daemon_set::{Health, MemberStatus, STALL_TIMEOUT};
 use raftpool_monero_chain::wallet::code::NOT_OPEN;
 use raftpool_monero_chain::{Address, ChainError, Daemon, DaemonSet, Wallet};
 use raftpool_monero_payout::signing_blocker;
@@ -27,7 +27,7 @@ pub(super) async fn diagnose(config: &ChainConfig, now_ms: fn() -> u64) -> Vec<F
             (Health::Healthy, Some(info)) => {
                 check_healthy_daemon(&member.daemon, info, &address, now_ms).await
             }
-            _ => unhealthy_daemon(&member),
+            _ => unhealthy_daemon(config, &member),
         });
     }
     let tip = daemons.healthy().first().map(|(_, info)| info.tip_height);
@@ -35,7 +35,7 @@ pub(super) async fn diagnose(config: &ChainConfig, now_ms: fn() -> u64) -> Vec<F
     match password.and_then(|password| config::wallet(config, password)) {
         Ok(Some(client)) => {
             let checked = check_wallet(&client, &address, tip).await;
-            findings.push(checked.unwrap_or_else(|error| unusable_wallet(&error)));
+            findings.push(checked.unwrap_or_else(|error| unusable_wallet(config, &error)));
         }
         Ok(None) => {}
         Err(error) => findings.push(unreadable_config("wallet", error)),
@@ -52,7 +52,8 @@ pub(super) async fn diagnose(config: &ChainConfig, now_ms: fn() -> u64) -> Vec<F
 }
 
 fn daemons_and_address(config: &ChainConfig) -> Result<(DaemonSet, Address), ConfigError> {
-    let daemons = DaemonSet::new(config::network_of(config)?, config::daemons(config)?);
+    let daemons = DaemonSet::new(config::network_of(config)?, config::daemons(config)?)
+        .with_stall_timeout(config.daemon.stall_timeout_or(STALL_TIMEOUT));
     Ok((daemons, config::pool_address_of(config)?))
 }
 
@@ -96,7 +97,7 @@ async fn check_healthy_daemon(
     }
 }
 
-fn unhealthy_daemon(member: &MemberStatus) -> Finding {
+fn unhealthy_daemon(config: &ChainConfig, member: &MemberStatus) -> Finding {
     let advice = match member.health {
         Health::WrongNetwork(_) => "start the daemon on the pool's network, or correct `urls`",
         Health::NotSynchronized | Health::Lagging(_) => {
@@ -104,10 +105,11 @@ fn unhealthy_daemon(member: &MemberStatus) -> Finding {
         }
         Health::Stuck(_) => "see ops/runbooks/DaemonUnhealthy.md",
         Health::NoPeers => "upgrade the daemon if the network has forked, or let it reach peers",
-        _ => {
-            "start the daemon, or correct `urls`; `daemon_username` and `daemon_password_file` in \
-             [coins.monero.options] must match its --rpc-login"
-        }
+        _ => &format!(
+            "start the daemon, or correct `urls`, including the login of any proxy; without a \
+             proxy, `daemon_username` and `daemon_password_file` in [{}] must match --rpc-login",
+            config.key("options")
+        ),
     };
     let summary = format!("{} {}", member.daemon.name(), member.health);
     Finding::problem("daemon", summary, advice)
@@ -162,16 +164,17 @@ async fn refresh(client: &Wallet) -> Result<(), ChainError> {
     }
 }
 
-fn unusable_wallet(error: &ChainError) -> Finding {
+fn unusable_wallet(config: &ChainConfig, error: &ChainError) -> Finding {
     if let Some((cause, remedy)) = signing_blocker(error) {
         return Finding::problem("wallet", format!("{} {cause}", error.endpoint), remedy);
     }
     let advice = match error.code() {
         Some(NOT_OPEN) => "start monero-wallet-rpc with --wallet-file and the pool's wallet",
-        _ => {
-            "start monero-wallet-rpc, or correct [coins.monero.wallet]: the username and password \
-             must match its --rpc-login"
-        }
+        _ => &format!(
+            "start monero-wallet-rpc, or correct [{}]: the username and password must match its \
+             --rpc-login",
+            config.key("wallet")
+        ),
     };
     Finding::problem("wallet", error.to_string(), advice)
 }

@@ -1,6 +1,6 @@
 //! Builds a payout's transaction with the wallet and stores the signed bytes. Nothing is sent here.
 
-use raftpool_coin::payout::WalletError;
+use raftpool_coin::payout::{WalletError, WalletErrorKind};
 use raftpool_ledger::command::{SignPayout, command::Body};
 use raftpool_ledger::view::Payout;
 
@@ -20,6 +20,8 @@ use crate::wait_reason::WaitReason;
 pub(super) struct BuildFailures {
     payout_id: u64,
     pub(super) search: Search,
+    /// The topoheight of the tip when the wallet was first short of funds.
+    short_at: Option<u64>,
 }
 
 impl BuildFailures {
@@ -96,7 +98,12 @@ impl PayoutDriver {
         let built = match self.build(payout, topoheight).await {
             Ok(built) => built,
             Err(BuildError::Unreachable(reason)) => return Err(reason),
-            Err(BuildError::Failed(error)) => return Err(self.handle_build_failure(payout, error)),
+            Err(BuildError::Failed(error)) => {
+                if error.kind == WalletErrorKind::ShortOfFunds {
+                    self.check_funds_are_stable(payout).await?;
+                }
+                return Err(self.handle_build_failure(payout, error));
+            }
             Err(BuildError::OverBudget(reason)) => {
                 return self.handle_over_budget(payout, term, reason).await;
             }
@@ -165,6 +172,22 @@ impl PayoutDriver {
             return Err(self.over_budget(built.fee_atomic, budget_atomic));
         }
         Ok(built)
+    }
+
+    /// Fails until the funds that the wallet had at its first shortage are stable. A wallet may report
+    /// its balance at the tip, but spend only the stable one.
+    async fn check_funds_are_stable(&mut self, payout: &Payout) -> Result<(), WaitReason> {
+        let tip = self.ctx.chain.trusted_tip().await?;
+        let topoheight =
+            *self.lane.builds.for_payout(payout).short_at.get_or_insert(tip.topoheight);
+        if topoheight <= tip.stable_topoheight {
+            return Ok(());
+        }
+        let reason = WaitReason::FundsUnstable { topoheight, stable: tip.stable_topoheight };
+        if !self.ctx.chain.has_untried_wallet() {
+            self.retry_later(reason.to_string());
+        }
+        Err(reason)
     }
 
     fn over_budget(&self, fee_atomic: u64, budget_atomic: u64) -> BuildError {

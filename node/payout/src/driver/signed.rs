@@ -79,6 +79,7 @@ impl PayoutDriver {
             }
             Decision::Send { variant, exhausted } => {
                 self.check_not_paused(snapshot)?;
+                self.check_backed_up(payout, variant)?;
                 self.update_exhausted_alarm(payout, exhausted);
                 if observed.chain_state.slot.is_free()
                     && self.check_retry().is_ok()

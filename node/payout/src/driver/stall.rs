@@ -19,7 +19,7 @@ use crate::wait_reason::WaitReason;
 struct Progress {
     payout_id: u64,
     phase: Phase,
-    /// The stable topoheight, while the payout waits for its execution to become stable.
+    /// The stable topoheight, while the payout waits for its funds or execution to become stable.
     stable_topoheight: u64,
 }
 
@@ -65,6 +65,9 @@ impl StallDetector {
                 | WaitReason::NotEvicted { .. },
             ) => Some(progress(Phase::Pending, 0)),
             Err(WaitReason::Unstable { stable, .. }) => Some(progress(Phase::Executed, *stable)),
+            Err(WaitReason::FundsUnstable { stable, .. }) => {
+                Some(progress(Phase::Reserved, *stable))
+            }
             // Other errors carry no information about progress.
             Err(_) => Some(Progress::default()),
             Ok(PayoutStep::Reserved { payout_id }) => {

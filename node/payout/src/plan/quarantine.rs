@@ -9,7 +9,7 @@ use raftpool_ledger::command::Payee;
 use tokio::time::Instant;
 
 use super::search::Search;
-use crate::chain::Chain;
+use crate::context::Context;
 
 /// Maximum number of payees listed in the alarm.
 const LISTED_MAX: usize = 10;
@@ -27,25 +27,32 @@ pub(crate) struct PayeeIsolation {
 
 #[derive(Debug, Clone)]
 struct Quarantine {
-    /// `None` for an address that no wallet can pay.
+    /// `None` for an address that is never paid.
     until: Option<Instant>,
     reason: String,
 }
 
 impl PayeeIsolation {
-    /// Returns whether an address may be a payee. An address that the coin rejects is excluded from
-    /// then on.
-    pub(crate) fn admit(&mut self, chain: &Chain, address: &str) -> bool {
-        if self.is_excluded(address) {
-            return false;
-        }
-        if let Err(reason) = chain.coin.check_payee(address) {
-            let until = None;
-            self.quarantined.insert(address.to_owned(), Quarantine { until, reason });
-            return false;
-        }
+    /// Returns whether an address may be a payee. An address that the coin rejects, or that belongs
+    /// to a former wallet of the pool, is excluded from then on.
+    pub(crate) fn admit(&mut self, ctx: &Context, address: &str) -> bool {
+        let coin = &ctx.chain.coin;
         // The pool's own earnings stay in its balance and need no operator action.
-        !chain.coin.is_pool(address)
+        if self.is_excluded(address) || coin.is_pool(address) {
+            return false;
+        }
+        let Ok(former) = ctx.read(|view| view.former_addresses()) else {
+            return false;
+        };
+        let reason = if let Err(reason) = coin.check_payee(address) {
+            reason
+        } else if former.iter().any(|former| coin.is_same_wallet(address, former)) {
+            "it belongs to a former wallet of the pool".to_owned()
+        } else {
+            return true;
+        };
+        self.quarantined.insert(address.to_owned(), Quarantine { until: None, reason });
+        false
     }
 
     /// Excludes a payee that causes wallet failures for at least `duration`.

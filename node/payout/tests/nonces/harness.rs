@@ -17,9 +17,12 @@ use raftpool_ledger::{Cluster, Outcome, StateError, compose};
 use raftpool_payout::testing::{
     Alarms, BlockSettler, Context, ControlLoop, PayoutDriver, Scanner, new_alarms,
 };
-use raftpool_payout::{AlarmKind, PayoutConfig, PayoutDeps, PayoutPoint, PayoutStep, StepHook};
+use raftpool_payout::{
+    AlarmKind, BackedUp, PayoutConfig, PayoutDeps, PayoutPoint, PayoutStep, StepHook,
+};
 use raftpool_testkit::TestClock;
 use raftpool_xelis_payout::XelisPayouts;
+use tokio::sync::watch;
 
 use super::chain::{FOREIGN_SALT, FakeChain, STABILITY, Tx};
 use super::endpoints::{CallHook, CallOutcome, FakeDaemon, FakeWallet, Inspector, WalletState};
@@ -37,6 +40,7 @@ pub(crate) struct PayoutFixture {
     /// Whether this node has a wallet.
     pub(crate) has_wallet: bool,
     pub(crate) config: PayoutConfig,
+    pub(crate) backups: Option<watch::Receiver<BackedUp>>,
     pub(crate) peers_needed: PeersNeeded,
     faults: Arc<Mutex<CallHook>>,
     /// Transactions that reached a daemon without being committed to the ledger. Must stay empty.
@@ -121,6 +125,7 @@ impl PayoutFixture {
             peer_wallets: Vec::new(),
             has_wallet: true,
             config: fast_config(),
+            backups: None,
             peers_needed: PeersNeeded::Never,
             faults: Arc::new(Mutex::new(Arc::new(|_| CallOutcome::Succeeds))),
             uncommitted: Arc::default(),
@@ -182,6 +187,7 @@ impl PayoutFixture {
             clock: self.clock.clone(),
             coin: self.coin().into_coin(),
             registry: Registry::new(),
+            backups: self.backups.clone(),
             step_hook,
         }
     }

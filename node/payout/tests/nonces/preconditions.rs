@@ -6,7 +6,7 @@ use raftpool_payout::testing::ControlLoop;
 use raftpool_payout::{AlarmKind, PayoutStep};
 
 use super::fixtures::{THRESHOLD, miner, pool, settings};
-use super::harness::PayoutFixture;
+use super::harness::{PayoutFixture, assert_waiting};
 
 const AMOUNT: u64 = 500_000;
 
@@ -357,9 +357,8 @@ async fn rejected_payee_does_not_block_others() {
     assert_eq!(fixture.miner(&miner(4)).balance_atomic, AMOUNT);
 }
 
-/// The official wallet's error kinds that are unrelated to payees, and one unknown kind.
-const WALLET_ERROR_KINDS: [&str; 10] = [
-    "PROOF",
+/// The official wallet's error kinds that are unrelated to payees and funds, and one unknown kind.
+const WALLET_ERROR_KINDS: [&str; 9] = [
     "CIPHERTEXT_DECODE",
     "DATABASE_ERROR",
     "NETWORK_ERROR",
@@ -392,6 +391,23 @@ async fn internal_wallet_errors_quarantine_no_payee() {
     }
 }
 
+#[tokio::test(start_paused = true)]
+async fn payout_waits_for_fresh_funds_without_an_alarm() {
+    let fixture = fixture_with_balance();
+    fixture.wallet.lock().funds = Some(0);
+    let mut driver = fixture.driver();
+    driver.step().await;
+    for _ in 0..super::chain::STABILITY {
+        assert_waiting(&driver.step().await, "cannot spend its newest funds until");
+        assert_eq!(driver.alarms(), []);
+        fixture.mine(1);
+        tokio::time::advance(fixture.config.stall_timeout).await;
+    }
+    fixture.wallet.lock().funds = None;
+    fixture.finish(&mut driver).await;
+    assert_eq!(fixture.payouts().len(), 1);
+}
+
 #[tokio::test]
 async fn insufficient_funds_do_not_exclude_largest_balance() {
     let fixture = PayoutFixture::new();
@@ -401,6 +417,8 @@ async fn insufficient_funds_do_not_exclude_largest_balance() {
     // Enough for all but the largest balance.
     fixture.wallet.lock().funds = Some(AMOUNT * 7 / 2);
     let mut driver = fixture.driver();
+    driver.run_steps(5).await;
+    fixture.mine_to_stability();
     for _ in 0..60 {
         driver.step().await;
         fixture.clock.advance(1_000);

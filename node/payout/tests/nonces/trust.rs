@@ -153,6 +153,39 @@ async fn reorged_reward_is_not_surplus_and_one_rescan_corrects_it() {
     assert_eq!((fixture.wallet.lock().rescans, driver.alarms()), (1, vec![]));
 }
 
+/// Runs a pool for ten minutes, which finds an unordered block every ten seconds.
+/// Returns the number of rescans.
+async fn rescans_in_busy_pool(are_blocks_merged: bool) -> u32 {
+    let mut fixture = PayoutFixture::new();
+    fixture.config.observation_gap = Duration::from_secs(10);
+    let mut driver = fixture.driver();
+    fixture.credit(&miner(1), 100 * AMOUNT);
+    for number in 0..60 {
+        let hash = raftpool_chain::Hash([number; 32]);
+        let height = fixture.chain.lock().top();
+        fixture.chain.lock().unordered.insert(hash, (height, pool().to_string()));
+        fixture.record(hash, height, &miner(2));
+        fixture.chain.lock().mine_for_pool(AMOUNT);
+        fixture.propose(import_balance(&miner(10 + u64::from(number)), AMOUNT));
+        fixture.mine_to_stability();
+        driver.run_steps(4).await;
+        if are_blocks_merged {
+            fixture.chain.lock().unordered.remove(&hash);
+        }
+        fixture.clock.advance(10_000);
+        tokio::time::advance(Duration::from_secs(10)).await;
+    }
+    assert!(fixture.confirmed().len() >= 45, "{}", fixture.confirmed().len());
+    assert_eq!(driver.alarms(), []);
+    fixture.wallet.lock().rescans
+}
+
+#[tokio::test(start_paused = true)]
+async fn side_blocks_cause_no_rescan_and_lost_blocks_one_a_minute() {
+    assert_eq!(rescans_in_busy_pool(true).await, 0);
+    assert_eq!(rescans_in_busy_pool(false).await, 10);
+}
+
 /// Executes a payout and undoes it with a reorganization.
 async fn undo_a_payout(fixture: &PayoutFixture) {
     fixture.credit(&miner(1), AMOUNT);

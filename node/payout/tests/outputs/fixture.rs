@@ -160,6 +160,7 @@ impl PayoutFixture {
             clock: TestClock::at(NOW_MS),
             coin,
             registry: Registry::new(),
+            backups: None,
             step_hook,
         };
         let ctx = Arc::new(Context::new(config, deps).unwrap());

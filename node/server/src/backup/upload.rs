@@ -9,10 +9,15 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context;
 use raftpool_storage::{Object, Storage};
-use raftpool_store::{BackupFile, Checks, Identity, backup_files};
+use raftpool_store::{BackupFile, Checks, Identity, backup_files, expired_backups};
 use tokio::task::spawn_blocking;
 
 use super::{INDEX_VERSION, Index, RemoteBackup, check_key, owner_name, remote_checks};
+
+/// The context of an error that occurred after the copy was complete.
+#[derive(Debug, thiserror::Error)]
+#[error("the backup was copied, but old remote backups cannot be deleted")]
+pub(crate) struct NotPruned;
 
 /// One attempt to copy a local backup.
 pub(crate) struct Upload {
@@ -21,7 +26,7 @@ pub(crate) struct Upload {
     pub(crate) identity: Identity,
     /// The local backup.
     pub(crate) path: PathBuf,
-    /// How many of this node's remote backups to retain.
+    /// How many of this node's recent, hourly and daily remote backups to retain.
     pub(crate) keep: usize,
     pub(crate) now_ms: u64,
 }
@@ -52,7 +57,7 @@ impl Upload {
         let index = serde_json::to_vec_pretty(&index)?;
         self.storage.put(&backup.index_key(), index.into()).await?;
         let pruned = self.prune(&backup, &stored).await;
-        pruned.context("the backup was copied, but old remote backups cannot be deleted")
+        pruned.context(NotPruned)
     }
 
     /// Uploads `files` as needed, and returns all of this node's remote files.
@@ -136,8 +141,10 @@ impl Upload {
         // Keep the new backup regardless of its name, even if the listing does not show it yet.
         kept.retain(|backup| backup.name != newest.name);
         kept.push(newest.clone());
-        let kept_from = kept.len().saturating_sub(self.keep.max(1));
-        let (expired, kept) = kept.split_at(kept_from);
+        let names = Vec::from_iter(kept.iter().map(|backup| backup.name.as_str()));
+        let expired = expired_backups(&names, self.keep);
+        let (expired, kept): (Vec<_>, Vec<_>) =
+            kept.iter().partition(|backup| expired.contains(&backup.name.as_str()));
         for backup in expired {
             self.storage.delete(&backup.index_key()).await?;
         }

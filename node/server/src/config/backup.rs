@@ -22,10 +22,12 @@ pub struct BackupSection {
     /// Interval between backups.
     #[serde(default = "BackupSection::default_interval_ms")]
     pub interval_ms: u64,
-    /// Whether to also create a backup each time a payout becomes final.
+    /// Whether to also create a backup each time a payout is signed or becomes final. The leader
+    /// then sends a payout only once that backup is complete, or after `payout.backup_timeout_ms`.
     #[serde(default = "BackupSection::default_after_payouts")]
     pub after_payouts: bool,
-    /// Number of this node's most recent backups to retain, both locally and remotely.
+    /// Number of this node's most recent backups to retain, both locally and remotely. As many hourly
+    /// backups are also retained, and as many daily ones, up to 14.
     #[serde(default = "BackupSection::default_keep")]
     pub keep: u32,
     /// Command and arguments that copy each new backup off the host, for example to object storage.

@@ -1,10 +1,11 @@
-//! Creates backups on a schedule, after payouts and on request.
+//! Creates backups on a schedule, on request, and when a payout is signed or becomes final.
 //!
 //! Every node with a `[backup]` section backs up its own ledger, whether or not it leads, because
 //! each additional copy survives another disk failure.
 
 mod uploader;
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -13,6 +14,7 @@ use prometheus::{IntCounter, IntGauge, Registry};
 use raftpool_api::{BackupControl, CreatedBackup};
 use raftpool_ledger::cluster::{BoxFuture, Cluster, read};
 use raftpool_ledger::view::LedgerView;
+use raftpool_payout::BackedUp;
 use raftpool_raft::RaftNode;
 use raftpool_store::{Attachment, BackupRequest, list_backups};
 use tokio::sync::watch;
@@ -25,10 +27,12 @@ use crate::formatting::error_chain;
 use crate::system::now_ms;
 use uploader::{BackupUploader, LocalBackup};
 
-/// Interval for checking whether a backup is due or a payout has become final.
+/// Interval for checking whether a backup is due or a payout has advanced.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// Delay before a failed backup is retried.
 const RETRY_INTERVAL: Duration = Duration::from_secs(300);
+/// The same while a signed payout is in no backup.
+const PAYOUT_RETRY_INTERVAL: Duration = Duration::from_secs(30);
 
 /// Creates this node's backups.
 pub(super) struct Backups {
@@ -40,6 +44,16 @@ pub(super) struct Backups {
     failures: IntCounter,
     /// Publishes the newest backup to the uploader.
     newest: watch::Sender<Option<LocalBackup>>,
+    /// The newest backup that has reached every destination.
+    copied: watch::Receiver<BackedUp>,
+}
+
+/// The payouts of all coins in the local ledger.
+#[derive(Default)]
+struct Payouts {
+    final_count: u64,
+    /// The transactions of the open payouts.
+    signed: BTreeSet<[u8; 32]>,
 }
 
 /// Aborts the scheduler and the uploader when dropped.
@@ -59,10 +73,10 @@ impl Backups {
         config: &Config,
         registry: &Registry,
     ) -> anyhow::Result<(Arc<Self>, Option<BackupTasks>)> {
-        let backups = Self::new(raft.clone(), config, registry)?;
+        let uploader = BackupUploader::new(config, raft.identity(), registry)?;
+        let backups = Self::new(raft.clone(), config, registry, uploader.subscribe())?;
         let backups = Arc::new(backups);
         let section = backups.section.clone();
-        let uploader = BackupUploader::new(config, raft.identity(), registry)?;
         let uploading = uploader.run(backups.newest.subscribe());
         let run = |section| {
             let tasks = tokio::spawn(backups.clone().run(section));
@@ -72,7 +86,17 @@ impl Backups {
         Ok((backups, tasks))
     }
 
-    fn new(raft: Arc<RaftNode>, config: &Config, registry: &Registry) -> anyhow::Result<Self> {
+    /// Returns the backups for which payouts wait, or `None` if this node creates none for them.
+    pub(super) fn for_payouts(&self) -> Option<watch::Receiver<BackedUp>> {
+        self.section.as_ref()?.after_payouts.then(|| self.copied.clone())
+    }
+
+    fn new(
+        raft: Arc<RaftNode>,
+        config: &Config,
+        registry: &Registry,
+        copied: watch::Receiver<BackedUp>,
+    ) -> anyhow::Result<Self> {
         let (identity, section) = (raft.identity(), config.raw.backup.clone());
         let newest_timestamp = IntGauge::new(
             "raftpool_backup_newest_timestamp_seconds",
@@ -102,7 +126,8 @@ impl Backups {
                 newest_timestamp.set((info.made_at_ms / 1_000).cast_signed());
                 newest_bytes.set(info.size_bytes.cast_signed());
                 let created_at_ms = info.made_at_ms;
-                newest.send_replace(Some(LocalBackup { path, name, created_at_ms }));
+                let contents = BackedUp::default();
+                newest.send_replace(Some(LocalBackup { path, name, created_at_ms, contents }));
             }
         }
         Ok(Self {
@@ -113,30 +138,32 @@ impl Backups {
             newest_bytes,
             failures,
             newest,
+            copied,
         })
     }
 
     async fn run(self: Arc<Self>, section: BackupSection) {
         self.wait_until_caught_up().await;
         let interval = Duration::from_millis(section.interval_ms);
-        let mut retry_at = Instant::now();
-        let mut payouts = self.payouts();
+        let mut failed_at: Option<Instant> = None;
+        let mut final_count = self.payouts().map(|payouts| payouts.final_count);
         loop {
             tokio::time::sleep(POLL_INTERVAL.min(interval)).await;
-            let now_final = self.payouts();
-            let is_paid = section.after_payouts && now_final > payouts && payouts.is_some();
+            let may_retry = |delay| failed_at.is_none_or(|at| at.elapsed() >= interval.min(delay));
             // Recompute the age each time, because the node's time catches up late after a long
             // downtime.
             let is_old = now_ms().abs_diff(self.newest_ms()) >= section.interval_ms;
-            let is_due = is_old && Instant::now() >= retry_at;
-            if !is_paid && !is_due {
-                payouts = payouts.or(now_final);
-                continue;
+            let mut is_due = is_old && may_retry(RETRY_INTERVAL);
+            if section.after_payouts
+                && let Some(payouts) = self.payouts()
+            {
+                let before = final_count.replace(payouts.final_count);
+                is_due |= before.is_some_and(|count| count < payouts.final_count);
+                is_due |= !self.contains(&payouts.signed) && may_retry(PAYOUT_RETRY_INTERVAL);
             }
-            if self.create().await.is_err() {
-                retry_at = Instant::now() + interval.min(RETRY_INTERVAL);
+            if is_due {
+                failed_at = self.create().await.is_err().then(Instant::now);
             }
-            payouts = now_final;
         }
     }
 
@@ -157,16 +184,25 @@ impl Backups {
         newest.as_ref().map_or(0, |backup| backup.created_at_ms)
     }
 
-    /// Returns the number of final payouts of all coins in the local ledger.
-    fn payouts(&self) -> Option<u64> {
-        let count = read(&*self.raft, |state| {
-            let (view, mut count) = (LedgerView::new(state), 0);
+    /// Returns whether the newest backup contains all of these transactions.
+    fn contains(&self, signed: &BTreeSet<[u8; 32]>) -> bool {
+        let newest = self.newest.borrow();
+        newest.as_ref().map_or(signed.is_empty(), |it| signed.is_subset(&it.contents.transactions))
+    }
+
+    fn payouts(&self) -> Option<Payouts> {
+        let payouts = read(&*self.raft, |state| {
+            let view = LedgerView::new(state);
+            let mut payouts = Payouts::default();
             for coin in view.coins()? {
-                count += view.in_coin(coin.params.id, |view| view.totals())?.payouts;
+                payouts.final_count += view.in_coin(coin.params.id, |view| view.totals())?.payouts;
+                for open in view.in_coin(coin.params.id, |view| view.open_payouts())? {
+                    payouts.signed.extend(open.variants.iter().map(|variant| variant.tx_hash));
+                }
             }
-            Ok(count)
+            Ok(payouts)
         });
-        count.ok()
+        payouts.ok()
     }
 
     async fn create(&self) -> Result<CreatedBackup, String> {
@@ -182,6 +218,8 @@ impl Backups {
             kept_max: section.keep as usize,
             attachments: self.attachments.clone(),
         };
+        // Read first, so that the backup is certain to contain them.
+        let transactions = self.payouts().unwrap_or_default().signed;
         let created = self.raft.back_up(request).await;
         let created = created.map(|found| (found.name(), found.path, found.info));
         match created {
@@ -192,6 +230,7 @@ impl Backups {
                     path: path.clone(),
                     name: name.clone(),
                     created_at_ms: info.made_at_ms,
+                    contents: BackedUp { index: info.index, transactions },
                 }));
                 tracing::info!(name, index = info.index, "backup created");
                 Ok(CreatedBackup {

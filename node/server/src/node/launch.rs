@@ -21,9 +21,10 @@ use raftpool_ledger::coin::{CoinCluster, CoinParams};
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{AddCoin, Settings};
 use raftpool_ledger::{COINS_VERSION, Cluster, Outcome};
+use raftpool_payout::BackedUp;
 use raftpool_raft::RaftNode;
 use raftpool_stratum::Availability;
-use tokio::sync::Notify;
+use tokio::sync::{Notify, watch};
 use tokio::time::{sleep, timeout};
 
 use super::bootstrap::BootstrapError;
@@ -52,6 +53,7 @@ pub(super) struct Launcher {
     node: NodeSection,
     hooks: TestHooks,
     drain: DrainState,
+    backups: Option<watch::Receiver<BackedUp>>,
     /// Notified when a non-default coin has opened its listeners, or any coin has closed them.
     pub(super) listening: Arc<Notify>,
 }
@@ -62,8 +64,16 @@ impl Launcher {
         raft: Arc<RaftNode>,
         hooks: TestHooks,
         drain: DrainState,
+        backups: Option<watch::Receiver<BackedUp>>,
     ) -> Self {
-        Self { raft, node: config.raw.node.clone(), hooks, drain, listening: Arc::default() }
+        Self {
+            raft,
+            node: config.raw.node.clone(),
+            hooks,
+            drain,
+            backups,
+            listening: Arc::default(),
+        }
     }
 
     /// Starts the default coin, which must have settings in the ledger, and returns those settings.
@@ -231,6 +241,7 @@ impl Launcher {
         let payouts = chain.start_payouts(PayoutStartDeps {
             cluster: self.cluster_for(coin),
             registry: coin.registry.clone(),
+            backups: self.backups.clone(),
             step_hook: self.hooks.step_hook.clone(),
             disabled_gateways: coin.disabled_gateways(),
         });

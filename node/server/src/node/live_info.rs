@@ -9,7 +9,7 @@ use raftpool_api::dto::open_enum::ApiEnum;
 use raftpool_api::dto::rejection;
 use raftpool_api::dto::rejects_by_name;
 use raftpool_api::dto::worker::Session;
-use raftpool_api::{BuildInfo, Condition, NodeInfo, NodeInfoSource, PayoutInfo};
+use raftpool_api::{BuildInfo, ChainWarnings, Condition, NodeInfo, NodeInfoSource, PayoutInfo};
 use raftpool_payout::{Alarm, ServiceStatus};
 use raftpool_raft::RaftNode;
 use raftpool_stratum::{SessionSnapshot, WorkerRejections};
@@ -182,6 +182,7 @@ impl NodeInfoSource for LiveInfo {
                 started_at_ms: self.started.ms(),
                 miner_connections: mining.map_or(0, |it| it.stratum.connections() as u64),
                 daemons: serving.chain.daemons(),
+                warnings: serving.chain.warnings(),
                 template: serving.chain.template(),
                 stability_heights,
                 payout: PayoutInfo {
@@ -195,6 +196,7 @@ impl NodeInfoSource for LiveInfo {
             started_at_ms: self.started.ms(),
             miner_connections: 0,
             daemons: Vec::new(),
+            warnings: ChainWarnings::default(),
             template: None,
             stability_heights,
             payout: PayoutInfo { status: self.coin.wait_reason(&self.raft), alarms: Vec::new() },

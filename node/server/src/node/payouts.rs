@@ -88,6 +88,10 @@ impl PayoutInspector for NodePayouts {
         Box::pin(async move { self.queries()?.defunct_payout_ids().await })
     }
 
+    fn own_addresses(&self) -> BoxFuture<'_, Result<Vec<String>, String>> {
+        Box::pin(async move { self.queries()?.own_addresses().await })
+    }
+
     fn scanned_topoheight(&self) -> Option<u64> {
         self.queries().ok()?.scanned_up_to()
     }

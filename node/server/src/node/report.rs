@@ -366,6 +366,9 @@ fn add_serving_state(report: &mut NodeReport, serving: &Serving) -> Vitals {
         report.errors.push(error.into());
         faults.push(fault("no_daemon", error));
     }
+    for (kind, detail) in serving.chain.warnings().by_kind() {
+        faults.extend(detail.map(|detail| fault(kind, &detail)));
+    }
     if let Some(template) = serving.chain.template() {
         report.template_height = Some(template.height);
         report.template_received_at_ms = Some(template.received_at_ms);

@@ -3,6 +3,8 @@
 mod mining;
 mod payouts;
 
+use std::collections::BTreeMap;
+
 use raftpool_pow::Difficulty;
 
 use crate::{BoxFuture, error::ChainError, hash::Hash, network::Network};
@@ -29,6 +31,12 @@ pub trait ChainReader: Send + Sync + 'static {
     /// Returns a block by its hash. `None` means that this daemon does not know the block, not that
     /// it is orphaned.
     fn block(&self, hash: Hash) -> BoxFuture<'_, Result<Option<ChainBlock>, ChainError>>;
+
+    /// Returns the first height of each block version, including scheduled ones. Empty unless this
+    /// is a direct connection to one daemon.
+    fn hard_forks(&self) -> BoxFuture<'_, Result<BTreeMap<u8, u64>, ChainError>> {
+        Box::pin(async { Ok(BTreeMap::new()) })
+    }
 }
 
 /// The state of the chain as one daemon sees it (`get_info`).
@@ -96,4 +104,11 @@ pub struct SyncStatus {
     pub best_topoheight: Option<u64>,
     /// Number of connected peers.
     pub peers: u64,
+}
+
+impl SyncStatus {
+    /// Returns whether the daemon has peers, and they know no better tip.
+    pub fn is_level_with_peers(&self) -> bool {
+        self.peers > 0 && self.best_topoheight.is_some_and(|best| best <= self.our_topoheight)
+    }
 }

@@ -1,5 +1,6 @@
 //! A JSON-RPC client for one official daemon.
 
+use std::collections::BTreeMap;
 use std::{sync::Arc, time::Duration};
 
 use serde_json::{Value, json};
@@ -25,8 +26,8 @@ mod response;
 mod reward;
 
 use response::{
-    BlockResponse, HasNonceResponse, InfoResponse, NonceEntry, NonceResponse, P2pResponse,
-    TemplateResponse,
+    BlockResponse, HardFork, HasNonceResponse, InfoResponse, NonceEntry, NonceResponse,
+    P2pResponse, TemplateResponse,
 };
 use reward::LastReward;
 
@@ -227,6 +228,13 @@ impl ChainReader for DaemonClient {
 
     fn block(&self, hash: Hash) -> BoxFuture<'_, Result<Option<ChainBlock>, ChainError>> {
         Box::pin(self.read_block(hash))
+    }
+
+    fn hard_forks(&self) -> BoxFuture<'_, Result<BTreeMap<u8, u64>, ChainError>> {
+        Box::pin(async {
+            let forks: Vec<HardFork> = self.rpc.call("get_hard_forks", Value::Null).await?;
+            Ok(forks.iter().map(|fork| (fork.version, fork.height)).collect())
+        })
     }
 }
 

@@ -31,7 +31,7 @@ mod tip;
 use health::HealthTracker;
 pub use health::{DaemonHealth, HealthSettings};
 pub use peers::PeersNeeded;
-pub use tip::TIP_AGE_MAX;
+pub use tip::{STALL_TIMEOUT, TIP_AGE_MAX};
 
 /// Number of templates whose source is remembered, far more than are mined on at once.
 const SOURCES_MAX: usize = 64;
@@ -87,6 +87,12 @@ impl DaemonSet {
     /// Returns the last observed health of each daemon, in configured order.
     pub fn health(&self) -> Vec<DaemonHealth> {
         self.board.health()
+    }
+
+    /// Returns the age of the newest block while the daemons are used only because the whole network
+    /// has stalled.
+    pub fn stalled_for(&self) -> Option<Duration> {
+        self.board.stalled_for()
     }
 
     /// Replaces the tips of the other nodes, one for each node. From its next check, a daemon that

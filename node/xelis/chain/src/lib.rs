@@ -73,7 +73,9 @@ pub use daemon::{
     Template,
 };
 pub use daemon_client::DaemonClient;
-pub use daemon_set::{DaemonHealth, DaemonSet, HealthSettings, PeersNeeded, TIP_AGE_MAX};
+pub use daemon_set::{
+    DaemonHealth, DaemonSet, HealthSettings, PeersNeeded, STALL_TIMEOUT, TIP_AGE_MAX,
+};
 pub use emission::miner_reward_max_atomic;
 pub use error::ChainError;
 pub use hash::Hash;

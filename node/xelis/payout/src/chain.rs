@@ -63,6 +63,12 @@ impl PayoutChain for XelisChain {
                 .is_ok_and(|address| address.public_key() == self.pool_address.public_key())
     }
 
+    fn is_same_wallet(&self, address: &str, other: &str) -> bool {
+        let parse = |address| Address::parse_payee(address, self.network).ok();
+        let both = parse(address).zip(parse(other));
+        both.is_some_and(|(one, other)| one.public_key() == other.public_key())
+    }
+
     fn unverified_fees_max_atomic(&self) -> u64 {
         UNVERIFIED_FEES_MAX_ATOMIC
     }

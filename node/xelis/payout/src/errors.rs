@@ -23,6 +23,8 @@ pub(crate) fn wallet_error(error: ChainError) -> WalletError {
         ChainError::Rpc { kind, .. } if PAYEE_ERROR_KINDS.contains(&kind.as_str()) => {
             WalletErrorKind::Payee
         }
+        // The proof that the remaining balance is not negative.
+        ChainError::Rpc { kind, .. } if kind == "PROOF" => WalletErrorKind::ShortOfFunds,
         ChainError::TimedOut { .. } | ChainError::ConnectionLost { .. } => WalletErrorKind::TooSlow,
         ChainError::Unreachable { .. }
         | ChainError::WrongNetwork { .. }

@@ -6,13 +6,14 @@ use std::time::Duration;
 use anyhow::Context;
 use parking_lot::Mutex;
 use raftpool_adapter::clock::Moment;
-use raftpool_adapter::config::ChainConfig;
+use raftpool_adapter::config::{ChainConfig, WalletSection};
+use raftpool_adapter::forks::{ForkSchedule, ForkWatch};
 use raftpool_adapter::{Chain, ChainDeps, CoinPeers, MiningDeps, PayoutStartDeps};
 use raftpool_api::dto::node::Daemon;
-use raftpool_api::{Condition, TemplateInfo};
+use raftpool_api::{ChainWarnings, Condition, TemplateInfo};
 use raftpool_chain::{
-    Address, BLOCK_TIME_MS, DaemonSet, HealthSettings, Network, RpcTransport, Template,
-    TemplateFeed, Wallet, WalletClient,
+    Address, BLOCK_TIME_MS, DaemonSet, HealthSettings, Network, RpcTransport, STALL_TIMEOUT,
+    Template, TemplateFeed, Wallet, WalletClient,
 };
 use raftpool_ledger::Clock;
 use raftpool_ledger::cluster::BoxFuture;
@@ -32,6 +33,7 @@ use super::{daemon_clients_through, network_of, peers_needed};
 
 /// How long a template may be overdue before the jobs are out of date: about two blocks.
 const TEMPLATE_OVERDUE_MAX_MS: u64 = 10_000;
+const FORK_WATCH: ForkWatch = ForkWatch { version_max: 7, block_time_ms: BLOCK_TIME_MS };
 
 /// A node's access to a XELIS network.
 pub struct XelisChain {
@@ -48,6 +50,7 @@ pub struct XelisChain {
     templates: watch::Receiver<Option<Arc<Template>>>,
     /// When the latest template arrived.
     template_at: Arc<Mutex<Option<Moment>>>,
+    fork_warning: watch::Receiver<Option<String>>,
     daemon_server: DaemonServer,
     wallet_server: Option<WalletServer>,
     _tasks: JoinSet<()>,
@@ -68,13 +71,11 @@ impl XelisChain {
         let health = HealthSettings {
             peers_needed: peers_needed(&config, network),
             now_ms: Some(now_ms),
+            stall_timeout: section.stall_timeout_or(STALL_TIMEOUT),
             ..HealthSettings::default()
         };
-        let local = DaemonSet::start_with(
-            daemon_clients_through(&config, transport.as_ref())?,
-            network,
-            health,
-        );
+        let clients = daemon_clients_through(&config, transport.as_ref())?;
+        let local = DaemonSet::start_with(clients.clone(), network, health);
         let daemons = ClusterDaemons::start(local.clone(), peers.clone(), network);
         let templates = TemplateFeed::start(
             daemons.clone(),
@@ -86,6 +87,7 @@ impl XelisChain {
         tasks.spawn(record_template_times(templates.clone(), template_at.clone(), now_ms));
         let serve_peer = |wallet| WalletServer::new(wallet, cluster, network, params.payees_max);
         Ok(Self {
+            fork_warning: FORK_WATCH.spawn(&mut tasks, clients, fork_schedule),
             daemon_server: DaemonServer::new(local.clone(), network),
             wallet_server: wallet.clone().map(serve_peer),
             clock,
@@ -159,6 +161,7 @@ impl Chain for XelisChain {
             clock: self.clock.clone(),
             coin: coin.into_coin(),
             registry: deps.registry,
+            backups: deps.backups,
             step_hook: deps.step_hook,
         };
         Ok(PayoutService::start(config, service_deps)?)
@@ -173,6 +176,11 @@ impl Chain for XelisChain {
             problem: daemon.problem,
         });
         daemons.collect()
+    }
+
+    fn warnings(&self) -> ChainWarnings {
+        let fork = self.fork_warning.borrow().clone();
+        ChainWarnings { stalled_for: self.local.stalled_for(), fork }
     }
 
     fn template(&self) -> Option<TemplateInfo> {
@@ -217,11 +225,21 @@ pub(super) fn wallet_client(
     let username = wallet.username.as_deref().unwrap_or_default();
     let client = WalletClient::new(&wallet.url, username, password, network, timeout)
         .with_context(|| config.key("wallet.url"))?;
-    let daemons = match wallet.daemon_urls.is_empty() {
-        true => &config.daemon.urls,
-        false => &wallet.daemon_urls,
-    };
-    Ok(Some(Arc::new(client.with_daemons(daemons).with_transport(transport))))
+    let daemons = wallet_daemons(config, wallet);
+    Ok(Some(Arc::new(client.with_daemons(&daemons).with_transport(transport))))
+}
+
+/// Returns the daemons to which the wallet can be reconnected. It cannot log in to a proxy, so a URL
+/// with credentials would only disclose them.
+pub(super) fn wallet_daemons(config: &ChainConfig, wallet: &WalletSection) -> Vec<String> {
+    let urls =
+        if wallet.daemon_urls.is_empty() { &config.daemon.urls } else { &wallet.daemon_urls };
+    urls.iter().filter(|url| !url.contains('@')).cloned().collect()
+}
+
+async fn fork_schedule(daemon: Arc<dyn raftpool_chain::Daemon>) -> Option<ForkSchedule> {
+    let forks = daemon.hard_forks().await.ok()?;
+    Some(ForkSchedule { height: daemon.info().await.ok()?.height, forks })
 }
 
 /// Records when each template arrives.

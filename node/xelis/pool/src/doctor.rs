@@ -7,10 +7,11 @@ use raftpool_adapter::config::{ChainConfig, WalletSection};
 use raftpool_adapter::finding::{Finding, error_chain};
 use raftpool_chain::{
     Address, ChainError, ChainReader, DaemonClient, MiningDaemon, Network, PeersNeeded,
-    TIP_AGE_MAX, Wallet, WalletClient, without_credentials,
+    STALL_TIMEOUT, TIP_AGE_MAX, Wallet, WalletClient, without_credentials,
 };
 use raftpool_ledger::text::{duration, pluralize};
 
+use super::chain::wallet_daemons;
 use super::{network_of, peers_needed};
 
 /// Maximum number of blocks by which a daemon may lag its peers, or the wallet the daemons.
@@ -51,7 +52,7 @@ pub(super) async fn diagnose(config: &ChainConfig, now_ms: fn() -> u64) -> Vec<F
                 checked.unwrap_or_else(|error| {
                     Finding::problem(
                         "wallet",
-                        format!("{}: {}", section.url, error_chain(error)),
+                        format!("{}: {}", without_credentials(&section.url), error_chain(error)),
                         "start the wallet with its RPC server enabled, or correct [wallet]: the \
                          username and password must match the wallet's --rpc-username and \
                          --rpc-password",
@@ -65,6 +66,13 @@ pub(super) async fn diagnose(config: &ChainConfig, now_ms: fn() -> u64) -> Vec<F
                  can read it",
             ),
         });
+        if wallet_daemons(config, section).is_empty() {
+            findings.push(Finding::warning(
+                "wallet",
+                "the node cannot reconnect the wallet, which cannot log in to a daemon's proxy",
+                &format!("set {} to an address without a login", config.key("wallet.daemon_urls")),
+            ));
+        }
     }
     findings
 }
@@ -93,6 +101,7 @@ async fn check_daemon(
 ) -> Result<(Vec<Finding>, Option<Tip>), ChainError> {
     let timeout = Duration::from_millis(config.daemon.timeout_ms);
     let client = DaemonClient::new(url, network, timeout)?;
+    let url = without_credentials(url);
     let info = client.info().await?;
     let status = client.sync_status().await?;
     let (version, topoheight) = (&info.version, status.our_topoheight);
@@ -112,8 +121,15 @@ async fn check_daemon(
                       peers";
         Finding::problem("daemon", format!("{summary}: it may be on a dead chain"), advice)
     } else if peers_needed == PeersNeeded::Always && Duration::from_millis(age_ms) > TIP_AGE_MAX {
-        let summary = format!("{summary}: it is stuck, with a block {} old", duration(age_ms));
-        Finding::problem("daemon", summary, "see ops/runbooks/DaemonUnhealthy.md")
+        let age = duration(age_ms);
+        let timeout = config.daemon.stall_timeout_or(STALL_TIMEOUT);
+        if status.is_level_with_peers() && Duration::from_millis(age_ms) <= timeout {
+            let summary = format!("{summary}: it and its peers have had no block for {age}");
+            Finding::warning("daemon", summary, "see ops/runbooks/NetworkStalled.md")
+        } else {
+            let summary = format!("{summary}: it is stuck, with a block {age} old");
+            Finding::problem("daemon", summary, "see ops/runbooks/DaemonUnhealthy.md")
+        }
     } else if let Some(pruned) = info.pruned_topoheight {
         let summary = format!("{summary}, pruned up to {pruned}");
         let advice = "keep at least one daemon unpruned, so that old blocks can be verified";
@@ -157,12 +173,11 @@ async fn check_wallet(
     let timeout = Duration::from_millis(section.timeout_ms);
     let username = section.username.as_deref().unwrap_or_default();
     let client = WalletClient::new(&section.url, username, password, network, timeout)?;
+    let url = without_credentials(&section.url);
     let address = client.address().await?;
     if address != config.pool.address {
-        let summary = format!(
-            "the wallet at {} has address {address}, which does not match pool.address",
-            section.url
-        );
+        let summary =
+            format!("the wallet at {url} has address {address}, which does not match pool.address");
         let advice = "open the pool's wallet, or restore it from its seed \
                       (docs/setup/single-node.md); \
                       to use another wallet, see `raftpool pool move-wallet --help`";
@@ -176,7 +191,7 @@ async fn check_wallet(
     }
     let currency = config.kind.coin().params.currency;
     let balance = currency.amount(client.balance_atomic().await?).fixed();
-    let summary = format!("{}: {balance} {}", section.url, currency.symbol());
+    let summary = format!("{url}: {balance} {}", currency.symbol());
     let scanned = client.topoheight().await?;
     let behind = newest.map_or(0, |tip| tip.topoheight.saturating_sub(scanned));
     Ok(match behind > BEHIND_MAX {

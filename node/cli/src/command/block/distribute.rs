@@ -78,6 +78,14 @@ fn preview(plan: &Distribution, coin: &PoolCoin) -> String {
         let _ =
             writeln!(text, "weights: from {source}, {distance} {side} the stray block was mined");
     }
+    if plan.repaid_atomic.0 > 0 {
+        let _ = writeln!(
+            text,
+            "{} was paid to other addresses before the restore, and returns to the pool's accounts; \
+             repeat lost imports and distribute solo, pps and fpps blocks before this one",
+            coin.amount(plan.repaid_atomic)
+        );
+    }
     for part in &plan.parts {
         let _ = write!(text, "  {} to {}", coin.amount(part.amount_atomic), part.miner);
         let _ = match part.already_paid_atomic.0 {

@@ -99,6 +99,7 @@ impl Recorder {
             clock: clock.clone(),
             coin: coin.into_coin(),
             registry: prometheus::Registry::new(),
+            backups: None,
             step_hook: None,
         };
         let context = Arc::new(Context::new(PayoutConfig::default(), parts)?);

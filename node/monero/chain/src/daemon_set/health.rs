@@ -1,8 +1,8 @@
 //! Daemon health: whether a daemon's view of the chain is usable.
 
-use std::{collections::BTreeMap, fmt, mem::discriminant};
+use std::{collections::BTreeMap, fmt, mem::discriminant, time::Duration};
 
-use super::tip::{TIP_AGE_MAX, Tip};
+use super::tip::Tip;
 use crate::{ChainError, Daemon, Network, daemon::Info};
 
 /// Maximum number of blocks that a daemon may be behind the others without counting as lagging.
@@ -46,6 +46,7 @@ impl Health {
     pub(super) fn from_poll(
         poll: &Result<Info, ChainError>,
         tip: Option<Tip>,
+        age_max: Duration,
         network: Network,
     ) -> Self {
         let age = tip.map(Tip::age).unwrap_or_default();
@@ -54,7 +55,7 @@ impl Health {
             Ok(info) if info.network != network => Self::WrongNetwork(info.network),
             Ok(info) if !info.is_synchronized => Self::NotSynchronized,
             Ok(info) if info.peers == Some(0) && network != Network::Regtest => Self::NoPeers,
-            Ok(_) if age > TIP_AGE_MAX => Self::Stuck(age.as_secs() / 60),
+            Ok(_) if age > age_max => Self::Stuck(age.as_secs() / 60),
             Ok(_) => Self::Healthy,
         }
     }

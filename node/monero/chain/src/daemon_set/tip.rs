@@ -10,6 +10,10 @@ use crate::{Daemon, Hash, daemon::Info};
 /// ten years.
 pub const TIP_AGE_MAX: Duration = Duration::from_secs(30 * 60);
 
+/// The default maximum age while nobody knows a better block. The difficulty needs days to follow a
+/// loss of hashrate, but the peers of a daemon that has missed a fork agree with it too.
+pub const STALL_TIMEOUT: Duration = Duration::from_secs(60 * 60);
+
 /// A daemon's newest block.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Tip {

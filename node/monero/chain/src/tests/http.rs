@@ -2,10 +2,11 @@
 
 use std::time::Duration;
 
-use axum::{Router, http::StatusCode, routing::post};
+use axum::http::{HeaderMap, StatusCode};
+use axum::{Router, routing::post};
 use tokio::net::{TcpListener, TcpSocket};
 
-use crate::transport::{Bytes, RESPONSE_BYTES_MAX};
+use crate::transport::{Bytes, Login, RESPONSE_BYTES_MAX};
 use crate::{HttpTransport, Transport, TransportError};
 
 async fn call(url: &str, path: &str) -> Result<Bytes, TransportError> {
@@ -43,6 +44,29 @@ async fn errors_report_whether_request_may_have_executed() -> anyhow::Result<()>
     closed.bind("127.0.0.1:0".parse()?)?;
     let refused = call(&format!("http://{}", closed.local_addr()?), "/").await;
     assert!(matches!(refused, Err(TransportError::NotSent(_))));
+    Ok(())
+}
+
+#[tokio::test]
+async fn proxy_with_basic_authentication_gets_only_the_login_in_the_url() -> anyhow::Result<()> {
+    let proxy = |headers: HeaderMap| async move {
+        let login = headers.get("authorization");
+        if login.is_some_and(|login| login == "Basic QWxhZGRpbjpvcGVuIHNlc2FtZQ==") {
+            return Ok("{}");
+        }
+        let challenge = [("www-authenticate", "Basic realm=\"proxy\""), ("connection", "close")];
+        Err((StatusCode::UNAUTHORIZED, challenge))
+    };
+    let listener = TcpListener::bind("127.0.0.1:0").await?;
+    let host = listener.local_addr()?;
+    tokio::spawn(axum::serve(listener, Router::new().route("/", post(proxy))).into_future());
+    assert_eq!(call(&format!("http://Aladdin:open%20sesame@{host}"), "/").await?, "{}");
+    let denied = Err(TransportError::Denied);
+    assert_eq!(call(&format!("http://Aladdin:wrong@{host}"), "/").await, denied);
+    let login = Login { username: "Aladdin".into(), password: "open sesame".into() };
+    let direct =
+        HttpTransport::new(&format!("http://{host}"), Some(login), Duration::from_secs(30))?;
+    assert_eq!(direct.post("/", Bytes::new()).await, denied);
     Ok(())
 }
 

@@ -45,7 +45,7 @@ impl Transport for FakeDaemon {
         self.lender
     }
 
-    /// One response serves both `get_info` and `get_last_block_header`.
+    /// One response serves every method.
     fn post<'a>(&'a self, _: &'a str, _: Bytes) -> BoxFuture<'a, Result<Bytes, TransportError>> {
         let mut result = self.info.lock().clone();
         let hash = result["top_block_hash"].clone();
@@ -86,6 +86,42 @@ async fn daemon_is_stuck_while_its_newest_block_is_old() {
     assert_eq!(health(&set).await, [Health::Healthy]);
     advance(Duration::from_secs(1)).await;
     assert_eq!(health(&set).await, [Health::Stuck(30)]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn stalled_network_is_mined_until_the_timeout_unless_anyone_knows_a_better_tip() {
+    let daemon = FakeDaemon::new(None, 100);
+    let set_peers = |lengths: [u64; 4]| {
+        daemon.info.lock()["connections"] = json!(lengths.map(|it| json!({"height": it})));
+    };
+    set_peers([0, 101, 101, 9_000]);
+    let set = polled(Network::Mainnet, &daemon).await;
+    assert_eq!(health(&set).await, [Health::Stuck(720)], "the default timeout has passed");
+    let set = set.with_stall_timeout(Duration::from_secs(13 * 3_600));
+    assert_eq!(health(&set).await, [Health::Healthy]);
+    assert_eq!(set.stalled_for(), Some(Duration::from_secs(12 * 3_600)));
+
+    for lengths in [[0, 101, 102, 102], [0; 4]] {
+        set_peers(lengths);
+        assert_eq!(health(&set).await, [Health::Stuck(720)], "{lengths:?}");
+    }
+    set_peers([101; 4]);
+    set.set_members(vec![Daemon::new(daemon.clone()), Daemon::new(FakeDaemon::new(Some(2), 101))]);
+    set.poll().await;
+    assert_eq!(health(&set).await[0], Health::Stuck(720), "another node is ahead");
+
+    daemon.set_tip(101, false);
+    assert_eq!(health(&set).await[0], Health::Healthy);
+    assert_eq!(set.stalled_for(), None);
+}
+
+#[tokio::test]
+async fn fork_schedule_is_read_if_the_daemon_reports_it() {
+    let fake = FakeDaemon::new(None, 100);
+    let daemon = Daemon::new(fake.clone());
+    assert!(daemon.hard_forks().await.unwrap().is_empty());
+    fake.info.lock()["hard_forks"] = json!([{"hf_version": 17, "height": 900}]);
+    assert_eq!(daemon.hard_forks().await.unwrap(), [(17, 900)].into());
 }
 
 #[tokio::test(start_paused = true)]

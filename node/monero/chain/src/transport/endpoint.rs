@@ -31,6 +31,7 @@ pub(super) struct Endpoint {
     /// Path prefix required by a reverse proxy; usually empty.
     pub(super) base_path: String,
     pub(super) has_tls: bool,
+    pub(super) has_login_in_url: bool,
     pub(super) login: Option<Login>,
 }
 
@@ -51,7 +52,8 @@ impl Endpoint {
             username: decoded(url.username()),
             password: decoded(url.password().unwrap_or_default()),
         });
-        if in_url.is_some() && login.is_some() {
+        let has_login_in_url = in_url.is_some();
+        if has_login_in_url && login.is_some() {
             return Err(InvalidEndpoint("a login is set both in the URL and separately"));
         }
         let login = login.or(in_url);
@@ -68,6 +70,7 @@ impl Endpoint {
             authority: format!("{host}:{port}"),
             base_path: path.trim_end_matches("/json_rpc").to_owned(),
             has_tls,
+            has_login_in_url,
             login,
         })
     }

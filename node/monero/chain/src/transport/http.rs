@@ -4,6 +4,8 @@
 use std::error::Error;
 use std::time::Duration;
 
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
 use hyper::header::{AUTHORIZATION, CONTENT_TYPE, WWW_AUTHENTICATE};
 use hyper::{Request, Response, StatusCode, Uri};
 use raftpool_net::http::{Client, Connection, HttpError, Pool, read_body};
@@ -27,6 +29,34 @@ pub struct HttpTransport {
     timeout: Duration,
     permits: Semaphore,
     pool: Pool,
+}
+
+/// How requests on one connection log in.
+#[derive(Clone)]
+enum Authentication {
+    Digest(Challenge),
+    /// Reveals the password, so it is used only if the server, a proxy, offers no digest.
+    Basic,
+}
+
+impl Authentication {
+    fn choose(offers: &[&str]) -> Option<Self> {
+        let is_basic = |offer: &&str| {
+            offer.split_whitespace().next().is_some_and(|it| it.eq_ignore_ascii_case("basic"))
+        };
+        let digest = offers.iter().find_map(|offer| Challenge::parse(offer));
+        digest.map(Self::Digest).or_else(|| offers.iter().any(is_basic).then_some(Self::Basic))
+    }
+
+    fn header(&mut self, login: &Login, path: &str) -> String {
+        match self {
+            Self::Digest(challenge) => challenge.authorization(login, path),
+            Self::Basic => {
+                let credentials = format!("{}:{}", login.username, login.password);
+                format!("Basic {}", STANDARD.encode(credentials))
+            }
+        }
+    }
 }
 
 impl HttpTransport {
@@ -61,10 +91,9 @@ impl HttpTransport {
             .await
             .map_err(|_| NotSent("all connections are busy".to_owned()))?;
         let connect_deadline = deadline.min(Instant::now() + CONNECT_TIMEOUT);
-        let mut connection = timeout_at(connect_deadline, self.pool.acquire(&uri))
+        let mut connection = timeout_at(connect_deadline, self.connect(&uri))
             .await
-            .map_err(|_| NotSent("cannot connect: timed out".to_owned()))?
-            .map_err(|error| NotSent(format!("cannot connect: {}", cause(&error))))?;
+            .map_err(|_| NotSent("cannot connect: timed out".to_owned()))??;
         let response = timeout_at(deadline, self.authenticated(&mut connection, &uri, body))
             .await
             .map_err(|_| OutcomeUnknown(format!("no response within {:?}", self.timeout)))??;
@@ -75,6 +104,19 @@ impl HttpTransport {
             // A reverse proxy may return any status after forwarding the request.
             status => Err(OutcomeUnknown(format!("the HTTP status is {status}"))),
         }
+    }
+
+    async fn connect(&self, uri: &Uri) -> Result<Connection, TransportError> {
+        let connection = self.pool.acquire(uri).await;
+        connection.map_err(|error| NotSent(format!("cannot connect: {}", cause(&error))))
+    }
+
+    /// Without TLS, anyone on the path could request basic authentication to obtain the password of
+    /// `--rpc-login`. Only a login in the URL, which is meant for a proxy, is sent then.
+    fn allows(&self, method: &Authentication) -> bool {
+        let Endpoint { login, has_tls, has_login_in_url, .. } = &self.endpoint;
+        login.is_some()
+            && (matches!(method, Authentication::Digest(_)) || *has_tls || *has_login_in_url)
     }
 
     /// Sends a request and retries once after an authentication challenge. The retry is safe
@@ -89,10 +131,14 @@ impl HttpTransport {
         if response.status() != StatusCode::UNAUTHORIZED {
             return Ok(response);
         }
-        let mut offers = response.headers().get_all(WWW_AUTHENTICATE).iter();
-        let challenge = offers.find_map(|offer| Challenge::parse(offer.to_str().ok()?));
-        let challenge = challenge.filter(|_| self.endpoint.login.is_some()).ok_or(Denied)?;
-        connection.extensions.insert(challenge);
+        let offers = response.headers().get_all(WWW_AUTHENTICATE).iter();
+        let offers = Vec::from_iter(offers.filter_map(|offer| offer.to_str().ok()));
+        let method = Authentication::choose(&offers).filter(|it| self.allows(it)).ok_or(Denied)?;
+        if matches!(method, Authentication::Basic) {
+            // A proxy may close the connection after its challenge.
+            *connection = self.connect(uri).await?;
+        }
+        connection.extensions.insert(method);
         self.send(connection, uri, body).await
     }
 
@@ -103,9 +149,9 @@ impl HttpTransport {
         body: Bytes,
     ) -> Result<Response<Bytes>, TransportError> {
         let mut request = Request::post(uri).header(CONTENT_TYPE, "application/json");
-        let challenge = connection.extensions.get_mut::<Challenge>();
-        if let (Some(challenge), Some(login)) = (challenge, &self.endpoint.login) {
-            request = request.header(AUTHORIZATION, challenge.authorization(login, uri.path()));
+        let method = connection.extensions.get_mut::<Authentication>();
+        if let (Some(method), Some(login)) = (method, &self.endpoint.login) {
+            request = request.header(AUTHORIZATION, method.header(login, uri.path()));
         }
         let request = request.body(body).map_err(invalid_request)?;
         let response = connection.send(request).await.map_err(|error| match error {

@@ -212,6 +212,7 @@ impl PayoutFixture {
             clock: self.ledger.clone(),
             coin: payouts.into_coin(),
             registry: prometheus::Registry::new(),
+            backups: None,
             step_hook: Some(hook),
         };
         self.service = Some(PayoutService::start(config, parts)?);

@@ -75,6 +75,7 @@ impl Leader {
             clock: ledger.clone(),
             coin: coin(chain, ledger, own, peer).await,
             registry: prometheus::Registry::new(),
+            backups: None,
             step_hook: None,
         };
         let ctx = Arc::new(Context::new(config, parts)?);

@@ -96,6 +96,7 @@ impl Leader {
             clock: ledger.clone(),
             coin: payouts.into_coin(),
             registry: prometheus::Registry::new(),
+            backups: None,
             step_hook: None,
         };
         let config = PayoutConfig { observation_gap: Duration::ZERO, ..PayoutConfig::default() };

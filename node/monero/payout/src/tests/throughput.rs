@@ -243,6 +243,7 @@ async fn a_thousand_payees_are_paid_within_a_day() {
             peer_wallets: Arc::new(Vec::new),
         },
         registry: prometheus::Registry::new(),
+        backups: None,
         step_hook: None,
     };
     let ctx = Arc::new(Context::new(PayoutConfig::default(), parts).unwrap());

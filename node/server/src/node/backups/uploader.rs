@@ -14,11 +14,12 @@ use anyhow::{Context, ensure};
 use futures_util::future::join_all;
 use parking_lot::Mutex;
 use prometheus::{IntCounter, IntGauge, Registry};
+use raftpool_payout::BackedUp;
 use raftpool_store::Identity;
 use tokio::process::Command;
 use tokio::sync::watch;
 
-use crate::backup::Upload;
+use crate::backup::{NotPruned, Upload};
 use crate::config::Config;
 use crate::formatting::error_chain;
 use crate::system::now_ms;
@@ -29,13 +30,15 @@ const COPY_TIMEOUT: Duration = Duration::from_secs(3_600);
 const STDERR_BYTES_MAX: usize = 1_000;
 
 /// A backup to be copied off the host.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct LocalBackup {
     /// The backup's directory.
     pub(super) path: PathBuf,
     pub(super) name: String,
     /// Creation time in milliseconds since the Unix epoch.
     pub(super) created_at_ms: u64,
+    /// Empty for a backup from before the node started.
+    pub(super) contents: BackedUp,
 }
 
 enum Destination {
@@ -46,8 +49,10 @@ enum Destination {
 /// Copies the newest backup to each destination.
 pub(super) struct BackupUploader {
     destinations: Vec<Destination>,
-    /// For each destination, the creation time of the newest backup that it has received.
-    copied_at_ms: Mutex<Vec<u64>>,
+    /// For each destination, the newest backup that it has received.
+    received: Mutex<Vec<LocalBackup>>,
+    /// The oldest of those.
+    copied: watch::Sender<BackedUp>,
     copied_timestamp: IntGauge,
     failures: IntCounter,
 }
@@ -84,15 +89,26 @@ impl BackupUploader {
             }
         }
         Ok(Self {
-            copied_at_ms: Mutex::new(vec![0; destinations.len()]),
+            received: Mutex::new(vec![LocalBackup::default(); destinations.len()]),
+            copied: watch::Sender::default(),
             destinations,
             copied_timestamp,
             failures,
         })
     }
 
+    /// Subscribes to the newest backup that has reached every destination.
+    pub(super) fn subscribe(&self) -> watch::Receiver<BackedUp> {
+        self.copied.subscribe()
+    }
+
     /// Copies each new backup until the sender of `newest` is dropped.
-    pub(super) async fn run(self, newest: watch::Receiver<Option<LocalBackup>>) {
+    pub(super) async fn run(self, mut newest: watch::Receiver<Option<LocalBackup>>) {
+        while self.destinations.is_empty() && newest.changed().await.is_ok() {
+            if let Some(backup) = &*newest.borrow_and_update() {
+                self.copied.send_replace(backup.contents.clone());
+            }
+        }
         let mut copies = Vec::new();
         for destination in 0..self.destinations.len() {
             copies.push(self.run_destination(destination, newest.clone()));
@@ -127,21 +143,31 @@ impl BackupUploader {
     async fn copy(&self, destination: usize, backup: &LocalBackup) -> bool {
         match self.destinations[destination].upload(backup).await {
             Ok(()) => {
-                let mut copied_at_ms = self.copied_at_ms.lock();
-                copied_at_ms[destination] = backup.created_at_ms;
-                // Report the oldest, so that one destination cannot hide that another is behind.
-                let oldest_s = copied_at_ms.iter().min().map_or(0, |at_ms| at_ms / 1_000);
-                self.copied_timestamp.set(oldest_s.cast_signed());
+                self.record_copy(destination, backup);
                 tracing::info!(name = backup.name, "backup copied off the host");
                 true
             }
             Err(error) => {
+                // Payouts must not wait for a bucket that only denies deletions.
+                if error.is::<NotPruned>() {
+                    self.record_copy(destination, backup);
+                }
                 self.failures.inc();
                 let error = error_chain(&error);
                 tracing::error!(name = backup.name, error, "cannot copy the backup off the host");
                 false
             }
         }
+    }
+
+    fn record_copy(&self, destination: usize, backup: &LocalBackup) {
+        let mut received = self.received.lock();
+        received[destination] = backup.clone();
+        // Report the oldest, so that one destination cannot hide that another is behind.
+        let oldest = received.iter().min_by_key(|it| (it.contents.index, it.created_at_ms));
+        let oldest = oldest.unwrap_or(backup);
+        self.copied_timestamp.set((oldest.created_at_ms / 1_000).cast_signed());
+        self.copied.send_replace(oldest.contents.clone());
     }
 }
 

@@ -148,6 +148,12 @@ impl BlockResponse {
 }
 
 #[derive(Deserialize)]
+pub(super) struct HardFork {
+    pub(super) height: u64,
+    pub(super) version: u8,
+}
+
+#[derive(Deserialize)]
 pub(super) struct HasNonceResponse {
     pub(super) exist: bool,
 }

@@ -36,6 +36,13 @@ fn hash(text: &str) -> Hash {
 }
 
 #[tokio::test]
+async fn fork_schedule_is_read() -> anyhow::Result<()> {
+    let (_endpoint, client) = replay(&[&exchange("daemon", "get_hard_forks", "")]).await;
+    assert_eq!(client.hard_forks().await?, BTreeMap::from([(6, 0)]));
+    Ok(())
+}
+
+#[tokio::test]
 async fn info_is_read_and_the_network_checked() -> anyhow::Result<()> {
     let recorded = exchange("daemon", "get_info", "");
     let mut older = recorded.clone();

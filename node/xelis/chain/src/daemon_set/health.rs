@@ -7,7 +7,7 @@ use tokio::{sync::watch, time};
 use tracing::{info, warn};
 
 use super::peers::{PeerMonitor, PeersNeeded};
-use super::tip::{self, TipMonitor};
+use super::tip::{self, STALL_TIMEOUT, TIP_AGE_MAX, TipMonitor};
 use crate::{
     daemon::{ChainInfo, Daemon},
     error::ChainError,
@@ -31,6 +31,8 @@ pub struct HealthSettings {
     /// The clock against which a daemon's newest block is dated, if peers are always needed.
     /// Elsewhere the pool may be the only miner, and releasing its miners would halt the chain.
     pub now_ms: Option<fn() -> u64>,
+    /// Maximum age of a daemon's newest block while no daemon or peer knows a better one.
+    pub stall_timeout: Duration,
 }
 
 impl Default for HealthSettings {
@@ -45,6 +47,7 @@ impl Default for HealthSettings {
             // Peers come and go, and a restarted daemon needs a moment to find some.
             isolation_grace: Duration::from_secs(30),
             now_ms: None,
+            stall_timeout: STALL_TIMEOUT,
         }
     }
 }
@@ -81,6 +84,8 @@ enum Observation {
         is_isolated: bool,
         /// Why the clock or the other nodes contradict the daemon's newest block.
         tip_problem: Option<String>,
+        /// Zero unless the age is checked.
+        tip_age: Duration,
     },
     OnWrongNetwork {
         problem: String,
@@ -116,6 +121,22 @@ impl HealthTracker {
         let problems = evaluate(&self.observations.borrow(), self.behind_max);
         let indexed = problems.iter().enumerate();
         indexed.filter(|(_, problem)| problem.is_none()).map(|(index, _)| index).collect()
+    }
+
+    pub(super) fn stalled_for(&self) -> Option<Duration> {
+        let healthy = self.healthy();
+        let observations = self.observations.borrow();
+        let ages = healthy.into_iter().filter_map(|index| match observations[index] {
+            Observation::Responding { tip_age, .. } => Some(tip_age),
+            _ => None,
+        });
+        ages.min().filter(|age| *age > TIP_AGE_MAX)
+    }
+
+    fn has_daemon_above(&self, own: u64) -> bool {
+        self.observations.borrow().iter().any(|observation| {
+            matches!(observation, Observation::Responding { topoheight, .. } if *topoheight > own)
+        })
     }
 
     /// Returns the indexes of all daemons except those known to be on another network.
@@ -246,7 +267,14 @@ pub(super) async fn watch(
     let clock = settings.now_ms.filter(|_| settings.peers_needed == PeersNeeded::Always);
     let mut tip_monitor = clock.map(TipMonitor::new);
     loop {
-        let checking = check(&board, &*daemon, network, &mut peer_monitor, tip_monitor.as_mut());
+        let checking = check(
+            &board,
+            &*daemon,
+            network,
+            settings.stall_timeout,
+            &mut peer_monitor,
+            tip_monitor.as_mut(),
+        );
         let observation = match time::timeout(settings.deadline, checking).await {
             Ok(Ok(observation)) => observation,
             Ok(Err(error)) => Observation::from_error(&error),
@@ -266,6 +294,7 @@ async fn check(
     board: &HealthTracker,
     daemon: &dyn Daemon,
     network: Network,
+    stall_timeout: Duration,
     peer_monitor: &mut PeerMonitor,
     tip_monitor: Option<&mut TipMonitor>,
 ) -> Result<Observation, ChainError> {
@@ -278,18 +307,31 @@ async fn check(
             found: info.network,
         });
     }
-    let (peers_topoheight, is_isolated) = match daemon.sync_status().await {
-        Ok(status) => (status.best_topoheight, peer_monitor.is_isolated(&status)),
+    let status = match daemon.sync_status().await {
+        Ok(status) => Some(status),
         // The daemon may have disabled this method. It is then compared only with the rest of the
         // set.
-        Err(ChainError::Rpc { .. }) => (None, false),
+        Err(ChainError::Rpc { .. }) => None,
         Err(error) => return Err(error),
     };
-    let stuck = match tip_monitor {
+    let tip_age = match tip_monitor {
         Some(monitor) => monitor.check(daemon, info.top_block_hash).await,
-        None => None,
+        None => Duration::ZERO,
     };
-    let tip_problem = tip::compare(daemon, &info, &other_tips, board.behind_max).await.or(stuck);
-    let (height, topoheight) = (info.height, info.topoheight);
-    Ok(Observation::Responding { height, topoheight, peers_topoheight, is_isolated, tip_problem })
+    // Releasing the miners while the whole network waits for a block would prolong the wait.
+    let is_best_known = status.is_some_and(|status| status.is_level_with_peers())
+        && !board.has_daemon_above(info.topoheight)
+        && other_tips.iter().all(|other| other.topoheight <= info.topoheight);
+    let age_max = if is_best_known { stall_timeout.max(TIP_AGE_MAX) } else { TIP_AGE_MAX };
+    let minutes = tip_age.as_secs() / 60;
+    let stuck = (tip_age > age_max)
+        .then(|| format!("it is stuck: its newest block is {minutes} minutes old"));
+    Ok(Observation::Responding {
+        height: info.height,
+        topoheight: info.topoheight,
+        peers_topoheight: status.and_then(|status| status.best_topoheight),
+        is_isolated: status.is_some_and(|status| peer_monitor.is_isolated(&status)),
+        tip_problem: tip::compare(daemon, &info, &other_tips, board.behind_max).await.or(stuck),
+        tip_age,
+    })
 }

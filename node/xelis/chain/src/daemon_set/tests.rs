@@ -25,6 +25,7 @@ const QUICK: HealthSettings = HealthSettings {
     peers_needed: PeersNeeded::Never,
     isolation_grace: Duration::ZERO,
     now_ms: None,
+    stall_timeout: STALL_TIMEOUT,
 };
 /// Settings that check only once within a test.
 const ONCE: HealthSettings = HealthSettings { interval: DEADLINE, ..QUICK };

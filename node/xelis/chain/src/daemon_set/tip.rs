@@ -12,6 +12,10 @@ use crate::{
 /// Maximum age of a daemon's newest block. At 36 block times, it is not reached by chance.
 pub const TIP_AGE_MAX: Duration = Duration::from_secs(180);
 
+/// The default maximum age while nobody knows a better block. A hard fork resets the difficulty, and
+/// at 25 times the network's, its first block takes longer than this less than once in a million.
+pub const STALL_TIMEOUT: Duration = Duration::from_secs(30 * 60);
+
 /// Number of other nodes that must contradict a daemon. One alone may be lying.
 const WITNESSES_MIN: usize = 2;
 
@@ -37,11 +41,11 @@ impl TipMonitor {
         Self { now_ms, tip: None }
     }
 
-    /// Records the daemon's newest block, and returns the problem if it is too old.
+    /// Records the daemon's newest block, and returns its age.
     ///
     /// Only the first block is dated by its timestamp. Later ones count from their arrival, so that
     /// a wrong system clock cannot stop a daemon whose chain grows.
-    pub(super) async fn check(&mut self, daemon: &dyn Daemon, hash: Hash) -> Option<String> {
+    pub(super) async fn check(&mut self, daemon: &dyn Daemon, hash: Hash) -> Duration {
         let seen_at = Instant::now();
         let tip = match self.tip {
             Some(tip) if tip.hash == hash => tip,
@@ -53,10 +57,7 @@ impl TipMonitor {
             }
         };
         self.tip = Some(tip);
-        let age = tip.age_when_seen + tip.seen_at.elapsed();
-        let minutes = age.as_secs() / 60;
-        (age > TIP_AGE_MAX)
-            .then(|| format!("it is stuck: its newest block is {minutes} minutes old"))
+        tip.age_when_seen + tip.seen_at.elapsed()
     }
 }
 

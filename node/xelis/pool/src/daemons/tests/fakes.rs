@@ -109,6 +109,7 @@ pub(super) struct DaemonState {
     pub(super) difficulty: Option<Difficulty>,
     /// Replaces the newest block of [`info`].
     pub(super) top_block_hash: Option<Hash>,
+    pub(super) peers_topoheight: Option<u64>,
     /// Every call fails with an unambiguous error.
     pub(super) is_off: bool,
     /// Whether lookups of blocks and transactions find them.
@@ -204,7 +205,11 @@ impl ChainReader for FakeDaemon {
 
     fn sync_status(&self) -> BoxFuture<'_, Result<SyncStatus, ChainError>> {
         self.call("sync_status", |state| {
-            Ok(SyncStatus { our_topoheight: state.height + 10, best_topoheight: None, peers: 3 })
+            Ok(SyncStatus {
+                our_topoheight: state.height + 10,
+                best_topoheight: state.peers_topoheight,
+                peers: 3,
+            })
         })
     }
 

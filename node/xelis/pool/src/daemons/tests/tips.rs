@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use raftpool_chain::{
-    DaemonSet, Hash, HealthSettings, MiningDaemon, Network, PeersNeeded, TIP_AGE_MAX,
+    DaemonSet, Hash, HealthSettings, MiningDaemon, Network, PeersNeeded, STALL_TIMEOUT, TIP_AGE_MAX,
 };
 use raftpool_pow::Difficulty;
 use tokio::time::sleep;
@@ -90,6 +90,36 @@ async fn lone_daemon_is_stuck_while_its_newest_block_is_old() {
     assert_eq!(problem(&set), "");
     sleep(2 * ROUND).await;
     assert_eq!(problem(&set), "it is stuck: its newest block is 3 minutes old");
+}
+
+#[tokio::test(start_paused = true)]
+async fn stalled_network_is_mined_until_the_timeout_unless_anyone_knows_a_better_tip() {
+    let [daemon, second] = [100, 100].map(FakeDaemon::new);
+    daemon.set(|state| state.peers_topoheight = Some(110));
+    let settings = HealthSettings { now_ms: Some(|| 0), ..HealthSettings::on(Network::Mainnet) };
+    let set =
+        DaemonSet::start_with(vec![daemon.clone(), second.clone()], Network::Devnet, settings);
+    let is_used = async || {
+        sleep(ROUND).await;
+        set.health()[0].healthy
+    };
+    assert!(is_used().await && set.stalled_for().is_none());
+    sleep(TIP_AGE_MAX).await;
+    assert!(is_used().await && set.stalled_for().is_some());
+
+    daemon.set(|state| state.peers_topoheight = Some(111));
+    assert!(!is_used().await, "its peers are ahead");
+    daemon.set(|state| state.peers_topoheight = Some(110));
+    second.set(|state| state.height = 101);
+    assert!(!is_used().await, "another daemon is ahead");
+    second.set(|state| state.height = 100);
+    set.set_other_tips(vec![super::fakes::info(101)]);
+    assert!(!is_used().await, "another node is ahead");
+    set.set_other_tips(vec![super::fakes::info(100)]);
+    assert!(is_used().await);
+
+    sleep(STALL_TIMEOUT - TIP_AGE_MAX).await;
+    assert!(!is_used().await && set.stalled_for().is_none());
 }
 
 #[tokio::test(start_paused = true)]

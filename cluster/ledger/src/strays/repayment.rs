@@ -1,0 +1,147 @@
+//! Makes adopted blocks repay what recovered payouts have already paid for them (guarantee P4).
+//!
+//! Each miner's part is first offset against that miner's own prepaid amount. But the weights of a
+//! PPLNS block are borrowed, and seldom those that the lost ledger paid. The part of the advance
+//! that those offsets will not repay is therefore taken from the rest of all parts, in proportion.
+
+use std::ops::ControlFlow;
+
+use raftpool_proto::ledger as row;
+
+use crate::arithmetic::share_of;
+use crate::blocks::rewards::after_fee;
+use crate::blocks::weights;
+use crate::command::Scheme;
+use crate::key;
+use crate::reader::{LedgerView, Result};
+use crate::record::each;
+use crate::state::Direction;
+use crate::strays::view::StrayBlock;
+
+/// One miner's part of an adopted block.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct AdoptedPart {
+    pub miner: String,
+    /// The whole part, including the two amounts below, which the miner does not keep.
+    pub amount_atomic: u64,
+    /// The amount that recovered payouts paid to this miner.
+    pub prepaid_atomic: u64,
+    /// The amount that repays what recovered payouts paid to other addresses.
+    pub repaid_atomic: u64,
+}
+
+/// Returns what the next miner repays from the `unpaid_atomic` left of its part. The division
+/// rounds down, and later miners repay the remainder.
+pub(crate) fn take(repayment: &mut row::Repayment, unpaid_atomic: u64) -> u64 {
+    // Another credit may have lowered the miner's prepaid amount between two distribution steps.
+    let unpaid_atomic = unpaid_atomic.min(repayment.unpaid_atomic);
+    let amount_atomic =
+        share_of(repayment.amount_atomic, unpaid_atomic.into(), repayment.unpaid_atomic.into());
+    repayment.amount_atomic -= amount_atomic;
+    repayment.unpaid_atomic -= unpaid_atomic;
+    amount_atomic
+}
+
+impl LedgerView<'_> {
+    /// Returns the parts that settling an adopted block would credit now, without empty ones.
+    pub fn adopted_parts(&self, stray: &StrayBlock) -> Result<Vec<AdoptedPart>> {
+        let Some(block) = self.block_row(&stray.hash)? else {
+            return Ok(Vec::new());
+        };
+        let shared_atomic = after_fee(stray.amount_atomic, block.fee_bps);
+        let credits = if block.scheme() == Scheme::Solo {
+            // The finder may have no record yet.
+            vec![(block.miner.clone(), shared_atomic)]
+        } else {
+            let parts = self.block_parts(&stray.hash, stray.amount_atomic, None, usize::MAX)?;
+            parts.into_iter().map(|part| (part.miner, part.amount_atomic)).collect()
+        };
+        let is_offset = self.may_be_paid(&block)?;
+        let repayment = self.repayment(&block, shared_atomic)?;
+        let mut repayment = repayment.unwrap_or_default();
+        let mut parts = Vec::new();
+        for (miner, amount_atomic) in credits.into_iter().filter(|(_, amount)| *amount > 0) {
+            let prepaid_atomic =
+                if is_offset { self.prepaid_atomic(&miner)?.min(amount_atomic) } else { 0 };
+            let repaid_atomic = take(&mut repayment, amount_atomic - prepaid_atomic);
+            parts.push(AdoptedPart { miner, amount_atomic, prepaid_atomic, repaid_atomic });
+        }
+        Ok(parts)
+    }
+
+    /// Returns whether the block was adopted, and is old enough that the lost ledger may have paid it.
+    pub(crate) fn may_be_paid(&self, block: &row::Block) -> Result<bool> {
+        Ok(block.mined_at_ms > 0
+            && self.last_restore()?.is_some_and(|restore| block.mined_at_ms <= restore.time_ms)
+            && self.advance()?.is_none_or(|advance| block.adopted_topoheight < advance.topoheight))
+    }
+
+    /// Returns what a block's miners repay beyond their own prepaid amounts.
+    ///
+    /// Their parts of the other lost blocks will be offset too. Ignoring that would make an unpaid
+    /// miner repay in this block what a paid one repays again in the next.
+    pub(crate) fn repayment(
+        &self,
+        block: &row::Block,
+        shared_atomic: u64,
+    ) -> Result<Option<row::Repayment>> {
+        if block.scheme() != Scheme::Pplns || !self.may_be_paid(block)? {
+            return Ok(None);
+        }
+        let Some(advance) = self.advance()? else {
+            return Ok(None);
+        };
+        let others_atomic = self.other_lost_blocks_atomic(block, advance.topoheight)?;
+        let lost_atomic = shared_atomic.saturating_add(after_fee(others_atomic, block.fee_bps));
+        let mut owed_atomic = advance.amount_atomic;
+        // Fee recipients repay from the fees of these blocks.
+        let recipients = self.settings()?.unwrap_or_default().fee_recipients_bps;
+        for address in recipients.keys() {
+            owed_atomic = owed_atomic.saturating_sub(self.prepaid_atomic(address)?);
+        }
+        let total = weights::total(block)?;
+        let mut unpaid_atomic = 0_u64;
+        weights::each_weight(self.state, block.number, |(number, weight)| -> Result<()> {
+            let address = self.address_of(number)?;
+            let prepaid_atomic = self.prepaid_atomic(&address)?;
+            if !recipients.contains_key(&address) {
+                let offset_atomic = prepaid_atomic.min(share_of(lost_atomic, weight, total));
+                owed_atomic = owed_atomic.saturating_sub(offset_atomic);
+            }
+            let part_atomic = share_of(shared_atomic, weight, total);
+            unpaid_atomic =
+                unpaid_atomic.saturating_add(part_atomic.saturating_sub(prepaid_atomic));
+            Ok(())
+        })?;
+        Ok(Some(row::Repayment { amount_atomic: owed_atomic.min(unpaid_atomic), unpaid_atomic }))
+    }
+
+    /// Sums the other blocks below `topoheight` that are stray, or adopted but not settled.
+    fn other_lost_blocks_atomic(&self, block: &row::Block, topoheight: u64) -> Result<u64> {
+        let mut sum_atomic = 0_u64;
+        for stray in self.stray_blocks()? {
+            if stray.acknowledgement.is_none() && stray.topoheight < topoheight {
+                sum_atomic = sum_atomic.saturating_add(stray.amount_atomic);
+            }
+        }
+        each(self.state, key::blocks_maturing(), Direction::Ascending, |_, reference| {
+            let other = self.load(key::block(reference.number))?.unwrap_or_default();
+            if other.number != block.number
+                && other.scheme() == Scheme::Pplns
+                && self.may_be_paid(&other)?
+            {
+                sum_atomic = sum_atomic.saturating_add(other.expected_atomic);
+            }
+            Ok(ControlFlow::Continue(()))
+        })?;
+        Ok(sum_atomic)
+    }
+
+    fn advance(&self) -> Result<Option<row::Advance>> {
+        Ok(self.load(key::recovery())?.and_then(|recovery| recovery.advance))
+    }
+
+    fn prepaid_atomic(&self, address: &str) -> Result<u64> {
+        Ok(self.load(key::miner(address))?.map_or(0, |miner| miner.prepaid_atomic))
+    }
+}

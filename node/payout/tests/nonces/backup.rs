@@ -1,0 +1,50 @@
+//! A signed payout is in a backup before it is sent (guarantees P3 and P10).
+
+use std::time::Duration;
+
+use raftpool_payout::testing::PayoutDriver;
+use raftpool_payout::{AlarmKind, BackedUp};
+use tokio::sync::watch;
+use tokio::time::advance;
+
+use super::fixtures::miner;
+use super::harness::{Node, PayoutFixture, assert_waiting};
+
+/// Signs a payout, and checks that it waits until just before the timeout.
+async fn wait_for_backup(backups: &watch::Sender<BackedUp>) -> (PayoutFixture, Node<PayoutDriver>) {
+    let mut fixture = PayoutFixture::new();
+    fixture.backups = Some(backups.subscribe());
+    fixture.credit(&miner(1), 1_000_000);
+    let mut driver = fixture.driver();
+    driver.run_steps(3).await;
+    backups.send_replace(BackedUp { index: 1, transactions: [[7; 32]].into() });
+    advance(fixture.config.backup_timeout - Duration::from_secs(1)).await;
+    assert_waiting(&driver.step().await, "once it is in a backup");
+    assert_waiting(&fixture.driver().step().await, "once it is in a backup");
+    assert!(fixture.chain.lock().submitted.is_empty());
+    assert_eq!(driver.alarms(), []);
+    (fixture, driver)
+}
+
+#[tokio::test(start_paused = true)]
+async fn payout_is_sent_once_a_backup_has_its_transaction() {
+    let backups = watch::Sender::default();
+    let (fixture, mut driver) = wait_for_backup(&backups).await;
+    let tx_hash = fixture.open_payout().unwrap().variants[0].tx_hash;
+    backups.send_replace(BackedUp { index: 2, transactions: [tx_hash].into() });
+    fixture.finish(&mut driver).await;
+    assert_eq!(driver.alarms(), []);
+}
+
+#[tokio::test(start_paused = true)]
+async fn payout_is_sent_after_the_timeout_with_an_alarm_until_backups_catch_up() {
+    let backups = watch::Sender::default();
+    let (fixture, mut driver) = wait_for_backup(&backups).await;
+    advance(Duration::from_secs(1)).await;
+    fixture.finish(&mut driver).await;
+    driver.step().await;
+    assert_eq!(driver.alarms(), [AlarmKind::NotBackedUp]);
+    backups.send_modify(|backup| backup.index = fixture.view(|view| view.index()));
+    driver.step().await;
+    assert_eq!(driver.alarms(), []);
+}
