@@ -32,7 +32,7 @@ use tokio::time::Instant;
 use crate::PayoutPoint;
 use crate::alarm::{AlarmKind, Alarms};
 use crate::chain::PoolWallet;
-use crate::chain::slots::{NonceInfo, TakenSlot};
+use crate::chain::slots::{NonceInfo, PayoutSlot, TakenSlot, UnknownSpend};
 use crate::context::{Context, Proposal};
 use crate::driver::isolation::AddressAudit;
 use crate::driver::lanes::{Lane, Turn};
@@ -283,11 +283,10 @@ impl PayoutDriver {
         snapshot: &LedgerSnapshot,
         taken: TakenSlot,
     ) -> Result<PayoutStep, WaitReason> {
-        let slot = taken.slot;
-        let seen = self.lane.taken.add(&slot);
-        let reason = match self.ctx.chain.has_outputs() {
-            true => WaitReason::UnknownSpend { seen },
-            false => WaitReason::SlotTaken { slot, seen },
+        let seen = self.lane.taken.add(&taken.slot);
+        let reason = match taken.slot {
+            Some(PayoutSlot::Nonce(slot)) => WaitReason::SlotTaken { slot, seen },
+            _ => WaitReason::UnknownSpend { seen },
         };
         if seen < self.ctx.config.foreign_observations {
             return Err(reason);
@@ -300,7 +299,7 @@ impl PayoutDriver {
         self.pause_payouts(PausePayouts {
             paused: true,
             reason: taken.detail,
-            unexplained_nonce: taken.unexplained_nonce,
+            unexplained_nonce: taken.spend.map_or(0, UnknownSpend::marker),
             ..PausePayouts::default()
         })
         .await

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use crate::chain::slots::PayoutSlot;
 use crate::context::Context;
 use crate::wait_reason::WaitReason;
 
@@ -41,9 +42,9 @@ pub(crate) async fn past_recipients(ctx: &Context) -> Result<PastPayments, WaitR
     let spends = wallet.spends(0).await;
     let mut spends = spends.map_err(WaitReason::wallet("history"))?;
     if let Some(first) = first_payout {
-        spends.retain(|spend| match first.inputs.is_empty() {
-            true => spend.nonce < first.nonce,
-            false => spend.topoheight < first.reserved_height,
+        spends.retain(|spend| match PayoutSlot::of(&first) {
+            PayoutSlot::Nonce(nonce) => spend.nonce < nonce,
+            PayoutSlot::Anchor(_) => spend.topoheight < first.reserved_height,
         });
     }
     spends.sort_by_key(|spend| (spend.nonce, spend.topoheight));

@@ -13,7 +13,7 @@ pub(crate) async fn defunct_payout_ids(ctx: &Context) -> Result<Vec<u64>, WaitRe
             continue;
         };
         let tip = chain.trusted_tip().await?;
-        let slot = chain.slot_of(&payout, &tip).await?.state_of(payout.nonce);
+        let slot = chain.slot_of(&payout, &tip).await?.state;
         let executions = chain.executions(&payout).await?;
         if slot.is_finally_used() && executions.iter().all(Option::is_none) {
             chain.check_not_executed(&payout).await?;

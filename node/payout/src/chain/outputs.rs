@@ -6,8 +6,8 @@ use parking_lot::Mutex;
 use raftpool_coin::payout::{Input, OutputSource};
 use raftpool_ledger::view::Payout;
 
-use super::slots::Nonces;
 use super::{Chain, Tip};
+use crate::decision::{Slot, SlotState};
 use crate::wait_reason::WaitReason;
 
 /// A daemon can keep a transaction in its mempool after another has spent its anchor. The anchor of
@@ -63,24 +63,25 @@ impl Anchors {
 }
 
 impl Chain {
-    /// Returns the anchor's state, expressed as an account whose only nonce is the payout's.
+    /// Returns the state of a payout's anchor.
     pub(super) async fn anchor_state(
         &self,
         outputs: &dyn OutputSource,
         payout: &Payout,
+        anchor: Input,
         tip: &Tip,
-    ) -> Result<Nonces, WaitReason> {
-        let no_inputs = || WaitReason::Ledger(format!("payout {} has no inputs", payout.id));
-        let anchor = *payout.inputs.first().ok_or_else(no_inputs)?;
+    ) -> Result<SlotState, WaitReason> {
         if tip.topoheight < payout.reserved_height {
             let (ours, reserved) = (tip.topoheight, payout.reserved_height);
             return Err(WaitReason::BelowReservation { ours, reserved });
         }
         let spent_at = self.spent_at(outputs, payout, anchor, tip).await?;
         let is_stable = spent_at.is_some_and(|at| at <= tip.stable_topoheight);
-        Ok(Nonces {
-            top: payout.nonce + u64::from(spent_at.is_some()),
-            stable: payout.nonce + u64::from(is_stable),
+        let slot = |is_used| if is_used { Slot::Used } else { Slot::Free };
+        Ok(SlotState {
+            top: slot(spent_at.is_some()),
+            stable: slot(is_stable),
+            is_consistent: true,
         })
     }
 

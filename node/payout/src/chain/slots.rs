@@ -1,17 +1,63 @@
-//! Payout slots expressed as nonces.
+//! Payout slots: a nonce of the pool's account, or a wallet output (`outputs.rs`).
 //!
 //! The chain executes at most one transaction per nonce, and only after all lower nonces are used.
-//! `outputs.rs` maps anchors onto the same model.
 
 use std::cmp::Ordering;
+use std::fmt;
 
-use raftpool_coin::payout::{NonceSource, Slots};
+use raftpool_coin::payout::{Input, NonceSource, Slots};
 use raftpool_ledger::view::{Payout, PayoutStatus};
 
 use super::{Chain, Tip};
 use crate::alarm::AlarmKind;
 use crate::decision::{Slot, SlotState};
 use crate::wait_reason::WaitReason;
+
+/// The resource that every variant of a payout consumes, so that at most one executes.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub(crate) enum PayoutSlot {
+    Nonce(u64),
+    Anchor(Input),
+}
+
+impl PayoutSlot {
+    pub(crate) fn of(payout: &Payout) -> Self {
+        payout.inputs.first().map_or(Self::Nonce(payout.nonce), |anchor| Self::Anchor(*anchor))
+    }
+}
+
+impl fmt::Display for PayoutSlot {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Nonce(nonce) => write!(f, "nonce {nonce}"),
+            Self::Anchor(_) => f.write_str("an input"),
+        }
+    }
+}
+
+/// The position of a wallet transaction that is not in the ledger.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub(crate) enum UnknownSpend {
+    AtNonce(u64),
+    AtHeight(u64),
+}
+
+impl UnknownSpend {
+    /// Returns the value of the ledger's `unexplained_nonce` that covers this transaction and all
+    /// earlier ones.
+    pub(crate) fn marker(self) -> u64 {
+        let (Self::AtNonce(position) | Self::AtHeight(position)) = self;
+        position.saturating_add(1)
+    }
+}
+
+/// One observation of a payout's slot.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct SlotReading {
+    pub(crate) state: SlotState,
+    /// `None` for an anchor.
+    nonces: Option<Nonces>,
+}
 
 /// The account's next nonce.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -43,10 +89,24 @@ pub struct NonceInfo {
 
 impl Chain {
     /// Queries the current state of a payout's slot. `tip` must have been read beforehand.
-    pub(crate) async fn slot_of(&self, payout: &Payout, tip: &Tip) -> Result<Nonces, WaitReason> {
-        match self.coin.slots() {
-            Slots::Nonces(account) => Nonces::read(account).await,
-            Slots::Outputs(outputs) => self.anchor_state(outputs, payout, tip).await,
+    pub(crate) async fn slot_of(
+        &self,
+        payout: &Payout,
+        tip: &Tip,
+    ) -> Result<SlotReading, WaitReason> {
+        match (self.coin.slots(), PayoutSlot::of(payout)) {
+            (Slots::Nonces(account), PayoutSlot::Nonce(nonce)) => {
+                let nonces = Nonces::read(account).await?;
+                Ok(SlotReading { state: nonces.state_of(nonce), nonces: Some(nonces) })
+            }
+            (Slots::Outputs(outputs), PayoutSlot::Anchor(anchor)) => {
+                let state = self.anchor_state(outputs, payout, anchor, tip).await?;
+                Ok(SlotReading { state, nonces: None })
+            }
+            (_, slot) => Err(WaitReason::Ledger(format!(
+                "payout {} is bound to {slot}, which this chain does not have",
+                payout.id
+            ))),
         }
     }
 }
@@ -61,7 +121,7 @@ impl Nonces {
     }
 
     /// Returns the state of `slot` implied by these nonces.
-    pub(crate) fn state_of(self, slot: u64) -> SlotState {
+    fn state_of(self, slot: u64) -> SlotState {
         let seen = |next: u64| match next.cmp(&slot) {
             Ordering::Less => Slot::NotReached,
             Ordering::Equal => Slot::Free,
@@ -91,27 +151,31 @@ impl Nonces {
         let Self { top, stable } = self;
         WaitReason::SlotUnsettled { top, stable }
     }
+}
 
-    /// Like [`Self::unsettled`], but also covers payouts that are bound to an anchor.
-    pub(crate) fn unsettled_for(self, payout: &Payout) -> WaitReason {
-        match payout.inputs.is_empty() {
-            true => self.unsettled(),
-            false => WaitReason::InputUnsettled(payout.id),
-        }
+impl SlotReading {
+    /// Returns the wait reason for a slot that is neither free nor irreversibly used.
+    pub(crate) fn unsettled(self, payout: &Payout) -> WaitReason {
+        self.nonces.map_or(WaitReason::InputUnsettled(payout.id), Nonces::unsettled)
     }
 
     /// Returns the wait reason for a slot that the chain has not reached.
-    pub(crate) fn behind(self, slot: u64) -> WaitReason {
-        WaitReason::SlotBehind { expected: slot, found: self.top }
+    pub(crate) fn behind(self, payout: &Payout) -> WaitReason {
+        match self.nonces {
+            Some(nonces) => WaitReason::SlotBehind { expected: payout.nonce, found: nonces.top },
+            None => self.unsettled(payout),
+        }
     }
 
     /// Returns the public description of an open payout's slot.
     pub(crate) fn to_info(self, payout: &Payout, stable_topoheight: u64, at_ms: u64) -> NonceInfo {
+        // The admin socket's response requires nonces for every coin.
+        let placeholder = |slot| payout.nonce + u64::from(slot == Slot::Used);
         NonceInfo {
             payout_id: payout.id,
             nonce: payout.nonce,
-            stable_nonce: self.stable,
-            top_nonce: self.top,
+            stable_nonce: self.nonces.map_or(placeholder(self.state.stable), |it| it.stable),
+            top_nonce: self.nonces.map_or(placeholder(self.state.top), |it| it.top),
             stable_topoheight,
             is_used_by_another: false,
             at_ms,
@@ -181,8 +245,8 @@ impl ExplainedNonces {
             return SlotHistory::Explained;
         }
         SlotHistory::Unexplained(TakenSlot {
-            slot,
-            unexplained_nonce: slot,
+            slot: Some(PayoutSlot::Nonce(slot)),
+            spend: Some(UnknownSpend::AtNonce(slot - 1)),
             kind: AlarmKind::UnexplainedNonce,
             detail: format!(
                 "the chain's next nonce is {slot}, but the ledger accounts only for nonces below \
@@ -194,10 +258,9 @@ impl ExplainedNonces {
 
 /// A slot used by a transaction that is not in the ledger.
 pub(crate) struct TakenSlot {
-    pub(crate) slot: u64,
-    /// The account's next nonce if this should pause payouts only once, or 0 to pause on every
-    /// detection.
-    pub(crate) unexplained_nonce: u64,
+    pub(crate) slot: Option<PayoutSlot>,
+    /// Set if this should pause payouts only once, instead of on every detection.
+    pub(crate) spend: Option<UnknownSpend>,
     pub(crate) kind: AlarmKind,
     /// The message for the operator.
     pub(crate) detail: String,
@@ -206,8 +269,8 @@ pub(crate) struct TakenSlot {
 impl TakenSlot {
     fn for_anchor(payout: &Payout) -> Self {
         Self {
-            slot: payout.nonce,
-            unexplained_nonce: 0,
+            slot: Some(PayoutSlot::of(payout)),
+            spend: None,
             kind: AlarmKind::ForeignSpend,
             detail: format!(
                 "an input of payout {} was spent by a transaction that is not one of its variants: \
@@ -221,8 +284,8 @@ impl TakenSlot {
     /// everything up to its height.
     pub(crate) fn for_unknown_tx(tx_hash: [u8; 32], topoheight: u64) -> Self {
         Self {
-            slot: topoheight,
-            unexplained_nonce: topoheight.saturating_add(1),
+            slot: None,
+            spend: Some(UnknownSpend::AtHeight(topoheight)),
             kind: AlarmKind::UnexplainedNonce,
             detail: format!(
                 "the wallet sent transaction {}, which is not in the ledger: run `raftpool payout \
@@ -234,14 +297,14 @@ impl TakenSlot {
 
     /// Describes the slot of a payout that was never signed.
     pub(crate) fn for_unsigned(payout: &Payout) -> Self {
-        if !payout.inputs.is_empty() {
+        let PayoutSlot::Nonce(nonce) = PayoutSlot::of(payout) else {
             return Self::for_anchor(payout);
-        }
-        let (id, nonce) = (payout.id, payout.nonce);
+        };
+        let id = payout.id;
         Self {
-            slot: nonce,
+            slot: Some(PayoutSlot::Nonce(nonce)),
             // If the payout is then released, the next one continues from here.
-            unexplained_nonce: nonce.saturating_add(1),
+            spend: Some(UnknownSpend::AtNonce(nonce)),
             kind: AlarmKind::ForeignSpend,
             detail: format!(
                 "nonce {nonce} of payout {id} has been used, but the ledger has no transaction for \
@@ -252,13 +315,13 @@ impl TakenSlot {
 
     /// Describes the slot of a signed payout with no executed variant.
     pub(crate) fn for_signed(payout: &Payout) -> Self {
-        if !payout.inputs.is_empty() {
+        let PayoutSlot::Nonce(nonce) = PayoutSlot::of(payout) else {
             return Self::for_anchor(payout);
-        }
-        let (id, nonce) = (payout.id, payout.nonce);
+        };
+        let id = payout.id;
         Self {
-            slot: nonce,
-            unexplained_nonce: 0,
+            slot: Some(PayoutSlot::Nonce(nonce)),
+            spend: None,
             kind: AlarmKind::ForeignSpend,
             detail: format!(
                 "nonce {nonce} of payout {id} was used by a transaction that is not one of its \

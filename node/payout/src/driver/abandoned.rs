@@ -34,7 +34,7 @@ impl PayoutDriver {
             let tip = self.ctx.synced_tip(&self.alarms).await?;
             let stable = tip.stable_topoheight;
             let chain = &self.ctx.chain;
-            let slot = chain.slot_of(&payout, &tip).await?.state_of(payout.nonce);
+            let slot = chain.slot_of(&payout, &tip).await?.state;
             let mut executions = chain.executions(&payout).await?.into_iter().enumerate();
             if let Some((variant, Some(execution))) = executions.find(|(_, each)| each.is_some()) {
                 let confirmed = self.confirm_late(snapshot, &payout, variant, execution, stable);

@@ -7,7 +7,7 @@ use raftpool_ledger::view::Payout;
 use super::PayoutDriver;
 use crate::PayoutPoint;
 use crate::alarm::AlarmKind;
-use crate::chain::slots::TakenSlot;
+use crate::chain::slots::{PayoutSlot, TakenSlot};
 use crate::chain::{BuildError, SignedTransaction};
 use crate::context::Proposal;
 use crate::driver::snapshot::LedgerSnapshot;
@@ -41,15 +41,15 @@ impl PayoutDriver {
         term: u64,
     ) -> Result<PayoutStep, WaitReason> {
         let tip = self.ctx.synced_tip(&self.alarms).await?;
-        let nonces = self.ctx.chain.slot_of(payout, &tip).await?;
-        let slot = nonces.state_of(payout.nonce);
+        let reading = self.ctx.chain.slot_of(payout, &tip).await?;
+        let slot = reading.state;
         if slot.is_finally_used() {
             return self.handle_taken_slot(snapshot, TakenSlot::for_unsigned(payout)).await;
         }
         if !slot.is_free() {
-            return Err(nonces.unsettled_for(payout));
+            return Err(reading.unsettled(payout));
         }
-        self.lane.taken.forget(&payout.nonce);
+        self.lane.taken.forget(&Some(PayoutSlot::of(payout)));
         self.alarms.clear(AlarmKind::ForeignSpend);
         if let Some(held) = self.held_payee(payout)? {
             return self.release(payout, term, format!("{held} is on hold")).await;

@@ -16,7 +16,7 @@ use super::sent::SentLog;
 use super::snapshot::LedgerSnapshot;
 use super::stall::StallDetector;
 use crate::alarm::AlarmKind;
-use crate::chain::slots::NonceInfo;
+use crate::chain::slots::{NonceInfo, PayoutSlot};
 use crate::context::Context;
 use crate::observations::ObservationCounter;
 use crate::status::PayoutStep;
@@ -50,7 +50,7 @@ pub(super) struct Lane {
     /// The transaction that was last seen in a mempool.
     pub(super) pending: Option<Pending>,
     /// Observations of a slot used by an unknown transaction.
-    pub(super) taken: ObservationCounter<u64>,
+    pub(super) taken: ObservationCounter<Option<PayoutSlot>>,
     /// The earliest time for the next attempt, and the last error.
     pub(super) retry: Option<(Instant, String)>,
     /// The chain state of the payout's slot.

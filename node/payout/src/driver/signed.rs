@@ -7,7 +7,7 @@ use raftpool_ledger::view::Payout;
 use super::PayoutDriver;
 use crate::PayoutPoint;
 use crate::alarm::AlarmKind;
-use crate::chain::slots::{Nonces, TakenSlot};
+use crate::chain::slots::{PayoutSlot, SlotReading, TakenSlot};
 use crate::chain::transactions::Mempools;
 use crate::context::Proposal;
 use crate::decision::{ChainState, Decision, Execution, RetryLimits, decide};
@@ -18,7 +18,7 @@ use crate::wait_reason::WaitReason;
 /// One observation of the chain state relevant to a signed payout.
 struct Observation {
     chain_state: ChainState,
-    nonces: Nonces,
+    reading: SlotReading,
     /// The topoheight of the tip after the last query.
     topoheight: u64,
     /// A pending variant to send to the daemons that have none.
@@ -42,12 +42,12 @@ impl PayoutDriver {
         };
         let decision = decide(&observed.chain_state, &sent, limits);
         let (stable, now_ms) = (observed.chain_state.stable_topoheight, self.ctx.now_ms());
-        self.lane.slot = Some(observed.nonces.to_info(payout, stable, now_ms));
+        self.lane.slot = Some(observed.reading.to_info(payout, stable, now_ms));
         if !matches!(decision, Decision::Confirm { .. }) {
             self.alarms.clear(AlarmKind::DaemonsDisagree);
         }
         if decision != Decision::ForeignSpend {
-            self.lane.taken.forget(&payout.nonce);
+            self.lane.taken.forget(&Some(PayoutSlot::of(payout)));
             self.alarms.clear(AlarmKind::ForeignSpend);
         }
         self.apply_decision(snapshot, payout, term, decision, &observed).await
@@ -105,13 +105,15 @@ impl PayoutDriver {
                 self.ctx.chain.check_not_executed(payout).await?;
                 let taken = TakenSlot::for_signed(payout);
                 let step = self.handle_taken_slot(snapshot, taken).await;
-                self.update_foreign_use(payout.nonce);
+                self.update_foreign_use(PayoutSlot::of(payout));
                 step
             }
-            Decision::SlotTakenUnstable => Err(observed.nonces.unsettled_for(payout)),
-            Decision::SlotBehind => Err(observed.nonces.behind(payout.nonce)),
+            Decision::SlotTakenUnstable => Err(observed.reading.unsettled(payout)),
+            Decision::SlotBehind => Err(observed.reading.behind(payout)),
             // The two states of an anchor come from one reading, so they cannot contradict each other.
-            Decision::Inconsistent(_) if !payout.inputs.is_empty() => {
+            Decision::Inconsistent(_)
+                if matches!(PayoutSlot::of(payout), PayoutSlot::Anchor(_)) =>
+            {
                 Err(WaitReason::Inconsistent(
                     "the transaction is executed and stable, but its input is still unspent"
                         .to_owned(),
@@ -149,17 +151,17 @@ impl PayoutDriver {
 
     /// Marks the slot as used by another transaction, which allows the payout to be abandoned.
     /// Requires enough observations, and that no daemon reports a variant as executed.
-    fn update_foreign_use(&mut self, slot: u64) {
-        let seen = self.lane.taken.count(&slot);
-        if let Some(chain_state) = &mut self.lane.slot {
-            chain_state.is_used_by_another = seen >= self.ctx.config.foreign_observations;
+    fn update_foreign_use(&mut self, slot: PayoutSlot) {
+        let seen = self.lane.taken.count(&Some(slot));
+        if let Some(info) = &mut self.lane.slot {
+            info.is_used_by_another = seen >= self.ctx.config.foreign_observations;
         }
     }
 
     async fn observe(&self, payout: &Payout) -> Result<Observation, WaitReason> {
         let chain = &self.ctx.chain;
         let before = self.ctx.synced_tip(&self.alarms).await?;
-        let nonces = chain.slot_of(payout, &before).await?;
+        let reading = chain.slot_of(payout, &before).await?;
         let executions = chain.executions(payout).await?;
         let mempools = match executions.iter().any(Option::is_some) {
             true => Mempools::empty(payout),
@@ -169,12 +171,12 @@ impl PayoutDriver {
         // If the daemon list failed over in between, use the lower stable topoheight.
         let after = self.ctx.synced_tip(&self.alarms).await?;
         let chain_state = ChainState {
-            slot: nonces.state_of(payout.nonce),
+            slot: reading.state,
             stable_topoheight: before.stable_topoheight.min(after.stable_topoheight),
             executions,
             pending: mempools.pending,
         };
-        Ok(Observation { chain_state, nonces, topoheight: after.topoheight, missing_variant })
+        Ok(Observation { chain_state, reading, topoheight: after.topoheight, missing_variant })
     }
 
     /// Checks that every trusted daemon agrees on an execution, because a confirmation is
@@ -293,10 +295,7 @@ impl PayoutDriver {
         if self.lane.sent.conflicts() < self.ctx.config.rejections_max {
             return self.alarms.clear(AlarmKind::NonceContested);
         }
-        let slot = match payout.inputs.is_empty() {
-            true => format!("nonce {}", payout.nonce),
-            false => "an input".to_owned(),
-        };
+        let slot = PayoutSlot::of(payout);
         let detail = format!(
             "payout {}: {slot} is claimed by another pending transaction: {response}",
             payout.id

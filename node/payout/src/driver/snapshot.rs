@@ -5,7 +5,7 @@ use raftpool_ledger::command::Settings;
 use raftpool_ledger::version::CORRECTIONS_VERSION;
 use raftpool_ledger::view::{Accounts, LedgerView, Payout, PayoutStatus};
 
-use crate::chain::slots::ExplainedNonces;
+use crate::chain::slots::{ExplainedNonces, PayoutSlot};
 
 /// Page size when searching for the newest confirmed payout. It is nearly always one of the last
 /// two, and a payout with its variants may take a few hundred kilobytes.
@@ -99,7 +99,8 @@ impl LedgerSnapshot {
     /// Returns whether no further payout may be opened. A payout bound to a nonce is always the
     /// only open one.
     pub(crate) fn is_full(&self) -> bool {
-        self.open.len() >= self.open_max || self.open.iter().any(|it| it.inputs.is_empty())
+        self.open.len() >= self.open_max
+            || self.open.iter().any(|it| matches!(PayoutSlot::of(it), PayoutSlot::Nonce(_)))
     }
 
     /// Returns whether any open payout is in the state with this metric label.
