@@ -437,6 +437,17 @@ tests:
               runbook: ops/runbooks/WalletBelowLiabilities.md
   - interval: 1m
     input_series:
+      - { series: 'raftpool_payout_alarm{instance="node-1:9100",reconciler="payouts",kind="wallet_shortfall"}', values: '1x90' }
+    alert_rule_test:
+      - alertname: LedgerMismatch
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: { kind: 'wallet_shortfall', severity: 'page' }
+            exp_annotations:
+              summary: 'the ledger differs from the chain or the wallet (wallet_shortfall)'
+              runbook: ops/runbooks/LedgerMismatch.md
+  - interval: 1m
+    input_series:
       - { series: 'raftpool_payout_alarm{instance="node-1:9100",reconciler="payouts",kind="foreign_spend"}', values: '1x90' }
     alert_rule_test:
       - alertname: ForeignSpend
@@ -922,6 +933,7 @@ tests:
       - { alertname: HashrateDrop, eval_time: 2h, exp_alerts: [] }
       - { alertname: OrphanRateHigh, eval_time: 2h, exp_alerts: [] }
       - { alertname: WalletBelowLiabilities, eval_time: 2h, exp_alerts: [] }
+      - { alertname: LedgerMismatch, eval_time: 2h, exp_alerts: [] }
       - { alertname: ForeignSpend, eval_time: 2h, exp_alerts: [] }
       - { alertname: DaemonsDisagree, eval_time: 2h, exp_alerts: [] }
       - { alertname: StrayBlocks, eval_time: 2h, exp_alerts: [] }

@@ -168,6 +168,13 @@ groups:
         annotations:
           summary: '{{ with $labels.coin }}{{ . }}: {{ end }}the wallet holds less than the pool owes its miners'
           runbook: ops/runbooks/WalletBelowLiabilities.md
+      - alert: LedgerMismatch
+        expr: 'max by (coin, kind) (raftpool_payout_alarm{kind=~"chain_reorganized|wallet_shortfall"}) == 1'
+        for: 2m
+        labels: { severity: page }
+        annotations:
+          summary: '{{ with $labels.coin }}{{ . }}: {{ end }}the ledger differs from the chain or the wallet ({{ $labels.kind }})'
+          runbook: ops/runbooks/LedgerMismatch.md
       - alert: ForeignSpend
         expr: 'max by (coin, kind) (raftpool_payout_alarm{kind=~"foreign_spend|abandoned_executed|unexplained_nonce"}) == 1'
         labels: { severity: page }
@@ -211,7 +218,7 @@ groups:
           summary: '{{ with $labels.coin }}{{ . }}: {{ end }}payouts have been paused for an hour'
           runbook: ops/runbooks/PayoutsPaused.md
       - alert: PayoutAlarm
-        expr: 'max by (coin, kind) (raftpool_payout_alarm{kind!~"insolvent|foreign_spend|abandoned_executed|unexplained_nonce|daemons_disagree|daemon_missing|implausible_reward|history_pruned|stray_blocks|foreign_miner|approval_wanted|standstill|reserve_low|reserve_exhausted|credits_overdue"}) == 1'
+        expr: 'max by (coin, kind) (raftpool_payout_alarm{kind!~"insolvent|chain_reorganized|wallet_shortfall|foreign_spend|abandoned_executed|unexplained_nonce|daemons_disagree|daemon_missing|implausible_reward|history_pruned|stray_blocks|foreign_miner|approval_wanted|standstill|reserve_low|reserve_exhausted|credits_overdue"}) == 1'
         for: 5m
         labels: { severity: ticket }
         annotations:

@@ -8,6 +8,7 @@ mod abandoned;
 mod blocks;
 mod failover;
 mod funds;
+mod mismatch;
 mod restore;
 mod sales;
 mod theft;

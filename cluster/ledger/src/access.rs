@@ -175,6 +175,8 @@ paths! {
         PausePayouts "resume" if !it.paused => Operator(Cashier), Terms;
         PausePayouts => Operator(Support), Terms;
         ReconcilePayouts => Node, Payment;
+        ReportDifferences => Node, Terms;
+        RepairDifference => Node, Payment;
         RecordWalletHistory => Node, Neutral;
         MoveFunds => Operator(Owner), Transfer;
         ReverseMove => Operator(Owner), Transfer;

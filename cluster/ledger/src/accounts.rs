@@ -93,6 +93,8 @@ pub struct Accounts {
     pub exchanged_atomic: u128,
     /// Coins that the pool has bought and not withdrawn.
     pub bought_atomic: u128,
+    /// Funds that left the wallet without paying a miner.
+    pub losses_atomic: u128,
 }
 
 impl Accounts {
@@ -128,12 +130,13 @@ impl Accounts {
             sold_atomic: amount(Account::Sold),
             exchanged_atomic: amount(Account::Exchanged),
             bought_atomic: amount(Account::Bought),
+            losses_atomic: amount(Account::Losses),
         }
     }
 
     /// Returns every account with its signed balance. External balances are negative, and the sum
     /// is zero.
-    pub fn by_account(&self) -> [(Account, i128); 26] {
+    pub fn by_account(&self) -> [(Account, i128); 27] {
         let held = |amount: u128| i128::try_from(amount).unwrap_or(i128::MAX);
         [
             (Account::Income, -held(self.income_atomic)),
@@ -162,6 +165,7 @@ impl Accounts {
             (Account::Sold, held(self.sold_atomic)),
             (Account::Exchanged, -held(self.exchanged_atomic)),
             (Account::Bought, held(self.bought_atomic)),
+            (Account::Losses, held(self.losses_atomic)),
         ]
     }
 
@@ -187,7 +191,10 @@ impl Accounts {
     /// open payouts execute. Negative while a restored ledger lacks blocks that were paid out.
     pub fn expected_in_wallet_atomic(&self) -> i128 {
         let received = self.income_atomic + self.deposits_atomic;
-        let spent = self.paid_atomic + self.network_fees_atomic + self.network_fees_pool_atomic;
+        let spent = self.paid_atomic
+            + self.network_fees_atomic
+            + self.network_fees_pool_atomic
+            + self.losses_atomic;
         received.cast_signed() - spent.cast_signed()
     }
 }
@@ -240,5 +247,6 @@ pub fn account_name(account: Account) -> &'static str {
         Account::Sold => "sold",
         Account::Exchanged => "exchanged",
         Account::Bought => "bought",
+        Account::Losses => "losses",
     }
 }

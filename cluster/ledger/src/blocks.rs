@@ -3,6 +3,7 @@
 mod delay;
 mod effort;
 mod orphans;
+pub(crate) mod reversal;
 pub(crate) mod rewards;
 pub mod settlement;
 pub(crate) mod verify;

@@ -132,8 +132,12 @@ commands! { (draft, settings, command)
     PausePayouts(reason) "pause_payouts" 1, 2 if command.until_reconciled =>
         payouts::pause(draft, command);
     ReconcilePayouts(reason) "reconcile_payouts" 2,
-        9 if command.spend.as_ref().is_some_and(payouts::inputs::spend_needs_version_9) =>
+        9 if command.spend.as_ref().is_some_and(payouts::inputs::spend_needs_version_9),
+        13 if command.spend.as_ref().is_some_and(|it| it.is_written_off && it.inputs.is_empty()) =>
         payouts::reconcile(draft, settings, command);
+    ReportDifferences "report_differences" 13 => crate::differences::report(draft, command);
+    RepairDifference(reason) "repair_difference" 13 =>
+        crate::differences::repair(draft, settings, command);
     RecordWalletHistory "record_wallet_history" 12 =>
         payouts::wallet_history::record(draft, settings, command);
     MoveFunds(reason) "move_funds" 1, 3 if funds::involves_bonus_pool(command),

@@ -7,6 +7,7 @@
 //! so they accumulate in one entry per hour, as do the debt repayments that follow them.
 
 pub(crate) mod income;
+pub(crate) mod net;
 pub(crate) mod pending;
 pub(crate) mod verify;
 pub(crate) mod view;

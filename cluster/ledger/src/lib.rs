@@ -82,6 +82,7 @@ pub mod reserve;
 pub mod strays;
 
 mod accounts;
+pub mod differences;
 pub mod incentives;
 mod journal;
 mod miner_settings;

@@ -1,7 +1,8 @@
 //! The payout lifecycle: reserved, signed, then confirmed, released or abandoned (guarantee P3).
 //!
-//! A payout is bound either to a nonce, in which case it is the only open payout, or to wallet
-//! outputs (`inputs.rs`), in which case several may be open and may end in any order. Its balances
+//! A payout is bound either to a nonce, in which case it is the only open payout unless others are
+//! reopened (`reversal.rs`), or to wallet outputs (`inputs.rs`), in which case several may be open
+//! and may end in any order. Its balances
 //! are in flight from the reservation until a variant is final on chain or, if nothing was signed,
 //! until it is released. Commands that lead to a transaction carry the proposer's term, which
 //! fences off a deposed leader.
@@ -26,6 +27,7 @@ mod reconcile;
 pub(crate) mod recovery;
 mod release;
 mod reservation;
+pub(crate) mod reversal;
 mod sign;
 pub(crate) mod verify;
 pub(crate) mod view;

@@ -77,7 +77,7 @@ pub(crate) fn read(state: &dyn StateRead, settings: &Settings) -> Result<Reserve
     let held_atomic = held.map_or(0, |held| held.unsigned_abs());
     let reserve_state = load(state, &key::reserve())?.unwrap_or_default();
     let incomes = load(state, &key::reserve_incomes())?.unwrap_or_default();
-    let spendable = held_atomic.saturating_sub(settings.reserve_floor_atomic);
+    let spendable = spendable_atomic(state, settings, held_atomic)?;
     let swing = weighted_income(&incomes.amounts_atomic, reserve_state.expected_income_atomic);
     let margin = margin_per_million(&incomes, lowest_fee_bps(settings));
     let required = required_atomic(swing, margin, settings.reserve_ruin_per_million);
@@ -98,6 +98,35 @@ pub(crate) fn read(state: &dyn StateRead, settings: &Settings) -> Result<Reserve
         changed_at_ms: reserve_state.changed_at_ms,
         expected_income_atomic: reserve_state.expected_income_atomic,
         blocks: u64::try_from(incomes.amounts_atomic.len()).unwrap_or(u64::MAX),
+    })
+}
+
+/// Returns the part of the reserve that may pay for work: what is above the floor and is not
+/// missing from the wallet (guarantee P4).
+pub(crate) fn spendable_atomic(
+    state: &dyn StateRead,
+    settings: &Settings,
+    held_atomic: u64,
+) -> Result<u64, StateError> {
+    let missing_atomic = crate::differences::missing_atomic(&LedgerView::new(state).differences()?);
+    Ok(held_atomic.saturating_sub(settings.reserve_floor_atomic).saturating_sub(missing_atomic))
+}
+
+/// Corrects the recorded income of a reversed block to that of an orphaned one.
+pub(crate) fn reverse_income(
+    draft: &mut Draft<'_>,
+    block: &row::Block,
+    amount_atomic: u64,
+) -> Result<(), CommandError> {
+    draft.change(key::reserve_incomes(), |incomes| {
+        let mut known = incomes.amounts_atomic.iter_mut().zip(&incomes.expected_atomic);
+        let known = known.rfind(|(amount, expected)| {
+            **amount == amount_atomic && **expected == block.expected_atomic
+        });
+        if let Some((amount, _)) = known {
+            *amount = 0;
+        }
+        Ok(())
     })
 }
 

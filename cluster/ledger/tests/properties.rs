@@ -84,6 +84,8 @@ impl Log {
 
 /// Commands that the random scenarios rarely or never reach. They have their own tests.
 const RARE_COMMANDS: &[&str] = &[
+    "report_differences",
+    "repair_difference",
     "report_block",
     "acknowledge_block",
     "close_owner_session",

@@ -224,6 +224,7 @@ impl Interpreter {
             }),
             "import" => wallet::import(args)?,
             "history" => wallet::record_history(args)?,
+            "differ" | "repair" => wallet::difference(verb, args)?,
             "wallet" => wallet::move_wallet(args)?,
             "pay-fees" | "withdraw" => pool_fees::command(verb, args)?,
             "reverse" | "adopt" | "reopen" => correction(verb, args)?,

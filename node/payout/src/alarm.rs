@@ -38,9 +38,13 @@ pub enum AlarmKind {
     WalletUnusable,
     /// The wallet holds less than the pool owes.
     Insolvent,
+    /// The wallet holds less than the ledger's accounts, and no transaction explains it.
+    WalletShortfall,
+    /// The chain has dropped settled blocks or confirmed payouts.
+    ChainReorganized,
     /// The open payout's nonce was used by a transaction that is not in the ledger.
     ForeignSpend,
-    /// Since the last payout, nonces were used that the ledger does not account for.
+    /// The wallet sent a transaction that is not in the ledger.
     UnexplainedNonce,
     /// The chain's next nonce stays below one that the ledger has recorded as used.
     NonceBehind,
@@ -84,6 +88,8 @@ impl AlarmKind {
         Self::WalletAddress,
         Self::WalletUnusable,
         Self::Insolvent,
+        Self::WalletShortfall,
+        Self::ChainReorganized,
         Self::ForeignSpend,
         Self::UnexplainedNonce,
         Self::NonceBehind,
@@ -116,6 +122,8 @@ impl AlarmKind {
             Self::WalletAddress => "wallet_address",
             Self::WalletUnusable => "wallet_unusable",
             Self::Insolvent => "insolvent",
+            Self::WalletShortfall => "wallet_shortfall",
+            Self::ChainReorganized => "chain_reorganized",
             Self::ForeignSpend => "foreign_spend",
             Self::UnexplainedNonce => "unexplained_nonce",
             Self::NonceBehind => "nonce_behind",

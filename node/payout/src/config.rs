@@ -41,6 +41,9 @@ pub struct PayoutConfig {
     /// Minimum interval between steps triggered by ledger changes.
     #[serde(skip)]
     pub wake_debounce: Duration,
+    /// Minimum time before a periodic audit, however short the observation interval is.
+    #[serde(skip)]
+    pub audit_delay: Duration,
     /// Consecutive observations of a missing block before it is orphaned.
     #[serde(skip)]
     pub orphan_observations: u32,
@@ -100,6 +103,7 @@ impl Default for PayoutConfig {
         Self {
             step_interval: Duration::from_secs(5),
             wake_debounce: Duration::from_secs(1),
+            audit_delay: Duration::from_millis(500),
             orphan_margin_heights: 24,
             orphan_observations: 3,
             foreign_observations: 3,

@@ -6,6 +6,7 @@
 //! record, so never before they are committed.
 
 mod abandoned;
+mod auditing;
 mod build;
 pub(crate) mod eviction;
 mod fee;
@@ -32,8 +33,9 @@ use tokio::time::Instant;
 use crate::PayoutPoint;
 use crate::alarm::{AlarmKind, Alarms};
 use crate::chain::PoolWallet;
-use crate::chain::slots::{NonceInfo, PayoutSlot, TakenSlot, UnknownSpend};
+use crate::chain::slots::{NonceInfo, PayoutSlot, UnknownSpend};
 use crate::context::{Context, Proposal};
+use crate::driver::auditing::AuditState;
 use crate::driver::isolation::AddressAudit;
 use crate::driver::lanes::{Lane, Turn};
 use crate::driver::snapshot::LedgerSnapshot;
@@ -57,8 +59,7 @@ pub struct PayoutDriver {
 struct VolatileState {
     isolation: PayeeIsolation,
     audit: AddressAudit,
-    /// Observations that the chain's next free slot is too low.
-    behind: ObservationCounter<u64>,
+    auditing: AuditState,
     /// Observations that the wallet does not cover the pool's liabilities.
     shortfalls: ObservationCounter<()>,
     /// Abandoned payouts whose slot another transaction has used permanently.
@@ -74,7 +75,7 @@ impl VolatileState {
         Self {
             isolation: PayeeIsolation::default(),
             audit: AddressAudit::default(),
-            behind: ObservationCounter::new(ctx.config.observation_gap),
+            auditing: AuditState::new(ctx),
             shortfalls: ObservationCounter::new(ctx.config.observation_gap),
             defunct: BTreeSet::new(),
             lanes: BTreeMap::new(),
@@ -116,6 +117,7 @@ impl PayoutDriver {
             return PayoutStep::NotLeading;
         };
         let step = self.take_turns(term).await;
+        let step = self.audit_after(step, term).await;
         let lanes = self.state.lanes.values().chain([&self.lane]);
         *self.driver_view.lock() = DriverView {
             is_leading: true,
@@ -242,22 +244,16 @@ impl PayoutDriver {
 
     /// Returns a wallet that can sign. Its history is checked only on an output-based chain.
     async fn ready_wallet(&self, topoheight: u64) -> Result<PoolWallet, WaitReason> {
-        if self.ctx.chain.has_outputs() {
-            return self.trusted_wallet(topoheight).await;
-        }
-        let wallet = self.ctx.chain.ready_wallet(Some(topoheight)).await;
+        let wallet = if self.ctx.chain.has_outputs() {
+            self.ctx.trusted_wallet(topoheight).await
+        } else {
+            self.ctx.chain.ready_wallet(Some(topoheight)).await
+        };
         self.update_wallet_alarms(&wallet);
         wallet
     }
 
-    /// Returns a pool wallet that is in sync with the daemon and agrees with the ledger.
-    async fn trusted_wallet(&self, topoheight: u64) -> Result<PoolWallet, WaitReason> {
-        let wallet = self.ctx.trusted_wallet(topoheight).await;
-        self.update_wallet_alarms(&wallet);
-        wallet
-    }
-
-    fn update_wallet_alarms(&self, wallet: &Result<PoolWallet, WaitReason>) {
+    fn update_wallet_alarms<T>(&self, wallet: &Result<T, WaitReason>) {
         match wallet {
             Err(reason @ WaitReason::WalletAddress { .. }) => {
                 let (kind, now_ms) = (AlarmKind::WalletAddress, self.ctx.now_ms());
@@ -281,28 +277,31 @@ impl PayoutDriver {
     async fn handle_taken_slot(
         &mut self,
         snapshot: &LedgerSnapshot,
-        taken: TakenSlot,
+        payout: &Payout,
     ) -> Result<PayoutStep, WaitReason> {
-        let seen = self.lane.taken.add(&taken.slot);
-        let reason = match taken.slot {
-            Some(PayoutSlot::Nonce(slot)) => WaitReason::SlotTaken { slot, seen },
-            _ => WaitReason::UnknownSpend { seen },
+        let slot = PayoutSlot::of(payout);
+        let spend = match slot {
+            PayoutSlot::Nonce(nonce) => Some(UnknownSpend::AtNonce(nonce)),
+            PayoutSlot::Anchor(_) => None,
         };
-        if seen < self.ctx.config.foreign_observations {
-            return Err(reason);
+        let waiting = spend.map_or(WaitReason::UnknownSpend, UnknownSpend::wait_reason);
+        if self.lane.taken.add(&slot) < self.ctx.config.foreign_observations {
+            return Err(waiting);
         }
-        let now_ms = self.ctx.now_ms();
-        self.alarms.raise(taken.kind, taken.detail.clone(), now_ms);
+        let reason = format!(
+            "{slot} of payout {} was used by a transaction that is not one of its variants: run \
+             `raftpool payout reconcile` to see who was paid",
+            payout.id
+        );
+        self.alarms.raise(AlarmKind::ForeignSpend, reason.clone(), self.ctx.now_ms());
         if snapshot.paused.is_some() {
-            return Err(reason);
+            return Err(waiting);
         }
-        self.pause_payouts(PausePayouts {
-            paused: true,
-            reason: taken.detail,
-            unexplained_nonce: taken.spend.map_or(0, UnknownSpend::marker),
-            ..PausePayouts::default()
-        })
-        .await
+        // If an unsigned payout is then cancelled, the next one continues after its nonce.
+        let accepted = spend.filter(|_| payout.variants.is_empty());
+        let unexplained_nonce = accepted.map_or(0, UnknownSpend::marker);
+        let pause = PausePayouts { paused: true, reason, unexplained_nonce, ..Default::default() };
+        self.pause_payouts(pause).await
     }
 
     /// Pauses payouts and records the cause in the ledger, so that a later leader does not pause

@@ -10,7 +10,7 @@
 //! | Module | Loop |
 //! |---|---|
 //! | `settler` | Settles or orphans found blocks |
-//! | `driver` | Completes the open payouts and opens the next one |
+//! | `driver` | Completes the open payouts, opens the next one, and runs the audit |
 //! | `scanner` | Reads stable blocks, to sample network fees and to find the pool's blocks that are missing from the ledger |
 //! | `credits` | Proposes the steps of the daily incentive run |
 //!
@@ -26,7 +26,7 @@
 //! 4. An error or a "not found" response is never treated as a definitive result.
 //!
 //! A slot is a nonce of the pool's account, or a wallet output.
-//! With nonces, one payout is open at a time.
+//! With nonces, one payout is open at a time, unless a repair has reopened earlier ones.
 //! With outputs, a payout is bound to its inputs when it is reserved, and every variant spends the first
 //! input, the *anchor*.
 //! Open payouts share no input.
@@ -45,7 +45,8 @@
 //! | `driver::abandoned` | Charges the payees when an abandoned payout executes later |
 //! | `settler::distribution` | Distributes a block with more than 1,024 miners in several steps |
 //! | `chain` | The rules for trusting daemons and choosing wallets |
-//! | `reconciliation` | Accounts for every wallet transaction that is on the chain but not in a restored ledger, from the start of the pool's history (`wallet_start`) |
+//! | `audit`, `driver::auditing` | Compare the ledger with the chain and the wallet, and report the differences |
+//! | `reconciliation` | Prepares the repair of those differences, and accounts for every wallet transaction from the start of the pool's history (`wallet_start`) |
 //! | `reconciliation::payees` | Classifies each payee as certain, guessed or unknown |
 //!
 //! # Invariants
@@ -73,10 +74,10 @@ mod scanner;
 mod settler;
 
 // Chain and wallet queries.
+mod audit;
 mod chain;
 mod past_recipients;
 mod reconciliation;
-mod surplus;
 mod wallet_move;
 mod wallet_start;
 mod wallet_trust;

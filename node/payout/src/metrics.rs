@@ -5,6 +5,7 @@ use prometheus::{
 };
 
 use crate::StartError;
+use crate::chain::WalletBalance;
 
 pub(crate) struct Metrics {
     pub(crate) leading: IntGauge,
@@ -84,7 +85,7 @@ impl Metrics {
             )?,
             wallet_atomic: gauge(
                 "wallet_atomic",
-                "Wallet balance before the latest payout that this node checked, in atomic units",
+                "Wallet balance at this node's latest audit, in atomic units",
             )?,
             wallet_timestamp_seconds: gauge(
                 "wallet_timestamp_seconds",
@@ -111,6 +112,13 @@ impl Metrics {
             )?,
             credit_step_seconds,
         })
+    }
+
+    pub(crate) fn record_wallet(&self, holdings: &WalletBalance, now_ms: u64) {
+        let gauge = |value: u64| i64::try_from(value).unwrap_or(i64::MAX);
+        self.wallet_atomic.set(gauge(holdings.balance_atomic));
+        self.unsettled_atomic.set(gauge(holdings.unsettled_atomic));
+        self.wallet_timestamp_seconds.set(gauge(now_ms / 1_000));
     }
 
     pub(crate) fn failed(&self, step: &str) {

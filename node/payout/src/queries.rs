@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 
+use crate::audit::funds::surplus_atomic;
 use crate::chain::slots::NonceInfo;
 use crate::context::Context;
 use crate::driver::view::DriverView;
@@ -11,7 +12,6 @@ use crate::past_recipients::{PastPayments, past_recipients};
 use crate::plan::simulation::{Simulation, simulate};
 use crate::reconciliation::{Reconciliation, Statements, reconcile};
 use crate::settler::{Payment, payment};
-use crate::surplus::surplus_atomic;
 use crate::wallet_move::defunct_payout_ids;
 
 /// Handle for payout queries that need the chain, the wallet or the driver's state.

@@ -1,5 +1,7 @@
-//! Finds transactions that the chain executed but the ledger lacks. A restored ledger must be
-//! reconciled before payouts resume. Nothing is proposed here.
+//! Prepares the repair of the differences that the audit finds. A restored ledger must be reconciled
+//! before payouts resume. Nothing is proposed here.
+//!
+//! Lost blocks and payouts are reversed first, and alone. The next run compares the wallet.
 //!
 //! The chain provides the number of irreversibly used nonces and the position of each execution.
 //! The wallet's history provides the transaction that used each nonce and its payees. The result is
@@ -7,16 +9,20 @@
 
 mod outputs;
 mod payees;
+mod repair;
 
 use std::collections::BTreeMap;
 
 use raftpool_coin::payout::{Slots, Tip, Wallet, WalletSpend};
-use raftpool_ledger::StateError;
-use raftpool_ledger::command::ExecutedSpend;
-use raftpool_ledger::view::LedgerView;
+use raftpool_ledger::command::{Difference, ExecutedSpend};
 
+use crate::audit::finality::Finality;
+use crate::audit::funds::Funds;
+use crate::audit::spends::{first_nonce, to_difference, unrecorded};
+use crate::chain::PoolWallet;
 use crate::chain::slots::Nonces;
 use crate::context::Context;
+use crate::driver::snapshot::LedgerSnapshot;
 use crate::wait_reason::WaitReason;
 
 pub use payees::{Statements, UncertainTransfer};
@@ -26,6 +32,12 @@ pub use payees::{Statements, UncertainTransfer};
 pub struct Reconciliation {
     /// Reasons the result cannot be recorded now. Empty if it can.
     pub problems: Vec<String>,
+    /// Every difference that was found.
+    pub differences: Vec<Difference>,
+    /// Those that [`Self::commands`] records, besides the transactions.
+    pub repairs: Vec<Difference>,
+    /// Whether payouts are paused, without which no transaction can be recorded.
+    pub is_paused: bool,
     /// Transactions missing from the ledger, in ascending nonce order.
     pub spends: Vec<ExecutedSpend>,
     /// Their transfers whose payees are guessed or unknown.
@@ -33,8 +45,8 @@ pub struct Reconciliation {
     /// Errors and omissions in the operator's statements. Nothing may be recorded unless this is
     /// empty.
     pub payee_problems: Vec<String>,
-    /// Descriptions of transactions that used a nonce without making a payment, and so need no
-    /// record.
+    /// Descriptions of transactions that used a nonce without making a payment, while the ledger's
+    /// version cannot record them.
     pub non_payments: Vec<String>,
     /// The first nonce that the ledger does not record as used.
     pub ledger_nonce: u64,
@@ -51,90 +63,54 @@ pub struct Reconciliation {
     pub owed_atomic: u128,
 }
 
-/// The ledger state needed for reconciliation.
-struct LedgerState {
-    /// The first nonce not recorded as used, or `None` before the first payout.
-    next: Option<u64>,
-    owed_atomic: u128,
-    /// Heights of recorded blocks that are not settled.
-    waiting: Vec<u64>,
-}
-
-fn read_ledger_state(view: &LedgerView<'_>) -> Result<LedgerState, StateError> {
-    let open = view.open_payout()?.map(|payout| payout.nonce);
-    let floor = view.payout_nonce_floor()?;
-    let blocks = view.blocks_maturing()?.into_iter();
-    let blocks = blocks.chain(view.blocks_undistributed()?);
-    Ok(LedgerState {
-        next: open.or((floor > 0).then_some(floor)),
-        owed_atomic: view.accounts()?.owed_atomic(),
-        waiting: blocks.map(|block| block.height).collect(),
-    })
-}
-
 pub(crate) async fn reconcile(
     ctx: &Context,
     statements: &Statements,
 ) -> Result<Reconciliation, WaitReason> {
-    ctx.linearize().await?;
-    let ledger = ctx.read(read_ledger_state)?;
+    let snapshot = LedgerSnapshot::current(ctx).await?;
     let chain = &ctx.chain;
-    let from = match (ledger.next, chain.has_outputs()) {
-        (Some(next), false) => next,
-        (None, false) => crate::wallet_start::find(ctx).await?.nonce,
-        (_, true) => crate::wallet_start::find(ctx).await?.topoheight,
+    let mut report = Reconciliation {
+        owed_atomic: snapshot.owed_atomic(),
+        is_paused: snapshot.paused.is_some(),
+        ..Reconciliation::default()
     };
-    let (next, Nonces { top, stable }) = match chain.coin.slots() {
-        Slots::Nonces(account) => (from, Nonces::read(account).await?),
-        Slots::Outputs(_) => (0, Nonces { top: 0, stable: 0 }),
-    };
+    if let Slots::Nonces(account) = chain.coin.slots() {
+        report.ledger_nonce = match snapshot.open.first() {
+            // Earlier versions cannot record a nonce below the open payout's.
+            Some(open) if !snapshot.has_repairs => open.nonce,
+            Some(open) => open.nonce.min(first_nonce(ctx, &snapshot).await?),
+            None => first_nonce(ctx, &snapshot).await?,
+        };
+        Nonces { top: report.top_nonce, stable: report.stable_nonce } =
+            Nonces::read(account).await?;
+    }
     // Read after the nonces, so that every execution they reflect is below this tip or unstable.
-    let info = chain.daemons.info().await;
-    let tip = info.map_err(WaitReason::daemon("info"))?.tip;
+    let tip = chain.daemons.info().await.map_err(WaitReason::daemon("info"))?.tip;
+    report.stable_height = tip.stable_height;
+    report.stable_topoheight = tip.stable_topoheight;
     let wallet = chain.wallet.clone().ok_or(WaitReason::NoWallet)?;
     let found = wallet.address().await.map_err(WaitReason::wallet("address"))?;
     if found != chain.pool() {
         let wanted = chain.pool().to_owned();
         return Err(WaitReason::WalletAddress { found, wanted });
     }
-    // Read before the history, so that a transaction executed in between appears in both rather
-    // than in neither.
-    let pending = match chain.has_outputs() {
-        true => wallet.pending_inputs().await,
-        false => Ok(Vec::new()),
-    };
-    let pending = pending.map_err(WaitReason::wallet("pending outputs"))?;
-    let history = wallet.spends(from).await;
-    let history = history.map_err(WaitReason::wallet("history"))?;
-    let balance = wallet.balance_atomic().await;
-    let wallet_atomic = balance.map_err(WaitReason::wallet("balance"))?;
-    let mut report = Reconciliation {
-        problems: wallet_problems(ctx, wallet.as_ref(), &tip).await?,
-        spends: Vec::new(),
-        uncertain: Vec::new(),
-        payee_problems: Vec::new(),
-        non_payments: Vec::new(),
-        ledger_nonce: next,
-        stable_nonce: stable,
-        top_nonce: top,
-        stable_height: tip.stable_height,
-        stable_topoheight: tip.stable_topoheight,
-        wallet_atomic,
-        owed_atomic: ledger.owed_atomic,
-    };
-    report.report_pending_state(&ledger);
-    // On an output-based chain only the sending wallet knows the payees, and the result must not
-    // depend on which wallet is read.
-    let transfers = history
-        .iter()
-        .filter(|_| !chain.has_outputs())
-        .map(|it| (it.hash.to_vec(), it.transfers.clone()));
-    let transfers = transfers.collect();
-    match chain.has_outputs() {
-        true => report.match_outputs(ctx, from, &pending, history).await?,
-        false => report.match_nonces(ctx, &tip, history).await?,
+    report.wallet_atomic = wallet.balance_atomic().await.map_err(WaitReason::wallet("balance"))?;
+    match Finality::default().find_lost(ctx, &snapshot).await {
+        Ok(lost) if lost.is_empty() => {}
+        Ok(lost) => {
+            report.plan_reversals(chain, lost, statements).await;
+            return Ok(report);
+        }
+        Err(reason) => report.problems.push(reason.to_string()),
     }
-    ctx.read(|view| report.assign_payees(view, &*chain.coin, &transfers, statements))?;
+    report.problems.extend(wallet_problems(ctx, wallet.as_ref(), &tip).await?);
+    report.report_pending_state(ctx)?;
+    report.match_history(ctx, &snapshot, wallet.as_ref(), statements).await?;
+    if report.problems.is_empty() {
+        let funds = Funds::read(ctx, &snapshot, &PoolWallet::new(chain.clone(), wallet)).await?;
+        report.differences.extend(funds.differences(&report.differences));
+        report.plan_balance(chain.currency, statements);
+    }
     Ok(report)
 }
 
@@ -164,10 +140,43 @@ async fn wallet_problems(
 }
 
 impl Reconciliation {
-    fn report_pending_state(&mut self, ledger: &LedgerState) {
-        let stable_height = self.stable_height;
-        let waiting = ledger.waiting.iter().filter(|height| **height <= stable_height);
-        let waiting = waiting.count();
+    async fn match_history(
+        &mut self,
+        ctx: &Context,
+        snapshot: &LedgerSnapshot,
+        wallet: &dyn Wallet,
+        statements: &Statements,
+    ) -> Result<(), WaitReason> {
+        let mut transfers = BTreeMap::new();
+        let unknown = if ctx.chain.has_outputs() {
+            let from = crate::wallet_start::find(ctx).await?.topoheight;
+            // Read before the history, so that a transaction executed in between appears in both
+            // rather than in neither.
+            let pending =
+                wallet.pending_inputs().await.map_err(WaitReason::wallet("pending outputs"))?;
+            let mut history = wallet.spends(from).await.map_err(WaitReason::wallet("history"))?;
+            history.retain(|spend| spend.topoheight >= from);
+            let unknown = unrecorded(ctx, &history)?;
+            self.match_outputs(ctx, &pending, history).await?;
+            unknown
+        } else {
+            let history = wallet.spends(self.ledger_nonce).await;
+            let mut history = history.map_err(WaitReason::wallet("history"))?;
+            history.retain(|spend| (self.ledger_nonce..self.stable_nonce).contains(&spend.nonce));
+            // Only here does every wallet with the pool's key know the payees.
+            transfers.extend(history.iter().map(|it| (it.hash.to_vec(), it.transfers.clone())));
+            let unknown = unrecorded(ctx, &history)?;
+            self.match_nonces(ctx, snapshot, history).await?;
+            unknown
+        };
+        self.differences.extend(unknown.iter().map(to_difference));
+        ctx.read(|view| self.assign_payees(view, &*ctx.chain.coin, &transfers, statements))
+    }
+
+    fn report_pending_state(&mut self, ctx: &Context) -> Result<(), WaitReason> {
+        let blocks =
+            ctx.read(|view| Ok([view.blocks_maturing()?, view.blocks_undistributed()?].concat()))?;
+        let waiting = blocks.iter().filter(|block| block.height <= self.stable_height).count();
         if waiting > 0 {
             self.problems.push(format!(
                 "{waiting} stable blocks are not settled yet: wait until they are settled, because \
@@ -188,13 +197,14 @@ impl Reconciliation {
                 self.stable_nonce, self.ledger_nonce
             ));
         }
+        Ok(())
     }
 
     /// Finds a transaction for every nonce that is used on the chain but not in the ledger.
     async fn match_nonces(
         &mut self,
         ctx: &Context,
-        tip: &Tip,
+        snapshot: &LedgerSnapshot,
         history: Vec<WalletSpend>,
     ) -> Result<(), WaitReason> {
         let mut by_nonce: BTreeMap<u64, WalletSpend> = BTreeMap::new();
@@ -202,6 +212,9 @@ impl Reconciliation {
             by_nonce.insert(spend.nonce, spend);
         }
         for nonce in self.ledger_nonce..self.stable_nonce {
+            if nonce < snapshot.nonce_floor && snapshot.open.iter().all(|it| it.nonce != nonce) {
+                continue;
+            }
             let Some(spend) = by_nonce.remove(&nonce) else {
                 self.problems.push(format!(
                     "nonce {nonce} was used, but the wallet's history has no matching transaction: \
@@ -209,7 +222,8 @@ impl Reconciliation {
                 ));
                 continue;
             };
-            if spend.transfers.iter().all(|to| to.amount_atomic == 0) {
+            let pays_nobody = spend.transfers.iter().all(|to| to.amount_atomic == 0);
+            if pays_nobody && !snapshot.has_repairs {
                 let what = spend.other_use.as_deref();
                 let nothing = format!("no {} transfer", ctx.chain.currency.symbol());
                 self.non_payments.push(format!(
@@ -222,7 +236,7 @@ impl Reconciliation {
             }
             let execution = ctx.chain.execution(spend.hash).await?;
             let owner = ctx.read(|view| payees::owning_payout(view, &spend.hash))?;
-            let is_final = |at: u64| at <= tip.stable_topoheight;
+            let is_final = |at: u64| at <= self.stable_topoheight;
             match execution.filter(|execution| is_final(execution.topoheight)) {
                 Some(execution) => self.spends.push(ExecutedSpend {
                     nonce,
@@ -231,6 +245,7 @@ impl Reconciliation {
                     block_hash: execution.block_hash.to_vec(),
                     topoheight: execution.topoheight,
                     payees: owner.as_ref().map(payees::payees_of).unwrap_or_default(),
+                    is_written_off: pays_nobody,
                     ..ExecutedSpend::default()
                 }),
                 None => self.problems.push(format!(

@@ -38,6 +38,6 @@ pub async fn payment(ctx: &Context, hash: [u8; 32]) -> Result<Payment, String> {
 
 /// Like [`PayoutQueries::wallet_surplus_atomic`].
 pub async fn surplus_atomic(ctx: &Arc<Context>) -> Result<i128, String> {
-    let surplus = crate::surplus::surplus_atomic(ctx).await;
+    let surplus = crate::audit::funds::surplus_atomic(ctx).await;
     surplus.map_err(|reason| reason.to_string())
 }

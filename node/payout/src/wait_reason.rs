@@ -107,16 +107,22 @@ pub(crate) enum WaitReason {
     )]
     SlotBehind { expected: u64, found: u64 },
     #[error(
-        "nonce {slot} was used by a transaction that is not in the ledger (observed {seen} times)"
+        "payout {payout_id} cannot execute while the lower nonce {free} is unused: unless the daemon \
+         is behind, send any small amount from the wallet"
     )]
-    SlotTaken { slot: u64, seen: u32 },
+    NonceGap { payout_id: u64, free: u64 },
+    #[error("nonce {0} was used by a transaction that is not in the ledger")]
+    SlotTaken(u64),
+    #[error("the chain no longer has blocks or payouts that the ledger records as final")]
+    Reorganized,
+    #[error(
+        "{daemon} lacks the ledger's final block at {position}, and is stable only up to {stable}"
+    )]
+    BelowFinal { daemon: String, stable: u64, position: u64 },
     #[error("an input of payout {0} was spent by another transaction, which is not stable yet")]
     InputUnsettled(u64),
-    #[error(
-        "the wallet's funds were spent by a transaction that is not in the ledger (observed {seen} \
-         times)"
-    )]
-    UnknownSpend { seen: u32 },
+    #[error("the wallet's funds were spent by a transaction that is not in the ledger")]
+    UnknownSpend,
     #[error("{tx} was executed at {position} {topoheight}; the stable {position} is {stable}")]
     Unstable { tx: String, position: &'static str, topoheight: u64, stable: u64 },
     #[error("{0} is waiting for a block")]

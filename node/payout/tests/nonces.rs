@@ -6,6 +6,7 @@ mod fixtures;
 mod harness;
 mod node_cluster;
 
+mod audit;
 mod crash_matrix;
 mod decision_table;
 mod isolation;

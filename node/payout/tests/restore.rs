@@ -7,6 +7,7 @@
 //!
 //! Set `RAFTPOOL_TEST_SEED` to replay one history.
 
+pub(super) mod disasters;
 mod outcome;
 mod runbook;
 
@@ -23,10 +24,10 @@ use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::*;
 use raftpool_ledger::sales::{PROVIDERS, SALES_VERSION, Sale};
 use raftpool_ledger::testing::*;
-use raftpool_ledger::view::LedgerView;
+use raftpool_ledger::view::{BlockStatus, LedgerView};
 use raftpool_ledger::{COMMAND_VERSION, Clock, Cluster, Outcome, StateError, compose};
 use raftpool_payout::testing::{
-    Context, ControlLoop, PayoutDriver, Scanner, new_alarms, queries, surplus_atomic,
+    Alarms, Context, ControlLoop, PayoutDriver, Scanner, new_alarms, queries, surplus_atomic,
 };
 use raftpool_payout::{PayoutConfig, PayoutDeps, Reconciliation, Statements};
 use raftpool_testkit::{Random, TestClock};
@@ -34,13 +35,17 @@ use raftpool_testkit::{Random, TestClock};
 const SEEDS: u64 = 100;
 /// Enough for an execution to become stable on every test chain.
 const STABLE_BLOCKS: u64 = 25;
+/// The payee of every transaction that is not a payout.
+pub(super) const STRANGER: &str = "stranger";
 
 /// A chain with the pool's wallet.
 pub(super) trait Network {
     /// Creation time of the pool. Must be over a minute after the wallet's prior history.
     const CREATED_AT_MS: u64;
+    /// A chain that was replaced.
+    type Branch;
 
-    /// Creates a chain. With `has_prior_history`, the wallet paid one of the miners before the pool
+    /// Creates a chain. With `has_past`, the wallet paid one of the miners before the pool
     /// existed.
     fn new(has_past: bool) -> Self;
     fn coin(&self) -> PayoutCoin;
@@ -51,6 +56,16 @@ pub(super) trait Network {
     /// Pays the wallet at least `amount_atomic` in a new block.
     fn receive(&self, amount_atomic: u64) -> Income;
     fn drop_pending(&self);
+    fn has_block(&self, hash: [u8; 32]) -> bool;
+    /// Replaces all blocks above `height`. With `invalidates`, their transactions become invalid.
+    fn fork(&self, height: u64, invalidates: bool) -> Self::Branch;
+    fn switch_to(&self, branch: Self::Branch);
+    /// Submits the transactions of a replaced branch, as any of its nodes may.
+    fn rebroadcast(&self, branch: &Self::Branch);
+    /// Sends part of the wallet's balance to [`STRANGER`], and returns the amount.
+    fn send_away(&self, percent: u64) -> u64;
+    /// Selects the pool's first wallet (0) or its second (1).
+    fn use_wallet(&self, number: u64);
     /// Makes the wallet returned by the next [`Self::coin`] lack all history below `height`.
     fn restore_wallet(&self, height: u64);
     /// Returns the wallet's executed transactions, oldest first.
@@ -76,18 +91,6 @@ pub(super) struct Transaction {
 type Coverage = BTreeMap<&'static str, u32>;
 
 pub(super) async fn check<N: Network>(also_expected: &[&str]) {
-    let chosen = std::env::var("RAFTPOOL_TEST_SEED").ok();
-    let chosen = chosen.map(|seed| seed.parse::<u64>().unwrap());
-    let mut coverage = Coverage::new();
-    for seed in chosen.map_or(0..=SEEDS - 1, |seed| seed..=seed) {
-        println!("seed {seed}");
-        let mut pool = Pool::<N>::new(seed);
-        pool.run().await;
-        for situation in pool.situations {
-            *coverage.entry(situation).or_default() += 1;
-        }
-    }
-    println!("{coverage:#?}");
     let expected = [
         "a backup of the very start",
         "a backup of the previous version",
@@ -98,7 +101,23 @@ pub(super) async fn check<N: Network>(also_expected: &[&str]) {
         "a lost sale",
         "an incomplete wallet",
     ];
-    for situation in expected.iter().chain(also_expected) {
+    check_seeds(&[&expected, also_expected].concat(), Pool::<N>::run).await;
+}
+
+async fn check_seeds<N: Network>(expected: &[&str], run: impl AsyncFn(&mut Pool<N>)) {
+    let chosen = std::env::var("RAFTPOOL_TEST_SEED").ok();
+    let chosen = chosen.map(|seed| seed.parse::<u64>().unwrap());
+    let mut coverage = Coverage::new();
+    for seed in chosen.map_or(0..=SEEDS - 1, |seed| seed..=seed) {
+        println!("seed {seed}");
+        let mut pool = Pool::<N>::new(seed);
+        run(&mut pool).await;
+        for situation in pool.situations {
+            *coverage.entry(situation).or_default() += 1;
+        }
+    }
+    println!("{coverage:#?}");
+    for situation in expected {
         let is_covered = chosen.is_some() || coverage.contains_key(situation);
         assert!(is_covered, "no history has {situation}");
     }
@@ -117,6 +136,7 @@ struct Records {
 struct Leader {
     driver: PayoutDriver,
     scanner: Scanner,
+    alarms: Arc<Alarms>,
 }
 
 struct Pool<N> {
@@ -192,10 +212,12 @@ impl<N: Network> Pool<N> {
         }
         for _ in 0..before {
             self.event(true).await;
+            self.check_audit_is_quiet();
         }
         let backup = self.ledger.state();
         for _ in 0..self.below(50) {
             self.event(true).await;
+            self.check_audit_is_quiet();
         }
         if self.below(3) == 0 {
             // Lose the cluster while a payout is in flight.
@@ -257,12 +279,27 @@ impl<N: Network> Pool<N> {
     }
 
     fn settle_blocks(&self) {
-        let maturing = self.view(|view| view.blocks_maturing());
         for (income, ..) in &self.records.blocks {
-            let is_stable = income.height + STABLE_BLOCKS <= self.network.height();
-            if is_stable && maturing.iter().any(|block| block.hash == income.hash) {
-                let amount_atomic = income.amount_atomic;
-                self.done(settle_block(income.hash, amount_atomic, income.height));
+            if income.height + STABLE_BLOCKS > self.network.height() {
+                continue;
+            }
+            let hash = income.hash.to_vec();
+            let reason = "test".to_owned();
+            let is_on_chain = self.network.has_block(income.hash);
+            let settle = settle_block(income.hash, income.amount_atomic, income.height);
+            match self.view(|view| view.block(&income.hash)).map(|block| block.status) {
+                Some(BlockStatus::Maturing) if is_on_chain => self.done(settle),
+                Some(BlockStatus::Maturing) => self.done(Body::OrphanBlock(OrphanBlock {
+                    hash,
+                    reason,
+                    keeps_weights: true,
+                    is_manual: false,
+                })),
+                Some(BlockStatus::Orphaned { .. }) if is_on_chain => {
+                    self.done(Body::ReopenBlock(ReopenBlock { hash, reason }));
+                    self.done(settle);
+                }
+                _ => {}
             }
         }
     }
@@ -395,6 +432,7 @@ impl<N: Network> Pool<N> {
         self.leader.get_or_insert_with(|| {
             let config = PayoutConfig {
                 observation_gap: Duration::ZERO,
+                audit_delay: Duration::ZERO,
                 resend_interval: Duration::ZERO,
                 retry_interval: Duration::ZERO,
                 ..PayoutConfig::default()
@@ -408,8 +446,10 @@ impl<N: Network> Pool<N> {
             };
             let context = Arc::new(Context::new(config, parts).unwrap());
             let alarms = |name| Arc::new(new_alarms(name, &context));
+            let payouts = alarms("payouts");
             Leader {
-                driver: PayoutDriver::new(context.clone(), alarms("payouts")),
+                alarms: payouts.clone(),
+                driver: PayoutDriver::new(context.clone(), payouts),
                 scanner: Scanner::new(context.clone(), alarms("scans")),
             }
         })

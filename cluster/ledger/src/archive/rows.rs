@@ -13,7 +13,10 @@ use crate::reader::Result;
 use crate::record::{damaged, decode_u128, encode_u128};
 use crate::view::{JournalEntryId, MINERS_ACCOUNTS, Span, accounts, entry_kind_name};
 
-static ACCOUNTS: LazyLock<Vec<Account>> = LazyLock::new(|| accounts().collect());
+/// The accounts that have a column. All segments share one schema, which has none for losses: they
+/// are the amount that balances an entry.
+static ACCOUNTS: LazyLock<Vec<Account>> =
+    LazyLock::new(|| accounts().filter(|account| *account != Account::Losses).collect());
 
 /// Reads the values of a row from left to right. The row must match its table's schema.
 pub(super) struct Cells(std::vec::IntoIter<Value>);
@@ -119,8 +122,16 @@ pub(super) fn read_entry(row: Row) -> Result<row::JournalEntry> {
         block_number: cells.unsigned(),
         payout_id: cells.unsigned(),
         day: cells.unsigned(),
-        amounts: cells.amounts(&ACCOUNTS),
+        amounts: with_losses(cells.amounts(&ACCOUNTS)),
     })
+}
+
+fn with_losses(mut amounts: BTreeMap<i32, i64>) -> BTreeMap<i32, i64> {
+    let losses = amounts.values().copied().fold(0, i64::wrapping_sub);
+    if losses != 0 {
+        amounts.insert(Account::Losses.into(), losses);
+    }
+    amounts
 }
 
 /// Builds a row of the lines or statements table, which differ only in key order.
@@ -220,4 +231,17 @@ pub(super) fn read_credit(row: Row) -> Result<(row::Credit, Vec<u64>)> {
     let text = cells.text();
     let party: Option<Vec<u64>> = text.split_terminator(',').map(|it| it.parse().ok()).collect();
     Ok((credit, party.ok_or_else(|| damaged("archived credit"))?))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn losses_survive_archiving_without_a_column() {
+        let amounts = [(Account::Reserve.into(), -7), (Account::Losses.into(), 7)].into();
+        let entry =
+            row::JournalEntry { kind: EntryKind::FundsMoved.into(), amounts, ..Default::default() };
+        assert_eq!(read_entry(entry_row(&entry)).unwrap(), entry);
+    }
 }

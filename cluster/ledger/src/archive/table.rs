@@ -275,7 +275,7 @@ mod tests {
             let signed = table.columns().iter().filter(|it| it.kind == Signed);
             Vec::from_iter(signed.map(|column| column.name))
         };
-        let all = Vec::from_iter(accounts().map(account_name));
+        let all = Vec::from_iter(accounts().map(account_name).filter(|name| *name != "losses"));
         assert_eq!(amounts(Table::Entries), all);
         assert_eq!(amounts(Table::Lines), MINERS_ACCOUNTS.map(account_name));
         assert_eq!(amounts(Table::Statements), amounts(Table::Lines));

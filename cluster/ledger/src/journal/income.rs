@@ -80,7 +80,7 @@ impl LedgerView<'_> {
         };
         income.network_fees_atomic += change(Account::NetworkFeesPool);
         match entry.kind() {
-            EntryKind::BlockSettled => self.add_block(income, entry.block_number)?,
+            EntryKind::BlockSettled => self.add_block(income, entry)?,
             EntryKind::WorkPaid => income.reserve_result_atomic -= change(Account::Mature),
             EntryKind::RebatesPaid | EntryKind::CommissionsPaid | EntryKind::BonusPaid => {
                 income.incentives_atomic += change(Account::Mature);
@@ -92,8 +92,11 @@ impl LedgerView<'_> {
 
     /// Reads the block, because the entry does not show the scheme of a fee that was set aside for
     /// incentives.
-    fn add_block(&self, income: &mut Income, number: u64) -> Result<()> {
-        let block = self.load(key::block(number))?.unwrap_or_default();
+    fn add_block(&self, income: &mut Income, entry: &row::JournalEntry) -> Result<()> {
+        let block = self.load(key::block(entry.block_number))?.unwrap_or_default();
+        if entry.index < block.reversed_index {
+            return Ok(());
+        }
         let Some(End::Settled(settled)) = &block.end else {
             return Err(damaged("settled block"));
         };

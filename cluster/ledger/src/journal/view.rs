@@ -282,6 +282,8 @@ pub fn entry_kind_name(kind: EntryKind) -> &'static str {
         EntryKind::PayoutReleased => "payout_released",
         EntryKind::PayoutAbandoned => "payout_abandoned",
         EntryKind::PayoutReconciled => "payout_reconciled",
+        EntryKind::BlockReversed => "block_reversed",
+        EntryKind::PayoutReversed => "payout_reversed",
         EntryKind::FundsMoved => "funds_moved",
         EntryKind::RebatesPaid => "rebates_paid",
         EntryKind::CommissionsPaid => "commissions_paid",

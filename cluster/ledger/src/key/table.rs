@@ -54,6 +54,7 @@ records! {
     TOTALS [0x05] PerCoin totals() -> row::Totals;
     WINDOW [0x06] PerCoin window() -> row::Window;
     PAYOUT_HEAD [0x07] PerCoin payout_head() -> row::PayoutHead;
+    DIFFERENCES [0xb4] PerCoin differences() -> crate::command::ReportDifferences, given;
     AUDIT [0x08] PerCoin audit(index: u64) -> row::Audit, given;
     NODE [0x09] PerCoin node(node_id: u64) -> row::Node, given;
     COINS [0x0d] Global coins() -> row::Coins, given;

@@ -40,7 +40,7 @@ pub(crate) fn abandon(
         return Err(Rejection::PayoutsNotPaused.into());
     }
     let nonce = payout.nonce;
-    let has_inputs = !payout.inputs.is_empty();
+    let may_be_overtaken = !payout.inputs.is_empty() || payout.is_reopened;
     let end = End::Abandoned(row::Abandoned {
         author: draft.author.to_owned(),
         reason: command.reason.clone(),
@@ -53,8 +53,8 @@ pub(crate) fn abandon(
     draft.put(key::abandoned(id), &row::Reference { number: id });
     if !command.keeps_nonce {
         draft.change(key::payout_head(), |head| {
-            // With inputs, a later payout may have ended first.
-            let floor = if has_inputs { head.nonce_floor } else { 0 };
+            // A later payout may have ended first.
+            let floor = if may_be_overtaken { head.nonce_floor } else { 0 };
             head.nonce_floor = add(nonce, 1, "nonce")?.max(floor);
             Ok(())
         })?;

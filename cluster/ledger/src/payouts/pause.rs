@@ -3,7 +3,9 @@
 use raftpool_proto::ledger as row;
 
 use crate::audits::audit;
+use crate::check::invalid;
 use crate::command::PausePayouts;
+use crate::differences::is_lost;
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::payouts::abandon;
@@ -29,6 +31,11 @@ pub(crate) fn pause(
     } else {
         if must_reconcile(draft)? {
             return Err(Rejection::PayoutsNotReconciled.into());
+        }
+        if draft.view().differences()?.iter().any(is_lost) {
+            let problem = "the chain has dropped final blocks or payouts: reverse them first \
+                           (`raftpool payout reconcile`)";
+            return Err(invalid("paused", problem).into());
         }
         sales::gateway::check_payouts_may_resume(draft)?;
         draft.delete(key::pause());

@@ -30,14 +30,14 @@ use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::journal::Subject;
 use crate::payouts::confirm::confirm;
-use crate::payouts::open::{open, withdraw};
+use crate::payouts::open::{all_open, open, withdraw};
 use crate::payouts::sign::find_variant;
 use crate::payouts::{daily_limit, fee_budget, inputs, recovery};
 use crate::record::each;
 use crate::settings::pool_pays_network_fee;
 use crate::state::Direction;
-use crate::version::has_correction_rules;
-use crate::{Outcome, Rejection, key};
+use crate::version::{has_correction_rules, is_finalized};
+use crate::{Outcome, REPAIR_VERSION, Rejection, differences, key};
 
 /// Records one transaction, completes the reconciliation, or both.
 pub(crate) fn reconcile(
@@ -56,12 +56,17 @@ pub(crate) fn reconcile(
         && !is_recorded(draft, spend)?
     {
         check_spend(draft, settings, spend)?;
+        let lowest_nonce = lowest_nonce(draft)?;
         match matching_payout(draft, spend)? {
             Some(confirmation) => {
                 confirm(draft, &confirmation)?;
             }
-            None => record_spend(draft, settings, spend, is_restored, &command.reason)?,
+            None => {
+                check_unused(draft, spend, lowest_nonce)?;
+                record_spend(draft, settings, spend, is_restored, &command.reason)?;
+            }
         }
+        differences::remove(draft, |it| it.hash == spend.tx_hash)?;
     }
     if is_restored {
         recovery::offset_through_today(draft, settings)?;
@@ -126,7 +131,9 @@ fn check_spend(
     if spend.fee_atomic > draft.coin.supply_max_atomic {
         return Err(invalid("fee_atomic", "exceeds the maximum supply").into());
     }
-    if inputs::spend_needs_version_9(spend) {
+    let is_nonce_write_off =
+        spend.is_written_off && spend.inputs.is_empty() && is_finalized(draft, REPAIR_VERSION)?;
+    if inputs::spend_needs_version_9(spend) && !is_nonce_write_off {
         inputs::check_spend(draft, spend)?;
     }
     let payees_max = draft.coin.payees_max;
@@ -179,6 +186,10 @@ fn matching_payout(
         return Ok(None);
     }
     let payout = open(draft, head.open_id)?;
+    // A reorganization can free a nonce below that of a reopened payout.
+    if spend.nonce < payout.nonce && is_finalized(draft, REPAIR_VERSION)? {
+        return Ok(None);
+    }
     if payout.nonce != spend.nonce {
         let problem =
             format!("must be {}: the open payout's nonce must be reconciled first", payout.nonce);
@@ -201,21 +212,13 @@ fn record_spend(
     reason: &str,
 ) -> Result<(), CommandError> {
     let mut head = draft.get_or_default(&key::payout_head())?;
-    if spend.inputs.is_empty() && spend.nonce < head.nonce_floor {
-        let problem = format!(
-            "is {}, but the ledger has already used all nonces below {}",
-            spend.nonce, head.nonce_floor
-        );
-        return Err(invalid("nonce", problem).into());
-    }
-    let known = draft.get(&key::variant_owner(&spend.tx_hash))?;
-    if let Some(known) = known {
-        let problem = format!("belongs to payout {}, which was abandoned", known.number);
-        return Err(invalid("tx_hash", problem).into());
-    }
     let id = add(head.last_id, 1, "payout id")?;
-    let spend = &as_recorded(spend, id);
     draft.begin_entry(EntryKind::PayoutReconciled, Subject::Payout(id), reason);
+    let has_repairs = is_finalized(draft, REPAIR_VERSION)?;
+    if spend.is_written_off && has_repairs {
+        differences::record_loss(draft, spend.amount_atomic.saturating_add(spend.fee_atomic))?;
+    }
+    let spend = &as_recorded(spend, id);
     let pool_part = match pool_pays_network_fee(settings) {
         true => spend.fee_atomic.min(fee_budget::available_atomic(draft)?),
         false => 0,
@@ -227,6 +230,7 @@ fn record_spend(
         reserved_at_ms: draft.time_ms,
         term: draft.entry.term,
         variants: 1,
+        is_recovered: is_restored && has_repairs,
         inputs: spend.inputs.clone(),
         reserved_height: spend.inputs.first().map_or(0, |_| spend.topoheight),
         pool_fee_budget_atomic: pool_part,
@@ -253,13 +257,41 @@ fn record_spend(
     head.day_debit_atomic = add(taken, debits, "daily debits")?;
     head.day = today;
     head.last_id = id;
-    head.nonce_floor = add(spend.nonce, 1, "nonce")?;
+    head.nonce_floor =
+        add(spend.nonce, 1, "nonce")?.max(if has_repairs { head.nonce_floor } else { 0 });
     head.last_reserved_ms = draft.time_ms;
     draft.put(key::payout_head(), &head);
     Ok(())
 }
 
-/// On a chain without nonces, the payout ID serves as the nonce. A write-off charges no fee.
+/// Returns the lowest nonce that an unknown transaction can have used. A payout can be reopened
+/// while a later one stays confirmed.
+fn lowest_nonce(draft: &Draft<'_>) -> Result<u64, CommandError> {
+    let reopened = all_open(draft)?.into_iter().filter(|payout| payout.is_reopened);
+    Ok(reopened.map(|payout| payout.nonce).fold(draft.view().payout_nonce_floor()?, u64::min))
+}
+
+fn check_unused(
+    draft: &Draft<'_>,
+    spend: &ExecutedSpend,
+    nonce_floor: u64,
+) -> Result<(), CommandError> {
+    if spend.inputs.is_empty() && spend.nonce < nonce_floor {
+        let problem = format!(
+            "is {}, but the ledger has already used all nonces below {nonce_floor}",
+            spend.nonce
+        );
+        return Err(invalid("nonce", problem).into());
+    }
+    if let Some(known) = draft.get(&key::variant_owner(&spend.tx_hash))? {
+        let problem = format!("belongs to payout {}, which was abandoned", known.number);
+        return Err(invalid("tx_hash", problem).into());
+    }
+    Ok(())
+}
+
+/// On a chain without nonces, the payout ID serves as the nonce. The fee of a write-off is part
+/// of the loss.
 fn as_recorded(spend: &ExecutedSpend, id: u64) -> ExecutedSpend {
     let mut spend = spend.clone();
     if !spend.inputs.is_empty() {

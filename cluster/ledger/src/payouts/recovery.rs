@@ -30,7 +30,7 @@ use crate::version::supported::WALLET_VERSION;
 ///
 /// After a restore, the bonus pool and the reserve are used first, because they funded the lost
 /// credits. Otherwise the fees are used first. Bought coins follow the fees.
-pub(super) fn cover(
+pub(crate) fn cover(
     draft: &mut Draft<'_>,
     settings: &Settings,
     is_restored: bool,

@@ -106,12 +106,6 @@ impl LedgerView<'_> {
         self.payouts_by_id(open_ids(&self.payout_head()?))
     }
 
-    /// Returns the abandoned payouts whose anchor may be unspent. Only a payout with the same
-    /// anchor may use their payees and inputs.
-    pub fn executable_abandoned_payouts(&self) -> Result<Vec<Payout>> {
-        self.payouts_by_id(self.payout_head()?.executable_abandoned_ids)
-    }
-
     fn payouts_by_id(&self, ids: Vec<u64>) -> Result<Vec<Payout>> {
         let read = |id| self.payout(id)?.ok_or_else(|| damaged("payout head"));
         ids.into_iter().map(read).collect()

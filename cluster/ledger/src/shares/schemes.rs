@@ -207,7 +207,7 @@ impl ReserveBudget {
         let before = draft.get_or_default(&key::reserve())?;
         let mut row = before;
         let held_atomic = draft.account(Account::Reserve)?;
-        let spendable = held_atomic.saturating_sub(settings.reserve_floor_atomic);
+        let spendable = crate::reserve::spendable_atomic(draft.state(), settings, held_atomic)?;
         let resume = row.expected_income_atomic.saturating_mul(RESUME_BLOCKS);
         if row.is_exhausted && spendable >= resume {
             row.is_exhausted = false;

@@ -99,6 +99,27 @@ pub fn wallet_history() -> Vec<Body> {
     ]
 }
 
+/// A reported and recorded shortfall.
+/// Finalizes command version 13, which it requires.
+pub fn differences() -> Vec<Body> {
+    let shortfall = Difference {
+        kind: DifferenceKind::Shortfall.into(),
+        amount_atomic: 7,
+        ..Difference::default()
+    };
+    vec![
+        Body::FinalizeVersion(FinalizeVersion { version: 13, reason: "golden".into(), term: 1 }),
+        Body::ReportDifferences(ReportDifferences {
+            differences: vec![shortfall.clone()],
+            term: 1,
+        }),
+        Body::RepairDifference(RepairDifference {
+            difference: Some(shortfall),
+            reason: "golden".into(),
+        }),
+    ]
+}
+
 /// A move to another wallet.
 pub fn wallet_move() -> Vec<Body> {
     vec![

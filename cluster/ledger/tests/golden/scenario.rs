@@ -62,6 +62,7 @@ pub fn scenario() -> Vec<Body> {
     scenario.extend(features::approvals());
     scenario.push(features::second_coin_headline());
     scenario.extend(features::node_invitations());
+    scenario.extend(features::differences());
     scenario
 }
 

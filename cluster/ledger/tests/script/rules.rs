@@ -34,6 +34,8 @@ fn build(verb: &str, args: &ScriptArgs<'_>) -> Result<Body> {
                     block_hash: super::hash("executor"),
                     topoheight: args.number("topoheight", 1)?,
                     payees: paid_to(args)?,
+                    amount_atomic: args.number("write_off", 0)?,
+                    is_written_off: args.fields.contains_key("write_off"),
                     ..ExecutedSpend::default()
                 }),
                 Err(_) => None,

@@ -141,6 +141,7 @@ fn accounts(view: &LedgerView<'_>) -> String {
         ("deposits", accounts.deposits_atomic),
         ("reconciled", accounts.reconciled_atomic),
         ("debt", accounts.debt_atomic),
+        ("losses", accounts.losses_atomic),
         ("reserve", accounts.reserve_atomic),
         ("donations", accounts.donations_atomic),
         ("expected", accounts.expected_atomic),

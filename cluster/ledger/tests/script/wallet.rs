@@ -3,11 +3,34 @@
 
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{
-    ImportBalances, MoveWallet, OpeningBalance, RecordWalletHistory, WalletFunding, WalletStart,
+    Difference, DifferenceKind, ImportBalances, MoveWallet, OpeningBalance, RecordWalletHistory,
+    RepairDifference, ReportDifferences, WalletFunding, WalletStart,
 };
 use raftpool_ledger::view::LedgerView;
 
 use super::{Result, ScriptArgs, hash, number};
+
+/// `differ|repair KIND [HASH] [amount=N] [number=N]`
+pub(super) fn difference(verb: &str, args: &ScriptArgs<'_>) -> Result<Body> {
+    let kind =
+        DifferenceKind::from_str_name(&args.name(0)?.to_uppercase()).ok_or("unknown kind")?;
+    let difference = Difference {
+        kind: kind.into(),
+        amount_atomic: args.number("amount", 0)?,
+        hash: args.name(1).map(hash).unwrap_or_default(),
+        number: args.number("number", 0)?,
+    };
+    Ok(match verb {
+        "differ" => Body::ReportDifferences(ReportDifferences {
+            differences: vec![difference],
+            term: args.number("term", 1)?,
+        }),
+        _ => Body::RepairDifference(RepairDifference {
+            difference: Some(difference),
+            reason: "checked".into(),
+        }),
+    })
+}
 
 /// `import MINER:AMOUNT[:THRESHOLD]... [undo=1]`
 pub(super) fn import(args: &ScriptArgs<'_>) -> Result<Body> {

@@ -25,6 +25,7 @@ const STATUSES: Partial<Record<StatementLine["kind"], [Tone, keyof typeof messag
   payout_reconciled: ["good", "paid"],
   payout_released: ["off", "cancelled"],
   payout_abandoned: ["off", "cancelled"],
+  payout_reversed: ["off", "returned"],
   sale_reserved: ["busy", "sending"],
   sale_paid: ["good", "paid"],
   sale_returned: ["off", "returned"],

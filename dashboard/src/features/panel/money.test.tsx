@@ -6,6 +6,7 @@ import type { MockResponses } from "@/testing/render";
 import vectors from "../../../../node/xelis/chain/testdata/addresses.json";
 import { Audit } from "./audit";
 import { AdjustButton, MoveButton } from "./funds";
+import { Money } from "./money";
 import { Strays } from "./strays";
 
 const MINER = vectors.integrated[0]?.address ?? "";
@@ -22,6 +23,13 @@ function renderAsOwner(element: ReactNode, responses: MockResponses = {}) {
     return requests.find(({ method }) => method === "POST")?.body;
   };
 }
+
+test("the finance page lists how the ledger differs from the wallet", async () => {
+  const detail = "shortfall: the wallet holds 30 XEL less than the ledger's accounts";
+  const differences = [{ kind: "shortfall", amount_atomic: "3000000000", hash: null, detail }];
+  renderAsOwner(<Money />, { "/admin/v1/accounts": { accounts: [], reserve: null, differences } });
+  await screen.findByText(detail);
+});
 
 test("a deposit is checked against the wallet unless the box is ticked for it", async () => {
   const send = renderAsOwner(<MoveButton />);

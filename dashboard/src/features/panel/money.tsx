@@ -53,6 +53,7 @@ export function Money() {
       {/* A link from the to-do list leads to one part, which then comes first. */}
       {tab === "price" && <Price />}
       {tab === "strays" && <Strays />}
+      <Differences differences={query.data?.differences ?? []} />
       <Fees />
       {query.data?.reserve && <Reserve {...query.data.reserve} />}
       <Income />
@@ -68,6 +69,19 @@ export function Money() {
         </Disclosure>
       )}
     </>
+  );
+}
+
+function Differences({ differences }: { differences: Schemas["Difference"][] }) {
+  if (differences.length === 0) return null;
+  return (
+    <Panel title={accountList.differences} note={accountList.repair}>
+      <ul className="grid gap-2 wrap-anywhere">
+        {differences.map(({ detail }) => (
+          <li key={detail}>{detail}</li>
+        ))}
+      </ul>
+    </Panel>
   );
 }
 

@@ -98,6 +98,7 @@ export const miner = {
     kinds: /* @__PURE__ */ byCode({
       block_settled: "Block",
       block_distributed: "Block",
+      block_reversed: "Block dropped by the network",
       work_paid: "Shares credited",
       funds_moved: "Manual adjustment",
       fees_paid: "Pool fee income",

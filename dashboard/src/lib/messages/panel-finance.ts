@@ -69,6 +69,8 @@ export const income = {
 export const accountList = {
   title: "Ledger accounts",
   showZero: "Show accounts with a zero balance",
+  differences: "Differences from the chain and the wallet",
+  repair: "To repair them, run raftpool payout reconcile on a node with a wallet.",
 };
 
 export const price = {

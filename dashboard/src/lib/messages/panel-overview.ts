@@ -57,6 +57,7 @@ export const todo = {
     SaleUnresolved: "A gateway payment needs your decision.",
     StrayBlocks: "The wallet received blocks that are not in the ledger.",
     WalletBelowLiabilities: "The wallet holds less than the pool owes.",
+    LedgerMismatch: "The ledger differs from the chain or the wallet.",
   } as Record<string, string>,
 };
 

@@ -237,6 +237,7 @@ export const money = {
     bonus: "Bonus pool",
     fee_budget: "Set aside for network fees",
     network_fees_pool: "Network fees paid by the pool",
+    losses: "Losses",
     income: "Settled blocks",
     expected: "Expected block rewards",
     deposits: "Deposits",

@@ -141,6 +141,11 @@ fn describe(change: &Change) -> Result<(ChangeKind, Option<String>, Amount), Sta
         Change::Paused(true) => bare(Kind::PayoutsPaused),
         Change::Paused(false) => bare(Kind::PayoutsResumed),
         Change::PayoutsReconciled(_) => bare(Kind::PayoutsReconciled),
+        Change::DifferenceRepaired(it) => {
+            let kind = it.kind().as_str_name().to_lowercase().replace('_', " ");
+            let subject = format!("{kind} {}", hex::encode(&it.hash));
+            funds(Kind::PayoutsReconciled, subject.trim_end().to_owned(), it.amount_atomic)
+        }
         Change::PayoutApproved(id) => payout(Kind::PayoutApproved, *id),
         Change::PayoutRejected(id) => payout(Kind::PayoutRejected, *id),
         Change::PayoutReleased(id) => payout(Kind::PayoutReleased, *id),

@@ -65,6 +65,21 @@ api_enums! {
         /// Abandoned after it was signed.
         Abandoned = "abandoned",
     }
+    /// The type of a difference between the ledger and the chain or the wallet.
+    DifferenceKind as "DifferenceKind" {
+        /// A settled block is no longer on the chain.
+        LostBlock = "lost_block",
+        /// A confirmed payout is no longer on the chain.
+        LostPayout = "lost_payout",
+        /// The wallet sent a transaction that is not in the ledger.
+        UnknownSpend = "unknown_spend",
+        /// The wallet holds less than the ledger's accounts.
+        Shortfall = "shortfall",
+        /// The wallet holds more than the ledger's accounts.
+        Surplus = "surplus",
+        /// The pool's own accounts have not covered a recorded loss.
+        Uncovered = "uncovered",
+    }
     /// The type of a public incident.
     IncidentKind as "IncidentKind" {
         /// Payouts were paused.
@@ -308,6 +323,8 @@ pub type PayoutStageName = OpenEnum<PayoutStage>;
 pub type IncidentName = OpenEnum<IncidentKind>;
 /// The type of a manual change.
 pub type ChangeName = OpenEnum<ChangeKind>;
+/// The type of a difference between the ledger and the chain or the wallet.
+pub type DifferenceName = OpenEnum<DifferenceKind>;
 /// The type of a ban that applies on one node only.
 pub type BanKindName = OpenEnum<BanKind>;
 /// The reason that a miner with a balance would be excluded from a payout.
@@ -329,7 +346,7 @@ pub type ProblemReasonName = OpenEnum<ProblemReason>;
 /// Role of a node in the cluster.
 pub type RoleName = OpenEnum<Role>;
 
-pub(crate) const ENTRY_KINDS: [EntryKind; 22] = [
+pub(crate) const ENTRY_KINDS: [EntryKind; 24] = [
     EntryKind::BlockFound,
     EntryKind::BlockSettled,
     EntryKind::BlockDistributed,
@@ -352,6 +369,8 @@ pub(crate) const ENTRY_KINDS: [EntryKind; 22] = [
     EntryKind::SaleReserved,
     EntryKind::SalePaid,
     EntryKind::SaleReturned,
+    EntryKind::BlockReversed,
+    EntryKind::PayoutReversed,
 ];
 
 /// Returns the name of the network fee payer, as used in the configuration.

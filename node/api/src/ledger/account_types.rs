@@ -5,6 +5,8 @@ use utoipa::ToSchema;
 
 use super::types::Reserve;
 use crate::admin::types::Source;
+use crate::dto::Decimal;
+use crate::dto::enums::DifferenceName;
 use crate::dto::keys::AccountName;
 
 /// Response of `GET /admin/v1/accounts`.
@@ -18,6 +20,9 @@ pub struct AccountsAndReserve {
     /// The reserve that funds PPS and FPPS; null if neither scheme is offered and the reserve is
     /// empty.
     pub reserve: Option<Reserve>,
+    /// How the ledger differs from the chain and the wallet, according to the latest audit.
+    #[serde(default)]
+    pub differences: Vec<Difference>,
 }
 
 /// The balance of one ledger account.
@@ -28,4 +33,17 @@ pub struct AccountAmount {
     pub account: String,
     /// Balance in atomic units, as a decimal string; negative for external sources of funds.
     pub amount_atomic: String,
+}
+
+/// A difference between the ledger and the chain or the wallet.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct Difference {
+    /// The type of the difference.
+    pub kind: DifferenceName,
+    /// The amount; 0 if unknown.
+    pub amount_atomic: Decimal,
+    /// Hash of the block or transaction; null if unknown.
+    pub hash: Option<String>,
+    /// A description in one line.
+    pub detail: String,
 }

@@ -1,13 +1,16 @@
-//! Reads the accounts, the reserve, and the differences between a restored ledger and the chain.
+//! Reads the accounts, the reserve, and the differences between the ledger and the chain.
 
 use raftpool_ledger::StateError;
-use raftpool_ledger::command::ExecutedSpend;
+use raftpool_ledger::coin::CoinParams;
+use raftpool_ledger::command::{self, ExecutedSpend};
+use raftpool_ledger::differences::describe;
 use raftpool_ledger::view::{LedgerView, account_name};
 
-use super::account_types::{AccountAmount, AccountsAndReserve};
+use super::account_types::{AccountAmount, AccountsAndReserve, Difference};
 use super::types::Reserve;
 use crate::admin::types::Source;
 use crate::dto::Decimal;
+use crate::dto::enums::DifferenceKind;
 use crate::payouts::reconcile::{PaidTo, Reconciliation, Spend, UncertainTransfer};
 
 impl AccountsAndReserve {
@@ -22,7 +25,35 @@ impl AccountsAndReserve {
                 })
                 .collect(),
             reserve: Reserve::read(view)?,
+            differences: Difference::list(view, &view.differences()?)?,
         })
+    }
+}
+
+impl Difference {
+    fn list(view: &LedgerView<'_>, found: &[command::Difference]) -> Result<Vec<Self>, StateError> {
+        let currency = view.coin_params()?.unwrap_or(CoinParams::DEFAULT).currency;
+        let convert = |difference: &command::Difference| Self {
+            kind: DifferenceKind::from(difference.kind()).into(),
+            amount_atomic: difference.amount_atomic.into(),
+            hash: (!difference.hash.is_empty()).then(|| hex::encode(&difference.hash)),
+            detail: describe(difference, currency),
+        };
+        Ok(found.iter().map(convert).collect())
+    }
+}
+
+impl From<command::DifferenceKind> for DifferenceKind {
+    fn from(kind: command::DifferenceKind) -> Self {
+        use command::DifferenceKind as Kind;
+        match kind {
+            Kind::LostBlock => Self::LostBlock,
+            Kind::LostPayout => Self::LostPayout,
+            Kind::UnknownSpend => Self::UnknownSpend,
+            Kind::Shortfall | Kind::DifferenceUnspecified => Self::Shortfall,
+            Kind::Surplus => Self::Surplus,
+            Kind::Uncovered => Self::Uncovered,
+        }
     }
 }
 
@@ -46,10 +77,13 @@ impl Reconciliation {
         view: &LedgerView<'_>,
         report: raftpool_payout::Reconciliation,
     ) -> Result<Self, StateError> {
+        let is_reversal = report.is_reversal();
         let spends = report.spends.into_iter();
         Ok(Self {
             is_wanted: view.must_reconcile_payouts()?,
             problems: report.problems,
+            differences: Difference::list(view, &report.differences)?,
+            is_reversal,
             books_nonce: report.ledger_nonce,
             stable_nonce: report.stable_nonce,
             top_nonce: report.top_nonce,
@@ -96,7 +130,8 @@ impl Spend {
             fee_atomic: spend.fee_atomic.into(),
             unexplained_atomic: unknown_atomic
                 .map(Decimal)
-                .or(payees.is_empty().then(|| spend.amount_atomic.into())),
+                .or((payees.is_empty() && !spend.is_written_off)
+                    .then(|| spend.amount_atomic.into())),
             payees,
             uncertain,
         })

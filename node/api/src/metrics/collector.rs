@@ -168,6 +168,7 @@ impl LedgerMetrics {
             ("selling", self.accounts.selling_atomic),
             ("sold", self.accounts.sold_atomic),
             ("exchanged", self.accounts.exchanged_atomic),
+            ("losses", self.accounts.losses_atomic),
             ("bought", self.accounts.bought_atomic),
             ("expected", self.accounts.expected_atomic),
             ("immature", self.accounts.immature_atomic),

@@ -18,6 +18,7 @@ const COIN_ALERTS: [Alert; 22] = [
     Alert::DaemonsDisagree,
     Alert::StrayBlocks,
     Alert::WalletBelowLiabilities,
+    Alert::LedgerMismatch,
     Alert::ForeignSpend,
     Alert::PayoutStuck,
     Alert::PayoutAlarm,

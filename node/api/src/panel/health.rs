@@ -81,6 +81,7 @@ pub(crate) fn public_health(cluster: &ClusterStatus) -> (Health, bool) {
         A::PayoutStuck,
         A::ApprovalWanted,
         A::WalletBelowLiabilities,
+        A::LedgerMismatch,
         A::ForeignSpend,
     ];
     let are_all_serving = cluster.nodes.iter().all(|node| node.serving);

@@ -47,7 +47,7 @@ macro_rules! alerts {
 alerts! {
     Critical: NoLeader, InsufficientMembers, LedgerDiverged, NodeStopped, TemplateStale,
         WalletBelowLiabilities, ForeignSpend, ReserveExhausted, CertificateExpired, DiskFull,
-        CommandRejected, JobsStopped, TestModeOnMainnet;
+        LedgerMismatch, CommandRejected, JobsStopped, TestModeOnMainnet;
     Warning: NodeDown, LedgerUnreadable, LeaderChangesOften, FollowerLags,
         DaemonUnhealthy, DaemonsApart, DaemonsDisagree, StrayBlocks, PayoutStuck, ApprovalWanted,
         PriceUnavailable, GatewayUnavailable, GatewayPaused, SaleUnresolved, SaleApprovalWanted,
@@ -83,6 +83,7 @@ impl Alert {
             PRICE_SOURCE_FAULT => Self::PriceSourceFaulty,
             "no_daemon" => Self::DaemonUnhealthy,
             "insolvent" => Self::WalletBelowLiabilities,
+            "chain_reorganized" | "wallet_shortfall" => Self::LedgerMismatch,
             "foreign_spend" | "abandoned_executed" | "unexplained_nonce" => Self::ForeignSpend,
             "daemons_disagree" | "daemon_missing" | "implausible_reward" | "history_pruned" => {
                 Self::DaemonsDisagree

@@ -1,8 +1,7 @@
-//! Compares a restored ledger with the chain and the wallet, and records the missing payouts.
+//! Compares the ledger with the chain and the wallet, and records the differences.
 
 use axum::extract::State;
-use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{self, ReconcilePayouts};
+use raftpool_ledger::command;
 use raftpool_payout::Statements;
 use serde::{Deserialize, Serialize};
 
@@ -14,6 +13,7 @@ use crate::dto::enums::ChangeKind;
 use crate::http::parameters::QueryParams;
 use crate::http::problem::{self, Problem};
 use crate::http::reading::At;
+use crate::ledger::account_types::Difference;
 
 /// Request body for `POST /admin/v1/payouts/reconciliation`.
 #[derive(Debug, Serialize, Deserialize)]
@@ -25,9 +25,21 @@ pub struct ReconcileRequest {
     /// Transfers whose payees are unknown or were guessed incorrectly.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub paid: Vec<StatedTransfer>,
-    /// Hashes of transactions without known transfers, to record without charging any miner.
+    /// Hashes of transactions to charge to the pool instead of any miner.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub write_off: Vec<String>,
+    /// The part of the wallet's shortfall to charge to the pool.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub shortfall_atomic: Option<Decimal>,
+    /// The part of the wallet's surplus to record as a deposit.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub surplus_atomic: Option<Decimal>,
+    /// Whether the client has shown the operator the blocks and payouts that will be reversed.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_reversal: bool,
+    /// Whether to reverse them although only one daemon, or not every daemon, confirms the loss.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub trusts_daemon: bool,
 }
 
 /// A transfer specified by the operator.
@@ -48,6 +60,12 @@ pub struct Reconciliation {
     pub is_wanted: bool,
     /// Reasons why the reconciliation cannot be recorded now; empty if it can.
     pub problems: Vec<String>,
+    /// Every difference between the ledger and the chain or the wallet.
+    #[serde(default)]
+    pub differences: Vec<Difference>,
+    /// Whether the repair reverses blocks or payouts. The wallet is compared only afterwards.
+    #[serde(default)]
+    pub is_reversal: bool,
     /// The first nonce that the ledger has not recorded as used.
     pub books_nonce: u64,
     /// The account's next nonce at the stable topoheight.
@@ -114,7 +132,7 @@ pub(crate) async fn preview(
     State(admin): State<Admin>,
     params: QueryParams,
 ) -> AdminResult<At<Reconciliation>> {
-    let found = compare_with_chain(&admin, Vec::new(), Vec::new()).await?;
+    let found = compare_with_chain(&admin, Statements::default()).await?;
     let read = move |view: &raftpool_ledger::view::LedgerView<'_>| Reconciliation::new(view, found);
     admin.reader.read(params.min_index, read).await
 }
@@ -123,29 +141,32 @@ pub(crate) async fn reconcile(
     State(admin): State<Admin>,
     Authored(author, request): Authored<ReconcileRequest>,
 ) -> AdminResult<Changed> {
-    let ReconcileRequest { reason, mut paid, write_off, .. } = request;
     let _lock = admin.lock_changes().await?;
-    for transfer in &mut paid {
-        transfer.address = body_address(&admin, &transfer.address)?;
+    let atomic = |amount: Decimal| u64::try_from(amount.0).unwrap_or(u64::MAX);
+    let mut statements = Statements {
+        paid: Vec::new(),
+        write_off: request.write_off,
+        shortfall_atomic: request.shortfall_atomic.map_or(0, atomic),
+        surplus_atomic: request.surplus_atomic.map_or(0, atomic),
+        trusts_daemon: request.trusts_daemon,
+    };
+    for transfer in request.paid {
+        let address = body_address(&admin, &transfer.address)?;
+        let paid = command::PaidTo { address, amount_atomic: atomic(transfer.amount_atomic) };
+        statements.paid.push((transfer.tx_hash, paid));
     }
     // Compare again, because the chain has advanced since the operator's preview.
-    let mut found = compare_with_chain(&admin, paid, write_off).await?;
-    found.problems.append(&mut found.payee_problems);
-    if !found.problems.is_empty() {
-        let detail = format!("{}; nothing has changed", found.problems.join("; "));
-        return Err(Problem::new(problem::NOT_RECONCILED, detail));
+    let mut found = compare_with_chain(&admin, statements).await?;
+    if found.is_reversal() != request.is_reversal {
+        let problem =
+            "the chain was reorganized: preview the repair again with this node's version";
+        found.problems.push(problem.to_owned());
     }
-    let stable_height = found.stable_height;
-    let spends = found.spends.into_iter().map(Some).chain([None]);
+    let commands = found.commands(&request.reason).map_err(|problems| {
+        Problem::new(problem::NOT_RECONCILED, format!("{problems}; nothing has changed"))
+    })?;
     let mut changed = None;
-    for spend in spends {
-        let is_complete = spend.is_none();
-        let body = Body::ReconcilePayouts(ReconcilePayouts {
-            spend,
-            is_complete,
-            stable_height,
-            reason: reason.clone(),
-        });
+    for body in commands {
         changed = Some(admin.propose(&author, ChangeKind::PayoutsReconciled, body).await?);
     }
     changed.ok_or_else(|| Problem::new(problem::NOT_RECONCILED, "nothing was proposed".to_owned()))
@@ -153,14 +174,8 @@ pub(crate) async fn reconcile(
 
 async fn compare_with_chain(
     admin: &Admin,
-    paid: Vec<StatedTransfer>,
-    write_off: Vec<String>,
+    statements: Statements,
 ) -> AdminResult<raftpool_payout::Reconciliation> {
-    let paid = paid.into_iter().map(|StatedTransfer { tx_hash, address, amount_atomic }| {
-        let amount_atomic = u64::try_from(amount_atomic.0).unwrap_or(u64::MAX);
-        (tx_hash, command::PaidTo { address, amount_atomic })
-    });
-    let statements = Statements { paid: paid.collect(), write_off };
     let found = admin.payouts.reconciliation(statements).await;
     found.map_err(|error| Problem::new(problem::NOT_RECONCILED, error))
 }

@@ -185,6 +185,9 @@ pub struct Accounts {
     /// Total that the pool has paid for in a fiat currency; the source of `bought_atomic`.
     #[serde(default)]
     pub exchanged_atomic: Decimal,
+    /// Funds that left the wallet without paying a miner.
+    #[serde(default)]
+    pub losses_atomic: Decimal,
     /// Coins that the pool has bought and not withdrawn.
     #[serde(default)]
     pub bought_atomic: Decimal,
@@ -307,6 +310,7 @@ impl From<view::Accounts> for Accounts {
             selling_atomic: accounts.selling_atomic.into(),
             sold_atomic: accounts.sold_atomic.into(),
             exchanged_atomic: accounts.exchanged_atomic.into(),
+            losses_atomic: accounts.losses_atomic.into(),
             bought_atomic: accounts.bought_atomic.into(),
             rounding_atomic: accounts.rounding_atomic.into(),
             donations_atomic: accounts.donations_atomic.into(),

@@ -84,12 +84,14 @@ pub(crate) enum PayoutCommand {
     /// balances. If one of the payout's transactions executes after all, the leader charges it to
     /// its payees before sending any other payout.
     Abandon(AbandonArgs),
-    /// Reconcile a restored ledger with the chain and the wallet, and record missing payouts
+    /// List how the ledger differs from the chain and the wallet, and repair it
     ///
     /// After `raftpool backup restore` or `raftpool cluster force-new`, payouts stay paused until
     /// this command has recorded the payments that are missing from the ledger. They are deducted
     /// from the payees' balances, so that no miner is paid twice; the pool's own accounts cover any
-    /// shortfall. The command also records transactions that were sent manually from the wallet.
+    /// shortfall. The command also records transactions that were sent manually from the wallet,
+    /// reverses blocks and reopens payouts that the chain has dropped, and records a stated
+    /// shortfall or surplus.
     ///
     /// Without --apply, it only shows its findings. It requires the wallet with its full history.
     /// Exit code 2 means that reconciliation is blocked and nothing can be recorded yet; run the

@@ -47,6 +47,12 @@ pub trait Wallet: Send + Sync + 'static {
         Box::pin(async { Ok(None) })
     }
 
+    /// Returns whether the wallet has this unspent output, locked or not. Only called on
+    /// output-based chains.
+    fn has_output(&self, _output: Input) -> BoxFuture<'_, Result<bool, WalletError>> {
+        Box::pin(async { Err(WalletError::other("the wallet has no outputs")) })
+    }
+
     /// Returns the account's next nonce according to the wallet, or `None` on an output-based
     /// chain.
     fn nonce(&self) -> BoxFuture<'_, Result<Option<u64>, WalletError>> {

@@ -1,5 +1,6 @@
 //! Tests this crate with the real payout service and an in-memory ledger.
 
+mod audit;
 mod daemon_load;
 mod fixture;
 mod ledger;

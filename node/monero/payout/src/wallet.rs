@@ -127,6 +127,13 @@ impl Wallet for MoneroWallet {
         })
     }
 
+    fn has_output(&self, output: Input) -> BoxFuture<'_, Result<bool, WalletError>> {
+        Box::pin(async move {
+            let (_, key_images) = self.outputs().await?;
+            Ok(key_images.contains(&KeyImage(output)))
+        })
+    }
+
     fn estimate_fee_atomic<'a>(
         &'a self,
         transfers: &'a [(String, u64)],

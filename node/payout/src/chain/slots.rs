@@ -6,10 +6,9 @@ use std::cmp::Ordering;
 use std::fmt;
 
 use raftpool_coin::payout::{Input, NonceSource, Slots};
-use raftpool_ledger::view::{Payout, PayoutStatus};
+use raftpool_ledger::view::Payout;
 
 use super::{Chain, Tip};
-use crate::alarm::AlarmKind;
 use crate::decision::{Slot, SlotState};
 use crate::wait_reason::WaitReason;
 
@@ -48,6 +47,13 @@ impl UnknownSpend {
     pub(crate) fn marker(self) -> u64 {
         let (Self::AtNonce(position) | Self::AtHeight(position)) = self;
         position.saturating_add(1)
+    }
+
+    pub(crate) fn wait_reason(self) -> WaitReason {
+        match self {
+            Self::AtNonce(nonce) => WaitReason::SlotTaken(nonce),
+            Self::AtHeight(_) => WaitReason::UnknownSpend,
+        }
     }
 }
 
@@ -160,9 +166,15 @@ impl SlotReading {
     }
 
     /// Returns the wait reason for a slot that the chain has not reached.
-    pub(crate) fn behind(self, payout: &Payout) -> WaitReason {
+    pub(crate) fn behind(self, payout: &Payout, nonce_floor: u64) -> WaitReason {
         match self.nonces {
-            Some(nonces) => WaitReason::SlotBehind { expected: payout.nonce, found: nonces.top },
+            // The chain has dropped a foreign transaction, which the pool cannot repeat.
+            Some(Nonces { top, .. }) if top >= nonce_floor => {
+                WaitReason::NonceGap { payout_id: payout.id, free: top }
+            }
+            Some(Nonces { top, .. }) => {
+                WaitReason::SlotBehind { expected: payout.nonce, found: top }
+            }
             None => self.unsettled(payout),
         }
     }
@@ -179,154 +191,6 @@ impl SlotReading {
             stable_topoheight,
             is_used_by_another: false,
             at_ms,
-        }
-    }
-}
-
-/// The range of next nonces that is consistent with the ledger.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct ExplainedNonces {
-    /// All lower nonces are irreversibly used.
-    lowest: u64,
-    /// Every use of a lower nonce is known to the ledger or was accepted by an operator.
-    highest: u64,
-}
-
-/// How the chain's free slot relates to the ledger.
-pub(crate) enum SlotHistory {
-    /// The slot follows the newest payout, or belongs to an abandoned payout and is reused.
-    Explained,
-    /// The ledger records the slot as used, so the daemon is behind.
-    Behind(WaitReason),
-    /// The wallet made a payment that is missing from the ledger, for example after a restore from
-    /// an old backup. Continuing could pay miners twice.
-    Unexplained(TakenSlot),
-}
-
-impl ExplainedNonces {
-    /// Returns the range implied by a finished payout, or `None` if its status implies nothing
-    /// about its nonce.
-    pub(crate) fn after(payout: &Payout) -> Option<Self> {
-        let next = match &payout.status {
-            PayoutStatus::Abandoned { keeps_nonce: true, .. } => payout.nonce,
-            PayoutStatus::Confirmed { .. } | PayoutStatus::Abandoned { .. } => {
-                payout.nonce.saturating_add(1)
-            }
-            PayoutStatus::Reserved | PayoutStatus::Signed | PayoutStatus::Released { .. } => {
-                return None;
-            }
-        };
-        Some(Self { lowest: next, highest: next })
-    }
-
-    /// Returns the range before the first payout. Nonces below `start` predate the pool.
-    pub(crate) fn before_payouts(start: u64) -> Self {
-        Self { lowest: start, highest: start }
-    }
-
-    /// Marks all nonces below `floor` as used. Needed because an older payout may be confirmed
-    /// last.
-    pub(crate) fn used_below(self, floor: u64) -> Self {
-        Self { lowest: self.lowest.max(floor), highest: self.highest.max(floor) }
-    }
-
-    /// Marks all nonces below `accepted` as accepted by an operator.
-    pub(crate) fn accepted_below(self, accepted: u64) -> Self {
-        Self { highest: self.highest.max(accepted), ..self }
-    }
-
-    /// Classifies the chain's free `slot`.
-    pub(crate) fn history_of(self, slot: u64) -> SlotHistory {
-        let Self { lowest, highest } = self;
-        if slot < lowest {
-            return SlotHistory::Behind(WaitReason::SlotBehind { expected: lowest, found: slot });
-        }
-        if slot <= highest {
-            return SlotHistory::Explained;
-        }
-        SlotHistory::Unexplained(TakenSlot {
-            slot: Some(PayoutSlot::Nonce(slot)),
-            spend: Some(UnknownSpend::AtNonce(slot - 1)),
-            kind: AlarmKind::UnexplainedNonce,
-            detail: format!(
-                "the chain's next nonce is {slot}, but the ledger accounts only for nonces below \
-                 {highest}: run `raftpool payout reconcile` to see who was paid"
-            ),
-        })
-    }
-}
-
-/// A slot used by a transaction that is not in the ledger.
-pub(crate) struct TakenSlot {
-    pub(crate) slot: Option<PayoutSlot>,
-    /// Set if this should pause payouts only once, instead of on every detection.
-    pub(crate) spend: Option<UnknownSpend>,
-    pub(crate) kind: AlarmKind,
-    /// The message for the operator.
-    pub(crate) detail: String,
-}
-
-impl TakenSlot {
-    fn for_anchor(payout: &Payout) -> Self {
-        Self {
-            slot: Some(PayoutSlot::of(payout)),
-            spend: None,
-            kind: AlarmKind::ForeignSpend,
-            detail: format!(
-                "an input of payout {} was spent by a transaction that is not one of its variants: \
-                 run `raftpool payout reconcile` to see the transaction",
-                payout.id
-            ),
-        }
-    }
-
-    /// Describes an unknown outgoing transaction on an output-based chain. Payouts pause once for
-    /// everything up to its height.
-    pub(crate) fn for_unknown_tx(tx_hash: [u8; 32], topoheight: u64) -> Self {
-        Self {
-            slot: None,
-            spend: Some(UnknownSpend::AtHeight(topoheight)),
-            kind: AlarmKind::UnexplainedNonce,
-            detail: format!(
-                "the wallet sent transaction {}, which is not in the ledger: run `raftpool payout \
-                 reconcile` to record it",
-                hex::encode(tx_hash)
-            ),
-        }
-    }
-
-    /// Describes the slot of a payout that was never signed.
-    pub(crate) fn for_unsigned(payout: &Payout) -> Self {
-        let PayoutSlot::Nonce(nonce) = PayoutSlot::of(payout) else {
-            return Self::for_anchor(payout);
-        };
-        let id = payout.id;
-        Self {
-            slot: Some(PayoutSlot::Nonce(nonce)),
-            // If the payout is then released, the next one continues from here.
-            spend: Some(UnknownSpend::AtNonce(nonce)),
-            kind: AlarmKind::ForeignSpend,
-            detail: format!(
-                "nonce {nonce} of payout {id} has been used, but the ledger has no transaction for \
-                 it: run `raftpool payout reconcile` to see who was paid"
-            ),
-        }
-    }
-
-    /// Describes the slot of a signed payout with no executed variant.
-    pub(crate) fn for_signed(payout: &Payout) -> Self {
-        let PayoutSlot::Nonce(nonce) = PayoutSlot::of(payout) else {
-            return Self::for_anchor(payout);
-        };
-        let id = payout.id;
-        Self {
-            slot: Some(PayoutSlot::Nonce(nonce)),
-            spend: None,
-            kind: AlarmKind::ForeignSpend,
-            detail: format!(
-                "nonce {nonce} of payout {id} was used by a transaction that is not one of its \
-                 variants: run `raftpool payout reconcile` to see who was paid"
-            ),
         }
     }
 }
@@ -358,15 +222,5 @@ mod tests {
             let state = Nonces { top, stable }.state_of(5);
             assert!(!state.is_consistent && !state.is_finally_used());
         }
-    }
-
-    #[test]
-    fn free_nonce_is_classified_against_ledger() {
-        let explained = ExplainedNonces { lowest: 5, highest: 5 };
-        assert!(matches!(explained.history_of(4), SlotHistory::Behind(_)));
-        assert!(matches!(explained.history_of(5), SlotHistory::Explained));
-        assert!(matches!(explained.history_of(6), SlotHistory::Unexplained(_)));
-        let accepted = explained.accepted_below(6);
-        assert!(matches!(accepted.history_of(6), SlotHistory::Explained));
     }
 }

@@ -148,7 +148,7 @@ impl Chain {
         WaitReason::Unstable { tx, position: self.coin.position_name(), topoheight, stable }
     }
 
-    fn individual_daemons(&self) -> Vec<Arc<dyn Daemon>> {
+    pub(crate) fn individual_daemons(&self) -> Vec<Arc<dyn Daemon>> {
         let daemons = self.coin.trusted_daemons();
         if daemons.is_empty() { vec![self.daemons.clone()] } else { daemons }
     }

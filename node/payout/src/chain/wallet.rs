@@ -254,6 +254,14 @@ impl PoolWallet {
         Ok(selection)
     }
 
+    pub(crate) fn is_own(&self) -> bool {
+        self.chain.wallet.as_ref().is_some_and(|own| Arc::ptr_eq(own, &self.wallet))
+    }
+
+    pub(crate) async fn has_output(&self, output: Input) -> Result<bool, WaitReason> {
+        self.query("outputs", self.wallet.has_output(output)).await
+    }
+
     pub(crate) async fn spends(&self, from: u64) -> Result<Vec<WalletSpend>, WaitReason> {
         self.query("history", self.wallet.spends(from)).await
     }

@@ -5,10 +5,13 @@
 //! confirmation, which charges the payees, because a payout in between would pay them twice
 //! (guarantee P3).
 
+use raftpool_ledger::differences::is_lost;
 use raftpool_ledger::view::Payout;
 
 use super::PayoutDriver;
 use crate::alarm::AlarmKind;
+use crate::chain::Tip;
+use crate::chain::slots::PayoutSlot;
 use crate::decision::Execution;
 use crate::driver::snapshot::LedgerSnapshot;
 use crate::status::PayoutStep;
@@ -24,6 +27,10 @@ impl PayoutDriver {
         &mut self,
         snapshot: &LedgerSnapshot,
     ) -> Result<Option<PayoutStep>, WaitReason> {
+        // A reorganization may have freed their slots.
+        if snapshot.differences.iter().any(is_lost) {
+            self.state.defunct.clear();
+        }
         for id in &snapshot.abandoned_ids {
             if self.state.defunct.contains(id) {
                 continue;
@@ -40,13 +47,41 @@ impl PayoutDriver {
                 let confirmed = self.confirm_late(snapshot, &payout, variant, execution, stable);
                 return confirmed.await.map(Some);
             }
-            if slot.is_finally_used() {
+            if slot.is_finally_used()
+                || (slot.is_free()
+                    && self.has_lost_anchor(snapshot, &payout, &tip).await == Ok(true))
+            {
                 chain.check_not_executed(&payout).await?;
                 self.state.defunct.insert(*id);
             }
         }
         self.alarms.clear(AlarmKind::AbandonedExecuted);
         Ok(None)
+    }
+
+    /// Returns whether an unspent anchor existed only on a branch that the chain has dropped.
+    async fn has_lost_anchor(
+        &self,
+        snapshot: &LedgerSnapshot,
+        payout: &Payout,
+        tip: &Tip,
+    ) -> Result<bool, WaitReason> {
+        let PayoutSlot::Anchor(anchor) = PayoutSlot::of(payout) else {
+            return Ok(false);
+        };
+        // The anchor may be the change of an earlier payout that can still execute.
+        if snapshot.open.iter().any(|open| open.id < payout.id) {
+            return Ok(false);
+        }
+        let wallet = self.ctx.trusted_wallet(tip.topoheight).await?;
+        if wallet.has_output(anchor).await?
+            || self.ctx.chain.mempools(payout).await?.pending.contains(&true)
+        {
+            return Ok(false);
+        }
+        // The wallet may have seen it spent before the daemon has.
+        let spends = wallet.spends(tip.stable_topoheight).await?;
+        Ok(spends.iter().all(|spend| !spend.inputs.contains(&anchor)))
     }
 
     async fn confirm_late(

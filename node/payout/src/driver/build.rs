@@ -7,9 +7,10 @@ use raftpool_ledger::view::Payout;
 use super::PayoutDriver;
 use crate::PayoutPoint;
 use crate::alarm::AlarmKind;
-use crate::chain::slots::{PayoutSlot, TakenSlot};
+use crate::chain::slots::PayoutSlot;
 use crate::chain::{BuildError, SignedTransaction};
 use crate::context::Proposal;
+use crate::decision::Slot;
 use crate::driver::snapshot::LedgerSnapshot;
 use crate::plan::search::Search;
 use crate::status::PayoutStep;
@@ -44,12 +45,15 @@ impl PayoutDriver {
         let reading = self.ctx.chain.slot_of(payout, &tip).await?;
         let slot = reading.state;
         if slot.is_finally_used() {
-            return self.handle_taken_slot(snapshot, TakenSlot::for_unsigned(payout)).await;
+            return self.handle_taken_slot(snapshot, payout).await;
+        }
+        if slot.top == Slot::NotReached {
+            return Err(reading.behind(payout, snapshot.nonce_floor));
         }
         if !slot.is_free() {
             return Err(reading.unsettled(payout));
         }
-        self.lane.taken.forget(&Some(PayoutSlot::of(payout)));
+        self.lane.taken.forget(&PayoutSlot::of(payout));
         self.alarms.clear(AlarmKind::ForeignSpend);
         if let Some(held) = self.held_payee(payout)? {
             return self.release(payout, term, format!("{held} is on hold")).await;

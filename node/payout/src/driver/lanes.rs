@@ -50,7 +50,7 @@ pub(super) struct Lane {
     /// The transaction that was last seen in a mempool.
     pub(super) pending: Option<Pending>,
     /// Observations of a slot used by an unknown transaction.
-    pub(super) taken: ObservationCounter<Option<PayoutSlot>>,
+    pub(super) taken: ObservationCounter<PayoutSlot>,
     /// The earliest time for the next attempt, and the last error.
     pub(super) retry: Option<(Instant, String)>,
     /// The chain state of the payout's slot.

@@ -1,13 +1,13 @@
 //! Opens a payout once it is due, a slot is free and the wallet covers it.
 
-use raftpool_coin::payout::Slots;
 use raftpool_ledger::command::{Payee, ReservePayout, command::Body};
 
 use super::PayoutDriver;
 use crate::PayoutPoint;
 use crate::alarm::AlarmKind;
+use crate::audit::funds::Funds;
 use crate::chain::PoolWallet;
-use crate::chain::slots::{ExplainedNonces, Nonces, SlotHistory, TakenSlot};
+use crate::chain::slots::Nonces;
 use crate::context::Proposal;
 use crate::driver::snapshot::LedgerSnapshot;
 use crate::plan::claims::Claims;
@@ -46,27 +46,30 @@ impl PayoutDriver {
         let tip = self.ctx.synced_tip(&self.alarms).await?;
         wallet_start::record_missing(&self.ctx).await?;
         let payout_id = snapshot.next_payout_id;
-        let mut slot = payout_id;
-        if let Slots::Nonces(account) = self.ctx.chain.coin.slots() {
-            slot = Nonces::read(account).await?.free_slot()?;
-            if let Some(stop) = self.check_history(snapshot, slot).await? {
-                return Ok(stop);
-            }
+        let audit = self.audit(snapshot, &tip, term).await?;
+        if let Some(paused) = self.pause_for_findings(snapshot, &audit).await? {
+            return Ok(paused);
         }
-        let wallet = self.trusted_wallet(tip.topoheight).await?;
-        if let Some(stop) = self.check_spends(snapshot, &wallet).await? {
-            return Ok(stop);
-        }
-        let (holdings, owed_atomic) = self.check_solvency(snapshot, &wallet).await?;
+        self.update_wallet_alarms(&audit.wallet);
+        let spends = audit.spends?;
+        // The ledger requires the ID in place of the nonce for a payout with inputs.
+        let nonce = spends.nonces.map_or(Ok(payout_id), Nonces::free_slot)?;
+        spends.check_open_slots()?;
+        let (wallet, Funds { holdings, owed_atomic, .. }) = audit.wallet?;
+        self.check_covered(snapshot, holdings, owed_atomic)?;
         let rules = PlanLimits::new(settings, snapshot, self.ctx.chain.coin.params());
         let planned = self.plan_payout(snapshot, &rules, &wallet).await?;
         let pool_fee_budget_atomic = planned.pool_fee_budget_atomic;
         self.check_covered(snapshot, holdings, owed_atomic + u128::from(pool_fee_budget_atomic))?;
         let (count, amount_atomic) = totals(&planned.payees);
-        let abandoned = snapshot.executable_abandoned.iter().map(|payout| payout.id);
+        let abandoned = snapshot
+            .executable_abandoned
+            .iter()
+            .filter(|it| !it.inputs.is_empty())
+            .map(|payout| payout.id);
         let body = Body::ReservePayout(ReservePayout {
             payout_id,
-            nonce: slot,
+            nonce,
             payees: planned.payees,
             term,
             pool_fee_budget_atomic,
@@ -86,84 +89,13 @@ impl PayoutDriver {
         tracing::info!(
             step = "reserve",
             payout_id,
-            nonce = slot,
+            nonce,
             payees = count,
             amount_atomic,
             pool_fee_budget_atomic,
             "payout step"
         );
         Ok(PayoutStep::Reserved { payout_id })
-    }
-
-    /// Checks that the chain's free slot follows the ledger's last one, or belongs to a forcibly
-    /// abandoned payout and is being reused.
-    async fn check_history(
-        &mut self,
-        snapshot: &LedgerSnapshot,
-        slot: u64,
-    ) -> Result<Option<PayoutStep>, WaitReason> {
-        let explained = match snapshot.next_slot {
-            Some(explained) => explained,
-            None => {
-                let start = wallet_start::find(&self.ctx).await?;
-                let accepted = self.ctx.read(|view| view.payout_unexplained_nonce())?;
-                ExplainedNonces::before_payouts(start.nonce).accepted_below(accepted)
-            }
-        };
-        let history = explained.history_of(slot);
-        if let SlotHistory::Behind(reason) = history {
-            return Err(self.slot_behind(slot, reason));
-        }
-        self.state.behind.clear();
-        self.alarms.clear(AlarmKind::NonceBehind);
-        if let SlotHistory::Unexplained(taken) = history {
-            return self.handle_taken_slot(snapshot, taken).await.map(Some);
-        }
-        self.lane.taken.clear();
-        self.alarms.clear(AlarmKind::ForeignSpend);
-        self.alarms.clear(AlarmKind::UnexplainedNonce);
-        Ok(None)
-    }
-
-    /// Checks the wallet's history for payments missing from the ledger, which is the only way to
-    /// detect them without nonces. Each reservation covers the history since the previous one, or
-    /// since the wallet's start for the first.
-    async fn check_spends(
-        &mut self,
-        snapshot: &LedgerSnapshot,
-        wallet: &PoolWallet,
-    ) -> Result<Option<PayoutStep>, WaitReason> {
-        if !self.ctx.chain.has_outputs() {
-            return Ok(None);
-        }
-        let (newest, accepted) = self.ctx.read(|view| {
-            Ok((view.stored_payouts(None, 1)?.pop(), view.payout_unexplained_nonce()?))
-        })?;
-        let start = wallet_start::find(&self.ctx).await?;
-        let lag_max = self.ctx.config.wallet_lag_max;
-        let checked = newest.map_or(0, |payout| payout.reserved_height.saturating_sub(lag_max));
-        let from = checked.max(start.topoheight).max(accepted);
-        let mut spends = wallet.spends(from).await?;
-        spends.retain(|spend| spend.topoheight >= from);
-        spends.sort_by_key(|spend| spend.topoheight);
-        for spend in spends.iter().rev() {
-            if self.ctx.read(|view| view.payout_id_of(&spend.hash))?.is_none() {
-                let taken = TakenSlot::for_unknown_tx(spend.hash, spend.topoheight);
-                return self.handle_taken_slot(snapshot, taken).await.map(Some);
-            }
-        }
-        self.lane.taken.clear();
-        self.alarms.clear(AlarmKind::UnexplainedNonce);
-        Ok(None)
-    }
-
-    /// Tolerates a briefly lagging daemon, and raises an alarm if the lag persists.
-    fn slot_behind(&mut self, slot: u64, reason: WaitReason) -> WaitReason {
-        if self.state.behind.add(&slot) >= self.ctx.config.foreign_observations {
-            let detail = format!("{reason}: check whether the daemon or the ledger is wrong");
-            self.alarms.raise(AlarmKind::NonceBehind, detail, self.ctx.now_ms());
-        }
-        reason
     }
 
     /// Fails if no balance is currently payable.

@@ -38,6 +38,10 @@ impl SentLog {
     pub(super) fn send_states(&self, payout: &Payout, resend_interval: Duration) -> Vec<SendState> {
         let now = Instant::now();
         let send_state = |variant: &Variant| {
+            // A payout that was recovered from the chain and then reopened has no bytes to send.
+            if variant.tx.is_empty() {
+                return SendState { rejections: u32::MAX, order: u64::MAX, is_due: false };
+            }
             let Some(entry) = self.variants.get(&variant.tx_hash) else {
                 return SendState { is_due: true, ..SendState::default() };
             };

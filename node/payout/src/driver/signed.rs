@@ -7,7 +7,7 @@ use raftpool_ledger::view::Payout;
 use super::PayoutDriver;
 use crate::PayoutPoint;
 use crate::alarm::AlarmKind;
-use crate::chain::slots::{PayoutSlot, SlotReading, TakenSlot};
+use crate::chain::slots::{PayoutSlot, SlotReading};
 use crate::chain::transactions::Mempools;
 use crate::context::Proposal;
 use crate::decision::{ChainState, Decision, Execution, RetryLimits, decide};
@@ -47,7 +47,7 @@ impl PayoutDriver {
             self.alarms.clear(AlarmKind::DaemonsDisagree);
         }
         if decision != Decision::ForeignSpend {
-            self.lane.taken.forget(&Some(PayoutSlot::of(payout)));
+            self.lane.taken.forget(&PayoutSlot::of(payout));
             self.alarms.clear(AlarmKind::ForeignSpend);
         }
         self.apply_decision(snapshot, payout, term, decision, &observed).await
@@ -103,13 +103,12 @@ impl PayoutDriver {
             }
             Decision::ForeignSpend => {
                 self.ctx.chain.check_not_executed(payout).await?;
-                let taken = TakenSlot::for_signed(payout);
-                let step = self.handle_taken_slot(snapshot, taken).await;
+                let step = self.handle_taken_slot(snapshot, payout).await;
                 self.update_foreign_use(PayoutSlot::of(payout));
                 step
             }
             Decision::SlotTakenUnstable => Err(observed.reading.unsettled(payout)),
-            Decision::SlotBehind => Err(observed.reading.behind(payout)),
+            Decision::SlotBehind => Err(observed.reading.behind(payout, snapshot.nonce_floor)),
             // The two states of an anchor come from one reading, so they cannot contradict each other.
             Decision::Inconsistent(_)
                 if matches!(PayoutSlot::of(payout), PayoutSlot::Anchor(_)) =>
@@ -152,7 +151,7 @@ impl PayoutDriver {
     /// Marks the slot as used by another transaction, which allows the payout to be abandoned.
     /// Requires enough observations, and that no daemon reports a variant as executed.
     fn update_foreign_use(&mut self, slot: PayoutSlot) {
-        let seen = self.lane.taken.count(&Some(slot));
+        let seen = self.lane.taken.count(&slot);
         if let Some(info) = &mut self.lane.slot {
             info.is_used_by_another = seen >= self.ctx.config.foreign_observations;
         }

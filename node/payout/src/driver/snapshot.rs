@@ -1,15 +1,13 @@
 //! A consistent snapshot of the ledger state needed for the next payout step.
 
-use raftpool_ledger::StateError;
-use raftpool_ledger::command::Settings;
+use raftpool_ledger::command::{Difference, Settings};
 use raftpool_ledger::version::CORRECTIONS_VERSION;
 use raftpool_ledger::view::{Accounts, LedgerView, Payout, PayoutStatus};
+use raftpool_ledger::{REPAIR_VERSION, StateError};
 
-use crate::chain::slots::{ExplainedNonces, PayoutSlot};
-
-/// Page size when searching for the newest confirmed payout. It is nearly always one of the last
-/// two, and a payout with its variants may take a few hundred kilobytes.
-const PAGE: usize = 2;
+use crate::chain::slots::PayoutSlot;
+use crate::context::Context;
+use crate::wait_reason::WaitReason;
 
 pub(crate) struct LedgerSnapshot {
     pub(crate) settings: Option<Settings>,
@@ -18,7 +16,7 @@ pub(crate) struct LedgerSnapshot {
     /// Oldest first.
     pub(crate) open: Vec<Payout>,
     pub(crate) open_max: usize,
-    /// Abandoned payouts whose anchor may be unspent.
+    /// Abandoned payouts whose slot may be free.
     pub(crate) executable_abandoned: Vec<Payout>,
     /// The newest payout had no room for some payees, so the payout interval does not apply.
     pub(crate) is_round_unfinished: bool,
@@ -26,8 +24,16 @@ pub(crate) struct LedgerSnapshot {
     pub(crate) last_payout_ms: u64,
     /// The newest payout was released before signing, so the payout interval does not apply.
     pub(crate) newest_was_released: bool,
-    /// The expected next slot, according to the newest confirmed or abandoned payout.
-    pub(crate) next_slot: Option<ExplainedNonces>,
+    /// The height at which the newest payout selected its inputs, or 0.
+    pub(crate) newest_reserved_height: u64,
+    /// The lowest nonce that no payout has used.
+    pub(crate) nonce_floor: u64,
+    /// Unknown transactions below this nonce or height have already paused payouts.
+    pub(crate) accepted_marker: u64,
+    /// The differences that the audit has reported.
+    pub(crate) differences: Vec<Difference>,
+    /// The rewards of unacknowledged stray blocks.
+    pub(crate) strays_atomic: i128,
     /// The amount debited from balances by today's payouts.
     pub(crate) taken_today_atomic: u64,
     /// Found blocks that are not settled. The wallet may already hold their rewards.
@@ -36,51 +42,52 @@ pub(crate) struct LedgerSnapshot {
     pub(crate) abandoned_ids: Vec<u64>,
     /// Whether the ledger's finalized version allows confirming an abandoned payout.
     pub(crate) has_corrections: bool,
+    /// Whether it allows reporting and repairing differences.
+    pub(crate) has_repairs: bool,
 }
 
 impl LedgerSnapshot {
+    /// Reads the ledger once this node has applied all committed entries.
+    pub(crate) async fn current(ctx: &Context) -> Result<Self, WaitReason> {
+        ctx.linearize().await?;
+        ctx.read(|view| Self::read(view, ctx.now_ms()))
+    }
+
     pub(crate) fn read(view: &LedgerView<'_>, now_ms: u64) -> Result<Self, StateError> {
-        let mut newest_was_released = false;
-        let mut next_slot = None;
-        let mut before = None;
         let first_id = view.wallet_history()?.first_payout_id;
-        'pages: loop {
-            let page = view.stored_payouts(before, PAGE)?;
-            let Some(oldest) = page.last().map(|payout| payout.id) else {
-                break;
-            };
-            for payout in &page {
-                if payout.id < first_id {
-                    break 'pages;
-                }
-                let is_released = matches!(payout.status, PayoutStatus::Released { .. });
-                newest_was_released |= before.is_none() && payout.id == page[0].id && is_released;
-                next_slot = ExplainedNonces::after(payout);
-                if next_slot.is_some() {
-                    break 'pages;
-                }
-            }
-            before = Some(oldest);
+        let newest = view.stored_payouts(None, 1)?.pop().filter(|payout| payout.id >= first_id);
+        let mut executable_abandoned = Vec::new();
+        for id in view.executable_abandoned_ids()? {
+            executable_abandoned.extend(view.stored_payout(id)?);
         }
-        let accepted = view.payout_unexplained_nonce()?;
-        let floor = view.payout_nonce_floor()?;
+        let mut strays = Vec::new();
+        if view.stray_counts()?.unacknowledged > 0 {
+            strays = view.stray_blocks()?;
+            strays.retain(|stray| stray.acknowledgement.is_none());
+        }
         Ok(Self {
             settings: view.settings()?,
             paused: view.payouts_paused()?,
             accounts: view.accounts()?,
             open: view.open_payouts()?,
             open_max: view.coin_params()?.map_or(1, |it| it.open_payouts_max as usize),
-            executable_abandoned: view.executable_abandoned_payouts()?,
+            executable_abandoned,
             is_round_unfinished: view.is_payout_round_unfinished()?,
             next_payout_id: view.next_payout_id()?,
             last_payout_ms: view.last_payout_ms()?,
-            newest_was_released,
-            next_slot: next_slot.map(|next| next.used_below(floor).accepted_below(accepted)),
+            newest_reserved_height: newest.as_ref().map_or(0, |payout| payout.reserved_height),
+            newest_was_released: newest
+                .is_some_and(|payout| matches!(payout.status, PayoutStatus::Released { .. })),
+            nonce_floor: view.payout_nonce_floor()?,
+            accepted_marker: view.payout_unexplained_nonce()?,
+            differences: view.differences()?,
+            strays_atomic: strays.iter().map(|stray| i128::from(stray.amount_atomic)).sum(),
             // A command is stamped with the later of the two times.
             taken_today_atomic: view.payout_debits_on_day(now_ms.max(view.time_ms()?))?,
             maturing: view.blocks_maturing()?.iter().map(|block| block.hash).collect(),
             abandoned_ids: view.abandoned_payout_ids()?,
             has_corrections: view.finalized_version()?.version >= CORRECTIONS_VERSION,
+            has_repairs: view.finalized_version()?.version >= REPAIR_VERSION,
         })
     }
 
@@ -96,8 +103,8 @@ impl LedgerSnapshot {
         self.last_payout_ms.saturating_add(interval_ms).saturating_sub(now_ms)
     }
 
-    /// Returns whether no further payout may be opened. A payout bound to a nonce is always the
-    /// only open one.
+    /// Returns whether no further payout may be opened. None is opened beside one that is bound to
+    /// a nonce.
     pub(crate) fn is_full(&self) -> bool {
         self.open.len() >= self.open_max
             || self.open.iter().any(|it| matches!(PayoutSlot::of(it), PayoutSlot::Nonce(_)))

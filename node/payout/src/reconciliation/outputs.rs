@@ -21,7 +21,6 @@ impl Reconciliation {
     pub(super) async fn match_outputs(
         &mut self,
         ctx: &Context,
-        from: u64,
         pending: &[Input],
         mut history: Vec<WalletSpend>,
     ) -> Result<(), WaitReason> {
@@ -39,7 +38,6 @@ impl Reconciliation {
                     .to_owned(),
             );
         }
-        history.retain(|spend| spend.topoheight >= from);
         // Matched transactions come first, because recording them frees the amounts that their
         // payouts hold in flight.
         history.sort_by_key(|spend| (matching_payout(&records, spend).is_none(), spend.topoheight));

@@ -14,13 +14,19 @@ use raftpool_ledger::view::{LedgerView, Payout};
 
 use super::Reconciliation;
 
-/// The operator's statements about the transactions missing from the ledger.
+/// The operator's statements about the differences.
 #[derive(Debug, Clone, Default)]
 pub struct Statements {
     /// Transfers, each with the hash of its transaction in hexadecimal.
     pub paid: Vec<(String, PaidTo)>,
-    /// Hashes of transactions with unknown payees, to record without charging any miner.
+    /// Hashes of transactions to charge to the pool instead of any miner.
     pub write_off: Vec<String>,
+    /// The part of the wallet's shortfall to charge to the pool, in atomic units.
+    pub shortfall_atomic: u64,
+    /// The part of the wallet's surplus to record as a deposit, in atomic units.
+    pub surplus_atomic: u64,
+    /// Whether the operator has verified that the available daemons follow the network's chain.
+    pub trusts_daemon: bool,
 }
 
 /// A transfer whose payee the wallet's history does not identify, and the operator has not named.
@@ -78,7 +84,7 @@ impl Reconciliation {
         self.check_hashes(view, statements)?;
         let mut transfers = Vec::new();
         for (position, spend) in self.spends.iter_mut().enumerate() {
-            if !spend.payees.is_empty() {
+            if !spend.payees.is_empty() || spend.is_written_off {
                 continue;
             }
             let mut own = Vec::new();
@@ -90,6 +96,10 @@ impl Reconciliation {
                     attribution: coin.payee_of(view, entry)?,
                     named: None,
                 });
+            }
+            if !own.is_empty() && statements.writes_off(&spend.tx_hash) {
+                let amounts = own.drain(..).map(|transfer| transfer.entry.amount_atomic);
+                spend.amount_atomic = amounts.fold(0, u64::saturating_add);
             }
             let stated = match own.is_empty() {
                 true => apply_stated_payees(spend, statements),
@@ -203,11 +213,6 @@ fn name_transfers(
     statements: &Statements,
 ) -> Result<(), String> {
     let hash = hex::encode(tx_hash);
-    if statements.writes_off(tx_hash) {
-        return Err(format!(
-            "transaction {hash} cannot be written off, because the wallet lists its transfers"
-        ));
-    }
     for paid in statements.paid_by(tx_hash) {
         let (address, amount_atomic) = (&paid.address, paid.amount_atomic);
         let matching = transfers.iter_mut().find(|it| {
@@ -277,6 +282,7 @@ mod tests {
             let statements = Statements {
                 paid: amounts.iter().map(transfer).collect(),
                 write_off: write_off.to_vec(),
+                ..Statements::default()
             };
             apply_stated_payees(&mut spend, &statements).ok()?;
             Some((spend.payees.len(), spend.is_written_off))

@@ -2,10 +2,11 @@
 //! transactions, and reorgs above the stable height.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::sync::LazyLock;
 
-use raftpool_chain::{Hash, SubmitTransactionResponse};
+use raftpool_chain::{Address, Hash, SubmitTransactionResponse};
 
-use super::fixtures::pool;
+use super::fixtures::address;
 
 /// Number of heights below the tip that can still change.
 pub(crate) const STABILITY: u64 = 24;
@@ -70,6 +71,8 @@ pub(crate) struct FakeBlock {
     pub(crate) height: Option<u64>,
     /// Whether it was mined before the pool was created.
     pub(crate) is_old: bool,
+    /// The number of the wallet that sent its transactions.
+    pub(crate) sender: u64,
 }
 
 /// A block's index in `blocks` is its topoheight, and also its height unless the block overrides
@@ -103,6 +106,10 @@ pub(crate) struct FakeChain {
     pub(crate) forced_response: Option<SubmitTransactionResponse>,
     /// All transactions ever submitted.
     pub(crate) submitted: Vec<Tx>,
+    /// The number of the pool's current wallet.
+    pub(crate) wallet: u64,
+    /// Whether a transaction that exceeds the balance is rejected.
+    pub(crate) checks_funds: bool,
     counter: u64,
 }
 
@@ -138,7 +145,7 @@ impl FakeChain {
 
     /// Mines a block for the pool, and returns its hash and height.
     pub(crate) fn mine_for_pool(&mut self, reward: u64) -> (Hash, u64) {
-        let hash = self.push(pool().as_str().into(), reward);
+        let hash = self.push(self.pool().as_str().into(), reward);
         (hash, self.blocks.len() as u64 - 1)
     }
 
@@ -163,6 +170,7 @@ impl FakeChain {
         let fees = 7 * executed.len() as u64;
         self.blocks.push(FakeBlock {
             is_old: false,
+            sender: self.wallet,
             hash,
             miner,
             reward,
@@ -182,10 +190,14 @@ impl FakeChain {
 
     /// Executes a transaction by another holder of the pool's key.
     pub(crate) fn foreign_spend(&mut self) {
+        self.send("thief", 1);
+    }
+
+    pub(crate) fn send(&mut self, to: &str, amount: u64) {
         let nonce = self.nonce_at(self.blocks.len() as u64);
         self.counter += 1;
         let salt = FOREIGN_SALT + self.counter;
-        let tx = Tx { nonce, fee: 1, salt, reference: 0, transfers: vec![("thief".into(), 1)] };
+        let tx = Tx { nonce, fee: 1, salt, reference: 0, transfers: vec![(to.into(), amount)] };
         self.mempool.clear();
         self.mempool.insert(tx.hash(), tx);
         self.mine(1);
@@ -207,9 +219,36 @@ impl FakeChain {
         self.mempool = kept;
     }
 
+    /// Replaces all blocks above `height`, however stable, with more empty ones.
+    pub(crate) fn fork(&mut self, height: u64) {
+        self.switch_to(self.blocks[..=height as usize].to_vec());
+    }
+
+    /// Makes another branch the longest.
+    pub(crate) fn switch_to(&mut self, branch: Vec<FakeBlock>) {
+        let top = self.top();
+        self.blocks = branch;
+        self.mempool.clear();
+        self.mine(top.saturating_sub(self.top()) + 1);
+    }
+
+    pub(crate) fn pool(&self) -> Address {
+        static WALLETS: LazyLock<[Address; 2]> = LazyLock::new(|| [0, u64::MAX].map(address));
+        WALLETS[self.wallet as usize].clone()
+    }
+
+    pub(crate) fn lacks(&self, amount: u64) -> bool {
+        self.checks_funds && amount > self.balance()
+    }
+
     /// Returns the next nonce after the blocks below position `end`.
     fn nonce_at(&self, end: u64) -> u64 {
-        self.blocks.iter().take(end as usize).map(|block| block.executed.len() as u64).sum()
+        self.blocks
+            .iter()
+            .take(end as usize)
+            .filter(|block| block.sender == self.wallet)
+            .map(|block| block.executed.len() as u64)
+            .sum()
     }
 
     pub(crate) fn nonce(&self) -> u64 {
@@ -234,10 +273,11 @@ impl FakeChain {
     }
 
     pub(crate) fn balance(&self) -> u64 {
-        let pool = pool();
+        let pool = self.pool();
         let mine = self.blocks.iter().filter(|block| block.miner == pool.as_str());
         let income: u64 = mine.map(|block| block.reward + block.fees).sum();
-        income.saturating_sub(self.executed().map(Tx::outgoing).sum())
+        let own = self.blocks.iter().filter(|block| block.sender == self.wallet);
+        income.saturating_sub(own.flat_map(|block| &block.executed).map(Tx::outgoing).sum())
     }
 
     /// Applies the daemon's checks in the same order (protocol facts, section 6.3).
@@ -272,7 +312,7 @@ impl FakeChain {
             let (kind, message) = error("INVALID_REFERENCE_BLOCK_HEIGHT");
             return A::TryLater { kind, message };
         }
-        if self.rejected_salts.contains(&tx.salt) {
+        if self.rejected_salts.contains(&tx.salt) || self.lacks(tx.outgoing()) {
             let (kind, message) = error("INVALID_TX_FEE");
             return A::Rejected { kind, message };
         }

@@ -163,10 +163,12 @@ async fn foreign_spend_stops_payouts_once_without_refund() {
     assert_waiting(&driver.step().await, "at the chain tip");
     assert_eq!(driver.alarms(), []);
     fixture.mine_to_stability();
-    assert_waiting(&driver.step().await, "observed 1 times");
-    assert_waiting(&driver.step().await, "observed 2 times");
+    assert_waiting(&driver.step().await, "not in the ledger");
+    assert_waiting(&driver.step().await, "not in the ledger");
     let step = driver.step().await;
     assert!(matches!(step, PayoutStep::Stopped { .. }), "{step:?}");
+    // The audit reports the transaction.
+    driver.step().await;
     let proposals = fixture.ledger.proposal_count();
     for _ in 0..10 {
         fixture.mine(1);

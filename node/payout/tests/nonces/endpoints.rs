@@ -12,7 +12,7 @@ use raftpool_chain::{
 };
 
 use super::chain::{FakeBlock, FakeChain, Tx};
-use super::fixtures::{START_MS, one, pool};
+use super::fixtures::{START_MS, one};
 use super::harness::kill;
 use super::isolation::{Fault, Method, inject_fault};
 
@@ -315,8 +315,8 @@ impl Wallet for FakeWallet {
     }
 
     fn address(&self) -> BoxFuture<'_, Result<String, ChainError>> {
-        self.call("address", |state, _| {
-            state.address.clone().unwrap_or_else(|| pool().as_str().to_owned())
+        self.call("address", |state, chain| {
+            state.address.clone().unwrap_or_else(|| chain.pool().as_str().to_owned())
         })
     }
 
@@ -354,7 +354,12 @@ impl Wallet for FakeWallet {
 
     fn spends(&self, from_nonce: u64) -> BoxFuture<'_, Result<Vec<WalletSpend>, ChainError>> {
         self.call("spends", move |state, chain| {
-            let positions = chain.blocks.iter().enumerate().rev();
+            let positions = chain
+                .blocks
+                .iter()
+                .enumerate()
+                .rev()
+                .filter(|(_, block)| block.sender == chain.wallet);
             let executed = positions.flat_map(|(position, block)| {
                 let topoheight = position as u64;
                 let spend = move |tx: &Tx| WalletSpend {
@@ -419,7 +424,9 @@ impl Wallet for FakeWallet {
                 return Err(rpc_error("INVALID_NETWORK", -32004));
             }
             let sum: u64 = transfers.iter().map(|(_, amount)| amount).sum();
-            if state.funds.is_some_and(|funds| funds < sum + fee_atomic) {
+            if state.funds.is_some_and(|funds| funds < sum + fee_atomic)
+                || chain.lacks(sum + fee_atomic)
+            {
                 return Err(rpc_error("PROOF", -32004));
             }
             let reference = chain.stable();
@@ -427,7 +434,7 @@ impl Wallet for FakeWallet {
             let mut built = BuiltTransaction {
                 hash: tx.hash(),
                 bytes: tx.encode(),
-                source: pool().as_str().to_owned(),
+                source: chain.pool().as_str().to_owned(),
                 nonce,
                 fee_atomic,
                 transfers: tx.transfers,

@@ -60,6 +60,7 @@ pub(crate) fn fast_config() -> PayoutConfig {
         step_interval: Duration::from_millis(1),
         wake_debounce: Duration::ZERO,
         observation_gap: Duration::ZERO,
+        audit_delay: Duration::ZERO,
         resend_interval: Duration::ZERO,
         retry_interval: Duration::ZERO,
         sample_blocks: 10,

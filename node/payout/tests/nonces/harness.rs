@@ -23,7 +23,7 @@ use raftpool_xelis_payout::XelisPayouts;
 
 use super::chain::{FOREIGN_SALT, FakeChain, STABILITY, Tx};
 use super::endpoints::{CallHook, CallOutcome, FakeDaemon, FakeWallet, Inspector, WalletState};
-use super::fixtures::{START_MS, THRESHOLD, fast_config, pool, settings};
+use super::fixtures::{START_MS, THRESHOLD, fast_config, settings};
 
 pub(crate) struct PayoutFixture {
     pub(crate) ledger: Arc<MemoryCluster>,
@@ -200,7 +200,7 @@ impl PayoutFixture {
             wallet: self.has_wallet.then(|| wallet(&self.wallet)),
             peer_wallets: Arc::new(move || peer_wallets.clone()),
             daemons: Arc::new(daemon),
-            pool_address: pool(),
+            pool_address: self.chain.lock().pool(),
             network: Network::Devnet,
             peers_needed: self.peers_needed,
         }

@@ -54,7 +54,7 @@ async fn reconcile(fixture: &PayoutFixture, claims: &[(&str, &str)]) -> Reconcil
         (hash.to_string(), paid)
     };
     let statements =
-        Statements { paid: claims.iter().map(statement).collect(), write_off: Vec::new() };
+        Statements { paid: claims.iter().map(statement).collect(), ..Statements::default() };
     let queries = queries(&fixture.driver().control_loop);
     queries.reconciliation_with(&statements).await.unwrap()
 }
@@ -122,7 +122,7 @@ async fn guess_is_replaced_only_by_address_matching_transfer() {
         assert_eq!(reconcile(&fixture, claims).await.payee_problems.len(), 1);
     }
     let mistyped =
-        Statements { paid: vec![("ab".repeat(32), PaidTo::default())], write_off: Vec::new() };
+        Statements { paid: vec![("ab".repeat(32), PaidTo::default())], ..Statements::default() };
     let queries = queries(&fixture.driver().control_loop);
     let found = queries.reconciliation_with(&mistyped).await.unwrap();
     assert_eq!(found.payee_problems.len(), 1);

@@ -136,7 +136,10 @@ async fn insolvent_wallet_blocks_payouts() {
     // The small balance is not due, but still counts as a liability.
     fixture.credit(&miner(2), THRESHOLD - 1);
     fixture.wallet.lock().shortfall = 1;
-    assert_eq!(assert_blocked(&fixture, "the pool owes").await, [AlarmKind::Insolvent]);
+    assert_eq!(
+        assert_blocked(&fixture, "the pool owes").await,
+        [AlarmKind::Insolvent, AlarmKind::WalletShortfall]
+    );
     fixture.wallet.lock().shortfall = 0;
     let mut driver = fixture.driver();
     fixture.finish(&mut driver).await;
@@ -157,7 +160,7 @@ async fn unsettled_rewards_do_not_count_towards_solvency() {
         assert_eq!(driver.alarms(), []);
     }
     driver.step().await;
-    assert_eq!(driver.alarms(), [AlarmKind::Insolvent]);
+    assert_eq!(driver.alarms(), [AlarmKind::Insolvent, AlarmKind::WalletShortfall]);
     assert!(fixture.payouts().is_empty());
     fixture.wallet.lock().shortfall = 0;
     fixture.finish(&mut driver).await;
@@ -445,6 +448,7 @@ async fn unexplained_nonce_stops_payouts_until_resumed() {
     assert_eq!(fixture.payouts().len(), 1);
     fixture.pause(false);
     fixture.finish(&mut driver).await;
+    driver.step().await;
     assert_eq!(driver.alarms(), []);
     assert_eq!(fixture.confirmed()[0].nonce, 2);
 }

@@ -2,18 +2,20 @@
 
 use raftpool_coin::payout::PayoutCoin;
 
-use super::chain::{FOREIGN_SALT, Tx};
+use super::chain::{FOREIGN_SALT, FakeBlock, Tx};
 use super::fixtures::miner;
 use super::harness::PayoutFixture;
 use super::payees::integrated;
-use crate::restore::{Income, Network, Transaction, check};
+use crate::restore::{Income, Network, STRANGER, Transaction, check, disasters};
 
 impl Network for PayoutFixture {
     const CREATED_AT_MS: u64 = 1_700_000_060_000;
+    type Branch = Vec<FakeBlock>;
 
     fn new(has_history: bool) -> Self {
         let fixture = Self::new();
         let mut chain = fixture.chain.lock();
+        chain.checks_funds = true;
         if has_history {
             chain.mine_for_pool(900_000_000);
             let past = Tx {
@@ -67,6 +69,45 @@ impl Network for PayoutFixture {
         }
     }
 
+    fn has_block(&self, hash: [u8; 32]) -> bool {
+        self.chain.lock().blocks.iter().any(|block| block.hash.0 == hash)
+    }
+
+    fn fork(&self, height: u64, invalidates: bool) -> Self::Branch {
+        let mut chain = self.chain.lock();
+        let old = chain.blocks.clone();
+        let dropped = old[height as usize + 1..].iter().flat_map(|block| &block.executed);
+        chain.rejected_salts.extend(dropped.filter(|_| invalidates).map(|tx| tx.salt));
+        chain.fork(height);
+        old
+    }
+
+    fn switch_to(&self, branch: Self::Branch) {
+        self.chain.lock().switch_to(branch);
+    }
+
+    fn rebroadcast(&self, branch: &Self::Branch) {
+        let mut chain = self.chain.lock();
+        let wallet = chain.wallet;
+        for tx in branch.iter().filter(|it| it.sender == wallet).flat_map(|it| &it.executed) {
+            chain.submit(&tx.encode());
+        }
+    }
+
+    fn send_away(&self, percent: u64) -> u64 {
+        let mut chain = self.chain.lock();
+        let amount = chain.balance().saturating_sub(1) * percent / 100;
+        if amount > 0 {
+            chain.send(STRANGER, amount);
+        }
+        amount
+    }
+
+    fn use_wallet(&self, number: u64) {
+        self.drop_pending();
+        self.chain.lock().wallet = number;
+    }
+
     fn drop_pending(&self) {
         self.chain.lock().mempool.clear();
     }
@@ -98,4 +139,9 @@ async fn restore_never_pays_twice_or_charges_wrong_payee() {
         "an execution after the reconciliation",
     ];
     check::<PayoutFixture>(&situations).await;
+}
+
+#[tokio::test]
+async fn ledger_equals_wallet_after_disasters_in_any_order() {
+    disasters::check::<PayoutFixture>(&["a free nonce below a payout"]).await;
 }

@@ -366,6 +366,7 @@ async fn accepted_nonce_does_not_stop_payouts_again_under_new_leader() {
     fixture.next_term();
     let mut other = fixture.driver();
     fixture.finish(&mut other).await;
+    other.step().await;
     assert_eq!(other.alarms(), []);
     assert_eq!(fixture.confirmed().len(), 2);
 }

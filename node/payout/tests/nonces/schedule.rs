@@ -112,6 +112,8 @@ impl Pool {
     fn new(seed: u64) -> Self {
         let mut fixture = PayoutFixture::new();
         fixture.config.payee_quarantine = std::time::Duration::ZERO;
+        // Faults are drawn for each call, so an audit after every step would crowd out the payouts.
+        fixture.config.audit_delay = std::time::Duration::from_secs(3_600);
         let fixture = Arc::new(fixture);
         let random = Arc::new(Mutex::new(Random::new(seed)));
         let mut pool = Self {

@@ -13,6 +13,7 @@ use raftpool_ledger::view::Payout;
 use super::isolation::{Fault, inject_fault};
 
 pub(super) const STABILITY: u64 = 20;
+const ADDRESSES: [&str; 2] = ["pool", "new-pool"];
 pub(super) const PARAMS: CoinParams = CoinParams {
     id: CoinId::new(2),
     currency: Currency::new("OUT", 12).unwrap(),
@@ -36,7 +37,7 @@ pub(super) struct Tx {
     change: u64,
 }
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct FakeChainState {
     pub(super) height: u64,
     serial: u64,
@@ -61,11 +62,17 @@ pub(super) struct FakeChainState {
     pub(super) anchor_queries: u64,
     /// The wallet reports a fee that exceeds its estimate by this amount.
     pub(super) surcharge: u64,
+    /// The number of the pool's current wallet, and of the wallet that owns each output.
+    pub(super) wallet: u64,
+    owners: BTreeMap<Input, u64>,
+    /// The heights above which the chain was replaced, each with a number for the new blocks.
+    forks: Vec<(u64, u64)>,
 }
 
 impl FakeChainState {
     pub(super) fn receive(&mut self, amount: u64) -> [u8; 32] {
         self.serial += 1;
+        self.owners.insert(id(self.serial), self.wallet);
         self.received.push((id(self.serial), amount));
         self.received_at.insert(id(self.serial), self.height);
         id(self.serial)
@@ -76,8 +83,35 @@ impl FakeChainState {
         self.received_at.remove(&input);
     }
 
+    /// Replaces all blocks above `height`, however stable, with more empty ones.
+    pub(super) fn fork(&mut self, height: u64) {
+        self.received_at.retain(|_, at| *at <= height);
+        self.received.retain(|(input, _)| self.received_at.contains_key(input));
+        self.executed.retain(|(_, at)| *at <= height);
+        self.mempool.clear();
+        self.serial += 1;
+        self.forks.push((height, self.serial));
+        self.height += 1;
+    }
+
+    /// Makes an earlier branch the longest.
+    pub(super) fn switch_to(&mut self, branch: Self) {
+        self.received = branch.received;
+        self.received_at = branch.received_at;
+        self.executed = branch.executed;
+        self.forks = branch.forks;
+        self.fork(branch.height);
+    }
+
+    fn block_hash(&self, height: u64) -> [u8; 32] {
+        let fork = self.forks.iter().rfind(|(above, _)| *above < height);
+        let mut hash = id(height);
+        hash[24..].copy_from_slice(&fork.map_or(u64::MAX, |(_, number)| *number).to_be_bytes());
+        hash
+    }
+
     /// Returns the height at which an output was created or a transaction was executed.
-    fn height_of(&self, hash: &[u8; 32]) -> Option<u64> {
+    pub(super) fn height_of(&self, hash: &[u8; 32]) -> Option<u64> {
         let executed = self.executed.iter().find(|(tx, _)| tx.hash == *hash);
         let received_at = self.received_at.get(hash).copied();
         received_at.or(executed.map(|(_, at)| *at))
@@ -86,7 +120,8 @@ impl FakeChainState {
     /// Returns whether a wallet with this restore height recognizes a transaction as its own.
     fn is_seen_spending(&self, tx: &Tx, restore_height: u64) -> bool {
         let mut inputs = tx.inputs.iter();
-        inputs.any(|input| self.height_of(input) >= Some(restore_height))
+        self.owners[&tx.hash] == self.wallet
+            && inputs.any(|input| self.height_of(input) >= Some(restore_height))
     }
 
     /// Returns the unspent outputs visible to a wallet with this restore height, with their amounts
@@ -99,7 +134,7 @@ impl FakeChainState {
 
     fn block_at(&self, height: u64, miner: &str) -> ChainBlock {
         ChainBlock {
-            hash: id(height),
+            hash: self.block_hash(height),
             height,
             miner: miner.into(),
             difficulty: vec![1],
@@ -118,10 +153,11 @@ impl FakeChainState {
 
     /// Returns the unspent outputs that are at least `age` blocks old. A change output is
     /// identified by its transaction's hash.
-    fn outputs(&self, age: u64) -> Vec<(Input, u64)> {
+    pub(super) fn outputs(&self, age: u64) -> Vec<(Input, u64)> {
         let old = self.executed.iter().filter(|(_, at)| at + age <= self.height);
         let all = self.received.iter().copied().chain(old.map(|(tx, _)| (tx.hash, tx.change)));
-        all.filter(|(input, _)| !self.is_spent(input)).collect()
+        all.filter(|(input, _)| self.owners[input] == self.wallet && !self.is_spent(input))
+            .collect()
     }
 
     pub(super) fn build(
@@ -129,11 +165,13 @@ impl FakeChainState {
         inputs: Vec<Input>,
         transfers: Vec<(String, u64)>,
     ) -> Option<Tx> {
+        inputs.iter().try_for_each(|input| self.height_of(input).map(drop))?;
         let outputs = self.outputs(0).into_iter().filter(|(it, _)| inputs.contains(it));
         let funds: u64 = outputs.map(|(_, amount)| amount).sum();
         let fee = fee_of(&inputs);
         let change = funds.checked_sub(fee + transfers.iter().map(|it| it.1).sum::<u64>())?;
         self.serial += 1;
+        self.owners.insert(id(self.serial), self.wallet);
         self.built.push(Tx { hash: id(self.serial), inputs, transfers, fee, change });
         self.built.last().cloned()
     }
@@ -147,6 +185,9 @@ impl FakeChainState {
             Some(conflict) if conflict == hash => SubmitStatus::Accepted,
             Some(_) => SubmitStatus::SlotContested,
             None if self.rejected.contains(&hash) => SubmitStatus::Rejected,
+            None if tx.inputs.iter().any(|it| self.height_of(it).is_none()) => {
+                SubmitStatus::Rejected
+            }
             None => {
                 self.mempool.push(tx);
                 SubmitStatus::Accepted
@@ -202,7 +243,13 @@ impl Daemon for FakeChain {
     }
 
     fn block(&self, hash: [u8; 32]) -> BoxFuture<'_, Result<Option<ChainBlock>, DaemonError>> {
-        self.with(|state| Some(state.block_at(*state.received_at.get(&hash)?, "pool")))
+        self.with(|state| {
+            let (_, reward) = state.received.iter().find(|(input, _)| *input == hash)?;
+            let mut block =
+                state.block_at(state.received_at[&hash], ADDRESSES[state.owners[&hash] as usize]);
+            block.ordered.as_mut()?.miner_reward_atomic = *reward;
+            Some(block)
+        })
     }
 
     fn ordered_blocks(
@@ -216,7 +263,7 @@ impl Daemon for FakeChain {
     fn execution(&self, hash: [u8; 32]) -> BoxFuture<'_, Result<Option<Execution>, DaemonError>> {
         self.with(|state| {
             let at = state.height_of(&hash)?;
-            Some(Execution { block_hash: id(at), topoheight: at })
+            Some(Execution { block_hash: state.block_hash(at), topoheight: at })
         })
     }
 
@@ -244,7 +291,7 @@ impl PayoutChain for FakeChain {
     }
 
     fn pool_address(&self) -> &str {
-        "pool"
+        ADDRESSES[self.0.lock().wallet as usize]
     }
 
     fn unverified_fees_max_atomic(&self) -> u64 {
@@ -309,7 +356,7 @@ impl Wallet for FakeChain {
     }
 
     fn address(&self) -> BoxFuture<'_, Result<String, WalletError>> {
-        self.with(|_| "pool".into())
+        self.with(|state| ADDRESSES[state.wallet as usize].into())
     }
 
     fn is_online(&self) -> BoxFuture<'_, Result<bool, WalletError>> {
@@ -341,6 +388,10 @@ impl Wallet for FakeChain {
             let outputs = state.outputs_since(self.1).into_iter();
             outputs.map(|it| (it.0, it.2)).min_by_key(|it| it.1)
         })
+    }
+
+    fn has_output(&self, output: Input) -> BoxFuture<'_, Result<bool, WalletError>> {
+        self.with(|state| state.outputs_since(self.1).iter().any(|it| it.0 == output))
     }
 
     fn forget_unsent(&self) -> BoxFuture<'_, Result<(), WalletError>> {

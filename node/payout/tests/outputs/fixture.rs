@@ -142,6 +142,7 @@ impl PayoutFixture {
     pub(super) fn leader(&self, step_hook: Option<StepHook>) -> Leader {
         let config = PayoutConfig {
             observation_gap: Duration::ZERO,
+            audit_delay: Duration::ZERO,
             resend_interval: Duration::ZERO,
             retry_interval: Duration::ZERO,
             disabled_gateways: self.disabled_gateways.clone(),

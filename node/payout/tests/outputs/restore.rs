@@ -5,18 +5,18 @@ use std::sync::Arc;
 
 use raftpool_coin::payout::PayoutCoin;
 
-use super::chain::{FakeChain, STABILITY, Tx};
-use crate::restore::{Income, Network, Transaction, check};
+use super::chain::{FakeChain, FakeChainState, STABILITY, Tx};
+use crate::restore::{Income, Network, STRANGER, Transaction, check, disasters};
 
 #[derive(Default)]
 struct Outputs {
     chain: FakeChain,
     restore_height: Cell<u64>,
-    received_atomic: Cell<u64>,
 }
 
 impl Network for Outputs {
     const CREATED_AT_MS: u64 = 1_700_000_000_000;
+    type Branch = FakeChainState;
 
     fn new(has_past: bool) -> Self {
         let network = Self::default();
@@ -60,9 +60,48 @@ impl Network for Outputs {
 
     fn receive(&self, amount_atomic: u64) -> Income {
         self.mine(1);
-        self.received_atomic.update(|sum| sum + amount_atomic);
         let mut state = self.chain.0.lock();
         Income { hash: state.receive(amount_atomic), height: state.height, amount_atomic }
+    }
+
+    fn has_block(&self, hash: [u8; 32]) -> bool {
+        self.chain.0.lock().height_of(&hash).is_some()
+    }
+
+    fn fork(&self, height: u64, invalidates: bool) -> Self::Branch {
+        let mut state = self.chain.0.lock();
+        let old = state.clone();
+        let dropped = old.executed.iter().filter(|(_, at)| invalidates && *at > height);
+        state.rejected.extend(dropped.map(|(tx, _)| tx.hash));
+        state.fork(height);
+        old
+    }
+
+    fn switch_to(&self, branch: Self::Branch) {
+        self.chain.0.lock().switch_to(branch);
+    }
+
+    fn rebroadcast(&self, branch: &Self::Branch) {
+        for (tx, _) in &branch.executed {
+            self.chain.0.lock().submit(tx.hash);
+        }
+    }
+
+    fn send_away(&self, percent: u64) -> u64 {
+        let amount = self.balance_atomic().saturating_sub(100_000) * percent / 100;
+        let mut state = self.chain.0.lock();
+        if amount > 0 {
+            let inputs = state.outputs(0).iter().map(|(input, _)| *input).collect();
+            let tx = state.build(inputs, vec![(STRANGER.into(), amount)]).unwrap();
+            state.mempool = vec![tx];
+            state.mine(1);
+        }
+        amount
+    }
+
+    fn use_wallet(&self, number: u64) {
+        self.drop_pending();
+        self.chain.0.lock().wallet = number;
     }
 
     fn drop_pending(&self) {
@@ -83,15 +122,16 @@ impl Network for Outputs {
     }
 
     fn balance_atomic(&self) -> u64 {
-        let spent = |tx: &Transaction| {
-            let amounts = tx.transfers.iter().map(|transfer| transfer.1);
-            tx.fee_atomic + amounts.sum::<u64>()
-        };
-        self.received_atomic.get() - self.transactions().iter().map(spent).sum::<u64>()
+        self.chain.0.lock().outputs(0).iter().map(|(_, amount)| amount).sum()
     }
 }
 
 #[tokio::test]
 async fn no_restore_pays_twice_or_charges_another_payee() {
     check::<Outputs>(&["unknown payees"]).await;
+}
+
+#[tokio::test]
+async fn ledger_equals_wallet_after_disasters_in_any_order() {
+    disasters::check::<Outputs>(&["a payout without its inputs"]).await;
 }

@@ -1,8 +1,19 @@
 //! Checks the outcome of a history against the chain's transfers and balance.
 
-use super::{Network, Pool};
+use super::{DifferenceKind, Network, Pool};
 
 impl<N: Network> Pool<N> {
+    /// A wallet's earlier funds are a surplus, which is no reason for an alarm or a pause.
+    pub(super) fn check_audit_is_quiet(&mut self) {
+        let differences = self.view(|view| view.differences());
+        assert!(
+            differences.iter().all(|it| it.kind() == DifferenceKind::Surplus),
+            "{differences:?}"
+        );
+        assert_eq!(self.view(|view| view.payouts_paused()), None);
+        assert_eq!(self.leader().alarms.list(), []);
+    }
+
     pub(super) fn check_outcome(&self) {
         assert!(self.view(|view| view.verify()).is_empty());
         let transactions = self.network.transactions().split_off(self.past_transactions);
@@ -31,7 +42,7 @@ impl<N: Network> Pool<N> {
         assert!(is_covered, "the reserve has paid: {accounts:#?}");
     }
 
-    fn earned(&self, address: &str) -> u64 {
+    pub(super) fn earned(&self, address: &str) -> u64 {
         let is_operator = address == self.addresses[0];
         let mut earned = self.records.imports.get(address).copied().unwrap_or(0);
         for (income, finder, _) in &self.records.blocks {

@@ -6,6 +6,13 @@ use super::*;
 
 impl<N: Network> Pool<N> {
     pub(super) async fn follow_runbook(&mut self) {
+        self.restore_and_reconcile().await;
+        self.repeat_lost_credits();
+        self.repeat_lost_deposits();
+        self.pause(false, false);
+    }
+
+    pub(super) async fn restore_and_reconcile(&mut self) {
         self.done(Body::BeginAnew(BeginAnew {
             version: COMMAND_VERSION,
             reason: "restored".into(),
@@ -27,8 +34,6 @@ impl<N: Network> Pool<N> {
         if !is_gateway_first {
             self.reconcile_gateways();
         }
-        self.repeat_lost_credits();
-        self.pause(false, false);
     }
 
     fn reconcile_gateways(&mut self) {
@@ -46,9 +51,9 @@ impl<N: Network> Pool<N> {
 
     /// Repeats `payout reconcile` until it succeeds. If waiting does not help, the wallet is
     /// restored in full.
-    async fn reconcile(&mut self) {
+    pub(super) async fn reconcile(&mut self) {
         let mut last = None;
-        for attempt in 0..8 {
+        for attempt in 0..16 {
             self.settle_blocks();
             let steps = self.below(6);
             self.work(steps).await;
@@ -75,11 +80,16 @@ impl<N: Network> Pool<N> {
     /// The operator consults the logs only for transfers that the preview marks as uncertain.
     fn look_up_payees(&mut self, preview: &Reconciliation) -> Statements {
         let (mut statements, mut is_needed) = (Statements::default(), false);
+        statements.trusts_daemon = true;
         for transaction in self.network.transactions() {
             let hash = transaction.hash;
             let Some(spend) = preview.spends.iter().find(|it| it.tx_hash == hash) else {
                 continue;
             };
+            if transaction.transfers[0].0 == STRANGER {
+                statements.write_off.push(hex::encode(hash));
+                continue;
+            }
             let marked = Vec::from_iter(preview.uncertain.iter().filter(|it| it.tx_hash == hash));
             let is_unknown = spend.payees.is_empty() && marked.is_empty();
             for (address, amount_atomic) in transaction.transfers {
@@ -97,47 +107,63 @@ impl<N: Network> Pool<N> {
                 statements.paid.push((hex::encode(hash), paid));
             }
         }
-        match is_needed {
-            true => statements,
-            false => Statements::default(),
+        if !is_needed {
+            statements.paid.clear();
         }
+        statements
     }
 
-    /// Records the reconciliation. Returns `false` if it was rejected and an unsigned payout had to
-    /// be cancelled first, as the rejection instructs.
+    /// Records the reconciliation. Returns `false` if another must follow: after a reversal, or after
+    /// closing a payout as a rejection instructs.
     fn record(&mut self, found: Reconciliation) -> bool {
-        assert!(found.payee_problems.is_empty(), "{found:#?}");
-        for spend in found.spends.into_iter().map(Some).chain([None]) {
-            if let Some(spend) = &spend {
-                self.situations.insert("a lost payout");
-                if spend.payees.iter().any(|it| it.address == self.addresses[0]) {
-                    self.situations.insert("a lost payment to the operator");
-                }
+        for spend in &found.spends {
+            self.situations.insert(if spend.is_written_off {
+                "a write-off"
+            } else {
+                "a lost payout"
+            });
+            if spend.payees.iter().any(|it| it.address == self.addresses[0]) {
+                self.situations.insert("a lost payment to the operator");
             }
-            let outcome = self.propose(Body::ReconcilePayouts(ReconcilePayouts {
-                is_complete: spend.is_none(),
-                spend,
-                stable_height: found.stable_height,
-                reason: "test".into(),
-            }));
+        }
+        self.situations.extend(found.repairs.iter().map(|it| it.kind().as_str_name()));
+        for command in found.commands("test").unwrap() {
+            let outcome = self.propose(command);
             if outcome != Outcome::Done {
-                let open = self.view(|view| view.open_payouts());
-                let unsigned = open.iter().find(|it| it.variants.is_empty());
-                self.done(Body::ReleasePayout(ReleasePayout {
-                    payout_id: unsigned.unwrap_or_else(|| panic!("{outcome:?}")).id,
-                    reason: "test".into(),
-                    term: 1,
-                    is_manual: true,
-                }));
+                println!("{outcome:?}");
+                self.close_payout();
                 return false;
             }
         }
-        true
+        !found.is_reversal()
     }
 
-    fn repeat_lost_credits(&mut self) {
+    /// Cancels an unsigned payout, or abandons one whose slot the leader has seen used.
+    pub(super) fn close_payout(&mut self) {
+        let open = self.view(|view| view.open_payouts());
+        let queries = queries(&self.leader().driver);
+        let is_taken = |id| queries.nonce_of(id).is_some_and(|it| it.is_used_by_another);
+        if let Some(unsigned) = open.iter().find(|it| it.variants.is_empty()) {
+            self.cancel(unsigned.id);
+        } else if let Some(taken) = open.iter().find(|it| is_taken(it.id)) {
+            self.done(abandon_payout(taken.id, "test", false));
+        }
+    }
+
+    pub(super) fn cancel(&self, payout_id: u64) {
+        self.done(Body::ReleasePayout(ReleasePayout {
+            payout_id,
+            reason: "test".into(),
+            term: 1,
+            is_manual: true,
+        }));
+    }
+
+    pub(super) fn repeat_lost_credits(&mut self) {
         for (income, miner, mined_at_ms) in self.records.blocks.clone() {
-            if self.view(|view| view.block(&income.hash)).is_some() {
+            if self.view(|view| view.block(&income.hash)).is_some()
+                || !self.network.has_block(income.hash)
+            {
                 continue;
             }
             self.situations.insert("a lost block");
@@ -164,6 +190,9 @@ impl<N: Network> Pool<N> {
                 self.import(miner, *amount_atomic);
             }
         }
+    }
+
+    fn repeat_lost_deposits(&self) {
         let deposited = self.records.imports.values().sum::<u64>() + self.records.reserve_atomic;
         let recorded = self.view(|view| view.accounts()).deposits_atomic;
         let lost_atomic = deposited - u64::try_from(recorded).unwrap();
@@ -175,10 +204,9 @@ impl<N: Network> Pool<N> {
     /// Runs until all balances are paid.
     ///
     /// A transaction from the lost cluster may execute after the reconciliation, which pauses
-    /// payouts again. The pool only detects this when a payout is due, so one last block is added.
+    /// payouts again.
     pub(super) async fn pay_everybody(&mut self) {
         self.network.mine(STABLE_BLOCKS);
-        self.find_block(self.addresses[0].clone(), self.coins(1));
         for _ in 0..30 {
             self.network.mine(STABLE_BLOCKS);
             self.settle_blocks();

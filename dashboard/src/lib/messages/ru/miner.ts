@@ -98,6 +98,7 @@ export const miner = {
     kinds: {
       block_settled: "Блок",
       block_distributed: "Блок",
+      block_reversed: "Блок отброшен сетью",
       work_paid: "Шары оплачены",
       funds_moved: "Ручная корректировка",
       fees_paid: "Доход от комиссий пула",

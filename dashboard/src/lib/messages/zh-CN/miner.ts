@@ -87,6 +87,7 @@ export const miner = {
     kinds: {
       block_settled: "区块",
       block_distributed: "区块",
+      block_reversed: "区块被网络丢弃",
       work_paid: "份额已入账",
       funds_moved: "人工调整",
       fees_paid: "矿池费用收入",

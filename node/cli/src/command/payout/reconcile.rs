@@ -30,9 +30,18 @@ pub(crate) struct ReconcileArgs {
     /// The payee of a transfer that is unknown or wrongly guessed; repeat for each transfer
     #[arg(long, value_name = "HASH:ADDRESS:AMOUNT", requires = "apply", value_parser = transfer)]
     paid: Vec<TransferArg>,
-    /// Record a transaction with unknown payees without charging any miner
+    /// Charge a transaction to the pool instead of any miner
     #[arg(long, value_name = "HASH", requires = "apply")]
     write_off: Vec<String>,
+    /// Charge this much of the wallet's shortfall to the pool
+    #[arg(long, value_name = "AMOUNT", requires = "apply", value_parser = AmountInput::parse)]
+    shortfall: Option<AmountInput>,
+    /// Record this much of the wallet's surplus as a deposit
+    #[arg(long, value_name = "AMOUNT", requires = "apply", value_parser = AmountInput::parse)]
+    surplus: Option<AmountInput>,
+    /// Reverse lost blocks and payouts that only one daemon, or not every daemon, reports
+    #[arg(long, requires = "apply")]
+    trust_daemon: bool,
 }
 
 /// A value of `--paid`.
@@ -82,30 +91,52 @@ pub(super) async fn execute(args: &ReconcileArgs, option: &CoinOption) -> anyhow
         if findings.spends.iter().any(|it| it.unexplained_atomic.is_some()) {
             println!("these transactions cannot be recorded until their unknown payees are stated");
         }
-        println!(
-            "{}",
-            match (!findings.spends.is_empty(), findings.is_wanted) {
-                (true, _) =>
-                    "nothing was changed; to record these transactions, add --apply --reason TEXT",
-                (false, true) =>
-                    "nothing was changed; to allow payouts to resume, add --apply --reason TEXT",
-                (false, false) => "there is nothing to record",
-            }
-        );
+        println!("{}", next_step(&findings));
         return Ok(ExitCode::SUCCESS);
     }
     let Some(reason) = args.reason.clone() else {
         bail!("--apply requires --reason");
     };
-    let author = user_name();
-    let request = ReconcileRequest { author, reason, paid, write_off: args.write_off.clone() };
+    let atomic = |amount: &AmountInput| amount.atomic(coin.currency).map(Into::into);
+    let request = ReconcileRequest {
+        author: user_name(),
+        reason,
+        paid,
+        write_off: args.write_off.clone(),
+        shortfall_atomic: args.shortfall.as_ref().map(atomic).transpose()?,
+        surplus_atomic: args.surplus.as_ref().map(atomic).transpose()?,
+        is_reversal: findings.is_reversal,
+        trusts_daemon: args.trust_daemon,
+    };
     let changed = client.post(paths::RECONCILE, &request).await?;
+    if findings.is_reversal {
+        println!(
+            "reversed them at log index {}; run {} again to compare the wallet",
+            changed.index,
+            coin.command("payout reconcile")
+        );
+        return Ok(ExitCode::SUCCESS);
+    }
     println!(
         "reconciled the ledger at log index {}; run {} to resume payouts",
         changed.index,
         coin.command("payout resume")
     );
     Ok(ExitCode::SUCCESS)
+}
+
+fn next_step(findings: &Reconciliation) -> &'static str {
+    if findings.is_reversal {
+        "nothing was changed; to reverse these blocks and payouts, add --apply --reason TEXT"
+    } else if !findings.spends.is_empty() {
+        "nothing was changed; to record these transactions, add --apply --reason TEXT"
+    } else if findings.is_wanted {
+        "nothing was changed; to allow payouts to resume, add --apply --reason TEXT"
+    } else if findings.differences.is_empty() {
+        "there is nothing to record"
+    } else {
+        "nothing was changed; see ops/runbooks/LedgerMismatch.md before you record a difference"
+    }
 }
 
 fn print_findings(findings: &Reconciliation, coin: &PoolCoin) {
@@ -120,7 +151,10 @@ fn print_findings(findings: &Reconciliation, coin: &PoolCoin) {
         coin.amount(findings.wallet_atomic),
         coin.amount(findings.owed_atomic)
     );
-    if findings.spends.is_empty() {
+    for difference in &findings.differences {
+        println!("{}", sanitize(&difference.detail));
+    }
+    if findings.spends.is_empty() && !findings.is_reversal {
         println!("no executed transaction is missing from the ledger");
     }
     for spend in &findings.spends {

@@ -92,7 +92,8 @@ pub(super) async fn reverse(args: &ReverseArgs, option: &CoinOption) -> anyhow::
     Ok(())
 }
 
-/// Formats one line per account, followed by the reserve's risk of depletion.
+/// Formats one line per account, followed by the reserve's risk of depletion and the audit's
+/// differences.
 fn account_listing(response: &AccountsAndReserve, coin: &PoolCoin) -> String {
     let mut text = String::new();
     for account in &response.accounts {
@@ -114,6 +115,16 @@ fn account_listing(response: &AccountsAndReserve, coin: &PoolCoin) -> String {
             reserve.ruin_per_million / 10_000,
             reserve.ruin_per_million % 10_000
         );
+    }
+    if !response.differences.is_empty() {
+        let _ = writeln!(
+            text,
+            "\ndifferences; to repair them, run {}:",
+            coin.command("payout reconcile")
+        );
+    }
+    for difference in &response.differences {
+        let _ = writeln!(text, "  {}", difference.detail);
     }
     text
 }

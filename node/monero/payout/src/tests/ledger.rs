@@ -6,10 +6,12 @@ use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use raftpool_ledger::cluster::{Leadership, read};
 use raftpool_ledger::coin::CoinCluster;
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{AddCoin, BeginAnew, Command, HoldAddress, Scheme, Settings, Share};
+use raftpool_ledger::command::{
+    Account, AddCoin, BeginAnew, Command, HoldAddress, Scheme, Settings, Share,
+};
 use raftpool_ledger::testing::{
-    MemoryCluster, change_settings, credit_shares, finalize_at, record_block, sample_settings,
-    sample_share, set_paused, settle_block,
+    MemoryCluster, change_settings, credit_shares, finalize_at, move_miner_funds, record_block,
+    sample_settings, sample_share, set_paused,
 };
 use raftpool_ledger::view::{LedgerView, Payout};
 use raftpool_ledger::weights::MINERS_PER_STEP;
@@ -23,7 +25,6 @@ const INTERVAL_MS: u64 = 60_000;
 pub(super) struct Ledger {
     memory: Arc<MemoryCluster>,
     now_ms: AtomicU64,
-    credits: AtomicU64,
 }
 
 impl Clock for Ledger {
@@ -38,11 +39,7 @@ impl Ledger {
     }
 
     pub(super) fn with_version(pool_address: &Address, version: u32) -> Arc<Self> {
-        let ledger = Self {
-            memory: Arc::default(),
-            now_ms: AtomicU64::new(1_700_000_000_000),
-            credits: AtomicU64::new(0),
-        };
+        let ledger = Self { memory: Arc::default(), now_ms: AtomicU64::new(1_700_000_000_000) };
         let settings = Settings {
             pool_address: pool_address.to_string(),
             solo_fee_bps: 0,
@@ -71,7 +68,6 @@ impl Ledger {
         let restored = Self {
             memory: Arc::new(MemoryCluster::with_state(self.memory.state())),
             now_ms: self.now_ms().into(),
-            credits: self.credits.load(Relaxed).into(),
         };
         restored
             .commit(Body::BeginAnew(BeginAnew { version: COMMAND_VERSION, reason: "test".into() }));
@@ -124,12 +120,14 @@ impl Ledger {
         miners
     }
 
-    /// Credits a balance through an immediately settled block that is not on any chain.
+    /// Credits a balance from the wallet's surplus.
     pub(super) fn credit(&self, miner: &Address, amount_atomic: u64) {
-        let mut hash = [0xff; 32];
-        hash[..8].copy_from_slice(&self.credits.fetch_add(1, Relaxed).to_be_bytes());
-        self.record(hash, 1, miner);
-        self.commit(settle_block(hash, amount_atomic, 1));
+        self.commit(move_miner_funds(
+            Account::Deposits,
+            Account::Mature,
+            miner.as_str(),
+            amount_atomic,
+        ));
     }
 
     pub(super) fn pause(&self, paused: bool) {

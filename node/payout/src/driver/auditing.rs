@@ -1,0 +1,217 @@
+//! Runs the audit periodically and before every reservation, and acts on its findings.
+//!
+//! The chain, the wallet and the ledger are read at different moments, so a difference is reported
+//! only after several identical observations. A reservation waits from the first.
+
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::{Difference, DifferenceKind, PausePayouts, ReportDifferences};
+use raftpool_ledger::differences::{describe, is_lost};
+use tokio::time::Instant;
+
+use super::PayoutDriver;
+use super::snapshot::LedgerSnapshot;
+use crate::alarm::AlarmKind;
+use crate::audit::finality::Finality;
+use crate::audit::{Audit, difference};
+use crate::chain::Tip;
+use crate::chain::slots::UnknownSpend;
+use crate::context::Context;
+use crate::observations::ObservationCounter;
+use crate::status::PayoutStep;
+use crate::wait_reason::WaitReason;
+
+/// Number of observation intervals between audits that find nothing new.
+const QUIET_INTERVALS: u32 = 6;
+/// Number of differences of one kind that are listed individually.
+const LISTED_MAX: usize = 80;
+/// Number of differences that an alarm names.
+const NAMED_MAX: usize = 8;
+/// A scope that no payout has, so that no payout's progress clears the audit's alarms.
+const ALARM_SCOPE: u64 = u64::MAX;
+
+/// The driver's memory of earlier audits.
+pub(super) struct AuditState {
+    finality: Finality,
+    observations: ObservationCounter<Difference>,
+    /// Observations that the chain's next nonce is too low.
+    behind: ObservationCounter<()>,
+    /// The reported differences, until the ledger's version can store them.
+    reported: Vec<Difference>,
+    due_at: Instant,
+    /// Whether the current step has run an audit.
+    has_run: bool,
+}
+
+impl AuditState {
+    pub(super) fn new(ctx: &Context) -> Self {
+        Self {
+            finality: Finality::default(),
+            observations: ObservationCounter::new(ctx.config.observation_gap),
+            behind: ObservationCounter::new(ctx.config.observation_gap),
+            reported: Vec::new(),
+            due_at: Instant::now() + ctx.config.audit_delay,
+            has_run: false,
+        }
+    }
+}
+
+impl PayoutDriver {
+    /// Follows an idle step with an audit if one is due, and returns the step to report.
+    pub(super) async fn audit_after(&mut self, step: PayoutStep, term: u64) -> PayoutStep {
+        let state = &self.state.auditing;
+        let is_due = !step.acted() && !state.has_run && Instant::now() >= state.due_at;
+        let outcome = if is_due { self.audit_periodically(term).await } else { Ok(None) };
+        self.state.auditing.has_run = false;
+        match outcome {
+            Ok(paused) => paused.unwrap_or(step),
+            Err(reason) => {
+                tracing::debug!(%reason, "the audit is incomplete");
+                step
+            }
+        }
+    }
+
+    async fn audit_periodically(&mut self, term: u64) -> Result<Option<PayoutStep>, WaitReason> {
+        self.audit_again_in(1);
+        let snapshot = LedgerSnapshot::current(&self.ctx).await?;
+        self.ctx.check_wallet_is_current()?;
+        let tip = self.ctx.chain.trusted_tip().await?;
+        let audit = self.audit(&snapshot, &tip, term).await?;
+        self.pause_for_findings(&snapshot, &audit).await
+    }
+
+    fn audit_again_in(&mut self, intervals: u32) {
+        let config = &self.ctx.config;
+        let delay = config.audit_delay.max(config.observation_gap * intervals);
+        self.state.auditing.due_at = Instant::now() + delay;
+    }
+
+    /// Runs an audit, and updates the ledger's list of differences, the alarms and the metrics.
+    pub(super) async fn audit(
+        &mut self,
+        snapshot: &LedgerSnapshot,
+        tip: &Tip,
+        term: u64,
+    ) -> Result<Audit, WaitReason> {
+        self.state.auditing.has_run = true;
+        let audit = Audit::run(&self.ctx, snapshot, tip, &mut self.state.auditing.finality).await;
+        self.report_daemons(&audit);
+        let audit = audit?;
+        if let Ok((_, funds)) = &audit.wallet {
+            self.ctx.metrics.record_wallet(&funds.holdings, self.ctx.now_ms());
+        }
+        if snapshot.has_repairs {
+            self.state.auditing.reported.clone_from(&snapshot.differences);
+        }
+        self.update_reported(&audit);
+        self.report_differences(&audit);
+        let differences = self.state.auditing.reported.clone();
+        if snapshot.has_repairs && differences != snapshot.differences {
+            let body = Body::ReportDifferences(ReportDifferences { differences, term });
+            self.ctx.commit("report_differences", body).await?;
+        }
+        Ok(audit)
+    }
+
+    fn update_reported(&mut self, audit: &Audit) {
+        let found = audit.differences();
+        let needed = self.ctx.config.foreign_observations;
+        let AuditState { observations, reported, .. } = &mut self.state.auditing;
+        observations.retain(|it| found.contains(it) || !audit.has_checked(it.kind()));
+        let (mut confirmed, new): (Vec<_>, Vec<_>) = found
+            .into_iter()
+            .partition(|it| observations.add(it) >= needed || reported.contains(it));
+        // A report stands until an audit refutes it or confirms another amount.
+        let is_undecided = |old: &&Difference| {
+            let is_same_kind = |it: &Difference| it.kind == old.kind;
+            !audit.has_checked(old.kind())
+                || (new.iter().any(is_same_kind) && !confirmed.iter().any(is_same_kind))
+        };
+        let undecided = Vec::from_iter(reported.iter().filter(is_undecided).cloned());
+        confirmed.extend(undecided);
+        *reported = shorten(confirmed);
+        self.audit_again_in(if new.is_empty() { QUIET_INTERVALS } else { 1 });
+    }
+
+    fn report_differences(&self, audit: &Audit) {
+        self.set_audit_alarm(AlarmKind::ChainReorganized, self.name(is_lost, NAMED_MAX));
+        let is_shortfall = |it: &Difference| it.kind() == DifferenceKind::Shortfall;
+        self.set_audit_alarm(AlarmKind::WalletShortfall, self.name(is_shortfall, NAMED_MAX));
+        if let Ok(spends) = &audit.spends {
+            let detail = spends.newest.and(self.name(is_unknown_spend, NAMED_MAX));
+            self.set_audit_alarm(AlarmKind::UnexplainedNonce, detail);
+        }
+    }
+
+    /// Raises the alarms for daemons that contradict each other, or that stay behind the ledger.
+    fn report_daemons(&mut self, audit: &Result<Audit, WaitReason>) {
+        let problem = audit.as_ref().and_then(|audit| audit.spends.as_ref()).err();
+        let advice = |reason| format!("{reason}: check which daemon follows the network's chain");
+        let disagreement = problem.filter(|it| matches!(it, WaitReason::DaemonsDisagree { .. }));
+        self.set_audit_alarm(AlarmKind::DaemonsDisagree, disagreement.map(advice));
+        let behind = &mut self.state.auditing.behind;
+        if !matches!(problem, Some(WaitReason::SlotBehind { .. })) {
+            behind.clear();
+            self.set_audit_alarm(AlarmKind::NonceBehind, None);
+        } else if behind.add(&()) >= self.ctx.config.foreign_observations {
+            self.set_audit_alarm(AlarmKind::NonceBehind, problem.map(advice));
+        }
+    }
+
+    fn set_audit_alarm(&self, kind: AlarmKind, detail: Option<String>) {
+        let alarms = self.alarms.scoped(ALARM_SCOPE);
+        match detail {
+            Some(detail) => alarms.raise(kind, detail, self.ctx.now_ms()),
+            None => alarms.clear(kind),
+        }
+    }
+
+    /// Describes up to `limit` of the selected differences, or returns `None` if none is reported.
+    fn name(&self, select: fn(&Difference) -> bool, limit: usize) -> Option<String> {
+        let mut selected = self.state.auditing.reported.iter().filter(|it| select(it));
+        let named = selected.by_ref().take(limit);
+        let mut lines = Vec::from_iter(named.map(|it| describe(it, self.ctx.chain.currency)));
+        lines.extend(selected.next().map(|_| "there are more".to_owned()));
+        (!lines.is_empty())
+            .then(|| format!("{}: run `raftpool payout reconcile`", lines.join("; ")))
+    }
+
+    /// Pauses payouts for a loss, or for an unknown transaction that no operator has accepted by
+    /// resuming them. Fails while such a finding needs more observations.
+    pub(super) async fn pause_for_findings(
+        &self,
+        snapshot: &LedgerSnapshot,
+        audit: &Audit,
+    ) -> Result<Option<PayoutStep>, WaitReason> {
+        let spend = audit.spends.as_ref().ok().and_then(|spends| spends.newest);
+        let spend = spend.filter(|spend| spend.marker() > snapshot.accepted_marker);
+        if snapshot.paused.is_some() || (audit.lost.is_empty() && spend.is_none()) {
+            return Ok(None);
+        }
+        let reason = match spend {
+            Some(spend) => self.name(is_unknown_spend, 1).ok_or(spend.wait_reason())?,
+            None => self.name(is_lost, 2).ok_or(WaitReason::Reorganized)?,
+        };
+        let unexplained_nonce = spend.map_or(0, UnknownSpend::marker);
+        let pause = PausePayouts { paused: true, reason, unexplained_nonce, ..Default::default() };
+        self.pause_payouts(pause).await.map(Some)
+    }
+}
+
+fn is_unknown_spend(difference: &Difference) -> bool {
+    difference.kind() == DifferenceKind::UnknownSpend
+}
+
+/// Sorts a list by kind, and replaces the newest entries of each kind with their sum if there are
+/// too many. The oldest stay, because they tell later audits how far back to search.
+fn shorten(mut differences: Vec<Difference>) -> Vec<Difference> {
+    differences.sort_by_key(|it| it.kind);
+    let mut short = Vec::new();
+    for same in differences.chunk_by(|one, other| one.kind == other.kind) {
+        let (summed, listed) = same.split_at(same.len().saturating_sub(LISTED_MAX));
+        let sum = summed.iter().map(|it| it.amount_atomic).reduce(u64::saturating_add);
+        short.extend(sum.map(|sum| difference(same[0].kind(), sum)));
+        short.extend_from_slice(listed);
+    }
+    short
+}
