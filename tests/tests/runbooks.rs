@@ -10,6 +10,7 @@ mod blocks;
 mod failover;
 mod funds;
 mod luck;
+mod mismatch;
 mod restore;
 mod sales;
 mod theft;

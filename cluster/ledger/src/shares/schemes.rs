@@ -234,7 +234,7 @@ impl ReserveBudget {
         let before = draft.get_or_default(&key::reserve())?;
         let mut row = before;
         let held_atomic = draft.account(Account::Reserve)?;
-        let spendable = held_atomic.saturating_sub(settings.reserve_floor_atomic);
+        let spendable = crate::reserve::spendable_atomic(draft.state(), settings, held_atomic)?;
         if row.is_exhausted && can_resume(&row, spendable) {
             row.is_exhausted = false;
             row.changed_at_ms = draft.time_ms;

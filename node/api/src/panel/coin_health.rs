@@ -20,6 +20,7 @@ const COIN_ALERTS: &[Alert] = &[
     Alert::DaemonsDisagree,
     Alert::StrayBlocks,
     Alert::WalletBelowLiabilities,
+    Alert::LedgerMismatch,
     Alert::ForeignSpend,
     Alert::PayoutStuck,
     Alert::PayoutAlarm,

@@ -47,7 +47,7 @@ macro_rules! alerts {
 alerts! {
     Critical: NoLeader, InsufficientMembers, LedgerDiverged, NodeStopped, TemplateStale,
         WalletBelowLiabilities, ForeignSpend, ReserveExhausted, CertificateExpired, DiskFull,
-        CommandRejected, JobsStopped, TestModeOnMainnet;
+        LedgerMismatch, CommandRejected, JobsStopped, TestModeOnMainnet;
     Warning: NodeDown, LedgerUnreadable, LeaderChangesOften, FollowerLags,
         DaemonUnhealthy, DaemonsApart, DaemonsDisagree, StrayBlocks, PayoutStuck, ApprovalWanted,
         NetworkStalled, ForkAhead, PayoutNotBackedUp,
@@ -86,6 +86,7 @@ impl Alert {
             "fork_ahead" => Self::ForkAhead,
             "no_daemon" => Self::DaemonUnhealthy,
             "insolvent" => Self::WalletBelowLiabilities,
+            "chain_reorganized" | "wallet_shortfall" => Self::LedgerMismatch,
             "foreign_spend" | "abandoned_executed" | "unexplained_nonce" => Self::ForeignSpend,
             "daemons_disagree" | "daemon_missing" | "implausible_reward" | "history_pruned" => {
                 Self::DaemonsDisagree

@@ -1,17 +1,69 @@
-//! Payout slots expressed as nonces.
+//! Payout slots: a nonce of the pool's account, or a wallet output (`outputs.rs`).
 //!
 //! The chain executes at most one transaction per nonce, and only after all lower nonces are used.
-//! `outputs.rs` maps anchors onto the same model.
 
 use std::cmp::Ordering;
+use std::fmt;
 
-use raftpool_coin::payout::{NonceSource, Slots};
-use raftpool_ledger::view::{Payout, PayoutStatus};
+use raftpool_coin::payout::{Input, NonceSource, Slots};
+use raftpool_ledger::view::Payout;
 
 use super::{Chain, Tip};
-use crate::alarm::AlarmKind;
 use crate::decision::{Slot, SlotState};
 use crate::wait_reason::WaitReason;
+
+/// The resource that every variant of a payout consumes, so that at most one executes.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub(crate) enum PayoutSlot {
+    Nonce(u64),
+    Anchor(Input),
+}
+
+impl PayoutSlot {
+    pub(crate) fn of(payout: &Payout) -> Self {
+        payout.inputs.first().map_or(Self::Nonce(payout.nonce), |anchor| Self::Anchor(*anchor))
+    }
+}
+
+impl fmt::Display for PayoutSlot {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Nonce(nonce) => write!(f, "nonce {nonce}"),
+            Self::Anchor(_) => f.write_str("an input"),
+        }
+    }
+}
+
+/// The position of a wallet transaction that is not in the ledger.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub(crate) enum UnknownSpend {
+    AtNonce(u64),
+    AtHeight(u64),
+}
+
+impl UnknownSpend {
+    /// Returns the value of the ledger's `unexplained_nonce` that covers this transaction and all
+    /// earlier ones.
+    pub(crate) fn marker(self) -> u64 {
+        let (Self::AtNonce(position) | Self::AtHeight(position)) = self;
+        position.saturating_add(1)
+    }
+
+    pub(crate) fn wait_reason(self) -> WaitReason {
+        match self {
+            Self::AtNonce(nonce) => WaitReason::SlotTaken(nonce),
+            Self::AtHeight(_) => WaitReason::UnknownSpend,
+        }
+    }
+}
+
+/// One observation of a payout's slot.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct SlotReading {
+    pub(crate) state: SlotState,
+    /// `None` for an anchor.
+    nonces: Option<Nonces>,
+}
 
 /// The account's next nonce.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -43,10 +95,24 @@ pub struct NonceInfo {
 
 impl Chain {
     /// Queries the current state of a payout's slot. `tip` must have been read beforehand.
-    pub(crate) async fn slot_of(&self, payout: &Payout, tip: &Tip) -> Result<Nonces, WaitReason> {
-        match self.coin.slots() {
-            Slots::Nonces(account) => Nonces::read(account).await,
-            Slots::Outputs(outputs) => self.anchor_state(outputs, payout, tip).await,
+    pub(crate) async fn slot_of(
+        &self,
+        payout: &Payout,
+        tip: &Tip,
+    ) -> Result<SlotReading, WaitReason> {
+        match (self.coin.slots(), PayoutSlot::of(payout)) {
+            (Slots::Nonces(account), PayoutSlot::Nonce(nonce)) => {
+                let nonces = Nonces::read(account).await?;
+                Ok(SlotReading { state: nonces.state_of(nonce), nonces: Some(nonces) })
+            }
+            (Slots::Outputs(outputs), PayoutSlot::Anchor(anchor)) => {
+                let state = self.anchor_state(outputs, payout, anchor, tip).await?;
+                Ok(SlotReading { state, nonces: None })
+            }
+            (_, slot) => Err(WaitReason::Ledger(format!(
+                "payout {} is bound to {slot}, which this chain does not have",
+                payout.id
+            ))),
         }
     }
 }
@@ -61,7 +127,7 @@ impl Nonces {
     }
 
     /// Returns the state of `slot` implied by these nonces.
-    pub(crate) fn state_of(self, slot: u64) -> SlotState {
+    fn state_of(self, slot: u64) -> SlotState {
         let seen = |next: u64| match next.cmp(&slot) {
             Ordering::Less => Slot::NotReached,
             Ordering::Equal => Slot::Free,
@@ -91,179 +157,40 @@ impl Nonces {
         let Self { top, stable } = self;
         WaitReason::SlotUnsettled { top, stable }
     }
+}
 
-    /// Like [`Self::unsettled`], but also covers payouts that are bound to an anchor.
-    pub(crate) fn unsettled_for(self, payout: &Payout) -> WaitReason {
-        match payout.inputs.is_empty() {
-            true => self.unsettled(),
-            false => WaitReason::InputUnsettled(payout.id),
-        }
+impl SlotReading {
+    /// Returns the wait reason for a slot that is neither free nor irreversibly used.
+    pub(crate) fn unsettled(self, payout: &Payout) -> WaitReason {
+        self.nonces.map_or(WaitReason::InputUnsettled(payout.id), Nonces::unsettled)
     }
 
     /// Returns the wait reason for a slot that the chain has not reached.
-    pub(crate) fn behind(self, slot: u64) -> WaitReason {
-        WaitReason::SlotBehind { expected: slot, found: self.top }
+    pub(crate) fn behind(self, payout: &Payout, nonce_floor: u64) -> WaitReason {
+        match self.nonces {
+            // The chain has dropped a foreign transaction, which the pool cannot repeat.
+            Some(Nonces { top, .. }) if top >= nonce_floor => {
+                WaitReason::NonceGap { payout_id: payout.id, free: top }
+            }
+            Some(Nonces { top, .. }) => {
+                WaitReason::SlotBehind { expected: payout.nonce, found: top }
+            }
+            None => self.unsettled(payout),
+        }
     }
 
     /// Returns the public description of an open payout's slot.
     pub(crate) fn to_info(self, payout: &Payout, stable_topoheight: u64, at_ms: u64) -> NonceInfo {
+        // The admin socket's response requires nonces for every coin.
+        let placeholder = |slot| payout.nonce + u64::from(slot == Slot::Used);
         NonceInfo {
             payout_id: payout.id,
             nonce: payout.nonce,
-            stable_nonce: self.stable,
-            top_nonce: self.top,
+            stable_nonce: self.nonces.map_or(placeholder(self.state.stable), |it| it.stable),
+            top_nonce: self.nonces.map_or(placeholder(self.state.top), |it| it.top),
             stable_topoheight,
             is_used_by_another: false,
             at_ms,
-        }
-    }
-}
-
-/// The range of next nonces that is consistent with the ledger.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct ExplainedNonces {
-    /// All lower nonces are irreversibly used.
-    lowest: u64,
-    /// Every use of a lower nonce is known to the ledger or was accepted by an operator.
-    highest: u64,
-}
-
-/// How the chain's free slot relates to the ledger.
-pub(crate) enum SlotHistory {
-    /// The slot follows the newest payout, or belongs to an abandoned payout and is reused.
-    Explained,
-    /// The ledger records the slot as used, so the daemon is behind.
-    Behind(WaitReason),
-    /// The wallet made a payment that is missing from the ledger, for example after a restore from
-    /// an old backup. Continuing could pay miners twice.
-    Unexplained(TakenSlot),
-}
-
-impl ExplainedNonces {
-    /// Returns the range implied by a finished payout, or `None` if its status implies nothing
-    /// about its nonce.
-    pub(crate) fn after(payout: &Payout) -> Option<Self> {
-        let next = match &payout.status {
-            PayoutStatus::Abandoned { keeps_nonce: true, .. } => payout.nonce,
-            PayoutStatus::Confirmed { .. } | PayoutStatus::Abandoned { .. } => {
-                payout.nonce.saturating_add(1)
-            }
-            PayoutStatus::Reserved | PayoutStatus::Signed | PayoutStatus::Released { .. } => {
-                return None;
-            }
-        };
-        Some(Self { lowest: next, highest: next })
-    }
-
-    /// Returns the range before the first payout. Nonces below `start` predate the pool.
-    pub(crate) fn before_payouts(start: u64) -> Self {
-        Self { lowest: start, highest: start }
-    }
-
-    /// Marks all nonces below `floor` as used. Needed because an older payout may be confirmed
-    /// last.
-    pub(crate) fn used_below(self, floor: u64) -> Self {
-        Self { lowest: self.lowest.max(floor), highest: self.highest.max(floor) }
-    }
-
-    /// Marks all nonces below `accepted` as accepted by an operator.
-    pub(crate) fn accepted_below(self, accepted: u64) -> Self {
-        Self { highest: self.highest.max(accepted), ..self }
-    }
-
-    /// Classifies the chain's free `slot`.
-    pub(crate) fn history_of(self, slot: u64) -> SlotHistory {
-        let Self { lowest, highest } = self;
-        if slot < lowest {
-            return SlotHistory::Behind(WaitReason::SlotBehind { expected: lowest, found: slot });
-        }
-        if slot <= highest {
-            return SlotHistory::Explained;
-        }
-        SlotHistory::Unexplained(TakenSlot {
-            slot,
-            unexplained_nonce: slot,
-            kind: AlarmKind::UnexplainedNonce,
-            detail: format!(
-                "the chain's next nonce is {slot}, but the ledger accounts only for nonces below \
-                 {highest}: run `raftpool payout reconcile` to see who was paid"
-            ),
-        })
-    }
-}
-
-/// A slot used by a transaction that is not in the ledger.
-pub(crate) struct TakenSlot {
-    pub(crate) slot: u64,
-    /// The account's next nonce if this should pause payouts only once, or 0 to pause on every
-    /// detection.
-    pub(crate) unexplained_nonce: u64,
-    pub(crate) kind: AlarmKind,
-    /// The message for the operator.
-    pub(crate) detail: String,
-}
-
-impl TakenSlot {
-    fn for_anchor(payout: &Payout) -> Self {
-        Self {
-            slot: payout.nonce,
-            unexplained_nonce: 0,
-            kind: AlarmKind::ForeignSpend,
-            detail: format!(
-                "an input of payout {} was spent by a transaction that is not one of its variants: \
-                 run `raftpool payout reconcile` to see the transaction",
-                payout.id
-            ),
-        }
-    }
-
-    /// Describes an unknown outgoing transaction on an output-based chain. Payouts pause once for
-    /// everything up to its height.
-    pub(crate) fn for_unknown_tx(tx_hash: [u8; 32], topoheight: u64) -> Self {
-        Self {
-            slot: topoheight,
-            unexplained_nonce: topoheight.saturating_add(1),
-            kind: AlarmKind::UnexplainedNonce,
-            detail: format!(
-                "the wallet sent transaction {}, which is not in the ledger: run `raftpool payout \
-                 reconcile` to record it",
-                hex::encode(tx_hash)
-            ),
-        }
-    }
-
-    /// Describes the slot of a payout that was never signed.
-    pub(crate) fn for_unsigned(payout: &Payout) -> Self {
-        if !payout.inputs.is_empty() {
-            return Self::for_anchor(payout);
-        }
-        let (id, nonce) = (payout.id, payout.nonce);
-        Self {
-            slot: nonce,
-            // If the payout is then released, the next one continues from here.
-            unexplained_nonce: nonce.saturating_add(1),
-            kind: AlarmKind::ForeignSpend,
-            detail: format!(
-                "nonce {nonce} of payout {id} has been used, but the ledger has no transaction for \
-                 it: run `raftpool payout reconcile` to see who was paid"
-            ),
-        }
-    }
-
-    /// Describes the slot of a signed payout with no executed variant.
-    pub(crate) fn for_signed(payout: &Payout) -> Self {
-        if !payout.inputs.is_empty() {
-            return Self::for_anchor(payout);
-        }
-        let (id, nonce) = (payout.id, payout.nonce);
-        Self {
-            slot: nonce,
-            unexplained_nonce: 0,
-            kind: AlarmKind::ForeignSpend,
-            detail: format!(
-                "nonce {nonce} of payout {id} was used by a transaction that is not one of its \
-                 variants: run `raftpool payout reconcile` to see who was paid"
-            ),
         }
     }
 }
@@ -295,15 +222,5 @@ mod tests {
             let state = Nonces { top, stable }.state_of(5);
             assert!(!state.is_consistent && !state.is_finally_used());
         }
-    }
-
-    #[test]
-    fn free_nonce_is_classified_against_ledger() {
-        let explained = ExplainedNonces { lowest: 5, highest: 5 };
-        assert!(matches!(explained.history_of(4), SlotHistory::Behind(_)));
-        assert!(matches!(explained.history_of(5), SlotHistory::Explained));
-        assert!(matches!(explained.history_of(6), SlotHistory::Unexplained(_)));
-        let accepted = explained.accepted_below(6);
-        assert!(matches!(accepted.history_of(6), SlotHistory::Explained));
     }
 }

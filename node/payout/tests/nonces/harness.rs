@@ -26,7 +26,7 @@ use tokio::sync::watch;
 
 use super::chain::{FOREIGN_SALT, FakeChain, STABILITY, Tx};
 use super::endpoints::{CallHook, CallOutcome, FakeDaemon, FakeWallet, Inspector, WalletState};
-use super::fixtures::{START_MS, THRESHOLD, fast_config, pool, settings};
+use super::fixtures::{START_MS, THRESHOLD, fast_config, settings};
 
 pub(crate) struct PayoutFixture {
     pub(crate) ledger: Arc<MemoryCluster>,
@@ -206,7 +206,7 @@ impl PayoutFixture {
             wallet: self.has_wallet.then(|| wallet(&self.wallet)),
             peer_wallets: Arc::new(move || peer_wallets.clone()),
             daemons: Arc::new(daemon),
-            pool_address: pool(),
+            pool_address: self.chain.lock().pool(),
             network: Network::Devnet,
             peers_needed: self.peers_needed,
         }
