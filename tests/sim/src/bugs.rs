@@ -157,6 +157,9 @@ impl Wrapped {
 
 impl Cluster for Wrapped {
     fn propose(&self, mut command: Command) -> BoxFuture<'_, Result<Committed, ProposeError>> {
+        if let Some(body) = &command.body {
+            crate::checks::check_proposal(&self.chain.world, body);
+        }
         match &mut command.body {
             Some(Body::CreditShares(credit)) => {
                 if let Some(id) = credit.batch.as_mut().filter(|_| self.has(Bug::NoDuplicateFilter))

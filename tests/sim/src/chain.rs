@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 use tokio_util::sync::CancellationToken;
 
 use crate::model::{Block, SAMPLE_BLOCKS};
-use crate::runtime::{fail, now_ms, skip_ms};
+use crate::runtime::{fail, note, now_ms, skip_ms};
 use crate::world::World;
 
 /// Interval between the blocks of other miners.
@@ -26,6 +26,26 @@ pub const WALLET_PORT: u16 = 9_000;
 const CAPITAL_BLOCKS: u64 = 60;
 /// Makes FPPS pay noticeably more than PPS.
 const GAS_ATOMIC: u64 = 500_000_000;
+/// More than the fee of a single transfer.
+const FEE_MAX_ATOMIC: u64 = 1_000_000;
+/// The seed of the operator's own wallet.
+const SAVINGS: &str = "savings";
+
+/// The pool's wallet before and after a move.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Wallet {
+    First,
+    Second,
+}
+
+impl Wallet {
+    fn seed(self) -> &'static str {
+        match self {
+            Self::First => raftpool_devnet::DEFAULT_WALLET_SEED,
+            Self::Second => "second wallet",
+        }
+    }
+}
 
 pub struct Chain {
     pub control: Control,
@@ -36,6 +56,8 @@ pub struct Chain {
     heights: Mutex<BTreeMap<String, u64>>,
     /// Transactions that are known to have been committed to a ledger.
     pub stored: Mutex<BTreeSet<[u8; 32]>>,
+    /// The wallet that new nodes are configured with.
+    wallet: Mutex<Wallet>,
     _devnet: Devnet,
 }
 
@@ -48,6 +70,7 @@ impl Chain {
             stable_depth: STABLE_DEPTH,
             daemons: nodes,
             wallets: nodes,
+            spare_wallet_seed: Some(Wallet::Second.seed().to_owned()),
             dialect,
             auto_mine_every_ms: Some(BLOCK_TIME_MS),
             is_in_process: true,
@@ -64,22 +87,63 @@ impl Chain {
         skip_ms(HOUR_MS);
         control.produce_blocks(1, None)?;
         Ok(Self {
-            capital_atomic: balance_atomic(&control),
+            capital_atomic: balance_atomic(&control, Wallet::First.seed()),
             control,
             difficulty,
             heights: Mutex::default(),
             stored: Mutex::default(),
+            wallet: Mutex::new(Wallet::First),
             _devnet: devnet,
         })
     }
 
     pub fn wallet_atomic(&self) -> u64 {
-        balance_atomic(&self.control)
+        balance_atomic(&self.control, self.wallet().seed())
+    }
+
+    pub fn wallet(&self) -> Wallet {
+        *self.wallet.lock()
+    }
+
+    pub fn use_wallet(&self, wallet: Wallet) {
+        *self.wallet.lock() = wallet;
+    }
+
+    pub fn address(&self, wallet: Wallet) -> String {
+        self.control.address_from_seed(wallet.seed())
+    }
+
+    /// Sends funds from the pool's wallet to a stranger.
+    pub fn steal(&self, amount_atomic: u64) -> anyhow::Result<()> {
+        self.transfer(self.wallet().seed(), "stranger", amount_atomic)
+    }
+
+    pub fn deposit(&self, amount_atomic: u64) -> anyhow::Result<()> {
+        while balance_atomic(&self.control, SAVINGS) < amount_atomic + FEE_MAX_ATOMIC {
+            self.control.produce_blocks(1, Some(&self.control.address_from_seed(SAVINGS)))?;
+        }
+        self.transfer(SAVINGS, self.wallet().seed(), amount_atomic)
+    }
+
+    /// Sends the first wallet's funds to the second.
+    pub fn sweep(&self) -> anyhow::Result<()> {
+        match balance_atomic(&self.control, Wallet::First.seed()).saturating_sub(FEE_MAX_ATOMIC) {
+            0 => Ok(()),
+            amount_atomic => {
+                self.transfer(Wallet::First.seed(), Wallet::Second.seed(), amount_atomic)
+            }
+        }
+    }
+
+    fn transfer(&self, from_seed: &str, to_seed: &str, amount_atomic: u64) -> anyhow::Result<()> {
+        note(format_args!("{from_seed} sends {amount_atomic} to {to_seed}"));
+        self.control.transfer(from_seed, to_seed, amount_atomic)?;
+        Ok(())
     }
 
     /// Returns the ordered blocks, as an explorer shows them.
     pub async fn blocks(&self) -> anyhow::Result<Vec<Block>> {
-        let pool = self.control.wallet_address();
+        let pool = [Wallet::First, Wallet::Second].map(|wallet| json!(self.address(wallet)));
         let mut blocks = Vec::new();
         for topoheight in 0..=self.control.state().topoheight {
             let params = json!({"topoheight": topoheight});
@@ -87,7 +151,7 @@ impl Chain {
             let request = json!({"jsonrpc": "2.0", "id": 0, "method": method, "params": params});
             let block = self.control.call(Endpoint::Daemon, 0, request).await?["result"].take();
             let number = |name| block[name].as_u64().with_context(|| format!("no {name}: {block}"));
-            let is_found = topoheight > CAPITAL_BLOCKS && block["miner"] == pool;
+            let is_found = topoheight > CAPITAL_BLOCKS && pool.contains(&block["miner"]);
             blocks.push(Block {
                 hash: serde_json::from_value::<Hash>(block["hash"].clone())?.0,
                 time_ms: number("timestamp")?,
@@ -114,8 +178,8 @@ impl Chain {
     }
 }
 
-fn balance_atomic(control: &Control) -> u64 {
-    let wallet = control.wallet_address();
+fn balance_atomic(control: &Control, seed: &str) -> u64 {
+    let wallet = control.address_from_seed(seed);
     let account = control.state().accounts.into_iter().find(|account| account.address == wallet);
     account.map_or(0, |account| account.balance_atomic)
 }
@@ -154,6 +218,7 @@ impl ChainTransport {
         let response = self.world.chain.control.call(endpoint, index.into(), request).await?;
         match method.as_str() {
             "get_block_template" => self.world.chain.record_template(&response).unwrap_or(()),
+            "rescan" => self.world.observed.lock().rescans += 1,
             "build_transaction" => self.world.reach_step(self.node_id, "inside-build"),
             "submit_transaction" => self.world.reach_step(self.node_id, "inside-send"),
             _ => {}

@@ -7,13 +7,15 @@ use std::time::Duration;
 
 use anyhow::{Context, ensure};
 use raftpool_ledger::Cluster;
+use raftpool_ledger::command::DifferenceKind;
+use raftpool_ledger::command::command::Body;
 use raftpool_ledger::view::{self, BlockStatus, LedgerView, PayoutStatus};
 use rand::seq::IndexedRandom;
 use tokio::time::{Instant, sleep};
 
 use crate::chain::BLOCK_TIME_MS;
 use crate::miner::Miner;
-use crate::model::Share;
+use crate::model::{Block, Share};
 use crate::node::{Machine, PAYOUT_THRESHOLD_ATOMIC};
 use crate::runtime::{fail, note, now_ms};
 use crate::world::World;
@@ -26,6 +28,8 @@ pub const LOST_WORK_MAX: Duration = Duration::from_secs(20);
 pub const RELEASE_SECONDS: u64 = 15;
 /// Guarantee P10: the time within which a new block is settled and a new payout is confirmed.
 const PAYOUT_SECONDS: u64 = 120;
+/// Guarantee P4: the time within which a difference is reported.
+const REPORT_SECONDS: u64 = 300;
 /// The time within which every node serves again once the faults have ended.
 const RECOVERY_SECONDS: u64 = 30;
 /// The time within which a node that serves again stores the shares and blocks that it still has.
@@ -39,8 +43,15 @@ pub struct Observations {
     pub commits: Vec<(Instant, u64)>,
     /// The faulty nodes, while they are known to be a minority.
     pub minority: Option<BTreeSet<u64>>,
-    /// Funds that have left the wallet without the pool's knowledge.
-    pub stolen_atomic: u64,
+    /// Whether anything has happened that the pool's audit should report.
+    pub expects_differences: bool,
+    pub has_restored: bool,
+    /// Whether a stray block was distributed, with the weights of another time.
+    pub has_borrowed_weights: bool,
+    /// The blocks that deep reorganizations have removed.
+    pub dropped: Vec<Block>,
+    /// How often a wallet was told to rescan, which holds up payouts.
+    pub rescans: u64,
 }
 
 impl Observations {
@@ -100,6 +111,35 @@ pub fn check_admission(world: &World, machine: &Machine) {
             machine.id
         ));
     }
+}
+
+/// Checks that a node neither reports a loss nor pauses payouts without a cause.
+pub fn check_proposal(world: &World, body: &Body) {
+    let is_alarm = match body {
+        Body::ReportDifferences(report) => {
+            report.differences.iter().any(|it| it.kind() != DifferenceKind::Surplus)
+        }
+        Body::PausePayouts(pause) => pause.paused,
+        _ => false,
+    };
+    if is_alarm && !world.observed.lock().expects_differences {
+        fail(format_args!("P4: false alarm: {body:?}"));
+    }
+}
+
+/// Guarantees P4 and P12: waits until everything is paid, and the ledger equals the wallet.
+pub async fn differences_end(world: &World) {
+    let is_repaired = async || {
+        let wallet = i128::from(world.chain.wallet_atomic());
+        let agrees = |view: &LedgerView<'_>| {
+            Ok(is_all_paid(view)?
+                && view.payouts_paused()?.is_none()
+                && view.differences()?.is_empty()
+                && view.accounts()?.expected_in_wallet_atomic() == wallet)
+        };
+        world.view(agrees)?.then_some(())
+    };
+    world.until("P4: every difference is reported and repaired", REPORT_SECONDS, is_repaired).await;
 }
 
 /// Checks that a linearizable read on any node sees every share that was accepted before it began.
@@ -166,7 +206,7 @@ pub async fn recover(world: &World) {
 /// Stops the miners, waits until everything is paid, and checks guarantees P1 to P4 and P14.
 pub async fn audit(world: &World) -> anyhow::Result<()> {
     check_shares(world).await?;
-    world.miners.iter().for_each(|miner| miner.state.lock().is_stopped = true);
+    world.set_mining(|_| false);
     world.chain.control.auto_mine(Some(BLOCK_TIME_MS / 4), 0);
     sleep(Duration::from_secs(2)).await;
     let is_idle = async || world.view(is_all_paid)?.then_some(());

@@ -158,7 +158,7 @@ pub async fn inject_on(
         Fault::Transfer => it.transfer().await,
         Fault::Replacement => it.replace().await?,
         Fault::Commands => it.run_commands().await,
-        Fault::Restore => crate::operator::lose_and_restore(world, it.duration).await?,
+        Fault::Restore => it.restore().await?,
         Fault::ForeignSpend => it.spend_elsewhere().await?,
     }
     note(format_args!("{fault:?} ends at node {id}"));

@@ -8,7 +8,7 @@
 //! | `runtime` | The paused clock, seeded randomness and ordered blocking work |
 //! | `network`, `disk`, `chain` | What a node is connected to |
 //! | `world`, `node`, `miner`, `operator` | The cluster and its users |
-//! | `faults`, `terms`, `scenarios` | What happens in a run |
+//! | `faults`, `disasters`, `terms`, `scenarios` | What happens in a run |
 //! | `model` | What each miner has earned, computed without the pool's code |
 //! | `checks` | The guarantees, checked against the miners' receipts and the chain |
 //! | `bugs` | Deliberate bugs, which show that the checks work |
@@ -18,6 +18,7 @@
 mod bugs;
 mod chain;
 mod checks;
+mod disasters;
 mod disk;
 mod faults;
 mod miner;

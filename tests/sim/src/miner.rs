@@ -77,9 +77,11 @@ impl Miner {
     async fn find_shares(self: Arc<Self>, world: Arc<World>) {
         let interval = world.setup.share_interval;
         sleep(interval.mul_f64(rand::random())).await;
-        while !self.state.lock().is_stopped {
+        loop {
             let session = self.state.lock().session.clone();
-            if session.is_none_or(|session| session.send(Order::SubmitShare).is_err()) {
+            let is_mining = !self.state.lock().is_stopped;
+            if is_mining && session.is_none_or(|session| session.send(Order::SubmitShare).is_err())
+            {
                 self.lose_share(&world);
             }
             sleep(interval).await;

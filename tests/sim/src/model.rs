@@ -111,6 +111,24 @@ impl Model {
         reward.or_zero_unless(finder.is_accepted)
     }
 
+    /// Returns what all miners together earn from these blocks, however they are split.
+    pub fn shared_rewards(&self, blocks: &[Block]) -> Bounds {
+        let miners = self.history.terms[0].preferences.len() as u64;
+        let rewards = blocks.iter().filter_map(|block| {
+            let offers = self.offers(&self.history.shares[block.share?]);
+            Some(Bounds::around(offers.map(|(scheme, fee_bps)| match scheme {
+                Scheme::Pps | Scheme::Fpps => Bounds::default(),
+                Scheme::Pplns | Scheme::Solo => {
+                    let net =
+                        Bounds::exactly(block.amount_atomic()).times(10_000 - fee_bps, 10_000);
+                    // Each miner's part is rounded down.
+                    Bounds { min: net.min - miners, ..net }
+                }
+            })))
+        });
+        rewards.sum()
+    }
+
     /// Returns what a miner has earned under PPS and FPPS.
     pub fn share_payments(&self, miner: usize) -> Bounds {
         // A node caches the reward, which falls by about one atomic unit with every block.

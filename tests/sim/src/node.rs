@@ -102,6 +102,17 @@ impl Machine {
             authority.share_key(&directory.join("certificates"))?;
         }
         std::fs::write(directory.join("password"), "wallet")?;
+        Self::configure(world, id, site)
+    }
+
+    /// Stops the process, and returns the same machine with the current wallet in its file.
+    pub async fn reconfigure(&self) -> anyhow::Result<Arc<Self>> {
+        self.stop().await?;
+        Self::configure(&self.world, self.id, self.site)
+    }
+
+    fn configure(world: &Arc<World>, id: u64, site: usize) -> anyhow::Result<Arc<Self>> {
+        let directory = runtime::directory().join(format!("node-{id}"));
         let text = configuration(world, id, site);
         Ok(Arc::new(Self {
             id,
@@ -388,13 +399,13 @@ payout_interval_ms = 1000
 pplns_fee_bps = {PPLNS_FEE_BPS}
 incentives.tiers = [{{ days_min = 1, rebate_bps = {REBATE_BPS} }}]
 "#,
-        pool = world.chain.control.wallet_address(),
+        pool = world.chain.address(world.chain.wallet()),
         address = network::address(id, PEER_PORT),
         heartbeat_ms = setup.timing.heartbeat_ms,
         election_timeout_ms = setup.timing.election_timeout_ms,
         snapshot_entries = setup.snapshot_entries,
         entries_kept = setup.snapshot_entries / 4,
         daemon_port = DAEMON_PORT + site,
-        wallet_port = WALLET_PORT + site,
+        wallet_port = WALLET_PORT + world.chain.wallet() as u16 * setup.nodes as u16 + site,
     )
 }

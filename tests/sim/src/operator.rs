@@ -1,17 +1,19 @@
 //! An operator, who follows the manual and repeats a command until it has taken effect.
 
+pub mod repair;
+
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use anyhow::Context;
 use raftpool::simulation;
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{AbandonPayout, PausePayouts, ReconcilePayouts, ReleasePayout};
-use raftpool_ledger::view::PayoutStatus;
+use raftpool_ledger::command::{PausePayouts, ReleasePayout};
 use raftpool_ledger::{Cluster, Outcome, compose};
-use raftpool_payout::PayoutQueries;
 use raftpool_raft::{CertificateAuthority, Identity, RaftNode};
 use raftpool_store::{BackupRequest, StoreOptions, restore_backup};
 
+use crate::chain::Wallet;
 use crate::node::{Machine, ca_directory};
 use crate::runtime::{self, fail, note, now_ms};
 use crate::world::World;
@@ -19,6 +21,13 @@ use crate::world::World;
 /// The time within which an operator's task must succeed.
 pub const TASK_SECONDS: u64 = 90;
 pub const REASON: &str = "simulation";
+
+/// All that survives the loss of every machine, besides the wallets' seeds.
+pub struct Backup {
+    pub wallet: Wallet,
+    path: PathBuf,
+    saved_ms: u64,
+}
 
 /// Creates the cluster, and starts the miners.
 pub async fn create_cluster(world: &Arc<World>) -> anyhow::Result<()> {
@@ -61,14 +70,13 @@ pub async fn promote(world: &World, ids: &[u64]) {
     world.until("the nodes are promoted", TASK_SECONDS, promoted).await;
 }
 
-/// Creates a backup, loses every machine after `meanwhile`, and restores the backup to new ones.
-pub async fn lose_and_restore(world: &Arc<World>, meanwhile: impl Future) -> anyhow::Result<()> {
+pub async fn back_up(world: &World) -> Backup {
     let saved_ms = now_ms();
     let backed_up = async || {
         let leader = leader(world)?;
         leader.linearize().await.ok()?;
         let request = BackupRequest {
-            directory: runtime::directory().join("backups"),
+            directory: runtime::directory().join(format!("backups-{saved_ms}")),
             created_at_ms: now_ms(),
             program: REASON.to_owned(),
             kept_max: 1,
@@ -77,7 +85,15 @@ pub async fn lose_and_restore(world: &Arc<World>, meanwhile: impl Future) -> any
         leader.back_up(request).await.ok()
     };
     let backup = world.until("a backup is created", TASK_SECONDS, backed_up).await;
-    meanwhile.await;
+    note("a backup is created");
+    Backup { wallet: world.chain.wallet(), path: backup.path, saved_ms }
+}
+
+/// Loses every machine, restores a backup to new ones, and reconciles it. Payouts stay paused.
+pub async fn lose_and_restore(world: &Arc<World>, backup: &Backup) -> anyhow::Result<()> {
+    world.observed.lock().expects_differences = true;
+    world.observed.lock().has_restored = true;
+    world.chain.use_wallet(backup.wallet);
     world.machines().iter().for_each(|machine| machine.kill());
     for machine in world.machines() {
         machine.stop().await?;
@@ -93,28 +109,12 @@ pub async fn lose_and_restore(world: &Arc<World>, meanwhile: impl Future) -> any
     tokio::time::sleep(std::time::Duration::from_secs(1)).await;
     world.observed.lock().commits.clear();
     for share in &mut world.history.lock().shares {
-        share.is_accepted &= share.stored_ms.max < saved_ms;
+        share.is_accepted &= share.stored_ms.max < backup.saved_ms;
     }
     first.start().await?;
     add_other_nodes(world).await?;
-    world.until("the ledger is reconciled", TASK_SECONDS, async || reconcile(world).await).await;
-    command(world, pause(false)).await;
+    repair::reconcile(world).await;
     Ok(())
-}
-
-/// Does the next step of the runbook for a payout whose nonce another transaction has used.
-pub async fn resolve_foreign_spend(world: &World) -> Option<Outcome> {
-    world.view(|view| view.payouts_paused())??;
-    let body = match world.view(|view| view.open_payout())? {
-        Some(payout) if payout.status == PayoutStatus::Reserved => release(world, payout.id)?,
-        Some(payout) => {
-            queries(world)?.nonce_of(payout.id).filter(|nonce| nonce.is_used_by_another)?;
-            let reason = REASON.to_owned();
-            Body::AbandonPayout(AbandonPayout { payout_id: payout.id, reason, keeps_nonce: false })
-        }
-        None => pause(false),
-    };
-    propose(world, body).await
 }
 
 /// Proposes a command until it is done.
@@ -144,11 +144,6 @@ pub fn leader(world: &World) -> Option<Arc<RaftNode>> {
     Some(world.leader()?.process()?.raft.clone())
 }
 
-fn queries(world: &World) -> Option<PayoutQueries> {
-    let process = world.leader()?.process()?;
-    process.services.lock().as_ref().map(|services| services.payouts.queries())
-}
-
 /// Creates a CA and a machine for each site. Returns the first machine and the cluster's ID.
 fn install_cluster(world: &Arc<World>) -> anyhow::Result<(Arc<Machine>, [u8; 16])> {
     let cluster_id = rand::random();
@@ -170,27 +165,4 @@ async fn add_other_nodes(world: &World) -> anyhow::Result<()> {
     }
     promote(world, &others.iter().map(|machine| machine.id).collect::<Vec<_>>()).await;
     Ok(())
-}
-
-/// Records the payouts that the chain has executed since the backup.
-async fn reconcile(world: &World) -> Option<()> {
-    let found = queries(world)?.reconciliation().await.ok()?;
-    if !found.problems.is_empty() || !found.payee_problems.is_empty() {
-        return None;
-    }
-    for spend in found.spends.into_iter().map(Some).chain([None]) {
-        let body = Body::ReconcilePayouts(ReconcilePayouts {
-            is_complete: spend.is_none(),
-            spend,
-            stable_height: found.stable_height,
-            reason: REASON.to_owned(),
-        });
-        if propose(world, body).await? != Outcome::Done {
-            // An unsigned payout must be cancelled first.
-            let open = world.view(|view| view.open_payout())??;
-            propose(world, release(world, open.id)?).await;
-            return None;
-        }
-    }
-    Some(())
 }

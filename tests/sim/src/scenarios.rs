@@ -34,6 +34,10 @@ pub enum Scenario {
     Random,
     /// The reward schemes and their settings change, without any fault
     Earnings,
+    /// Deep reorganizations, thefts, deposits, a wallet move and restores, in any order
+    Disasters,
+    /// The chain has many side blocks while payouts are in flight
+    SideBlocks,
     /// The leader of a local cluster is killed
     Election,
     /// Two of three nodes are killed
@@ -58,6 +62,8 @@ pub async fn run(options: &Options) -> anyhow::Result<()> {
     match options.scenario {
         Scenario::Random => random(world, options).await?,
         Scenario::Earnings => earnings(world).await,
+        Scenario::Disasters => crate::disasters::run(world).await?,
+        Scenario::SideBlocks => side_blocks(world).await?,
         Scenario::Election => election(world).await?,
         Scenario::LostMajority => lost_majority(world).await?,
         Scenario::Drain => drain(world).await?,
@@ -148,6 +154,26 @@ async fn earnings(world: &World) {
     pause(8_000, 12_000).await;
 }
 
+/// Side blocks are normal, so they must not raise an alarm or hold up a payout.
+async fn side_blocks(world: &World) -> anyhow::Result<()> {
+    let competing = async {
+        while world.chain.control.produce_side_block(None).is_ok() {
+            pause(200, 1_200).await;
+        }
+    };
+    let paying = async {
+        for _ in 0..3 {
+            payouts_continue(world).await;
+        }
+    };
+    tokio::select! {
+        () = competing => anyhow::bail!("cannot produce a side block"),
+        () = paying => {}
+    }
+    ensure!(world.observed.lock().rescans == 0, "P10: a healthy wallet was rescanned");
+    Ok(())
+}
+
 async fn exhaust_reserve(world: &World) {
     terms::set_reserve_exhausted(world, true).await;
     pause(2_000, 6_000).await;
@@ -166,7 +192,7 @@ async fn outlast_losses(world: &World) {
     world.until("P6: every miner is served", RELEASE_SECONDS, is_served).await;
 }
 
-async fn pause(min_ms: u64, max_ms: u64) {
+pub async fn pause(min_ms: u64, max_ms: u64) {
     sleep(Duration::from_millis(rand::random_range(min_ms..=max_ms))).await;
 }
 

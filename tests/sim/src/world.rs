@@ -90,6 +90,10 @@ impl World {
         self.setup.bug == Some(bug)
     }
 
+    pub fn set_mining(&self, is_mining: impl Fn(&Miner) -> bool) {
+        self.miners.iter().for_each(|miner| miner.state.lock().is_stopped = !is_mining(miner));
+    }
+
     pub fn machines(&self) -> Vec<Arc<Machine>> {
         self.machines.lock().clone()
     }

@@ -43,6 +43,8 @@ passes! {
     guarantees_hold_for_chain_faults: "--seed=17 --seeds=8 --jobs=1",
     guarantees_hold_for_operator_actions: "--seed=25 --seeds=6 --jobs=1",
     miners_earn_what_the_model_says: "--scenario=earnings --seeds=3 --jobs=1",
+    ledger_equals_the_wallet_after_disasters: "--scenario=disasters --seeds=6 --jobs=1",
+    side_blocks_raise_no_alarm_and_start_no_rescan: "--scenario=side-blocks",
     killing_the_leader_delays_shares_by_less_than_a_second: "--scenario=election",
     node_without_a_quorum_accepts_nothing_and_releases_its_miners: "--scenario=lost-majority",
     drained_leader_gives_up_its_miners_and_its_leadership: "--scenario=drain",

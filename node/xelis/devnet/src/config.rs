@@ -66,6 +66,8 @@ pub struct DevnetConfig {
     pub getwork_rate_limit_ms: u64,
     /// Seed from which the wallet's key is derived.
     pub wallet_seed: String,
+    /// Seed of a second key, which gets as many wallets as the first, numbered after them.
+    pub spare_wallet_seed: Option<String>,
     /// User name for the wallet's Basic authentication.
     pub wallet_username: String,
     /// Password for the wallet's Basic authentication.
@@ -103,6 +105,7 @@ impl DevnetConfig {
             auto_mine_ahead_ms: 0,
             getwork_rate_limit_ms: 500,
             wallet_seed: crate::DEFAULT_WALLET_SEED.to_owned(),
+            spare_wallet_seed: None,
             wallet_username: "wallet".to_owned(),
             wallet_password: "wallet".to_owned(),
             listen: ListenConfig {

@@ -272,8 +272,18 @@ impl Control {
 
     /// Spends the wallet's next nonce on a payment that the pool did not request, and mines it.
     pub fn foreign_spend(&self, amount_atomic: u64) -> Result<Hash, ControlError> {
-        let source = wallet_key(&self.network.config.wallet_seed);
-        let payment = Payment::plain(wallet_key("foreign payee"), amount_atomic);
+        self.transfer(&self.network.config.wallet_seed, "foreign payee", amount_atomic)
+    }
+
+    /// Like [`Self::foreign_spend`], between the wallets of any two seeds.
+    pub fn transfer(
+        &self,
+        from_seed: &str,
+        to_seed: &str,
+        amount_atomic: u64,
+    ) -> Result<Hash, ControlError> {
+        let source = wallet_key(from_seed);
+        let payment = Payment::plain(wallet_key(to_seed), amount_atomic);
         let miner_key = self.network.foreign_miner;
         self.chain(|chain| {
             let hash = chain.spend_elsewhere(source, payment)?;

@@ -302,11 +302,14 @@ async fn start_services(
         daemons.push(Hosted::new(service, daemon::router, address, config).await?);
     }
     let mut wallets = Vec::new();
-    for index in 0..config.wallets {
+    let seeds = [&config.wallet_seed].into_iter().chain(&config.spare_wallet_seed);
+    for (index, seed) in
+        seeds.flat_map(|seed| std::iter::repeat_n(seed, config.wallets)).enumerate()
+    {
         let daemon = Arc::clone(&daemons[index % daemons.len()].service);
         let all = daemons.iter().map(|each| (each.address, Arc::clone(&each.service)));
         let interface = interface(Endpoint::Wallet, index);
-        let service = Wallet::new(interface, config, daemon, all.collect());
+        let service = Wallet::new(interface, config, seed, daemon, all.collect());
         let address = nth_address(config, config.listen.wallet_port, index);
         wallets.push(Hosted::new(service, wallet::router, address, config).await?);
     }

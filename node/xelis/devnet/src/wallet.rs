@@ -80,6 +80,7 @@ impl Wallet {
     pub(crate) fn new(
         interface: Interface,
         config: &DevnetConfig,
+        seed: &str,
         daemon: Arc<Daemon>,
         daemons: Vec<(SocketAddr, Arc<Daemon>)>,
     ) -> Arc<Self> {
@@ -87,8 +88,8 @@ impl Wallet {
         Arc::new(Self {
             synchronized_at: AtomicU64::new(undo_count),
             interface,
-            key: wallet_key(&config.wallet_seed),
-            signing_key: wallet_signing_key(&config.wallet_seed),
+            key: wallet_key(seed),
+            signing_key: wallet_signing_key(seed),
             network: config.network,
             credentials: format!("{}:{}", config.wallet_username, config.wallet_password),
             daemons,

@@ -17,11 +17,32 @@ use crate::world::World;
 pub async fn check(world: &World) -> anyhow::Result<()> {
     let model = model(world).await?;
     check_wallet(world, &model).await?;
+    let dropped = world.observed.lock().dropped.clone();
+    // A restored ledger cannot know which dropped blocks a recovered payout has paid.
+    let may_keep_dropped = world.observed.lock().has_restored && !dropped.is_empty();
+    let is_split_known = !may_keep_dropped && !world.observed.lock().has_borrowed_weights;
+    let mut total = Bounds::default();
     for miner in &world.miners {
         let statement = world.view(|view| Statement::read(view, &miner.address));
-        let statement = statement.context("no node runs")?;
-        check_income(world, &model, miner, statement.rebates_atomic)?;
-        check_statement(&model, miner.home, statement)?;
+        let mut statement = statement.context("no node runs")?;
+        let income = income(world, miner, statement.rebates_atomic)?;
+        total = total + income;
+        if is_split_known {
+            check_income(&model, miner.home, income, statement.rebates_atomic)?;
+            statement.blocks_atomic.retain(|hash, _| dropped.iter().all(|it| it.hash != *hash));
+            check_statement(&model, miner.home, statement)?;
+        }
+    }
+    if !is_split_known {
+        let mut earned = model.shared_rewards(&model.chain);
+        if may_keep_dropped {
+            earned.max += model.shared_rewards(&dropped).max;
+        }
+        note(format_args!(
+            "the miners have {}, and earned {} to {}",
+            total.min, earned.min, earned.max
+        ));
+        ensure!(total.overlaps(earned), "P14: the miners have {total:?}, but earned {earned:?}");
     }
     Ok(())
 }
@@ -41,7 +62,7 @@ async fn check_wallet(world: &World, model: &Model) -> anyhow::Result<()> {
             stray_atomic += block.amount_atomic();
         }
     }
-    let balance = world.chain.wallet_atomic() + world.observed.lock().stolen_atomic;
+    let balance = world.chain.wallet_atomic();
     let accounts = world.view(|view| view.accounts()).context("no node runs")?;
     let expected = accounts.expected_in_wallet_atomic() + i128::from(stray_atomic);
     ensure!(
@@ -51,14 +72,9 @@ async fn check_wallet(world: &World, model: &Model) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Guarantees P3 and P14: the chain has paid what the ledger says, and with the balance and the
-/// network fees, that is what the miner has earned.
-fn check_income(
-    world: &World,
-    model: &Model,
-    miner: &Miner,
-    rebates_atomic: u64,
-) -> anyhow::Result<()> {
+/// Returns a miner's payouts, network fees and balance, less its debt and rebates. Checks guarantee
+/// P3: the chain has paid what the ledger says.
+fn income(world: &World, miner: &Miner, rebates_atomic: u64) -> anyhow::Result<Bounds> {
     let mut received = 0;
     let mut network_fees = Bounds::default();
     for transaction in world.chain.control.state().executed {
@@ -75,13 +91,25 @@ fn check_income(
         received == paid,
         "P3: miner {home} received {received}, but the ledger has paid {paid}"
     );
+    let net = |fees: u64| {
+        (received + fees + record.balance_atomic)
+            .saturating_sub(record.debt_atomic + rebates_atomic)
+    };
+    Ok(Bounds { min: net(network_fees.min), max: net(network_fees.max) })
+}
 
+/// Guarantee P14: a miner's income is what it has earned.
+fn check_income(
+    model: &Model,
+    home: usize,
+    income: Bounds,
+    rebates_atomic: u64,
+) -> anyhow::Result<()> {
     let earned = model.earnings(home);
     // Only runs with constant terms last long enough for a rebate.
     let fees = earned.times(PPLNS_FEE_BPS.into(), (10_000 - PPLNS_FEE_BPS).into());
     let rebates_max = fees.times(REBATE_BPS.into(), 10_000).max;
     ensure!(rebates_atomic <= rebates_max, "P14: miner {home} has {rebates_atomic} of rebates");
-    let income = Bounds::exactly(received + record.balance_atomic - rebates_atomic) + network_fees;
     note(format_args!(
         "miner {home} has {}, and earned {} to {}",
         income.min, earned.min, earned.max

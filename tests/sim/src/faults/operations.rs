@@ -6,11 +6,10 @@ use std::time::Duration;
 use raftpool::simulation::{avoid_leadership, leave};
 use raftpool_ledger::command::HoldAddress;
 use raftpool_ledger::command::command::Body;
-use tokio::time::sleep;
 
 use super::{Fault, Injection, PAYOUT_STEPS, any, interrupt_payout};
 use crate::checks;
-use crate::operator::{self, REASON};
+use crate::operator::{self, REASON, repair};
 use crate::runtime::note;
 
 /// The period over which a drained node disconnects its miners.
@@ -76,6 +75,14 @@ impl Injection<'_> {
         }
     }
 
+    pub(super) async fn restore(self) -> anyhow::Result<()> {
+        let backup = operator::back_up(self.world).await;
+        self.duration.await;
+        operator::lose_and_restore(self.world, &backup).await?;
+        repair::resume(self.world).await;
+        Ok(())
+    }
+
     pub(super) async fn spend_elsewhere(self) -> anyhow::Result<()> {
         let world = self.world;
         // Before the first payout, the ledger does not know the wallet's nonce.
@@ -83,24 +90,12 @@ impl Injection<'_> {
         let spending = async {
             let result = world.chain.control.foreign_spend(1);
             note(format_args!("someone else spends from the wallet: {result:?}"));
-            let executed = world.chain.control.state().executed;
-            let spend =
-                executed.iter().find(|it| result.as_ref().is_ok_and(|hash| it.hash == *hash));
-            world.observed.lock().stolen_atomic += spend.map_or(0, |it| 1 + it.fee_atomic);
+            world.observed.lock().expects_differences = true;
             self.duration.await;
         };
         let step = (any(&PAYOUT_STEPS), Duration::from_secs(60));
         interrupt_payout(world, Fault::CrashInPayout, step, spending).await?;
-        let resolving = async {
-            loop {
-                operator::resolve_foreign_spend(world).await;
-                sleep(Duration::from_secs(1)).await;
-            }
-        };
-        tokio::select! {
-            () = resolving => {}
-            () = checks::payouts_continue(world) => {}
-        }
+        repair::attend(world, checks::payouts_continue(world)).await;
         Ok(())
     }
 }

@@ -1,0 +1,88 @@
+//! Deep reorganizations, thefts, deposits, a wallet move and restores in any order, while miners
+//! come and go. One disaster may follow another before the operator has responded.
+
+use std::sync::Arc;
+
+use crate::chain::{STABLE_DEPTH, Wallet};
+use crate::checks::{self, payouts_continue, recover};
+use crate::faults::any;
+use crate::operator::{self, repair};
+use crate::runtime::note;
+use crate::scenarios::pause;
+use crate::world::World;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Disaster {
+    Reorganization,
+    Theft,
+    Deposit,
+    WalletMove,
+    Restore,
+}
+
+pub async fn run(world: &Arc<World>) -> anyhow::Result<()> {
+    use Disaster::{Deposit, Reorganization, Restore, Theft, WalletMove};
+    let chain = &world.chain;
+    // The audit does not cover a former wallet, so no reorganization reaches below a move.
+    let mut lowest_topoheight = chain.control.state().topoheight;
+    pause(4_000, 12_000).await;
+    let mut backup = operator::back_up(world).await;
+    let mut choices =
+        vec![Reorganization, Reorganization, Theft, Deposit, WalletMove, Restore, Restore];
+    for _ in 0..3 {
+        let staying = any(&world.miners).home;
+        world.set_mining(|miner| miner.home == staying || rand::random());
+        pause(10_000, 25_000).await;
+        let disaster = choices.swap_remove(rand::random_range(0..choices.len()));
+        note(format_args!("disaster: {disaster:?}"));
+        world.observed.lock().expects_differences |= disaster != Deposit;
+        match disaster {
+            Reorganization => reorganize(world, lowest_topoheight).await?,
+            Theft => chain.steal(chain.wallet_atomic() / rand::random_range(2..20))?,
+            Deposit => chain.deposit(rand::random_range(1..100_000_000))?,
+            WalletMove => {
+                repair::attend(world, payouts_continue(world)).await;
+                repair::move_wallet(world).await?;
+                lowest_topoheight = chain.control.state().topoheight;
+            }
+            Restore => restore(world, &backup).await?,
+        }
+        world.set_mining(|_| true);
+        if rand::random() {
+            repair::attend(world, payouts_continue(world)).await;
+        }
+        if rand::random_ratio(1, 3) {
+            backup = operator::back_up(world).await;
+        }
+    }
+    recover(world).await;
+    world.set_mining(|_| false);
+    repair::attend(world, checks::differences_end(world)).await;
+    Ok(())
+}
+
+/// Replaces stable blocks with a longer branch of other miners.
+async fn reorganize(world: &World, lowest_topoheight: u64) -> anyhow::Result<()> {
+    let blocks = world.chain.blocks().await?;
+    let depth_max = world.chain.control.state().topoheight - lowest_topoheight;
+    let depth = rand::random_range(2 * STABLE_DEPTH..5 * STABLE_DEPTH).min(depth_max);
+    note(format_args!("{depth} blocks are replaced"));
+    world.observed.lock().dropped.extend(blocks.iter().rev().take(depth as usize));
+    world.chain.control.rewind(depth, rand::random())?;
+    world.chain.control.produce_blocks(depth + 1, None)?;
+    Ok(())
+}
+
+async fn restore(world: &Arc<World>, backup: &operator::Backup) -> anyhow::Result<()> {
+    let has_lost_move = backup.wallet == Wallet::First && world.chain.wallet() == Wallet::Second;
+    if has_lost_move {
+        // The runbook blocks the mining ports while the nodes have the former address.
+        world.set_mining(|_| false);
+    }
+    operator::lose_and_restore(world, backup).await?;
+    if has_lost_move {
+        repair::switch_wallet(world).await?;
+    }
+    repair::resume(world).await;
+    Ok(())
+}
