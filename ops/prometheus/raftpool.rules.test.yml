@@ -354,6 +354,42 @@ tests:
               runbook: ops/runbooks/DaemonUnhealthy.md
   - interval: 1m
     input_series:
+      - { series: 'raftpool_payout_alarm{instance="node-1:9100",coin="monero",kind="not_backed_up"}', values: '0x10 1x10' }
+    alert_rule_test:
+      - { alertname: PayoutNotBackedUp, eval_time: 10m, exp_alerts: [] }
+      - alertname: PayoutNotBackedUp
+        eval_time: 17m
+        exp_alerts:
+          - exp_labels: { coin: 'monero', severity: 'ticket' }
+            exp_annotations:
+              summary: 'monero: a payout was sent that is missing from the backups'
+              runbook: ops/runbooks/PayoutNotBackedUp.md
+  - interval: 1m
+    input_series:
+      - { series: 'raftpool_chain_warning{instance="node-1:9100",coin="monero",kind="fork_ahead"}', values: '0x10 1x10' }
+    alert_rule_test:
+      - { alertname: ForkAhead, eval_time: 10m, exp_alerts: [] }
+      - alertname: ForkAhead
+        eval_time: 17m
+        exp_alerts:
+          - exp_labels: { coin: 'monero', severity: 'ticket' }
+            exp_annotations:
+              summary: 'monero: a hard fork is scheduled that this release does not support'
+              runbook: ops/runbooks/ForkAhead.md
+  - interval: 1m
+    input_series:
+      - { series: 'raftpool_chain_warning{instance="node-1:9100",coin="monero",kind="network_stalled"}', values: '0x10 1x10' }
+    alert_rule_test:
+      - { alertname: NetworkStalled, eval_time: 10m, exp_alerts: [] }
+      - alertname: NetworkStalled
+        eval_time: 17m
+        exp_alerts:
+          - exp_labels: { coin: 'monero', severity: 'ticket' }
+            exp_annotations:
+              summary: 'monero: the network finds no blocks, and miners will be released unless it recovers'
+              runbook: ops/runbooks/NetworkStalled.md
+  - interval: 1m
+    input_series:
       - { series: 'raftpool_daemon_height{instance="node-1:9100",daemon="d:8080"}', values: '100x10' }
       - { series: 'raftpool_daemon_height{instance="node-2:9100",daemon="e:8080"}', values: '130x10' }
     alert_rule_test:
@@ -435,6 +471,17 @@ tests:
             exp_annotations:
               summary: 'the wallet holds less than the pool owes its miners'
               runbook: ops/runbooks/WalletBelowLiabilities.md
+  - interval: 1m
+    input_series:
+      - { series: 'raftpool_payout_alarm{instance="node-1:9100",reconciler="payouts",kind="wallet_shortfall"}', values: '1x90' }
+    alert_rule_test:
+      - alertname: LedgerMismatch
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: { kind: 'wallet_shortfall', severity: 'page' }
+            exp_annotations:
+              summary: 'the ledger differs from the chain or the wallet (wallet_shortfall)'
+              runbook: ops/runbooks/LedgerMismatch.md
   - interval: 1m
     input_series:
       - { series: 'raftpool_payout_alarm{instance="node-1:9100",reconciler="payouts",kind="foreign_spend"}', values: '1x90' }
@@ -564,6 +611,18 @@ tests:
             exp_annotations:
               summary: 'the PPS and FPPS reserve is low'
               runbook: ops/runbooks/ReserveLow.md
+  - interval: 1m
+    input_series:
+      - { series: 'raftpool_payout_alarm{instance="node-1:9100",reconciler="network",kind="luck_implausible"}', values: '1x10' }
+    alert_rule_test:
+      - { alertname: PayoutAlarm, eval_time: 6m, exp_alerts: [] }
+      - alertname: LuckImplausible
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: { severity: 'ticket' }
+            exp_annotations:
+              summary: 'a miner or the pool finds implausibly few blocks'
+              runbook: ops/runbooks/LuckImplausible.md
   - interval: 1m
     input_series:
       - { series: 'raftpool_credits_due{instance="node-1:9100"}', values: '1x90' }
@@ -915,6 +974,9 @@ tests:
       - { alertname: JobsStopped, eval_time: 2h, exp_alerts: [] }
       - { alertname: TestModeOnMainnet, eval_time: 2h, exp_alerts: [] }
       - { alertname: DaemonUnhealthy, eval_time: 2h, exp_alerts: [] }
+      - { alertname: PayoutNotBackedUp, eval_time: 2h, exp_alerts: [] }
+      - { alertname: ForkAhead, eval_time: 2h, exp_alerts: [] }
+      - { alertname: NetworkStalled, eval_time: 2h, exp_alerts: [] }
       - { alertname: DaemonsApart, eval_time: 2h, exp_alerts: [] }
       - { alertname: NoSharesAccepted, eval_time: 2h, exp_alerts: [] }
       - { alertname: RejectRateHigh, eval_time: 2h, exp_alerts: [] }
@@ -922,6 +984,7 @@ tests:
       - { alertname: HashrateDrop, eval_time: 2h, exp_alerts: [] }
       - { alertname: OrphanRateHigh, eval_time: 2h, exp_alerts: [] }
       - { alertname: WalletBelowLiabilities, eval_time: 2h, exp_alerts: [] }
+      - { alertname: LedgerMismatch, eval_time: 2h, exp_alerts: [] }
       - { alertname: ForeignSpend, eval_time: 2h, exp_alerts: [] }
       - { alertname: DaemonsDisagree, eval_time: 2h, exp_alerts: [] }
       - { alertname: StrayBlocks, eval_time: 2h, exp_alerts: [] }
@@ -930,6 +993,7 @@ tests:
       - { alertname: PayoutsPaused, eval_time: 2h, exp_alerts: [] }
       - { alertname: PayoutAlarm, eval_time: 2h, exp_alerts: [] }
       - { alertname: ReserveLow, eval_time: 2h, exp_alerts: [] }
+      - { alertname: LuckImplausible, eval_time: 2h, exp_alerts: [] }
       - { alertname: ReserveExhausted, eval_time: 2h, exp_alerts: [] }
       - { alertname: CreditsOverdue, eval_time: 2h, exp_alerts: [] }
       - { alertname: CertificateExpiring, eval_time: 2h, exp_alerts: [] }

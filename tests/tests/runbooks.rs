@@ -5,9 +5,12 @@
 //! [`check_paid_exactly`].
 
 mod abandoned;
+mod backups;
 mod blocks;
 mod failover;
 mod funds;
+mod luck;
+mod mismatch;
 mod restore;
 mod sales;
 mod theft;

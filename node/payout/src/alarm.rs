@@ -38,9 +38,13 @@ pub enum AlarmKind {
     WalletUnusable,
     /// The wallet holds less than the pool owes.
     Insolvent,
+    /// The wallet holds less than the ledger's accounts, and no transaction explains it.
+    WalletShortfall,
+    /// The chain has dropped settled blocks or confirmed payouts.
+    ChainReorganized,
     /// The open payout's nonce was used by a transaction that is not in the ledger.
     ForeignSpend,
-    /// Since the last payout, nonces were used that the ledger does not account for.
+    /// The wallet sent a transaction that is not in the ledger.
     UnexplainedNonce,
     /// The chain's next nonce stays below one that the ledger has recorded as used.
     NonceBehind,
@@ -50,6 +54,8 @@ pub enum AlarmKind {
     VariantsExhausted,
     /// The wallet fails to build the open payout.
     BuildFailing,
+    /// A payout was sent although no backup contains it, or a destination lacks that backup.
+    NotBackedUp,
     /// A payout should be in progress, but has not advanced for most of a minute.
     Stalled,
     /// Payees are excluded because the wallet fails on them, or no wallet can pay their addresses.
@@ -58,6 +64,8 @@ pub enum AlarmKind {
     ApprovalWanted,
     /// The pool is configured to pay the network fee, but its funds are too low.
     PoolFeesTooLow,
+    /// An address or the pool has found implausibly few blocks for its work.
+    LuckImplausible,
     /// The reserve that funds PPS and FPPS is below 1.5 times its required amount.
     ReserveLow,
     /// The reserve is exhausted: new PPS and FPPS work is credited under PPLNS or rejected.
@@ -84,16 +92,20 @@ impl AlarmKind {
         Self::WalletAddress,
         Self::WalletUnusable,
         Self::Insolvent,
+        Self::WalletShortfall,
+        Self::ChainReorganized,
         Self::ForeignSpend,
         Self::UnexplainedNonce,
         Self::NonceBehind,
         Self::NonceContested,
         Self::VariantsExhausted,
         Self::BuildFailing,
+        Self::NotBackedUp,
         Self::Stalled,
         Self::PayeeQuarantined,
         Self::ApprovalWanted,
         Self::PoolFeesTooLow,
+        Self::LuckImplausible,
         Self::ReserveLow,
         Self::ReserveExhausted,
         Self::AbandonedExecuted,
@@ -116,16 +128,20 @@ impl AlarmKind {
             Self::WalletAddress => "wallet_address",
             Self::WalletUnusable => "wallet_unusable",
             Self::Insolvent => "insolvent",
+            Self::WalletShortfall => "wallet_shortfall",
+            Self::ChainReorganized => "chain_reorganized",
             Self::ForeignSpend => "foreign_spend",
             Self::UnexplainedNonce => "unexplained_nonce",
             Self::NonceBehind => "nonce_behind",
             Self::NonceContested => "nonce_contested",
             Self::VariantsExhausted => "variants_exhausted",
             Self::BuildFailing => "build_failing",
+            Self::NotBackedUp => "not_backed_up",
             Self::Stalled => "standstill",
             Self::PayeeQuarantined => "payee_quarantined",
             Self::ApprovalWanted => "approval_wanted",
             Self::PoolFeesTooLow => "pool_fees_too_low",
+            Self::LuckImplausible => "luck_implausible",
             Self::ReserveLow => "reserve_low",
             Self::ReserveExhausted => "reserve_exhausted",
             Self::AbandonedExecuted => "abandoned_executed",

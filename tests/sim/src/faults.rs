@@ -69,7 +69,7 @@ pub enum Fault {
     Transfer,
     /// A node, running or lost, is replaced by a new one
     Replacement,
-    /// An operator pauses payouts, holds an address, cancels a payout or changes the fee
+    /// An operator pauses payouts, holds an address or cancels a payout
     Commands,
     /// Every machine is lost, and a backup is restored
     Restore,
@@ -158,7 +158,7 @@ pub async fn inject_on(
         Fault::Transfer => it.transfer().await,
         Fault::Replacement => it.replace().await?,
         Fault::Commands => it.run_commands().await,
-        Fault::Restore => crate::operator::lose_and_restore(world, it.duration).await?,
+        Fault::Restore => it.restore().await?,
         Fault::ForeignSpend => it.spend_elsewhere().await?,
     }
     note(format_args!("{fault:?} ends at node {id}"));

@@ -95,6 +95,28 @@ pub fn wallet_history() -> Vec<Body> {
             pool_address: sample_settings().pool_address,
             start: Some(WalletStart { topoheight: 70, nonce: 3 }),
             funding: Some(WalletFunding { tx_hash: vec![12; 32], topoheight: 60 }),
+            rescanned_topoheight: 0,
+        }),
+    ]
+}
+
+/// A reported and recorded shortfall.
+/// Finalizes command version 13, which it requires.
+pub fn differences() -> Vec<Body> {
+    let shortfall = Difference {
+        kind: DifferenceKind::Shortfall.into(),
+        amount_atomic: 7,
+        ..Difference::default()
+    };
+    vec![
+        Body::FinalizeVersion(FinalizeVersion { version: 13, reason: "golden".into(), term: 1 }),
+        Body::ReportDifferences(ReportDifferences {
+            differences: vec![shortfall.clone()],
+            term: 1,
+        }),
+        Body::RepairDifference(RepairDifference {
+            difference: Some(shortfall),
+            reason: "golden".into(),
         }),
     ]
 }

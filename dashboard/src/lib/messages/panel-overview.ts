@@ -51,12 +51,14 @@ export const todo = {
     DaemonsDisagree: "The daemons disagree about the chain.",
     ForeignSpend: "The wallet sent a transaction that the pool did not expect.",
     GatewayUnavailable: "A payment gateway is unavailable.",
+    LuckImplausible: "A miner or the pool finds implausibly few blocks.",
     PayoutStuck: "A payout is stuck.",
     PriceSourceFaulty: "A price source is failing or disagrees.",
     PriceUnavailable: "The pool has no usable price.",
     SaleUnresolved: "A gateway payment needs your decision.",
     StrayBlocks: "The wallet received blocks that are not in the ledger.",
     WalletBelowLiabilities: "The wallet holds less than the pool owes.",
+    LedgerMismatch: "The ledger differs from the chain or the wallet.",
   } as Record<string, string>,
 };
 

@@ -13,6 +13,7 @@ use crate::blocks::types::amount_of;
 use crate::cluster::node_info::TemplateInfo;
 use crate::dto::Decimal;
 use crate::dto::enums::Ranking;
+use crate::dto::number::blocks_of_work;
 use crate::payouts::admin_types::Preferences;
 use crate::workers::types::OfflineAfter;
 use crate::workers::types::{Hashrates, WorkerCounts, last_day};
@@ -80,6 +81,8 @@ impl MinerDetail {
             Some(_) => view.sale_minimum_atomic(time_ms)?,
             None => None,
         };
+        // The blocks found by a hidden address are not public.
+        let luck = if view.is_hidden(address)? { None } else { view.miner_luck(address)? };
         // The pool's threshold does not apply to sales.
         let own_threshold = u128::from(terms.own_threshold_atomic);
         Ok(Some(Self {
@@ -96,6 +99,8 @@ impl MinerDetail {
             fallback_from: schemes.fallback_from.map(Into::into),
             workers,
             hashrates,
+            luck: luck.map(Into::into),
+            round_effort: luck.map(|luck| blocks_of_work(luck.round_score)),
         }))
     }
 }

@@ -47,13 +47,14 @@ macro_rules! alerts {
 alerts! {
     Critical: NoLeader, InsufficientMembers, LedgerDiverged, NodeStopped, TemplateStale,
         WalletBelowLiabilities, ForeignSpend, ReserveExhausted, CertificateExpired, DiskFull,
-        CommandRejected, JobsStopped, TestModeOnMainnet;
+        LedgerMismatch, CommandRejected, JobsStopped, TestModeOnMainnet;
     Warning: NodeDown, LedgerUnreadable, LeaderChangesOften, FollowerLags,
         DaemonUnhealthy, DaemonsApart, DaemonsDisagree, StrayBlocks, PayoutStuck, ApprovalWanted,
+        NetworkStalled, ForkAhead, PayoutNotBackedUp,
         PriceUnavailable, GatewayUnavailable, GatewayPaused, SaleUnresolved, SaleApprovalWanted,
         PayoutAlarm, ReserveLow, CertificateExpiring, CertificateFaulty, BackupOld,
         BackupNotCopied, AccountsKeyMismatch, NoticesStuck, CreditsOverdue, ClockWrong, DiskLow,
-        DiskFillingUp, ArchiveIncomplete, ArchiveStalled, PriceSourceFaulty;
+        DiskFillingUp, ArchiveIncomplete, ArchiveStalled, PriceSourceFaulty, LuckImplausible;
     Info: MixedVersions, DrainedTooLong, PayoutsPaused, NodeStoppedBefore, NoBackup;
 }
 
@@ -81,15 +82,20 @@ impl Alert {
             JOBS_FAULT => Self::JobsStopped,
             TEST_MODE_FAULT => Self::TestModeOnMainnet,
             PRICE_SOURCE_FAULT => Self::PriceSourceFaulty,
+            "network_stalled" => Self::NetworkStalled,
+            "fork_ahead" => Self::ForkAhead,
             "no_daemon" => Self::DaemonUnhealthy,
             "insolvent" => Self::WalletBelowLiabilities,
+            "chain_reorganized" | "wallet_shortfall" => Self::LedgerMismatch,
             "foreign_spend" | "abandoned_executed" | "unexplained_nonce" => Self::ForeignSpend,
             "daemons_disagree" | "daemon_missing" | "implausible_reward" | "history_pruned" => {
                 Self::DaemonsDisagree
             }
             "stray_blocks" | "foreign_miner" => Self::StrayBlocks,
             "standstill" => Self::PayoutStuck,
+            "not_backed_up" => Self::PayoutNotBackedUp,
             "approval_wanted" => Self::ApprovalWanted,
+            "luck_implausible" => Self::LuckImplausible,
             "reserve_low" => Self::ReserveLow,
             "reserve_exhausted" => Self::ReserveExhausted,
             "credits_overdue" => Self::CreditsOverdue,

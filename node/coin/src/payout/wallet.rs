@@ -47,6 +47,12 @@ pub trait Wallet: Send + Sync + 'static {
         Box::pin(async { Ok(None) })
     }
 
+    /// Returns whether the wallet has this unspent output, locked or not. Only called on
+    /// output-based chains.
+    fn has_output(&self, _output: Input) -> BoxFuture<'_, Result<bool, WalletError>> {
+        Box::pin(async { Err(WalletError::other("the wallet has no outputs")) })
+    }
+
     /// Returns the account's next nonce according to the wallet, or `None` on an output-based
     /// chain.
     fn nonce(&self) -> BoxFuture<'_, Result<Option<u64>, WalletError>> {
@@ -125,6 +131,8 @@ pub enum WalletErrorKind {
     Payee,
     /// The wallet timed out. A smaller transaction may help.
     TooSlow,
+    /// The spendable balance may be too low, although the reported one is not.
+    ShortOfFunds,
     Unreachable,
     /// The wallet rejected this node's credentials with the given HTTP status.
     Denied(u16),
