@@ -335,6 +335,36 @@ async fn nodes_of_the_first_release_and_this_one_work_under_either_leader() -> R
     mixed_cluster(Release::First).await
 }
 
+/// The third node is stopped, so each target needs the vote of a leader of the other release whose
+/// lease is still valid.
+#[tokio::test(flavor = "multi_thread")]
+async fn transfer_between_the_previous_release_and_this_one_takes_one_election() -> Result<()> {
+    let Some(old) = Release::Previous.program()? else {
+        return Ok(());
+    };
+    let files = UpgradeBinaries::launchers(&old)?;
+    let pool = ClusterPool::start(ClusterOptions {
+        program: Some(files.old.clone()),
+        election_timeout_ms: 4_000,
+        ..ClusterOptions::plain()
+    })
+    .await?;
+    let old = pool.member(pool.leader().await?)?;
+    let new = pool.member(old.id % 3 + 1)?;
+    restart_with(&pool, &new, &files.new).await?;
+    pool.member(new.id % 3 + 1)?.process.kill().await;
+    for (from, to) in [(&old, &new), (&new, &old)] {
+        let term = from.process.metric("raftpool_raft_term").await?;
+        wait::until_ok("leadership is transferred", || async {
+            from.process.run_cli(&["cluster", "transfer"], &[&to.id.to_string()])
+        })
+        .await?;
+        to.process.wait_for_metric("raftpool_raft_is_leader", |value| value == 1.0).await?;
+        ensure!(to.process.metric("raftpool_raft_term").await? == term + 1.0);
+    }
+    Ok(())
+}
+
 /// Upgrades one node, moves leadership in both directions by transfer and by election, and rolls
 /// the node back.
 async fn mixed_cluster(release: Release) -> Result<()> {

@@ -117,13 +117,13 @@ impl RaftNodeConfig {
             // Each entry is already a batch of shares.
             max_payload_entries: 64,
             max_append_entries: Some(1_024),
-            api_batch_capacity: 1_024,
+            api_batch_capacity: Some(1_024),
             install_snapshot_timeout: 60_000,
             snapshot_policy: SnapshotPolicy::Never,
             max_in_snapshot_log_to_keep: self.log_policy.entries_kept,
             replication_lag_threshold: self.log_policy.lag_threshold(),
             purge_batch_size: self.log_policy.purge_batch(),
-            backoff: "50ms 100ms 200ms ..1s".to_owned(),
+            backoff: Some("50ms 100ms 200ms ..1s".to_owned()),
             ..Config::default()
         };
         Ok(Arc::new(config.validate().map_err(RaftNodeError::Config)?))

@@ -141,7 +141,9 @@ impl RaftNode {
             Ok(()) | Err(RaftError::APIError(InitializeError::NotAllowed(_))) => Ok(()),
             Err(RaftError::Fatal(fatal)) => Err(fatal),
             // Cannot happen, because this node is the only member.
-            Err(RaftError::APIError(InitializeError::NotInMembers(_))) => Err(Fatal::Stopped),
+            Err(RaftError::APIError(
+                InitializeError::NotInMembers(_) | InitializeError::InvalidMembership(_),
+            )) => Err(Fatal::Stopped),
         }
     }
 

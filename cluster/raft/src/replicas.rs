@@ -1,4 +1,4 @@
-//! The leader's record of its followers' logs: where they end, and which have lost entries or stalled.
+//! The leader's record of its followers' logs: which have lost entries or stalled.
 //!
 //! A follower that returns with an older copy of its data, such as a VM snapshot, has forgotten
 //! acknowledgements and possibly a vote. The leader notices when it no longer has an entry that it
@@ -14,9 +14,7 @@ use std::sync::Weak;
 use std::time::Duration;
 
 use openraft::Instant as _;
-use openraft::raft::{
-    AppendEntriesResponse, StreamAppendError, StreamAppendResult, VoteRequest, VoteResponse,
-};
+use openraft::raft::{AppendError, AppendResult};
 use openraft::type_config::async_runtime::watch::WatchReceiver;
 use openraft::{RaftMetrics, ServerState};
 use parking_lot::Mutex;
@@ -30,9 +28,6 @@ use crate::node::RaftNode;
 const CHECK_INTERVAL: Duration = Duration::from_millis(250);
 /// A member that lacks entries and stores none for this long is stalled.
 const STALLED_AFTER: Duration = Duration::from_secs(5);
-/// Number of entries that a new leader sends again instead of searching further. They fit into one
-/// request.
-const RESENT_ENTRIES_MAX: u64 = 48;
 
 /// The followers of this node's latest leadership, by ID.
 #[derive(Debug, Default)]
@@ -45,8 +40,6 @@ struct Replica {
     /// The leadership that this record belongs to.
     vote: Vote,
     acknowledged: Option<LogId>,
-    /// The end of its log when it voted for this leader, if the leader has that entry too.
-    voted_with: Option<LogId>,
     /// When a heartbeat showed that acknowledged entries are missing.
     reverted_at: Option<Instant>,
     /// When it last stored an entry or had all of them.
@@ -68,65 +61,12 @@ pub(crate) async fn watch_replication(node: Weak<RaftNode>) {
 }
 
 impl Replicas {
-    /// Records where the log of a node that voted for this one ends.
-    pub(crate) fn record_vote(
-        &self,
-        node: u64,
-        request: &VoteRequest<TypeConfig>,
-        response: &VoteResponse<TypeConfig>,
-    ) {
-        // Of two logs that end with entries of the same leader, one is a prefix of the other.
-        let is_prefix =
-            request.last_log_id.zip(response.last_log_id).is_some_and(|(own, other)| {
-                other <= own && other.committed_leader_id() == own.committed_leader_id()
-            });
-        let vote = Vote::new_committed(request.vote.leader_id.term, request.vote.leader_id.node_id);
-        let mut all = self.all.lock();
-        if response.vote_granted
-            && is_prefix
-            && let Some(replica) = replica_of(&mut all, node, vote)
-        {
-            replica.voted_with = response.last_log_id;
-        }
-    }
-
-    /// Answers a probe from what the follower reported with its vote, if possible.
-    ///
-    /// After an election, openraft finds the end of each follower's log by binary search, which takes
-    /// about 14 round trips for a full log. These answers cannot commit anything, because they concern
-    /// earlier terms. Nor do they confirm leadership: openraft counts a response for that only if it
-    /// accepts an entry of the request or conflicts within it.
-    pub(crate) fn answer_probe(
-        &self,
-        node: u64,
-        sent: Sent,
-    ) -> Option<StreamAppendResult<TypeConfig>> {
-        let mut all = self.all.lock();
-        let replica = replica_of(&mut all, node, sent.vote)?;
-        let (end, previous) = (replica.voted_with?, sent.previous?);
-        let is_searching = replica.acknowledged < Some(end.min(previous));
-        if !is_searching || sent.last == sent.previous || replica.reverted_at.is_some() {
-            return None;
-        }
-        // A conflict just after the acknowledged entry ends the search there.
-        let is_near = |last: &LogId| last.index() + RESENT_ENTRIES_MAX >= end.index();
-        let last = replica.acknowledged.filter(is_near).unwrap_or(end);
-        let missing = LogId::new(*last.committed_leader_id(), last.index() + 1);
-        if previous > missing {
-            return Some(Err(StreamAppendError::Conflict(missing)));
-        }
-        (previous <= end).then(|| {
-            replica.acknowledge(sent.previous);
-            Ok(sent.previous)
-        })
-    }
-
     /// Records a follower's response, and returns whether Raft may act on it.
     pub(crate) fn admit(
         &self,
         node: u64,
         sent: Sent,
-        response: &AppendEntriesResponse<TypeConfig>,
+        response: &AppendResult<TypeConfig>,
         is_heartbeat: bool,
     ) -> bool {
         let mut all = self.all.lock();
@@ -134,12 +74,11 @@ impl Replicas {
             return false;
         };
         match response {
-            AppendEntriesResponse::HigherVote(_) => return true,
+            Err(AppendError::HigherVote(_)) => return true,
             _ if replica.reverted_at.is_some() => return false,
-            AppendEntriesResponse::Success => replica.acknowledge(sent.last),
-            AppendEntriesResponse::PartialSuccess(last) => replica.acknowledge(*last),
-            AppendEntriesResponse::Conflict if sent.previous > replica.acknowledged => {}
-            AppendEntriesResponse::Conflict => {
+            Ok(last) => replica.acknowledge(*last),
+            Err(AppendError::Conflict { .. }) if sent.previous > replica.acknowledged => {}
+            Err(AppendError::Conflict { .. }) => {
                 // Only a heartbeat makes the follower set its vote floor, so repair waits for one.
                 if is_heartbeat {
                     replica.reverted_at = Some(Instant::now());
@@ -197,8 +136,8 @@ impl Replicas {
             let mut voter_sets = metrics.membership_config.membership().get_joint_config().iter();
             if voter_sets.all(|voters| excludes_other_leader(voters, node, has_confirmed)) {
                 tracing::info!(node, "sending the lost entries to the member again");
-                (replica.acknowledged, replica.voted_with, replica.reverted_at) =
-                    (None, None, None);
+                replica.acknowledged = None;
+                replica.reverted_at = None;
                 replica.advanced_at = Instant::now();
             }
         }
@@ -215,13 +154,8 @@ impl Replica {
 
 /// Returns a follower's record, or `None` if `vote` belongs to an earlier leadership.
 fn replica_of(all: &mut BTreeMap<u64, Replica>, node: u64, vote: Vote) -> Option<&mut Replica> {
-    let new = || Replica {
-        vote,
-        acknowledged: None,
-        voted_with: None,
-        reverted_at: None,
-        advanced_at: Instant::now(),
-    };
+    let new =
+        || Replica { vote, acknowledged: None, reverted_at: None, advanced_at: Instant::now() };
     let replica = all.entry(node).or_insert_with(new);
     if replica.vote < vote {
         *replica = new();
@@ -243,29 +177,6 @@ fn excludes_other_leader(
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn probes_are_answered_only_from_a_vote_and_never_confirm_leadership() {
-        let entry = |term, index| Some(LogId::new(Vote::new(term, 3).leader_id, index));
-        let (replicas, vote) = (Replicas::default(), Vote::new_committed(5, 1));
-        let request = VoteRequest::new(Vote::new(5, 1), entry(4, 1_000));
-        let probe = |index| {
-            let sent = Sent { vote, previous: entry(4, index), last: entry(4, index + 8) };
-            replicas.answer_probe(2, sent)
-        };
-        let conflict = |index| entry(4, index).map(|it| Err(StreamAppendError::Conflict(it)));
-        for (last, is_granted) in [(entry(3, 900), true), (entry(4, 900), false)] {
-            replicas.record_vote(2, &request, &VoteResponse::new(request.vote, last, is_granted));
-            assert_eq!(probe(500), None);
-        }
-        replicas.record_vote(2, &request, &VoteResponse::new(request.vote, entry(4, 900), true));
-        assert_eq!(probe(500), Some(Ok(entry(4, 500))));
-        assert_eq!(probe(950), conflict(901));
-        assert_eq!(probe(901), None);
-        assert_eq!(probe(870), Some(Ok(entry(4, 870))));
-        assert_eq!(probe(886), conflict(871));
-        assert_eq!(probe(870), None);
-    }
 
     #[test]
     fn repair_needs_a_confirmation_from_every_majority_that_includes_the_follower() {

@@ -151,7 +151,7 @@ impl RaftNode {
             role,
             leadership,
             voters: membership.voter_ids().collect(),
-            learners: membership.learner_ids().collect(),
+            learners: membership.non_write_voter_ids().collect(),
             last_log_index: metrics.last_log_index,
             committed_index: index(metrics.local_committed),
             // openraft's metrics lag behind the state that readers already see.

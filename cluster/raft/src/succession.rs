@@ -67,7 +67,8 @@ impl RaftNode {
             let voters = metrics.membership_config.voter_ids();
             (metrics.vote, voters.filter(|id| *id != leader).collect())
         };
-        // A transfer to another node only ends the local lease.
+        // openraft's only response to a transfer to another node is to end the local lease. It
+        // changes neither the vote nor the log.
         let end_lease = TransferLeaderRequest::new(vote, leader, None);
         if self.raft.handle_transfer_leader(end_lease).await.is_err() {
             return;

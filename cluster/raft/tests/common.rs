@@ -1,6 +1,7 @@
 //! Helpers for the node tests.
 
 pub mod cluster;
+pub mod log;
 pub mod network;
 pub mod relay;
 

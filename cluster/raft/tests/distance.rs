@@ -1,7 +1,7 @@
 //! Nodes in different regions. Time is simulated, so a duration counts round trips and timers, and
 //! does not depend on the machine.
 
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
@@ -10,6 +10,7 @@ use raftpool_raft::RaftNodeConfig;
 use tokio::time::{Instant, sleep};
 
 use crate::common::cluster::{Nodes, default_timing, propose_with_retry, wait_credited};
+use crate::common::log::Log;
 use crate::common::network::Network;
 use crate::common::{assert_one_credited, batch, credit};
 
@@ -128,52 +129,22 @@ async fn very_distant_nodes_work_with_the_advised_timeout() {
     nodes.stop_all().await;
 }
 
-/// Collects the messages that the default log filter shows.
-#[derive(Clone, Default)]
-struct Log(Arc<Mutex<Vec<String>>>);
-
-impl tracing::Subscriber for Log {
-    fn enabled(&self, metadata: &tracing::Metadata<'_>) -> bool {
-        let is_openraft = metadata.target().starts_with("openraft");
-        let level = if is_openraft { tracing::Level::ERROR } else { tracing::Level::INFO };
-        metadata.is_event() && *metadata.level() <= level
-    }
-
-    fn event(&self, event: &tracing::Event<'_>) {
-        event.record(&mut |field: &tracing::field::Field, value: &dyn std::fmt::Debug| {
-            if field.name() == "message" {
-                self.0.lock().unwrap().push(format!("{value:?}"));
-            }
-        });
-    }
-
-    fn new_span(&self, _: &tracing::span::Attributes<'_>) -> tracing::Id {
-        tracing::Id::from_u64(1)
-    }
-
-    fn record(&self, _: &tracing::Id, _: &tracing::span::Record<'_>) {}
-    fn record_follows_from(&self, _: &tracing::Id, _: &tracing::Id) {}
-    fn enter(&self, _: &tracing::Id) {}
-    fn exit(&self, _: &tracing::Id) {}
-}
-
 #[tokio::test(start_paused = true)]
 async fn each_node_logs_one_line_when_a_follower_goes_and_one_when_it_returns() {
     let log = Log::default();
     let _guard = tracing::subscriber::set_default(log.clone());
-    let take = || std::mem::take(&mut *log.0.lock().unwrap());
     let (mut nodes, _) = form(ROUND_TRIP, default_timing).await;
     let (leader, follower) = (nodes.get(nodes.leader().await), nodes.follower().await);
     nodes.stop(follower).await;
-    take();
+    log.take();
     for sequence in 1..=10 {
         credit(&leader, sequence).await.unwrap();
         sleep(Duration::from_secs(1)).await;
     }
-    assert_eq!(take(), ["peer is unreachable"; 2]);
+    assert_eq!(log.take(), ["peer is unreachable"; 2]);
     nodes.start(follower).await;
     sleep(SETTLING).await;
-    let lines = Vec::from_iter(take().into_iter().filter(|line| line.contains("peer")));
+    let lines = Vec::from_iter(log.take().into_iter().filter(|line| line.contains("peer")));
     assert_eq!(lines, ["peer is reachable again"; 2]);
     nodes.stop_all().await;
 }

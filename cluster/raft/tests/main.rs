@@ -9,6 +9,7 @@ mod common;
 mod discovery;
 mod distance;
 mod divergence;
+mod elections;
 mod joining;
 mod kill;
 mod node;

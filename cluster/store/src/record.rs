@@ -243,7 +243,7 @@ mod tests {
         log_id_of(LogIdRecord { term, node_id: 1, index })
     }
 
-    type Payload = EntryPayload<Proposal, u64, PoolNode>;
+    type Payload = EntryPayload<Proposal, Membership>;
 
     fn entry(payload: Payload) -> Entry {
         let log_id = position(3, 7);

@@ -9,8 +9,8 @@ use openraft::base::{BoxFuture, BoxStream};
 use openraft::errors::{RPCError, ReplicationClosed, StreamingError, Unreachable};
 use openraft::network::RPCOption;
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, StreamAppendResult,
-    TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
+    AppendEntriesRequest, AppendResult, SnapshotResponse, TransferLeaderRequest,
+    TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 use openraft::{OptionalSend, RaftNetworkFactory, RaftNetworkV2};
 use raftpool_store::{PoolNode, SnapshotFiles, TypeConfig, Vote};
@@ -108,7 +108,7 @@ impl Client {
         pipeline: &mut Option<Pipeline>,
         input: &mut stream::Fuse<impl Stream<Item = AppendEntriesRequest<TypeConfig>> + Unpin>,
         option: RPCOption,
-    ) -> Result<Option<(StreamAppendResult<TypeConfig>, bool)>, RPCError<TypeConfig>> {
+    ) -> Result<Option<(AppendResult<TypeConfig>, bool)>, RPCError<TypeConfig>> {
         let pipeline = match pipeline {
             Some(pipeline) => pipeline,
             None => {
@@ -116,9 +116,6 @@ impl Client {
                     return Ok(None);
                 };
                 let sent = Sent::of(&request);
-                if let Some(result) = self.network.replicas.answer_probe(self.target, sent) {
-                    return Ok(Some((result, false)));
-                }
                 if !self.can_stream {
                     let response = RaftNetworkV2::append_entries(self, request, option).await?;
                     return self.admit(sent, response).map(Some);
@@ -135,19 +132,18 @@ impl Client {
         next.map(|(sent, response)| self.admit(sent, response)).transpose()
     }
 
-    /// Converts a response for openraft, unless the peer has lost entries and must not count yet.
+    /// Passes a response to openraft, unless the peer has lost entries and must not count yet.
     fn admit(
         &self,
         sent: Sent,
-        response: AppendEntriesResponse<TypeConfig>,
-    ) -> Result<(StreamAppendResult<TypeConfig>, bool), RPCError<TypeConfig>> {
-        let is_complete = matches!(response, AppendEntriesResponse::Success);
+        response: AppendResult<TypeConfig>,
+    ) -> Result<(AppendResult<TypeConfig>, bool), RPCError<TypeConfig>> {
+        let is_complete = response == Ok(sent.last);
         let is_heartbeat = self.purpose == Purpose::Control;
-        // `admit` never passes a conflict at the start of the log, on which the conversion panics.
-        match self.network.replicas.admit(self.target, sent, &response, is_heartbeat) {
-            true => Ok((response.into_stream_result(sent.previous, sent.last), is_complete)),
-            false => Err(Unreachable::from_string("the node has lost acknowledged entries").into()),
+        if !self.network.replicas.admit(self.target, sent, &response, is_heartbeat) {
+            return Err(Unreachable::from_string("the node has lost acknowledged entries").into());
         }
+        Ok((response, is_complete))
     }
 
     /// Encodes a request for votes. A candidate votes for itself, so its vote floor applies.
@@ -160,8 +156,7 @@ impl Client {
     }
 }
 
-type AppendResults<'s> =
-    BoxStream<'s, Result<StreamAppendResult<TypeConfig>, RPCError<TypeConfig>>>;
+type AppendResults<'s> = BoxStream<'s, Result<AppendResult<TypeConfig>, RPCError<TypeConfig>>>;
 
 fn invalid_response(status: Status) -> RPCError<TypeConfig> {
     Unreachable::from_string(status.message()).into()
@@ -174,7 +169,7 @@ impl RaftNetworkV2<TypeConfig> for Client {
         &mut self,
         request: AppendEntriesRequest<TypeConfig>,
         option: RPCOption,
-    ) -> Result<AppendEntriesResponse<TypeConfig>, RPCError<TypeConfig>> {
+    ) -> Result<AppendResult<TypeConfig>, RPCError<TypeConfig>> {
         let deadline = match self.purpose {
             Purpose::Control => option.hard_ttl(),
             _ => option.hard_ttl().max(ENTRIES_TIMEOUT),
@@ -183,7 +178,7 @@ impl RaftNetworkV2<TypeConfig> for Client {
         let response = self.call(self.purpose, deadline, message, PeerClient::append_entries);
         let response = response.await?;
         self.can_stream = response.can_stream && self.purpose == Purpose::Replication;
-        convert::append_response(response).map_err(invalid_response)
+        convert::append_response(Sent::of(&request), response).map_err(invalid_response)
     }
 
     fn stream_append<'s, S>(
@@ -215,9 +210,7 @@ impl RaftNetworkV2<TypeConfig> for Client {
     ) -> Result<VoteResponse<TypeConfig>, RPCError<TypeConfig>> {
         let (ttl, message) = (option.hard_ttl(), self.vote_message(&request)?);
         let response = self.call(Purpose::Control, ttl, message, PeerClient::vote);
-        let response = convert::vote_response(&response.await?).map_err(invalid_response)?;
-        self.network.replicas.record_vote(self.target, &request, &response);
-        Ok(response)
+        convert::vote_response(&response.await?).map_err(invalid_response)
     }
 
     // openraft's default implementation would grant the vote on the peer's behalf.

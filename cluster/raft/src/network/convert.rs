@@ -2,7 +2,8 @@
 
 use bytes::Bytes;
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, TransferLeaderRequest, VoteRequest, VoteResponse,
+    AppendEntriesRequest, AppendError, AppendResult, ConflictHint, TransferLeaderRequest,
+    VoteRequest, VoteResponse,
 };
 use raftpool_store::{
     Checkpoint, Entry, LogId, StoreError, TypeConfig, Vote, decode_entry, decode_log_id,
@@ -10,8 +11,8 @@ use raftpool_store::{
 };
 use tonic::Status;
 
-use super::peer;
-use super::peer::append_entries_response::Result as AppendResult;
+use super::peer::append_entries_response::Result as Appended;
+use super::{Sent, peer};
 use crate::membership::Member;
 
 /// Converts a decoding error into a status. The message was corrupted in transit or came from an
@@ -70,45 +71,76 @@ pub(super) fn append_request(
     Ok(request)
 }
 
+/// Encodes this node's response. openraft accepts all entries of a request or none.
 pub(super) fn append_response_message(
-    response: &AppendEntriesResponse<TypeConfig>,
+    response: &AppendResult<TypeConfig>,
 ) -> peer::AppendEntriesResponse {
+    let mut conflict_hint = None;
     let result = match response {
-        AppendEntriesResponse::Success => AppendResult::Success(true),
-        AppendEntriesResponse::PartialSuccess(log_id) => {
-            AppendResult::PartialSuccess(log_id_bytes(log_id.as_ref()))
+        Ok(_) => Appended::Success(true),
+        Err(AppendError::Conflict { log_id: _, hint }) => {
+            conflict_hint = hint.as_ref().map(|hint| peer::ConflictHint {
+                log_ids: hint.log_ids.iter().map(|log_id| encode_log_id(log_id).into()).collect(),
+            });
+            Appended::Conflict(true)
         }
-        AppendEntriesResponse::Conflict => AppendResult::Conflict(true),
-        AppendEntriesResponse::HigherVote(vote) => AppendResult::HigherVote(vote_bytes(vote)),
+        Err(AppendError::HigherVote(vote)) => Appended::HigherVote(vote_bytes(vote)),
     };
-    peer::AppendEntriesResponse { result: Some(result), can_stream: true }
+    peer::AppendEntriesResponse { result: Some(result), can_stream: true, conflict_hint }
 }
 
+/// Decodes the response to the request `sent`, and rejects one that does not fit that request.
 pub(super) fn append_response(
+    sent: Sent,
     message: peer::AppendEntriesResponse,
-) -> Result<AppendEntriesResponse<TypeConfig>, Status> {
+) -> Result<AppendResult<TypeConfig>, Status> {
+    let mismatch = || Status::invalid_argument("the response does not match its request");
     Ok(match message.result {
-        Some(AppendResult::Success(_)) => AppendEntriesResponse::Success,
-        Some(AppendResult::PartialSuccess(log_id)) => {
-            AppendEntriesResponse::PartialSuccess(log_id_of(&log_id)?)
+        Some(Appended::Success(_)) => Ok(sent.last),
+        Some(Appended::PartialSuccess(last)) => {
+            let last = log_id_of(&last)?;
+            if !(sent.previous..=sent.last).contains(&last) {
+                return Err(mismatch());
+            }
+            Ok(last)
         }
-        Some(AppendResult::Conflict(_)) => AppendEntriesResponse::Conflict,
-        Some(AppendResult::HigherVote(vote)) => AppendEntriesResponse::HigherVote(vote_of(&vote)?),
+        Some(Appended::Conflict(_)) => Err(AppendError::Conflict {
+            log_id: sent.previous.ok_or_else(mismatch)?,
+            hint: message.conflict_hint.as_ref().map(conflict_hint_of).transpose()?,
+        }),
+        Some(Appended::HigherVote(vote)) => Err(AppendError::HigherVote(vote_of(&vote)?)),
         None => return Err(Status::invalid_argument("the response has no result")),
     })
+}
+
+fn conflict_hint_of(message: &peer::ConflictHint) -> Result<ConflictHint<TypeConfig>, Status> {
+    let log_ids = message.log_ids.iter().map(|bytes| decode_log_id("conflict hint", bytes));
+    log_ids.collect::<Result<_, _>>().map(ConflictHint::new).map_err(decode_error)
 }
 
 pub(super) fn vote_message(request: &VoteRequest<TypeConfig>) -> peer::VoteRequest {
     peer::VoteRequest {
         vote: vote_bytes(&request.vote),
         last_log_id: log_id_bytes(request.last_log_id.as_ref()),
-        is_leadership_transfer: request.leadership_transfer,
+        is_leadership_transfer: request.leadership_transfer_from.is_some(),
     }
 }
 
-pub(super) fn vote_request(message: &peer::VoteRequest) -> Result<VoteRequest<TypeConfig>, Status> {
-    let mut request = VoteRequest::new(vote_of(&message.vote)?, log_id_of(&message.last_log_id)?);
-    request.leadership_transfer = message.is_leadership_transfer;
+/// Decodes a request to a node whose vote is `own`.
+///
+/// openraft expects the vote of the leader that requested a transfer, but every release sends only a
+/// flag. The target stands in the term after that leader's, so a late request cannot end the lease of
+/// a later term's leader.
+pub(super) fn vote_request(
+    message: &peer::VoteRequest,
+    own: Vote,
+) -> Result<VoteRequest<TypeConfig>, Status> {
+    let mut request =
+        VoteRequest::<TypeConfig>::new(vote_of(&message.vote)?, log_id_of(&message.last_log_id)?);
+    let is_next_term = request.vote.leader_id.term.checked_sub(1) == Some(own.leader_id.term);
+    if message.is_leadership_transfer && is_next_term {
+        request.leadership_transfer_from = Some(own);
+    }
     Ok(request)
 }
 
@@ -202,4 +234,35 @@ pub(crate) fn checkpoints_of(status: &peer::StatusResponse) -> Vec<Checkpoint> {
             })
         })
         .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn transfer_overrides_only_the_lease_of_the_preceding_term() {
+        let own = Vote::new_committed(5, 1);
+        let authorized = |term, from| {
+            let mut request = VoteRequest::new(Vote::new(term, 2), None);
+            request.leadership_transfer_from = from;
+            vote_request(&vote_message(&request), own).unwrap().leadership_transfer_from
+        };
+        assert_eq!(authorized(6, Some(own)), Some(own));
+        assert_eq!(authorized(6, None), None);
+        assert_eq!(authorized(5, Some(Vote::new_committed(4, 3))), None);
+    }
+
+    #[test]
+    fn conflict_without_a_hint_differs_from_an_empty_log() {
+        let vote = Vote::new_committed(5, 1);
+        let log_id = LogId::new(vote.leader_id, 9);
+        let sent = Sent { vote, previous: Some(log_id), last: Some(log_id) };
+        for hint in [None, Some(Vec::new()), Some(vec![LogId::new(vote.leader_id, 4)])] {
+            let response = Err(AppendError::Conflict { log_id, hint: hint.map(ConflictHint::new) });
+            let message = append_response_message(&response);
+            assert_eq!(append_response(sent, message.clone()).unwrap(), response);
+            append_response(Sent { previous: None, ..sent }, message).unwrap_err();
+        }
+    }
 }

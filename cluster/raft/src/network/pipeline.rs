@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 use futures_util::{Stream, StreamExt, TryFutureExt, stream};
-use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse};
+use openraft::raft::{AppendEntriesRequest, AppendResult};
 use prost::Message;
 use raftpool_ledger::cluster::BoxStream;
 use raftpool_store::{LogId, TypeConfig, Vote};
@@ -86,7 +86,7 @@ impl Pipeline {
         &mut self,
         channels: &Channels,
         input: &mut stream::Fuse<impl Stream<Item = AppendEntriesRequest<TypeConfig>> + Unpin>,
-    ) -> Result<Option<(Sent, AppendEntriesResponse<TypeConfig>)>, PeerRpcError> {
+    ) -> Result<Option<(Sent, AppendResult<TypeConfig>)>, PeerRpcError> {
         while !(input.is_done() && self.window.is_empty()) {
             let has_room =
                 self.window.len() < WINDOW_REQUESTS_MAX && self.window_bytes < WINDOW_BYTES_MAX;
@@ -115,11 +115,11 @@ impl Pipeline {
     fn match_request(
         &mut self,
         response: peer::AppendEntriesResponse,
-    ) -> Result<(Sent, AppendEntriesResponse<TypeConfig>), Status> {
+    ) -> Result<(Sent, AppendResult<TypeConfig>), Status> {
         let oldest = self.window.pop_front();
         let (sent, bytes) = oldest.ok_or_else(|| Status::internal("a response has no request"))?;
         self.window_bytes -= bytes;
         self.deadline = Instant::now() + self.timeout;
-        Ok((sent, convert::append_response(response)?))
+        Ok((sent, convert::append_response(sent, response)?))
     }
 }

@@ -3,8 +3,9 @@
 use std::sync::Arc;
 
 use futures_util::{StreamExt, stream};
-use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse};
+use openraft::raft::{AppendEntriesRequest, AppendError, VoteRequest};
 use openraft::storage::Snapshot;
+use openraft::type_config::async_runtime::watch::WatchReceiver;
 use raftpool_ledger::cluster::BoxStream;
 use raftpool_store::{TypeConfig, Vote};
 use tonic::{Request, Response, Status, Streaming, async_trait};
@@ -45,10 +46,10 @@ impl Peer for Service {
         let acknowledged = request.prev_log_id.filter(|_| request.entries.is_empty());
         let committed = request.leader_commit;
         let response = node.raft.append_entries(request).await.map_err(stopped)?;
-        if let (AppendEntriesResponse::Conflict, Some(acknowledged)) = (&response, acknowledged) {
+        if let (Err(AppendError::Conflict { .. }), Some(acknowledged)) = (&response, acknowledged) {
             node.raise_vote_floor(acknowledged, committed).await;
         }
-        if !matches!(response, AppendEntriesResponse::HigherVote(_)) {
+        if !matches!(response, Err(AppendError::HigherVote(_))) {
             node.record_leader_contact(caller.node_id);
         }
         Ok(Response::new(convert::append_response_message(&response)))
@@ -69,8 +70,8 @@ impl Peer for Service {
         });
         let (results, node) = (node.raft.stream_append(requests), Arc::downgrade(&node));
         Ok(Response::new(Box::pin(results.map(move |result| {
-            let response = AppendEntriesResponse::from(result.map_err(stopped)?);
-            if !matches!(response, AppendEntriesResponse::HigherVote(_))
+            let response = result.map_err(stopped)?;
+            if !matches!(response, Err(AppendError::HigherVote(_)))
                 && let Some(node) = node.upgrade()
             {
                 node.record_leader_contact(caller.node_id);
@@ -86,18 +87,14 @@ impl Peer for Service {
 
     async fn vote(&self, request: Request<peer::VoteRequest>) -> RpcResult<peer::VoteResponse> {
         let (node, caller) = self.gate.authorize_consensus(&request)?;
-        let request = convert::vote_request(request.get_ref())?;
-        check_vote_owner(&request.vote, caller)?;
-        node.vote_floor.check(request.last_log_id).map_err(Status::failed_precondition)?;
+        let request = checked_vote_request(&node, request.get_ref(), caller)?;
         let response = node.raft.vote(request).await.map_err(stopped)?;
         Ok(Response::new(convert::vote_response_message(&response)))
     }
 
     async fn pre_vote(&self, request: Request<peer::VoteRequest>) -> RpcResult<peer::VoteResponse> {
         let (node, caller) = self.gate.authorize_consensus(&request)?;
-        let request = convert::vote_request(request.get_ref())?;
-        check_vote_owner(&request.vote, caller)?;
-        node.vote_floor.check(request.last_log_id).map_err(Status::failed_precondition)?;
+        let request = checked_vote_request(&node, request.get_ref(), caller)?;
         let response = node.raft.pre_vote(request).await.map_err(stopped)?;
         Ok(Response::new(convert::vote_response_message(&response)))
     }
@@ -119,9 +116,6 @@ impl Peer for Service {
         let snapshot = Snapshot { meta, snapshot: Arc::new(files) };
         let installed = node.raft.install_full_snapshot(vote, snapshot).await;
         let response = installed.map_err(stopped)?;
-        // openraft skips a snapshot that the committed entries cover, and before 0.10.2 responds
-        // without waiting for their fsync. The leader counts the response as a durable copy.
-        node.flush_log().await.map_err(stopped)?;
         tracing::info!(index, size_bytes, "snapshot received");
         Ok(Response::new(peer::InstallSnapshotResponse {
             vote: convert::vote_bytes(&response.vote),
@@ -271,6 +265,19 @@ async fn next_append_request(
     let request = convert::append_request(message).ok()?;
     check_vote_owner(&request.vote, caller).ok()?;
     Some(request)
+}
+
+/// Decodes a request for a vote or pre-vote, and checks that this node may support the caller.
+fn checked_vote_request(
+    node: &RaftNode,
+    message: &peer::VoteRequest,
+    caller: Caller,
+) -> Result<VoteRequest<TypeConfig>, Status> {
+    let own = node.raft.metrics().borrow_watched().vote;
+    let request = convert::vote_request(message, own)?;
+    check_vote_owner(&request.vote, caller)?;
+    node.vote_floor.check(request.last_log_id).map_err(Status::failed_precondition)?;
+    Ok(request)
 }
 
 /// Checks that the caller is the leader or candidate that `vote` names.

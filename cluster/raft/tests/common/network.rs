@@ -24,11 +24,18 @@ pub struct Network {
     listeners: Mutex<BTreeMap<u16, (u64, Backlog)>>,
     /// Pairs of nodes between which nothing is delivered.
     cut: watch::Sender<BTreeSet<(u64, u64)>>,
+    /// Callers and targets between which new connections are refused.
+    refused: Mutex<BTreeSet<(u64, u64)>>,
 }
 
 impl Network {
     pub fn new(round_trip: Duration) -> Arc<Self> {
-        Arc::new(Self { round_trip, listeners: Mutex::default(), cut: watch::Sender::default() })
+        Arc::new(Self {
+            round_trip,
+            listeners: Mutex::default(),
+            cut: watch::Sender::default(),
+            refused: Mutex::default(),
+        })
     }
 
     /// Puts a node on this network, and gives it a disk that follows the paused clock.
@@ -44,7 +51,14 @@ impl Network {
         self.cut.send_modify(|cut| cut.extend(pairs));
     }
 
+    /// Like [`Self::cut`], but `node` refuses their connections, as a firewall can.
+    pub fn refuse(&self, node: u64, others: &[u64]) {
+        self.refused.lock().unwrap().extend(others.iter().map(|&other| (other, node)));
+        self.cut(node, others);
+    }
+
     pub fn heal(&self) {
+        self.refused.lock().unwrap().clear();
         self.cut.send_replace(BTreeSet::new());
     }
 
@@ -97,6 +111,9 @@ impl Transport for Host {
             let port: u16 = address.rsplit_once(':').unwrap().1.parse().unwrap();
             let listener = || network.listeners.lock().unwrap().get(&port).cloned();
             let (target, _) = listener().ok_or(io::ErrorKind::ConnectionRefused)?;
+            if network.refused.lock().unwrap().contains(&(self.id, target)) {
+                return Err(io::ErrorKind::ConnectionRefused.into());
+            }
             network.wait_open((self.id, target)).await;
             sleep(network.round_trip).await;
             let ((own, near), (far, theirs)) = (duplex(BUFFER_BYTES), duplex(BUFFER_BYTES));
