@@ -9,7 +9,8 @@ use crate::node::RaftNode;
 
 impl RaftNode {
     /// Checks that this node can commit and is current. The check takes the same route as a
-    /// proposal: to the leader, from there to a majority, and back through replication.
+    /// proposal: to the leader, from there to a majority and the leader's state, and back through
+    /// replication.
     ///
     /// # Errors
     ///

@@ -44,8 +44,7 @@ pub struct RaftNodeConfig {
     pub command_bytes_max: usize,
     pub log_policy: LogPolicy,
     pub timing: Timing,
-    /// An `fsync` that runs this long is treated as a disk failure. Otherwise, a leader with a hung
-    /// disk would keep leading without committing anything.
+    /// A write or `fsync` that runs this long is treated as a disk failure.
     pub sync_stall_limit: Duration,
     /// How often this node compares its ledger's digests with those of its peers.
     pub digest_interval: Duration,

@@ -17,6 +17,7 @@
 //! | `succession` | Replaces a leader whose port refuses connections, before its lease expires |
 //! | `peer_contact` | Keeps connections open, and logs when a peer goes and returns |
 //! | `replicas`, `vote_floor` | Detect and repair a follower that has lost acknowledged entries |
+//! | `stall` | Gives up leadership, and then stops the node, while a disk operation hangs |
 //! | `divergence` | Compares the nodes' ledger digests at every 64th entry |
 //!
 //! The response to a proposal is its position in the log, and the proposing node reads the outcome
@@ -84,6 +85,8 @@ mod change;
 mod version;
 
 mod monitor;
+
+mod stall;
 
 mod divergence;
 

@@ -1,5 +1,5 @@
 //! A node's background tasks: triggering heartbeats, publishing leadership, detecting a consensus
-//! failure or a stalled disk, and compacting the log.
+//! failure, and compacting the log.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -27,8 +27,7 @@ pub(crate) fn spawn(
     let interval = Duration::from_millis(config.timing.heartbeat_ms);
     vec![
         tokio::spawn(send_heartbeats(raft.clone(), interval)),
-        tokio::spawn(publish_leadership(raft.clone(), fail_stop.clone(), leadership)),
-        tokio::spawn(watch_disk(store.log(), fail_stop, config.sync_stall_limit)),
+        tokio::spawn(publish_leadership(raft.clone(), fail_stop, leadership)),
         tokio::spawn(compact_log(raft.clone(), store.log(), config.log_policy)),
     ]
 }
@@ -56,8 +55,7 @@ async fn publish_leadership(
     leadership: watch::Sender<Leadership>,
 ) {
     let mut metrics = raft.metrics();
-    drop(raft);
-    loop {
+    let stopped = loop {
         let (current, running) = {
             let metrics = metrics.borrow_watched();
             (leadership_of(&metrics), metrics.running_state.clone())
@@ -70,14 +68,17 @@ async fn publish_leadership(
             }
             changed
         });
-        match running {
-            Ok(()) => {}
-            Err(Fatal::Stopped) => return,
-            Err(fatal) => return fail_stop.trip(&format!("consensus has stopped: {fatal}")),
+        if running.is_err() {
+            break running;
         }
         if metrics.changed().await.is_err() {
-            return;
+            // A panic closes the metrics without a last update. Any request returns the cause.
+            break raft.with_raft_state(|_| ()).await;
         }
+    };
+    match stopped {
+        Ok(()) | Err(Fatal::Stopped) => {}
+        Err(fatal) => fail_stop.trip(&format!("consensus has stopped: {fatal}")),
     }
 }
 
@@ -91,19 +92,6 @@ async fn send_heartbeats(raft: Raft, interval: Duration) {
         let is_leader = metrics.borrow_watched().state == ServerState::Leader;
         if is_leader && raft.trigger().heartbeat().await.is_err() {
             return;
-        }
-    }
-}
-
-async fn watch_disk(log: LogStore, fail_stop: Arc<FailStop>, limit: Duration) {
-    let mut interval = every((limit / 8).max(Duration::from_millis(10)));
-    loop {
-        interval.tick().await;
-        let running = log.sync_running().unwrap_or_default();
-        if running >= limit {
-            let running_ms = running.as_millis();
-            return fail_stop
-                .trip(&format!("the disk is stalled: fsync has been running for {running_ms} ms"));
         }
     }
 }
@@ -139,5 +127,24 @@ async fn compact_log(raft: Raft, log: LogStore, policy: LogPolicy) {
             }
             (requested_index, bytes_before) = (Some(applied), bytes);
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use raftpool_testkit::eventually_async;
+
+    use super::*;
+    use crate::{RaftNode, testing};
+
+    #[tokio::test(flavor = "multi_thread")]
+    async fn panic_in_consensus_stops_the_node() {
+        let directory = tempfile::tempdir().unwrap();
+        let mut config = testing::config(directory.path(), 1);
+        config.on_fatal = Arc::new(|_| {});
+        let node = RaftNode::start(config).await.unwrap();
+        node.raft.with_raft_state::<_, ()>(|_| panic!("a defect")).await.unwrap_err();
+        eventually_async("the node stops", async || node.fail_stop.reason().is_some()).await;
+        node.shutdown().await;
     }
 }

@@ -34,6 +34,7 @@ use crate::peer_contact::keep_in_contact;
 use crate::peer_rpc::PeerService;
 use crate::renewal::{Renewal, run_renewal};
 use crate::replicas::{Replicas, watch_replication};
+use crate::stall::watch_disk;
 use crate::status::PeerStatus;
 use crate::succession::watch_leader;
 use crate::version::run_auto_finalize;
@@ -137,6 +138,7 @@ impl RaftNode {
             }
         };
         let (node, listener) = Self::assemble(config, raft, store, peer_setup, network);
+        node.monitors.lock().push(tokio::spawn(watch_disk(Arc::downgrade(&node))));
         let joined = match node.check_own_version() {
             Ok(()) => node.join(listener).await,
             Err(error) => Err(error),

@@ -41,6 +41,17 @@ impl RaftNode {
         Err(ChangeError::NotLeader(reason))
     }
 
+    /// Like [`Self::read_index_here`], but waits until this node has applied the index, as it does for
+    /// a forwarded proposal. Otherwise a peer's commit check could pass while its proposals fail.
+    pub(crate) async fn read_index_for_peer(&self) -> Result<u64, ChangeError> {
+        let deadline = Instant::now() + self.config.linearize_timeout;
+        let index = self.read_index_here().await?;
+        if self.wait_applied(index, deadline).await {
+            return Ok(index);
+        }
+        Err(ChangeError::NotLeader(format!("the leader did not apply entry {index} in time")))
+    }
+
     async fn read_index(&self, deadline: Instant) -> Result<u64, ChangeError> {
         use peer::read_index_response::Result as Read;
         if let Some(reason) = self.stop_reason() {

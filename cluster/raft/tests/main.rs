@@ -15,4 +15,5 @@ mod kill;
 mod node;
 mod outcomes;
 mod reverted;
+mod stalls;
 mod versions;

@@ -6,16 +6,24 @@ use raftpool_base::error::chain;
 
 use crate::error::StoreError;
 use crate::options::OnFatal;
+use crate::progress::DiskProgress;
 
 /// A latch that trips on the first failure. Writers check it before writing.
 pub struct FailStop {
     reason: OnceLock<String>,
     on_fatal: OnFatal,
+    progress: DiskProgress,
 }
 
 impl FailStop {
     pub(crate) fn new(on_fatal: OnFatal) -> Self {
-        Self { reason: OnceLock::new(), on_fatal }
+        Self { reason: OnceLock::new(), on_fatal, progress: DiskProgress::default() }
+    }
+
+    /// Returns the operations in progress. One that hangs returns no error, so the caller must trip
+    /// the latch.
+    pub fn progress(&self) -> &DiskProgress {
+        &self.progress
     }
 
     /// Stops the store. Only the first reason is kept and passed to `on_fatal`.

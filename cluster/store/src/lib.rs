@@ -58,6 +58,8 @@ mod files;
 
 mod fail_stop;
 
+mod progress;
+
 mod metrics;
 
 mod error;
@@ -74,6 +76,7 @@ pub use log::{LogReader, LogStore};
 pub use metrics::{LatencyHistogram, LogStatus, StateStatus};
 pub use offline::OfflineLedger;
 pub use options::{Fault, OnFatal, StoreOptions};
+pub use progress::{DiskOperation, DiskProgress};
 pub use record::{
     decode_entry, decode_log_id, decode_vote, encode_entry, encode_log_id, encode_vote,
 };

@@ -17,7 +17,6 @@ mod tests;
 
 use std::io;
 use std::sync::Arc;
-use std::time::Duration;
 
 use openraft::RaftLogReader;
 use openraft::storage::{IOFlushed, LogState, RaftLogStorage};
@@ -57,11 +56,6 @@ impl LogStore {
         self.core.status()
     }
 
-    /// Returns the elapsed time of the `fsync` in progress, if any.
-    pub fn sync_running(&self) -> Option<Duration> {
-        self.core.metrics.sync_running_ms().map(Duration::from_millis)
-    }
-
     /// Returns the size of the entries appended since the store was opened.
     pub fn appended_bytes(&self) -> u64 {
         self.core.metrics.appended_bytes()
@@ -85,9 +79,9 @@ impl LogStore {
         &self,
         operation: impl FnOnce(writer::Acknowledge) -> Operation,
     ) -> io::Result<()> {
-        let (acknowledge, send_and_wait) = oneshot::channel();
+        let (acknowledge, acknowledged) = oneshot::channel();
         self.writer.send(operation(acknowledge))?;
-        send_and_wait.await.map_err(|_| StoreError::Closed)?
+        acknowledged.await.map_err(|_| StoreError::Closed)?
     }
 }
 

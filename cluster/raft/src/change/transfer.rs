@@ -108,12 +108,14 @@ impl RaftNode {
         }
     }
 
-    /// Returns the responsive voter with the highest matched index, excluding this node.
+    /// Returns the responsive voter with the highest matched index, excluding this node and those
+    /// that store no entries.
     fn successor(&self) -> Option<u64> {
         let own_id = self.config.identity.node_id;
         let members = self.members_here().into_iter();
         members
             .filter(|member| member.is_voter && member.node_id != own_id && member.is_responsive())
+            .filter(|member| !member.is_stalled)
             .max_by_key(|member| member.matched_index)
             .map(|member| member.node_id)
     }

@@ -163,7 +163,7 @@ impl Peer for Service {
     ) -> RpcResult<peer::ReadIndexResponse> {
         use peer::read_index_response::Result as Read;
         let read = match self.gate.authorize_member(&request, 0)? {
-            Ok((node, _)) => node.read_index_here().await,
+            Ok((node, _)) => node.read_index_for_peer().await,
             Err(error) => Err(error),
         };
         let result = match read {

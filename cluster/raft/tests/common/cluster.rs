@@ -210,7 +210,15 @@ impl Nodes {
     }
 
     pub async fn try_start(&mut self, id: u64) -> Result<Arc<RaftNode>, RaftNodeError> {
-        let node = RaftNode::start(self.config(id)).await?;
+        self.try_start_with(self.config(id)).await
+    }
+
+    pub async fn try_start_with(
+        &mut self,
+        config: RaftNodeConfig,
+    ) -> Result<Arc<RaftNode>, RaftNodeError> {
+        let id = config.identity.node_id;
+        let node = RaftNode::start(config).await?;
         self.addresses.insert(id, node.peer_address().unwrap());
         self.running.insert(id, node.clone());
         Ok(node)

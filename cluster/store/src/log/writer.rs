@@ -19,6 +19,7 @@ use tokio::sync::oneshot;
 use super::core::{COMMITTED, LogCore, PURGED, VOTE, key};
 use crate::database::family;
 use crate::error::StoreError;
+use crate::progress::DiskOperation;
 use crate::types::TypeConfig;
 
 /// An `fsync` that takes longer than this logs a warning.
@@ -161,6 +162,7 @@ async fn simulated_loop(weak: Weak<LogCore>, mut operations: UnboundedReceiver<O
         let needs_sync = group.iter().any(|it| !matches!(it, Operation::Committed { .. }));
         let syncing = weak.upgrade().filter(|_| needs_sync).and_then(|core| {
             core.metrics.sync_started();
+            core.fail_stop.progress().begin(DiskOperation::LogSync);
             core.fault.as_ref()?.simulated_sync()
         });
         if let Some(syncing) = syncing {
@@ -230,10 +232,12 @@ fn batch_of(core: &LogCore, operation: Operation) -> (WriteBatch, Option<Pending
 }
 
 fn write(core: &LogCore, batch: WriteBatch) -> Result<(), StoreError> {
-    if let Some(fault) = &core.fault {
-        fault.before_log_write().map_err(StoreError::write("the log"))?;
-    }
-    core.database.write("the log", batch)
+    core.fail_stop.progress().track(DiskOperation::LogWrite, || {
+        if let Some(fault) = &core.fault {
+            fault.before_log_write().map_err(StoreError::write("the log"))?;
+        }
+        core.database.write("the log", batch)
+    })
 }
 
 fn sync_loop(core: &LogCore, pending: &mpsc::Receiver<Pending>) {
@@ -256,10 +260,12 @@ fn sync_and_acknowledge(core: &LogCore, covered: Vec<Pending>) {
 
 fn sync(core: &LogCore) -> Result<(), StoreError> {
     core.metrics.sync_started();
-    let result = match core.fault.as_ref().map(|fault| fault.before_log_sync()) {
-        Some(Err(error)) => Err(StoreError::write("the write-ahead log (fsync)")(error)),
-        _ => core.database.sync(),
-    };
+    let result = core.fail_stop.progress().track(DiskOperation::LogSync, || {
+        if let Some(fault) = &core.fault {
+            fault.before_log_sync().map_err(StoreError::write("the write-ahead log (fsync)"))?;
+        }
+        core.database.sync()
+    });
     let took = core.metrics.sync_ended();
     if took > SLOW_SYNC {
         let took_ms = u64::try_from(took.as_millis()).unwrap_or(u64::MAX);

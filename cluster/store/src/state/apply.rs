@@ -16,6 +16,7 @@ use super::outcomes::Applied;
 use super::read::StateView;
 use crate::database::{Database, family};
 use crate::error::StoreError;
+use crate::progress::DiskOperation;
 use crate::record;
 use crate::types::{Entry, StoredMembership};
 
@@ -51,10 +52,12 @@ impl StateCore {
         }
         let changes = overlay.into_changes();
         let batch = batch_of(&database, &changes, &position);
-        if let Some(fault) = &self.options.fault {
-            fault.before_state_write().map_err(StoreError::write("the state"))?;
-        }
-        database.write("the state", batch)?;
+        self.fail_stop.progress().track(DiskOperation::StateWrite, || {
+            if let Some(fault) = &self.options.fault {
+                fault.before_state_write().map_err(StoreError::write("the state"))?;
+            }
+            database.write("the state", batch)
+        })?;
         cache.update(changes);
         if has_pruned {
             // Nothing writes to the pruned keys again, so RocksDB would keep their space for weeks.

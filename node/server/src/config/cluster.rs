@@ -127,8 +127,8 @@ pub struct StorageSection {
     pub log_entries_kept: u64,
     /// Bandwidth limit for sending snapshots to one node.
     pub snapshot_bytes_per_second: u64,
-    /// Maximum duration of an `fsync`. If one takes longer, the node treats the disk as failed and
-    /// stops.
+    /// Maximum duration of a write or an `fsync`. If one takes longer, the node treats the disk as
+    /// failed and stops.
     pub sync_stall_ms: u64,
 }
 
