@@ -214,6 +214,7 @@ impl RaftNode {
         voters.extend(&new);
         check_not_two_voters(&voters, is_forced)?;
         check_majority(&members, &voters)?;
+        self.check_links(&voters, &new).await?;
         self.write_membership(&stored, ChangeMembers::AddVoterIds(new), true).await
     }
 
@@ -263,6 +264,7 @@ impl RaftNode {
         voters.remove(&old);
         voters.insert(new);
         check_majority(&members, &voters)?;
+        self.check_links(&voters, &BTreeSet::from([new])).await?;
         self.hand_over_before_leaving(old).await?;
         self.preserve_max_id(old).await?;
         let stored = self.stored_membership();

@@ -78,7 +78,7 @@ impl RaftNode {
         let own_id = self.config.identity.node_id;
         let known = self.registry.address_of(own_id)?;
         let since_contact = self.time_since_leader_contact();
-        if since_contact <= NO_CONTACT_MAX + INTERVAL || self.other_members().is_empty() {
+        if since_contact <= NO_CONTACT_MAX + INTERVAL {
             return None;
         }
         let mut text = format!(

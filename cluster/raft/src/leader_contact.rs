@@ -50,11 +50,14 @@ impl RaftNode {
     }
 
     /// Returns the time since the last contact with a leader. On the leader, an acknowledgement by
-    /// a majority counts as contact.
+    /// a majority counts as contact, and a sole voter is its own majority.
     pub(crate) fn time_since_leader_contact(&self) -> Duration {
         let acked = {
             let metrics = self.raft.metrics();
             let metrics = metrics.borrow_watched();
+            if metrics.state.is_leader() && metrics.membership_config.voter_ids().eq([metrics.id]) {
+                return Duration::ZERO;
+            }
             metrics.last_quorum_acked.map(|acked| acked.elapsed())
         };
         let since_contact = self.leader_contact.last.lock().1.elapsed();
@@ -68,10 +71,8 @@ impl RaftNode {
             true => own_id,
             false => self.leader_contact.last.lock().0?,
         };
-        // A sole voter needs no acknowledgements.
-        let is_alone = leader == own_id && self.raft.voter_ids().eq([own_id]);
-        let is_recent = is_alone
-            || self.time_since_leader_contact() <= self.config.timing.leader_loss_timeout();
+        let is_recent =
+            self.time_since_leader_contact() <= self.config.timing.leader_loss_timeout();
         let is_member = self.registry.status(leader) == MemberStatus::Member;
         (is_recent && is_member).then_some(leader)
     }

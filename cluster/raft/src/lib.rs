@@ -16,6 +16,7 @@
 //! | `peer_rpc` | Carries other crates' requests as opaque bytes |
 //! | `succession` | Replaces a leader whose port refuses connections, before its lease expires |
 //! | `peer_contact` | Keeps connections open, and logs when a peer goes and returns |
+//! | `links` | Reports which members reach each other, and checks that before a promotion |
 //! | `replicas`, `vote_floor` | Detect and repair a follower that has lost acknowledged entries |
 //! | `stall` | Gives up leadership, and then stops the node, while a disk operation hangs |
 //! | `divergence` | Compares the nodes' ledger digests at every 64th entry |
@@ -69,6 +70,8 @@ mod leader_contact;
 mod succession;
 
 mod peer_contact;
+
+mod links;
 
 mod replicas;
 

@@ -8,6 +8,7 @@ use futures_util::future::join_all;
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_store::Checkpoint;
 
+use crate::links::unreachable_ids;
 use crate::membership::Member;
 use crate::network::{Channels, Method, PeerClient, PeerRpcError, Purpose, checkpoints_of, peer};
 use crate::node::RaftNode;
@@ -53,6 +54,25 @@ pub struct NodeStatus {
     pub finalized_version: u32,
     /// The latest ledger digests, oldest first.
     pub checkpoints: Vec<Checkpoint>,
+    /// The members that are running, but that the node cannot reach.
+    pub unreachable_ids: Vec<u64>,
+}
+
+impl NodeStatus {
+    fn new(status: &peer::StatusResponse, running: &[&peer::StatusResponse]) -> Self {
+        Self {
+            term: status.term,
+            leader_id: Some(status.leader_id).filter(|leader| *leader != 0),
+            last_log_index: status.last_log_index,
+            applied_index: status.applied_index,
+            command_format: status.command_format,
+            command_version: effective_version(status.command_version),
+            finalized_version: effective_version(status.finalized_version),
+            checkpoints: checkpoints_of(status),
+            role: status.role.clone(),
+            unreachable_ids: unreachable_ids(status, running),
+        }
+    }
 }
 
 impl RaftNode {
@@ -93,31 +113,21 @@ impl RaftNode {
     /// The member list is the leader's, if the leader is reachable.
     pub async fn member_statuses(&self) -> Vec<(Member, Result<NodeStatus, String>)> {
         let members = self.members().await;
-        let query = members.iter().map(|member| self.member_status(member));
-        let responses = join_all(query).await;
-        members.into_iter().zip(responses).collect()
+        let responses = join_all(members.iter().map(|member| self.status_of(member))).await;
+        let running: Vec<_> = responses.iter().flatten().collect();
+        let statuses = responses.iter().map(|response| {
+            response.as_ref().map(|status| NodeStatus::new(status, &running)).map_err(String::clone)
+        });
+        members.into_iter().zip(statuses).collect()
     }
 
-    async fn member_status(&self, member: &Member) -> Result<NodeStatus, String> {
-        let status = match member.node_id == self.config.identity.node_id {
-            true => self.status_message(),
-            false => {
-                let address = self.registry.dial_address(member.node_id, &member.address);
-                let query = self.query_status((member.node_id, &address)).await;
-                query.map_err(|error| error.to_string())?
-            }
-        };
-        Ok(NodeStatus {
-            term: status.term,
-            leader_id: Some(status.leader_id).filter(|leader| *leader != 0),
-            last_log_index: status.last_log_index,
-            applied_index: status.applied_index,
-            command_format: status.command_format,
-            command_version: effective_version(status.command_version),
-            finalized_version: effective_version(status.finalized_version),
-            checkpoints: checkpoints_of(&status),
-            role: status.role,
-        })
+    /// Returns the status of a member, which may be this node.
+    pub(crate) async fn status_of(&self, member: &Member) -> Result<peer::StatusResponse, String> {
+        if member.node_id == self.config.identity.node_id {
+            return Ok(self.status_message());
+        }
+        let address = self.registry.dial_address(member.node_id, &member.address);
+        self.query_status((member.node_id, &address)).await.map_err(|error| error.to_string())
     }
 
     /// Requests a node's status.

@@ -207,6 +207,7 @@ impl RaftNode {
             members_index: if is_unchanged { members_index } else { 0 },
             command_version: self.config.command_version,
             finalized_version: status.finalized_version,
+            links: Some(self.links()),
             instance: self.config.instance,
             uptime_ms: u64::try_from(self.started_at.elapsed().as_millis()).unwrap_or(u64::MAX),
             certificate_from_ms: self

@@ -206,6 +206,7 @@ mod tests {
             command_version,
             finalized_version: 1,
             checkpoints: Vec::new(),
+            unreachable_ids: Vec::new(),
         })
     }
 

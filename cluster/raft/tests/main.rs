@@ -12,6 +12,7 @@ mod divergence;
 mod elections;
 mod joining;
 mod kill;
+mod links;
 mod node;
 mod outcomes;
 mod reverted;

@@ -1,6 +1,6 @@
 //! Maintains one gRPC channel per peer and purpose, and makes calls with deadlines over them.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeMap, HashMap};
 use std::io::ErrorKind;
 use std::sync::Arc;
 use std::time::Duration;
@@ -106,8 +106,8 @@ pub(crate) struct Channels {
     registry: Arc<MemberRegistry>,
     dialer: Arc<Dialer>,
     slots: Mutex<HashMap<(u64, Purpose), Slot>>,
-    /// The members that did not respond to their latest ping.
-    unreachable: watch::Sender<BTreeSet<u64>>,
+    /// Whether each member responded to its latest ping.
+    pings: watch::Sender<BTreeMap<u64, bool>>,
 }
 
 type BoxError = Box<dyn std::error::Error + Send + Sync>;
@@ -147,7 +147,7 @@ impl Channels {
             registry,
             dialer: Arc::new(dialer),
             slots: Mutex::default(),
-            unreachable: watch::Sender::default(),
+            pings: watch::Sender::default(),
         }
     }
 
@@ -196,20 +196,24 @@ impl Channels {
     }
 
     pub(crate) fn is_reachable(&self, node_id: u64) -> bool {
-        !self.unreachable.borrow().contains(&node_id)
+        self.latest_ping(node_id) != Some(false)
+    }
+
+    /// Returns whether a member responded to its latest ping, or `None` before the first has ended.
+    pub(crate) fn latest_ping(&self, node_id: u64) -> Option<bool> {
+        self.pings.borrow().get(&node_id).copied()
     }
 
     /// Records the result of a ping, and returns whether it differs from the previous one.
     pub(crate) fn set_reachable(&self, node_id: u64, is_reachable: bool) -> bool {
-        self.unreachable.send_if_modified(|unreachable| match is_reachable {
-            true => unreachable.remove(&node_id),
-            false => unreachable.insert(node_id),
+        self.pings.send_if_modified(|pings| {
+            pings.insert(node_id, is_reachable).unwrap_or(true) != is_reachable
         })
     }
 
     pub(super) async fn wait_reachable(&self, node_id: u64) {
         // The sender lives as long as `self`.
-        let _ = self.unreachable.subscribe().wait_for(|ids| !ids.contains(&node_id)).await;
+        let _ = self.pings.subscribe().wait_for(|pings| pings.get(&node_id) != Some(&false)).await;
     }
 
     /// Returns the timeout for establishing a connection, including DNS, TCP and TLS.

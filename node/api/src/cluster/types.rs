@@ -89,6 +89,9 @@ pub struct ClusterNode {
     /// that have not responded to it recently.
     #[serde(default)]
     pub round_trip_ms: Option<u64>,
+    /// IDs of the running nodes that this node cannot reach.
+    #[serde(default)]
+    pub unreachable_ids: Vec<u64>,
     /// Prefix of the node's ledger digest at the latest index common to all nodes.
     pub digest: Option<String>,
     /// Log index of `digest`.
@@ -121,6 +124,45 @@ pub struct ClusterNode {
     /// or runs an older version.
     #[serde(default)]
     pub vitals: Option<Vitals>,
+}
+
+impl ClusterStatus {
+    /// Returns whether the responding voters that satisfy `counts` could elect a leader and commit:
+    /// one of them must reach enough of the others for a majority of all voters.
+    pub fn has_quorum(&self, counts: impl Fn(&ClusterNode) -> bool) -> bool {
+        let voters = || self.nodes.iter().filter(|node| node.is_voter);
+        let counted = || voters().filter(|node| node.reachable && counts(node));
+        counted().any(|leader| {
+            let reached = counted().filter(|node| !leader.unreachable_ids.contains(&node.id));
+            reached.count() > voters().count() / 2
+        })
+    }
+
+    /// Describes the missing links between running nodes that satisfy `matters`.
+    pub fn missing_links(
+        &self,
+        matters: impl Fn(&ClusterNode, &ClusterNode) -> bool,
+    ) -> Option<String> {
+        let mut links = Vec::new();
+        for from in &self.nodes {
+            let unreachable = self.nodes.iter().filter(|to| from.unreachable_ids.contains(&to.id));
+            for to in unreachable.filter(|to| matters(from, to)) {
+                links.push(format!(
+                    "node {} cannot reach node {} at {}",
+                    from.id, to.id, to.address
+                ));
+            }
+        }
+        (!links.is_empty()).then(|| links.join("; "))
+    }
+
+    /// Describes the missing links, if the voters other than `node_id` have some and no quorum.
+    pub fn links_needed_without(&self, node_id: u64) -> Option<String> {
+        let remains = |node: &ClusterNode| node.is_voter && node.id != node_id;
+        let links = self.missing_links(|from, to| remains(from) && remains(to))?;
+        (!self.has_quorum(remains))
+            .then(|| format!("the other voters would have no quorum: {links}"))
+    }
 }
 
 impl ClusterNode {

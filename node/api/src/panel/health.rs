@@ -143,23 +143,28 @@ impl FindingCollector {
     fn check_cluster(&mut self, cluster: &ClusterStatus) {
         let nodes = || cluster.nodes.iter();
         let voters = nodes().filter(|node| node.is_voter);
-        let (all, reachable) =
-            (voters.clone().count(), voters.filter(|node| node.reachable).count());
-        let faults = nodes().filter_map(|node| node.vitals.as_ref()).flat_map(|it| &it.faults);
-        let replicating =
-            reachable.saturating_sub(faults.filter(|fault| fault.kind == STALLED_FAULT).count());
+        let all = voters.clone().count();
+        let reachable = voters.filter(|node| node.reachable);
+        let is_replicating = |node: &ClusterNode| {
+            node.vitals.iter().flat_map(|it| &it.faults).all(|fault| fault.kind != STALLED_FAULT)
+        };
         // A node keeps reporting its last leader until it learns of a new one.
         let leader = nodes().find(|node| Some(node.id) == cluster.leader_id);
         if !cluster.is_member {
             self.add(Alert::InsufficientMembers, "this node is waiting to be added to a cluster");
-        } else if reachable <= all / 2 {
+        } else if !cluster.has_quorum(|_| true) {
+            let reachable = reachable.count();
             let summary = format!("only {reachable} of {all} voters are reachable");
             self.add(Alert::InsufficientMembers, summary);
-        } else if replicating <= all / 2 {
+        } else if !cluster.has_quorum(is_replicating) {
+            let replicating = reachable.filter(|node| is_replicating(node)).count();
             let summary = format!("only {replicating} of {all} voters are replicating the log");
             self.add(Alert::InsufficientMembers, summary);
         } else if leader.is_none_or(|leader| leader.role != Role::Leader) {
             self.add(Alert::NoLeader, "no leader is known");
+        }
+        if let Some(links) = cluster.missing_links(|from, to| from.is_voter || to.is_voter) {
+            self.add_keyed("links", None, format!("{links}; open the peer port between them"));
         }
         if all == 2 {
             let summary = "a cluster with two voters stops if either one fails; add a third voter";

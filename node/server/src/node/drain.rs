@@ -319,7 +319,7 @@ fn drain_blocker(status: &ClusterStatus) -> Option<String> {
     let is_serving = status.nodes.iter().any(|node| node.id == status.node_id && node.serving);
     let idle = others().find(|node| is_serving && node.reachable && !node.serving);
     let idle = idle.map(|node| format!("node {} is not serving miners yet", node.id));
-    expired.or(busy).or(absent).or(idle)
+    expired.or(busy).or(absent).or(idle).or_else(|| status.links_needed_without(status.node_id))
 }
 
 /// Returns the reason why a stopped node could not rejoin, if any. Existing connections survive a

@@ -242,7 +242,9 @@ fn stop_blockers(status: &ClusterStatus) -> (Vec<(u64, Option<String>)>, bool) {
         if !node.is_voter || !node.reachable {
             return None;
         }
-        if let Some(blocker) = rejoin_blocker(status) {
+        if let Some(blocker) =
+            rejoin_blocker(status).or_else(|| status.links_needed_without(node.id))
+        {
             return Some(blocker);
         }
         let mut others = status.nodes.iter().filter(|other| other.id != node.id);
@@ -252,14 +254,12 @@ fn stop_blockers(status: &ClusterStatus) -> (Vec<(u64, Option<String>)>, bool) {
                 other.id
             ));
         }
-        let others = status.nodes.iter().filter(|other| {
-            other.is_voter
-                && other.id != node.id
-                && other.reachable
-                && other.lag.is_some_and(|lag| lag <= LAG_MAX)
-        });
+        let remains = |other: &ClusterNode| {
+            other.id != node.id && other.lag.is_some_and(|lag| lag <= LAG_MAX)
+        };
+        let others = status.nodes.iter().filter(|it| it.is_voter && it.reachable && remains(it));
         let others = others.count();
-        let is_enough = others > voters / 2 || (voters == 1 && status.nodes.len() == 1);
+        let is_enough = status.has_quorum(remains) || status.nodes.len() == 1;
         (!is_enough).then(|| {
             format!("only {others} of {voters} voters would remain reachable and up to date")
         })

@@ -31,6 +31,7 @@ pub(super) fn describe(
         applied_index: None,
         lag: member.lag,
         round_trip_ms: None,
+        unreachable_ids: Vec::new(),
         digest: None,
         digest_index: None,
         database_bytes: None,
@@ -54,6 +55,7 @@ pub(super) fn describe(
             node.digest_index = compared.map(|checkpoint| checkpoint.index);
             node.command_version = Some(status.command_version);
             node.role = status.role.into();
+            node.unreachable_ids = status.unreachable_ids;
             node.term = Some(status.term);
             node.applied_index = Some(status.applied_index);
         }

@@ -215,6 +215,10 @@ impl ClusterAdmin {
         }
         let ready = self.ready(&members, &self.invitations()?).await;
         if ready.iter().all(|it| it.node_id != id) || plan(&members, &ready).is_some() {
+            let statuses = self.statuses().await;
+            if let Some(links) = statuses.values().find_map(|it| it.missing_links(|_, _| true)) {
+                return waiting(format!("node {id} is waiting to be promoted, but {links}"));
+            }
             return waiting(format!("node {id} is waiting for the leader to promote it"));
         }
         Ok(MemberChangeStatus::Done(format!(

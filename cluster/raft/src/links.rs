@@ -1,0 +1,87 @@
+//! Which members can reach each other.
+//!
+//! A cluster works while its leader reaches everyone, but survives that leader only if the others
+//! reach each other. Every node therefore reports the results of its pings.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use tokio::time::{Instant, sleep};
+
+use crate::leader::{ChangeError, rejected};
+use crate::network::peer::{Links, StatusResponse};
+use crate::node::RaftNode;
+
+/// Time within which the other members have pinged a node that was started or added.
+const FIRST_PING_WITHIN: Duration = Duration::from_secs(5);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
+
+/// Returns the `running` members that `node` cannot reach, except those that have just started.
+pub(crate) fn unreachable_ids(node: &StatusResponse, running: &[&StatusResponse]) -> Vec<u64> {
+    let Some(links) = &node.links else {
+        return Vec::new();
+    };
+    running
+        .iter()
+        .filter(|other| Duration::from_millis(other.uptime_ms) >= FIRST_PING_WITHIN)
+        .map(|other| other.node_id)
+        .filter(|id| links.unreachable_ids.contains(id))
+        .collect()
+}
+
+impl RaftNode {
+    pub(crate) fn links(&self) -> Links {
+        let mut links = Links::default();
+        for id in self.other_members() {
+            match self.channels.as_ref().and_then(|channels| channels.latest_ping(id)) {
+                Some(true) => links.reachable_ids.push(id),
+                Some(false) => links.unreachable_ids.push(id),
+                None => {}
+            }
+        }
+        links
+    }
+
+    /// Waits briefly until each of the `new` voters and each of the running `voters` have reached
+    /// each other. Otherwise rejects the change, and names a missing link.
+    pub(crate) async fn check_links(
+        &self,
+        voters: &BTreeSet<u64>,
+        new: &BTreeSet<u64>,
+    ) -> Result<(), ChangeError> {
+        let deadline = Instant::now() + FIRST_PING_WITHIN;
+        loop {
+            let Err(reason) = self.query_links(voters, new).await else {
+                return Ok(());
+            };
+            if Instant::now() >= deadline {
+                return rejected(reason);
+            }
+            sleep(POLL_INTERVAL).await;
+        }
+    }
+
+    async fn query_links(&self, voters: &BTreeSet<u64>, new: &BTreeSet<u64>) -> Result<(), String> {
+        let mut members = self.members_here();
+        members.retain(|it| {
+            new.contains(&it.node_id) || voters.contains(&it.node_id) && it.is_responsive()
+        });
+        for status in join_all(members.iter().map(|member| self.status_of(member))).await {
+            let StatusResponse { node_id: from, links: Some(links), .. } = status? else {
+                continue;
+            };
+            for to in members.iter().filter(|to| to.node_id != from) {
+                let is_new = new.contains(&from) || new.contains(&to.node_id);
+                if is_new && !links.reachable_ids.contains(&to.node_id) {
+                    return Err(format!(
+                        "node {from} cannot reach node {} at {}: open the peer port between all \
+                         voters",
+                        to.node_id, to.address
+                    ));
+                }
+            }
+        }
+        Ok(())
+    }
+}

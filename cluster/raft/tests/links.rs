@@ -1,0 +1,58 @@
+//! Members that reach the leader but not each other, in simulated time.
+
+use std::time::Duration;
+
+use raftpool_raft::RaftNode;
+use tokio::time::sleep;
+
+use crate::common::assert_rejected;
+use crate::common::cluster::Nodes;
+use crate::common::network::Network;
+
+/// Long enough for a ping to time out.
+const SETTLING: Duration = Duration::from_secs(8);
+
+async fn unreachable_ids(node: &RaftNode) -> Vec<Vec<u64>> {
+    let statuses = node.member_statuses().await.into_iter();
+    statuses.filter_map(|(_, status)| Some(status.ok()?.unreachable_ids)).collect()
+}
+
+#[tokio::test(start_paused = true)]
+async fn promotion_and_replacement_wait_for_every_link() {
+    let network = Network::new(Duration::from_millis(10));
+    let mut nodes = Nodes::form_on(&network, &[1], |_| {}).await;
+    let leader = nodes.get(1);
+    network.cut(2, &[3]);
+    for id in [2, 3, 4] {
+        nodes.start(id).await;
+        nodes.add(&leader, id).await;
+    }
+    // No ping between them has ended yet.
+    sleep(Duration::from_millis(500)).await;
+    assert_rejected(leader.promote(&[2, 3], false).await, "node 2 cannot reach node 3");
+    leader.promote(&[2, 4], false).await.unwrap();
+    assert_rejected(leader.swap(4, 3).await, "node 2 cannot reach node 3");
+    assert_eq!(unreachable_ids(&leader).await, [vec![], vec![3], vec![2], vec![]]);
+
+    // A node that is stopped or has just started is not a missing link.
+    network.heal();
+    nodes.stop(4).await;
+    sleep(SETTLING).await;
+    assert!(unreachable_ids(&leader).await.concat().is_empty());
+    nodes.start(4).await;
+    assert!(unreachable_ids(&leader).await.concat().is_empty());
+    leader.swap(4, 3).await.unwrap();
+    nodes.stop_all().await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn sole_voter_with_a_stopped_learner_is_not_cut_off() {
+    let network = Network::new(Duration::from_millis(10));
+    let mut nodes = Nodes::form_on(&network, &[1], |_| {}).await;
+    nodes.start(2).await;
+    nodes.add(&nodes.get(1), 2).await;
+    nodes.stop(2).await;
+    sleep(SETTLING).await;
+    assert_eq!(nodes.get(1).status().address_problem, None);
+    nodes.stop_all().await;
+}
