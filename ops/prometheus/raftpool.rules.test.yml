@@ -234,6 +234,17 @@ tests:
               runbook: ops/runbooks/LedgerUnreadable.md
   - interval: 1m
     input_series:
+      - { series: 'raftpool_health_findings{alert="LedgerUnreadable",instance="node-1:9100"}', values: '1x10' }
+    alert_rule_test:
+      - alertname: LedgerUnreadable
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: { instance: 'node-1:9100', severity: 'ticket' }
+            exp_annotations:
+              summary: 'node-1:9100 cannot read its ledger'
+              runbook: ops/runbooks/LedgerUnreadable.md
+  - interval: 1m
+    input_series:
       - { series: 'raftpool_raft_term{instance="node-1:9100"}', values: '1+1x30' }
     alert_rule_test:
       - alertname: LeaderChangesOften

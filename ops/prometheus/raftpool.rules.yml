@@ -48,7 +48,7 @@ groups:
           summary: '{{ $labels.instance }} restarted after a fatal error within the last hour'
           runbook: ops/runbooks/NodeStoppedBefore.md
       - alert: LedgerUnreadable
-        expr: 'raftpool_ledger_readable == 0'
+        expr: 'raftpool_ledger_readable == 0 or on (instance) max by (instance) (raftpool_health_findings{alert="LedgerUnreadable"}) > 0'
         for: 1m
         labels: { severity: ticket }
         annotations:

@@ -2,7 +2,9 @@
 
 mod certificates;
 mod clocks;
+mod damage;
 mod health;
+mod links;
 mod poison;
 mod price;
 mod process;

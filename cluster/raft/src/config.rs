@@ -12,6 +12,8 @@ use raftpool_store::{Fault, Identity, OnFatal};
 use crate::error::RaftNodeError;
 use crate::network::Transport;
 
+const SCRUB_INTERVAL: Duration = Duration::from_secs(6 * 3_600);
+
 /// Configuration for starting a node.
 #[derive(Clone)]
 pub struct RaftNodeConfig {
@@ -48,6 +50,8 @@ pub struct RaftNodeConfig {
     pub sync_stall_limit: Duration,
     /// How often this node compares its ledger's digests with those of its peers.
     pub digest_interval: Duration,
+    /// How often this node reads all of its log and state to find damage.
+    pub scrub_interval: Duration,
     /// The newest command version that this node advertises. Tests lower it to simulate an older
     /// binary.
     pub command_version: u32,
@@ -84,6 +88,7 @@ impl RaftNodeConfig {
             timing: Timing::default(),
             sync_stall_limit: Duration::from_secs(30),
             digest_interval: Duration::from_secs(2),
+            scrub_interval: SCRUB_INTERVAL,
             command_version: COMMAND_VERSION,
             finalize_after: None,
             clock: None,
@@ -99,7 +104,7 @@ impl RaftNodeConfig {
     }
 
     /// Builds and validates the openraft configuration.
-    pub(crate) fn openraft(&self) -> Result<Arc<Config>, RaftNodeError> {
+    pub(crate) fn openraft(&self) -> Result<Config, RaftNodeError> {
         let config = Config {
             cluster_name: "raftpool".to_owned(),
             heartbeat_interval: self.timing.response_timeout_ms(),
@@ -125,7 +130,7 @@ impl RaftNodeConfig {
             backoff: Some("50ms 100ms 200ms ..1s".to_owned()),
             ..Config::default()
         };
-        Ok(Arc::new(config.validate().map_err(RaftNodeError::Config)?))
+        config.validate().map_err(RaftNodeError::Config)
     }
 }
 

@@ -14,6 +14,12 @@ pub enum RaftNodeError {
     Store(#[source] StoreError),
     #[error("cannot open the data directory: the task panicked")]
     OpenPanicked,
+    /// The node cannot run with its data, and cannot repair it now. No file was changed.
+    #[error(
+        "the data directory is damaged ({description}) and cannot be repaired automatically \
+         ({blocker}): see ops/runbooks/LedgerUnreadable.md"
+    )]
+    Damaged { description: String, blocker: String },
     #[error("cannot load certificates")]
     Certificates(#[source] CertificateError),
     #[error("cannot listen for peers on {address}")]

@@ -46,7 +46,8 @@ impl RaftNode {
         if !is_initialized && has_peers {
             return self.check_id_unused().await;
         }
-        if is_initialized && !self.raft.voter_ids().eq([self.config.identity.node_id]) {
+        let is_sole_voter = self.raft.voter_ids().eq([self.config.identity.node_id]);
+        if is_initialized && !(is_sole_voter && self.may_campaign()) {
             return Ok(());
         }
         match is_initialized {

@@ -27,8 +27,8 @@ pub(crate) fn spawn(
     let interval = Duration::from_millis(config.timing.heartbeat_ms);
     vec![
         tokio::spawn(send_heartbeats(raft.clone(), interval)),
-        tokio::spawn(publish_leadership(raft.clone(), fail_stop, leadership)),
-        tokio::spawn(compact_log(raft.clone(), store.log(), config.log_policy)),
+        tokio::spawn(publish_leadership(raft.clone(), fail_stop.clone(), leadership)),
+        tokio::spawn(compact_log(raft.clone(), store.log(), fail_stop, config.log_policy)),
     ]
 }
 
@@ -97,7 +97,7 @@ async fn send_heartbeats(raft: Raft, interval: Duration) {
 }
 
 /// Triggers snapshots. After each one, openraft purges the entries that the policy does not retain.
-async fn compact_log(raft: Raft, log: LogStore, policy: LogPolicy) {
+async fn compact_log(raft: Raft, log: LogStore, fail_stop: Arc<FailStop>, policy: LogPolicy) {
     let mut interval = every(policy.check_interval);
     let mut bytes_before = log.appended_bytes();
     let mut requested_index = None;
@@ -120,7 +120,8 @@ async fn compact_log(raft: Raft, log: LogStore, policy: LogPolicy) {
         let bytes = log.appended_bytes();
         let is_due = applied - covered.min(applied) >= policy.snapshot_entries
             || bytes - bytes_before >= policy.snapshot_bytes;
-        if is_due && applied > covered {
+        // A snapshot of damaged data would fail and stop the node.
+        if is_due && applied > covered && fail_stop.damage().is_none() {
             tracing::info!(applied, covered, "creating a snapshot");
             if raft.trigger().snapshot().await.is_err() {
                 return;

@@ -12,7 +12,7 @@ use openraft::type_config::async_runtime::watch::WatchReceiver;
 use parking_lot::Mutex;
 use raftpool_ledger::cluster::Leadership;
 use raftpool_store::{
-    FailStop, LogStatus, StateReader, StateStore, Store, StoreError, StoreOptions, TypeConfig,
+    FailStop, LogStatus, Scrub, StateReader, StateStore, Store, StoreError, TypeConfig,
 };
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
@@ -33,6 +33,7 @@ use crate::network::{Channels, Dialer, Incoming, Listener, Network, bind};
 use crate::peer_contact::keep_in_contact;
 use crate::peer_rpc::PeerService;
 use crate::renewal::{Renewal, run_renewal};
+use crate::repair::{open_store, scrub, watch_damage};
 use crate::replicas::{Replicas, watch_replication};
 use crate::stall::watch_disk;
 use crate::status::PeerStatus;
@@ -62,6 +63,8 @@ pub struct RaftNode {
     pub(crate) leader_contact: LeaderContact,
     pub(crate) replicas: Arc<Replicas>,
     pub(crate) vote_floor: Arc<VoteFloor>,
+    /// See [`Self::stand_for_election`].
+    pub(crate) is_willing_to_stand: Mutex<bool>,
     /// Tracks whether another process has this node's identity.
     pub(crate) duplicate_detector: DuplicateDetector,
     /// The result of reporting this node's address to the cluster.
@@ -112,25 +115,29 @@ impl RaftNode {
     /// recovered state is inconsistent, no leader is elected in time, or the directory is empty
     /// although the cluster has already used the node's ID. The directory is released on failure.
     pub async fn start(config: RaftNodeConfig) -> Result<Arc<Self>, RaftNodeError> {
-        let openraft = config.openraft()?;
+        let mut openraft = config.openraft()?;
         let peer_setup = match &config.peers {
             Some(peers) => Some(PeerSetup::prepare(&config, peers).await?),
             None => None,
         };
         let vote_floor = VoteFloor::open(&config.data_directory);
         let vote_floor = vote_floor.map_err(|reason| RaftNodeError::Consensus { reason })?;
-        let store = open_store(&config).await?;
+        let channels = peer_setup.as_ref().map(|peer_setup| peer_setup.channels.clone());
+        let store = open_store(&config, channels.as_deref(), &vote_floor).await?;
+        openraft.enable_elect = vote_floor.get().is_none();
+        let scrub_requested = Arc::default();
         let node_id = config.identity.node_id;
         let registry = peer_setup.as_ref().map(|peer_setup| peer_setup.registry.clone());
         let network = Network {
-            channels: peer_setup.as_ref().map(|peer_setup| peer_setup.channels.clone()),
+            channels,
+            scrub_requested: Arc::clone(&scrub_requested),
             snapshot_bytes_per_second: config.snapshot_bytes_per_second,
             registry: registry.unwrap_or_default(),
             replicas: Arc::default(),
             vote_floor: Arc::new(vote_floor),
         };
         let (log, state) = (store.log(), store.state());
-        let raft = match Raft::new(node_id, openraft, network.clone(), log, state).await {
+        let raft = match Raft::new(node_id, Arc::new(openraft), network.clone(), log, state).await {
             Ok(raft) => raft,
             Err(fatal) => {
                 close(store).await;
@@ -147,13 +154,17 @@ impl RaftNode {
             node.shutdown().await;
             return Err(error);
         }
+        let scrubs = scrub(Arc::downgrade(&node), node.config.scrub_interval, scrub_requested);
+        node.monitors.lock().push(tokio::spawn(scrubs));
         if let Some(channels) = node.channels.clone() {
             let discovery = tokio::spawn(run_discovery(Arc::downgrade(&node)));
             let renewal = tokio::spawn(run_renewal(Arc::downgrade(&node)));
             let succession = tokio::spawn(watch_leader(Arc::downgrade(&node)));
+            let damage = tokio::spawn(watch_damage(Arc::downgrade(&node), channels.clone()));
             let contact = tokio::spawn(keep_in_contact(Arc::downgrade(&node), channels));
             let replication = tokio::spawn(watch_replication(Arc::downgrade(&node)));
-            node.monitors.lock().extend([discovery, renewal, succession, contact, replication]);
+            let tasks = [discovery, renewal, succession, damage, contact, replication];
+            node.monitors.lock().extend(tasks);
         }
         if let Some(after) = node.config.finalize_after {
             let timer = run_auto_finalize(Arc::downgrade(&node), after);
@@ -200,6 +211,7 @@ impl RaftNode {
             registry: network.registry,
             replicas: network.replicas,
             vote_floor: network.vote_floor,
+            is_willing_to_stand: Mutex::new(true),
             leader_contact: LeaderContact::new(),
             duplicate_detector: DuplicateDetector::default(),
             address_report: AddressReport::default(),
@@ -250,6 +262,11 @@ impl RaftNode {
     /// Returns the log's metrics, or `None` after shutdown.
     pub(crate) fn log_status(&self) -> Option<LogStatus> {
         self.store.lock().as_ref().map(|store| store.log().status())
+    }
+
+    /// Returns `None` after shutdown.
+    pub(crate) fn prepare_scrub(&self) -> Option<Scrub> {
+        self.store.lock().as_ref().map(Store::scrub)
     }
 
     /// Waits until every entry that this node has accepted is on disk.
@@ -363,14 +380,6 @@ impl Drop for RaftNode {
     fn drop(&mut self) {
         self.monitors.get_mut().drain(..).for_each(|monitor| monitor.abort());
     }
-}
-
-async fn open_store(config: &RaftNodeConfig) -> Result<Store, RaftNodeError> {
-    let directory = config.data_directory.clone();
-    let mut options = StoreOptions::new(directory, config.identity, config.on_fatal.clone());
-    options.fault = config.fault.clone();
-    let opened = tokio::task::spawn_blocking(move || Store::open(&options)).await;
-    opened.map_err(|_| RaftNodeError::OpenPanicked)?.map_err(RaftNodeError::Store)
 }
 
 async fn close(store: Store) {

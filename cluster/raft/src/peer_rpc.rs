@@ -135,8 +135,7 @@ impl RaftNode {
         &self,
         peer: (u64, &str),
     ) -> Result<peer::StatusResponse, PeerRpcError> {
-        let message = peer::StatusRequest {};
-        self.forward(peer, STATUS_TIMEOUT, message, PeerClient::status).await
+        self.channels()?.query_status(peer).await
     }
 
     /// Calls another node over the [`Purpose::Forward`] channel.
@@ -159,5 +158,15 @@ impl RaftNode {
         let stored = self.stored_membership();
         let node = stored.membership().get_node(&node_id)?;
         Some(self.registry.dial_address(node_id, &node.peer_address))
+    }
+}
+
+impl Channels {
+    pub(crate) async fn query_status(
+        &self,
+        peer: (u64, &str),
+    ) -> Result<peer::StatusResponse, PeerRpcError> {
+        let message = peer::StatusRequest {};
+        self.call(peer, Purpose::Forward, STATUS_TIMEOUT, message, PeerClient::status).await
     }
 }

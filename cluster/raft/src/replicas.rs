@@ -56,6 +56,7 @@ pub(crate) async fn watch_replication(node: Weak<RaftNode>) {
         };
         let metrics = node.raft.metrics().borrow_watched().clone();
         node.replicas.check(&metrics);
+        node.update_candidacy();
         node.lift_vote_floor(metrics.last_applied).await;
     }
 }

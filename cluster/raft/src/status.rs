@@ -97,6 +97,8 @@ pub struct RaftStatus {
     pub address_problem: Option<String>,
     /// Round-trip time to each other member that responded recently.
     pub round_trips: BTreeMap<u64, Duration>,
+    /// Describes damage to the stored data that has not been repaired yet.
+    pub damage: Option<String>,
     /// The reason why the node has stopped.
     pub stopped: Option<String>,
 }
@@ -172,6 +174,7 @@ impl RaftNode {
             failed_dry_run: self.failed_dry_run.recent(),
             address_problem: self.address_problem(),
             round_trips: self.registry.round_trips(),
+            damage: self.fail_stop.damage().map(str::to_owned),
             stopped,
         }
     }
@@ -207,6 +210,7 @@ impl RaftNode {
             members_index: if is_unchanged { members_index } else { 0 },
             command_version: self.config.command_version,
             finalized_version: status.finalized_version,
+            is_damaged: status.damage.is_some() || self.vote_floor.get().is_some(),
             links: Some(self.links()),
             instance: self.config.instance,
             uptime_ms: u64::try_from(self.started_at.elapsed().as_millis()).unwrap_or(u64::MAX),

@@ -79,7 +79,7 @@ impl RaftNode {
             if metrics.borrow_watched().vote != vote {
                 return;
             }
-            if *voter == self.config.identity.node_id {
+            if *voter == self.config.identity.node_id && self.may_campaign() {
                 // Fails only if Raft has stopped, which is reported elsewhere.
                 let _ = self.raft.trigger().elect(true).await;
             }

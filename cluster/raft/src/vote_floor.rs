@@ -11,6 +11,7 @@ use std::io;
 use std::io::ErrorKind::{NotADirectory, NotFound};
 use std::path::{Path, PathBuf};
 
+use openraft::type_config::async_runtime::watch::WatchReceiver;
 use parking_lot::Mutex;
 use raftpool_base::durable;
 use raftpool_store::{LogId, decode_log_id, encode_log_id};
@@ -40,6 +41,10 @@ impl VoteFloor {
         Ok(Self { directory: directory.to_owned(), floor: Mutex::new(floor) })
     }
 
+    pub(crate) fn get(&self) -> Option<LogId> {
+        *self.floor.lock()
+    }
+
     /// Checks that this node may support a candidate whose log ends at `last`.
     pub(crate) fn check(&self, last: Option<LogId>) -> Result<(), String> {
         match *self.floor.lock() {
@@ -52,7 +57,7 @@ impl VoteFloor {
     }
 
     /// Raises the floor to cover `acknowledged`. Blocks until it is durable.
-    fn raise(&self, acknowledged: LogId, committed: Option<LogId>) -> io::Result<()> {
+    pub(crate) fn raise(&self, acknowledged: LogId, committed: Option<LogId>) -> io::Result<()> {
         let mut floor = self.floor.lock();
         if *floor >= Some(acknowledged) {
             return Ok(());
@@ -73,6 +78,19 @@ impl VoteFloor {
 }
 
 impl RaftNode {
+    /// Returns whether this node's log has reached the floor. Below it, the log may end with an old
+    /// membership in which this node is the only voter, and would be elected without any request.
+    pub(crate) fn may_campaign(&self) -> bool {
+        let last = self.raft.data_metrics().borrow_watched().last_log;
+        self.vote_floor.check(last).is_ok()
+    }
+
+    /// Enables the election timer if this node is willing and allowed to stand.
+    pub(crate) fn update_candidacy(&self) {
+        let is_willing = self.is_willing_to_stand.lock();
+        self.raft.runtime_config().elect(*is_willing && self.may_campaign());
+    }
+
     /// Records that the leader holds an acknowledgement for an entry that this node does not have.
     pub(crate) async fn raise_vote_floor(&self, acknowledged: LogId, committed: Option<LogId>) {
         let (floor, fail_stop) = (self.vote_floor.clone(), self.fail_stop.clone());

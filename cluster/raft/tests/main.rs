@@ -6,6 +6,7 @@
 mod cluster;
 mod coins;
 mod common;
+mod damage;
 mod discovery;
 mod distance;
 mod divergence;

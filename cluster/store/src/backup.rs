@@ -148,8 +148,7 @@ fn create(
     request: &BackupRequest,
     progress: Progress<'_>,
 ) -> Result<PathBuf, StoreError> {
-    let database = core.database()?;
-    let snapshot = core.snapshots.build(&database)?;
+    let snapshot = core.build_snapshot()?;
     let identity = core.options.identity;
     let Some(last) = snapshot.meta().last_log_id else {
         let problem = "there is nothing to back up yet".to_owned();

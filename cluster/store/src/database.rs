@@ -11,9 +11,10 @@ use rocksdb::{
 };
 use tokio::sync::mpsc;
 
-use crate::error::StoreError;
+use crate::error::{StoreError, is_damage};
 use crate::files::{self, DirectoryLock};
 use crate::options::StoreOptions;
+use crate::synced::{SyncedMark, ZeroTail};
 
 const MIB: usize = 1 << 20;
 /// Maximum number of open table files per database.
@@ -41,7 +42,9 @@ pub(crate) struct Database {
     /// Number of requests for a background compaction that none has served yet.
     compaction_requests: AtomicUsize,
     retired: RemoveOnDrop,
-    _claim: DirectoryClaim,
+    /// Only for the log's database, if it is writable.
+    synced: Option<SyncedMark>,
+    _claim: Option<DirectoryClaim>,
 }
 
 impl Database {
@@ -63,7 +66,47 @@ impl Database {
         family.set_block_based_table_factory(&table);
         family.set_compression_type(DBCompressionType::None);
         let families = [family::LOG, family::META];
-        Self::open(path, database, &family, &families, options, claim)
+        let open =
+            || Self::open(path, database.clone(), &family, &families, options, claim.clone());
+        let mut opened = match open() {
+            Err(error) if is_damage(&error) => {
+                ZeroTail::find(path)?.ok_or(error)?.open_without(open)?
+            }
+            opened => opened?,
+        };
+        opened.synced = Some(SyncedMark::open(path)?);
+        Ok(opened)
+    }
+
+    /// Opens a stopped node's `raft/` without modifying its files. A [`ZeroTail`] cannot be removed
+    /// here, so the database then ends at its first corrupt record.
+    pub(crate) fn open_offline_raft(path: &Path) -> Result<Self, StoreError> {
+        let open = |mode| {
+            let mut options = quiet_options();
+            options.set_max_open_files(OPEN_FILES_MAX);
+            options.set_track_and_verify_wals_in_manifest(true);
+            options.set_wal_recovery_mode(mode);
+            let families = [family::LOG, family::META];
+            DB::open_cf_for_read_only(&options, path, families, false).map_err(open_error(path))
+        };
+        let db = match open(DBRecoveryMode::TolerateCorruptedTailRecords) {
+            Err(error) if is_damage(&error) && ZeroTail::find(path)?.is_some() => {
+                open(DBRecoveryMode::PointInTime)?
+            }
+            opened => opened?,
+        };
+        Ok(Self::new(Arc::new(db), false, None))
+    }
+
+    fn new(db: Arc<DB>, loses_unsynced: bool, claim: Option<DirectoryClaim>) -> Self {
+        Self {
+            db,
+            loses_unsynced,
+            compaction_requests: AtomicUsize::new(0),
+            retired: RemoveOnDrop::default(),
+            synced: None,
+            _claim: claim,
+        }
     }
 
     pub(crate) fn open_state(
@@ -105,8 +148,7 @@ impl Database {
             // RocksDB flushes on close, so never close it.
             std::mem::forget(db.clone());
         }
-        let (compaction_requests, retired) = Default::default();
-        Ok(Self { db, loses_unsynced, compaction_requests, retired, _claim: claim })
+        Ok(Self::new(db, loses_unsynced, Some(claim)))
     }
 
     pub(crate) fn db(&self) -> &DB {
@@ -129,7 +171,19 @@ impl Database {
         if self.loses_unsynced {
             return Ok(());
         }
-        self.db.flush_wal(true).map_err(StoreError::write("the write-ahead log (fsync)"))
+        let sequence = self.db.latest_sequence_number();
+        self.db.flush_wal(true).map_err(StoreError::write("the write-ahead log (fsync)"))?;
+        self.synced.as_ref().map_or(Ok(()), |synced| synced.record(sequence))
+    }
+
+    /// Moves all of the log's writes into tables, so that no write-ahead file is needed. Blocks.
+    pub(crate) fn flush_log(&self) -> Result<(), StoreError> {
+        if self.loses_unsynced {
+            return Ok(());
+        }
+        let families = [family::LOG, family::META].map(|name| self.family(name));
+        let flushed = self.db.flush_cfs_opt(&families, &rocksdb::FlushOptions::default());
+        flushed.map_err(StoreError::write("the log (flush)"))
     }
 
     /// Reads a small record from the `meta` column family.
@@ -245,6 +299,11 @@ fn lacks_write_ahead_files(path: &Path) -> Result<bool, StoreError> {
     Ok(!names.iter().any(|name| name.ends_with(".log")))
 }
 
+/// Returns the column families that a database's manifest names.
+pub(crate) fn families_of(path: &Path) -> Result<Vec<String>, StoreError> {
+    DB::list_cf(&quiet_options(), path).map_err(open_error(path))
+}
+
 fn open_read_only(path: &Path, options: &Options) -> Result<DB, StoreError> {
     let families = [family::LEDGER, family::META];
     DB::open_cf_for_read_only(options, path, families, false).map_err(open_error(path))
@@ -281,7 +340,7 @@ impl Drop for RemoveOnDrop {
     }
 }
 
-fn quiet_options() -> Options {
+pub(crate) fn quiet_options() -> Options {
     let mut options = Options::default();
     options.set_keep_log_file_num(2);
     options.set_max_log_file_size(4 * MIB);

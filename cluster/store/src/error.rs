@@ -97,6 +97,11 @@ pub enum StoreError {
     /// A stored record failed validation.
     #[error("stored {what} is corrupt: {problem}")]
     Damaged { what: &'static str, problem: String },
+    /// Every place for a copy of damaged data is taken.
+    #[error(
+        "the node was repaired too often: check the disk, then remove {}/damaged-*", path.display()
+    )]
+    TooManyRepairs { path: PathBuf },
     /// Appending the entries would leave a gap in the log or duplicate an entry.
     #[error("log entry {found} is out of sequence: expected {expected}")]
     NotContiguous { found: u64, expected: u64 },
@@ -202,16 +207,21 @@ impl From<StoreError> for io::Error {
     }
 }
 
-/// Returns advice for a failed open. Moving the database aside loses a standalone node's ledger, so
-/// it is suggested only for corruption.
+/// Returns whether an error or one of its causes reports corrupt or lost data, as opposed to a
+/// failure to access it.
+pub fn is_damage(error: &(dyn std::error::Error + 'static)) -> bool {
+    std::iter::successors(Some(error), |error| error.source()).any(|error| {
+        let kind = error.downcast_ref().map(rocksdb::Error::kind);
+        kind == Some(rocksdb::ErrorKind::Corruption)
+            || matches!(error.downcast_ref(), Some(StoreError::Damaged { .. }))
+    })
+}
+
 fn advice_on_opening(error: &rocksdb::Error) -> &'static str {
     match error.kind() {
         rocksdb::ErrorKind::IOError => {
             "if the disk is full, free some space and restart; do not move or delete the database"
         }
-        _ => {
-            "if the database is corrupt, restore it from a backup, or move it aside and let the \
-             node resynchronize from the cluster"
-        }
+        _ => "do not move or delete it before you have read ops/runbooks/LedgerUnreadable.md",
     }
 }

@@ -13,6 +13,8 @@
 //! | `state::outcomes` | The outcomes of recent commands, kept in memory for the node that proposed them |
 //! | `state::cache` | The record cache, which only the state writer reads |
 //! | `snapshot` | A RocksDB checkpoint of the state, with a manifest |
+//! | `synced` | Tells lost log writes from those that were never synced |
+//! | `scrub`, `damage` | Verify a running and a stopped node's files, and set damaged ones aside |
 //! | `backup` | Copies a snapshot out of the data directory, and creates a new cluster from a backup or a surviving node |
 //!
 //! Each backup is a complete directory, in which unchanged files are hard links to the previous
@@ -24,6 +26,7 @@
 //! - This is the only crate that links RocksDB, and it has no knowledge of peers or elections.
 //! - Data on disk uses Raftpool's own checksummed encoding, never openraft's serialization.
 //! - A write is acknowledged only after the `fsync` that covers it.
+//! - A table enters a snapshot or backup only after its checksums were verified.
 //! - The first failed write or `fsync` stops the store permanently ([`FailStop`]). The kernel may
 //!   have discarded the data, so neither a retry nor RocksDB's recovery proves anything; only a
 //!   restart reads the actual disk contents.
@@ -52,6 +55,12 @@ mod backup;
 
 mod database;
 
+mod synced;
+
+mod scrub;
+
+mod damage;
+
 mod record;
 
 mod files;
@@ -69,7 +78,8 @@ pub use backup::{
     FoundBackup, Progress, SkippedFile, backup_files, bootstrap_new_cluster, list_backups,
     restore_backup, verify_backup, verify_backup_ledger, verify_backup_with,
 };
-pub use error::StoreError;
+pub use damage::Damage;
+pub use error::{StoreError, is_damage};
 pub use fail_stop::FailStop;
 pub use header::{FORMAT_VERSION, Identity, stored_identity};
 pub use log::{LogReader, LogStore};
@@ -80,6 +90,7 @@ pub use progress::{DiskOperation, DiskProgress};
 pub use record::{
     decode_entry, decode_log_id, decode_vote, encode_entry, encode_log_id, encode_vote,
 };
+pub use scrub::Scrub;
 pub use skip::{SkippedEntry, skip_entry};
 pub use snapshot::{SnapshotBuilder, SnapshotFiles, SnapshotReceiver};
 pub use state::{Checkpoint, StateReader, StateStore};

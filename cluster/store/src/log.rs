@@ -20,9 +20,10 @@ use std::sync::Arc;
 
 use openraft::RaftLogReader;
 use openraft::storage::{IOFlushed, LogState, RaftLogStorage};
+use raftpool_base::error::chain;
 use tokio::sync::oneshot;
 
-pub(crate) use self::core::{COMMITTED, LogCore, PURGED, VOTE, key};
+pub(crate) use self::core::{COMMITTED, Extent, LogCore, PURGED, VOTE, key};
 pub use self::reader::LogReader;
 pub(crate) use self::tail::Limits;
 use self::writer::{Operation, Writer};
@@ -73,6 +74,17 @@ impl LogStore {
     /// Writes and syncs the queued operations, then stops the threads. Blocks until they exit.
     pub(crate) fn close(&self) {
         self.writer.stop();
+        // Log cleaners and copies that exclude `*.log` then do no harm.
+        if !self.writer.is_simulated()
+            && self.core.fail_stop.reason().is_none()
+            && let Err(error) = self.core.database.flush_log()
+        {
+            tracing::warn!(error = chain(&error), "cannot flush the log");
+        }
+    }
+
+    pub(crate) fn database(&self) -> &Database {
+        &self.core.database
     }
 
     async fn send_and_wait(

@@ -48,7 +48,7 @@ pub fn skip_entry(options: &StoreOptions, index: u64) -> Result<Option<SkippedEn
     let (open, _released) = mpsc::channel(1);
     let claim = DirectoryClaim { _lock: Arc::new(DirectoryLock::acquire(directory)?), _open: open };
     let raft = Database::open_raft(&directory.join("raft"), options, claim.clone())?;
-    let fail_stop = Arc::new(FailStop::new(options.on_fatal.clone()));
+    let fail_stop = Arc::new(FailStop::new(options));
     let log = LogCore::open(raft, options, fail_stop)?;
     let current = generation::current(&directory.join("state"))?;
     let state = Database::open_state(&current, options, claim)?;

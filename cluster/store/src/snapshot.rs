@@ -33,7 +33,7 @@ use crate::header::Identity;
 use crate::state::StateCore;
 use crate::types::{LogId, SnapshotMeta, TypeConfig};
 
-const PREFIX: &str = "snap-";
+pub(crate) const PREFIX: &str = "snap-";
 const BUILDING: &str = "building";
 const ADOPTING: &str = "adopting";
 const RECEIVING: &str = "receiving";
@@ -205,9 +205,9 @@ impl RaftSnapshotBuilder<TypeConfig> for SnapshotBuilder {
         &mut self,
     ) -> io::Result<openraft::alias::SnapshotOf<TypeConfig, Arc<SnapshotFiles>>> {
         let core = self.core.clone();
-        let built = tokio::task::spawn_blocking(move || {
-            let database = core.database()?;
-            core.fail_stop.trip_on_error(core.snapshots.build(&database))
+        let built = tokio::task::spawn_blocking(move || match core.build_snapshot() {
+            Err(StoreError::Closed) => Err(StoreError::Closed),
+            built => core.fail_stop.trip_on_error(built),
         });
         let files = built.await.map_err(io::Error::other)??;
         Ok(Snapshot { meta: files.meta().clone(), snapshot: files })

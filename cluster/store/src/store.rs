@@ -13,6 +13,7 @@ use crate::files::{self, DirectoryLock};
 use crate::header;
 use crate::log::LogStore;
 use crate::options::StoreOptions;
+use crate::scrub::Scrub;
 use crate::snapshot::Snapshots;
 use crate::state::{StateCore, StateReader, StateStore};
 
@@ -43,7 +44,7 @@ impl Store {
         restrict_permissions(directory)?;
         let (open, released) = mpsc::channel(1);
         let claim = DirectoryClaim { _lock: lock, _open: open };
-        let fail_stop = Arc::new(FailStop::new(options.on_fatal.clone()));
+        let fail_stop = Arc::new(FailStop::new(options));
 
         let raft = directory.join("raft");
         files::create_directory(&raft)?;
@@ -71,6 +72,11 @@ impl Store {
     /// Returns a read-only handle to the state.
     pub fn reader(&self) -> StateReader {
         self.state().reader()
+    }
+
+    /// Prepares a verification of the log and the state.
+    pub fn scrub(&self) -> Scrub {
+        Scrub { log: self.log(), state: self.core.clone() }
     }
 
     /// Returns the latch that records whether and why the store has stopped.
@@ -103,13 +109,14 @@ impl Store {
 }
 
 /// Names that the store and the rest of the node create in a data directory.
-const KNOWN_NAMES: [&str; 13] = [
+const KNOWN_NAMES: [&str; 14] = [
     "FORMAT",
     "LOCK",
     "raft",
     "state",
     "snapshots",
     "epoch",
+    "peers",
     "admin.sock",
     "last-stop.json",
     "disk-usage.json",

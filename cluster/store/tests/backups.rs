@@ -244,7 +244,7 @@ fn bytes_read() -> u64 {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn incremental_backup_reads_changed_files_twice_and_no_others() {
+async fn incremental_backup_reads_changed_files_three_times_and_no_others() {
     /// Opening the checkpoint and reading the previous backup's metadata.
     const OVERHEAD_BYTES_MAX: u64 = 256 << 10;
     let root = tempfile::tempdir().unwrap();
@@ -268,7 +268,7 @@ async fn incremental_backup_reads_changed_files_twice_and_no_others() {
         let changed: u64 = changed.map(|file| file.size_bytes).sum();
         println!("read {read} bytes for {changed} changed of {}", info.size_bytes);
         assert!(info.size_bytes - changed > 4 * OVERHEAD_BYTES_MAX);
-        assert!(read <= 2 * changed + OVERHEAD_BYTES_MAX);
+        assert!(read <= 3 * changed + OVERHEAD_BYTES_MAX);
         verify(&backup).unwrap();
         previous = backup;
         // The hashes also survive a restart.

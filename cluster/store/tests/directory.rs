@@ -6,7 +6,6 @@ use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 
 use crate::common::*;
-use openraft::storage::RaftLogReader;
 use raftpool_ledger::view::LedgerView;
 use raftpool_store::StoreError::*;
 use raftpool_store::{BackupRequest, Identity, OfflineLedger, Store, StoreError, stored_identity};
@@ -15,23 +14,6 @@ fn open_error(directory: &Path, identity: Identity) -> StoreError {
     let mut options = options(directory);
     options.identity = identity;
     Store::open(&options).err().expect("the directory is rejected")
-}
-
-/// Fills a log so that all entries are in its newest write-ahead file.
-async fn fill(directory: &Path, entries: u64) {
-    let store = open(directory);
-    let mut log = store.log();
-    for index in 0..entries {
-        let entry = command(1, index, &"payload".repeat(20));
-        append_durably(&mut log, vec![entry]).await;
-    }
-    drop(log);
-    store.close().await.unwrap();
-}
-
-fn write_ahead_file(directory: &Path) -> PathBuf {
-    let mut files = files_of(&directory.join("raft"), "log");
-    files.pop().expect("a write-ahead file")
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -91,39 +73,6 @@ async fn directory_in_use_is_rejected_until_closed() {
     assert!(error.to_string().contains("in use by another process"));
     store.close().await.unwrap();
     open(directory.path()).close().await.unwrap();
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn torn_log_tail_is_tolerated_at_any_offset() {
-    for torn_bytes in [1, 5, 200, 777, 2_000] {
-        let directory = tempfile::tempdir().unwrap();
-        fill(directory.path(), 20).await;
-        let file = write_ahead_file(directory.path());
-        let length = fs::metadata(&file).unwrap().len();
-        let file = fs::File::options().write(true).open(&file).unwrap();
-        file.set_len(length - torn_bytes).unwrap();
-        let mut log = open(directory.path()).log();
-        let entries = log.try_get_log_entries(..).await.unwrap();
-        let indexes: Vec<_> = entries.iter().map(|entry| entry.log_id.index()).collect();
-        let kept = indexes.len() as u64;
-        assert_eq!(indexes, (0..kept).collect::<Vec<_>>(), "a prefix");
-        // An entry takes between 200 and 250 bytes of the file.
-        let lost = 20 - kept;
-        assert!((1..=torn_bytes / 200 + 1).contains(&lost), "{lost} of {torn_bytes} bytes");
-    }
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn corruption_inside_the_log_fails_the_open() {
-    let directory = tempfile::tempdir().unwrap();
-    fill(directory.path(), 20).await;
-    let file = write_ahead_file(directory.path());
-    let mut bytes = fs::read(&file).unwrap();
-    let middle = bytes.len() / 2;
-    bytes[middle] ^= 0xff;
-    fs::write(&file, bytes).unwrap();
-    let error = open_error(directory.path(), IDENTITY);
-    assert!(matches!(error, OpenDatabase { .. }), "{error}");
 }
 
 /// A large file's full filter exceeds a cache shard and is never cached, so each lookup would read

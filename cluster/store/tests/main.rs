@@ -6,6 +6,7 @@
 mod backups;
 mod common;
 mod conformance;
+mod damage;
 mod directory;
 mod fail_stop;
 mod kill;

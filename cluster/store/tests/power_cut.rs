@@ -9,6 +9,7 @@ use std::path::Path;
 use crate::common::*;
 use openraft::storage::{RaftLogReader, RaftLogStorage};
 use raftpool_store::{Bootstrap, Entry, Store, bootstrap_new_cluster};
+use raftpool_testkit::assert_contains;
 
 /// Number of entries that survive in the older file.
 const SURVIVING: u64 = 40;
@@ -99,7 +100,15 @@ async fn log_resumes_at_the_end_of_a_truncated_older_wal() {
     }
     copy_directory(&directory, &copy);
     simulate_power_cut(&store, &directory, &copy, "raft", write).await;
+    let mark = fs::read(directory.join("raft/SYNCED")).unwrap();
     store.close().await.unwrap();
+
+    // The same files are damaged if the newer entries had been synced.
+    let synced = root.path().join("c");
+    copy_directory(&copy, &synced);
+    fs::write(synced.join("raft/SYNCED"), mark).unwrap();
+    let error = Store::open(&options(&synced)).err().unwrap();
+    assert_contains(error, &format!("synced entry {SURVIVING} is missing"));
 
     let store = open(&copy);
     let mut log = store.log();

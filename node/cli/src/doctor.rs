@@ -1,10 +1,11 @@
 //! Diagnoses the host, the configuration and a running node.
 //!
-//! Each check is independent, time-limited and has no lasting effect: the disk benchmark and the
+//! Each check is independent and has no lasting effect: the disk benchmark and the
 //! storage probe remove what they write, and ports are bound only briefly and only while no node
 //! is running.
 
 mod accounts;
+mod damage;
 mod files;
 mod gateways;
 mod host;
@@ -31,6 +32,7 @@ pub(crate) async fn examine(config: &Config, config_file: &Path) -> anyhow::Resu
     if !node.is_running {
         findings.extend(host::examine_for_start(config).await);
     }
+    findings.extend(damage::examine(config, node.is_running));
     findings.extend(files::examine(config));
     findings.extend(node.findings);
     for mode in config.raw.test_modes_on_mainnet() {

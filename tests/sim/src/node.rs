@@ -180,6 +180,8 @@ impl Machine {
         lose_unsynced(&self.data_directory().join("state"))?;
         if self.world.has_bug(Bug::NoLogFlush) {
             lose_unsynced(&self.data_directory().join("raft"))?;
+            // Without an fsync, there would be no record of one either.
+            std::fs::write(self.data_directory().join("raft/SYNCED"), [])?;
         }
         Ok(())
     }

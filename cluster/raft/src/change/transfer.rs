@@ -36,7 +36,8 @@ impl RaftNode {
     /// Sets whether this node starts an election when it loses contact with the leader. Either way,
     /// it votes for others and accepts leadership transfers.
     pub fn stand_for_election(&self, may_stand: bool) {
-        self.raft.runtime_config().elect(may_stand);
+        *self.is_willing_to_stand.lock() = may_stand;
+        self.update_candidacy();
     }
 
     /// If this node is the one leaving, transfers leadership and returns a retryable error, so that

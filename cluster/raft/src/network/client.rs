@@ -14,10 +14,11 @@ use openraft::raft::{
 };
 use openraft::{OptionalSend, RaftNetworkFactory, RaftNetworkV2};
 use raftpool_store::{PoolNode, SnapshotFiles, TypeConfig, Vote};
+use tokio::sync::Notify;
 use tonic::Status;
 
 use super::pipeline::{Pipeline, Sent};
-use super::{Channels, Method, PeerClient, Purpose, convert, peer, snapshot};
+use super::{Channels, Method, PeerClient, PeerRpcError, Purpose, convert, peer, snapshot};
 use crate::member_registry::MemberRegistry;
 use crate::replicas::Replicas;
 use crate::vote_floor::VoteFloor;
@@ -37,6 +38,8 @@ pub(crate) struct Network {
     pub(crate) registry: Arc<MemberRegistry>,
     pub(crate) replicas: Arc<Replicas>,
     pub(crate) vote_floor: Arc<VoteFloor>,
+    /// Notified when a peer rejects a snapshot, which may be damaged.
+    pub(crate) scrub_requested: Arc<Notify>,
 }
 
 /// A client for one peer.
@@ -247,6 +250,9 @@ impl RaftNetworkV2<TypeConfig> for Client {
                 Err(error) => {
                     let target = self.target;
                     tracing::warn!(target_node = target, %error, "cannot send a snapshot");
+                    if matches!(error, PeerRpcError::Rejected(_)) {
+                        self.network.scrub_requested.notify_one();
+                    }
                     Err(Unreachable::new(&error).into())
                 }
             },

@@ -14,7 +14,7 @@ use tokio::fs::File;
 use tokio::io::AsyncReadExt;
 use tokio::sync::mpsc;
 use tokio::time::{Instant, timeout};
-use tonic::{Request, Status, Streaming};
+use tonic::{Code, Request, Status, Streaming};
 
 use super::channels::{Channels, PeerRpcError, Purpose};
 use super::peer::snapshot_part::Part;
@@ -60,6 +60,10 @@ pub(super) async fn send(
                         channels.record_response(&link);
                         convert::vote_of(&response.into_inner().vote)
                             .map_err(|status| transfer_error(status.message().to_owned()))
+                    }
+                    // The receiver's store did not accept the files.
+                    Err(status) if status.code() == Code::Aborted => {
+                        Err(PeerRpcError::Rejected(status.message().to_owned()))
                     }
                     Err(status) => Err(channels.on_error(&link, &status)),
                 };

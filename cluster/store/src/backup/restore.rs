@@ -31,6 +31,7 @@ use crate::options::StoreOptions;
 use crate::record;
 use crate::snapshot::Snapshots;
 use crate::state::{CLUSTER, MEMBERSHIP, Position, generation};
+use crate::synced::SyncedMark;
 use crate::types::{
     Entry, LogId, Membership, PoolNode, Proposal, StoredMembership, TypeConfig, Vote,
 };
@@ -98,8 +99,8 @@ pub fn restore_backup(
     Ok(skipped)
 }
 
-/// Makes a stopped node the only member of the cluster in `options`, keeping its entire log. Can be
-/// repeated after a crash. Blocks.
+/// Makes a stopped node the only member of the cluster in `options`, keeping all that remains of
+/// its log. Can be repeated after a crash. Blocks.
 ///
 /// # Errors
 ///
@@ -119,7 +120,8 @@ pub fn bootstrap_new_cluster(
     let claim = DirectoryClaim { _lock: lock, _open: open };
     let raft = directory.join("raft");
     files::create_directory(&raft)?;
-    let fail_stop = Arc::new(FailStop::new(options.on_fatal.clone()));
+    SyncedMark::reset(&raft)?;
+    let fail_stop = Arc::new(FailStop::new(options));
     let raft = Database::open_raft(&raft, options, claim.clone())?;
     let log = LogCore::open(raft, options, fail_stop)?;
     let state = directory.join("state");

@@ -13,6 +13,7 @@ use crate::fail_stop::FailStop;
 use crate::metrics::{LogMetrics, LogStatus};
 use crate::options::{Fault, StoreOptions};
 use crate::record;
+use crate::synced::SyncedMark;
 use crate::types::{Entry, LogId, Vote};
 
 /// Keys in the `meta` column family.
@@ -48,25 +49,54 @@ pub(crate) fn key(index: u64) -> [u8; 8] {
     index.to_be_bytes()
 }
 
+/// Which entries of a recovered log are usable.
+pub(crate) struct Extent {
+    pub(crate) purged: Option<LogId>,
+    /// The unsynced entries from the first missing one to the end of the log.
+    incomplete: Option<Range<u64>>,
+}
+
+impl Extent {
+    /// Fails if the log has lost writes that were synced.
+    pub(crate) fn read(database: &Database, options: &StoreOptions) -> Result<Self, StoreError> {
+        let synced = SyncedMark::read(database.db().path())?.unwrap_or(0);
+        let recovered = database.db().latest_sequence_number();
+        let Some(unsynced) = recovered.checked_sub(synced) else {
+            let problem = format!(
+                "{} synced writes are missing, as if a write-ahead file (raft/*.log) was deleted or \
+                 shortened",
+                synced - recovered
+            );
+            return Err(StoreError::damaged("log", problem));
+        };
+        let purged = position(database, PURGED, "purged position")?;
+        let purged = purged.map(|purged| effective_purged(database, purged)).transpose()?;
+        let start = purged.map(|purged| purged.index() + 1);
+        let incomplete = find_gap(database, start, 2 * wal_bytes_max(options))?;
+        // Each entry takes one sequence number.
+        if let Some(lost) = incomplete.as_ref().filter(|it| it.end - it.start > unsynced) {
+            let problem = format!("synced entry {} is missing", lost.start);
+            return Err(StoreError::damaged("log", problem));
+        }
+        Ok(Self { purged, incomplete })
+    }
+}
+
 impl LogCore {
     pub(crate) fn open(
         database: Database,
         options: &StoreOptions,
         fail_stop: Arc<FailStop>,
     ) -> Result<Self, StoreError> {
-        let position = |key, what| {
-            let bytes = database.meta(key)?;
-            bytes.map(|bytes| record::decode_log_id(what, &bytes)).transpose()
-        };
-        let purged = match position(PURGED, "purged position")? {
-            Some(purged) => Some(effective_purged(&database, purged)?),
-            None => None,
-        };
-        let committed = position(COMMITTED, "committed position")?;
+        let Extent { purged, incomplete } = Extent::read(&database, options)?;
+        if let Some(incomplete) = incomplete {
+            discard_from(&database, incomplete.start)?;
+        }
+        // From now on, the recovered entries count as durable.
+        database.sync()?;
+        let committed = position(&database, COMMITTED, "committed position")?;
         let vote = database.meta(VOTE)?.map(|bytes| record::decode_vote(&bytes)).transpose()?;
         let from = purged.map_or(0, |purged| purged.index() + 1);
-        let unflushed_bytes = 2 * wal_bytes_max(options);
-        truncate_after_gap(&database, purged.map(|_| from), unflushed_bytes)?;
         let first = boundary_entry(&database, from, IteratorMode::Start)?;
         let last = boundary_entry(&database, from, IteratorMode::End)?;
         let next = last.map_or(from, |last| last.index() + 1);
@@ -244,6 +274,14 @@ impl LogIndex {
     }
 }
 
+fn position(
+    database: &Database,
+    key: &'static str,
+    what: &'static str,
+) -> Result<Option<LogId>, StoreError> {
+    database.meta(key)?.map(|bytes| record::decode_log_id(what, &bytes)).transpose()
+}
+
 fn is_contiguous(entries: &[Entry]) -> bool {
     entries.windows(2).all(|pair| pair[0].log_id.index() + 1 == pair[1].log_id.index())
 }
@@ -265,17 +303,17 @@ fn effective_purged(database: &Database, purged: LogId) -> Result<LogId, StoreEr
     Ok(LogId::new(*purged.committed_leader_id(), removed))
 }
 
-/// Removes all entries after a gap. `start` is the log's first index, if known.
+/// Returns the indexes from the first gap to the log's end. `start` is its first index, if known.
 ///
 /// A power failure can leave any subset of the unsynced data. If a new write-ahead file was started
 /// shortly before, its entries may survive while the end of the old file is lost. Those entries
 /// were never acknowledged, because a sync covers both files. Data in tables is complete, so only
 /// the newest `unflushed_bytes` are scanned.
-fn truncate_after_gap(
+fn find_gap(
     database: &Database,
     start: Option<u64>,
     unflushed_bytes: usize,
-) -> Result<(), StoreError> {
+) -> Result<Option<Range<u64>>, StoreError> {
     let log = database.family(family::LOG);
     let mut options = ReadOptions::default();
     options.set_iterate_lower_bound(key(start.unwrap_or(0)));
@@ -284,6 +322,7 @@ fn truncate_after_gap(
     let mut entries = database.db().raw_iterator_cf_opt(log, options);
     let (mut next, mut missing, mut bytes) = (None, None, 0);
     entries.seek_to_last();
+    let last = entries.key().map(index_of).transpose()?;
     while let Some((key, value)) = entries.item() {
         let found = index_of(key)?;
         if next.is_some_and(|next| next != found + 1) {
@@ -302,18 +341,18 @@ fn truncate_after_gap(
         (Some(start), Some(first)) if is_all && first != start => Some(start),
         _ => missing,
     };
-    let Some(missing) = missing else {
-        return Ok(());
-    };
+    Ok(missing.zip(last).map(|(missing, last)| missing..last + 1))
+}
+
+fn discard_from(database: &Database, missing: u64) -> Result<(), StoreError> {
     tracing::warn!(
         missing,
         "unsynced entries at the end of the log are incomplete; discarding the entries after the \
          gap"
     );
     let mut batch = WriteBatch::default();
-    batch.delete_range_cf(log, key(missing), key(u64::MAX));
-    database.write("the log (entries after a gap)", batch)?;
-    database.sync()
+    batch.delete_range_cf(database.family(family::LOG), key(missing), key(u64::MAX));
+    database.write("the log (entries after a gap)", batch)
 }
 
 fn boundary_entry(

@@ -106,6 +106,10 @@ impl Writer {
         }
     }
 
+    pub(super) fn is_simulated(&self) -> bool {
+        matches!(self.queue, Queue::Simulated(_))
+    }
+
     pub(super) fn stop(&self) {
         // An error means that the thread has already exited.
         let _ = self.send(Operation::Stop);

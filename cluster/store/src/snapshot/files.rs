@@ -84,6 +84,11 @@ impl SnapshotFiles {
         self.manifest.verify(&self.path)
     }
 
+    /// Reads every file, and returns the names of those that are missing or have changed.
+    pub(crate) fn damaged_files(&self) -> Result<Vec<&str>, StoreError> {
+        self.manifest.damaged_files(&self.path)
+    }
+
     /// Places the database files in `directory`. Immutable files are hard-linked. The others are
     /// copied and synced, because a database opened there continues to write to them.
     pub(crate) fn fill(&self, directory: &Path) -> Result<(), StoreError> {

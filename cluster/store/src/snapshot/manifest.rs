@@ -1,6 +1,7 @@
 //! The snapshot manifest, stored as JSON next to the snapshot's files.
 
 use std::fs::{self, File};
+use std::io::ErrorKind;
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 
@@ -13,6 +14,7 @@ use crate::error::StoreError;
 use crate::files;
 use crate::header::{self, FORMAT_VERSION, Identity};
 use crate::record;
+use crate::scrub::verify_tables;
 use crate::types::SnapshotMeta;
 
 pub(crate) const FILE_NAME: &str = "snapshot.json";
@@ -43,8 +45,8 @@ struct FileEntry {
 }
 
 impl Manifest {
-    /// Creates the manifest of the checkpoint in `directory`, and syncs its files. Tables that it
-    /// shares with the `previous` snapshot are not read again.
+    /// Creates the manifest of the checkpoint in `directory`, and verifies and syncs its files.
+    /// Tables that it shares with the `previous` snapshot are not read again.
     pub(super) fn of(
         directory: &Path,
         identity: Identity,
@@ -52,6 +54,7 @@ impl Manifest {
         previous: Option<&SnapshotFiles>,
     ) -> Result<Self, StoreError> {
         let mut entries = Vec::new();
+        let mut new_tables = Vec::new();
         for name in files::names(directory)? {
             let path = directory.join(&name);
             if !is_database_file(&name) {
@@ -64,8 +67,13 @@ impl Manifest {
             }
             let (size, blake3) = digest(&path)?;
             durable::sync(&path)?;
+            if name.ends_with(".sst") {
+                new_tables.push(name.clone());
+            }
             entries.push(FileEntry { name, size, blake3 });
         }
+        // Verify after hashing, so that no hash certifies damage that occurred in between.
+        verify_tables(directory, &new_tables)?;
         let last_log_id = meta.last_log_id.as_ref().map(record::encode_log_id);
         Ok(Self {
             format: FORMAT_VERSION,
@@ -123,14 +131,31 @@ impl Manifest {
     }
 
     pub(super) fn verify(&self, directory: &Path) -> Result<(), StoreError> {
+        match self.damaged_files(directory)?.first() {
+            Some(name) => Err(StoreError::snapshot(
+                directory,
+                format!("`{name}` does not match the manifest"),
+            )),
+            None => Ok(()),
+        }
+    }
+
+    /// Reads every file, and returns the names of those that are missing or have changed.
+    pub(super) fn damaged_files(&self, directory: &Path) -> Result<Vec<&str>, StoreError> {
+        let mut damaged = Vec::new();
         for file in &self.files {
-            let (size, blake3) = digest(&directory.join(&file.name))?;
-            if (size, &blake3) != (file.size, &file.blake3) {
-                let problem = format!("`{}` does not match the manifest", file.name);
-                return Err(StoreError::snapshot(directory, problem));
+            let is_intact = match digest(&directory.join(&file.name)) {
+                Ok((size, blake3)) => size == file.size && blake3 == file.blake3,
+                Err(StoreError::File { source, .. }) if source.kind() == ErrorKind::NotFound => {
+                    false
+                }
+                Err(error) => return Err(error),
+            };
+            if !is_intact {
+                damaged.push(file.name.as_str());
             }
         }
-        Ok(())
+        Ok(damaged)
     }
 
     pub(super) fn names(&self) -> impl Iterator<Item = &str> {

@@ -14,6 +14,7 @@ use super::manifest::Manifest;
 use super::meta_of;
 use crate::error::StoreError;
 use crate::files;
+use crate::scrub::verify_checkpoint;
 
 /// Receives a snapshot's files sequentially. They are removed when the receiver, or the resulting
 /// [`SnapshotFiles`], is dropped.
@@ -101,6 +102,8 @@ impl SnapshotReceiver {
         self.manifest.check_cluster(path, self.cluster_id)?;
         self.manifest.write(path)?;
         self.manifest.verify(path)?;
+        // Releases up to 0.4.0 hash their tables without verifying them.
+        verify_checkpoint(path)?;
         let meta = self.manifest.meta(path)?;
         if meta_of(path)? != meta {
             return Err(StoreError::snapshot(path, "content does not match its metadata"));

@@ -19,7 +19,8 @@ use crate::header;
 use crate::metrics::StateStatus;
 use crate::options::StoreOptions;
 use crate::record;
-use crate::snapshot::Snapshots;
+use crate::scrub::verify_checkpoint;
+use crate::snapshot::{SnapshotFiles, Snapshots};
 use crate::types::{LogId, SnapshotMeta, StoredMembership};
 
 /// Keys in the `meta` column family.
@@ -104,11 +105,23 @@ impl StateCore {
         self.database.load_full().ok_or(StoreError::Closed)
     }
 
+    /// Creates a snapshot, and records any damage that prevents it.
+    pub(crate) fn build_snapshot(&self) -> Result<Arc<SnapshotFiles>, StoreError> {
+        let database = self.database()?;
+        let snapshot =
+            self.snapshots.build(&database).inspect_err(|error| self.fail_stop.observe(error))?;
+        // A release that did not verify tables may have hashed the damage into an earlier snapshot.
+        if self.fail_stop.damage().is_some() {
+            verify_checkpoint(snapshot.path())?;
+        }
+        Ok(snapshot)
+    }
+
     /// Replaces the state with a snapshot.
     pub(crate) fn install(
         &self,
         meta: &SnapshotMeta,
-        files: &crate::snapshot::SnapshotFiles,
+        files: &SnapshotFiles,
     ) -> Result<(), StoreError> {
         self.fail_stop.check()?;
         let mut cache = self.cache.lock();

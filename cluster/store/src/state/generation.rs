@@ -26,8 +26,9 @@ pub(crate) fn current(state: &Path) -> Result<PathBuf, StoreError> {
 /// Returns the active generation's directory, if there is one.
 pub(crate) fn find(state: &Path) -> Result<Option<PathBuf>, StoreError> {
     let pointer = state.join(POINTER);
-    match fs::read_to_string(&pointer) {
+    match fs::read(&pointer) {
         Ok(name) => {
+            let name = String::from_utf8_lossy(&name);
             number_of(name.trim()).ok_or_else(|| StoreError::Damaged {
                 what: "state pointer",
                 problem: format!("`{}` is not a state generation", name.trim()),

@@ -38,6 +38,13 @@ impl StateReader {
         &self,
         query: &mut dyn FnMut(&dyn StateRead) -> Result<(), StateError>,
     ) -> Result<u64, StateError> {
+        self.query(query).inspect_err(|error| self.core.fail_stop.observe(error))
+    }
+
+    fn query(
+        &self,
+        query: &mut dyn FnMut(&dyn StateRead) -> Result<(), StateError>,
+    ) -> Result<u64, StateError> {
         let database = self.core.database().map_err(read_error)?;
         let snapshot = database.db().snapshot();
         let applied = snapshot.get_cf(database.family(family::META), APPLIED);

@@ -74,6 +74,7 @@ impl Alert {
             "certificate_reload" | "ca_key" => Self::CertificateFaulty,
             "accounts_key" => Self::AccountsKeyMismatch,
             "stopped" => Self::NodeStopped,
+            "damaged" => Self::LedgerUnreadable,
             "diverged" => Self::LedgerDiverged,
             "distance" => Self::LeaderChangesOften,
             "certificate" => Self::CertificateExpiring,

@@ -201,6 +201,7 @@ impl Reporter {
             ("certificate_reload", reload),
             ("ca_key", self.raft.authority_problem()),
             ("stopped", status.stopped),
+            ("damaged", status.damage),
             ("diverged", status.divergence),
             ("twin", status.duplicate),
             (CUT_OFF_WIRE_FAULT, status.address_problem),

@@ -1,0 +1,287 @@
+//! Finds damage in a stopped node's data directory, and sets the damaged parts aside.
+//!
+//! The search changes no file. It precedes every start, because opening a database for writing
+//! deletes the files that a damaged manifest no longer names.
+
+use std::fs;
+use std::os::unix::fs::MetadataExt;
+use std::path::{Path, PathBuf};
+
+use raftpool_base::durable;
+use raftpool_base::error::chain;
+
+use crate::database::{Database, families_of, family, open_offline_state};
+use crate::error::{StoreError, is_damage};
+use crate::files::{self, DirectoryLock};
+use crate::header::stored_identity;
+use crate::log::Extent;
+use crate::options::StoreOptions;
+use crate::scrub::{scan, verify_checkpoint};
+use crate::snapshot::{self, SnapshotFiles};
+use crate::state::{Position, generation};
+use crate::synced::SyncedMark;
+use crate::types::LogId;
+
+/// An empty file that makes the next start verify everything.
+pub(crate) const SUSPECT: &str = "verify-at-start";
+/// A disk that needs more repairs than this is failing, and the copies must not fill it.
+const COPIES_MAX: usize = 3;
+/// A write-ahead file without data may still describe its predecessor.
+const EMPTY_WAL_BYTES_MAX: u64 = 64;
+
+/// Damage to a data directory.
+#[derive(Debug)]
+pub struct Damage {
+    pub description: String,
+    /// Whether the node's other files are insufficient for a repair.
+    pub needs_peer: bool,
+    /// Whether the log is intact and the state opens, so that the node can run until it needs the
+    /// damaged records.
+    pub can_run: bool,
+    directory: PathBuf,
+    /// The directories to set aside, in an order in which the next start notices an interruption.
+    parts: Vec<PathBuf>,
+}
+
+impl Damage {
+    /// Reads the whole directory. Blocks.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the directory is in use or cannot be read.
+    pub fn find(options: &StoreOptions) -> Result<Option<Self>, StoreError> {
+        let _lock = DirectoryLock::acquire_shared(&options.directory)?;
+        Ok(Survey::of(options, Depth::Contents)?.into_damage(&options.directory))
+    }
+
+    /// Like [`Self::find`], but reads the tables only if there is a sign of damage.
+    pub fn find_at_start(options: &StoreOptions) -> Result<Option<Self>, StoreError> {
+        let directory = &options.directory;
+        if stored_identity(directory)? != Some(options.identity) {
+            return Ok(None);
+        }
+        let _lock = DirectoryLock::acquire(directory)?;
+        let suspect = directory.join(SUSPECT);
+        if !suspect.exists() && !Survey::of(options, Depth::Structure)?.is_suspect() {
+            return Ok(None);
+        }
+        let damage = Survey::of(options, Depth::Contents)?.into_damage(directory);
+        if damage.is_none() && suspect.exists() {
+            fs::remove_file(&suspect).map_err(StoreError::file("remove", suspect))?;
+        }
+        Ok(damage)
+    }
+
+    /// Returns the copies that earlier repairs have kept.
+    pub fn copies(directory: &Path) -> Vec<PathBuf> {
+        copy_paths(directory).filter(|path| path.exists()).collect()
+    }
+
+    /// Returns where the next repair keeps its copy, or an error if there are too many.
+    pub fn next_copy(directory: &Path) -> Result<PathBuf, StoreError> {
+        let free = copy_paths(directory).find(|path| !path.exists());
+        free.ok_or_else(|| StoreError::TooManyRepairs { path: directory.into() })
+    }
+
+    /// Moves the damaged parts to a new directory, and returns it. Blocks.
+    ///
+    /// If the repair needs a peer, these include the log and the vote. The caller must first
+    /// ensure that the cluster is safe without them.
+    pub fn set_aside(&self) -> Result<PathBuf, StoreError> {
+        let _lock = DirectoryLock::acquire(&self.directory)?;
+        let copy = Self::next_copy(&self.directory)?;
+        files::create_directory(&copy)?;
+        for part in self.parts.iter().filter(|part| part.exists()) {
+            durable::rename(part, &copy.join(part.file_name().unwrap_or_default()))?;
+            durable::sync_parent(part)?;
+        }
+        // A file that remains only costs the next start some time.
+        let _ = fs::remove_file(self.directory.join(SUSPECT));
+        Ok(copy)
+    }
+}
+
+fn copy_paths(directory: &Path) -> impl Iterator<Item = PathBuf> {
+    (1..=COPIES_MAX).map(|number| directory.join(format!("damaged-{number}")))
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Depth {
+    /// What opening the databases reads.
+    Structure,
+    Contents,
+}
+
+/// What each part of a data directory contains, and what is wrong with it.
+#[derive(Default)]
+struct Survey {
+    log_problem: Option<String>,
+    state_problem: Option<String>,
+    damaged_snapshots: Vec<PathBuf>,
+    purged: Option<LogId>,
+    applied: Option<LogId>,
+    /// The position of the newest intact snapshot.
+    snapshot: Option<LogId>,
+}
+
+impl Survey {
+    fn of(options: &StoreOptions, depth: Depth) -> Result<Self, StoreError> {
+        let mut survey = Self::default();
+        survey.state_problem = problem_of(survey.read_state(options, depth))?;
+        survey.read_snapshots(options, depth)?;
+        survey.log_problem = problem_of(survey.read_log(options, depth))?;
+        if survey.applied.max(survey.snapshot) < survey.purged {
+            let problem = "the state lacks entries that were purged from the log";
+            survey.state_problem.get_or_insert_with(|| problem.to_owned());
+        }
+        Ok(survey)
+    }
+
+    /// A state that is behind a snapshot is about to be replaced with it.
+    fn is_suspect(&self) -> bool {
+        self.log_problem.is_some() || self.state_problem.is_some() || self.applied < self.snapshot
+    }
+
+    fn read_state(&mut self, options: &StoreOptions, depth: Depth) -> Result<(), StoreError> {
+        let state = options.directory.join("state");
+        let Some(current) = generation::find(&state)?.filter(|path| path.exists()) else {
+            if names_in(&state)?.iter().any(|name| state.join(name).is_dir()) {
+                return Err(StoreError::damaged("state pointer", "it names no existing state"));
+            }
+            return Ok(());
+        };
+        if !is_created(&current)? {
+            return Ok(());
+        }
+        let db = open_offline_state(&current)?;
+        let meta = db.cf_handle(family::META).expect("the family is opened with the database");
+        let position = Position::read(|key| db.get_cf(meta, key).map_err(StoreError::read(key)))?;
+        self.applied = position.applied;
+        if depth == Depth::Contents {
+            scan(&db, &|| Ok(()))?;
+        }
+        Ok(())
+    }
+
+    fn read_snapshots(&mut self, options: &StoreOptions, depth: Depth) -> Result<(), StoreError> {
+        let directory = options.directory.join("snapshots");
+        for name in names_in(&directory)?.iter().filter(|name| name.starts_with(snapshot::PREFIX)) {
+            let path = directory.join(name);
+            // The store ignores a snapshot without a readable manifest.
+            let Ok(snapshot) = SnapshotFiles::open(&path, options.identity.cluster_id) else {
+                continue;
+            };
+            if depth == Depth::Contents && !self.verify_snapshot(options, &snapshot)? {
+                self.damaged_snapshots.push(path);
+            } else {
+                self.snapshot = snapshot.meta().last_log_id;
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns whether a snapshot is intact. Its hashes also cover the filters of the tables that it
+    /// shares with the state, which a scan does not read.
+    fn verify_snapshot(
+        &mut self,
+        options: &StoreOptions,
+        snapshot: &SnapshotFiles,
+    ) -> Result<bool, StoreError> {
+        let damaged = snapshot.damaged_files()?;
+        if let Ok(Some(state)) = generation::find(&options.directory.join("state")) {
+            let inode = |path: &Path| fs::metadata(path).ok().map(|found| found.ino());
+            for name in &damaged {
+                let table = state.join(name);
+                if table.exists() && inode(&table) == inode(&snapshot.path().join(name)) {
+                    self.state_problem.get_or_insert(format!("{} has changed", table.display()));
+                }
+            }
+        }
+        Ok(damaged.is_empty() && problem_of(verify_checkpoint(snapshot.path()))?.is_none())
+    }
+
+    fn read_log(&mut self, options: &StoreOptions, depth: Depth) -> Result<(), StoreError> {
+        let raft = options.directory.join("raft");
+        let synced = SyncedMark::read(&raft)?;
+        let was_used = synced > Some(0)
+            || self.applied.or(self.snapshot).is_some()
+            || self.state_problem.is_some();
+        let has_write_ahead_file = names_in(&raft)?.iter().any(|name| name.ends_with(".log"));
+        if !is_created(&raft)? || synced.is_none() && !has_write_ahead_file {
+            if was_used {
+                let problem = format!("files are missing from {}", raft.display());
+                return Err(StoreError::damaged("log", problem));
+            }
+            return Ok(());
+        }
+        let database = Database::open_offline_raft(&raft)?;
+        self.purged = Extent::read(&database, options)?.purged;
+        if depth == Depth::Contents {
+            scan(database.db(), &|| Ok(()))?;
+        }
+        Ok(())
+    }
+
+    fn into_damage(self, directory: &Path) -> Option<Damage> {
+        let needs_peer = self.log_problem.is_some()
+            || self.state_problem.is_some() && self.snapshot < self.purged;
+        let can_run =
+            self.log_problem.is_none() && self.applied.is_some() && self.applied >= self.purged;
+        let mut parts = self.damaged_snapshots;
+        let snapshot_problem = parts.first().map(|path| format!("{} is corrupt", path.display()));
+        if needs_peer {
+            parts = ["state", "snapshots", "raft"].map(|name| directory.join(name)).into();
+        } else if self.state_problem.is_some() {
+            parts.insert(0, directory.join("state"));
+        }
+        Some(Damage {
+            description: self.log_problem.or(self.state_problem).or(snapshot_problem)?,
+            needs_peer,
+            can_run,
+            directory: directory.into(),
+            parts,
+        })
+    }
+}
+
+/// Describes damage, and passes other errors on.
+fn problem_of(result: Result<(), StoreError>) -> Result<Option<String>, StoreError> {
+    match result {
+        Ok(()) => Ok(None),
+        Err(StoreError::OpenDatabase { path, source }) if is_damage(&source) => {
+            Ok(Some(format!("cannot open {}: {source}", path.display())))
+        }
+        Err(error) if is_damage(&error) => Ok(Some(chain(&error))),
+        Err(error) => Err(error),
+    }
+}
+
+/// Returns whether a database's creation was completed, and fails if it has data nonetheless.
+fn is_created(database: &Path) -> Result<bool, StoreError> {
+    let names = names_in(database)?;
+    let mut families = Vec::new();
+    if names.iter().any(|name| name == "CURRENT") {
+        let pointer = database.join("CURRENT");
+        let manifest = fs::read(&pointer).map_err(StoreError::file("read", pointer))?;
+        if names.iter().any(|name| name.as_bytes() == manifest.trim_ascii_end()) {
+            families = families_of(database)?;
+        }
+    }
+    // This family is created last.
+    if families.iter().any(|name| name == family::META) {
+        return Ok(true);
+    }
+    let has_data = |name: &String| {
+        let size = || fs::metadata(database.join(name)).map_or(0, |found| found.len());
+        name.ends_with(".sst") || name.ends_with(".log") && size() > EMPTY_WAL_BYTES_MAX
+    };
+    if names.iter().any(has_data) {
+        let problem = format!("{} has data but no complete manifest", database.display());
+        return Err(StoreError::damaged("database", problem));
+    }
+    Ok(false)
+}
+
+fn names_in(directory: &Path) -> Result<Vec<String>, StoreError> {
+    if directory.exists() { files::names(directory) } else { Ok(Vec::new()) }
+}

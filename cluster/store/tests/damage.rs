@@ -1,0 +1,193 @@
+//! Tells damage from what a power failure leaves, and keeps it out of snapshots and backups (P1, P15).
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use openraft::storage::{RaftLogReader, RaftStateMachine};
+use raftpool_ledger::view::LedgerView;
+use raftpool_store::{BackupRequest, Damage, Store, StoreError, is_damage, list_backups};
+use raftpool_testkit::{Random, seed};
+use tempfile::TempDir;
+
+use crate::common::*;
+
+const SYNCED: u64 = 15;
+const WRITTEN: u64 = 20;
+
+/// The files of a node that lost power after it had written more entries than it had synced.
+struct Crash {
+    root: TempDir,
+    synced_bytes: usize,
+    written_bytes: usize,
+}
+
+impl Crash {
+    async fn new() -> Self {
+        let root = tempfile::tempdir().unwrap();
+        let live = root.path().join("live");
+        let store = open(&live);
+        let write = async |indexes: std::ops::Range<u64>| {
+            for index in indexes {
+                append_durably(&mut store.log(), vec![sample_entry(index)]).await;
+            }
+            fs::read(write_ahead_file(&live)).unwrap().len()
+        };
+        let synced_bytes = write(0..SYNCED).await;
+        let mark = fs::read(live.join("raft/SYNCED")).unwrap();
+        let written_bytes = write(SYNCED..WRITTEN).await;
+        copy_directory(&live, &root.path().join("crashed"));
+        fs::write(root.path().join("crashed/raft/SYNCED"), mark).unwrap();
+        store.close().await.unwrap();
+        Self { root, synced_bytes, written_bytes }
+    }
+
+    /// Returns a copy with a changed write-ahead file.
+    fn with(&self, change: impl FnOnce(&mut Vec<u8>)) -> TempDir {
+        let copy = tempfile::tempdir().unwrap();
+        copy_directory(&self.root.path().join("crashed"), copy.path());
+        rewrite(&write_ahead_file(copy.path()), change);
+        copy
+    }
+}
+
+fn rewrite(file: &Path, change: impl FnOnce(&mut Vec<u8>)) {
+    let mut bytes = fs::read(file).unwrap();
+    change(&mut bytes);
+    fs::write(file, bytes).unwrap();
+}
+
+fn write_ahead_file(directory: &Path) -> PathBuf {
+    files_of(&directory.join("raft"), "log").pop().unwrap()
+}
+
+/// Returns the number of entries after a start, or `None` if the log is damaged.
+async fn recovered(directory: &Path) -> Option<u64> {
+    let store = match Store::open(&options(directory)) {
+        Err(error) if is_damage(&error) => return None,
+        opened => opened.unwrap(),
+    };
+    let entries = store.log().try_get_log_entries(..).await.unwrap();
+    store.close().await.unwrap();
+    let count = entries.len() as u64;
+    assert_eq!(entries, Vec::from_iter((0..count).map(sample_entry)));
+    Some(count)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn lost_or_zeroed_end_of_the_log_is_tolerated_exactly_if_it_was_not_synced() {
+    let crash = Crash::new().await;
+    let mut random = Random::new(seed(1));
+    let drawn = (0..6).map(|_| random.below(crash.written_bytes as u64) as usize);
+    let around = [-9, 0, 3, 5, 7, 30].map(|by| crash.synced_bytes.strict_add_signed(by));
+    for offset in drawn.chain(around).chain([0, crash.written_bytes - 9]) {
+        let zeroed = crash.with(|bytes| bytes[offset..].fill(0));
+        for copy in [zeroed, crash.with(|bytes| bytes.truncate(offset))] {
+            let damage = Damage::find(&options(copy.path())).unwrap();
+            let count = recovered(copy.path()).await;
+            assert_eq!(count.is_some(), offset >= crash.synced_bytes, "{offset}: {damage:?}");
+            assert_eq!(count.is_some(), damage.is_none(), "{offset}: {damage:?}");
+            assert!(count.is_none_or(|count| (SYNCED..WRITTEN).contains(&count)));
+            assert_eq!(recovered(copy.path()).await, count, "the next start at {offset}");
+        }
+    }
+}
+
+/// After a power failure, more may have been synced than was recorded.
+#[tokio::test(flavor = "multi_thread")]
+async fn flipped_bit_is_not_taken_for_an_unsynced_end() {
+    let crash = Crash::new().await;
+    for flipped in [30, crash.synced_bytes + 30] {
+        for zeros in [0, 9] {
+            let copy = crash.with(|bytes| {
+                bytes[flipped] ^= 1;
+                bytes[crash.written_bytes - zeros..].fill(0);
+            });
+            let file = write_ahead_file(copy.path());
+            let before = fs::read(&file).unwrap();
+            assert_eq!(recovered(copy.path()).await, None);
+            assert_eq!(fs::read(file).unwrap(), before);
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn deleted_write_ahead_files_lose_nothing_after_a_clean_stop_and_are_noticed_otherwise() {
+    let crash = Crash::new().await;
+    for (name, expected) in [("live", Some(WRITTEN)), ("crashed", None)] {
+        let directory = crash.root.path().join(name);
+        files_of(&directory.join("raft"), "log").iter().try_for_each(fs::remove_file).unwrap();
+        let damage = Damage::find_at_start(&options(&directory)).unwrap();
+        assert_eq!(damage.is_none(), expected.is_some(), "{damage:?}");
+        assert_eq!(recovered(&directory).await, expected);
+    }
+}
+
+/// Opens a store whose ledger is in a table that it has not read yet.
+async fn store_with_table(data: &Path) -> (Store, PathBuf) {
+    let store = open(data);
+    apply_samples(&store, 0..50).await;
+    store.close().await.unwrap();
+    let store = open(data);
+    let tables = files_of(&data.join("state/gen-00000001"), "sst").into_iter();
+    (store, tables.max_by_key(|table| fs::metadata(table).unwrap().len()).unwrap())
+}
+
+fn back_up(store: &Store, root: &Path) -> Result<(), StoreError> {
+    let request = BackupRequest {
+        directory: root.join("backups"),
+        created_at_ms: 1,
+        program: "test".to_owned(),
+        kept_max: 3,
+        attachments: Vec::new(),
+    };
+    store.state().back_up(&request).map(drop)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn table_damaged_before_it_was_hashed_enters_no_snapshot_or_backup() {
+    let root = tempfile::tempdir().unwrap();
+    let (store, table) = store_with_table(&root.path().join("data")).await;
+    rewrite(&table, |bytes| bytes[20] ^= 1);
+    assert!(is_damage(&back_up(&store, root.path()).unwrap_err()));
+    assert_eq!(store.reader().status().snapshot_index, None);
+    assert!(list_backups(&root.path().join("backups")).unwrap().is_empty());
+    assert!(store.fail_stop().damage().is_some());
+    store.close().await.unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn read_or_scrub_reports_damage_to_the_next_start() {
+    let read: fn(&Store) -> bool =
+        |store| store.reader().read(&mut |state| LedgerView::new(state).digest().map(drop)).is_ok();
+    for passes in [read, |store| store.scrub().run().is_ok()] {
+        let directory = tempfile::tempdir().unwrap();
+        let (store, table) = store_with_table(directory.path()).await;
+        store.scrub().run().unwrap();
+        assert_eq!(store.fail_stop().damage(), None);
+        rewrite(&table, |bytes| bytes[20] ^= 1);
+        assert!(!passes(&store));
+        assert!(store.fail_stop().damage().is_some());
+        store.close().await.unwrap();
+        assert!(Damage::find_at_start(&options(directory.path())).unwrap().is_some());
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn snapshot_whose_hashes_certify_damage_is_rejected() {
+    let directory = tempfile::tempdir().unwrap();
+    let (store, table) = store_with_table(directory.path()).await;
+    store.scrub().run().unwrap();
+    let snapshot = store.state().get_current_snapshot().await.unwrap().unwrap().snapshot;
+    let hash = || blake3::hash(&fs::read(&table).unwrap()).to_string();
+    let intact = hash();
+    rewrite(&table, |bytes| bytes[20] ^= 1);
+    let manifest = String::from_utf8(snapshot.manifest_bytes().unwrap()).unwrap();
+    let manifest = manifest.replace(&intact, &hash());
+    let mut receiver = store.state().receive_snapshot(manifest.as_bytes()).unwrap();
+    for (position, (file, _)) in snapshot.files().iter().enumerate() {
+        receiver.write(position, 0, &fs::read(file).unwrap()).unwrap();
+    }
+    assert!(is_damage(&receiver.finish().unwrap_err()));
+    assert_eq!(store.fail_stop().damage(), None, "the receiver is not to blame");
+    store.close().await.unwrap();
+}
