@@ -19,6 +19,7 @@ use raftpool_ledger::command::ArchiveFile;
 use raftpool_storage::is_key;
 
 use crate::cache::Cache;
+use crate::checked::{CheckedFile, Digest};
 use crate::error::ArchiverError;
 use crate::format::{Footer, memory_bytes};
 
@@ -34,7 +35,7 @@ const WRONG_HASH: &str = "its hash differs from the one in the ledger";
 pub struct ArchiveDirectory {
     root: PathBuf,
     /// The most recent hash of each file that this process has read in full.
-    hashes: Mutex<BTreeMap<String, (Stamp, [u8; 32])>>,
+    hashes: Mutex<BTreeMap<String, (Stamp, Digest)>>,
     /// Both caches are keyed by the file's hash.
     footers: Cache<Vec<u8>, Footer>,
     slices: Cache<(Vec<u8>, usize, Projection), Vec<Row>>,
@@ -72,14 +73,14 @@ impl ArchiveDirectory {
     /// Reads the whole file and compares its hash with the one in the ledger.
     pub fn check(&self, file: &ArchiveFile) -> Result<(), ArchiverError> {
         let (opened, stamp) = self.open(file)?;
-        self.rehash(file, &opened, stamp)
+        self.rehash(file, &opened, stamp).map(drop)
     }
 
     /// Checks a file's hash, decodes the file, and compares its rows with the content hash in the
     /// ledger.
     pub fn check_rows(&self, file: &ArchiveFile, table: Table) -> Result<(), ArchiverError> {
         self.check(file)?;
-        let (opened, _) = self.open(file)?;
+        let opened = self.open_verified(file)?;
         let decoded = Footer::read(&opened, table).and_then(|footer| {
             let mut content = ContentHash::new(table);
             for slice in footer.slices_from(0) {
@@ -119,8 +120,8 @@ impl ArchiveDirectory {
     /// Verifies the temporary file and durably renames it to the name of `file`.
     pub(crate) fn install(&self, partial: &Path, file: &ArchiveFile) -> Result<(), ArchiverError> {
         let opened = File::open(partial).map_err(ArchiverError::file("open", partial))?;
-        let hash = hash_of(&opened).map_err(ArchiverError::file("read", partial))?;
-        if file.hash != hash {
+        let digest = Digest::of(&opened).map_err(ArchiverError::file("read", partial))?;
+        if file.hash != digest.hash {
             return Err(ArchiverError::damaged(&file.name, WRONG_HASH));
         }
         let path = self.path(&file.name)?;
@@ -131,7 +132,7 @@ impl ArchiveDirectory {
             durable::sync(parent)?;
         }
         let metadata = opened.metadata().map_err(ArchiverError::file("inspect", &path))?;
-        let known = (stamp_of(&metadata), hash);
+        let known = (stamp_of(&metadata), digest);
         self.hashes.lock().insert(file.name.clone(), known);
         Ok(())
     }
@@ -151,29 +152,34 @@ impl ArchiveDirectory {
     }
 
     /// Opens a file, verifying its hash unless that was done since the file last changed.
-    fn open_verified(&self, file: &ArchiveFile) -> Result<File, ArchiverError> {
+    fn open_verified(&self, file: &ArchiveFile) -> Result<CheckedFile, ArchiverError> {
         let (opened, stamp) = self.open(file)?;
-        let known = self.hashes.lock().get(&file.name).copied();
-        match known.filter(|(known, _)| *known == stamp) {
-            Some((_, hash)) if file.hash == hash => {}
+        let known = self.hashes.lock().get(&file.name).cloned();
+        let digest = match known.filter(|(known, _)| *known == stamp) {
+            Some((_, digest)) if file.hash == digest.hash => digest,
             Some(_) => return Err(ArchiverError::damaged(&file.name, WRONG_HASH)),
             None => self.rehash(file, &opened, stamp)?,
-        }
-        Ok(opened)
+        };
+        Ok(CheckedFile { file: opened, digest })
     }
 
-    fn rehash(&self, file: &ArchiveFile, opened: &File, stamp: Stamp) -> Result<(), ArchiverError> {
-        let hash = hash_of(opened);
+    fn rehash(
+        &self,
+        file: &ArchiveFile,
+        opened: &File,
+        stamp: Stamp,
+    ) -> Result<Digest, ArchiverError> {
+        let digest = Digest::of(opened);
         // Cache a read failure as a wrong hash, so that a file with unreadable sectors is replaced
         // too.
-        let known = (stamp, hash.as_ref().copied().unwrap_or_default());
+        let known = (stamp, digest.as_ref().cloned().unwrap_or_default());
         self.hashes.lock().insert(file.name.clone(), known);
         let path = self.path(&file.name)?;
-        let hash = hash.map_err(ArchiverError::file("read", &path))?;
-        match file.hash == hash {
-            true => Ok(()),
-            false => Err(ArchiverError::damaged(&file.name, WRONG_HASH)),
+        let digest = digest.map_err(ArchiverError::file("read", &path))?;
+        if file.hash != digest.hash {
+            return Err(ArchiverError::damaged(&file.name, WRONG_HASH));
         }
+        Ok(digest)
     }
 
     fn visit_rows(
@@ -231,10 +237,4 @@ impl Archive for ArchiveDirectory {
 
 pub(crate) fn has_content(file: &ArchiveFile, content: &ContentHash) -> bool {
     file.rows == content.rows() && file.content_hash == content.finish()
-}
-
-pub(crate) fn hash_of(file: &File) -> std::io::Result<[u8; 32]> {
-    let mut hasher = blake3::Hasher::new();
-    hasher.update_reader(file)?;
-    Ok(hasher.finalize().into())
 }

@@ -21,6 +21,7 @@
 
 mod archiver;
 mod cache;
+mod checked;
 mod directory;
 mod error;
 mod format;

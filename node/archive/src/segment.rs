@@ -9,7 +9,8 @@ use raftpool_ledger::cluster::read;
 use raftpool_ledger::command::{ArchiveFile, SegmentRange};
 use raftpool_ledger::view::LedgerView;
 
-use crate::directory::{ArchiveDirectory, has_content, hash_of};
+use crate::checked::Digest;
+use crate::directory::{ArchiveDirectory, has_content};
 use crate::error::ArchiverError;
 use crate::format::{Layout, TableWriter};
 
@@ -54,7 +55,7 @@ pub(crate) fn write_rows(
         Ok(writer.add(row)?)
     })?;
     let metadata = writer.finish()?.metadata();
-    let hash = File::open(&partial).and_then(|written| hash_of(&written));
+    let hash = File::open(&partial).and_then(|written| Ok(Digest::of(&written)?.hash));
     let hash = hash.map_err(ArchiverError::file("read", &partial))?;
     let file = ArchiveFile {
         table: table.name().into(),

@@ -144,3 +144,36 @@ fn missing_or_damaged_file_is_reported_despite_cached_rows() {
     let missing = format!("archive file {} is missing", file.name);
     assert_eq!(scan(&archive, (&file, table), &[]).unwrap_err(), missing);
 }
+
+#[test]
+fn bit_that_flips_after_the_file_was_hashed_is_never_served() {
+    let root = tempfile::tempdir().unwrap();
+    let table = Table::Weights;
+    // Incompressible, so that the file has several blocks and still decodes with a flipped bit.
+    let weight = |number: u64| {
+        let random = *blake3::hash(&number.to_be_bytes()).as_bytes().first_chunk().unwrap();
+        let mut row = row(table, number);
+        row[3] = Value::Wide(u128::from_be_bytes(random) % WIDE_MAX);
+        row
+    };
+    let rows = Vec::from_iter((0..20_000).map(weight));
+    let file = write(&ArchiveDirectory::new(root.path()), (table, Layout::Paged), &rows).unwrap();
+    let path = root.path().join(&file.name);
+    let intact = std::fs::read(&path).unwrap();
+    for offset in (1_000..intact.len()).step_by(50_000) {
+        std::fs::write(&path, &intact).unwrap();
+        let archive = ArchiveDirectory::new(root.path());
+        archive.check(&file).unwrap();
+        let modified = path.metadata().unwrap().modified().unwrap();
+        let mut bytes = intact.clone();
+        bytes[offset] ^= 1;
+        std::fs::write(&path, bytes).unwrap();
+        File::open(&path).unwrap().set_modified(modified).unwrap();
+        let mut expected = rows.iter();
+        let scanned = archive.scan(&file, table.into(), &[], &|_| Ok(()), &mut |row| {
+            assert_eq!(Some(&row), expected.next());
+            ControlFlow::Continue(())
+        });
+        assert!(scanned.is_err() && archive.probe(&file).is_err(), "{offset}");
+    }
+}

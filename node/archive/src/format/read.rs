@@ -1,7 +1,6 @@
 //! Reads files written by [`TableWriter`](super::TableWriter), one slice at a time. A slice is the
 //! rows of one page of the first column, or a whole row group if the file has no page index.
 
-use std::fs::File;
 use std::ops::Range;
 use std::sync::Arc;
 
@@ -22,6 +21,7 @@ use parquet::schema::types::SchemaDescriptor;
 use raftpool_ledger::archive::{Column, ColumnKind, Projection, Row, Table, Value};
 
 use super::{invalid, schema};
+use crate::checked::CheckedFile;
 
 /// The locations of a file's slices, in a fraction of the memory of the Parquet library's metadata.
 pub(crate) struct Footer {
@@ -46,7 +46,7 @@ struct Location {
 }
 
 impl Footer {
-    pub(crate) fn read(file: &File, table: Table) -> Result<Self> {
+    pub(crate) fn read(file: &CheckedFile, table: Table) -> Result<Self> {
         let reader = ParquetMetaDataReader::new().with_page_index_policy(PageIndexPolicy::Optional);
         let metadata = reader.parse_and_finish(file)?;
         let found = metadata.file_metadata().schema_descr().columns().iter();
@@ -76,10 +76,10 @@ impl Footer {
         self.slices[slice].rows
     }
 
-    /// Decodes a slice returned by [`Self::slices_from`]. Moves the file's cursor.
+    /// Decodes a slice returned by [`Self::slices_from`].
     pub(crate) fn rows(
         &self,
-        file: &File,
+        file: &CheckedFile,
         slice: usize,
         projection: Projection,
     ) -> Result<Vec<Row>> {
@@ -99,7 +99,7 @@ impl Footer {
     /// kind.
     fn values(
         &self,
-        file: &File,
+        file: &CheckedFile,
         slice: &Slice,
         position: usize,
         column: &Column,
@@ -126,7 +126,7 @@ impl Footer {
 
     fn decode<T: DataType>(
         &self,
-        file: &File,
+        file: &CheckedFile,
         slice: &Slice,
         position: usize,
     ) -> Result<Vec<T::T>> {
