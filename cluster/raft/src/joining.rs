@@ -46,7 +46,8 @@ impl RaftNode {
         if !is_initialized && has_peers {
             return self.check_id_unused().await;
         }
-        if is_initialized && !self.raft.voter_ids().eq([self.config.identity.node_id]) {
+        let is_sole_voter = self.raft.voter_ids().eq([self.config.identity.node_id]);
+        if is_initialized && !(is_sole_voter && self.may_campaign()) {
             return Ok(());
         }
         match is_initialized {
@@ -141,7 +142,9 @@ impl RaftNode {
             Ok(()) | Err(RaftError::APIError(InitializeError::NotAllowed(_))) => Ok(()),
             Err(RaftError::Fatal(fatal)) => Err(fatal),
             // Cannot happen, because this node is the only member.
-            Err(RaftError::APIError(InitializeError::NotInMembers(_))) => Err(Fatal::Stopped),
+            Err(RaftError::APIError(
+                InitializeError::NotInMembers(_) | InitializeError::InvalidMembership(_),
+            )) => Err(Fatal::Stopped),
         }
     }
 

@@ -67,7 +67,8 @@ impl RaftNode {
             let voters = metrics.membership_config.voter_ids();
             (metrics.vote, voters.filter(|id| *id != leader).collect())
         };
-        // A transfer to another node only ends the local lease.
+        // openraft's only response to a transfer to another node is to end the local lease. It
+        // changes neither the vote nor the log.
         let end_lease = TransferLeaderRequest::new(vote, leader, None);
         if self.raft.handle_transfer_leader(end_lease).await.is_err() {
             return;
@@ -78,7 +79,7 @@ impl RaftNode {
             if metrics.borrow_watched().vote != vote {
                 return;
             }
-            if *voter == self.config.identity.node_id {
+            if *voter == self.config.identity.node_id && self.may_campaign() {
                 // Fails only if Raft has stopped, which is reported elsewhere.
                 let _ = self.raft.trigger().elect(true).await;
             }

@@ -17,13 +17,13 @@ mod tests;
 
 use std::io;
 use std::sync::Arc;
-use std::time::Duration;
 
 use openraft::RaftLogReader;
 use openraft::storage::{IOFlushed, LogState, RaftLogStorage};
+use raftpool_base::error::chain;
 use tokio::sync::oneshot;
 
-pub(crate) use self::core::{COMMITTED, LogCore, PURGED, VOTE, key};
+pub(crate) use self::core::{COMMITTED, Extent, LogCore, PURGED, VOTE, key};
 pub use self::reader::LogReader;
 pub(crate) use self::tail::Limits;
 use self::writer::{Operation, Writer};
@@ -57,11 +57,6 @@ impl LogStore {
         self.core.status()
     }
 
-    /// Returns the elapsed time of the `fsync` in progress, if any.
-    pub fn sync_running(&self) -> Option<Duration> {
-        self.core.metrics.sync_running_ms().map(Duration::from_millis)
-    }
-
     /// Returns the size of the entries appended since the store was opened.
     pub fn appended_bytes(&self) -> u64 {
         self.core.metrics.appended_bytes()
@@ -79,15 +74,26 @@ impl LogStore {
     /// Writes and syncs the queued operations, then stops the threads. Blocks until they exit.
     pub(crate) fn close(&self) {
         self.writer.stop();
+        // Log cleaners and copies that exclude `*.log` then do no harm.
+        if !self.writer.is_simulated()
+            && self.core.fail_stop.reason().is_none()
+            && let Err(error) = self.core.database.flush_log()
+        {
+            tracing::warn!(error = chain(&error), "cannot flush the log");
+        }
+    }
+
+    pub(crate) fn database(&self) -> &Database {
+        &self.core.database
     }
 
     async fn send_and_wait(
         &self,
         operation: impl FnOnce(writer::Acknowledge) -> Operation,
     ) -> io::Result<()> {
-        let (acknowledge, send_and_wait) = oneshot::channel();
+        let (acknowledge, acknowledged) = oneshot::channel();
         self.writer.send(operation(acknowledge))?;
-        send_and_wait.await.map_err(|_| StoreError::Closed)?
+        acknowledged.await.map_err(|_| StoreError::Closed)?
     }
 }
 
