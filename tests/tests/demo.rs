@@ -108,6 +108,12 @@ async fn check_history(demo: &Demo, browser: &mut TestBrowser) -> Result<()> {
         Ok(())
     })
     .await?;
+    wait::until("a block by the running pool", DEADLINE, || async {
+        let pool = get(&mut browser.clone(), "/api/v1/pool").await?;
+        let started_ms = pool["node"]["started_at_ms"].as_u64().context("no start time")?;
+        Ok(pool["last_block_found_at_ms"].as_u64().filter(|found_ms| *found_ms > started_ms))
+    })
+    .await?;
     wait::until_ok("a pool without findings", || async {
         let status = run_cli(&["cluster", "status", &config, "--output=json"])?;
         let status: Value = serde_json::from_str(&status)?;

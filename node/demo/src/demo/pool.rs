@@ -48,8 +48,7 @@ pub(super) struct DemoPool {
     network: Process,
     /// URL of the network's control interface.
     control: String,
-    /// `None` in a pool with history, which keeps the history's final difficulty.
-    retarget: Option<Retarget>,
+    retarget: Retarget,
     nodes: BTreeMap<u64, DemoNode>,
     miners: Vec<Process>,
     monero: Option<DemoMonero>,
@@ -80,6 +79,7 @@ impl DemoPool {
         layout.create_certificates()?;
         let (ports, difficulty) = prepare(args, &layout).await?;
         let has_history = difficulty.is_some();
+        let retarget = Retarget::new(difficulty);
         let balancer = layout.start_balancers(&ports).await?;
         let mailbox = Mailbox::start().await.context("cannot listen for email")?;
         let emails = mailbox.subscribe();
@@ -114,7 +114,7 @@ impl DemoPool {
             emails,
             setup: JoinSet::new(),
             control: addresses.control.clone(),
-            retarget: (!has_history).then(Retarget::default),
+            retarget,
             http: snapshot::http_client()?,
         };
         let owner = pool.start_cluster(&ports).await?;
@@ -228,10 +228,12 @@ impl DemoPool {
     async fn form_cluster(&self, ports: &[NodePorts]) -> anyhow::Result<()> {
         let client = self.client()?;
         let members = client.get(paths::CLUSTER).await?.nodes;
-        if members.len() == NODES.len() {
+        if members.iter().filter(|node| node.is_voter).count() == NODES.len() {
             return Ok(());
         }
-        client.change_members(MemberChange::Init, |_| {}).await?;
+        if members.len() < NODES.len() {
+            client.change_members(MemberChange::Init, |_| {}).await?;
+        }
         for (id, ports) in NODES.into_iter().zip(ports).skip(1) {
             let add =
                 MemberChange::Add { node_id: id, address: format!("localhost:{}", ports.peer) };
@@ -304,10 +306,10 @@ impl DemoPool {
 
     /// Adapts the network's difficulty to the miners' hashrate.
     pub(super) async fn retarget(&mut self, snapshot: &Snapshot) {
-        let (Some(retarget), Some(xelis)) = (&mut self.retarget, snapshot.coins.first()) else {
+        let Some(totals) = snapshot.coins.first().map(|xelis| &xelis.pool.pool.totals) else {
             return;
         };
-        let Some(difficulty) = retarget.observe(Instant::now(), xelis.pool.pool.totals.work.0)
+        let Some(difficulty) = self.retarget.observe(Instant::now(), totals.work.0, totals.blocks)
         else {
             return;
         };
@@ -316,7 +318,7 @@ impl DemoPool {
         // After a failure, the next observation returns a difficulty again.
         let response = request.json(&body).send().await;
         if response.is_ok_and(|response| response.status().is_success()) {
-            retarget.difficulty = difficulty;
+            self.retarget.difficulty = difficulty;
         }
     }
 
