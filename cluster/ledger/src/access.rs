@@ -206,6 +206,7 @@ paths! {
         ConfirmDestination => Node, Routing;
 
         HoldAddress => Operator(Support), Terms;
+        RequestPayout => Operator(Cashier), Terms;
         SetMinerPreferences => Operator(Cashier), Terms;
         OpenOwnerSession => Signature, Control;
         CloseOwnerSession => WalletSession, Control;

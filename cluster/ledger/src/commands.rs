@@ -166,6 +166,7 @@ commands! { (draft, settings, command)
     SignDestination "sign_destination" 12 => sales::destination::sign(draft, command);
 
     HoldAddress(reason) "hold_address" 1 => miner_settings::hold(draft, command);
+    RequestPayout(reason) "request_payout" 13 => payouts::request::create(draft, command);
     SetMinerPreferences(reason) "set_miner_preferences" 1 =>
         miner_settings::prefer(draft, settings, command);
     OpenOwnerSession "open_owner_session" 1 => owners::open(draft, command);

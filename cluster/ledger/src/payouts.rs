@@ -25,6 +25,7 @@ mod pause;
 mod reconcile;
 pub(crate) mod recovery;
 mod release;
+pub(crate) mod request;
 mod reservation;
 mod sign;
 pub(crate) mod verify;

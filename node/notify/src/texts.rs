@@ -214,7 +214,13 @@ impl Writer<'_> {
 
     fn security_line(&self, fact: &Fact, at: &str) -> String {
         let event = self.security(fact);
-        if fact.effective_at_ms > 0 {
+        if fact.effective_at_ms > 0 && fact.security() == SecurityEvent::DestinationStopped {
+            let until = self.zone.format_time(fact.effective_at_ms);
+            format!(
+                "{event} on {at}. Unless its wallet signs again, the balance is paid to that wallet \
+                 from {until}. If the wallet is lost, contact the pool operator before then."
+            )
+        } else if fact.effective_at_ms > 0 {
             let until = self.zone.format_time(fact.effective_at_ms);
             format!("{event} on {at}. It takes full effect on {until}.")
         } else if fact.security() == SecurityEvent::Secured {
@@ -260,6 +266,9 @@ impl Writer<'_> {
             ),
             E::DestinationSigned => {
                 format!("The wallet of {address} confirmed its payment destination")
+            }
+            E::DestinationStopped if fact.effective_at_ms > 0 => {
+                format!("Payments to the payment destination of {address} were stopped")
             }
             E::DestinationStopped => format!(
                 "The payment destination of {address} needs the wallet's signature; payouts were \

@@ -357,7 +357,11 @@ fn payable_balance(
     let terms = view.miner_settings(address)?;
     let miner = view.miner(address)?;
     let balance = miner.map_or(0, |miner| miner.balance_atomic);
-    let minimum = terms.threshold_atomic.max(threshold_atomic);
+    let minimum = if view.is_payout_requested(address)? {
+        1
+    } else {
+        terms.threshold_atomic.max(threshold_atomic)
+    };
     Ok((terms.hold.is_none() && balance >= minimum).then_some(balance))
 }
 

@@ -41,6 +41,24 @@ async fn unfunded_deposit_is_rejected_and_a_forced_one_is_reversed() -> Result<(
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_leaving_miner_is_paid_below_the_threshold() -> Result<()> {
+    let pool = start(hashing_options()).await?;
+    pool.node.run_cli(&["pool", "set"], &["payout_threshold", "1000 XEL", "--reason", "test"])?;
+    find_block(&pool).await?;
+    mine_until(&pool, "a credit", "/api/v1/pool", |it| {
+        (it["totals"]["blocks_settled"] == 1).then_some(())
+    })
+    .await?;
+    pool.node.run_cli(&["miner", "pay"], &[MINERS[0]])?;
+    mine_until(&pool, "a payout", "/api/v1/pool", |it| {
+        (it["totals"]["payouts"] == 1).then_some(())
+    })
+    .await?;
+    ensure!(check_paid_exactly(&pool).await? == 1);
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_debit_above_the_balance_is_withheld_from_the_next_block() -> Result<()> {
     let pool = start(hashing_options()).await?;
     let node = &pool.node;

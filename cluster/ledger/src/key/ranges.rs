@@ -113,6 +113,10 @@ pub(crate) fn holds_after(address: Option<&str>) -> Range<row::Hold> {
     HOLD.all().after(address.map(hold))
 }
 
+pub(crate) fn payout_requests() -> Range<row::PayoutRequest> {
+    PAYOUT_REQUEST.all()
+}
+
 pub(crate) fn all_abandoned() -> Range<row::Reference> {
     ABANDONED.all()
 }

@@ -89,6 +89,7 @@ records! {
     PREFERENCES [0x44] PerCoin preferences(address: &str) -> row::MinerPreferences;
     /// A hold on payouts to an address, with its reason.
     HOLD [0x45] PerCoin hold(address: &str) -> row::Hold;
+    PAYOUT_REQUEST [0xbe] PerCoin payout_request(address: &str) -> row::PayoutRequest, given;
     /// Index of the balances that reach the miner's own threshold.
     OWN_BALANCE [0x46] PerCoin own_balance(balance_atomic: u64, address: &str) -> Mark;
     /// Index of abandoned payouts.

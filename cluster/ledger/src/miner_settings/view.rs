@@ -69,16 +69,16 @@ impl LedgerView<'_> {
     /// first.
     ///
     /// A miner is payable if its balance is positive and reaches both the pool's threshold and its
-    /// own, and it is neither held nor paid in fiat.
+    /// own, and it is neither held nor paid in fiat. An operator's request waives both thresholds.
     pub fn payable(&self, threshold_atomic: u64, limit: usize) -> Result<Vec<(String, u64)>> {
         self.payable_without(&[], threshold_atomic, limit)
     }
 
     /// Returns whether an address is paid in fiat by a node that cannot use the `disabled`
-    /// providers.
+    /// providers, or its balance waits because those payments were stopped.
     pub fn is_sold_without(&self, disabled: &[Provider], miner: &str) -> Result<bool> {
         if !self.is_paid_in_fiat(miner)? {
-            return Ok(false);
+            return Ok(self.wallet_payouts_from_ms(miner)?.is_some());
         }
         let destination = self.destination(miner)?;
         Ok(destination.is_some_and(|(_, it)| !disabled.contains(&it.provider())))
@@ -109,12 +109,14 @@ impl LedgerView<'_> {
 
     fn above_threshold(&self, threshold_atomic: u64, limit: usize) -> Result<Vec<(String, u64)>> {
         let mut payable = self.read_balance_index(key::balances_from(threshold_atomic), limit)?;
-        let own = self.read_balance_index(key::own_balances_from(threshold_atomic), limit)?;
+        let mut own = self.read_balance_index(key::own_balances_from(threshold_atomic), limit)?;
+        own.extend(self.requested_balances()?);
         if !own.is_empty() {
             payable.extend(own);
             // Largest balance first. Ties are ordered as they would be in a single index.
             payable
                 .sort_by(|a, b| (Reverse(a.1), Reverse(&a.0)).cmp(&(Reverse(b.1), Reverse(&b.0))));
+            payable.dedup();
             payable.truncate(limit);
         }
         Ok(payable)

@@ -29,7 +29,10 @@ pub(crate) fn watch(
     body: &Body,
 ) -> Result<(), CommandError> {
     let selects_payees = match body {
-        Body::HoldAddress(_) | Body::SetMinerPreferences(_) | Body::WithdrawFees(_) => true,
+        Body::HoldAddress(_)
+        | Body::RequestPayout(_)
+        | Body::SetMinerPreferences(_)
+        | Body::WithdrawFees(_) => true,
         Body::MoveFunds(funds) => !funds.miner.is_empty(),
         Body::ChangeSettings(change) => change.settings.as_ref().is_some_and(|new| {
             new.payout_payees_max < settings.payout_payees_max

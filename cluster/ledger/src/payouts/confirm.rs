@@ -14,7 +14,7 @@ use crate::journal::Subject;
 use crate::notifications::events;
 use crate::payouts::open::{close, find, open_ids, split_fee, sums};
 use crate::payouts::sign::find_variant;
-use crate::payouts::{fee_budget, late};
+use crate::payouts::{fee_budget, late, request};
 use crate::version::has_correction_rules;
 use crate::{Outcome, Rejection, key};
 
@@ -59,6 +59,7 @@ pub(crate) fn confirm(
         true => draft.put(key::payout(id), &payout),
         false => close(draft, &payout)?,
     }
+    request::fulfil(draft, &payout)?;
     events::payout_sent(draft, &payout)?;
     draft.change(key::payout_head(), |head| {
         head.nonce_floor = head.nonce_floor.max(add(payout.nonce, 1, "nonce")?);

@@ -3,6 +3,7 @@
 use raftpool_proto::ledger::{self as row, Approval};
 use row::payout::End;
 
+use super::confirm::payee_fees;
 use super::daily_limit::{day_of, used_on};
 use super::open::open_ids;
 use crate::command::Payee;
@@ -92,6 +93,21 @@ impl Payout {
     pub fn fee_budget_atomic(&self) -> u64 {
         let parts = self.payees.iter().map(|p| p.debit_atomic - p.transfer_atomic);
         parts.fold(self.pool_fee_budget_atomic, u64::saturating_add)
+    }
+
+    /// Returns a payee's part of the network fee, or `None` unless a confirmed variant paid it.
+    pub fn payee_fee_atomic(&self, address: &str) -> Option<u64> {
+        let PayoutStatus::Confirmed { tx_hash, .. } = &self.status else {
+            return None;
+        };
+        let variant = self.variants.iter().find(|variant| variant.tx_hash == *tx_hash)?;
+        let position = self.payees.iter().position(|payee| payee.address == address)?;
+        let budgets = row::Payout {
+            payees: self.payees.clone(),
+            pool_fee_budget_atomic: self.pool_fee_budget_atomic,
+            ..row::Payout::default()
+        };
+        payee_fees(&budgets, variant.fee_atomic).ok()?.get(position).copied()
     }
 
     pub fn awaits_approval(&self) -> bool {

@@ -24,6 +24,7 @@ pub(super) fn rewind(draft: &mut Draft<'_>, now: Now) -> Result<(), CommandError
     rewrite_one(draft, key::prices(), |it| price::expire_all(it, now.0))?;
     rewrite_one(draft, key::recovery(), |it| now.cap_day(&mut it.until_day))?;
     rewrite_one(draft, key::fee_payments(), |it| now.cap_day(&mut it.next_day))?;
+    rewrite(draft, key::payout_requests(), |it| now.cap(&mut it.requested_at_ms))?;
     rewrite(draft, key::holds_after(None), |it| now.cap(&mut it.since_ms))?;
     Ok(())
 }

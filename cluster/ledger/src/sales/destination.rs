@@ -6,7 +6,7 @@
 //! Guarantee P13: the account can only propose a destination. It takes effect once the address's
 //! wallet signs for it, and the signature lapses whenever the account may have been compromised.
 
-use raftpool_base::time::DAY_MS;
+use raftpool_base::time::{DAY_MS, WEEK_MS};
 use raftpool_proto::ledger::{Consent, Pending, User};
 
 use super::settings::is_offered;
@@ -25,7 +25,7 @@ use crate::users::following::{check_followed, coin_of, owns};
 use crate::users::policy::{self, Subject};
 use crate::users::{pending_until_ms, store};
 use crate::version::is_finalized;
-use crate::version::supported::{ACCESS_VERSION, WALLET_VERSION};
+use crate::version::supported::{ACCESS_VERSION, STOPPED_SALES_VERSION, WALLET_VERSION};
 use crate::{Outcome, UserRejection, owners};
 
 const SEALED_BYTES_MAX: usize = 512;
@@ -34,6 +34,9 @@ const SEALED_BYTES_MAX: usize = 512;
 const RETURNS_MAX: u32 = 2;
 /// Delay before the next sale after a return.
 pub(crate) const RETRY_AFTER_MS: u64 = DAY_MS;
+/// Delay before a balance whose sales were stopped is paid on chain. A miner who is paid in fiat may
+/// have lost the wallet, and needs time to contact the operator.
+pub(crate) const WALLET_DELAY_MS: u64 = WEEK_MS;
 
 /// Returns whether the destination is inactive until the address's wallet signs for it.
 pub fn awaits_signature(destination: &Destination) -> bool {
@@ -67,12 +70,14 @@ pub(crate) fn set(
     let Some(entry) = slot(user, miner).filter(|it| !it.as_ref().is_some_and(is_same)) else {
         return Ok(());
     };
+    let wallet_payouts_from_ms = entry.as_ref().map_or(0, |it| it.wallet_payouts_from_ms);
     let destination = entry.insert(Destination {
         id: command.destination_id,
         provider: command.provider,
         sealed: command.sealed.clone(),
         pending: effective_at_ms.map(|until_ms| Pending { until_ms, session_id }),
         set_at_ms: ledger.time_ms,
+        wallet_payouts_from_ms,
         ..Destination::default()
     });
     if !needs_signature {
@@ -103,6 +108,7 @@ pub(crate) fn sign(
     outbox::check_capacity(ledger)?;
     if let Some(Some(stored)) = slot(&mut user, miner) {
         stored.set_consent(Consent::Signed);
+        stored.wallet_payouts_from_ms = 0;
     }
     store::save(ledger, &user)?;
     let event = SecurityEvent::DestinationSigned;
@@ -120,6 +126,7 @@ pub(crate) fn stop_sales(ledger: &mut Draft<'_>, user: &mut User) -> Result<(), 
         return Ok(());
     }
     for miner in Vec::from_iter(user.addresses.iter().map(|it| it.miner.clone())) {
+        let coin = coin_of(ledger, user, &miner);
         let Some(Some(destination)) = slot(user, &miner) else {
             continue;
         };
@@ -128,8 +135,11 @@ pub(crate) fn stop_sales(ledger: &mut Draft<'_>, user: &mut User) -> Result<(), 
             Consent::Awaited => remove(ledger, user, &miner)?,
             Consent::Inherited | Consent::Signed => {
                 destination.set_consent(Consent::Lapsed);
-                let event = SecurityEvent::DestinationStopped;
-                report(ledger, user, event, &miner, None)?;
+                let waits = is_finalized(ledger, STOPPED_SALES_VERSION)?
+                    && ledger.view().in_coin(coin, |it| it.is_paid_in_fiat(&miner))?;
+                let from_ms = waits.then(|| ledger.time_ms.saturating_add(WALLET_DELAY_MS));
+                destination.wallet_payouts_from_ms = from_ms.unwrap_or(0);
+                report(ledger, user, SecurityEvent::DestinationStopped, &miner, from_ms)?;
             }
         }
     }

@@ -64,6 +64,16 @@ impl LedgerView<'_> {
         Ok(is_chosen && self.has_recent_price(&terms.currency)?)
     }
 
+    /// Returns the time until which a balance is not paid on chain because its sales were stopped,
+    /// if that is in the future.
+    pub fn wallet_payouts_from_ms(&self, miner: &str) -> Result<Option<u64>> {
+        let Some((_, destination)) = self.destination(miner)? else {
+            return Ok(None);
+        };
+        let from_ms = destination.wallet_payouts_from_ms;
+        Ok((self.time_ms()? < from_ms).then_some(from_ms))
+    }
+
     /// Returns the ID that the next reservation must use.
     pub fn next_sale_id(&self) -> Result<u64> {
         Ok(self.sales_head()?.last_id + 1)

@@ -1,7 +1,7 @@
 //! Payout commands for tests, in term 1.
 
 use crate::command::command::Body;
-use crate::command::{AbandonPayout, PausePayouts, Payee, ReservePayout};
+use crate::command::{AbandonPayout, PausePayouts, Payee, RequestPayout, ReservePayout};
 
 pub fn sample_payee(address: &str, debit_atomic: u64, transfer_atomic: u64) -> Payee {
     Payee { address: address.into(), debit_atomic, transfer_atomic }
@@ -26,6 +26,11 @@ pub fn reserve_inputs(payout_id: u64, payees: Vec<Payee>, inputs: Vec<Vec<u8>>) 
 
 pub fn abandon_payout(payout_id: u64, reason: &str, keeps_nonce: bool) -> Body {
     Body::AbandonPayout(AbandonPayout { payout_id, reason: reason.into(), keeps_nonce })
+}
+
+/// Makes a balance payable regardless of the thresholds.
+pub fn request_payout(miner: &str) -> Body {
+    Body::RequestPayout(RequestPayout { miner: miner.into(), reason: "test".into() })
 }
 
 /// Pauses or resumes payouts.

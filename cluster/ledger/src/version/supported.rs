@@ -14,6 +14,9 @@ pub const TERMS_VERSION: u32 = 13;
 /// The version that introduced the repair of differences between the ledger and the chain.
 pub const REPAIR_VERSION: u32 = 13;
 
+/// The version from which a balance waits before it is paid on chain when its sales are stopped.
+pub const STOPPED_SALES_VERSION: u32 = 13;
+
 /// The version that introduced the recorded start of a wallet's history, and wallet moves.
 pub const WALLET_VERSION: u32 = 12;
 

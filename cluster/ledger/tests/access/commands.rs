@@ -177,6 +177,7 @@ impl Attacker {
         }
         match path.name {
             "HoldAddress" => hold(miner, self.random.random_ratio(1, 3)),
+            "RequestPayout" => request_payout(miner),
             "PausePayouts" => pause_payouts(true),
             "PausePayouts resume" => pause_payouts(false),
             "PauseGateway" => pause_gateway(Provider::Paypal, true),

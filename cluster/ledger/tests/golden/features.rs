@@ -197,6 +197,14 @@ pub fn approvals() -> Vec<Body> {
     ]
 }
 
+/// A request to pay a balance below the threshold.
+pub fn payout_request() -> Vec<Body> {
+    vec![
+        move_miner_funds(Account::Deposits, Account::Mature, "leaving", 5),
+        request_payout("leaving"),
+    ]
+}
+
 /// An invitation for a node, and its redemption.
 pub fn node_invitations() -> Vec<Body> {
     vec![

@@ -62,6 +62,12 @@ pub fn scenario() -> Vec<Body> {
     scenario.extend(features::approvals());
     scenario.push(features::second_coin_headline());
     scenario.extend(features::node_invitations());
+    scenario.push(Body::FinalizeVersion(FinalizeVersion {
+        version: 13,
+        reason: reason(),
+        term: 1,
+    }));
+    scenario.extend(features::payout_request());
     scenario
 }
 

@@ -5,14 +5,15 @@ use raftpool_ledger::command::{
     ApprovePayout, ExecutedSpend, HoldAddress, NetworkFeePayer, PaidTo, ReconcilePayouts,
     RejectPayout, SetMinerPreferences, Settings,
 };
-use raftpool_ledger::testing::abandon_payout;
+use raftpool_ledger::testing::{abandon_payout, request_payout};
 
 use super::{Result, ScriptArgs, number};
 
 /// Parses a command, or returns `None` if `verb` does not belong to this module.
 pub(super) fn command(verb: &str, args: &ScriptArgs<'_>) -> Option<Result<Body>> {
     let is_known =
-        ["approve", "reject", "abandon", "reconcile", "hold", "unhold", "prefer"].contains(&verb);
+        ["approve", "reject", "abandon", "reconcile", "hold", "unhold", "prefer", "request"]
+            .contains(&verb);
     is_known.then(|| build(verb, args))
 }
 
@@ -42,6 +43,7 @@ fn build(verb: &str, args: &ScriptArgs<'_>) -> Result<Body> {
             stable_height: args.number("stable", 0)?,
             reason,
         }),
+        "request" => request_payout(args.name(0)?),
         "prefer" => Body::SetMinerPreferences(SetMinerPreferences {
             miner: args.name(0)?.into(),
             payout_threshold_atomic: args.number("threshold", 0)?,

@@ -9,7 +9,7 @@ use raftpool_ledger::sales::{
     REVIEW_BATCH_MAX, SALES_VERSION, SaleBlocker, SaleStep, awaits_signature,
 };
 use raftpool_ledger::users::DELAY_MS;
-use raftpool_ledger::{ACCESS_VERSION, version_needed};
+use raftpool_ledger::{ACCESS_VERSION, COMMAND_VERSION, version_needed};
 
 use super::fixture::*;
 use super::sales::pending_in;
@@ -153,11 +153,48 @@ fn securing_reset_or_suspension_stops_sales_until_signed_again() {
             ledger.apply_ok(note_sale(1, SaleResult::Cancelled));
             ledger.advance(DAY_MS);
             assert_eq!(sale_blocker(&ledger), Some(SaleBlocker::Unsigned));
-            assert!(is_paid_on_chain(&ledger));
             ledger.apply_ok(signature(2));
             assert_eq!(sale_blocker(&ledger), None);
         }
     }
+}
+
+#[test]
+fn balance_waits_a_week_after_a_reset_before_it_is_paid_to_the_wallet() {
+    let reset = |mut ledger: TestLedger| {
+        let version = ledger.user().secrets_version;
+        assert_eq!(ledger.reset(version, reset_password::By::ContactId(1)), Outcome::Done);
+        ledger
+    };
+    assert!(is_paid_on_chain(&reset(in_effect(ACCESS_VERSION))));
+    assert!(is_paid_on_chain(&reset(requested(COMMAND_VERSION))));
+
+    let mut ledger = reset(in_effect(COMMAND_VERSION));
+    let end_ms = ledger.now_ms + 7 * DAY_MS;
+    let facts = notifications(&ledger, Event::DestinationStopped).remove(0).facts;
+    assert!(facts.iter().any(|fact| fact.effective_at_ms == end_ms), "{facts:?}");
+    ledger.assert_invalid(request_payout("a"), "miner");
+    // Neither another reset nor another destination moves the end, or gets the balance.
+    ledger.advance(DAY_MS);
+    let mut ledger = reset(ledger);
+    ledger.log_in("v");
+    ledger.apply_ok(sample_destination("v", "a", Paypal, 8));
+    ledger.advance(6 * DAY_MS - MINUTE_MS);
+    ledger.work("a", &["w"]);
+    assert!(!is_paid_on_chain(&ledger));
+    ledger.assert_invalid(reserve_sale(1, "a"), "miner");
+    ledger.advance(MINUTE_MS);
+    ledger.work("a", &["w"]);
+    assert!(is_paid_on_chain(&ledger));
+
+    let mut signed = reset(in_effect(COMMAND_VERSION));
+    signed.apply_ok(signature(2));
+    assert_eq!(signed.view().wallet_payouts_from_ms("a").unwrap(), None);
+
+    let mut switched = reset(in_effect(COMMAND_VERSION));
+    switched.log_in("v");
+    switched.apply_ok(as_user("v", Change::RemoveDestination("a".into())));
+    assert!(is_paid_on_chain(&switched));
 }
 
 #[test]

@@ -59,6 +59,7 @@ fn role_table() -> Vec<(Body, Option<Role>)> {
         "acknowledge_block" | "set_miner_preferences" | "make_token" | "require_token" => {
             (body, cashier)
         }
+        "request_payout" => (body, cashier),
         "withdraw_fees" => (body, owner),
         "approve_sale" | "pause_gateway" => (body, cashier),
         "resolve_sale" | "waive_reconciliation" => (body, owner),

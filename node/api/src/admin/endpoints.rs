@@ -50,8 +50,8 @@ use crate::panel::types::{
 };
 use crate::paths::{Get, Post};
 use crate::payouts::admin_types::{
-    AbandonRequest, DecisionRequest, History, HoldRequest, Holds, MinerTerms, PreferencesRequest,
-    Simulation,
+    AbandonRequest, DecisionRequest, History, HoldRequest, Holds, MinerTerms, PayMinerRequest,
+    PreferencesRequest, Simulation,
 };
 use crate::payouts::reconcile::{ReconcileRequest, Reconciliation};
 use crate::payouts::types::PaymentProof;
@@ -214,6 +214,9 @@ endpoints! {
     /// Places or lifts a hold.
     HOLD: Post<HoldRequest, Changed> = "/admin/v1/holds"
         => payouts::admin::hold, change(Support);
+    /// Includes a miner's balance in the next payout, even if it is below the payout threshold.
+    PAY_MINER: Post<PayMinerRequest, Changed> = "/admin/v1/miners/pay"
+        => payouts::admin::pay_miner, change(Cashier);
 
     /// Lists sales, newest first (`address`, `before`, `limit`).
     SALES: Get<At<SalesPage>> = "/admin/v1/sales"
@@ -403,7 +406,8 @@ change_requests! {
     AbandonRequest, AcknowledgeRequest, BanRequest, BrandingRequest, ConfirmRequest,
     CreateUserRequest, DecisionRequest, DestinationConfirmation, DistributeRequest, GatewayRequest,
     HoldRequest, ImportRequest, LiftRequest, MakeTokenRequest, MoveRequest, MoveWalletRequest,
-    PasswordRequest, PauseRequest, PayeeConfirmation, PreferencesRequest, PriceRequest,
+    PasswordRequest, PauseRequest, PayeeConfirmation, PayMinerRequest,
+    PreferencesRequest, PriceRequest,
     ReconcileRequest, RefundSettlement, ReleaseRequest, RequireTokenRequest, ReverseRequest,
     RevokeTokenRequest, RoleRequest, SaleDecision, SaleRecord, SaleResolution, SettingsRequest,
     SuspendRequest, UserRequest, WithdrawRequest,

@@ -174,6 +174,7 @@ fn describe(change: &Change) -> Result<(ChangeKind, Option<String>, Amount), Sta
 
         Change::AddressHeld(it) if it.is_held => about(Kind::AddressHeld, &it.miner),
         Change::AddressHeld(it) => about(Kind::AddressNotHeld, &it.miner),
+        Change::PayoutRequested(miner) => about(Kind::PayoutRequested, miner),
         Change::PreferencesSet(it) => {
             funds(Kind::PreferencesSet, it.miner.clone(), it.payout_threshold_atomic)
         }

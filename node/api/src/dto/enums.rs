@@ -93,6 +93,7 @@ api_enums! {
         PayoutReleased = "payout_released",
         AddressHeld = "address_held",
         AddressNotHeld = "address_not_held",
+        PayoutRequested = "payout_requested",
         PreferencesSet = "preferences_set",
         TokenMade = "token_made",
         TokenRevoked = "token_revoked",

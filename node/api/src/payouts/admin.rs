@@ -6,13 +6,13 @@ use axum::extract::{Path, State};
 use raftpool_ledger::SECURITY_VERSION;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{
-    AbandonPayout, ApprovePayout, HoldAddress, PausePayouts, RejectPayout, ReleasePayout, Scheme,
-    SetMinerPreferences,
+    AbandonPayout, ApprovePayout, HoldAddress, PausePayouts, RejectPayout, ReleasePayout,
+    RequestPayout, Scheme, SetMinerPreferences,
 };
 
 use super::admin_types::{
     AbandonRequest, DecisionRequest, History, HistoryEntry, Hold, HoldRequest, Holds, MinerTerms,
-    PreferencesRequest, Simulation,
+    PayMinerRequest, PreferencesRequest, Simulation,
 };
 use super::readers::payment_proof;
 use super::types::PaymentProof;
@@ -244,6 +244,15 @@ pub(crate) async fn hold(
     let body =
         Body::HoldAddress(HoldAddress { miner, is_held: request.is_held, reason: request.reason });
     admin.lock_and_propose(&author, change, body).await
+}
+
+pub(crate) async fn pay_miner(
+    State(admin): State<Admin>,
+    Authored(author, request): Authored<PayMinerRequest>,
+) -> AdminResult<Changed> {
+    let miner = body_address(&admin, &request.address)?;
+    let body = Body::RequestPayout(RequestPayout { miner, reason: request.reason });
+    admin.lock_and_propose(&author, ChangeKind::PayoutRequested, body).await
 }
 
 pub(crate) async fn miner(

@@ -57,6 +57,20 @@ pub struct HoldRequest {
     pub is_held: bool,
 }
 
+/// Request body for `POST /admin/v1/miners/pay`.
+#[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct PayMinerRequest {
+    /// Author of the change. The panel uses the logged-in account.
+    #[serde(default)]
+    #[schema(ignore)]
+    pub author: String,
+    /// Reason for the change. It is visible only to operators.
+    pub reason: String,
+    /// The miner's address.
+    pub address: String,
+}
+
 /// Request body for `POST /admin/v1/miners/preferences`. It replaces all of the miner's
 /// preferences.
 #[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]

@@ -1,6 +1,7 @@
 //! `raftpool miner`: the CPU miner, and the operator commands that manage a miner of the pool.
 
 mod adjust;
+mod pay;
 mod settings;
 
 use std::process::ExitCode;
@@ -22,9 +23,9 @@ const STATUS_INTERVAL: Duration = Duration::from_secs(10);
 /// The CPU miner mines XELIS over stratum. With several pools, it connects to the first one that
 /// responds and switches back when a preferred pool recovers.
 ///
-/// `raftpool miner show`, `set` and `adjust` are operator commands. They connect to the running
-/// node that the configuration file describes, through the admin socket (`admin.sock` in its data
-/// directory).
+/// `raftpool miner show`, `set`, `adjust` and `pay` are operator commands. They connect to the
+/// running node that the configuration file describes, through the admin socket (`admin.sock` in
+/// its data directory).
 #[derive(Debug, Args)]
 #[command(args_conflicts_with_subcommands = true, subcommand_negates_reqs = true)]
 #[command(after_help = examples::MINER)]
@@ -57,6 +58,11 @@ pub(crate) enum MinerAction {
     /// The amount moves from or to one of the pool's accounts, appears in the miner's statement, and
     /// can be undone with `raftpool pool reverse`. A credit repays the miner's debt first.
     Adjust(adjust::AdjustArgs),
+    /// Pay a miner's balance once, even if it is below the payout threshold
+    ///
+    /// The next payout sends the balance to the miner's own address. The request expires after seven
+    /// days, for example if the balance is too small for its part of the network fee.
+    Pay(pay::PayArgs),
 }
 
 #[derive(Debug, Args)]
@@ -92,9 +98,12 @@ pub(super) async fn execute(
         (Some(MinerAction::Show(args)), _) => settings::show(args, option).await?,
         (Some(MinerAction::Set(args)), _) => settings::set(args, option).await?,
         (Some(MinerAction::Adjust(args)), _) => adjust::execute(args, option).await?,
+        (Some(MinerAction::Pay(args)), _) => pay::execute(args, option).await?,
         (None, Some(args)) => return mine(args).await,
         (None, None) => {
-            anyhow::bail!("specify --pool and --address to mine, or use `show`, `set` or `adjust`")
+            anyhow::bail!(
+                "specify --pool and --address to mine, or use `show`, `set`, `adjust` or `pay`"
+            )
         }
     }
     Ok(ExitCode::SUCCESS)

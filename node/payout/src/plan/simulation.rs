@@ -261,7 +261,7 @@ impl<'a> ExclusionClassifier<'a> {
             return Ok(Some(LeftOutReason::Gateway(state)));
         }
         let threshold_atomic = terms.threshold_atomic.max(self.limits.threshold_atomic);
-        if miner.balance_atomic < threshold_atomic {
+        if miner.balance_atomic < threshold_atomic && !view.is_payout_requested(address)? {
             return Ok(Some(LeftOutReason::BelowThreshold { threshold_atomic }));
         }
         // Checked late, because recognizing other forms of the pool's address is too slow for every

@@ -7,7 +7,7 @@ use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{
     ApprovePayout, HoldAddress, NetworkFeePayer, RejectPayout, SetMinerPreferences, Settings,
 };
-use raftpool_ledger::testing::abandon_payout;
+use raftpool_ledger::testing::{abandon_payout, request_payout};
 use raftpool_ledger::view::PayoutStatus;
 use raftpool_ledger::{Outcome, Rejection};
 use raftpool_payout::testing::{PayoutDriver, queries};
@@ -106,6 +106,28 @@ async fn payout_above_limit_is_signed_only_after_approval() {
     assert_eq!(driver.alarms(), []);
     let approval = fixture.confirmed()[0].approval.clone();
     assert_eq!(approval.map(|approval| approval.author), Some("test".into()));
+}
+
+#[tokio::test]
+async fn requested_balance_below_the_threshold_is_paid_once_and_dust_delays_nobody() {
+    let fixture =
+        fixture_with_balance(Settings { payout_threshold_atomic: 2 * AMOUNT, ..settings() });
+    fixture.credit(&miner(2), AMOUNT);
+    fixture.credit(&miner(3), 5);
+    for number in [1, 3] {
+        assert_eq!(fixture.propose(request_payout(&miner(number))), Outcome::Done);
+    }
+    let mut driver = fixture.driver();
+    run_until_idle(&fixture, &mut driver).await;
+    let received = fixture.executed_to(&miner(1));
+    assert!((AMOUNT * 9 / 10..AMOUNT).contains(&received), "{received}");
+
+    fixture.credit(&miner(1), AMOUNT);
+    fixture.clock.advance(DAY_MS);
+    run_until_idle(&fixture, &mut driver).await;
+    assert_eq!([1, 2, 3].map(|number| fixture.executed_to(&miner(number))), [received, 0, 0]);
+    assert_eq!(driver.alarms(), []);
+    fixture.check_ledger();
 }
 
 #[tokio::test]

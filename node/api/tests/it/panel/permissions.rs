@@ -45,6 +45,7 @@ fn changes(settings: &Value, deposit_index: u64) -> Vec<(&'static str, &'static 
         ("support", "/tokens/revoke", json!({"address": BOB, "id": token})),
         ("cashier", "/tokens/make", json!({"address": BOB})),
         ("cashier", "/tokens/require", json!({"address": BOB, "is_required": true})),
+        ("cashier", "/miners/pay", json!({"address": BOB})),
         ("cashier", "/miners/preferences", json!({"address": BOB, "payout_threshold_atomic": "70000"})),
         ("cashier", "/blocks/acknowledge", json!({"hash": "ee".repeat(32)})),
         ("support", "/users/unlock", ann.clone()),
