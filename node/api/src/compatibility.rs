@@ -1,11 +1,12 @@
-//! Implements the read APIs of Miningcore and xelis-pool, so that pool listings and apps keep
-//! working after a migration.
+//! Implements the read APIs of Miningcore, xelis-pool and cryptonote-nodejs-pool, for pool
+//! listings and monitoring apps.
 //!
 //! Field names and units match the originals. Values that Raftpool does not have are omitted. The
 //! paths are not in the OpenAPI document, because other projects define them.
 
 mod activity;
 mod charts;
+mod cryptonote;
 mod history;
 mod miningcore;
 mod overview;
@@ -14,23 +15,25 @@ mod privacy;
 mod values;
 mod xelis_pool;
 
-use std::sync::Arc;
-
 use axum::Router;
 use axum::routing::MethodRouter;
 
 pub(crate) use self::activity::ActivityCache;
-use crate::coins::Coins;
 use crate::http::app::App;
 
-/// Returns the routes of both APIs: Miningcore's for all coins, and xelis-pool's if XELIS is the
-/// default coin.
-pub(crate) fn routes(coins: &Arc<Coins>, apps: &[App]) -> Router<App> {
-    let routes = miningcore::routes(coins, apps);
-    match coins.default.params.is_implicit() {
-        true => routes.merge(router_of(xelis_pool::routes())),
-        false => routes,
+/// Returns the routes of the coin of `app`. The default coin serves Miningcore's API for all coins.
+pub(crate) fn routes(app: &App, apps: &[App]) -> Router<App> {
+    let mut routes = Router::new();
+    if app.coin_id.is_default() {
+        routes = miningcore::routes(&app.coins, apps);
+        if app.coins.default.params.is_implicit() {
+            routes = routes.merge(router_of(xelis_pool::routes()));
+        }
     }
+    if app.about.family == cryptonote::FAMILY {
+        routes = routes.merge(router_of(cryptonote::routes()));
+    }
+    routes
 }
 
 /// Builds a router that also accepts each path with a trailing slash, as the originals do.
@@ -43,8 +46,8 @@ fn router_of<S: Clone + Send + Sync + 'static>(
     })
 }
 
-/// Returns whether a path belongs to xelis-pool's API, the only one that is not under `/api/`.
-pub(crate) fn is_xelis_pool_path(path: &str) -> bool {
+/// Returns whether a path belongs to one of these APIs although it is not under `/api/`.
+pub(crate) fn is_root_endpoint(path: &str) -> bool {
     let first_segment = path.split('/').nth(1);
-    matches!(first_segment, Some("stats" | "ministats" | "info" | "ping"))
+    matches!(first_segment, Some("stats" | "stats_address" | "ministats" | "info" | "ping"))
 }

@@ -10,7 +10,7 @@
 
 pub(crate) mod changes;
 mod earnings;
-mod listing;
+pub(crate) mod listing;
 pub(crate) mod overview;
 pub(crate) mod params;
 pub(crate) mod reads;

@@ -8,5 +8,6 @@ pub mod export;
 pub(crate) mod public;
 pub(crate) mod readers;
 pub(crate) mod statement;
+pub(crate) mod tax;
 pub mod types;
 pub(crate) mod verify;

@@ -20,7 +20,7 @@
 //! | `accounts`, `groups`, [`notifications`] | Login ([`Accounts`]), and the handlers for logged-in users |
 //! | [`admin`], [`panel`] | The admin socket, and the listener that exposes its handlers to operators by role |
 //! | `panel::health` | The source of all health reports |
-//! | `compatibility` | The read APIs of Miningcore and xelis-pool, over the same readers |
+//! | `compatibility` | The read APIs of other pool software, over the same readers |
 //!
 //! # Serving
 //!

@@ -1,5 +1,4 @@
-//! Serves the dashboard's prebuilt files, and its page for every path that is neither a file nor an
-//! endpoint.
+//! Serves the dashboard's prebuilt files, and its page for each of its routes.
 //!
 //! A binary built without the dashboard serves a small placeholder page instead.
 
@@ -9,7 +8,7 @@ use std::sync::OnceLock;
 
 use axum::body::Bytes;
 use axum::extract::{OriginalUri, State};
-use axum::http::{HeaderMap, HeaderValue, Method, Uri, header};
+use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, Uri, header};
 use axum::response::{IntoResponse, Response};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -22,7 +21,7 @@ use crate::branding::page::{data_block, with_branding};
 use crate::branding::types::Branding;
 use crate::coins::split_page;
 use crate::coins::types::CoinSummary;
-use crate::compatibility::is_xelis_pool_path;
+use crate::compatibility::is_root_endpoint;
 use crate::http::app::App;
 use crate::http::common::unknown_path;
 use crate::http::reading::entity_tag;
@@ -34,6 +33,21 @@ const HASHED_PREFIX: &str = "/assets/";
 
 const NON_PAGE_PREFIXES: [&str; 7] =
     ["/admin/", "/api/", "/assets/", "/getwork", "/livez", "/metrics", "/readyz"];
+
+/// The first path segments of the routes in `dashboard/src/routes`, other than `/` and `/api`.
+const SECTIONS: [&str; 11] = [
+    "account",
+    "blocks",
+    "bonus",
+    "calculator",
+    "miner",
+    "panel",
+    "payouts",
+    "rules",
+    "start",
+    "status",
+    "terms",
+];
 
 /// The signing endpoint of a wallet on the user's own machine.
 const XSWD: &str = "ws://127.0.0.1:44325";
@@ -111,12 +125,16 @@ impl Site {
             };
             return file.respond(headers, HeaderValue::from_static(lifetime));
         }
-        if !is_page(&uri) {
+        // A browser shows the site's own "not found" page.
+        if !is_page(&uri) || !(is_route(path) || accepts_pages(headers)) {
             return unknown_path(uri).await.into_response();
         }
         let branded = branding.and_then(|branding| self.branded_page(branding));
         let page = branded.as_ref().unwrap_or(&self.page);
         let mut page = page.respond(headers, HeaderValue::from_static("no-cache"));
+        if !is_route(path) {
+            *page.status_mut() = StatusCode::NOT_FOUND;
+        }
         let mut policy = self.policy.clone();
         for url in urls {
             policy.push(' ');
@@ -178,7 +196,21 @@ pub(crate) fn is_page(uri: &Uri) -> bool {
     let path = uri.path();
     !NON_PAGE_PREFIXES.iter().any(|start| path.starts_with(start))
         && !is_file(path)
-        && !is_xelis_pool_path(path)
+        && !is_root_endpoint(path)
+}
+
+/// Returns whether a request comes from a browser that opens a page.
+pub(crate) fn accepts_pages(headers: &HeaderMap) -> bool {
+    let accepted = headers.get_all(header::ACCEPT).iter();
+    let mut accepted = accepted.filter_map(|value| value.to_str().ok());
+    accepted.any(|kinds| kinds.to_ascii_lowercase().contains("text/html"))
+}
+
+/// Returns whether the path is in a section of the dashboard.
+fn is_route(path: &str) -> bool {
+    let path = split_page(path).map_or(path, |(_, rest)| rest);
+    matches!(path, "" | "/" | "/index.html" | "/api")
+        || path.split('/').nth(1).is_some_and(|section| SECTIONS.contains(&section))
 }
 
 /// Returns whether the last path segment looks like a file name, which no page's does.

@@ -1,5 +1,6 @@
 //! Hashrates and share rates over time, computed from the ledger's series.
 
+use raftpool_base::time::DAY_MS;
 use raftpool_ledger::series::Step;
 use raftpool_ledger::view::{SeriesQuery, Span};
 
@@ -26,6 +27,11 @@ impl Chart {
     pub(super) fn recent(now_ms: u64) -> Self {
         let step = Step::TenMinutes;
         Self { step, range_ms: step.length_ms() + now_ms % step.length_ms(), now_ms }
+    }
+
+    /// Returns a chart of the last 24 hours.
+    pub(super) fn day(now_ms: u64) -> Self {
+        Self { step: Step::TenMinutes, range_ms: DAY_MS, now_ms }
     }
 
     pub(super) fn query(self) -> SeriesQuery {

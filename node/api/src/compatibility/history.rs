@@ -19,6 +19,8 @@ const CHUNK_ROWS: usize = 20;
 pub(super) struct Payment {
     pub(super) transaction: Hash,
     pub(super) time_ms: u64,
+    /// Network fee of the whole transaction.
+    pub(super) fee_atomic: u64,
     /// Recipient addresses and amounts, in atomic units.
     pub(super) transfers: Vec<(String, u64)>,
 }
@@ -52,6 +54,7 @@ pub(super) fn scan_payments(
         let PayoutStatus::Confirmed { tx_hash, confirmed_at_ms, .. } = payout.status else {
             return Ok(true);
         };
+        let variant = payout.variants.iter().find(|variant| variant.tx_hash == tx_hash);
         let transfers = payout
             .payees
             .into_iter()
@@ -60,6 +63,7 @@ pub(super) fn scan_payments(
         visit(Payment {
             transaction: Hash(tx_hash),
             time_ms: confirmed_at_ms,
+            fee_atomic: variant.map_or(0, |variant| variant.fee_atomic),
             transfers: transfers.collect(),
         })
     })

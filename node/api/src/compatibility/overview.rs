@@ -1,4 +1,4 @@
-//! Pool and miner statistics that both compatibility APIs report.
+//! Pool and miner statistics that the compatibility APIs report.
 
 use raftpool_ledger::StateError;
 use raftpool_ledger::coin::Currency;
@@ -7,6 +7,8 @@ use serde_json::Value;
 
 use super::values::{Reply, coins, number, respond};
 use crate::cluster::node_info::TemplateInfo;
+use crate::cluster::types::{ClusterStatus, Endpoint};
+use crate::dto::enums::Protocol;
 use crate::http::app::App;
 use crate::http::problem::Problem;
 use crate::http::reading::At;
@@ -102,4 +104,11 @@ pub(super) async fn overview_value(
 /// from both the balance and the amount paid until it is confirmed.
 pub(super) fn unpaid_atomic(miner: &view::Miner) -> u64 {
     miner.balance_atomic.saturating_add(miner.in_flight_atomic)
+}
+
+/// Returns the Stratum endpoints of this node.
+pub(super) fn stratum_endpoints(status: ClusterStatus) -> impl Iterator<Item = Endpoint> {
+    let node = status.nodes.into_iter().find(|node| node.id == status.node_id);
+    let public = node.and_then(|node| node.public).unwrap_or_default();
+    public.endpoints.into_iter().filter(|endpoint| endpoint.protocol == Protocol::Stratum)
 }

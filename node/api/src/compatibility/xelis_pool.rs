@@ -2,10 +2,8 @@
 
 use axum::extract::State;
 use axum::routing::{MethodRouter, get};
-use raftpool_base::time::DAY_MS;
 use raftpool_ledger::StateError;
 use raftpool_ledger::coin::CoinParams;
-use raftpool_ledger::series::Step;
 use raftpool_ledger::view::{self, LedgerView, Span};
 use serde_json::{Value, json};
 use utoipa::openapi::path::Parameter;
@@ -85,7 +83,7 @@ async fn stats(State(app): State<App>) -> Reply {
         let (network_hashrate, network_difficulty) = overview.network();
         let (pool, template) = (&overview.pool, overview.template.as_ref());
         let blocks = view.blocks(None, BLOCKS_MAX)?;
-        let chart = day_chart(now_ms);
+        let chart = Chart::day(now_ms);
         Ok(json!({
             "pool_hr": pool.hashrate,
             "connected_addresses": overview.miner_stats.active.miners,
@@ -123,7 +121,7 @@ async fn miner_stats(State(app): State<App>, PathParams(address): PathParams<Log
         // The ledger limits the number of workers per miner.
         let workers = view.workers(&address, None, usize::MAX)?;
         let hashrates = workers.iter().map(|worker| worker.hashrate);
-        let chart = day_chart(now_ms);
+        let chart = Chart::day(now_ms);
         let spans = view.miner_series(&address, chart.query())?;
         Ok(json!({
             "hashrate": hashrates.fold(0, u64::saturating_add),
@@ -172,10 +170,6 @@ fn withdrawals(view: &LedgerView<'_>, miner: Option<&str>) -> Result<Vec<Value>,
         Ok(rows.len() < WITHDRAWALS_MAX)
     })?;
     Ok(rows)
-}
-
-fn day_chart(now_ms: u64) -> Chart {
-    Chart { step: Step::TenMinutes, range_ms: DAY_MS, now_ms }
 }
 
 fn points(chart: Chart, spans: &[Span]) -> Value {

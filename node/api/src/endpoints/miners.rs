@@ -64,6 +64,12 @@ endpoints! {
     /// times are in milliseconds since the Unix epoch.
     GET "/api/v1/miners/{address}/payouts.csv" => ledger::downloads::payouts_csv, Anyone, csv();
 
+    /// Download the payments that a miner received in one year as CSV, for a tax return.
+    ///
+    /// There is one row for each confirmed payout and each paid sale. Amounts are in whole coins, and
+    /// times are in UTC. If the history continues, the `Link` header names the next file.
+    GET "/api/v1/miners/{address}/tax.csv" => ledger::tax::tax_csv, Anyone, csv();
+
     /// List the responding node's rejections of a miner's workers that are not in the ledger.
     ///
     /// The data comes from this node's memory, so the response has no log index. Use it to troubleshoot

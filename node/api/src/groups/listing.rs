@@ -38,6 +38,13 @@ pub(crate) enum WorkerFilter {
     Cleared,
 }
 
+impl WorkerFilter {
+    /// Returns the state of a worker that is not hidden.
+    pub(crate) fn of(presence: &Presence) -> Self {
+        if *presence == Presence::Online { Self::Active } else { Self::Offline }
+    }
+}
+
 impl ApiEnum for WorkerFilter {
     const NAME: &'static str = "WorkerSort";
     const DESCRIPTION: &'static str = "Whether a worker is online, offline or hidden.";
@@ -112,11 +119,8 @@ impl WorkersParams {
     }
 
     fn is_match(&self, entry: &UserWorker, search: Option<&str>, presence: &Presence) -> bool {
-        let state = match (entry.is_cleared, *presence == Presence::Online) {
-            (true, _) => WorkerFilter::Cleared,
-            (false, true) => WorkerFilter::Active,
-            (false, false) => WorkerFilter::Offline,
-        };
+        let state =
+            if entry.is_cleared { WorkerFilter::Cleared } else { WorkerFilter::of(presence) };
         let mut names = entry.name.iter().chain([&entry.worker.name]);
         self.only.map_or(!entry.is_cleared, |only| only == state)
             && self.group.is_none_or(|group| group == group_of(entry))

@@ -118,7 +118,7 @@ async fn run_with_timeout(app: &App, request: Request, next: Next) -> Response {
 /// limits, or none.
 fn check_rate_limit(app: &App, request: &Request) -> (Option<RemainingQuota>, Option<Problem>) {
     let path = request.uri().path();
-    let is_limited = path.starts_with("/api/") || compatibility::is_xelis_pool_path(path);
+    let is_limited = path.starts_with("/api/") || compatibility::is_root_endpoint(path);
     let peer = request.extensions().get::<ConnectInfo<SocketAddr>>();
     match (&app.rates, peer) {
         (Some(rates), Some(ConnectInfo(peer))) if is_limited => {

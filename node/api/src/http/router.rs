@@ -15,10 +15,8 @@ use crate::{compatibility, endpoints, health, metrics, site};
 /// Builds the router for all coins. Paths without a coin prefix go to the default coin.
 pub(crate) fn router(coins: Arc<Coins>, apps: Vec<App>, miners: &Router) -> Router {
     let routers = apps.iter().map(|app| {
-        let (compatible, miners) = match app.coin_id.is_default() {
-            true => (compatibility::routes(&coins, &apps), miners.clone()),
-            false => (Router::new(), Router::new()),
-        };
+        let compatible = compatibility::routes(app, &apps);
+        let miners = if app.coin_id.is_default() { miners.clone() } else { Router::new() };
         (app.coin_id, coin_router(app.clone(), compatible, miners))
     });
     let routers = routers.collect();

@@ -3,6 +3,7 @@
 //! Each file comes from a single read, so it is consistent. A longer history continues in the file
 //! that the `Link` header names. These reads are slow, so they run in their own lane with few permits.
 
+use std::ops::Range;
 use std::sync::Arc;
 
 use axum::extract::State;
@@ -12,7 +13,7 @@ use raftpool_ledger::StateError;
 use raftpool_ledger::archive::{DayTotal, Table};
 use raftpool_ledger::incentives::{date_of, day_of, first_day_of_year, start_ms};
 use raftpool_ledger::view::{
-    EntryKind, JournalEntry, JournalLine, LedgerView, MINERS_ACCOUNTS, entry_kind_name,
+    EntryKind, JournalEntry, JournalLine, LedgerView, MINERS_ACCOUNTS, Payout, entry_kind_name,
 };
 
 use super::export::{ExportCoin, miners_accounts};
@@ -28,10 +29,10 @@ use crate::miners::public::rewards_of;
 use crate::payouts::types::MinerPayout;
 
 /// Maximum number of rows in a file.
-const ROWS_MAX: usize = 10_000;
+pub(super) const ROWS_MAX: usize = 10_000;
 /// A file of payouts ends with the archived month that reaches this number of payees. They are
 /// stored by payout, so finding one miner's may decode them all.
-const ARCHIVED_PAYEES_MAX: u64 = DOWNLOAD_ARCHIVE_ROWS_MAX as u64 / 4;
+pub(super) const ARCHIVED_PAYEES_MAX: u64 = DOWNLOAD_ARCHIVE_ROWS_MAX as u64 / 4;
 /// Limits the memory for other miners' payees, and the reading beyond the end of a file.
 const PAYOUTS_PER_READ: usize = 50;
 
@@ -78,7 +79,8 @@ pub(crate) async fn payouts_csv(
 ) -> Result<Response, Problem> {
     let DownloadParams { before } = query.params;
     let found = app.downloads.read_miner(query.min_index, address, move |view, address| {
-        payout_rows(view, address, before, ARCHIVED_PAYEES_MAX)
+        let row = |payout: &Payout| PayoutRow::from(MinerPayout::new(payout, address));
+        payout_rows(view, address, before, ARCHIVED_PAYEES_MAX, row)
     });
     let At { index, value, .. } = found.await?;
     let columns = [
@@ -142,11 +144,8 @@ pub(crate) async fn yearly_csv(
         )
     };
     let found = app.downloads.read_miner(query.min_index, address, move |view, address| {
-        let today = date_of(day_of(view.time_ms()?));
-        let current = today.map_or(0, |date| u64::from(date.year().unsigned_abs()));
-        let year = year.unwrap_or(current);
-        let start = |year| first_day_of_year(year).map_or(u64::MAX, start_ms);
-        let days = view.statement_days(address, start(year), start(year + 1))?;
+        let period = period_of(year_or_current(view, year)?);
+        let days = view.statement_days(address, period.start, period.end)?;
         Ok(PageBack { items: days.into_iter().map(row).collect(), next_before: None })
     });
     let At { index, value, .. } = found.await?;
@@ -155,14 +154,26 @@ pub(crate) async fn yearly_csv(
     csv_response(&app, "yearly", index, &columns, &value)
 }
 
+pub(super) fn year_or_current(view: &LedgerView<'_>, year: Option<u64>) -> Result<u64, StateError> {
+    let today = date_of(day_of(view.time_ms()?));
+    Ok(year.unwrap_or(today.map_or(0, |date| date.year().unsigned_abs().into())))
+}
+
+/// Returns the times of a UTC year, in milliseconds.
+pub(super) fn period_of(year: u64) -> Range<u64> {
+    let start = |year| first_day_of_year(year).map_or(u64::MAX, start_ms);
+    start(year)..start(year + 1)
+}
+
 /// Returns a miner's payouts below `before`, newest first, until the file is full or covers months
 /// with `payees_max` archived payees.
-fn payout_rows(
+pub(super) fn payout_rows<T>(
     view: &LedgerView<'_>,
     address: &str,
     mut before: Option<u64>,
     payees_max: u64,
-) -> Result<PageBack<PayoutRow>, StateError> {
+    row: impl Fn(&Payout) -> T,
+) -> Result<PageBack<T>, StateError> {
     let (mut oldest_id, mut payees) = (0, 0);
     for segment in view.segments()?.iter().rev() {
         if payees >= payees_max {
@@ -180,7 +191,7 @@ fn payout_rows(
             if items.len() == ROWS_MAX || payout.id < oldest_id {
                 return Ok(PageBack { items, next_before: Some(payout.id + 1) });
             }
-            items.push(MinerPayout::new(payout, address).into());
+            items.push(row(payout));
             before = Some(payout.id);
         }
         if payouts.len() < PAYOUTS_PER_READ {
@@ -233,12 +244,26 @@ fn csv_response(
         ),
         None => (name.to_owned(), Vec::new(), Vec::new()),
     };
+    let columns = [columns, &coin_columns].concat();
+    let rows = rows.iter().map(|row| (row, &coin_cells));
+    let next_query = next_before.map(|before| format!("before={before}"));
+    csv_file(&name, index, &columns, rows, next_query)
+}
+
+/// Builds a response with exactly these columns. `next_query` selects the next file.
+pub(super) fn csv_file(
+    name: &str,
+    index: u64,
+    columns: &[&str],
+    mut rows: impl Iterator<Item = impl serde::Serialize>,
+    next_query: Option<String>,
+) -> Result<Response, Problem> {
     let mut text = Vec::new();
     let mut writer = CsvWriter::new(&mut text);
     // Write the header even if there are no rows.
     let written = writer
-        .write_record(columns.iter().copied().chain(coin_columns))
-        .and_then(|()| rows.iter().try_for_each(|row| writer.serialize(&(row, &coin_cells))));
+        .write_record(columns.iter().copied())
+        .and_then(|()| rows.try_for_each(|row| writer.serialize(&row)));
     let written = written.is_ok() && writer.flush().is_ok();
     drop(writer);
     if !written {
@@ -254,8 +279,7 @@ fn csv_response(
         ),
         (INDEX_HEADER, HeaderValue::from(index)),
     ];
-    let link =
-        next_before.map(|before| [(header::LINK, format!("<?before={before}>; rel=\"next\""))]);
+    let link = next_query.map(|query| [(header::LINK, format!("<?{query}>; rel=\"next\""))]);
     Ok((headers, link, text).into_response())
 }
 
@@ -312,11 +336,13 @@ mod tests {
         {
             let (mut next, mut files, mut ids) = (Some(u64::MAX), 0, Vec::new());
             while next.is_some() {
-                let file = payout_rows(&LedgerView::new(&state), MINER, next, payees_max).unwrap();
+                let file =
+                    payout_rows(&LedgerView::new(&state), MINER, next, payees_max, |it| it.id)
+                        .unwrap();
                 // The scan of a payout ends at the next one's row.
                 let rows = archive.take_rows_read() / 2;
                 assert!(rows <= rows_max, "{rows} rows");
-                ids.extend(file.items.iter().map(|row| row.payout_id));
+                ids.extend(file.items);
                 (next, files) = (file.next_before, files + 1);
             }
             assert_eq!(files, expected_files);

@@ -15,6 +15,7 @@ use crate::blocks::weights::WeightsCache;
 use crate::dto::enums::Ranking;
 use crate::dto::{Page, PageBack};
 use crate::gateways::sale_types::MinerSale;
+use crate::groups::listing::WorkerFilter;
 use crate::http::app::App;
 use crate::http::common::{ApiResult, unknown_miner, unknown_worker};
 use crate::http::json::SanitizedJson;
@@ -94,20 +95,49 @@ pub(crate) async fn miner(
     found.await?.or_not_found(|| unknown_miner(&address))
 }
 
+query_params! {
+    /// A filtered page of a miner's workers.
+    WorkersPage {
+        /// Return only workers whose name or label contains this text (case-insensitive).
+        search: Option<String>,
+        /// Return only workers in this state. Only an account has hidden workers.
+        only: Option<WorkerFilter>,
+        ..page: ByName
+    }
+}
+
 pub(crate) async fn workers(
     State(app): State<App>,
     PathParams(address): PathParams<OfMiner>,
-    query: QueryParams<ByName>,
+    query: QueryParams<WorkersPage>,
 ) -> ApiResult<Page<WorkerHealth>> {
-    let ByName { after, limit } = query.params;
+    let WorkersPage { search, only, page: ByName { after, limit } } = query.params;
+    let search = search.map(|text| text.trim().to_lowercase());
     let (now_ms, offline) = (app.clock.now_ms(), app.offline_after());
     app.reader
         .read_miner(query.min_index, address, move |view, address| {
-            let workers = view.workers(address, after.as_deref(), limit + 1)?;
-            let rows = workers
-                .into_iter()
-                .map(|worker| WorkerHealth::read(view, address, worker, now_ms, offline));
-            let rows = rows.collect::<Result<Vec<_>, _>>()?;
+            let now_ms = now_ms.max(view.time_ms()?);
+            // The ledger limits the workers per miner, so a filter may scan them all.
+            let scan_max = if search.is_some() || only.is_some() { usize::MAX } else { limit + 1 };
+            let mut rows = Vec::new();
+            for worker in view.workers(address, after.as_deref(), scan_max)? {
+                if let Some(only) = only
+                    && only != WorkerFilter::of(&view.presence(address, &worker, now_ms, offline)?)
+                {
+                    continue;
+                }
+                if let Some(text) = &search {
+                    let label = view.worker_label(address, &worker.name)?;
+                    let mut names = label.iter().chain([&worker.name]);
+                    if !names.any(|name| name.to_lowercase().contains(text)) {
+                        continue;
+                    }
+                }
+                rows.push(WorkerHealth::read(view, address, worker, now_ms, offline)?);
+                if rows.len() > limit {
+                    break;
+                }
+            }
             let name = |row: &WorkerHealth| row.worker.name.clone();
             Ok(Page::new(rows, limit, name, |row| row))
         })

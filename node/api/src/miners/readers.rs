@@ -58,6 +58,7 @@ impl MinerDetail {
         };
         let newest = view.blocks(None, 1)?.pop();
         let newest = newest.map(|block| (amount_of(&block), block.network_difficulty));
+        let newest = newest.or(next_block(view, template)?);
         let if_block_now = newest.map(|(amount, _)| view.window_part_of(amount, address));
         let fee = settings.as_ref().map_or(0, |settings| fee_bps(settings, terms.scheme));
         let estimate = |(amount, difficulty): (u64, u128)| {
@@ -76,6 +77,8 @@ impl MinerDetail {
         Ok(Some(Self {
             payout_provider: payout_provider.map(Into::into),
             sale_minimum_atomic: sale_minimum.map(|minimum| minimum.max(own_threshold).into()),
+            wallet_payouts_from_ms: view.wallet_payouts_from_ms(address)?,
+            is_payout_requested: view.is_payout_requested(address)?,
             miner: Miner::new(miner, view.totals()?.window_score),
             immature_atomic: view.immature_atomic(address)?.into(),
             payout_threshold_atomic: settings.map(|_| terms.threshold_atomic.into()),

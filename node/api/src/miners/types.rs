@@ -68,7 +68,7 @@ pub struct MinerDetail {
     /// Hashrate over several periods.
     pub hashrates: Hashrates,
     /// Estimated reward if a PPLNS block were found now and paid the same as was expected of the
-    /// latest block; null before the first block.
+    /// latest block, or the next reward before the first block; null if neither is known.
     pub if_block_now_atomic: Option<Decimal>,
     /// Estimated daily earnings, after the fee of the miner's scheme and before any rebate. Based on
     /// the last hour's hashrate (the last ten minutes' for a miner who started within the hour), and
@@ -80,6 +80,12 @@ pub struct MinerDetail {
     /// The balance from which the provider's next payment is due, at the current price; null without
     /// a provider or a price.
     pub sale_minimum_atomic: Option<Decimal>,
+    /// The time until which the balance is not paid to the wallet, because payments through a
+    /// provider were stopped, for example by a password reset; null if the balance does not wait.
+    pub wallet_payouts_from_ms: Option<u64>,
+    /// Whether an operator has waived the payout threshold for the next payout.
+    #[serde(default)]
+    pub is_payout_requested: bool,
 }
 
 /// What a miner was credited for work, rebates, commissions and bonuses. A block's reward counts

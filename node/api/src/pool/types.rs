@@ -8,7 +8,7 @@ use raftpool_ledger::view;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::dto::enums::{FeePayer, SchemeName};
+use crate::dto::enums::{FeePayer, ProviderName, SchemeName};
 use crate::dto::keys::RejectCounts;
 use crate::dto::{Decimal, Hash, rejects, with_string_keys};
 use crate::payouts::types::PayoutSummary;
@@ -96,6 +96,9 @@ pub struct PoolSettings {
     /// Whether miners can be paid through a payment gateway.
     #[serde(default)]
     pub has_gateways: bool,
+    /// The payment providers that the pool offers.
+    #[serde(default)]
+    pub providers: Vec<ProviderName>,
 }
 
 /// A reward scheme that the pool offers.
@@ -248,6 +251,12 @@ impl From<Settings> for PoolSettings {
             schemes: schemes.collect(),
             has_incentives: settings.incentives.is_some(),
             has_gateways: settings.gateway.as_ref().is_some_and(|it| !it.providers.is_empty()),
+            providers: settings
+                .gateway
+                .iter()
+                .flat_map(|it| it.providers())
+                .map(Into::into)
+                .collect(),
             network_fee_payer: settings.network_fee_payer().into(),
             network: settings.network,
             pool_address: settings.pool_address,

@@ -34,7 +34,7 @@ fn monero_deps() -> CoinDeps {
         live: Arc::new(TestNodeInfo::default()),
         control: Arc::new(TestControl::default()),
         issuer: Arc::new(TestIssuer::second()),
-        about: PoolMetadata::default(),
+        about: PoolMetadata { family: "cryptonote", ..PoolMetadata::default() },
         registry: Registry::new(),
     }
 }
@@ -51,7 +51,7 @@ fn add_monero(pool: &TestPool) -> Result<()> {
     })
 }
 
-async fn two_coins() -> Result<TestPool> {
+pub async fn two_coins() -> Result<TestPool> {
     let pool = TestPool::with_supported_coin(monero_deps(), |_| {}).await?;
     add_monero(&pool)?;
     Ok(pool)

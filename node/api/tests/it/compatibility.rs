@@ -1,6 +1,7 @@
 //! Checks that the Miningcore and xelis-pool read APIs report the ledger's values in their own
 //! formats.
 
+mod cryptonote;
 mod limits;
 mod privacy;
 

@@ -35,11 +35,14 @@ pub struct TestNodeInfo {
     pub template_fresh: Mutex<Condition>,
     pub caught_up: Mutex<Condition>,
     pub payout: Mutex<PayoutInfo>,
+    /// Replaces the default state of the node and its chain.
+    pub node: Option<NodeInfo>,
 }
 
 impl Default for TestNodeInfo {
     fn default() -> Self {
         Self {
+            node: None,
             liveness: Mutex::new(Condition::new("main_loop", true, "ticked 1 s ago")),
             template_fresh: Mutex::new(Condition::new("template_fresh", true, "1 s old")),
             caught_up: Mutex::new(Condition::new("caught_up", true, "0 entries behind")),
@@ -53,6 +56,8 @@ impl Default for TestNodeInfo {
 pub struct TestControl {
     pub requested: Mutex<Vec<MemberChange>>,
     pub connections: Mutex<Connections>,
+    /// Replaces the default status.
+    pub status: Option<ClusterStatus>,
 }
 
 impl ClusterControl for TestControl {
@@ -64,6 +69,9 @@ impl ClusterControl for TestControl {
     }
 
     fn status(&self) -> BoxFuture<'_, ClusterStatus> {
+        if let Some(status) = &self.status {
+            return Box::pin(async { status.clone() });
+        }
         let node = json!({
             "id": 1, "address": "node-1.internal:5078", "reachable": true, "serving": true,
             "version": "1.2.3", "role": "leader", "is_voter": true, "term": 4,
@@ -150,7 +158,9 @@ impl DrainControl for TestDrain {
     }
 }
 
-/// An issuer with deterministic randomness that accepts addresses starting with `xet:`.
+const MONERO_ADDRESS_CHARS: usize = 95;
+
+/// An issuer with deterministic randomness that accepts addresses starting with `xet:`, and Monero's.
 #[derive(Default)]
 pub struct TestIssuer(AtomicU64);
 
@@ -172,6 +182,9 @@ impl TokenIssuer for TestIssuer {
     }
 
     fn canonical_address(&self, text: &str) -> Result<String, String> {
+        if text.len() == MONERO_ADDRESS_CHARS {
+            return Ok(text.to_owned());
+        }
         let text = text.to_ascii_lowercase();
         match text.starts_with("xet:") {
             true => Ok(text),
@@ -340,6 +353,9 @@ impl NodeInfoSource for TestNodeInfo {
     }
 
     fn node(&self) -> NodeInfo {
+        if let Some(node) = &self.node {
+            return node.clone();
+        }
         NodeInfo {
             build: BuildInfo { version: "1.2.3".into(), revision: Some("1a2b3c4d5".into()) },
             started_at_ms: NOW_MS - 60_000,

@@ -114,3 +114,30 @@ async fn the_statement_adds_up_to_the_balance_at_every_page_size() -> Result<()>
     }
     Ok(())
 }
+
+#[tokio::test]
+async fn tax_report_has_a_years_payments_in_whole_coins() -> anyhow::Result<()> {
+    let pool = TestPool::filled().await?;
+    let report = async |query: &str| {
+        let response = pool.get(&format!("/api/v1/miners/{ALICE}/tax.csv{query}")).await?;
+        anyhow::Ok(response.text().await?)
+    };
+    let header = "date_utc,amount,symbol,network_fee,method,transaction\n";
+    // Two payees shared a fee of 800. The second payout is still open.
+    let first = format!(
+        "{header}2027-01-15 08:00:00,0.00399000,XEL,0.00000400,Wallet,{}\n",
+        "a1".repeat(32)
+    );
+    assert_eq!(report("").await?, first);
+
+    pool.clock.advance(365 * DAY_MS);
+    pool.confirm(2)?;
+    let second = format!(
+        "{header}2028-01-15 08:00:00,0.00099000,XEL,0.00000800,Wallet,{}\n",
+        "a2".repeat(32)
+    );
+    assert_eq!(report("").await?, second);
+    assert_eq!(report("?year=2027").await?, first);
+    assert_eq!(report("?year=2026").await?, header);
+    Ok(())
+}

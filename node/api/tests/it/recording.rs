@@ -56,6 +56,36 @@ async fn committed_response_fixtures_are_up_to_date() -> Result<()> {
     Ok(())
 }
 
+#[tokio::test]
+async fn workers_can_be_searched_and_filtered() -> Result<()> {
+    let fixture = PanelFixture::start().await?;
+    fill(&fixture).await?;
+    for (query, expected, next_after) in [
+        ("only=offline", &["laptop", "shed"][..], None),
+        ("only=offline&limit=1", &["laptop"], Some("laptop")),
+        ("only=offline&limit=1&after=laptop", &["shed"], None),
+        ("search=IG-", &["rig-1", "rig-2"], None),
+        ("search=shed&only=active", &[], None),
+    ] {
+        let page = fixture.pool.json(&format!("/api/v1/miners/{MINER}/workers?{query}")).await?;
+        let items = page["items"].as_array().context("no items")?;
+        let names = Vec::from_iter(items.iter().filter_map(|it| it["name"].as_str()));
+        assert_eq!(names, expected, "{query}");
+        assert_eq!(page["next_after"].as_str(), next_after, "{query}");
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn tax_report_includes_paid_sales_only() -> Result<()> {
+    let fixture = PanelFixture::start().await?;
+    fill(&fixture).await?;
+    let report = fixture.pool.get(&format!("/api/v1/miners/{MINER}/tax.csv")).await?.text().await?;
+    let methods = Vec::from_iter(report.lines().filter_map(|line| line.split(',').nth(4)));
+    assert_eq!(methods, ["method", "PayPal", "Wallet", "Wallet"]);
+    Ok(())
+}
+
 async fn record(fixture: &PanelFixture) -> Result<Value> {
     let hash = hex::encode([BLOCK; 32]);
     let mut responses = Map::new();

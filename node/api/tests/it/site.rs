@@ -1,5 +1,7 @@
 //! The dashboard's static files and the `index.html` fallback for unmatched paths.
 
+pub mod pools;
+
 use reqwest::Response;
 
 use crate::support::TestPool;
@@ -12,9 +14,16 @@ fn header<'a>(response: &'a Response, name: &str) -> &'a str {
 #[tokio::test]
 async fn only_dashboard_routes_fall_back_to_index_html() -> anyhow::Result<()> {
     let pool = TestPool::empty().await?;
-    for path in
-        ["/", "/blocks", "/miner/xet:alice", "/miner/xet:alice/my%20rig", "/api", "/index.html"]
-    {
+    for path in [
+        "/",
+        "/blocks",
+        "/miner/xet:alice",
+        "/miner/xet:alice/my%20rig",
+        "/api",
+        "/coins/monero",
+        "/coins/monero/start",
+        "/index.html",
+    ] {
         let response = pool.get(path).await?;
         assert_eq!(response.status(), 200, "{path}");
         assert_eq!(header(&response, "content-type"), "text/html; charset=utf-8", "{path}");
@@ -28,12 +37,19 @@ async fn only_dashboard_routes_fall_back_to_index_html() -> anyhow::Result<()> {
         "/.env",
         "/api/v1/none",
         "/api/",
+        "/stats_address",
+        "/pool/stats",
+        "/live_stats",
+        "/coins/monero/api/stats",
         "/getwork/x",
         "/metrics/x",
         "/assets/..%2findex.html",
     ] {
         assert_eq!(pool.problem(path, 404).await?["code"], "unknown_path", "{path}");
     }
+    let page = pool.get_with("/pool/stats", &[("accept", "text/html")]).await?;
+    assert_eq!(page.status(), 404);
+    assert!(page.text().await?.contains("theme()"));
     Ok(())
 }
 

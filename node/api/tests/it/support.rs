@@ -56,6 +56,7 @@ struct Shared {
     keys: Option<Keyring>,
     tls: Option<ApiTls>,
     other_coin: Option<CoinDeps>,
+    change_deps: Box<dyn FnOnce(&mut ApiDeps) + Send>,
 }
 
 impl Default for Shared {
@@ -68,6 +69,7 @@ impl Default for Shared {
             keys: None,
             tls: None,
             other_coin: None,
+            change_deps: Box::new(|_| {}),
         }
     }
 }
@@ -153,6 +155,21 @@ impl TestPool {
         Ok(Self { sequence: first.sequence, ..pool })
     }
 
+    /// Starts an API with accounts over an empty ledger, at `now_ms` and with other dependencies.
+    pub async fn with_deps(
+        now_ms: u64,
+        change: impl FnOnce(&mut ApiDeps) + Send + 'static,
+    ) -> anyhow::Result<Self> {
+        let shared = Shared {
+            clock: TestClock::at(now_ms),
+            keys: Some(keys()),
+            change_deps: Box::new(change),
+            ..Shared::default()
+        };
+        let long_timeout = |config: &mut ApiConfig| config.request_timeout_ms = 60_000;
+        Self::start(shared, long_timeout, |cluster| cluster, axum::Router::new()).await
+    }
+
     /// Starts another node over the same ledger, with accounts that use `keys`.
     pub async fn add_node(
         &self,
@@ -167,7 +184,7 @@ impl TestPool {
             sender: self.sender.clone(),
             keys: Some(keys),
             tls: self.tls.clone(),
-            other_coin: None,
+            ..Shared::default()
         };
         Self::start(shared, change, wrap, axum::Router::new()).await
     }
@@ -178,7 +195,7 @@ impl TestPool {
         wrap: impl FnOnce(Arc<MemoryCluster>) -> Arc<dyn Cluster>,
         miners: axum::Router,
     ) -> anyhow::Result<Self> {
-        let Shared { cluster, clock, issuer, sender, keys, tls, other_coin } = shared;
+        let Shared { cluster, clock, issuer, sender, keys, tls, other_coin, change_deps } = shared;
         let info = Arc::new(TestNodeInfo::default());
         let registry = Registry::new();
         let mut config = ApiConfig::new("127.0.0.1:0".parse()?);
@@ -204,7 +221,7 @@ impl TestPool {
             about: about(),
             registry: registry.clone(),
         };
-        let deps = ApiDeps {
+        let mut deps = ApiDeps {
             default_coin: Default::default(),
             miners,
             tls: tls.clone(),
@@ -214,6 +231,7 @@ impl TestPool {
             coins: [default].into_iter().chain(other_coin).collect(),
             site: SITE.to_vec(),
         };
+        change_deps(&mut deps);
         let server = ApiServer::start(config, deps).await?;
         Ok(Self {
             cluster,

@@ -17,10 +17,12 @@ use crate::cluster::types::ClusterStatus;
 use crate::compatibility::activity::activity;
 use crate::compatibility::charts::Chart;
 use crate::compatibility::history::scan_blocks;
-use crate::compatibility::overview::{Overview, overview_value, read, read_overview};
+use crate::compatibility::overview::{
+    Overview, overview_value, read, read_overview, stratum_endpoints,
+};
 use crate::compatibility::privacy::is_listed;
 use crate::compatibility::values::{Reply, coins, iso_time, link, number, respond};
-use crate::dto::enums::{Encryption, Protocol};
+use crate::dto::enums::Encryption;
 use crate::http::app::App;
 use crate::http::problem::Problem;
 use crate::http::reading::At;
@@ -158,11 +160,7 @@ fn ports(status: ClusterStatus, about: &PoolMetadata) -> Map<String, Value> {
     let vardiff = about
         .difficulty_range
         .map(|(minimum, maximum)| json!({ "minDiff": minimum as f64, "maxDiff": maximum as f64 }));
-    let node = status.nodes.into_iter().find(|node| node.id == status.node_id);
-    let public = node.and_then(|node| node.public).unwrap_or_default();
-    let endpoints = public.endpoints.into_iter();
-    endpoints
-        .filter(|endpoint| endpoint.protocol == Protocol::Stratum)
+    stratum_endpoints(status)
         .map(|endpoint| {
             let port = json!({
                 "difficulty": endpoint.starting_difficulty.0 as f64,

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use axum::Router;
 use axum::extract::{ConnectInfo, Request, State};
-use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode, header};
+use axum::http::{HeaderName, HeaderValue, Method, StatusCode, header};
 use axum::middleware::{self, Next};
 use axum::response::{IntoResponse, Response};
 use ipnet::IpNet;
@@ -86,7 +86,8 @@ impl HttpsPolicy {
         let is_proxied = request.extensions().get() == Some(&ConnectionKind::Forwarded)
             || peer.is_some_and(|peer| is_in_networks(&self.proxies, peer.0.ip()))
             || PROXY_HEADERS.iter().any(|name| request.headers().contains_key(name));
-        let is_page = is_read && accepts_pages(request.headers()) && site::is_page(request.uri());
+        let is_page =
+            is_read && site::accepts_pages(request.headers()) && site::is_page(request.uri());
         if !is_page || is_proxied || !*self.redirects_pages.borrow() {
             return None;
         }
@@ -95,12 +96,6 @@ impl HttpsPolicy {
         let address = is_public_name(host).then(|| format!("https://{host}{path}"))?;
         HeaderValue::try_from(address).ok()
     }
-}
-
-fn accepts_pages(headers: &HeaderMap) -> bool {
-    let accepted = headers.get_all(header::ACCEPT).iter();
-    let mut accepted = accepted.filter_map(|value| value.to_str().ok());
-    accepted.any(|kinds| kinds.to_ascii_lowercase().contains("text/html"))
 }
 
 /// Returns whether a host can be expected to have a certificate. IP addresses and local names, such
