@@ -50,7 +50,9 @@ async function checkFirstScreen(page, fixture, size) {
   const wanted = {
     "the offline worker": page.getByRole("link", { name: `${WORKER} has been offline for` }),
     "the unpaid balance": unpaid.locator(".figure", { hasText: /^[\d,]+\.\d+$/ }),
-    "the next payout": unpaid.getByText(/^Next payout|^Payouts are|short of a payout$/),
+    "the next payout": unpaid.getByText(
+      /^Next payout|^A payout of|^Payouts are|short of a payout$/,
+    ),
   };
   for (const [name, element] of Object.entries(wanted)) {
     assert.ok(await element.evaluate(isInView), `${name} is not on the first screen`);

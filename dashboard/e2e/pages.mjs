@@ -28,7 +28,7 @@ export const PAGES = {
   not_found: "/nothing/here",
 };
 /** These pages request a missing resource, which the browser logs. */
-const EXPECTS_NOT_FOUND = new Set(["unknown_miner"]);
+const EXPECTS_NOT_FOUND = new Set(["unknown_miner", "not_found"]);
 /** A page loads in this theme and then switches, because a theme does not affect the layout. */
 const FIRST_THEMES = { desktop: "light", phone: "dark" };
 

@@ -1,4 +1,4 @@
-// The dashboard's layering: features use ui, api and lib but never each other, and lower layers
+// The dashboard's layering: features use widgets, ui, api and lib but never each other, and lower layers
 // never use higher ones.
 
 import { expect, test } from "vitest";
@@ -15,7 +15,8 @@ const ALLOWED: Record<string, string[]> = {
   coins: ["ui", "lib"],
   api: ["lib"],
   ui: ["lib"],
-  features: ["ui", "api", "lib"],
+  widgets: ["ui", "api", "lib"],
+  features: ["widgets", "ui", "api", "lib"],
   routes: ["app", "features", "lib"],
   app: ["routes", "ui", "api", "lib"],
 };

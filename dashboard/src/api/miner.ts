@@ -16,6 +16,21 @@ export const minerEarningsQuery = (address: string) =>
       dataOf(client.GET(`${OF_MINER}/earnings`, { params: { path: { address } }, signal })),
   });
 
+/** The sum over several addresses, one request at a time; null if that of any is unknown. */
+export const lastDayQuery = (addresses: readonly string[]) =>
+  queryOptions({
+    queryKey: ["last-day", addresses],
+    queryFn: async ({ client: cache }) => {
+      let sum = 0n;
+      for (const address of addresses) {
+        const { last_day_atomic } = await cache.fetchQuery(minerEarningsQuery(address));
+        if (last_day_atomic === null) return null;
+        sum += BigInt(last_day_atomic);
+      }
+      return String(sum);
+    },
+  });
+
 export const minerSalesQuery = (address: string) =>
   historyQuery(["miner", address, "sales"], (query, signal) =>
     dataOf(client.GET(`${OF_MINER}/sales`, { params: { path: { address }, query }, signal })),

@@ -10,6 +10,8 @@ export const PAGE_ROWS = 25;
 export type SeriesStep = "ten_minutes" | "hour" | "day";
 export type BlockFilter = "all" | "maturing" | "settled" | "orphaned";
 
+export type WorkerFilter = { search?: string; only?: "active" | "offline" | "cleared" };
+
 export const poolQuery = queryOptions({
   queryKey: ["pool"],
   queryFn: ({ signal }) => dataOf(client.GET(`${V1}/pool`, { signal })),
@@ -18,6 +20,11 @@ export const poolQuery = queryOptions({
 export const nodesQuery = queryOptions({
   queryKey: ["nodes"],
   queryFn: ({ signal }) => dataOf(client.GET(`${V1}/nodes`, { signal })),
+});
+
+export const reserveQuery = queryOptions({
+  queryKey: ["reserve"],
+  queryFn: ({ signal }) => dataOf(client.GET(`${V1}/reserve`, { signal })),
 });
 
 export const effortQuery = queryOptions({
@@ -134,16 +141,17 @@ export const minerQuery = (address: string) =>
   });
 
 /** The ledger bounds a miner's workers; 100 per request are enough for a page. */
-export const workersQuery = (address: string) =>
+export const workersQuery = (address: string, filter: WorkerFilter = {}) =>
   infiniteQueryOptions({
-    queryKey: ["miner", address, "workers"],
+    queryKey: ["miner", address, "workers", filter],
     initialPageParam: null as string | null,
     queryFn: ({ pageParam, signal }) => {
-      const query = { limit: 100, ...(pageParam === null ? {} : { after: pageParam }) };
+      const query = { limit: 100, ...filter, ...(pageParam === null ? {} : { after: pageParam }) };
       const params = { path: { address }, query };
       return dataOf(client.GET(`${V1}/miners/{address}/workers`, { params, signal }));
     },
     getNextPageParam: (page) => page.next_after ?? null,
+    placeholderData: keepPreviousData,
   });
 
 export const minerPayoutsQuery = (address: string) =>

@@ -20,6 +20,8 @@ export type Adapter = {
   walletsUrl?: string;
   /** The wallet command that checks a transaction key, if payouts have such keys. */
   checkPayment?: (hash: string, key: string, address: string) => string;
+  /** The average time between payouts while miners are queued, if they do not wait for the interval. */
+  payoutSpacing_ms?: number;
   /** Display names of mining protocols. */
   protocols: Record<string, string>;
   words: CoinWords;

@@ -9,6 +9,10 @@ export type Chain = {
   average_fees_atomic: string;
 };
 
+/** PPS and FPPS work is paid from the reserve, whether or not it finds a block. */
+export const isPaidPerShare = (scheme: string | null | undefined) =>
+  scheme === "pps" || scheme === "fpps";
+
 /** Expected atomic units a day after the pool's fee; null while the reward is unknown. */
 export function dailyEarnings(hashrate: number, chain: Chain, fee_bps: number): bigint | null {
   const difficulty = BigInt(chain.difficulty ?? 0);

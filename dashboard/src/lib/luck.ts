@@ -4,7 +4,7 @@
 
 export type Band = { low: number; high: number };
 
-const EXACT_ROUNDS_MAX = 400;
+const EXACT_ROUNDS_MAX = 50;
 
 /** The 90 % interval of the mean effort over `rounds` rounds. */
 export function effortBand(rounds: number): Band | null {

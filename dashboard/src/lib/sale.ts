@@ -1,8 +1,15 @@
 // The amounts of a sale, which unlike fiat estimates are shown with every digit.
 
 import { LOCALE } from "./locale";
+import { language } from "./messages";
 
 export const PROVIDERS = { paypal: "PayPal", stripe: "Stripe" } as const;
+
+/** "PayPal or Stripe", as far as the pool offers them. A node of an earlier release does not say. */
+export function providerNames({ providers }: { providers?: (keyof typeof PROVIDERS)[] }): string {
+  const names = providers?.map((provider) => PROVIDERS[provider]) ?? Object.values(PROVIDERS);
+  return new Intl.ListFormat(language.tag, { type: "disjunction" }).format(names);
+}
 
 export const SALE_TONES = {
   reserved: "busy",

@@ -9,6 +9,9 @@ export type ListedWorker = {
   state: WorkerState;
   hashrates: { ten_minutes: number; day: number; started_ms?: number | null };
   shares: number;
+  difficulty: string | null;
+  scheme?: string | null;
+  fallback_from?: string | null;
   rejects: Record<string, number>;
   last_share_at_ms: number | null;
 };
@@ -28,11 +31,11 @@ const VALUES: Record<Exclude<SortKey, "name">, (worker: ListedWorker) => number>
 };
 
 /** rig2 comes before rig10. */
-const NAMES = new Intl.Collator(LOCALE, { numeric: true });
+export const NAMES = new Intl.Collator(LOCALE, { numeric: true });
 
 /** The order after a click on a column: reversed if it is the same column, otherwise its default. */
-export function nextOrder(order: Order | null, key: SortKey): Order {
-  if (order?.key === key) return { key, isDescending: !order.isDescending };
+export function nextOrder(order: Order, key: SortKey): Order {
+  if (order.key === key) return { key, isDescending: !order.isDescending };
   return { key, isDescending: key !== "name" && key !== "state" };
 }
 

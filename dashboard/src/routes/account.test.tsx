@@ -12,6 +12,7 @@ import { entry, frame, ownData } from "@/lib/messages/account";
 import { errors } from "@/lib/messages/errors";
 import { login } from "@/lib/messages/login";
 import { OF_OWNED, OWNED, settingsOf } from "@/testing/owner";
+import { recorded } from "@/testing/recorded";
 import {
   type MockResponses,
   problem,
@@ -35,6 +36,7 @@ const RESPONSES = {
   [`${API}/service`]: SERVICE,
   [`GET ${API}`]: { name: "farm", addresses: [] },
   [`GET ${API}/security`]: { pending: [], passkeys: [], sessions: [], tokens: [], links: [] },
+  [`GET ${API}/workers`]: { items: [] },
   [`GET ${API}/series`]: { items: [], step_ms: 600_000 },
   [`GET ${API}/earnings`]: { items: [] },
   [`GET ${API}/payouts`]: { items: [] },
@@ -242,15 +244,7 @@ function alertsNode(isLoggedIn: boolean) {
     [`${API}/contacts`]: { contacts_max: 5, ways: ["mail"], items: [] },
     [`${API}/notices`]: 404,
     [`${OF_OWNED}/`]: 404,
-    [OF_OWNED]: {
-      hashrates: {},
-      workers: { rejects: {} },
-      shares: 1,
-      balance_atomic: "0",
-      immature_atomic: "0",
-      paid_atomic: "0",
-      in_flight_atomic: "0",
-    },
+    [OF_OWNED]: { ...recorded("/api/v1/miners/{address}"), address: OWNED },
   };
 }
 

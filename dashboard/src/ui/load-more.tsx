@@ -1,3 +1,4 @@
+import type { ComponentProps } from "react";
 import { common } from "@/lib/messages";
 import { Button } from "./button";
 
@@ -11,10 +12,17 @@ export function LoadMore({
 }) {
   if (!query.hasNextPage) return null;
   return (
+    <MoreButton onClick={() => query.fetchNextPage()} disabled={query.isFetchingNextPage}>
+      {label}
+    </MoreButton>
+  );
+}
+
+/** The button below a list that continues. */
+export function MoreButton(props: ComponentProps<typeof Button>) {
+  return (
     <div className="flex justify-center border-t border-line p-3">
-      <Button onClick={() => query.fetchNextPage()} disabled={query.isFetchingNextPage}>
-        {label}
-      </Button>
+      <Button {...props} />
     </div>
   );
 }

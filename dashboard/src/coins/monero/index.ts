@@ -17,6 +17,8 @@ export default {
   placeholder: () => "4…",
   walletsUrl: "https://www.getmonero.org/downloads/",
   checkPayment: (hash, key, address) => `check_tx_key ${hash} ${key} ${address}`,
+  // Eight payouts are open at once, for 40 minutes each.
+  payoutSpacing_ms: 300_000,
   protocols: { stratum: "Stratum" },
   words,
   miners: () => import("./miners"),

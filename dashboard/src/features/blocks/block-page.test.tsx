@@ -13,6 +13,7 @@ const { address, hash } = RECORDED;
 const PAGE = `/blocks/${hash}`;
 const OWN_PAGE = `${PAGE}?miner=${address}`;
 const PROOF = recorded("/api/v1/blocks/{hash}/proof");
+const STATEMENT = recorded("/api/v1/miners/{address}/statement");
 const isOwn = ({ miner }: { miner: string }) => miner === address;
 const [OWN] = PROOF.items.filter(isOwn);
 if (!OWN) throw new Error("the recorded miner has no row in the recorded block");
@@ -21,22 +22,35 @@ afterEach(() => {
   clearAddresses();
 });
 
-type Changes = { block?: Partial<Block>; proof?: Partial<BlockProof>; isHidden?: boolean };
+type Changes = {
+  block?: Partial<Block>;
+  proof?: Partial<BlockProof>;
+  isHidden?: boolean;
+  /** Changes the row only for a request that names the miner. */
+  own?: object;
+  statement?: unknown;
+};
 
 /** Selects the proof's rows as a node does: a hidden miner's only for a request that names it. */
-async function open(path: string, { block, proof, isHidden = false }: Changes = {}) {
+async function open(
+  path: string,
+  { block, proof, isHidden = false, own, statement = STATEMENT }: Changes = {},
+) {
   const changed = { ...PROOF, ...proof };
+  let served = 0;
   const select = () => {
-    const url = String(vi.mocked(fetch).mock.calls.findLast(isProofRequest)?.[0]);
+    const url = String(vi.mocked(fetch).mock.calls.filter(isProofRequest)[served++]?.[0]);
     const named = new URL(url, location.origin).searchParams.get("miner");
     const items = changed.items.filter((part) =>
       named ? part.miner === named : !(isHidden && isOwn(part)),
     );
-    return { ...changed, items };
+    return { ...changed, items: items.map((part) => ({ ...part, ...(named && own) })) };
   };
   return openSite(path, [], {
     [`/api/v1${PAGE}`]: { ...recorded("/api/v1/blocks/{hash}"), ...block },
     [`/api/v1${PAGE}/proof`]: select,
+    "/api/v1/journal": STATEMENT,
+    "/api/v1/miners/": statement,
   });
 }
 
@@ -68,6 +82,28 @@ test("a row that is one atomic unit short does not match", async () => {
     formatAmount(OWN.amount_atomic),
   );
   await (await region(messages.split)).findByText(messages.mismatchText);
+});
+
+const half = (atomic: string) => String(BigInt(atomic) / 2n);
+const HALVED = { weight: half(OWN.weight), amount_atomic: half(OWN.amount_atomic) };
+const crediting = (mature: string) => ({
+  items: STATEMENT.items.map((line) => ({ ...line, own_amounts: { mature } })),
+});
+
+test.each<[string, Changes]>([
+  ["a smaller credit", { statement: crediting(HALVED.amount_atomic) }],
+  ["a missing credit", { statement: { items: [] } }],
+  ["a larger credit", { own: HALVED, isHidden: true }],
+  ["another public row", { own: HALVED, statement: crediting(HALVED.amount_atomic) }],
+])("a row that follows from its weight does not match %s", async (_, changes) => {
+  await open(OWN_PAGE, changes);
+  await (await region(messages.own)).findByText(messages.mismatch);
+});
+
+test("there is no verdict without the statement", async () => {
+  await open(OWN_PAGE, { statement: 400 });
+  await (await region(messages.own)).findByRole("alert");
+  expect(screen.queryByText(messages.match)).toBeNull();
 });
 
 test("a hidden miner enters its address and verifies a row that the split omits", async () => {

@@ -5,6 +5,7 @@ import { useLinks } from "@/api/links";
 import { blockQuery, poolQuery } from "@/api/queries";
 import type { Block } from "@/api/types";
 import { checkAddress } from "@/lib/address";
+import { isPaidPerShare } from "@/lib/earnings";
 import { blocks, schemes } from "@/lib/messages";
 import { blockPage as messages } from "@/lib/messages/block-page";
 import { formatBasisPoints, formatCount } from "@/lib/number";
@@ -16,7 +17,7 @@ import { Amount } from "@/ui/pool/amount";
 import { Hash } from "@/ui/pool/hash";
 import { When } from "@/ui/when";
 import { OwnRow } from "./own-row";
-import { isPaidPerShare, type Split, splitOf } from "./split";
+import { type Split, splitOf } from "./split";
 import { SplitPanel } from "./split-panel";
 import { BlockState, Effort, Finder } from "./table";
 
@@ -54,7 +55,7 @@ function Details({ block }: { block: Block }) {
   const address = check.ok ? check.address : undefined;
   const navigate = route.useNavigate();
   const split = splitOf(block);
-  const isShared = split !== null && !isPaidPerShare(block);
+  const isShared = split !== null && !isPaidPerShare(block.scheme);
   return (
     <div className="grid items-start gap-5 max-sm:gap-4 lg:grid-cols-[1.7fr_1fr]">
       <div className="flex min-w-0 flex-col gap-5 max-sm:gap-4">
@@ -76,7 +77,7 @@ function Details({ block }: { block: Block }) {
 
 function whyUnshared(block: Block): string {
   if (block.status === "orphaned") return messages.orphaned;
-  return isPaidPerShare(block) ? messages.perShare : messages.noEstimate;
+  return isPaidPerShare(block.scheme) ? messages.perShare : messages.noEstimate;
 }
 
 function DetailList({ block, split }: { block: Block; split: Split | null }) {
@@ -85,7 +86,7 @@ function DetailList({ block, split }: { block: Block; split: Split | null }) {
   const { columns } = blocks;
   const amounts = split && [
     [block.status === "settled" ? columns.reward : messages.estimated, split.amount] as const,
-    ...(isPaidPerShare(block)
+    ...(isPaidPerShare(block.scheme)
       ? [[messages.reserve, split.reserve] as const]
       : [
           [messages.fee(formatBasisPoints(block.fee_bps)), split.fee] as const,

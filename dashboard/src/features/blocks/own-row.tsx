@@ -1,7 +1,8 @@
-import { useInfiniteQuery } from "@tanstack/react-query";
+import { useInfiniteQuery, useQuery } from "@tanstack/react-query";
 import type { ReactNode } from "react";
-import { type BlockProof, blockProofQuery } from "@/api/blocks";
+import { type BlockProof, blockCreditQuery, blockProofQuery, type ProofPart } from "@/api/blocks";
 import { useLinks } from "@/api/links";
+import { useAllPages } from "@/api/paging";
 import type { Block } from "@/api/types";
 import { formatAmount } from "@/lib/amount";
 import { coin } from "@/lib/coin";
@@ -35,6 +36,19 @@ export function OwnRow({
     ...blockProofQuery(block.hash, String(split.amount), address ?? ""),
     enabled: address !== undefined,
   });
+  const isCredited = Boolean(block.is_handed_out && query.data?.pages[0]?.items.length);
+  const credit = useQuery({
+    ...blockCreditQuery(block.number, address ?? ""),
+    enabled: isCredited,
+  });
+  const list = useInfiniteQuery(blockProofQuery(block.hash, String(split.amount)));
+  const { items, isLoading } = useAllPages(list);
+  const listed = items.find(({ miner }) => miner === address);
+  // There is no verdict until every source has responded.
+  const awaited = [query, list, ...(isCredited ? [credit] : [])].find(
+    ({ data }) => data === undefined,
+  );
+  const isComplete = !awaited && !isLoading;
   const search = <AddressSearch prefix={prefix} check={{ ...messages.search, onAddress }} />;
   return (
     <>
@@ -49,26 +63,47 @@ export function OwnRow({
             {search}
           </>
         ) : (
-          <Loaded query={query} skeleton={<span className="skeleton h-44 w-full" />}>
+          <Loaded
+            query={{ ...(awaited ?? query), data: isComplete ? query.data : undefined }}
+            skeleton={<span className="skeleton h-44 w-full" />}
+          >
             {({ pages: [proof] }) => (
               <>
-                {proof && <Verification {...{ block, split, proof }} />}
+                {proof && (
+                  <Verification {...{ block, split, proof, listed }} credited={credit.data} />
+                )}
                 <Disclosure title={messages.another}>{search}</Disclosure>
               </>
             )}
           </Loaded>
         )}
       </Panel>
-      {!query.isLoading && children}
+      {(address === undefined || isComplete || awaited?.isFetched) && children}
     </>
   );
 }
 
-function Verification({ block, split, proof }: Props & { proof: BlockProof }) {
-  const [part] = proof.items;
+type Sources = {
+  proof: BlockProof;
+  /** The miner's row in the public split, which omits hidden miners. */
+  listed: ProofPart | undefined;
+  /** The amount in the miner's statement, once the block is credited. */
+  credited: string | undefined;
+};
+
+function Verification({ block, split, proof, listed, credited }: Props & Sources) {
+  const [part = listed] = proof.items;
   if (!part) return <p className="mb-2">{messages.absent}</p>;
   const total = BigInt(proof.weights_total);
-  const isMatch = isVerified(block, split, [part], total);
+  const computed = rewardOf(block, split, part, total);
+  const reported = [
+    ...(credited === undefined ? [] : [{ label: messages.credited, atomic: credited }]),
+    ...(listed ? [{ label: messages.listed, atomic: listed.amount_atomic }] : []),
+  ];
+  const isMatch =
+    isVerified(block, split, [part], total) &&
+    reported.every(({ atomic }) => BigInt(atomic) === computed);
+  const matchText = credited === undefined ? messages.matchText : messages.creditedText;
   const isSolo = block.scheme === "solo";
   const weights = [
     { label: messages.weight, value: formatExactly(part.weight) },
@@ -78,7 +113,7 @@ function Verification({ block, split, proof }: Props & { proof: BlockProof }) {
     <>
       <p className="text-muted">
         <span className="figure text-[2.2rem] text-ink max-sm:text-[1.7rem]">
-          {formatAmount(part.amount_atomic)}
+          {formatAmount(credited ?? part.amount_atomic)}
         </span>{" "}
         {coin.symbol}
       </p>
@@ -86,7 +121,7 @@ function Verification({ block, split, proof }: Props & { proof: BlockProof }) {
         <State tone={isMatch ? "good" : "bad"} className="mr-2 align-top">
           {isMatch ? messages.match : messages.mismatch}
         </State>
-        {isMatch ? messages.matchText : messages.mismatchText}
+        {isMatch ? matchText : messages.mismatchText}
       </p>
       <Disclosure title={messages.calculation} isOpen={!isMatch}>
         <p className="mb-2 text-sm">{isSolo ? messages.soloFormula : messages.formula}</p>
@@ -99,10 +134,11 @@ function Verification({ block, split, proof }: Props & { proof: BlockProof }) {
                 label: messages.ownShare,
                 value: formatPercent(shareOf(block, BigInt(part.weight), total), { digits: 2 }),
               },
-              {
-                label: messages.computed,
-                value: <Amount atomic={rewardOf(block, split, part, total)} />,
-              },
+              { label: messages.computed, value: <Amount atomic={computed} /> },
+              ...reported.map(({ label, atomic }) => ({
+                label,
+                value: <Amount atomic={atomic} />,
+              })),
             ]}
           />
         </div>

@@ -1,19 +1,22 @@
 import { useInfiniteQuery } from "@tanstack/react-query";
+import { useState } from "react";
 import { blockProofQuery } from "@/api/blocks";
+import { useAllPages } from "@/api/paging";
+import { PAGE_ROWS } from "@/api/queries";
 import type { Block } from "@/api/types";
 import { blocks } from "@/lib/messages";
 import { blockPage as messages } from "@/lib/messages/block-page";
 import { formatPercent } from "@/lib/number";
 import { Tag } from "@/ui/badge";
 import { Banner } from "@/ui/banner";
-import { LoadMore } from "@/ui/load-more";
+import { MoreButton } from "@/ui/load-more";
 import { Empty, Loaded, Panel, RowsSkeleton } from "@/ui/panel";
 import { AddressLink } from "@/ui/pool/address";
 import { Amount } from "@/ui/pool/amount";
 import { TableHead } from "@/ui/table-head";
 import { isVerified, type Split, shareOf, sumOf } from "./split";
 
-/** Every listed miner's part of a block. */
+/** Every listed miner's part of a block, the largest first. */
 export function SplitPanel({
   block,
   split,
@@ -24,11 +27,17 @@ export function SplitPanel({
   address: string | undefined;
 }) {
   const query = useInfiniteQuery(blockProofQuery(block.hash, String(split.amount)));
+  const { items, loadRest } = useAllPages(query);
+  const parts = items.toSorted((a, b) => Number(b.weight) - Number(a.weight));
+  const [rows, setRows] = useState(PAGE_ROWS);
+  const showMore = () => {
+    setRows(rows + PAGE_ROWS);
+    if (query.hasNextPage) loadRest();
+  };
   return (
     <Panel title={messages.split} flush>
       <Loaded query={query} skeleton={<RowsSkeleton rows={3} cells={2} />}>
         {({ pages }) => {
-          const parts = pages.flatMap(({ items }) => items);
           if (parts.length === 0)
             return <Empty title={messages.unlisted}>{messages.unlistedText}</Empty>;
           const total = BigInt(pages[0]?.weights_total ?? 0);
@@ -51,7 +60,7 @@ export function SplitPanel({
                   ]}
                 />
                 <tbody>
-                  {parts.map((part) => (
+                  {parts.slice(0, rows).map((part) => (
                     <tr key={part.miner}>
                       <td>
                         <AddressLink address={part.miner} />{" "}
@@ -72,7 +81,9 @@ export function SplitPanel({
                   {messages.hidden(share(hidden))}
                 </p>
               )}
-              <LoadMore query={query} label={messages.more} />
+              {(parts.length > rows || query.hasNextPage) && (
+                <MoreButton onClick={showMore}>{messages.more}</MoreButton>
+              )}
             </>
           );
         }}

@@ -2,18 +2,16 @@
 
 import type { ProofPart } from "@/api/blocks";
 import type { Block } from "@/api/types";
+import { isPaidPerShare } from "@/lib/earnings";
 
 export type Split = { amount: bigint; fee: bigint; reserve: bigint; shared: bigint };
-
-/** PPS and FPPS work is paid per share, so the whole block refills the reserve. */
-export const isPaidPerShare = ({ scheme }: Block) => scheme === "pps" || scheme === "fpps";
 
 /** Uses the expected reward until the block is credited; null if there is nothing to divide. */
 export function splitOf(block: Block): Split | null {
   const reward = block.amount_atomic ?? block.expected_atomic;
   if (block.status === "orphaned" || reward === null) return null;
   const amount = BigInt(reward);
-  if (isPaidPerShare(block)) return { amount, fee: 0n, reserve: amount, shared: 0n };
+  if (isPaidPerShare(block.scheme)) return { amount, fee: 0n, reserve: amount, shared: 0n };
   const fee = (amount * BigInt(block.fee_bps)) / 10_000n;
   return { amount, fee, reserve: 0n, shared: amount - fee };
 }

@@ -2,6 +2,8 @@ import { useQuery } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
 import { recentBlocksQuery } from "@/api/queries";
 import type { Block, Pool } from "@/api/types";
+import { formatShortAmount } from "@/lib/amount";
+import { coin } from "@/lib/coin";
 import { expectedBlockTime } from "@/lib/earnings";
 import { blocks, home } from "@/lib/messages";
 import { formatCount, formatPercent, toNumber } from "@/lib/number";
@@ -11,13 +13,14 @@ import { Loaded } from "@/ui/panel";
 import { BlockLink } from "@/ui/pool/block-link";
 import { type ChainTop, heightsPassed } from "@/ui/pool/maturity";
 import { When } from "@/ui/when";
+import { useTrouble } from "@/widgets/pool-trouble";
 
 const BLOCKS_SHOWN = 7;
 const TILE =
-  "relative isolate flex h-24 flex-col items-center justify-center overflow-hidden rounded-[10px] border text-center text-[0.82rem]";
+  "relative isolate flex h-28 flex-col items-center justify-center overflow-hidden rounded-[10px] border text-center text-[0.82rem]";
 const LOOKS = {
   maturing: "border-accent bg-surface",
-  settled: "border-accent bg-accent text-accent-ink",
+  settled: "border-line bg-surface",
   orphaned: "border-bad bg-bad-soft text-bad",
 };
 
@@ -32,7 +35,7 @@ export function BlockRow({ pool }: { pool: Pool | undefined }) {
           {blocks.all}
         </Link>
       </div>
-      <Loaded query={recent} skeleton={<span className="skeleton mt-2 mb-1 h-24 w-full" />}>
+      <Loaded query={recent} skeleton={<span className="skeleton mt-2 mb-1 h-28 w-full" />}>
         {({ items }) => (
           <ol className="-mx-1 grid auto-cols-[minmax(7.6rem,calc((100%-7*0.6rem)/8))] grid-flow-col gap-[0.6rem] overflow-x-auto px-1 pt-2 pb-1 [scrollbar-width:none]">
             <Round pool={pool} />
@@ -50,13 +53,14 @@ export function BlockRow({ pool }: { pool: Pool | undefined }) {
 
 function Round({ pool }: { pool: Pool | undefined }) {
   const difficulty = toNumber(pool?.node.template?.network_difficulty);
+  const isOutage = useTrouble().trouble === "outage";
   const wait_ms = expectedBlockTime(pool?.hashrate ?? null, difficulty);
   return (
     <li className={cx(TILE, "border-dashed border-line-strong text-muted")}>
       <span className="figure mb-1 text-[1.1rem] text-ink">{home.round.next}</span>
       <span>{home.round.effort(formatPercent(pool?.round_effort, { digits: 0 }))}</span>
       <span className="min-h-lh">
-        {Number.isFinite(wait_ms) && home.round.expected(formatRoughly(wait_ms))}
+        {!isOutage && Number.isFinite(wait_ms) && home.round.expected(formatRoughly(wait_ms))}
       </span>
     </li>
   );
@@ -72,16 +76,25 @@ function Tile({ block, top }: { block: Block; top: ChainTop | undefined }) {
     >
       {passed !== null && top && (
         <span
-          className="absolute inset-x-0 bottom-0 -z-10 bg-accent/30 transition-[height] duration-700"
+          className="absolute inset-x-0 bottom-0 -z-10 bg-accent/20 transition-[height] duration-700"
           style={{ height: `${(passed / top.stability_heights) * 100}%` }}
         />
       )}
       <span className="figure mb-1 text-[1.1rem]">{formatCount(block.height)}</span>
-      <span>
-        {blocks.states[block.status]}
-        {passed !== null && top && ` ${blocks.passed(passed, top.stability_heights)}`}
+      <span className="font-semibold">
+        {block.status === "orphaned"
+          ? blocks.states.orphaned
+          : `${formatShortAmount(block.amount_atomic ?? block.expected_atomic)} ${coin.symbol}`}
       </span>
-      <When at_ms={block.found_at_ms} />
+      <span>{home.round.effort(formatPercent(block.effort, { digits: 0 }))}</span>
+      {block.status === "maturing" ? (
+        <span>
+          {blocks.states[block.status]}
+          {passed !== null && top && ` ${blocks.passed(passed, top.stability_heights)}`}
+        </span>
+      ) : (
+        <When at_ms={block.found_at_ms} />
+      )}
     </BlockLink>
   );
 }

@@ -7,6 +7,8 @@ import { coins as coinWords, home } from "@/lib/messages";
 import { formatBasisPoints, formatHashrate } from "@/lib/number";
 import { useNow } from "@/ui/when";
 
+const MARKS = import.meta.glob<string>("/src/coins/*/mark.svg", { import: "default", eager: true });
+
 /** The page's coin. A phone's first screen has no room for the cards, so it names the others here. */
 export function CoinNames({ coins }: { coins: readonly Coin[] }) {
   return (
@@ -24,14 +26,10 @@ export function CoinNames({ coins }: { coins: readonly Coin[] }) {
 }
 
 function CoinName({ coin }: { coin: Coin }) {
+  const mark = MARKS[`/src/coins/${coin.name}/mark.svg`];
   return (
     <span translate="no" className="flex items-center gap-2 font-semibold">
-      <span
-        aria-hidden
-        className="grid size-6 shrink-0 place-items-center rounded-full bg-ink text-[0.8rem] text-surface"
-      >
-        {coin.display_name.charAt(0)}
-      </span>
+      {mark && <img src={mark} alt="" className="size-6 shrink-0" />}
       {coin.display_name}
     </span>
   );

@@ -81,3 +81,8 @@ test("a block fills up with its confirmations, and links to its page", async () 
   await waitFor(() => expect(tile.querySelector("span")?.style.height).toBe("25%"));
   expect(tile.getAttribute("href")).toBe(`/blocks/${block.hash}`);
 });
+
+test("the terms name only the providers that the pool offers", async () => {
+  await open({}, { has_gateways: true, providers: ["paypal"] });
+  await screen.findByText(/Optional payouts by PayPal$/);
+});

@@ -10,6 +10,7 @@ import { home } from "@/lib/messages";
 import { buttonClass } from "@/ui/button";
 import { BonusLink, isWorthAdvertising } from "@/ui/incentives/bonus-link";
 import { AddressSearch } from "@/ui/pool/address-search";
+import { PoolTrouble } from "@/widgets/pool-trouble";
 import { BlockRow } from "./block-row";
 import { CoinCards, CoinNames } from "./coin-cards";
 import { PoolAddress } from "./connect";
@@ -30,6 +31,7 @@ export default function HomePage() {
   const bonus = announced && isWorthAdvertising(announced) ? announced : null;
   return (
     <div className="flex flex-col gap-4">
+      <PoolTrouble />
       <div className="grid items-center gap-x-12 gap-y-4 lg:grid-cols-[1.2fr_1fr]">
         <div>
           <CoinNames coins={coins} />

@@ -2,6 +2,7 @@ import type { Pool } from "@/api/types";
 import { formatAmount } from "@/lib/amount";
 import { home, schemes } from "@/lib/messages";
 import { formatBasisPoints } from "@/lib/number";
+import { providerNames } from "@/lib/sale";
 
 /** The pool's terms. Their space is reserved to avoid a layout shift. */
 export function Terms({ settings }: { settings: Pool["settings"] | undefined }) {
@@ -23,6 +24,6 @@ function termsOf(settings: NonNullable<Pool["settings"]>): string[] {
     settings.schemes.map(({ name }) => schemes.names[name] ?? name).join(", "),
     terms.minimum(formatAmount(settings.payout_threshold_atomic)),
     terms.anonymous,
-    ...(settings.has_gateways ? [terms.fiat] : []),
+    ...(settings.has_gateways ? [terms.fiat(providerNames(settings))] : []),
   ];
 }

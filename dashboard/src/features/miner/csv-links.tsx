@@ -1,10 +1,17 @@
 import { useMutation } from "@tanstack/react-query";
 import { Download } from "lucide-react";
 import { readCsv } from "@/api/csv";
+import { poolNow } from "@/lib/clock";
 import { forCoin } from "@/lib/coin";
 import { download } from "@/lib/download";
 import { buttonClass } from "@/ui/button";
 import { Problem } from "@/ui/form";
+
+/** The current and the previous year of a yearly file. */
+export function byYear(file: string, label: (year: number) => string) {
+  const thisYear = new Date(poolNow()).getUTCFullYear();
+  return [thisYear, thisYear - 1].map((year) => [`${file}?year=${year}`, label(year)] as const);
+}
 
 /** Downloads of a miner's records for spreadsheets. */
 export function CsvLinks({

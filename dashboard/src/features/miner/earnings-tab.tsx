@@ -1,6 +1,9 @@
+import { useQuery } from "@tanstack/react-query";
 import { getRouteApi } from "@tanstack/react-router";
 import { lazy, Suspense } from "react";
 import { useHasIncentives } from "@/api/incentives";
+import { minerQuery } from "@/api/queries";
+import { isPaidPerShare } from "@/lib/earnings";
 import { miner } from "@/lib/messages";
 import { preloadable } from "@/lib/preload";
 import { RowsSkeleton } from "@/ui/panel";
@@ -17,7 +20,9 @@ const VIEWS = {
 };
 
 export default function EarningsTab({ address }: { address: string }) {
-  const { view = "rewards", ...rest } = route.useSearch();
+  // Work that is paid per share earns no block rewards.
+  const isPerShare = isPaidPerShare(useQuery(minerQuery(address)).data?.scheme);
+  const { view = isPerShare ? "statement" : "rewards", ...rest } = route.useSearch();
   const navigate = route.useNavigate();
   // Without incentives, the statement still links to earlier credits.
   const hasFees = useHasIncentives() || view === "fees";

@@ -35,11 +35,11 @@ function open(responses: MockResponses = {}, suffix = "") {
 }
 
 const card = (name: string) => screen.findByLabelText(name, { selector: "section" });
-const online = WORKERS.items.filter(({ state }) => state === "ok");
+const stopped = WORKERS.items.filter(({ state }) => state !== "ok");
 
 test("the page names the workers that are offline or banned", async () => {
   const last_share_at_ms = poolNow() - 3 * SPAN.HOUR;
-  const items = WORKERS.items.map((one) => ({ ...one, last_share_at_ms }));
+  const items = stopped.map((one) => ({ ...one, last_share_at_ms }));
   open({ [`${PATH}/workers`]: { ...WORKERS, items } });
   const shed = await screen.findByText("shed has been offline for 3 h.");
   expect(shed.getAttribute("href")).toMatch(/\/shed$/);
@@ -48,10 +48,10 @@ test("the page names the workers that are offline or banned", async () => {
 });
 
 test.each([
-  ["counted beyond the loaded page", "rig-2", ["Workers not mining: 2."]],
-  ["not reported once they are back", null, []],
-])("stopped workers are %s", async (_, next_after, expected) => {
-  open({ [`${PATH}/workers`]: { ...WORKERS, items: online, next_after } });
+  ["counted if they cannot be listed", 400, ["Workers not mining: 2."]],
+  ["not reported once they are back", { items: [], next_after: null }, []],
+])("stopped workers are %s", async (_, response, expected) => {
+  open({ [`${PATH}/workers`]: response });
   await card("Unpaid");
   expect(screen.queryAllByText(/not mining/).map((one) => one.textContent)).toEqual(expected);
 });
@@ -69,11 +69,18 @@ test("the cards show all unpaid funds, the next payout and a day's earnings", as
     [`${PATH}/earnings`]: earnings,
   });
   const unpaid = await card("Unpaid");
-  await screen.findByText("Next payout is due");
+  await screen.findByText("A payout of 7.00 XEL is on its way");
   expect(unpaid.querySelector(".figure")?.textContent).toBe("10.00");
   expect(unpaid.textContent).toContain("Confirming1.00Ready2.00Sending7.00");
   const earned = await card("Earned in 24 h");
   await waitFor(() => expect(earned.querySelector(".figure")?.textContent).toBe("1.234"));
+});
+
+test("a balance that waits after a reset says where it will go, and when", async () => {
+  open({ [PATH]: { ...MINER, wallet_payouts_from_ms: Date.UTC(2031, 5, 15) } });
+  await screen.findByText(
+    /the balance is paid to that wallet from .*2031.*contact the pool operator/,
+  );
 });
 
 test("a referral code is offered only where an owner can apply it", async () => {

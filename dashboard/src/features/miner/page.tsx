@@ -4,7 +4,7 @@ import { lazy, Suspense, useEffect } from "react";
 import { isMissing } from "@/api/client";
 import { useCoins } from "@/api/coins";
 import { useLinks } from "@/api/links";
-import { minerQuery, poolQuery, workersQuery } from "@/api/queries";
+import { minerQuery, workersQuery } from "@/api/queries";
 import { useTopic } from "@/api/stream-context";
 import { checkAddress } from "@/lib/address";
 import { prefixOf } from "@/lib/coin";
@@ -15,12 +15,13 @@ import { rememberAddress } from "@/lib/recent";
 import { Banner } from "@/ui/banner";
 import { Empty, Loaded, RowsSkeleton } from "@/ui/panel";
 import { Tabs } from "@/ui/tabs";
-import { MinerCards } from "./cards";
+import { MinerSummary, useIsSummaryReady } from "@/widgets/miner-summary";
+import { PoolTrouble } from "@/widgets/pool-trouble";
+import { WorkerAlerts } from "@/widgets/worker-alerts";
 import { MinerChart } from "./chart";
 import { DailyEarnings } from "./daily-earnings";
 import { MinerHeader } from "./header";
 import { UnknownMiner } from "./unknown";
-import { WorkerAlerts } from "./worker-alerts";
 import { WorkersTab } from "./workers-tab";
 
 /** Most visits need only the workers. */
@@ -60,20 +61,21 @@ function InvalidMiner({ typed, problem }: { typed: string; problem: string }) {
 function ValidMiner({ address }: { address: string }) {
   const query = useQuery(minerQuery(address));
   const workers = useInfiniteQuery(workersQuery(address));
-  const pool = useQuery(poolQuery);
+  const offline = useInfiniteQuery(workersQuery(address, { only: "offline" }));
   useTopic(`miner:${address}`);
   useEffect(() => rememberAddress(address), [address]);
-  const stopped = (workers.data?.pages ?? [])
-    .flatMap(({ items }) => items)
-    .filter(({ state }) => state === "offline" || state === "banned");
-  const isListComplete = workers.data !== undefined && !workers.hasNextPage;
+  const stopped = (offline.data?.pages[0]?.items ?? []).map((worker) => ({ ...worker, address }));
+  const isListComplete = offline.data !== undefined && !offline.hasNextPage;
   // The alerts and the cards appear together, so that neither moves the other.
-  const isReady = workers.isFetched && (pool.isFetched || pool.data !== undefined);
+  const isReady = useIsSummaryReady() && workers.isFetched && offline.isFetched;
   return (
     <div className="flex flex-col gap-4 max-sm:gap-3">
       <MinerHeader address={address} isKnown={query.data !== undefined} />
       {query.data === undefined && isMissing(query.error) ? (
-        <UnknownMiner address={address} />
+        <>
+          <PoolTrouble />
+          <UnknownMiner address={address} />
+        </>
       ) : (
         <Loaded
           query={{ ...query, data: isReady ? query.data : undefined }}
@@ -81,13 +83,16 @@ function ValidMiner({ address }: { address: string }) {
         >
           {(data) => (
             <>
-              <WorkerAlerts
-                address={address}
-                stopped={stopped}
-                unlisted={isListComplete ? 0 : Math.max(0, data.workers.offline - stopped.length)}
-              />
               {data.on_hold && <Banner tone="warn">{miner.onHold}</Banner>}
-              <MinerCards miner={data} pool={pool.data} />
+              <MinerSummary
+                miners={[data]}
+                alerts={
+                  <WorkerAlerts
+                    stopped={stopped}
+                    count={isListComplete ? stopped.length : data.workers.offline}
+                  />
+                }
+              />
               <Details address={address} />
             </>
           )}

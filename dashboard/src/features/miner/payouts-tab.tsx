@@ -5,7 +5,7 @@ import { minerPayoutsQuery } from "@/api/queries";
 import { miner } from "@/lib/messages";
 import { Empty } from "@/ui/panel";
 import { PayoutHistory } from "@/ui/pool/payout-history";
-import { CsvLinks } from "./csv-links";
+import { byYear, CsvLinks } from "./csv-links";
 
 export default function PayoutsTab({ address }: { address: string }) {
   const payouts = useInfiniteQuery(minerPayoutsQuery(address));
@@ -19,7 +19,10 @@ export default function PayoutsTab({ address }: { address: string }) {
         empty={<Empty title={miner.payouts.empty}>{miner.payouts.emptyText}</Empty>}
       />
       {payouts.data && sales.data && (
-        <CsvLinks address={address} files={[["payouts.csv", miner.csv.payouts]]} />
+        <CsvLinks
+          address={address}
+          files={[...byYear("tax.csv", miner.csv.tax), ["payouts.csv", miner.csv.payouts]]}
+        />
       )}
     </>
   );

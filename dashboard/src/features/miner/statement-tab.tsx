@@ -2,7 +2,6 @@ import { useInfiniteQuery } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
 import { statementQuery } from "@/api/queries";
 import type { StatementLine } from "@/api/types";
-import { poolNow } from "@/lib/clock";
 import { miner } from "@/lib/messages";
 import { formatCount } from "@/lib/number";
 import { PROVIDERS } from "@/lib/sale";
@@ -14,7 +13,7 @@ import { Amount } from "@/ui/pool/amount";
 import { BlockLink } from "@/ui/pool/block-link";
 import { type ColumnOf, Rows } from "@/ui/rows";
 import { When } from "@/ui/when";
-import { CsvLinks } from "./csv-links";
+import { byYear, CsvLinks } from "./csv-links";
 import { type StatementRow, statementRows } from "./statement";
 
 const messages = miner.statement;
@@ -40,10 +39,7 @@ const FEE: ColumnOf<StatementRow> = {
 /** Every change of a miner's balance, with the balance after it. */
 export function StatementTab({ address }: { address: string }) {
   const query = useInfiniteQuery(statementQuery(address));
-  const thisYear = new Date(poolNow()).getUTCFullYear();
-  const years = [thisYear, thisYear - 1].map(
-    (year) => [`yearly.csv?year=${year}`, miner.csv.yearly(year)] as const,
-  );
+  const years = byYear("yearly.csv", miner.csv.yearly);
   return (
     <Loaded query={query} skeleton={<RowsSkeleton rows={4} cells={1} />}>
       {({ pages }) => {

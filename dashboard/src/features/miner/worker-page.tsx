@@ -5,8 +5,9 @@ import { isMissing } from "@/api/client";
 import { minerSeriesQuery, workerQuery } from "@/api/queries";
 import { useTopic } from "@/api/stream-context";
 import type { WorkerDetail } from "@/api/types";
-import { worker as messages, miner } from "@/lib/messages";
-import { workerStates } from "@/lib/messages/workers";
+import { isPaidPerShare } from "@/lib/earnings";
+import { worker as messages } from "@/lib/messages";
+import { workerList, workerStates } from "@/lib/messages/workers";
 import { formatCount, formatPercent, formatScaled, hashrate } from "@/lib/number";
 import { formatMoment } from "@/lib/time";
 import { rejectedOf } from "@/lib/worker";
@@ -16,9 +17,10 @@ import { PageTitle } from "@/ui/page-title";
 import { Empty, Loaded } from "@/ui/panel";
 import { AverageRate } from "@/ui/pool/average-rate";
 import { RatePanel } from "@/ui/pool/rate-chart";
-import { WorkerState } from "@/ui/pool/worker-state";
 import { StatSheet } from "@/ui/stat";
 import { When } from "@/ui/when";
+import { PoolTrouble, useTrouble } from "@/widgets/pool-trouble";
+import { WorkerStatus } from "@/widgets/worker-status";
 import { RejectedPanel } from "./rejected-panel";
 
 const route = getRouteApi("/miner/$address/$worker");
@@ -27,6 +29,7 @@ export default function WorkerPage() {
   const { address, worker: name } = route.useParams();
   const query = useQuery(workerQuery(address, name));
   useTopic(`miner:${address}`);
+  const isOutage = useTrouble().trouble === "outage";
   const isGone = query.data === undefined && isMissing(query.error);
   return (
     <div className="flex flex-col gap-5 max-sm:gap-4">
@@ -38,9 +41,7 @@ export default function WorkerPage() {
         <ArrowLeft size={15} aria-hidden /> {messages.back}
       </Link>
       <PageTitle title={messages.title(name)} aside={query.data?.label}>
-        {query.data && (
-          <WorkerState state={query.data.state} lastShare_ms={query.data.last_share_at_ms} />
-        )}
+        {query.data && <WorkerStatus worker={query.data} isOutage={isOutage} />}
       </PageTitle>
       {isGone ? (
         <div className="panel">
@@ -63,6 +64,7 @@ function Known({ address, worker }: { address: string; worker: WorkerDetail }) {
   const series = useQuery(minerSeriesQuery(address, worker.name, step, length_ms));
   return (
     <>
+      <PoolTrouble usesReserve={isPaidPerShare(worker.fallback_from ?? worker.scheme)} />
       <Problem worker={worker} />
       <Numbers worker={worker} />
       <RatePanel title={messages.chart} query={series} />
@@ -94,7 +96,7 @@ function Numbers({ worker }: { worker: WorkerDetail }) {
         {
           label: stats.difficulty,
           hint: stats.difficultyHint,
-          value: difficulty === null ? miner.workers.notAdjusted : formatScaled(difficulty),
+          value: difficulty === null ? workerList.notAdjusted : formatScaled(difficulty),
         },
         { label: stats.accepted, value: formatCount(worker.shares) },
         { label: stats.refused, value: formatPercent(rejected.part) },

@@ -35,7 +35,7 @@ test("a difficulty that the pool does not adjust is a dash only for an offline w
   serve({ "/api/v1/miners/": { items, next_after: null } });
   renderPage(<WorkersTab address={ADDRESS} />);
   await screen.findByText("rig1");
-  expect(column("Difficulty")).toEqual(["Fixed or initial", "–"]);
+  expect(column("Difficulty")).toEqual(["–", "Fixed or initial"]);
 });
 
 test("a new rig has no daily average yet, and a slow one says how long it has had no share", async () => {
@@ -48,8 +48,8 @@ test("a new rig has no daily average yet, and a slow one says how long it has ha
   serve({ "/api/v1/miners/": { items, next_after: null } });
   renderPage(<WorkersTab address={ADDRESS} />);
   await screen.findByText("slow");
-  expect(column("24 hours")).toEqual(["warming up", "100 H/s", "100 H/s"]);
-  expect(column("Status")).toEqual(["Online", "No shares for 11 min", "Offline"]);
+  expect(column("24 hours")).toEqual(["100 H/s", "warming up", "100 H/s"]);
+  expect(column("Status")).toEqual(["Offline", "Online", "No shares for 11 min"]);
 });
 
 const names = () => [...document.querySelectorAll("tbody a")].map((link) => link.textContent);
@@ -67,18 +67,17 @@ async function openPages(pages: (object[] | null)[]) {
   });
   renderPage(<WorkersTab address={ADDRESS} />);
   await screen.findByText("24 hours");
-  return requests;
+  return () => requests.filter(({ path }) => path.endsWith("/workers"));
 }
 
 const rated = (name: string, day: number) => worker(name, { hashrates: { ten_minutes: 1, day } });
 
-test("sorting covers the pages that were not loaded", async () => {
+test("sorting covers all pages", async () => {
   const requests = await openPages([
     [rated("rig1", 20)],
     [rated("rig10", 9)],
     [rated("rig2", 100)],
   ]);
-  expect(requests).toHaveLength(1);
   sortBy("24 hours");
   await waitFor(() => expect(names()).toEqual(["rig2", "rig1", "rig10"]));
   expect(document.querySelector("[aria-sort=descending]")?.textContent).toBe("24 hours");
@@ -86,14 +85,13 @@ test("sorting covers the pages that were not loaded", async () => {
   expect(names()).toEqual(["rig10", "rig1", "rig2"]);
   sortBy("Worker");
   expect(names()).toEqual(["rig1", "rig2", "rig10"]);
-  expect(requests).toHaveLength(3);
+  expect(requests()).toHaveLength(3);
 });
 
-test("sorting by status puts offline workers first", async () => {
+test("offline workers come first", async () => {
   await openPages([
     [worker("a", {}), worker("b", { state: "low" }), worker("c", { state: "offline" })],
   ]);
-  sortBy("Status");
   expect(names()).toEqual(["c", "b", "a"]);
 });
 
@@ -101,7 +99,7 @@ test("a failed page is not requested again by itself, and the order is marked as
   const requests = await openPages([[rated("a", 1), rated("b", 2)], null]);
   sortBy("24 hours");
   await screen.findByText("Only the first 2 workers are sorted.");
-  expect(requests).toHaveLength(2);
+  expect(requests()).toHaveLength(2);
 });
 
 test("more than 20 pages are loaded only on request", async () => {

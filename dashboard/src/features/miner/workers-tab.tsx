@@ -1,43 +1,32 @@
-import { useInfiniteQuery } from "@tanstack/react-query";
+import { useInfiniteQuery, useQuery } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
-import { workersQuery } from "@/api/queries";
+import { minerQuery, workersQuery } from "@/api/queries";
 import type { Worker } from "@/api/types";
-import { miner } from "@/lib/messages";
-import { formatCount, formatScaled } from "@/lib/number";
-import { Empty, Loaded, RowsSkeleton } from "@/ui/panel";
-import { useWorkerList } from "@/ui/pool/worker-list";
-import { WorkerTable } from "@/ui/pool/worker-table";
+import { useWorkerFilter, WorkerList } from "@/widgets/worker-list";
+import { WorkerTable } from "@/widgets/worker-table";
 
-const messages = miner.workers;
-const DETAILS = [
-  {
-    name: messages.columns.difficulty,
-    cell: ({ difficulty, state }: Worker) => {
-      if (state === "offline") return "–";
-      return difficulty === null ? messages.notAdjusted : formatScaled(difficulty);
-    },
-  },
-  { name: messages.columns.shares, cell: ({ shares }: Worker) => formatCount(shares) },
-];
+/** A shorter list needs no search. */
+const SEARCHED_MIN = 10;
 
 export function WorkersTab({ address }: { address: string }) {
-  const query = useInfiniteQuery(workersQuery(address));
-  const list = useWorkerList(query);
+  const { filter, controls } = useWorkerFilter(["active", "offline"]);
+  const query = useInfiniteQuery(workersQuery(address, filter));
+  const count = useQuery({ ...minerQuery(address), enabled: false }).data?.workers.count ?? 0;
   return (
-    <Loaded query={query} skeleton={<RowsSkeleton rows={3} cells={1} />}>
-      {() =>
-        list.workers.length === 0 ? (
-          <Empty title={messages.empty} />
-        ) : (
+    <>
+      {count >= SEARCHED_MIN && (
+        <div className="flex flex-wrap items-center gap-2 px-5 py-3 max-sm:px-4">{controls}</div>
+      )}
+      <WorkerList query={query} filter={filter}>
+        {(list) => (
           <WorkerTable
             list={list}
             keyOf={({ name }) => name}
             nameCell={(worker) => <Name address={address} worker={worker} />}
-            details={DETAILS}
           />
-        )
-      }
-    </Loaded>
+        )}
+      </WorkerList>
+    </>
   );
 }
 

@@ -138,6 +138,14 @@ function Terms({ address, preferences, hold, ...miner }: Read<"/miners/{address}
         </SelectField>
       </ChangeButton>
       <HoldButton address={address} isHeld={hold !== null} />
+      <ChangeButton
+        path="/miners/pay"
+        label={messages.pay}
+        text={messages.payText}
+        about={address}
+        disabled={miner.balance_atomic === "0"}
+        body={() => ({ address })}
+      />
       <AdjustButton address={address} />
     </>
   );

@@ -41,7 +41,7 @@ const TARGETS: Record<string, Target> = {
 
 export function findingTasks({ findings, cluster }: Read<"/health">): Task[] {
   const isMining = cluster.health !== "no_quorum" && cluster.nodes.some((node) => node.serving);
-  return findings
+  const tasks: Task[] = findings
     .filter(({ runbook }) => !READ_FROM_LEDGER.includes(runbook ?? ""))
     .map(({ key, severity, node_id, summary, runbook, coin }) => {
       const text = node_id === null ? summary : `${nodes.node(node_id)}: ${summary}`;
@@ -52,6 +52,15 @@ export function findingTasks({ findings, cluster }: Read<"/health">): Task[] {
       const texts = plain ? { title: plain, detail: text } : { title: text.replace(/\.?$/, ".") };
       return { key, severity, ...texts, runbook, coinName: coin, target: TARGETS[runbook ?? ""] };
     });
+  if (cluster.nodes.length >= 3 && cluster.nodes.filter((node) => node.is_voter).length === 1) {
+    tasks.push({
+      key: "learners",
+      severity: "info",
+      title: messages.learners,
+      detail: messages.learnersText,
+    });
+  }
+  return tasks;
 }
 
 /** Behind a load balancer, a node of an earlier release can respond. It has no list. */

@@ -7,20 +7,23 @@ import { Banner } from "@/ui/banner";
 import { LoadMore } from "@/ui/load-more";
 import { PageTitle } from "@/ui/page-title";
 import { Empty, Loaded, Panel, RowsSkeleton } from "@/ui/panel";
+import { PoolTrouble, useTrouble } from "@/widgets/pool-trouble";
 import { Schedule, Totals } from "./schedule";
 import { PayoutsTable } from "./table";
 
 export default function PayoutsPage() {
   const pool = useQuery(poolQuery);
   const query = useInfiniteQuery(payoutsQuery);
+  const { trouble } = useTrouble();
   const links = useLinks();
   const paused = pool.data?.payouts.paused_reason;
   const minimum = formatAmount(pool.data?.settings?.payout_threshold_atomic);
   return (
     <div className="flex flex-col gap-5 max-sm:gap-4">
       <PageTitle title={payouts.title} />
+      <PoolTrouble usesReserve={false} />
       {paused && <Banner tone="warn">{payouts.schedule.paused(paused)}</Banner>}
-      <Schedule pool={pool.data} />
+      <Schedule pool={pool.data} isOutage={trouble === "outage"} />
       <Panel title={payouts.history} note={<Totals pool={pool.data} />} flush>
         <Loaded query={query} skeleton={<RowsSkeleton rows={6} cells={2} />}>
           {({ pages }) => {

@@ -7,11 +7,13 @@ import { StatSheet } from "@/ui/stat";
 import { useNow, When } from "@/ui/when";
 
 /** The payout schedule and the minimum balance. */
-export function Schedule({ pool }: { pool: Pool | undefined }) {
+export function Schedule({ pool, isOutage }: { pool: Pool | undefined; isOutage?: boolean }) {
   const { schedule } = payouts;
   const settings = pool?.settings;
   const next = pool?.payouts.next_earliest_at_ms;
   const isDue = useNow() >= (next ?? 0);
+  const due = isDue ? schedule.now : <When at_ms={next} />;
+  const isStopped = isOutage || Boolean(pool?.payouts.paused_reason);
   // An older node reports only the oldest open payout.
   const open = pool?.payouts.open_payouts ?? (pool?.payouts.open ? [pool.payouts.open] : []);
   const sending = open.reduce((sum, payout) => sum + BigInt(payout.transfer_atomic), 0n);
@@ -28,7 +30,7 @@ export function Schedule({ pool }: { pool: Pool | undefined }) {
           label: schedule.interval,
           value: pool && (settings ? formatDuration(settings.payout_interval_ms) : "–"),
         },
-        { label: schedule.next, value: pool && (isDue ? schedule.now : <When at_ms={next} />) },
+        { label: schedule.next, value: pool && (isStopped ? "–" : due) },
         {
           label: schedule.open,
           value: pool && (open.length > 0 ? formatShortAmount(sending) : schedule.none),

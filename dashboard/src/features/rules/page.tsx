@@ -8,22 +8,25 @@ import { formatAmount } from "@/lib/amount";
 import { adapter } from "@/lib/coin";
 import { rules, schemes } from "@/lib/messages";
 import { formatBasisPoints, formatCount, toNumber } from "@/lib/number";
+import { providerNames } from "@/lib/sale";
 import { formatDuration } from "@/lib/time";
 import { PageTitle } from "@/ui/page-title";
+import { PoolTrouble, useTrouble } from "@/widgets/pool-trouble";
 import { CurrentValues } from "./current-values";
 import { incentiveSection } from "./incentives";
 
 type Question = { id: string; question: string; answer: ReactNode };
 
 export default function RulesPage() {
-  const { data: pool, error } = useQuery(poolQuery);
+  const { data: pool } = useQuery(poolQuery);
   const { incentives, isLoading } = useIncentives();
   const nodes = useQuery(nodesQuery);
+  const { isFetched } = useTrouble();
   return (
     <div className="flex flex-col gap-6">
       <PageTitle title={rules.title} intro={rules.intro} />
       {/* If no node responds, the rules are shown without their values. */}
-      {(pool || error) && !isLoading && !nodes.isPending ? (
+      {isFetched && !isLoading ? (
         <Rules pool={pool} incentives={incentives} isSingleNode={nodes.data?.items.length === 1} />
       ) : (
         <span className="skeleton h-[40rem] w-full rounded-[10px]" />
@@ -46,6 +49,7 @@ function Rules({
   );
   return (
     <>
+      <PoolTrouble />
       <CurrentValues pool={pool} />
       <div className="grid items-start gap-x-12 gap-y-6 lg:grid-cols-[15rem_1fr]">
         <nav aria-label={rules.contents} className="text-[0.92rem] lg:sticky lg:top-20">
@@ -170,7 +174,7 @@ function payQuestions(
       ? [question("window", rules.window(formatCount(window)))]
       : []),
     question("minimum", [minimum, fee, adapter.words.payees].filter(Boolean).join(" ")),
-    ...(settings?.has_gateways ? [question("fiat", rules.fiat)] : []),
+    ...(settings?.has_gateways ? [question("fiat", rules.fiat(providerNames(settings)))] : []),
     question("orphan", rules.orphan(pool ? String(pool.node.stability_heights) : "–")),
     question("proof", rules.proof),
   ];

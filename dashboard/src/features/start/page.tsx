@@ -10,6 +10,7 @@ import { InvitationNote } from "@/ui/incentives/invitation";
 import { PageQr } from "@/ui/page-qr";
 import { PageTitle } from "@/ui/page-title";
 import { Panel } from "@/ui/panel";
+import { PoolTrouble } from "@/widgets/pool-trouble";
 import { CommandPanel } from "./command-panel";
 import { EndpointsPanel } from "./endpoints-panel";
 import { FirstShare } from "./first-share";
@@ -34,6 +35,7 @@ export default function StartPage() {
           <PageQr url={urlOf(setup.login.address, code)} label={start.qr} />
         </div>
       </PageTitle>
+      <PoolTrouble />
       <div className="grid items-start gap-5 max-sm:gap-4 lg:grid-cols-[1fr_1.35fr]">
         <Panel title={start.form}>
           <SetupForm setup={setup} />

@@ -59,7 +59,7 @@ export function SetupForm({ setup }: { setup: Setup }) {
           <Disclosure title={start.advanced}>
             <Advanced setup={setup} />
           </Disclosure>
-          {setup.hasGateways && <p className="text-sm text-muted">{start.fiat}</p>}
+          {setup.providers && <p className="text-sm text-muted">{start.fiat(setup.providers)}</p>}
         </>
       )}
     </form>

@@ -10,6 +10,7 @@ import { useCoinPart } from "@/lib/coin-part";
 import { useForeignAddress } from "@/lib/foreign-address";
 import { start } from "@/lib/messages";
 import { type Device, endpointFor, endpointsOf, isWorkerName, type Login } from "@/lib/programs";
+import { providerNames } from "@/lib/sale";
 import { trimmed, typedWhole } from "@/lib/typed";
 
 const DIFFICULTY = /^[1-9]\d{0,11}$/;
@@ -77,7 +78,7 @@ export function useSetup(address: string) {
     foreign,
     connect,
     isLoading: connect.isPending || pool.isPending || !miners,
-    hasGateways: pool.data?.settings?.has_gateways ?? false,
+    providers: pool.data?.settings?.has_gateways ? providerNames(pool.data.settings) : null,
     devices,
     device,
     nodes,

@@ -71,7 +71,7 @@ export const entry = {
     "If this account has a verified email address, a reset link has been sent to it. The link can be used once.",
   reset: "Choose a new password",
   resetEnds:
-    "Resetting your password ends all sessions and revokes the account’s API tokens. PayPal and Stripe payouts stop until your wallet signs again.",
+    "Resetting your password ends all sessions and revokes the account’s API tokens. PayPal and Stripe payouts stop until your wallet signs again. After 7 days without a signature, the balance goes to that wallet; if you have lost it, contact the pool operator first.",
   resetSubmit: "Set password",
   resetDone: "Your password has been reset.",
   noToken: "This link is incomplete. Copy the full link from the email, or request a new one.",

@@ -20,6 +20,7 @@ export const blockPage = {
   absent: "This block lists no reward for this address.",
   match: "Matches",
   matchText: "Your browser computed the same amount from the published data.",
+  creditedText: "Your browser computed the same amount that your statement shows.",
   mismatch: "Does not match",
   mismatchText:
     "The pool’s figures for this block differ from your browser’s calculation. Report this to the pool operator.",
@@ -31,6 +32,8 @@ export const blockPage = {
   total: "Total weight",
   ownShare: "Your share",
   computed: "Computed in your browser",
+  credited: "In your statement",
+  listed: "In the public split",
   split: "Reward split",
   miner: "Miner",
   share: "Share",

@@ -2,6 +2,7 @@ import { byCode } from "../translation";
 
 export const schemes = {
   names: /* @__PURE__ */ byCode({ pplns: "PPLNS", pps: "PPS", fpps: "FPPS", solo: "Solo" }),
+  instead: (scheme: string, chosen: string) => `${scheme} instead of ${chosen}`,
   about: /* @__PURE__ */ byCode({
     pplns: "Each block reward is split among miners in proportion to their recent work.",
     pps: "Each share is credited immediately at its expected value, whether or not the pool finds a block.",

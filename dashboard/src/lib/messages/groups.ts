@@ -51,14 +51,9 @@ export const groups = {
   },
   workers: {
     title: "Workers",
-    search: "Search workers",
-    show: "Show",
-    sorts: { all: "All", active: "Online", offline: "Offline", cleared: "Hidden" },
-    none: "No workers",
     noneYet: "Workers appear once one of your addresses has an accepted share.",
     noneInGroup:
       "Select workers under All workers and move them here, or add a name prefix to this group.",
-    noneFound: "No workers match this search or filter.",
     select: (name: string) => `Select ${name}`,
     selectAll: "Select all shown",
     selected: (count: string) => `${count} selected`,

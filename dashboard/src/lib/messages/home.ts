@@ -7,7 +7,7 @@ export const home = {
     fees: (lowest: string, highest: string) => `${lowest} to ${highest} fee`,
     minimum: (amount: string) => `Payouts from ${amount} ${coin.symbol}`,
     anonymous: "No registration",
-    fiat: "Optional payouts by PayPal or Stripe",
+    fiat: (providers: string) => `Optional payouts by ${providers}`,
   },
   start: "Start mining",
   connect: {

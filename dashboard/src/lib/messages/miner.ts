@@ -16,10 +16,13 @@ export const miner = {
     rewards: "Export rewards (CSV)",
     payouts: "Export wallet payouts (CSV)",
     statement: "Export statement (CSV)",
+    tax: (year: number) => `Tax report for ${year} (CSV)`,
     yearly: (year: number) => `Yearly statement for ${year} (CSV)`,
   },
   onHold:
     "The pool operator has put payouts to this address on hold. It continues to earn rewards.",
+  walletWait: (address: string, time: string) =>
+    `PayPal and Stripe payments for ${address} have stopped. Unless its wallet signs again, the balance is paid to that wallet from ${time}. If you have lost the wallet, contact the pool operator before then.`,
   alerts: {
     offline: (name: string, duration: string) => `${name} has been offline for ${duration}.`,
     neverOnline: (name: string) => `${name} has no accepted shares yet.`,
@@ -39,7 +42,20 @@ export const miner = {
     minimum: (amount: string) => `Minimum ${amount} ${coin.symbol}`,
     progress: "Progress towards the minimum payout",
     debt: (amount: string) => `${amount} ${coin.symbol} overpaid, withheld from earnings`,
+    luck: "9 times in 10, by luck",
+    block: {
+      pool: (amount: string) => `If the pool finds a block now, you get ${amount} ${coin.symbol}.`,
+      own: (amount: string) => `If you find a block now, you get ${amount} ${coin.symbol}.`,
+      average: (duration: string) => `A block takes ${duration} on average.`,
+      effort: (percent: string) => `Your effort so far is ${percent}.`,
+    },
     next: {
+      between: (low: string, high: string) => `Next payout in ${low} to ${high}`,
+      within: (duration: string) => `Next payout within ${duration}`,
+      approval: (amount: string) => `A payout of ${amount} ${coin.symbol} awaits approval`,
+      sending: (amount: string) => `A payout of ${amount} ${coin.symbol} is on its way`,
+      outage: "No payouts while the pool is offline",
+      delayed: "Payouts are delayed",
       expected: (duration: string) => `Next payout in about ${duration}`,
       due: "Next payout is due",
       short: (amount: string) => `${amount} ${coin.symbol} short of a payout`,
@@ -51,6 +67,7 @@ export const miner = {
   earned: {
     label: "Earned in 24 h",
     hint: "Confirmed earnings of the last 24 hours. The daily estimate is the average at your hashrate over the last hour; actual earnings vary with luck.",
+    scheme: "Scheme",
     estimate: "Daily estimate",
     fee: "Your fee",
   },
@@ -60,14 +77,6 @@ export const miner = {
     empty: "No earnings in this period.",
   },
   chart: "Hashrate history",
-  workers: {
-    columns: {
-      difficulty: "Difficulty",
-      shares: "Accepted",
-    },
-    notAdjusted: "Fixed or initial",
-    empty: "No workers yet",
-  },
   payouts: {
     empty: "No payouts yet",
     emptyText: "Your balance is paid once it reaches the minimum payout.",

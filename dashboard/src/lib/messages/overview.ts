@@ -1,11 +1,7 @@
 // The first page of an account.
 
 export const overview = {
-  hashrate: "Hashrate, 10 min",
-  online: "Online workers",
-  offline: "Offline workers",
-  estimate: "Estimated daily earnings",
-  chart: "Hashrate",
+  chart: "Hashrate history",
   chartNote: "The total for all addresses in this account.",
   earningsNote: "Mining rewards, rebates and bonuses credited each day (UTC).",
   payouts: "Recent payouts",

@@ -146,6 +146,9 @@ export const miners = {
     return `Minimum payout (${coin.symbol})`;
   },
   thresholdHint: "Leave empty to use the pool default.",
+  pay: "Pay balance",
+  payText:
+    "The next payout sends the balance to this address, even if it is below the payout threshold. A balance that is too small for its network fee is not paid, and the request expires after 7 days.",
   setTerms: "Edit payout settings",
   accounts: "Accounts with this address",
 };
@@ -429,6 +432,7 @@ export const audit = {
     payout_released: "Payout cancelled",
     address_held: "Hold placed",
     address_not_held: "Hold removed",
+    payout_requested: "Payout requested",
     preferences_set: "Payout settings changed",
     token_made: "Token created",
     token_revoked: "Token revoked",

@@ -21,7 +21,7 @@ export const rules = {
     choose: "How do I choose a reward scheme?",
     window: "What is the PPLNS window?",
     minimum: "When do I get paid?",
-    fiat: "Can I be paid by PayPal or Stripe?",
+    fiat: "Can I be paid in a national currency?",
     orphan: "What happens to orphaned blocks?",
     proof: "Can I verify my rewards?",
     nodeDies: "What happens when a node fails?",
@@ -47,7 +47,8 @@ export const rules = {
   }),
   orphan: (heights: string) =>
     `A block is credited with its exact on-chain reward once it is stable, ${heights} heights after it was found. An orphaned block earns no reward. With PPS and FPPS, the pool absorbs that loss. A block is marked as orphaned only when two daemons agree.`,
-  fiat: "Yes. Create an account, prove that you own your address, and open Payouts. It shows the methods that this pool offers, the exchange rate and the fees.",
+  fiat: (providers: string) =>
+    `Yes, by ${providers}. Create an account, prove that you own your address, and open Payouts. It shows the methods that this pool offers, the exchange rate and the fees.`,
   proof:
     "Yes. Open any block on the Blocks page: your browser recomputes your reward from the published weights and says whether it matches. This also works if your address is hidden. Your miner page has an itemised statement, and the API has the full journal.",
   nodeDies:

@@ -6,6 +6,10 @@ export const settings = {
     text: "Prove ownership to change its payout settings and control who can mine to it. No password is needed: sign a message with your wallet, and the pool verifies the signature.",
     safe: "Signing is free and does not move any coins.",
     lasts: "It starts a 30-minute session in this tab only.",
+    cannotSign: "Mining to an exchange, or unable to sign?",
+    cannotSignText:
+      "Only the exchange can sign for its deposit address, and you are paid without signing. To choose a reward scheme, use the scheme= option in your miner’s password. Ask the pool operator to raise your minimum payout to the exchange’s minimum deposit, or to pay out a small balance when you leave.",
+    contact: "Contact the pool operator",
     asking: "Requesting…",
     open: "Open settings",
     lost: "The pool did not confirm the request, and the message may no longer be valid. Get a new message.",

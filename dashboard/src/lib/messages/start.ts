@@ -20,7 +20,8 @@ export const start = {
   program: "Mining software",
   device: "Mine with",
   advanced: "Advanced",
-  fiat: "To be paid by PayPal or Stripe instead, add your address to an account after your first share.",
+  fiat: (providers: string) =>
+    `To be paid by ${providers} instead, add your address to an account after your first share.`,
   node: "Region",
   anyNode: (id: number) => `Node ${id}`,
   difficulty: "Fixed difficulty",

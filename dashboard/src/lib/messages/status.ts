@@ -7,13 +7,10 @@ export const status = {
   health: {
     healthy: "All systems operational",
     degraded: "Degraded",
-    no_quorum: "No quorum: shares are not credited",
   },
   about: {
     healthy: "All nodes are online, serving miners and up to date.",
     degraded: "Mining continues and shares are credited. Part of the pool is not working normally.",
-    no_quorum:
-      "A majority of the nodes is not available. Miners are disconnected, so that they switch to their backup pool until a majority is back online. No accepted shares are lost.",
   },
   delayed: {
     title: "Payouts are delayed",
@@ -66,5 +63,20 @@ export const status = {
     }),
     values: /* @__PURE__ */ byCode({ miners: "Miners", pool: "Pool", solo: "Solo" }),
     changed: (name: string, before: string, after: string) => `${name}: ${before} → ${after}`,
+  },
+} as const;
+
+export const trouble = {
+  outage: {
+    title: "The pool is offline: shares are not credited",
+    text: "A majority of the nodes is not available. Miners are disconnected, so that they switch to their backup pool until a majority is back online. No accepted shares are lost.",
+  },
+  exhausted: {
+    title: "Pay per share is suspended: PPLNS applies",
+    text: "The pool’s reserve has run out. Until it is refilled, PPS and FPPS shares earn under PPLNS, when the pool finds a block. Balances are not affected.",
+  },
+  stopped: {
+    title: "Pay per share has stopped: shares are not accepted",
+    text: "The pool’s reserve has run out. Until it is refilled, PPS and FPPS miners are disconnected, so that they switch to their backup pool. Balances are not affected.",
   },
 } as const;

@@ -7,16 +7,13 @@ import { groups as messages } from "@/lib/messages/groups";
 import { SPAN } from "@/lib/time";
 import { Button } from "@/ui/button";
 import { Dialog } from "@/ui/dialog";
-import { SelectField, TextField } from "@/ui/field";
+import { SelectField } from "@/ui/field";
 import { Form } from "@/ui/form";
-import { Empty, Loaded, Panel, RowsSkeleton } from "@/ui/panel";
-import { useWorkerList } from "@/ui/pool/worker-list";
-import { Segmented } from "@/ui/segmented";
-import { useDebounced } from "./debounced";
+import { Panel } from "@/ui/panel";
+import { useWorkerFilter, WorkerList } from "@/widgets/worker-list";
 import { WorkersTable } from "./workers-table";
 
 const { workers: strings, clear } = messages;
-const SORTS = ["all", "active", "offline", "cleared"] as const;
 const IDLE_PERIODS = [
   [SPAN.HOUR, clear.spans.HOUR],
   [SPAN.DAY, clear.spans.DAY],
@@ -34,51 +31,23 @@ export function WorkersPanel({
   group: number | undefined;
   within: AddressScope;
 }) {
-  const [typed, setTyped] = useState("");
-  const [only, setOnly] = useState<(typeof SORTS)[number]>("all");
-  const search = useDebounced(typed.trim());
-  const filter = { ...(search !== "" && { search }), ...(only !== "all" && { only }) };
+  const { filter, controls } = useWorkerFilter(["active", "offline", "cleared"]);
   const query = useInfiniteQuery(
     accountWorkersQuery({ ...within, ...filter, ...(group !== undefined && { group }) }),
   );
-  const list = useWorkerList(query);
   const canClear = !useIsReadOnly() && group === undefined;
   const unfiltered = group ? strings.noneInGroup : strings.noneYet;
   const actions = (
     <>
-      <div className="max-sm:w-full">
-        <TextField
-          type="search"
-          label={strings.search}
-          labelHidden
-          placeholder={strings.search}
-          maxLength={64}
-          value={typed}
-          onChange={(event) => setTyped(event.target.value)}
-        />
-      </div>
-      <Segmented
-        label={strings.show}
-        value={only}
-        options={SORTS.map((sort) => [sort, strings.sorts[sort]] as const)}
-        onChange={setOnly}
-      />
+      {controls}
       {canClear && <ClearOld within={within} />}
     </>
   );
   return (
     <Panel title={strings.title} actions={actions} flush>
-      <Loaded query={query} skeleton={<RowsSkeleton rows={3} cells={1} />}>
-        {() => {
-          if (list.workers.length > 0 || query.hasNextPage)
-            return <WorkersTable list={list} groups={groups} />;
-          return (
-            <Empty title={strings.none}>
-              {Object.keys(filter).length > 0 ? strings.noneFound : unfiltered}
-            </Empty>
-          );
-        }}
-      </Loaded>
+      <WorkerList query={query} filter={filter} emptyText={unfiltered}>
+        {(list) => <WorkersTable list={list} groups={groups} />}
+      </WorkerList>
     </Panel>
   );
 }

@@ -10,8 +10,8 @@ import { IconButton } from "@/ui/button";
 import { Dialog } from "@/ui/dialog";
 import { TextField } from "@/ui/field";
 import { Form } from "@/ui/form";
-import type { WorkerList } from "@/ui/pool/worker-list";
-import { WorkerTable } from "@/ui/pool/worker-table";
+import type { SortedWorkers } from "@/widgets/worker-list";
+import { WorkerTable } from "@/widgets/worker-table";
 import { useAddresses } from "./addresses";
 import { CHECKBOX, SelectionBar } from "./selection-bar";
 
@@ -24,7 +24,7 @@ export function WorkersTable({
   list,
   groups,
 }: {
-  list: WorkerList<AccountWorker>;
+  list: SortedWorkers<AccountWorker>;
   groups: Group[];
 }) {
   const { workers } = list;

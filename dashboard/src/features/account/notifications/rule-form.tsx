@@ -3,13 +3,13 @@ import { useId, useState } from "react";
 import { useAction } from "@/api/action";
 import { accountWorkersQuery, type Group } from "@/api/groups";
 import { type NoticeSwitch, notificationSettingsQuery, setRule } from "@/api/notifications";
+import { useDebounced } from "@/lib/debounced";
 import { notices } from "@/lib/messages/notifications";
 import { SelectField, TextField } from "@/ui/field";
 import { Form } from "@/ui/form";
 import { Segmented } from "@/ui/segmented";
 import { Switch } from "@/ui/switch";
 import { AddressOptions, useAddresses } from "../groups/addresses";
-import { useDebounced } from "../groups/debounced";
 import { kindName, LimitField } from "./kinds";
 
 const messages = notices.rules;

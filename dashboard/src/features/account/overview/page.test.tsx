@@ -6,8 +6,11 @@ import OverviewPage from "./page";
 
 const API = "/api/v1/account";
 const miner = (estimated_day_atomic: string | null) => ({
+  ...recorded("/api/v1/miners/{address}"),
   hashrates: { ten_minutes: 1_500 },
-  workers: { active: 2, offline: 1 },
+  workers: { active: 2, offline: 1, rejects: {} },
+  selling_atomic: "0",
+  sold_atomic: "0",
   balance_atomic: "10000000",
   immature_atomic: "0",
   in_flight_atomic: "173500000",
@@ -23,10 +26,14 @@ const payout = {
 };
 
 function open(miners: object[], responses: MockResponses = {}) {
-  const items = miners.map((one, place) => ({ address: `xet:${place}`, miner: one }));
+  const items = miners.map((one, place) => ({
+    address: `xet:${place}`,
+    miner: { ...one, address: `xet:${place}` },
+  }));
   const requests = serve({
     [API]: { addresses: items },
     [`${API}/addresses`]: { items },
+    [`${API}/workers`]: { items: [] },
     [`${API}/series`]: { items: [], step_ms: 600_000 },
     [`${API}/earnings`]: { items: [{ start_ms: 0, work: "1", earned_atomic: "125000000" }] },
     [`${API}/payouts`]: { items: [{ payout, transfer_atomic: "346000000" }] },
@@ -41,12 +48,14 @@ const row = (label: string) =>
   screen.getByText(label, { selector: "dt" }).nextElementSibling?.textContent;
 
 test("the totals cover all addresses, including funds in open payouts", async () => {
-  open([miner("20000000"), miner("5000000")]);
+  open([miner("20000000"), miner("5000000")], {
+    "/api/v1/miners/": { last_day_atomic: "7000000" },
+  });
   await screen.findByText("3.67");
-  expect(card("Hashrate, 10 min")).toContain("3.00kH/s");
-  expect(["Online workers", "Offline workers"].map(row)).toEqual(["4", "2"]);
-  expect(["Confirming", "Ready", "Sending"].map(row)).toEqual(["0.00 XEL", "0.20 XEL", "3.47 XEL"]);
-  expect(row("Estimated daily earnings")).toBe("0.25 XEL");
+  expect(card("Hashrate")).toContain("3.00kH/s4 of 6 online");
+  await waitFor(() => expect(card("Earned in 24 h")).toContain("0.14"));
+  expect(["Confirming", "Ready", "Sending"].map(row)).toEqual(["0.00", "0.20", "3.47"]);
+  expect(row("Daily estimate")).toContain("0.25 XEL");
   expect(screen.getAllByText("1.835 XEL")).toHaveLength(2);
   await screen.findByTitle("1.25000000");
 });
@@ -54,9 +63,8 @@ test("the totals cover all addresses, including funds in open payouts", async ()
 test("the totals have fiat values", async () => {
   const price = { currency: "USD", price_nano: "100000000000", expires_at_ms: 9e15 };
   const pool = { ...recorded("/api/v1/pool"), price };
-  open([{ ...miner(null), paid_atomic: "200000000" }], { "/api/v1/pool": pool });
+  open([miner(null)], { "/api/v1/pool": pool });
   await waitFor(() => expect(card("Unpaid")).toContain("$183.50"));
-  expect(card("Total paid")).toContain("$200.00");
 });
 
 test("recent payouts show the account's amounts, with PayPal among them by time", async () => {
@@ -78,7 +86,7 @@ test("recent payouts show the account's amounts, with PayPal among them by time"
 test("a missing estimate is not shown as zero", async () => {
   open([miner(null)]);
   await screen.findByText("1.835");
-  expect(row("Estimated daily earnings")).toBe("–");
+  expect(row("Daily estimate")).toContain("–");
 });
 
 test("an account without addresses is only asked to add one", async () => {

@@ -1,18 +1,21 @@
-import { useQuery } from "@tanstack/react-query";
+import { useInfiniteQuery, useQuery } from "@tanstack/react-query";
 import { lazy, Suspense } from "react";
 import { addressesQuery } from "@/api/account";
 import { accountEarningsQuery } from "@/api/account-overview";
+import { accountWorkersQuery } from "@/api/groups";
 import { useInvitation } from "@/api/invitation";
+import { useAllPages } from "@/api/paging";
 import { useIsReadOnly } from "@/api/private";
 import { overview as messages } from "@/lib/messages/overview";
 import { preloadable } from "@/lib/preload";
+import { MinerSummary, useIsSummaryReady } from "@/widgets/miner-summary";
+import { WorkerAlerts } from "@/widgets/worker-alerts";
 import { AddressesPanel } from "../addresses/panels";
 import { useAddresses } from "../groups/addresses";
 import { EarningsPanel } from "../groups/earnings-panel";
 import { AccountChart } from "./chart";
 import { OtherCoins } from "./other-coins";
 import { RecentPayouts } from "./payouts";
-import { Totals } from "./totals";
 
 // Few visitors have a referral code.
 const Invited = lazy(preloadable(() => import("../addresses/invited")));
@@ -21,7 +24,6 @@ const FollowPanel = lazy(preloadable(() => import("../addresses/follow-panel")))
 
 /** The first page of an account: all its addresses together, and then one by one. */
 export default function OverviewPage() {
-  const query = useQuery(addressesQuery);
   const isReadOnly = useIsReadOnly();
   const isInvited = useInvitation() !== null;
   // The account already lists its addresses, so the layout is known before their figures arrive.
@@ -32,7 +34,7 @@ export default function OverviewPage() {
       <OtherCoins />
       {hasAddresses && (
         <>
-          {!query.isLoadingError && <Totals items={query.data?.items} />}
+          <Summary />
           <AccountChart />
           <div className="grid gap-5 max-sm:gap-4 lg:grid-cols-[2fr_3fr]">
             <Earnings />
@@ -43,6 +45,20 @@ export default function OverviewPage() {
       <AddressesPanel />
       <Suspense>{!isReadOnly && <FollowPanel />}</Suspense>
     </>
+  );
+}
+
+function Summary() {
+  const addresses = useQuery(addressesQuery);
+  const offline = useInfiniteQuery(accountWorkersQuery({ only: "offline" }));
+  const { items } = useAllPages(offline);
+  if (!useIsSummaryReady() || !addresses.isFetched || !offline.isFetched) {
+    return <span className="skeleton h-dvh w-full rounded-[10px]" />;
+  }
+  const miners = addresses.data?.items.flatMap(({ miner }) => miner ?? []) ?? [];
+  if (miners.length === 0) return null;
+  return (
+    <MinerSummary miners={miners} alerts={<WorkerAlerts stopped={items} count={items.length} />} />
   );
 }
 

@@ -2,6 +2,7 @@ import { useMutation } from "@tanstack/react-query";
 import { ShieldCheck } from "lucide-react";
 import { useState } from "react";
 import { isOutcomeUnknown } from "@/api/client";
+import { useLinks } from "@/api/links";
 import { type Challenge, proveAddress, requestChallenge } from "@/api/ownership";
 import type { EndReason } from "@/api/session";
 import { settings as messages, signing } from "@/lib/messages";
@@ -13,6 +14,7 @@ import { SigningSteps } from "@/ui/signing/steps";
 export function Proof({ address, ending }: { address: string; ending: EndReason | null }) {
   const challenge = useMutation({ mutationFn: () => requestChallenge(address) });
   const { proof } = messages;
+  const { contact } = useLinks();
   return (
     <div className="px-5 py-6 max-sm:px-4">
       {ending && (
@@ -42,6 +44,17 @@ export function Proof({ address, ending }: { address: string; ending: EndReason 
       )}
       {challenge.data && (
         <Steps key={challenge.data.text} address={address} challenge={challenge.data} />
+      )}
+      {!challenge.data && (
+        <div className="mt-6 max-w-prose border-t border-line pt-4">
+          <h3 className="font-medium">{proof.cannotSign}</h3>
+          <p className="mt-1 text-muted">{proof.cannotSignText}</p>
+          {contact && (
+            <a href={contact} rel="noreferrer" className="link mt-2 inline-block">
+              {proof.contact}
+            </a>
+          )}
+        </div>
       )}
     </div>
   );

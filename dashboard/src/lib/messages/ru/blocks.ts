@@ -3,6 +3,7 @@ import type * as english from "../blocks";
 
 export const schemes = {
   names: { pplns: "PPLNS", pps: "PPS", fpps: "FPPS", solo: "Solo" },
+  instead: (scheme, chosen) => `${scheme} вместо ${chosen}`,
   about: {
     pplns: "Награда за блок делится между майнерами пропорционально их недавней работе.",
     pps: "Каждая шара сразу оплачивается по ожидаемой стоимости, даже если пул не найдёт блок.",

@@ -10,7 +10,7 @@ export const home = {
     fees: (lowest, highest) => `Комиссия от ${lowest} до ${highest}`,
     minimum: (amount) => `Выплаты от ${amount} ${coin.symbol}`,
     anonymous: "Без регистрации",
-    fiat: "По желанию — через PayPal или Stripe",
+    fiat: (providers) => `По желанию — через ${providers}`,
   },
   start: "Начать майнинг",
   connect: {

@@ -17,9 +17,12 @@ export const miner = {
     rewards: "Экспорт наград (CSV)",
     payouts: "Экспорт выплат на кошелёк (CSV)",
     statement: "Экспорт выписки (CSV)",
+    tax: (year: number) => `Для налогов за ${year} год (CSV)`,
     yearly: (year: number) => `Выписка за ${year} год (CSV)`,
   },
   onHold: "Оператор пула приостановил выплаты на этот адрес. Награды продолжают начисляться.",
+  walletWait: (address, time) =>
+    `Выплаты через PayPal и Stripe для ${address} остановлены. Без новой подписи кошелька баланс будет выплачен на этот кошелёк начиная с ${time}. Если кошелёк утерян, свяжитесь с оператором пула до этого срока.`,
   alerts: {
     offline: (name, duration) => `${name} офлайн уже ${duration}.`,
     neverOnline: (name) => `У воркера ${name} пока нет принятых шар.`,
@@ -39,7 +42,20 @@ export const miner = {
     minimum: (amount) => `Минимум ${amount} ${coin.symbol}`,
     progress: "Прогресс до минимальной выплаты",
     debt: (amount) => `Переплата ${amount} ${coin.symbol} удерживается из дохода`,
+    luck: "В 9 случаях из 10",
+    block: {
+      pool: (amount) => `Если пул найдёт блок сейчас, вы получите ${amount} ${coin.symbol}.`,
+      own: (amount) => `Если вы найдёте блок сейчас, то получите ${amount} ${coin.symbol}.`,
+      average: (duration) => `В среднем на блок уходит ${duration}.`,
+      effort: (percent) => `Ваше текущее усилие — ${percent}.`,
+    },
     next: {
+      between: (low, high) => `Выплата через ${low} – ${high}`,
+      within: (duration) => `Выплата в течение ${duration}`,
+      approval: (amount) => `Выплата ${amount} ${coin.symbol} ждёт одобрения`,
+      sending: (amount) => `Выплата ${amount} ${coin.symbol} в пути`,
+      outage: "Пока пул недоступен, выплат нет",
+      delayed: "Выплаты задерживаются",
       expected: (duration) => `Выплата примерно через ${duration}`,
       due: "Выплата в очереди",
       short: (amount) => `До выплаты ещё ${amount} ${coin.symbol}`,
@@ -51,6 +67,7 @@ export const miner = {
   earned: {
     label: "Доход за 24 ч",
     hint: "Подтверждённый доход за последние 24 часа. Прогноз — средний доход в сутки при вашем хешрейте за последний час; фактический доход зависит от удачи.",
+    scheme: "Схема",
     estimate: "Прогноз",
     fee: "Комиссия",
   },
@@ -60,14 +77,6 @@ export const miner = {
     empty: "За этот период дохода нет.",
   },
   chart: "График хешрейта",
-  workers: {
-    columns: {
-      difficulty: "Сложность",
-      shares: "Принято",
-    },
-    notAdjusted: "Фикс. или начальная",
-    empty: "Воркеров пока нет",
-  },
   payouts: {
     empty: "Выплат пока нет",
     emptyText: "Баланс будет выплачен, когда достигнет минимальной выплаты.",

@@ -2,11 +2,7 @@ import type { Translation } from "../../translation";
 import type * as english from "../overview";
 
 export const overview = {
-  hashrate: "Хешрейт, 10 мин",
-  online: "Воркеры онлайн",
-  offline: "Воркеры офлайн",
-  estimate: "Прогноз дохода за сутки",
-  chart: "Хешрейт",
+  chart: "График хешрейта",
   chartNote: "Сумма по всем адресам аккаунта.",
   earningsNote: "Награды за майнинг, возвраты комиссии и бонусы по дням (UTC).",
   payouts: "Последние выплаты",

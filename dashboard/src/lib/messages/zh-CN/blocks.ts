@@ -3,6 +3,7 @@ import type * as english from "../blocks";
 
 export const schemes = {
   names: { pplns: "PPLNS", pps: "PPS", fpps: "FPPS", solo: "Solo" },
+  instead: (scheme, chosen) => `${scheme}（代替 ${chosen}）`,
   about: {
     pplns: "每个区块的奖励按矿工近期的工作量比例分配。",
     pps: "无论矿池是否爆块，每个份额都按期望价值立即入账。",

@@ -51,13 +51,8 @@ export const groups = {
   },
   workers: {
     title: "矿机",
-    search: "搜索矿机",
-    show: "显示",
-    sorts: { all: "全部", active: "在线", offline: "离线", cleared: "已隐藏" },
-    none: "没有矿机",
     noneYet: "您的任一地址有份额被接受后，矿机就会显示。",
     noneInGroup: "请在“全部矿机”中选择矿机并移到这里，或为此分组添加名称前缀。",
-    noneFound: "没有符合搜索或筛选条件的矿机。",
     select: (name) => `选择 ${name}`,
     selectAll: "全选当前显示项",
     selected: (count) => `已选 ${count} 台`,

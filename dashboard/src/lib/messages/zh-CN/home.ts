@@ -9,7 +9,7 @@ export const home = {
     fees: (lowest, highest) => `费率 ${lowest} 至 ${highest}`,
     minimum: (amount) => `${amount} ${coin.symbol} 起付`,
     anonymous: "无需注册",
-    fiat: "可选 PayPal 或 Stripe 收款",
+    fiat: (providers) => `可选 ${providers} 收款`,
   },
   start: "开始挖矿",
   connect: {

@@ -17,9 +17,12 @@ export const miner = {
     rewards: "导出收益（CSV）",
     payouts: "导出钱包支付记录（CSV）",
     statement: "导出账单（CSV）",
+    tax: (year: number) => `${year} 年报税记录（CSV）`,
     yearly: (year: number) => `${year} 年度账单（CSV）`,
   },
   onHold: "矿池运营方已暂停向此地址支付，收益仍照常累计。",
+  walletWait: (address, time) =>
+    `${address} 的 PayPal 和 Stripe 支付已停止。若钱包未重新签名，余额将从 ${time} 起支付到该钱包。如果钱包已丢失，请在此之前联系矿池运营方。`,
   alerts: {
     offline: (name, duration) => `${name} 已离线 ${duration}。`,
     neverOnline: (name) => `${name} 尚无被接受的份额。`,
@@ -39,7 +42,20 @@ export const miner = {
     minimum: (amount) => `起付额 ${amount} ${coin.symbol}`,
     progress: "距起付额的进度",
     debt: (amount) => `多付的 ${amount} ${coin.symbol} 将从收益中扣回`,
+    luck: "视运气而定，10 次中约 9 次",
+    block: {
+      pool: (amount) => `若矿池现在出块，您将获得 ${amount} ${coin.symbol}。`,
+      own: (amount) => `若您现在出块，将获得 ${amount} ${coin.symbol}。`,
+      average: (duration) => `平均 ${duration}出一个块。`,
+      effort: (percent) => `您当前的工作量比为 ${percent}。`,
+    },
     next: {
+      between: (low, high) => `${low}至 ${high}后支付`,
+      within: (duration) => `${duration}内支付`,
+      approval: (amount) => `${amount} ${coin.symbol} 的支付正在等待批准`,
+      sending: (amount) => `正在支付 ${amount} ${coin.symbol}`,
+      outage: "矿池离线期间不会支付",
+      delayed: "支付延迟",
       expected: (duration) => `约 ${duration}后支付`,
       due: "即将支付",
       short: (amount) => `距起付额还差 ${amount} ${coin.symbol}`,
@@ -51,19 +67,12 @@ export const miner = {
   earned: {
     label: "24 小时收益",
     hint: "最近 24 小时已确认的收益。预估日收益按您最近一小时的算力计算，实际收益随运气波动。",
+    scheme: "收益模式",
     estimate: "预估日收益",
     fee: "您的费率",
   },
   daily: { title: "每日收益", note: "已确认的收益，按 UTC 日期统计", empty: "此期间没有收益。" },
   chart: "算力走势",
-  workers: {
-    columns: {
-      difficulty: "难度",
-      shares: "已接受",
-    },
-    notAdjusted: "固定或初始难度",
-    empty: "暂无矿机",
-  },
   payouts: {
     empty: "暂无支付记录",
     emptyText: "余额达到起付额后即会发放。",

@@ -2,11 +2,7 @@ import type { Translation } from "../../translation";
 import type * as english from "../overview";
 
 export const overview = {
-  hashrate: "10 分钟算力",
-  online: "在线矿机",
-  offline: "离线矿机",
-  estimate: "预估日收益",
-  chart: "算力",
+  chart: "算力走势",
   chartNote: "此账户所有地址的合计。",
   earningsNote: "每日（UTC）入账的挖矿收益、费用返还和奖金。",
   payouts: "最近支付",

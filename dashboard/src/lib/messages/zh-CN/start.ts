@@ -21,7 +21,7 @@ export const start = {
   program: "挖矿软件",
   device: "挖矿设备",
   advanced: "高级选项",
-  fiat: "如需改用 PayPal 或 Stripe 收款，请在提交首个份额后将地址添加到账户。",
+  fiat: (providers) => `如需改用 ${providers} 收款，请在提交首个份额后将地址添加到账户。`,
   node: "地区",
   anyNode: (id) => `节点 ${id}`,
   difficulty: "固定难度",

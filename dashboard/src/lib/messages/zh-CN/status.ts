@@ -8,13 +8,10 @@ export const status = {
   health: {
     healthy: "所有系统运行正常",
     degraded: "部分异常",
-    no_quorum: "多数节点不可用：份额不会计入",
   },
   about: {
     healthy: "所有节点均在线、服务正常且已同步。",
     degraded: "挖矿照常进行，份额正常计入。矿池的部分功能异常。",
-    no_quorum:
-      "多数节点不可用。矿池会断开矿机，使其切换到备用矿池，直到多数节点恢复。已接受的份额不会丢失。",
   },
   delayed: {
     title: "支付延迟",
@@ -69,3 +66,18 @@ export const status = {
     changed: (name, before, after) => `${name}：${before} → ${after}`,
   },
 } satisfies Translation<typeof english.status>;
+
+export const trouble = {
+  outage: {
+    title: "矿池离线：份额不会计入",
+    text: "多数节点不可用。矿池会断开矿机，使其切换到备用矿池，直到多数节点恢复。已接受的份额不会丢失。",
+  },
+  exhausted: {
+    title: "按份额付费已暂停：改用 PPLNS",
+    text: "矿池储备金已耗尽。补足之前，PPS 和 FPPS 份额按 PPLNS 在矿池出块时结算。余额不受影响。",
+  },
+  stopped: {
+    title: "按份额付费已停止：不再接受份额",
+    text: "矿池储备金已耗尽。补足之前，矿池会断开 PPS 和 FPPS 矿机，使其切换到备用矿池。余额不受影响。",
+  },
+} satisfies Translation<typeof english.trouble>;

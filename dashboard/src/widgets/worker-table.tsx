@@ -4,14 +4,15 @@
 import { ArrowDown, ArrowUp } from "lucide-react";
 import type { ReactNode } from "react";
 import { workerList as messages } from "@/lib/messages/workers";
-import { formatHashrate, formatPercent } from "@/lib/number";
+import { formatCount, formatHashrate, formatPercent, formatScaled } from "@/lib/number";
 import { rejectedOf } from "@/lib/worker";
 import type { ListedWorker, SortKey } from "@/lib/worker-order";
-import { cx } from "../cx";
-import { When } from "../when";
-import { AverageRate } from "./average-rate";
-import { MoreWorkers, PartialOrderNote, type WorkerList } from "./worker-list";
-import { WorkerState } from "./worker-state";
+import { cx } from "@/ui/cx";
+import { AverageRate } from "@/ui/pool/average-rate";
+import { When } from "@/ui/when";
+import { useTrouble } from "./pool-trouble";
+import type { SortedWorkers } from "./worker-list";
+import { WorkerStatus } from "./worker-status";
 
 const ROW = "max-sm:flex max-sm:flex-wrap max-sm:items-center max-sm:px-4";
 const CELL = "max-sm:block max-sm:border-0 max-sm:p-0 max-sm:before:content-none";
@@ -26,71 +27,76 @@ const LAYOUT: Record<SortKey, string> = {
   last: cx(FIGURE, "max-sm:w-[26%]"),
 };
 const KEYS = Object.keys(LAYOUT) as SortKey[];
+/** Further columns for wide screens. */
+const DETAILS = [
+  {
+    name: messages.columns.difficulty,
+    cell: ({ difficulty, state }: ListedWorker) => {
+      if (state === "offline") return "–";
+      return difficulty === null ? messages.notAdjusted : formatScaled(difficulty);
+    },
+  },
+  { name: messages.columns.shares, cell: ({ shares }: ListedWorker) => formatCount(shares) },
+];
 
 export function WorkerTable<T extends ListedWorker>({
   list,
   keyOf,
   nameCell,
-  details = [],
 }: {
-  list: WorkerList<T>;
+  list: SortedWorkers<T>;
   keyOf: (worker: T) => string;
   nameCell: (worker: T) => ReactNode;
-  /** Further columns for wide screens. */
-  details?: readonly { name: string; cell: (worker: T) => ReactNode }[];
 }) {
+  const isOutage = useTrouble().trouble === "outage";
   const cellsOf = (worker: T): Record<SortKey, ReactNode> => ({
     name: nameCell(worker),
-    state: <WorkerState state={worker.state} lastShare_ms={worker.last_share_at_ms} />,
+    state: <WorkerStatus worker={worker} isOutage={isOutage} />,
     rate: formatHashrate(worker.hashrates.ten_minutes),
     day: <AverageRate hashrates={worker.hashrates} period="day" />,
     rejected: formatPercent(rejectedOf(worker.shares, worker.rejects).part),
     last: <When at_ms={worker.last_share_at_ms} />,
   });
   return (
-    <>
-      <PartialOrderNote list={list} />
-      <div className="sm:overflow-x-auto">
-        <table className="table">
-          <thead className="max-sm:static max-sm:block max-sm:size-auto max-sm:[clip-path:none]">
-            <tr className={cx(ROW, "border-line max-sm:border-b max-sm:py-1")}>
-              {KEYS.map((key) => (
-                <SortHeader key={key} column={key} list={list} />
-              ))}
-              {details.map(({ name }) => (
-                <th key={name} scope="col" className={DETAIL}>
-                  {name}
-                </th>
-              ))}
-            </tr>
-          </thead>
-          <tbody>
-            {list.workers.map((worker) => {
-              const cells = cellsOf(worker);
-              return (
-                <tr key={keyOf(worker)} className={cx(ROW, "max-sm:gap-y-1 max-sm:py-2")}>
-                  {KEYS.map((key) => (
-                    <td
-                      key={key}
-                      data-label={messages.columns[key]}
-                      className={cx(CELL, LAYOUT[key])}
-                    >
-                      {cells[key]}
-                    </td>
-                  ))}
-                  {details.map(({ name, cell }) => (
-                    <td key={name} data-label={name} className={DETAIL}>
-                      {cell(worker)}
-                    </td>
-                  ))}
-                </tr>
-              );
-            })}
-          </tbody>
-        </table>
-      </div>
-      <MoreWorkers list={list} />
-    </>
+    <div className="sm:overflow-x-auto">
+      <table className="table">
+        <thead className="max-sm:static max-sm:block max-sm:size-auto max-sm:[clip-path:none]">
+          <tr className={cx(ROW, "border-line max-sm:border-b max-sm:py-1")}>
+            {KEYS.map((key) => (
+              <SortHeader key={key} column={key} list={list} />
+            ))}
+            {DETAILS.map(({ name }) => (
+              <th key={name} scope="col" className={DETAIL}>
+                {name}
+              </th>
+            ))}
+          </tr>
+        </thead>
+        <tbody>
+          {list.workers.map((worker) => {
+            const cells = cellsOf(worker);
+            return (
+              <tr key={keyOf(worker)} className={cx(ROW, "max-sm:gap-y-1 max-sm:py-2")}>
+                {KEYS.map((key) => (
+                  <td
+                    key={key}
+                    data-label={messages.columns[key]}
+                    className={cx(CELL, LAYOUT[key])}
+                  >
+                    {cells[key]}
+                  </td>
+                ))}
+                {DETAILS.map(({ name, cell }) => (
+                  <td key={name} data-label={name} className={DETAIL}>
+                    {cell(worker)}
+                  </td>
+                ))}
+              </tr>
+            );
+          })}
+        </tbody>
+      </table>
+    </div>
   );
 }
 
@@ -99,10 +105,10 @@ function SortHeader<T extends ListedWorker>({
   list: { order, sortBy },
 }: {
   column: SortKey;
-  list: WorkerList<T>;
+  list: SortedWorkers<T>;
 }) {
-  const isSorted = order?.key === column;
-  const Arrow = order?.isDescending ? ArrowDown : ArrowUp;
+  const isSorted = order.key === column;
+  const Arrow = order.isDescending ? ArrowDown : ArrowUp;
   return (
     <th
       scope="col"

@@ -1,0 +1,165 @@
+import { useQuery } from "@tanstack/react-query";
+import { Link } from "@tanstack/react-router";
+import type { ReactNode } from "react";
+import { minerIncentivesQuery } from "@/api/incentives";
+import { lastDayQuery } from "@/api/miner";
+import { networkQuery, poolQuery } from "@/api/queries";
+import type { Miner, Pool } from "@/api/types";
+import { shortAddress } from "@/lib/address";
+import { formatShortAmount } from "@/lib/amount";
+import { coin } from "@/lib/coin";
+import { isPaidPerShare } from "@/lib/earnings";
+import type { Price } from "@/lib/fiat";
+import { miner as messages } from "@/lib/messages";
+import { funds } from "@/lib/messages/funds";
+import { workerStates } from "@/lib/messages/workers";
+import { formatFee, formatPercent, hashrate } from "@/lib/number";
+import { formatMoment } from "@/lib/time";
+import { rejectedOf, schemeName } from "@/lib/worker";
+import { Banner } from "@/ui/banner";
+import { Breakdown, FigureCard } from "@/ui/figure-card";
+import { AverageRate } from "@/ui/pool/average-rate";
+import { Fiat } from "@/ui/pool/fiat";
+import { fundsOf } from "@/ui/pool/funds";
+import { schemeOf } from "./next-payout";
+import { PoolTrouble, useTrouble } from "./pool-trouble";
+import { UnpaidCard } from "./unpaid-card";
+
+type Props = { miners: readonly Miner[]; pool: Pool | undefined };
+
+/** Whether the summary has the pool's data, so that none of its parts will move another. */
+export function useIsSummaryReady(): boolean {
+  const network = useQuery(networkQuery);
+  return useTrouble().isFetched && network.isFetched;
+}
+
+/** For one address or several: whether the rigs are running, what is owed, and what they earn. */
+export function MinerSummary({ miners, alerts }: { miners: readonly Miner[]; alerts: ReactNode }) {
+  const pool = useQuery(poolQuery).data;
+  const isOutage = useTrouble().trouble === "outage";
+  const usesReserve = miners.some(
+    (miner) => miner.fallback_from || isPaidPerShare(schemeOf(miner)),
+  );
+  return (
+    <>
+      <PoolTrouble usesReserve={usesReserve} />
+      {!isOutage && alerts}
+      {miners.map(({ address, wallet_payouts_from_ms: from_ms }) =>
+        from_ms ? (
+          <Banner key={address} tone="warn">
+            {messages.walletWait(shortAddress(address), formatMoment(from_ms))}
+          </Banner>
+        ) : null,
+      )}
+      <div className="grid grid-cols-2 gap-4 max-sm:gap-3 lg:grid-cols-[5fr_7fr_6fr]">
+        <HashrateCard miners={miners} isOutage={isOutage} />
+        <UnpaidCard miners={miners} pool={pool} className="max-lg:order-first max-lg:col-span-2" />
+        <EarnedCard miners={miners} pool={pool} />
+      </div>
+    </>
+  );
+}
+
+function HashrateCard({ miners, isOutage }: { miners: readonly Miner[]; isOutage: boolean }) {
+  const { label, hint, online, hour, day, rejected } = messages.hashrate;
+  const sum = (of: (miner: Miner) => number) => miners.reduce((all, one) => all + of(one), 0);
+  const averages = {
+    hour: sum(({ hashrates }) => hashrates.hour),
+    day: sum(({ hashrates }) => hashrates.day),
+    started_ms: Math.min(...miners.map(({ hashrates }) => hashrates.started_ms ?? 0)) || null,
+  };
+  const active = sum(({ workers }) => workers.active);
+  const rejects = { all: sum(({ shares, workers }) => rejectedOf(shares, workers.rejects).count) };
+  return (
+    <FigureCard
+      label={label}
+      hint={hint}
+      {...hashrate(isOutage ? 0 : sum(({ hashrates }) => hashrates.ten_minutes))}
+      className="justify-between"
+      note={
+        isOutage
+          ? workerStates.outage
+          : online(active, active + sum(({ workers }) => workers.offline))
+      }
+    >
+      <Breakdown
+        rows={[
+          { label: hour, value: <AverageRate hashrates={averages} period="hour" /> },
+          { label: day, value: <AverageRate hashrates={averages} period="day" /> },
+          {
+            label: rejected,
+            value: formatPercent(
+              rejectedOf(
+                sum(({ shares }) => shares),
+                rejects,
+              ).part,
+            ),
+          },
+        ]}
+      />
+    </FigureCard>
+  );
+}
+
+function EarnedCard({ miners, pool }: Props) {
+  const { label, hint, estimate, scheme, fee } = messages.earned;
+  const earned = useQuery(lastDayQuery(miners.map(({ address }) => address)));
+  const price = pool?.price ?? null;
+  const names = new Set(miners.map((miner) => schemeName(schemeOf(miner), miner.fallback_from)));
+  const only = miners.length === 1 ? miners[0] : undefined;
+  return (
+    <FigureCard
+      label={label}
+      hint={hint}
+      value={earned.isPending ? undefined : formatShortAmount(earned.data)}
+      unit={coin.symbol}
+      className="justify-between"
+      note={<Fiat atomic={earned.data} price={price} />}
+    >
+      <Breakdown
+        rows={[
+          { label: estimate, value: inCoins(estimateOf(miners), price) },
+          { label: funds.paid, value: inCoins(fundsOf(miners).atomic.paid, null) },
+          { label: scheme, value: [...names].join(", ") },
+          ...(only && pool?.settings?.has_incentives
+            ? [{ label: fee, value: <OwnFee address={only.address} /> }]
+            : []),
+        ]}
+      />
+    </FigureCard>
+  );
+}
+
+/** Null while the pool has no estimate, which is not the same as an estimate of zero. */
+function estimateOf(miners: readonly Miner[]): bigint | null {
+  const estimates = miners.flatMap(({ estimated_day_atomic }) => estimated_day_atomic ?? []);
+  return estimates.length === 0 ? null : estimates.reduce((all, one) => all + BigInt(one), 0n);
+}
+
+/** Half of a phone's width has room only for the number. */
+function inCoins(atomic: string | bigint | null, price: Price | null) {
+  return (
+    <>
+      {formatShortAmount(atomic)}{" "}
+      <span className="text-muted max-sm:hidden">
+        {coin.symbol} <Fiat atomic={atomic} price={price} />
+      </span>
+    </>
+  );
+}
+
+function OwnFee({ address }: { address: string }) {
+  const { data } = useQuery(minerIncentivesQuery(address));
+  if (!data) return null;
+  return (
+    <Link
+      to="/miner/$address"
+      params={{ address }}
+      search={{ tab: "earnings", view: "fees" }}
+      hash="tabs"
+      className="link"
+    >
+      {formatFee(data.fee.effective_fee)}
+    </Link>
+  );
+}

@@ -1,0 +1,215 @@
+import { expect, test } from "vitest";
+import type { Miner, Network, Pool } from "@/api/types";
+import { SPAN } from "@/lib/time";
+import { recorded } from "@/testing/recorded";
+import { firstPayout, nextPayout, type PoolState } from "./next-payout";
+
+const { SECOND, MINUTE, HOUR, DAY } = SPAN;
+const CONFIRM_MS = 2 * HOUR;
+const NEXT_RUN_MS = 20 * MINUTE;
+const DIFFICULTY = 5e11;
+/** A block's reward after a fee of 1%. */
+const REWARD = 990_000_000;
+const WINDOW_BLOCKS = 2;
+
+const base = recorded("/api/v1/miners/{address}");
+/** It earns 100 an hour, and has half of its minimum. */
+const MINER: Miner = {
+  ...base,
+  scheme: "pps",
+  payout_provider: null,
+  payout_threshold_atomic: "1000",
+  balance_atomic: "500",
+  immature_atomic: "0",
+  in_flight_atomic: "0",
+  selling_atomic: "0",
+  estimated_day_atomic: "2400",
+};
+const READY = { balance_atomic: "1000" };
+const IDLE = { workers: { ...base.workers, active: 0 } };
+
+/** The time is 0, and payouts run every hour. */
+function stateWith(payouts: Partial<Pool["payouts"]> = {}, more: Partial<Pool> = {}): PoolState {
+  const pool = recorded("/api/v1/pool");
+  const schemes = (["pplns", "solo"] as const).map((name) => ({
+    name,
+    fee_bps: 100,
+    is_default: false,
+  }));
+  return {
+    pool: {
+      ...pool,
+      settings: pool.settings && { ...pool.settings, schemes, payout_interval_ms: HOUR },
+      payouts: { ...pool.payouts, next_earliest_at_ms: NEXT_RUN_MS, ...payouts },
+      ...more,
+    },
+    network: {
+      difficulty: String(DIFFICULTY),
+      next_reward_atomic: "1000000000",
+      average_fees_atomic: "0",
+      block_time_ms: CONFIRM_MS / 60,
+      stability_heights: 60,
+    } as Network,
+    nodes: { health: "healthy", are_payouts_delayed: false },
+    isReserveStopped: false,
+    now_ms: 0,
+  };
+}
+
+const next = (change: Partial<Miner>, state = stateWith()) =>
+  nextPayout({ ...MINER, ...change }, state);
+const between = (low_ms: number, high_ms: number) => ({
+  kind: "expected",
+  isLuck: false,
+  low_ms: expect.closeTo(low_ms),
+  high_ms: expect.closeTo(high_ms),
+});
+
+test("the missing amount has to be mined, and then waits for a payout", () => {
+  expect(next({})).toEqual(between(5 * HOUR, 6 * HOUR));
+  expect(next({ debt_atomic: "100" })).toEqual(between(6 * HOUR, 7 * HOUR));
+  expect(next({ ...IDLE, immature_atomic: "500" })).toEqual(between(NEXT_RUN_MS, 3 * HOUR));
+  expect(next({ ...IDLE, is_payout_requested: true })).toEqual(between(NEXT_RUN_MS, NEXT_RUN_MS));
+  expect(next({ ...READY, wallet_payouts_from_ms: DAY })).toEqual(between(DAY, DAY + HOUR));
+  expect(next(READY, stateWith({ next_earliest_at_ms: -1 }))).toEqual({ kind: "due" });
+});
+
+test.each([
+  [255, 0],
+  [256, 1],
+  [1_000, 3],
+])("a queue of %i miners can take %i more payouts", (miners, more) => {
+  const state = stateWith({ queue: { index: 1, miners, amount_atomic: "1" } });
+  expect(next(READY, state)).toEqual(between(NEXT_RUN_MS, NEXT_RUN_MS + more * HOUR));
+});
+
+test("a gateway has its own minimum and no schedule", () => {
+  expect(next({ payout_provider: "paypal", sale_minimum_atomic: "600" })).toEqual(
+    between(HOUR, HOUR),
+  );
+  expect(next({ payout_provider: "paypal", sale_minimum_atomic: null }).kind).toBe("unknown");
+});
+
+test("an outage, a pause or an open payout is stated instead of a time", () => {
+  const state = stateWith();
+  const open = { ...IDLE, balance_atomic: "0", in_flight_atomic: "5000" };
+  const open_payouts = recorded("/api/v1/payouts").items.map((one) => ({
+    ...one,
+    awaits_approval: true,
+  }));
+  expect(next(open)).toEqual({ kind: "sending", amount: 5000n });
+  expect(next(open, stateWith({ open_payouts }))).toEqual({ kind: "approval", amount: 5000n });
+  expect(
+    next(open, { ...state, nodes: { health: "no_quorum", are_payouts_delayed: true } }).kind,
+  ).toBe("outage");
+  expect(
+    next(READY, { ...state, nodes: { health: "healthy", are_payouts_delayed: true } }).kind,
+  ).toBe("delayed");
+  expect(next(READY, stateWith({ paused_reason: "maintenance" })).kind).toBe("paused");
+  expect(next({ ...READY, on_hold: true }).kind).toBe("held");
+});
+
+test("no time is promised for a balance that is not growing", () => {
+  const short = { kind: "short", amount: 500n };
+  expect(next(IDLE)).toEqual(short);
+  expect(next({}, { ...stateWith(), isReserveStopped: true })).toEqual(short);
+});
+
+test("several addresses show the earliest payout", () => {
+  const miners = [IDLE, {}, READY].map((change) => ({ ...MINER, ...change }));
+  expect(firstPayout(miners, stateWith())).toEqual(next(READY));
+});
+
+type Case = {
+  scheme: Miner["scheme"];
+  /** The pool's average time between blocks, and the miner's part of its hashrate. */
+  block_ms: number;
+  part: number;
+  /** The minimum payout, and the pool's and the miner's time of mining so far, all in blocks. */
+  minimum: number;
+  poolAge: number;
+  minerAge: number;
+};
+
+function seeded(seed: number): () => number {
+  let state = seed;
+  return () => {
+    state = (state * 48_271) % 2_147_483_647;
+    return state / 2_147_483_647;
+  };
+}
+
+/** The miner's part of the PPLNS window after the pool has done `work` more blocks of work. */
+const windowPart = ({ part, poolAge, minerAge }: Case, work: number) =>
+  (part * Math.min(WINDOW_BLOCKS, minerAge + work)) / Math.min(WINDOW_BLOCKS, poolAge + work);
+
+/** Draws blocks or shares until the balance is payable, and returns the time of the next payout. */
+function simulate(example: Case, random: () => number): number {
+  const { scheme, block_ms, part, minimum } = example;
+  const share_ms = 10 * SECOND;
+  const isPerShare = scheme === "pps" || scheme === "fpps";
+  const gap_ms = { pplns: block_ms, solo: block_ms / part, pps: share_ms, fpps: share_ms }[scheme];
+  let time_ms = 0;
+  for (let earned = 0; earned < minimum; ) {
+    time_ms -= gap_ms * Math.log(random());
+    earned +=
+      scheme === "pplns" ? windowPart(example, time_ms / block_ms) : (part * gap_ms) / block_ms;
+  }
+  const payable_ms = time_ms + (isPerShare ? 0 : CONFIRM_MS);
+  return NEXT_RUN_MS + Math.ceil((payable_ms - NEXT_RUN_MS) / HOUR) * HOUR;
+}
+
+function predict(example: Case) {
+  const { scheme, block_ms, part, minimum, poolAge } = example;
+  const atomic = (blocks: number) => String(Math.round(blocks * REWARD));
+  const pplns_hashrate = (DIFFICULTY * SECOND) / block_ms;
+  const window = {
+    blocks_of_work: String(Math.min(WINDOW_BLOCKS, poolAge)),
+    blocks_of_work_max: String(WINDOW_BLOCKS),
+  };
+  const miner = {
+    scheme,
+    balance_atomic: "0",
+    payout_threshold_atomic: atomic(minimum),
+    estimated_day_atomic: atomic((part * DAY) / block_ms),
+    if_block_now_atomic: atomic(scheme === "pplns" ? windowPart(example, 0) : 0),
+  };
+  // The blocks of other schemes pay this miner nothing.
+  return next(miner, stateWith({}, { window, pplns_hashrate, hashrate: 3 * pplns_hashrate }));
+}
+
+const SIZES = [
+  { block_ms: 29 * DAY, part: 0.5, minimum: 1 / 60 },
+  { block_ms: 29 * DAY, part: 0.01, minimum: 1 / 60 },
+  { block_ms: DAY, part: 0.002, minimum: 1 / 60 },
+  { block_ms: HOUR, part: 0.1, minimum: 3.33 },
+  { block_ms: 17 * SECOND, part: 0.0005, minimum: 0.23 },
+];
+const ESTABLISHED = { poolAge: 9, minerAge: 9 };
+const CASES = SIZES.flatMap((size): Case[] => [
+  ...(["pplns", "solo", "pps", "fpps"] as const).map((scheme) => ({
+    scheme,
+    ...size,
+    ...ESTABLISHED,
+  })),
+  { scheme: "pplns", ...size, poolAge: 9, minerAge: 0.01 },
+  { scheme: "pplns", ...size, poolAge: 0.2, minerAge: 0.05 },
+]);
+const SEED = Number(import.meta.env.VITE_SEED ?? 20_261);
+
+test.each(CASES)(`the range holds about 9 times in 10 with seed ${SEED}: %j`, (example) => {
+  const range = predict(example);
+  if (range.kind !== "expected") throw new Error(`no range: ${range.kind}`);
+  const random = seeded(SEED);
+  const times = Array.from({ length: range.isLuck ? 1_000 : 40 }, () => simulate(example, random));
+  // The luck of single shares is lost in the rounding of the displayed times.
+  const slack = range.isLuck ? 0 : 0.03;
+  const held = times.filter(
+    (time) => time >= range.low_ms * (1 - slack) && time <= range.high_ms * (1 + slack),
+  );
+  expect(held.length / times.length).toBeGreaterThan(0.85);
+  // The range includes a whole payout interval, so a narrow one holds more often.
+  if (range.high_ms - range.low_ms > 10 * HOUR)
+    expect(held.length / times.length).toBeLessThan(0.95);
+  else expect(range.high_ms - range.low_ms).toBeLessThan(1.5 * HOUR);
+});

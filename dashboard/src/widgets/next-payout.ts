@@ -1,0 +1,152 @@
+// When a miner can expect the next payout.
+
+import type { Miner, Network, Nodes, Pool } from "@/api/types";
+import { parseAtomic } from "@/lib/amount";
+import { workUntil } from "@/lib/block-wait";
+import { adapter } from "@/lib/coin";
+import { expectedBlockTime, isPaidPerShare } from "@/lib/earnings";
+import { SPAN } from "@/lib/time";
+
+type Wait = { low_ms: number; high_ms: number };
+
+export type NextPayout =
+  | { kind: "outage" | "held" | "paused" | "delayed" | "due" | "unknown" }
+  /** The amount that is in an open payout, or that a balance which is not growing lacks. */
+  | { kind: "approval" | "sending" | "short"; amount: bigint }
+  | ({ kind: "expected"; isLuck: boolean } & Wait);
+
+export type PoolState = {
+  pool: Pool;
+  network: Network | undefined;
+  nodes: Pick<Nodes, "health" | "are_payouts_delayed"> | undefined;
+  /** Whether the pool rejects PPS and FPPS shares. */
+  isReserveStopped: boolean;
+  now_ms: number;
+};
+
+const PRECEDENCE: NextPayout["kind"][] = [
+  "outage",
+  "held",
+  "paused",
+  "approval",
+  "sending",
+  "delayed",
+  "due",
+  "expected",
+  "short",
+  "unknown",
+];
+
+/** A node of an earlier release reports only the preference. */
+export const schemeOf = (miner: Miner) => miner.scheme ?? miner.preferences.scheme;
+
+/** The balance at which the miner's payout method pays; null while that is unknown. */
+export function minimumOf(miner: Miner): bigint | null {
+  return parseAtomic(
+    miner.payout_provider ? miner.sale_minimum_atomic : miner.payout_threshold_atomic,
+  );
+}
+
+/** What stops or precedes a payout to any of these addresses, or else the earliest payout. */
+export function firstPayout(miners: readonly Miner[], state: PoolState): NextPayout {
+  const rank = ({ kind }: NextPayout) => PRECEDENCE.indexOf(kind);
+  const latest = (next: NextPayout) => (next.kind === "expected" ? next.high_ms : 0);
+  const [first] = miners
+    .map((miner) => nextPayout(miner, state))
+    .sort((a, b) => rank(a) - rank(b) || latest(a) - latest(b));
+  return first ?? { kind: "unknown" };
+}
+
+export function nextPayout(miner: Miner, state: PoolState): NextPayout {
+  return obstacleOf(miner, state) ?? forecast(miner, state);
+}
+
+/** What a block pays its miners after the fee of this miner's scheme; 0 if that is unknown. */
+export function netReward(miner: Miner, { pool, network }: PoolState): number {
+  if (!network?.next_reward_atomic) return 0;
+  const offered = pool.settings?.schemes.find(({ name }) => name === schemeOf(miner));
+  const reward = Number(network.next_reward_atomic) + Number(network.average_fees_atomic);
+  return Math.floor((reward * (10_000 - (offered?.fee_bps ?? 0))) / 10_000);
+}
+
+/** The average time between the blocks that pay a PPLNS or solo miner; not finite if unknown. */
+export function blockInterval(miner: Miner, state: PoolState): number {
+  const reward = netReward(miner, state);
+  const own_ms = reward > 0 ? reward / incomePerMs(miner, state) : Number.NaN;
+  if (schemeOf(miner) === "solo") return own_ms;
+  const hashrate = state.pool.pplns_hashrate ?? state.pool.hashrate;
+  return Math.min(own_ms, expectedBlockTime(hashrate, Number(state.network?.difficulty)));
+}
+
+function incomePerMs(miner: Miner, { isReserveStopped }: PoolState): number {
+  // The estimate lags by an hour, so it outlives the workers.
+  if (miner.workers.active === 0 || (isReserveStopped && isPaidPerShare(schemeOf(miner)))) return 0;
+  return Number(miner.estimated_day_atomic) / SPAN.DAY;
+}
+
+function obstacleOf(miner: Miner, { pool: { payouts }, nodes }: PoolState): NextPayout | null {
+  if (nodes?.health === "no_quorum") return { kind: "outage" };
+  if (miner.on_hold) return { kind: "held" };
+  if (payouts.paused_reason) return { kind: "paused" };
+  const onChain = BigInt(miner.in_flight_atomic);
+  const open = payouts.open_payouts ?? [];
+  if (onChain > 0n && open.length > 0 && open.every((payout) => payout.awaits_approval)) {
+    return { kind: "approval", amount: onChain };
+  }
+  const amount = onChain + BigInt(miner.selling_atomic ?? 0);
+  if (amount > 0n) return { kind: "sending", amount };
+  return nodes?.are_payouts_delayed && !miner.payout_provider ? { kind: "delayed" } : null;
+}
+
+function forecast(miner: Miner, state: PoolState): NextPayout {
+  const minimum = miner.is_payout_requested ? 1n : minimumOf(miner);
+  if (minimum === null) return { kind: "unknown" };
+  const after = (wait: Wait, isLuck = false): NextPayout => {
+    // Gateways do not follow the schedule of on-chain payouts.
+    const total = miner.payout_provider ? wait : scheduled(wait, miner, state);
+    return total.high_ms > 0 ? { kind: "expected", isLuck, ...total } : { kind: "due" };
+  };
+  const ready = BigInt(miner.balance_atomic) - BigInt(miner.debt_atomic);
+  if (ready >= minimum) return after({ low_ms: 0, high_ms: 0 });
+  const missing = minimum - ready - BigInt(miner.immature_atomic);
+  const rate = incomePerMs(miner, state);
+  if (missing > 0n && rate === 0) return { kind: "short", amount: missing };
+  if (!state.network) return { kind: "unknown" };
+  const confirm_ms = state.network.block_time_ms * state.network.stability_heights;
+  if (missing <= 0n) return after({ low_ms: 0, high_ms: confirm_ms });
+  if (isPaidPerShare(schemeOf(miner))) {
+    const low_ms = Number(missing) / rate;
+    return after({
+      low_ms,
+      high_ms: Math.max(low_ms, miner.immature_atomic === "0" ? 0 : confirm_ms),
+    });
+  }
+  const block_ms = blockInterval(miner, state);
+  if (!Number.isFinite(block_ms)) return { kind: "unknown" };
+  const window = schemeOf(miner) === "solo" ? null : state.pool.window;
+  const { low, high } = workUntil(Number(missing), {
+    now: Number(miner.if_block_now_atomic),
+    steady: rate * block_ms,
+    window: Number(window?.blocks_of_work ?? 0),
+    windowMax: Number(window?.blocks_of_work_max ?? 0),
+  });
+  return after(
+    { low_ms: low * block_ms + confirm_ms, high_ms: high * block_ms + confirm_ms },
+    true,
+  );
+}
+
+/** Adds the pool's schedule and its queue to the time until a balance is payable. */
+function scheduled(payable: Wait, miner: Miner, { pool, now_ms }: PoolState): Wait {
+  const { payout_interval_ms = 0, payout_payees_max = 1 } = pool.settings ?? {};
+  const next_ms = Math.max(0, (pool.payouts.next_earliest_at_ms ?? 0) - now_ms);
+  const held_ms = (miner.wallet_payouts_from_ms ?? 0) - now_ms;
+  const latest_ms = Math.max(payable.high_ms, held_ms);
+  // A balance that misses the next payout may just miss a later one too.
+  const payout_ms = latest_ms > next_ms ? latest_ms + payout_interval_ms : next_ms;
+  // The largest balances are paid first, so all others in the queue may be ahead.
+  const others = Math.max(0, pool.payouts.queue.miners - (latest_ms === 0 ? 1 : 0));
+  const queue_ms =
+    Math.floor(others / payout_payees_max) * (adapter.payoutSpacing_ms ?? payout_interval_ms);
+  return { low_ms: Math.max(payable.low_ms, held_ms, next_ms), high_ms: payout_ms + queue_ms };
+}

@@ -1,0 +1,23 @@
+import { workerStates } from "@/lib/messages/workers";
+import { schemeName } from "@/lib/worker";
+import type { ListedWorker } from "@/lib/worker-order";
+import { State } from "@/ui/badge";
+import { WorkerState } from "@/ui/pool/worker-state";
+
+/** A worker's state and reward scheme. During an outage, the state says nothing about the rig. */
+export function WorkerStatus({ worker, isOutage }: { worker: ListedWorker; isOutage: boolean }) {
+  return (
+    <span className="inline-flex flex-wrap items-center gap-x-2 max-sm:justify-end">
+      {isOutage ? (
+        <State tone="warn">{workerStates.outage}</State>
+      ) : (
+        <WorkerState state={worker.state} lastShare_ms={worker.last_share_at_ms} />
+      )}
+      {worker.scheme && (
+        <span className="text-[0.8rem] text-muted">
+          {schemeName(worker.scheme, worker.fallback_from)}
+        </span>
+      )}
+    </span>
+  );
+}
