@@ -141,5 +141,10 @@ describe("pools", () => {
       }),
     );
   }
+  test("only PPLNS work counts towards the wait for a PPLNS block", async () => {
+    const { hashrate, pplns_hashrate } = await json(`${pools.farm.url}/api/v1/pool`);
+    assert.ok(hashrate > 0);
+    assert.equal(pplns_hashrate, 0);
+  });
   test("a farm finds a worker beyond the first page by name", () => visit(fixture, search));
 });

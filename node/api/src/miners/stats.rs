@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use raftpool_ledger::StateError;
+use raftpool_ledger::command::Scheme;
 use raftpool_ledger::view::{self, LedgerView};
 use tokio::sync::Mutex;
 use tokio::time::Instant;
@@ -52,6 +53,8 @@ pub(crate) struct MinerStats {
     pub(crate) largest: Vec<LargestMiner>,
     /// Hashrate of all online miners.
     pub(crate) hashrate: u128,
+    /// Their hashrate under PPLNS, including that of workers without a recorded scheme.
+    pub(crate) pplns_hashrate: u64,
     /// Total score of the window.
     pub(crate) window_score: u128,
 }
@@ -84,6 +87,7 @@ fn compute_stats(view: &LedgerView<'_>, offline: OfflineAfter) -> Result<MinerSt
         by_paid: Vec::new(),
         largest: Vec::new(),
         hashrate: 0,
+        pplns_hashrate: 0,
         window_score: view.totals()?.window_score,
     };
     let mut after: Option<String> = None;
@@ -95,7 +99,7 @@ fn compute_stats(view: &LedgerView<'_>, offline: OfflineAfter) -> Result<MinerSt
         after = Some(last.address.clone());
         for miner in miners {
             let workers_before = stats.active.workers;
-            let hashrate = stats.active.add(view, &miner, time_ms, offline)?;
+            let hashrate = stats.count(view, &miner, time_ms, offline)?;
             let workers = stats.active.workers - workers_before;
             stats.rank_for_operators(&miner, hashrate, workers);
             stats.rank(view, (miner, hashrate))?;
@@ -137,11 +141,9 @@ impl MinerStats {
         }
         Ok(())
     }
-}
 
-impl Active {
     /// Counts a miner and its workers, and returns their total hashrate.
-    fn add(
+    fn count(
         &mut self,
         view: &LedgerView<'_>,
         miner: &view::Miner,
@@ -153,8 +155,11 @@ impl Active {
         }
         let workers = view.workers(&miner.address, None, usize::MAX)?;
         let counts = WorkerCounts::read(view, &miner.address, &workers, time_ms, offline)?;
-        self.miners += u64::from(counts.active > 0);
-        self.workers += counts.active;
+        self.active.miners += u64::from(counts.active > 0);
+        self.active.workers += counts.active;
+        let pplns = workers.iter().filter(|it| matches!(it.scheme, None | Some(Scheme::Pplns)));
+        self.pplns_hashrate =
+            pplns.map(|it| it.hashrate).fold(self.pplns_hashrate, u64::saturating_add);
         let hashrates = workers.iter().map(|worker| worker.hashrate);
         Ok(hashrates.fold(0, u64::saturating_add))
     }

@@ -26,10 +26,15 @@ pub(crate) async fn pool(State(app): State<App>, query: QueryParams) -> ApiResul
     };
     let mut found = app.reader.read(min_index, read).await?;
     found.value.0.expire_price(app.clock.now_ms());
-    let active = app.miner_stats.get(&app.reader, app.offline_after()).await?.value.active;
+    let stats = app.miner_stats.get(&app.reader, app.offline_after()).await?;
     Ok(found.map(|(pool, info)| {
         let node = Node::new(info, app.cluster.leadership(), app.clock.now_ms());
-        PoolAndNode { pool, active, node }
+        PoolAndNode {
+            pool,
+            active: stats.value.active,
+            pplns_hashrate: stats.value.pplns_hashrate,
+            node,
+        }
     }))
 }
 

@@ -58,6 +58,9 @@ pub struct PoolAndNode {
     pub pool: Pool,
     /// Numbers of online miners and workers; at most ten seconds old.
     pub active: Active,
+    /// The part of the hashrate whose blocks are shared under PPLNS; at most ten seconds old.
+    #[serde(default)]
+    pub pplns_hashrate: u64,
     /// The responding node.
     pub node: crate::cluster::node_types::Node,
 }
