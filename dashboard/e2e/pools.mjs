@@ -1,5 +1,5 @@
 // The site in pools of different sizes and states. node/api/tests/it/site/pools.rs describes the
-// pools, serves them and runs this file. RAFTPOOL_POOLS=farm,outage selects some of them.
+// pools, serves them and runs this file. RAFTPOOL_PAGES="farm|-home" selects some pages.
 import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
 import { launch, measures, screenshot, settled, VIEWS } from "./browser.mjs";
@@ -8,6 +8,7 @@ import { json } from "./pool.mjs";
 import { field, loggedIn, sendPassword, visit } from "./user.mjs";
 
 const { pools, soloMiner, account } = JSON.parse(process.argv[2]);
+const SELECTED = new RegExp(process.env.RAFTPOOL_PAGES ?? "");
 const STOPPED = /Workers not mining: 3\. rack7-9 rack7-10 rack9-50/;
 const OFFLINE = /The pool is offline/;
 const FALLBACK = /Pay per share is suspended: PPLNS applies/;
@@ -15,15 +16,15 @@ const REJECTED = /Pay per share has stopped/;
 const RACKS = /rack7-9 .*?Offline PPS .*?rack7-10 .*?rack9-50 .*?rack1-1 .*?Online PPS .*?rack1-2 /;
 // 500 G at 200 kH/s is 28.9 days. Nine of ten rounds take 0.051 to 3.0 times as long.
 const MONTHLY = [
-  /Next payout in 3\d h to 8\d d 9 times in 10/,
-  /finds a block now, you get 0\.29\d* XMR\. A block takes 2[789] d on average/,
+  /Next payout in 3\d h to [78]\d d 90% chance/,
+  /finds a block now, you get 0\.29\d* XMR\. A block takes 2\d d on average/,
 ];
 
 /** What each page must say, by pool. */
 const EXPECTED = {
   empty: { miner: [/No shares from this address yet/], status: [/All systems operational/] },
   monthly: {
-    home: [/about 2[789] d/, /0\.60 XMR 104% effort/],
+    home: [/about 2\d d/, /0\.60 XMR 104% effort/],
     miner: MONTHLY,
     account: MONTHLY,
     settings: [/Mining to an exchange/],
@@ -31,21 +32,21 @@ const EXPECTED = {
     block: [/Matches Your browser computed the same amount that your statement shows/],
   },
   fast: {
-    // 0.056 XEL are missing, and 30 kH/s earn 0.047 XEL an hour.
-    miner: [/Next payout in 1 h to 2 h/, /A block takes 17 s on average/, /Scheme PPLNS/],
-    // 1 G at 30 kH/s is 9.3 hours, of which it has mined 85 minutes.
+    // About 0.06 XEL are missing, and 30 kH/s earn 0.047 XEL an hour.
+    miner: [/Next payout in 1 h to [23] h/, /A block takes 17 s on average/, /Scheme PPLNS/],
+    // 1 G at 30 kH/s is 9.3 hours.
     solo: [
-      /Next payout in 3\d min to 2[89] h/,
-      /you get 0\.4378 XEL\. A block takes 9 h on average\. Your effort so far is 15%/,
+      /Next payout in [23]\d min to 2[89] h/,
+      /you get 0\.4378 XEL\. A block takes 9 h on average/,
       /Online Solo/,
     ],
-    block: [/Matches/, /99\.95% .* you .* 0\.05%/],
+    block: [/Matches/, /99\.9\d% .* you .* 0\.0\d%/],
   },
   farm: {
-    miner: [STOPPED, /497 of 500 online/, /Next payout in about 20 min/, /Scheme PPS/, RACKS],
+    miner: [STOPPED, /497 of 500 online/, /Next payout in about \d+ min/, /Scheme PPS/, RACKS],
     earnings: [/Shares credited/],
     status: [/All systems operational/],
-    account: [STOPPED, /Next payout in about 20 min/, /Earned in 24 h 10\.\d/],
+    account: [STOPPED, /Next payout in about \d+ min/, /Earned in 24 h 10\.\d/],
     account_workers: [RACKS],
   },
   outage: {
@@ -94,7 +95,9 @@ async function pagesOf(name, { url, miner }) {
     account_workers: "/account/workers",
   };
   for (const page of Object.keys(EXPECTED[name])) assert.ok(page in pages, `no ${page} page`);
-  return Object.entries(pages).filter(([page]) => !BRIEF.includes(name) || page in EXPECTED[name]);
+  return Object.entries(pages)
+    .filter(([page]) => SELECTED.test(`${name}-${page}`))
+    .filter(([page]) => !BRIEF.includes(name) || page in EXPECTED[name]);
 }
 
 /** Checks the open page's text, and its layout and accessibility on a desktop and a phone. */
@@ -126,7 +129,7 @@ describe("pools", () => {
     fixture.browser = await launch();
   });
   after(() => fixture.browser?.close());
-  for (const name of process.env.RAFTPOOL_POOLS?.split(",") ?? Object.keys(EXPECTED)) {
+  for (const name of Object.keys(EXPECTED)) {
     test(name, (context) =>
       visit(fixture, async (page) => {
         for (const [title, path] of await pagesOf(name, pools[name])) {

@@ -51,7 +51,6 @@ test("a credited block is not announced", () => {
 test("a miner event updates its page, and a new worker refetches the workers", () => {
   client.setQueryData(minerQuery("a").queryKey, {
     address: "a",
-    workers: { offline: 0 },
     shares: 1,
     on_hold: false,
   } as never);
@@ -59,16 +58,12 @@ test("a miner event updates its page, and a new worker refetches the workers", (
   client.setQueryData(workersQuery("a").queryKey, { pages: [page], pageParams: [null] } as never);
   const update = (name: string) => ({
     address: "a",
-    miner: { shares: 2, workers: { offline: 1 } },
+    miner: { shares: 2 },
     workers: [{ name, shares: 2 }],
   });
-  const offline = workersQuery("a", { only: "offline" }).queryKey;
-  client.setQueryData(offline, { pages: [], pageParams: [] });
   apply(client, "miner", update("rig1"));
-  expect(isStale(offline)).toBe(true);
   expect(client.getQueryData(minerQuery("a").queryKey)).toEqual({
     address: "a",
-    workers: { offline: 1 },
     shares: 2,
     on_hold: false,
   });

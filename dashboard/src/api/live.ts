@@ -139,8 +139,7 @@ function applyPoolEvent(queryClient: QueryClient, update: Partial<Pool>): void {
 function applyMinerEvent(queryClient: QueryClient, update: MinerUpdate): void {
   minerUpdates.set(new Map(minerUpdates.get()).set(update.address, update));
   const { queryKey } = minerQuery(update.address);
-  const known = queryClient.getQueryData(queryKey);
-  if (known === undefined) {
+  if (queryClient.getQueryData(queryKey) === undefined) {
     // The miner was unknown until now.
     invalidate(queryClient, queryKey);
     return;
@@ -149,10 +148,6 @@ function applyMinerEvent(queryClient: QueryClient, update: MinerUpdate): void {
     old && update.miner ? { ...old, ...update.miner } : old,
   );
   const workers = workersQuery(update.address).queryKey;
-  // An event lists only some workers, and does not update the filtered lists.
-  if (update.miner && update.miner.workers.offline !== known.workers.offline) {
-    invalidate(queryClient, workersQuery(update.address, { only: "offline" }).queryKey);
-  }
   const fresh = new Map(update.workers.map((worker) => [worker.name, worker]));
   queryClient.setQueryData<InfiniteData<Workers, string | null>>(workers, (old) => {
     if (!old) return old;

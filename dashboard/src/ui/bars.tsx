@@ -4,7 +4,8 @@ export function Progress({ value, max, label }: { value: number; max: number; la
     <div
       role="progressbar"
       aria-label={label}
-      aria-valuenow={Math.min(value, max)}
+      // ARIA has no exponent notation, which a tiny amount would get.
+      aria-valuenow={Number(Math.min(value, max).toFixed(6))}
       aria-valuemin={0}
       aria-valuemax={max}
       className="h-1.5 w-full overflow-hidden rounded-full bg-line"

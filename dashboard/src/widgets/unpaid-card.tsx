@@ -5,7 +5,7 @@ import { formatAmount, formatShortAmount, toCoins } from "@/lib/amount";
 import { coin } from "@/lib/coin";
 import { miner as messages } from "@/lib/messages";
 import { funds } from "@/lib/messages/funds";
-import { formatPercent } from "@/lib/number";
+import { formatPercent, toNumber } from "@/lib/number";
 import { PROVIDERS } from "@/lib/sale";
 import { formatRoughly } from "@/lib/time";
 import { Progress } from "@/ui/bars";
@@ -108,10 +108,12 @@ function nextBlock(miners: readonly Miner[], state: PoolState) {
   };
   if (miners.length === 1 && schemeOf(first) === "solo") {
     const reward = netReward(first, state);
+    // A node of an earlier release omits it.
+    const effort = toNumber((first as { round_effort?: string | null }).round_effort);
     return [
       reward > 0 && block.own(formatShortAmount(BigInt(reward))),
       average(first),
-      first.round_effort && block.effort(formatPercent(first.round_effort, { digits: 0 })),
+      effort !== null && block.effort(formatPercent(effort, { digits: 0 })),
     ];
   }
   const part = miners.reduce((sum, miner) => sum + BigInt(miner.if_block_now_atomic ?? 0), 0n);

@@ -126,8 +126,8 @@ impl LedgerView<'_> {
     }
 }
 
-fn read_worker(name: String, worker: row::Worker, now_ms: u64) -> Result<Worker> {
-    let meter = worker.meter.unwrap_or_default();
+fn read_worker(name: String, mut worker: row::Worker, now_ms: u64) -> Result<Worker> {
+    let meter = worker.meter.take().unwrap_or_default();
     let specified = |scheme| (scheme != Scheme::Unspecified).then_some(scheme);
     Ok(Worker {
         name,

@@ -120,7 +120,7 @@ function Verification({ block, split, proof, listed, credited }: Props & Sources
       <p role="status" className="mt-2 mb-1">
         <State tone={isMatch ? "good" : "bad"} className="mr-2 align-top">
           {isMatch ? messages.match : messages.mismatch}
-        </State>
+        </State>{" "}
         {isMatch ? matchText : messages.mismatchText}
       </p>
       <Disclosure title={messages.calculation} isOpen={!isMatch}>

@@ -83,6 +83,11 @@ test("a balance that waits after a reset says where it will go, and when", async
   );
 });
 
+test("a solo miner sees its own effort", async () => {
+  open({ [PATH]: { ...MINER, scheme: "solo", round_effort: "1.530000" } });
+  await screen.findByText(/Your effort so far is 153%/);
+});
+
 test("a referral code is offered only where an owner can apply it", async () => {
   captureInvitation(`?ref=${CODE}`);
   open({ "/api/v1/referral-codes/": { is_valid: true, applies_at_login: true } });

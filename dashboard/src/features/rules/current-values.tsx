@@ -14,16 +14,15 @@ export function CurrentValues({ pool }: { pool: Pool | undefined }) {
     value: formatBasisPoints(offered.fee_bps),
   }));
   const window = toNumber(pool?.window.blocks_of_work_max);
+  const hasWindow = settings?.schemes.some(({ name }) => name === "pplns");
   return (
     <section aria-label={rules.now}>
       <StatSheet
         stats={[
           ...(fees ?? [{ label: "PPLNS", value: undefined }]),
-          {
-            label: rules.windowLabel,
-            value: pool && (window === null ? "–" : formatCount(window)),
-            unit: rules.windowUnit,
-          },
+          ...(hasWindow
+            ? [{ label: rules.windowLabel, value: formatCount(window), unit: rules.windowUnit }]
+            : []),
           {
             label: payouts.schedule.threshold,
             value: pool && formatAmount(settings?.payout_threshold_atomic),

@@ -42,7 +42,7 @@ export const miner = {
     minimum: (amount: string) => `Minimum ${amount} ${coin.symbol}`,
     progress: "Progress towards the minimum payout",
     debt: (amount: string) => `${amount} ${coin.symbol} overpaid, withheld from earnings`,
-    luck: "9 times in 10, by luck",
+    luck: "90% chance",
     block: {
       pool: (amount: string) => `If the pool finds a block now, you get ${amount} ${coin.symbol}.`,
       own: (amount: string) => `If you find a block now, you get ${amount} ${coin.symbol}.`,

@@ -36,7 +36,7 @@ export const rules = {
     kept: "What data does the pool store about me?",
   },
   choose: (option: string) =>
-    `Set it in your miner’s password, for example ${option}. It applies from the next share. If you do not choose a scheme, the pool’s default applies.`,
+    `Set it in your miner’s password, for example ${option}. It applies from the next job. If you do not choose a scheme, the pool’s default applies.`,
   window: (size: string) =>
     `PPLNS splits each block reward over the most recent work, up to the expected work of ${size} blocks. Until the window is full, the reward is split over the work that it contains. Each miner’s weight is fixed when the block is found, so pool hopping gives no advantage.`,
   minimum: (amount: string, every: string) =>

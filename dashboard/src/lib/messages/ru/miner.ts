@@ -42,7 +42,7 @@ export const miner = {
     minimum: (amount) => `Минимум ${amount} ${coin.symbol}`,
     progress: "Прогресс до минимальной выплаты",
     debt: (amount) => `Переплата ${amount} ${coin.symbol} удерживается из дохода`,
-    luck: "В 9 случаях из 10",
+    luck: "Вероятность 90%",
     block: {
       pool: (amount) => `Если пул найдёт блок сейчас, вы получите ${amount} ${coin.symbol}.`,
       own: (amount) => `Если вы найдёте блок сейчас, то получите ${amount} ${coin.symbol}.`,

@@ -42,7 +42,7 @@ export const miner = {
     minimum: (amount) => `起付额 ${amount} ${coin.symbol}`,
     progress: "距起付额的进度",
     debt: (amount) => `多付的 ${amount} ${coin.symbol} 将从收益中扣回`,
-    luck: "视运气而定，10 次中约 9 次",
+    luck: "概率 90%",
     block: {
       pool: (amount) => `若矿池现在出块，您将获得 ${amount} ${coin.symbol}。`,
       own: (amount) => `若您现在出块，将获得 ${amount} ${coin.symbol}。`,
