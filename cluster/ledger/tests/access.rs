@@ -28,27 +28,42 @@ const UNPROTECTED: u32 = ACCESS_VERSION - 1;
 const OWNER: Capability = Capability::Operator(Role::Owner);
 
 fn simulate(version: u32, capability: Capability, seeds: u64) -> Vec<Attacker> {
-    let run = |seed: u64| {
-        println!("seed {seed}");
-        let is_beneficiary = capability.is_operator() && seed.is_multiple_of(2);
-        let mut attacker = Attacker::new(version, capability, is_beneficiary, seed);
-        attacker.play(DAYS);
-        let (counts, receipts) = (attacker.pool.counts, attacker.pool.receipts.len());
-        println!("{counts:?}, {receipts} receipts, {:?}", attacker.theft());
-        attacker
-    };
-    (raftpool_testkit::seed(7)..raftpool_testkit::seed(7) + seeds).map(run).collect()
+    (0..seeds).map(|number| run(version, capability, number)).collect()
+}
+
+fn run(version: u32, capability: Capability, number: u64) -> Attacker {
+    let seed = raftpool_testkit::seed(7) + number;
+    println!("seed {seed}");
+    let is_beneficiary = capability.is_operator() && seed.is_multiple_of(2);
+    let mut attacker = Attacker::new(version, capability, is_beneficiary, seed);
+    attacker.play(DAYS);
+    let (counts, receipts) = (attacker.pool.counts, attacker.pool.receipts.len());
+    println!("{counts:?}, {receipts} receipts, {:?}", attacker.theft());
+    attacker
 }
 
 /// Asserts the property, and that the runs had enough coverage to detect a violation.
 fn check(capability: Capability, seeds: u64) -> Vec<Attacker> {
-    let attackers = simulate(COMMAND_VERSION, capability, seeds);
+    let mut attackers = simulate(COMMAND_VERSION, capability, seeds);
+    // Every new row of the access table changes what a seed covers.
+    for number in seeds..3 * seeds {
+        if !uncovered(capability, &attackers).is_empty() {
+            attackers.push(run(COMMAND_VERSION, capability, number));
+        }
+    }
     for attacker in &attackers {
         assert_eq!(attacker.theft(), None, "{:#?}", attacker.pool.receipts);
         let counts = attacker.pool.counts;
         assert!(counts.payouts >= 30 && counts.sales >= 10, "{counts:?}");
         assert!(counts.approvals >= 40, "{counts:?}");
     }
+    let missing = uncovered(capability, &attackers);
+    assert!(missing.is_empty(), "not covered: {missing:?}");
+    attackers
+}
+
+/// Returns the paths and plans that no attacker has exercised.
+fn uncovered(capability: Capability, attackers: &[Attacker]) -> Vec<&'static str> {
     let union = |of: fn(&Attacker) -> &BTreeSet<&'static str>| {
         BTreeSet::from_iter(attackers.iter().flat_map(of).copied())
     };
@@ -61,8 +76,7 @@ fn check(capability: Capability, seeds: u64) -> Vec<Attacker> {
         PLANS.iter().filter(|plan| plan.applies_to(capability) && !played.contains(plan.name));
     let mut missing = Vec::from_iter(untried.chain(unused).map(|path| path.name));
     missing.extend(unplayed.map(|plan| plan.name));
-    assert!(missing.is_empty(), "not covered: {missing:?}");
-    attackers
+    missing
 }
 
 /// Returns whether the attacker must have used a path successfully at least once.
