@@ -27,6 +27,7 @@ mod pause;
 mod reconcile;
 pub(crate) mod recovery;
 mod release;
+pub(crate) mod request;
 mod reservation;
 pub(crate) mod reversal;
 mod sign;

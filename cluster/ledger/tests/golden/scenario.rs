@@ -65,6 +65,7 @@ pub fn scenario() -> Vec<Body> {
     scenario.extend(job_terms());
     scenario.push(missing_blocks());
     scenario.extend(features::differences());
+    scenario.extend(features::payout_request());
     scenario
 }
 

@@ -62,8 +62,9 @@ impl MinerDetail {
         };
         let newest = view.blocks(None, 1)?.pop();
         let newest = newest.map(|block| (amount_of(&block), block.network_difficulty));
-        let if_block_now = newest.map(|(amount, _)| view.window_part_of(amount, address));
         let fees_atomic = view.network_fees()?.map_or(0, |fees| fees.average_fees_atomic);
+        let newest = newest.or(next_block(template, fees_atomic));
+        let if_block_now = newest.map(|(amount, _)| view.window_part_of(amount, address));
         let estimated_day =
             next_block(template, fees_atomic).or(newest).map(|(amount, difficulty)| {
                 schemes.average(|scheme| {
@@ -88,6 +89,8 @@ impl MinerDetail {
         Ok(Some(Self {
             payout_provider: payout_provider.map(Into::into),
             sale_minimum_atomic: sale_minimum.map(|minimum| minimum.max(own_threshold).into()),
+            wallet_payouts_from_ms: view.wallet_payouts_from_ms(address)?,
+            is_payout_requested: view.is_payout_requested(address)?,
             miner: Miner::new(miner, view.totals()?.window_score),
             immature_atomic: view.immature_atomic(address)?.into(),
             payout_threshold_atomic: settings.map(|_| terms.threshold_atomic.into()),
