@@ -206,3 +206,17 @@ fn blocks_repay_other_addresses_only_from_version_13() {
         assert_eq!(pool.balances()["a"], balance);
     }
 }
+
+#[test]
+fn block_that_is_reversed_and_returns_counts_once_against_the_advance() {
+    let pool = Pool::new(COMMAND_VERSION, &one("a", 1));
+    pool.recover(&one("b", 2 * SHARED));
+    pool.distribute(&[1], Scheme::Pplns, 1);
+    let kind = DifferenceKind::LostBlock.into();
+    let difference = Some(Difference { kind, hash: vec![1; 32], ..Difference::default() });
+    pool.done(Body::RepairDifference(RepairDifference { difference, reason: "test".into() }));
+    pool.done(Body::ReopenBlock(ReopenBlock { hash: vec![1; 32], reason: "test".into() }));
+    pool.done(settle_block([1; 32], REWARD, 1));
+    pool.distribute(&[2, 3], Scheme::Pplns, 1);
+    assert_eq!(pool.balances()["a"], SHARED);
+}

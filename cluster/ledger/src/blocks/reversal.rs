@@ -9,7 +9,7 @@ use row::EntryKind;
 use row::block::End;
 
 use crate::accounts::funds::debit;
-use crate::arithmetic::{add, subtract};
+use crate::arithmetic::subtract;
 use crate::blocks::settlement::{close, find_block};
 use crate::check::{hex, invalid};
 use crate::command::Account;
@@ -17,6 +17,7 @@ use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::journal::Subject;
 use crate::journal::net::{NetChange, entries_in, gain};
+use crate::payouts::recovery;
 use crate::{Rejection, key, reserve};
 
 /// The pool's accounts that return their part. The part that was set aside for incentives is
@@ -81,8 +82,7 @@ fn take_back(
         let mut open = draft.open_miner_by_number(*number)?;
         // The same amount must be offset again if the block returns.
         let offset_atomic = offsets.earnings.get(number).map_or(0, |it| it.unsigned_abs());
-        open.miner.prepaid_atomic =
-            add(open.miner.prepaid_atomic, offset_atomic, "prepaid amount")?;
+        recovery::undo_offset(draft, &mut open, offset_atomic)?;
         // An operator may already have taken these earnings back.
         let part_atomic = gain(*credit).min(open.miner.earned_atomic);
         left_atomic = subtract(left_atomic, part_atomic, "reversed block reward")?;

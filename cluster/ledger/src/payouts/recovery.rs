@@ -16,6 +16,7 @@ use raftpool_proto::ledger as row;
 use row::EntryKind;
 
 use super::fee_budget::SOURCES;
+use crate::arithmetic::add;
 use crate::command::{Account, Payee, Settings};
 use crate::draft::Draft;
 use crate::error::CommandError;
@@ -159,6 +160,21 @@ pub(crate) fn offset(
     let amount_atomic = credit_atomic.min(open.miner.prepaid_atomic);
     open.miner.prepaid_atomic -= amount_atomic;
     repay(draft, open, amount_atomic)
+}
+
+/// Makes an offset due again, because its credit has been reversed.
+pub(crate) fn undo_offset(
+    draft: &mut Draft<'_>,
+    open: &mut OpenMiner,
+    amount_atomic: u64,
+) -> Result<(), CommandError> {
+    open.miner.prepaid_atomic = add(open.miner.prepaid_atomic, amount_atomic, "prepaid amount")?;
+    let mut recovery = draft.get_or_default(&key::recovery())?;
+    if let Some(advance) = &mut recovery.advance {
+        advance.amount_atomic = add(advance.amount_atomic, amount_atomic, "advance")?;
+        draft.put(key::recovery(), &recovery);
+    }
+    Ok(())
 }
 
 /// Returns part of a miner's new credit to the accounts that covered the advance.
