@@ -74,7 +74,8 @@ pub fn observe(
     before: &Accounts,
     after: &Accounts,
 ) -> Option<(&'static str, Effect)> {
-    let outflows = |it: &Accounts| (it.paid_atomic, it.sold_atomic, it.network_fees_atomic);
+    let outflows =
+        |it: &Accounts| (it.paid_atomic, it.sold_atomic, it.network_fees_atomic, it.losses_atomic);
     let observed = if outflows(before) != outflows(after) {
         Effect::Payment
     } else if before != after {

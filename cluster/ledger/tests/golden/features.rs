@@ -109,7 +109,6 @@ pub fn differences() -> Vec<Body> {
         ..Difference::default()
     };
     vec![
-        Body::FinalizeVersion(FinalizeVersion { version: 13, reason: "golden".into(), term: 1 }),
         Body::ReportDifferences(ReportDifferences {
             differences: vec![shortfall.clone()],
             term: 1,
