@@ -34,7 +34,7 @@ async fn rules_show_tier_fees_and_bonus_period_end() -> Result<()> {
 async fn miner_sees_fee_and_tier_progress_and_account_sees_combined_totals() -> Result<()> {
     let fixture = IncentivesFixture::new().await?;
     let bob = fixture.read_miner(BOB, "incentives").await?;
-    assert_eq!(bob["fee"]["effective_fee"], "0.009000");
+    assert_eq!(bob["fee"]["effective_fee"], "0.004500", "the miner is mining solo");
     assert_eq!(bob["open_fees_atomic"], "1000000");
     let next = &bob["standing"]["next_tiers"];
     assert_eq!(column(next, "hashrate_lacking"), json!([93_000, 0]));
@@ -85,7 +85,7 @@ async fn credits_show_their_inputs_and_persist_when_incentives_are_off() -> Resu
         json!({"tiers": [], "hashrate_days": 30, "loyalty_days": 90, "referral": null, "bonus": null})
     );
     let bob = fixture.read_miner(BOB, "incentives").await?;
-    assert_eq!(bob["fee"]["effective_fee"], "0.010000");
+    assert_eq!(bob["fee"]["effective_fee"], "0.005000");
     assert_eq!(bob["standing"], Value::Null);
     Ok(())
 }
