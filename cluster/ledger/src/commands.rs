@@ -138,7 +138,7 @@ commands! { (draft, settings, command)
     ReportDifferences "report_differences" 13 => crate::differences::report(draft, command);
     RepairDifference(reason) "repair_difference" 13 =>
         crate::differences::repair(draft, settings, command);
-    RecordWalletHistory "record_wallet_history" 12 =>
+    RecordWalletHistory "record_wallet_history" 12, 13 if command.rescanned_topoheight > 0 =>
         payouts::wallet_history::record(draft, settings, command);
     MoveFunds(reason) "move_funds" 1, 3 if funds::involves_bonus_pool(command),
         4 if funds::is_correction(command), 11 if funds::moves_bought_coins(command) =>

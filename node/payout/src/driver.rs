@@ -7,6 +7,7 @@
 
 mod abandoned;
 mod auditing;
+pub(crate) mod backup;
 mod build;
 pub(crate) mod eviction;
 mod fee;
@@ -36,6 +37,7 @@ use crate::chain::PoolWallet;
 use crate::chain::slots::{NonceInfo, PayoutSlot, UnknownSpend};
 use crate::context::{Context, Proposal};
 use crate::driver::auditing::AuditState;
+use crate::driver::backup::MissingBackup;
 use crate::driver::isolation::AddressAudit;
 use crate::driver::lanes::{Lane, Turn};
 use crate::driver::snapshot::LedgerSnapshot;
@@ -68,6 +70,7 @@ struct VolatileState {
     lanes: BTreeMap<u64, Lane>,
     /// The turn that acted last.
     acted: Turn,
+    missing_backup: Option<MissingBackup>,
 }
 
 impl VolatileState {
@@ -80,6 +83,7 @@ impl VolatileState {
             defunct: BTreeSet::new(),
             lanes: BTreeMap::new(),
             acted: Turn::Opening,
+            missing_backup: None,
         }
     }
 }
@@ -116,6 +120,7 @@ impl PayoutDriver {
             *self.driver_view.lock() = DriverView::default();
             return PayoutStep::NotLeading;
         };
+        self.update_backup_alarm();
         let step = self.take_turns(term).await;
         let step = self.audit_after(step, term).await;
         let lanes = self.state.lanes.values().chain([&self.lane]);

@@ -7,6 +7,7 @@ mod harness;
 mod node_cluster;
 
 mod audit;
+mod backup;
 mod crash_matrix;
 mod decision_table;
 mod isolation;
@@ -27,3 +28,4 @@ mod states;
 mod strays;
 mod trust;
 mod untrusted;
+mod wallet_move;

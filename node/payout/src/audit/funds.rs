@@ -96,6 +96,7 @@ pub(crate) async fn surplus_atomic(ctx: &Context) -> Result<i128, WaitReason> {
         // that lacks it.
         wallet_start::record_missing(ctx).await?;
     }
+    ctx.chain.rescans.hurry(ctx.config.wallet_timeout);
     let snapshot = LedgerSnapshot::current(ctx).await?;
     let tip = ctx.chain.trusted_tip().await?;
     let wallet = ctx.trusted_wallet(tip.topoheight).await?;
