@@ -120,6 +120,7 @@ impl Amount {
 }
 
 /// Returns the kind of a change, a short description of its subject, and its amount.
+#[allow(clippy::too_many_lines, reason = "a table with one entry per change")]
 fn describe(change: &Change) -> Result<(ChangeKind, Option<String>, Amount), StateError> {
     use ChangeKind as Kind;
     let bare = |kind| (kind, None, Amount::None);

@@ -96,7 +96,7 @@ pub(crate) enum PayoutCommand {
     /// Without --apply, it only shows its findings. It requires the wallet with its full history.
     /// Exit code 2 means that reconciliation is blocked and nothing can be recorded yet; run the
     /// command again.
-    Reconcile(ReconcileArgs),
+    Reconcile(Box<ReconcileArgs>),
     /// List payouts with their transaction, fee and confirmations, newest first
     History(HistoryArgs),
     /// Show the transaction key that proves a confirmed Monero payout
