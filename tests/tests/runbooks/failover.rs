@@ -170,19 +170,19 @@ async fn a_lone_node_releases_its_miners_while_its_daemon_is_stuck() -> Result<(
     pool.stop_node().await;
     let clock = pool.directory().join("node-clock");
     let clock_name = clock.display().to_string();
-    write_clock_file(&clock, 40 * 60_000)?;
+    write_clock_file(&clock, 240_000)?;
     let variables =
         [(CLOCK_FILE_VARIABLE, clock_name.as_str()), ("RAFTPOOL__DAEMON__PEERS_NEEDED", "true")];
-    pool.start_node(&variables).await?;
+    let expired = [("RAFTPOOL__DAEMON__STALL_TIMEOUT_MS", "200000")];
+    pool.start_node(&[&variables[..], &expired].concat()).await?;
     doctor_reports(&pool.node, &["it is stuck: its newest block", "DaemonUnhealthy.md"]).await?;
     ensure!(pool.node.probe("/readyz?for=stratum").await? == 503);
     let connect = async |pool: &Pool| pool.node.connect_miner(MINERS[0], "rig", "x").await;
     ensure!(connect(&pool).await.is_err(), "a miner got a job from the stuck daemon");
 
-    // The daemon's peers have no newer block either, so the operator can keep mining.
+    // The daemon's peers have no newer block either, so a longer timeout resumes mining.
     pool.stop_node().await;
-    let extended = [("RAFTPOOL__DAEMON__STALL_TIMEOUT_MS", "7200000")];
-    pool.start_node(&[&variables[..], &extended].concat()).await?;
+    pool.start_node(&variables).await?;
     pool.node.wait_for_probe("/readyz?for=stratum", 200).await?;
     connect(&pool).await?;
     doctor_reports(&pool.node, &["has found no block for", "NetworkStalled.md"]).await?;
