@@ -42,8 +42,8 @@ pub(crate) enum BackupCommand {
     /// Create a backup of a node's ledger
     ///
     /// Sends the request to the running node. If the node is stopped, reads its data directory as
-    /// the directory's owner, even when run by root. Removes this node's oldest backups in excess
-    /// of `backup.keep`.
+    /// the directory's owner, even when run by root. Removes this node's backups that
+    /// `backup.keep` no longer retains.
     #[command(after_help = examples::BACKUP_CREATE)]
     Create(ConfigArgs),
     /// List local and remote backups, oldest first
