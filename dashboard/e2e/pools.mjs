@@ -27,6 +27,7 @@ const EXPECTED = {
     home: [/about 2\d d/, /0\.60 XMR 104% effort/],
     miner: MONTHLY,
     account: MONTHLY,
+    payouts: [/Earliest next payout –/],
     settings: [/Mining to an exchange/],
     miner_payouts: [/Tax report for/],
     block: [/Matches Your browser computed the same amount that your statement shows/],
@@ -34,10 +35,10 @@ const EXPECTED = {
   fast: {
     // About 0.06 XEL are missing, and 30 kH/s earn 0.047 XEL an hour.
     miner: [/Next payout in 1 h to [23] h/, /A block takes 17 s on average/, /Scheme PPLNS/],
-    // 1 G at 30 kH/s is 9.3 hours.
+    // 1 G at 30 kH/s is 9.3 hours, of which it has mined 85 minutes.
     solo: [
       /Next payout in [23]\d min to 2[89] h/,
-      /you get 0\.4378 XEL\. A block takes 9 h on average/,
+      /you get 0\.4378 XEL\. A block takes 9 h on average\. Your effort so far is 15%/,
       /Online Solo/,
     ],
     block: [/Matches/, /99\.9\d% .* you .* 0\.0\d%/],

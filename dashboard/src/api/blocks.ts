@@ -41,8 +41,8 @@ export const blockCreditQuery = (block: number, address: string) =>
       );
       const isCredit = (entry: { kind: string; block_number: number | null }) =>
         entry.block_number === block && CREDIT_KINDS.includes(entry.kind);
-      // A block with many miners is credited in several entries.
-      for (const { index } of journal.items.filter(isCredit)) {
+      // A block with many miners is credited in several entries, and a reversed one again later.
+      for (const { index } of journal.items.filter(isCredit).reverse()) {
         const params = { path: { address }, query: { before: index + 1, limit: 1 } };
         const { items } = await dataOf(
           client.GET("/api/v1/miners/{address}/statement", { params, signal }),

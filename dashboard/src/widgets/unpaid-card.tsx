@@ -108,8 +108,7 @@ function nextBlock(miners: readonly Miner[], state: PoolState) {
   };
   if (miners.length === 1 && schemeOf(first) === "solo") {
     const reward = netReward(first, state);
-    // A node of an earlier release omits it.
-    const effort = toNumber((first as { round_effort?: string | null }).round_effort);
+    const effort = toNumber(first.round_effort);
     return [
       reward > 0 && block.own(formatShortAmount(BigInt(reward))),
       average(first),

@@ -4,6 +4,7 @@ import { SPAN } from "@/lib/time";
 import { renderPanel } from "@/testing/panel";
 import { recorded } from "@/testing/recorded";
 import { Overview } from "./overview";
+import { findingTasks } from "./tasks";
 
 const GATEWAYS = recorded("/admin/v1/gateways");
 const QUIET = {
@@ -26,6 +27,15 @@ test.each(Object.keys(QUIET))("no all-clear is shown while %s fails", async (pat
   await act(() => queryClient.invalidateQueries());
   await screen.findByText("Health unknown");
   expect(screen.queryByText("Nothing needs your attention")).toBeNull();
+});
+
+test.each([
+  [[true, false, false], ["learners"]],
+  [[true, true, true, false], []],
+  [[true], []],
+])("nodes that vote as in %j give the tasks %j", (votes, keys) => {
+  const cluster = { nodes: votes.map((is_voter) => ({ is_voter })) };
+  expect(findingTasks({ findings: [], cluster } as never).map(({ key }) => key)).toEqual(keys);
 });
 
 test("what awaits approval in any coin is listed once, with its amount and a link", async () => {

@@ -24,11 +24,15 @@ test("an older node's only open payout is shown", () => {
 
 test("the next payout is never in the past", () => {
   vi.useFakeTimers({ now: 0 });
-  const payouts = { next_earliest_at_ms: 5_000, queue: { amount_atomic: "0", miners: 0 } };
+  const payouts = { next_earliest_at_ms: 5_000, queue: { amount_atomic: "1", miners: 1 } };
   const { container } = render(<Schedule pool={{ payouts } as Pool} />);
   expect(container.textContent).toContain("in 5 sec");
   act(() => vi.advanceTimersByTime(8_000));
   expect(container.textContent).toContain("Earliest next payoutnow");
+});
+
+test("no payout is announced while nobody is queued", () => {
+  expect(textOf({})).toContain("Earliest next payout–");
 });
 
 test("the paid total includes payments in a currency", () => {

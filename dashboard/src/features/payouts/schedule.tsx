@@ -12,7 +12,9 @@ export function Schedule({ pool, isOutage }: { pool: Pool | undefined; isOutage?
   const settings = pool?.settings;
   const next = pool?.payouts.next_earliest_at_ms;
   const isDue = useNow() >= (next ?? 0);
-  const due = isDue ? schedule.now : <When at_ms={next} />;
+  // With an empty queue, the next payout may be a block away.
+  const now = pool?.payouts.queue.miners === 0 ? "–" : schedule.now;
+  const due = isDue ? now : <When at_ms={next} />;
   const isStopped = isOutage || Boolean(pool?.payouts.paused_reason);
   // An older node reports only the oldest open payout.
   const open = pool?.payouts.open_payouts ?? (pool?.payouts.open ? [pool.payouts.open] : []);
