@@ -103,6 +103,10 @@ pub(crate) async fn reconcile(
         }
         Err(reason) => report.problems.push(reason.to_string()),
     }
+    if statements.surplus_atomic > 0 {
+        // A stale balance must not be recorded as a deposit.
+        chain.rescans.hurry(ctx.config.wallet_timeout);
+    }
     report.problems.extend(wallet_problems(ctx, wallet.as_ref(), &tip).await?);
     report.report_pending_state(ctx)?;
     report.match_history(ctx, &snapshot, wallet.as_ref(), statements).await?;
