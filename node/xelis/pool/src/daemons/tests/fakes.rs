@@ -138,6 +138,7 @@ impl FakeDaemon {
                 height,
                 difficulty: None,
                 top_block_hash: None,
+                peers_topoheight: None,
                 is_off: false,
                 has_data: true,
                 block_response: Some(SubmitBlockResponse::Accepted),
