@@ -123,7 +123,8 @@ impl RaftNode {
         let vote_floor = VoteFloor::open(&config.data_directory);
         let vote_floor = vote_floor.map_err(|reason| RaftNodeError::Consensus { reason })?;
         let channels = peer_setup.as_ref().map(|peer_setup| peer_setup.channels.clone());
-        let store = open_store(&config, channels.as_deref(), &vote_floor).await?;
+        // The steps are boxed to keep the futures of callers within the compiler's depth limit.
+        let store = Box::pin(open_store(&config, channels.as_deref(), &vote_floor)).await?;
         openraft.enable_elect = vote_floor.get().is_none();
         let scrub_requested = Arc::default();
         let node_id = config.identity.node_id;
@@ -137,7 +138,8 @@ impl RaftNode {
             vote_floor: Arc::new(vote_floor),
         };
         let (log, state) = (store.log(), store.state());
-        let raft = match Raft::new(node_id, Arc::new(openraft), network.clone(), log, state).await {
+        let starting = Raft::new(node_id, Arc::new(openraft), network.clone(), log, state);
+        let raft = match Box::pin(starting).await {
             Ok(raft) => raft,
             Err(fatal) => {
                 close(store).await;
@@ -147,7 +149,7 @@ impl RaftNode {
         let (node, listener) = Self::assemble(config, raft, store, peer_setup, network);
         node.monitors.lock().push(tokio::spawn(watch_disk(Arc::downgrade(&node))));
         let joined = match node.check_own_version() {
-            Ok(()) => node.join(listener).await,
+            Ok(()) => Box::pin(node.join(listener)).await,
             Err(error) => Err(error),
         };
         if let Err(error) = joined {
