@@ -41,7 +41,9 @@ impl RaftNode {
             return rejected(format!("the node has stopped: {reason}"));
         }
         if self.is_leader() {
-            let changed = tokio::time::timeout(CHANGE_TIMEOUT, self.change_here(change)).await;
+            // Boxed to keep the futures of callers within the compiler's depth limit.
+            let changing = Box::pin(self.change_here(change));
+            let changed = tokio::time::timeout(CHANGE_TIMEOUT, changing).await;
             let timed_out = || ChangeError::Unknown("not committed in time".to_owned());
             return changed.unwrap_or_else(|_| Err(timed_out()));
         }
