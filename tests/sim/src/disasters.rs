@@ -3,6 +3,8 @@
 
 use std::sync::Arc;
 
+use rand::seq::SliceRandom;
+
 use crate::chain::{STABLE_DEPTH, Wallet};
 use crate::checks::{self, payouts_continue, recover};
 use crate::faults::any;
@@ -20,7 +22,7 @@ enum Disaster {
     Restore,
 }
 
-pub async fn run(world: &Arc<World>) -> anyhow::Result<()> {
+pub async fn run(world: &Arc<World>, seed: u64) -> anyhow::Result<()> {
     use Disaster::{Deposit, Reorganization, Restore, Theft, WalletMove};
     let chain = &world.chain;
     // The audit does not cover a former wallet, so no reorganization reaches below a move.
@@ -29,11 +31,18 @@ pub async fn run(world: &Arc<World>) -> anyhow::Result<()> {
     let mut backup = operator::back_up(world).await;
     let mut choices =
         vec![Reorganization, Reorganization, Theft, Deposit, WalletMove, Restore, Restore];
-    for _ in 0..3 {
+    choices.shuffle(&mut rand::rng());
+    // Chance alone seldom restores a backup from before a move.
+    let loses_move = seed % 4 == 1;
+    if loses_move {
+        choices.retain(|disaster| *disaster != WalletMove);
+        choices.insert(rand::random_range(0..2), WalletMove);
+        choices.insert(2, Restore);
+    }
+    for disaster in choices.into_iter().take(3) {
         let staying = any(&world.miners).home;
         world.set_mining(|miner| miner.home == staying || rand::random());
         pause(10_000, 25_000).await;
-        let disaster = choices.swap_remove(rand::random_range(0..choices.len()));
         note(format_args!("disaster: {disaster:?}"));
         world.observed.lock().expects_differences |= disaster != Deposit;
         match disaster {
@@ -51,7 +60,7 @@ pub async fn run(world: &Arc<World>) -> anyhow::Result<()> {
         if rand::random() {
             repair::attend(world, payouts_continue(world)).await;
         }
-        if rand::random_ratio(1, 3) {
+        if !loses_move && rand::random_ratio(1, 3) {
             backup = operator::back_up(world).await;
         }
     }

@@ -62,7 +62,7 @@ pub async fn run(options: &Options) -> anyhow::Result<()> {
     match options.scenario {
         Scenario::Random => random(world, options).await?,
         Scenario::Earnings => earnings(world).await,
-        Scenario::Disasters => crate::disasters::run(world).await?,
+        Scenario::Disasters => crate::disasters::run(world, options.seed).await?,
         Scenario::SideBlocks => side_blocks(world).await?,
         Scenario::Election => election(world).await?,
         Scenario::LostMajority => lost_majority(world).await?,
@@ -158,7 +158,8 @@ async fn earnings(world: &World) {
 async fn side_blocks(world: &World) -> anyhow::Result<()> {
     let competing = async {
         while world.chain.control.produce_side_block(None).is_ok() {
-            pause(200, 1_200).await;
+            // Only a height without a side block can become the stable one.
+            pause(500, 3_000).await;
         }
     };
     let paying = async {
