@@ -91,6 +91,7 @@ impl Chain {
         }
         let accounts = &self.accounts;
         self.mempool.drop_used(|key| accounts.next_nonce(key));
+        self.mempool.drop_after_gaps(|key| accounts.next_nonce(key));
     }
 
     fn return_to_mempool(&mut self, transaction: Arc<Transaction>) {

@@ -103,4 +103,18 @@ impl Mempool {
             self.remove(&hash);
         }
     }
+
+    /// Drops all transactions of an account whose next nonce is not pending, as the official daemon
+    /// does. They would keep the missing one from being submitted again.
+    pub(super) fn drop_after_gaps(&mut self, next_nonce: impl Fn(&[u8; 32]) -> u64) {
+        let stranded: Vec<Hash> = self
+            .by_account
+            .iter()
+            .filter(|&(key, nonces)| !nonces.contains_key(&next_nonce(key)))
+            .flat_map(|(_, nonces)| nonces.values().copied())
+            .collect();
+        for hash in stranded {
+            self.remove(&hash);
+        }
+    }
 }
