@@ -220,3 +220,22 @@ fn block_that_is_reversed_and_returns_counts_once_against_the_advance() {
     pool.distribute(&[2, 3], Scheme::Pplns, 1);
     assert_eq!(pool.balances()["a"], SHARED);
 }
+
+#[test]
+fn blocks_with_different_weights_repay_the_advance_once() {
+    let pool = Pool::new(COMMAND_VERSION, &one("a", 1));
+    pool.recover(&one("b", SHARED));
+    pool.distribute(&[1], Scheme::Pplns, 1);
+    pool.done(credit_shares(2, vec![sample_share("b", 1, 1 << 20)]));
+    pool.distribute(&[2], Scheme::Pplns, 1);
+    assert_eq!(pool.balances().values().sum::<u64>(), SHARED);
+}
+
+#[test]
+fn pps_block_does_not_let_a_paid_miner_be_credited_again() {
+    let pool = Pool::new(COMMAND_VERSION, &one("a", 1));
+    pool.recover(&one("a", SHARED));
+    pool.distribute(&[1], Scheme::Pps, 1);
+    pool.distribute(&[2], Scheme::Pplns, 1);
+    assert_eq!(pool.balances()["a"], 0);
+}

@@ -61,7 +61,7 @@ pub(crate) fn settle(
             draft.transfer(Account::Income, Account::Reserve, amount_atomic)?;
             reserve::record_income(draft, &block, amount_atomic)?;
             if is_offset {
-                recovery::reduce_advance(draft, amount_atomic)?;
+                recovery::record_reserve_income(draft, amount_atomic)?;
             }
         }
         Scheme::Solo => {
@@ -199,7 +199,8 @@ fn distribute_some(
             recovery::repay(draft, &mut open, repayment::take(repayment, unpaid_atomic))?;
         }
         if is_offset {
-            recovery::offset(draft, &mut open, part)?;
+            let max_atomic = draft.view().offset_max_atomic(settled.repayment)?;
+            recovery::offset(draft, &mut open, part.min(max_atomic))?;
         }
         if let Some(fee) = fee {
             let set_aside_atomic = fees::record(draft, &mut open, &fee, set_aside_bps)?;

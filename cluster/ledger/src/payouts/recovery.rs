@@ -52,14 +52,15 @@ pub(super) fn record_advance(
     Ok(())
 }
 
-/// Counts an amount that has returned to the pool's accounts against the advance.
-pub(crate) fn reduce_advance(
+/// Records the reward of a lost PPS or FPPS block, which may have funded part of the advance.
+pub(crate) fn record_reserve_income(
     draft: &mut Draft<'_>,
     amount_atomic: u64,
 ) -> Result<(), CommandError> {
     let mut recovery = draft.get_or_default(&key::recovery())?;
     if let Some(advance) = &mut recovery.advance {
-        advance.amount_atomic = advance.amount_atomic.saturating_sub(amount_atomic);
+        advance.reserve_income_atomic =
+            add(advance.reserve_income_atomic, amount_atomic, "reserve income")?;
         draft.put(key::recovery(), &recovery);
     }
     Ok(())
@@ -186,9 +187,11 @@ pub(crate) fn repay(
     if amount_atomic == 0 {
         return Ok(());
     }
-    reduce_advance(draft, amount_atomic)?;
     let mut left_atomic = amount_atomic;
     let mut recovery = draft.get_or_default(&key::recovery())?;
+    if let Some(advance) = &mut recovery.advance {
+        advance.amount_atomic = advance.amount_atomic.saturating_sub(amount_atomic);
+    }
     let mut uncovered_atomic = draft.account(Account::Reconciled)?;
     let mut refund = |to, owed_atomic: &mut u64| {
         let amount_atomic = left_atomic.min(*owed_atomic);

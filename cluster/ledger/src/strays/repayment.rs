@@ -58,12 +58,15 @@ impl LedgerView<'_> {
         };
         let is_offset = self.may_be_paid(&block)?;
         let repayment = self.repayment(&block, shared_atomic)?;
+        let mut offset_max_atomic = self.offset_max_atomic(repayment)?;
         let mut repayment = repayment.unwrap_or_default();
         let mut parts = Vec::new();
         for (miner, amount_atomic) in credits.into_iter().filter(|(_, amount)| *amount > 0) {
             let prepaid_atomic =
                 if is_offset { self.prepaid_atomic(&miner)?.min(amount_atomic) } else { 0 };
             let repaid_atomic = take(&mut repayment, amount_atomic - prepaid_atomic);
+            let prepaid_atomic = prepaid_atomic.min(offset_max_atomic);
+            offset_max_atomic -= prepaid_atomic;
             parts.push(AdoptedPart { miner, amount_atomic, prepaid_atomic, repaid_atomic });
         }
         Ok(parts)
@@ -93,7 +96,7 @@ impl LedgerView<'_> {
         };
         let others_atomic = self.other_lost_blocks_atomic(block, advance.topoheight)?;
         let lost_atomic = shared_atomic.saturating_add(after_fee(others_atomic, block.fee_bps));
-        let mut owed_atomic = advance.amount_atomic;
+        let mut owed_atomic = advance.amount_atomic.saturating_sub(advance.reserve_income_atomic);
         // Fee recipients repay from the fees of these blocks.
         let recipients = self.settings()?.unwrap_or_default().fee_recipients_bps;
         for address in recipients.keys() {
@@ -114,6 +117,14 @@ impl LedgerView<'_> {
             Ok(())
         })?;
         Ok(Some(row::Repayment { amount_atomic: owed_atomic.min(unpaid_atomic), unpaid_atomic }))
+    }
+
+    /// Returns the most that a block may still offset against its miners' own prepaid amounts. The
+    /// miners of a block with other weights may have repaid those already.
+    pub(crate) fn offset_max_atomic(&self, repayment: Option<row::Repayment>) -> Result<u64> {
+        Ok(self.advance()?.zip(repayment).map_or(u64::MAX, |(advance, repayment)| {
+            advance.amount_atomic.saturating_sub(repayment.amount_atomic)
+        }))
     }
 
     /// Sums the other blocks below `topoheight` that are stray, or adopted but not settled.
