@@ -16,10 +16,10 @@ use crate::{BLOCK_STABILITY_BLOCKS, PAYOUT_STABILITY_BLOCKS, Priority};
 async fn dropped_block_dropped_payout_and_theft_are_reported_and_repaired() -> Result<()> {
     let mut fixture = PayoutFixture::start().await?;
     let holder = regtest::address(1);
-    fixture.ledger.hold(&holder, true);
     fixture.chain.generate(1, fixture.pool.address()).await?;
     fixture.mine(BLOCKS_FOR_RINGS).await?;
     let block = fixture.find_block(fixture.pool.address(), &holder).await?;
+    fixture.ledger.hold(&holder, true);
     fixture.ledger.credit(fixture.payees.address(), XMR);
     fixture.wait_until_sent().await?;
     let sent = fixture.ledger.open_payouts().remove(0).variants.remove(0).tx_hash;
