@@ -1,6 +1,6 @@
 //! A pool's jobs, parsed once for all miners, with their fan-out delays.
 //!
-//! A pool sends the same line to thousands of miners (in getwork, a work with the same prefix). The
+//! A pool sends the same job to thousands of miners, in a line or a work with the same prefix. The
 //! first miner to receive it parses it, and the others only compare bytes.
 
 use std::collections::VecDeque;
@@ -21,7 +21,7 @@ const LOOKUP_DEPTH: usize = 8;
 pub(super) struct Job {
     /// Sequence number within the pool, starting at 1.
     pub(super) number: u64,
-    /// The bytes that identify the job: the line, or the prefix of the work.
+    /// The bytes that identify the job: the prefix of the line or of the work.
     key: Box<[u8]>,
     /// The job's ID on the wire. Empty in getwork.
     pub(super) name: Box<str>,

@@ -108,7 +108,7 @@ fn handle_line(line: &[u8], session: &mut Session, now: Instant) -> Result<(), D
     }
     if is_notification(line) {
         let jobs = session.shared().jobs[session.pool].clone();
-        let job = jobs.find(line, now, || read_job(line));
+        let job = jobs.find(job_key(line), now, || read_job(line));
         let job = job.ok_or_else(|| DisconnectReason::new("the pool sent an invalid job"))?;
         session.job(job, None, now);
         return Ok(());
@@ -160,6 +160,13 @@ fn accepted_id(line: &[u8]) -> Option<u64> {
 fn is_notification(line: &[u8]) -> bool {
     const METHOD: &[u8] = b"\"mining.notify\"";
     line.windows(METHOD.len()).any(|part| part == METHOD)
+}
+
+/// Returns a notification up to the end of the job's ID, because its timestamp differs between miners.
+fn job_key(line: &[u8]) -> &[u8] {
+    let params = line.iter().position(|byte| *byte == b'[').unwrap_or(line.len());
+    let length = line[params..].iter().position(|byte| *byte == b',');
+    length.map_or(line, |length| &line[..params + length])
 }
 
 fn read_job(line: &[u8]) -> Option<Box<str>> {
