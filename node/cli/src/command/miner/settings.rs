@@ -110,11 +110,10 @@ fn describe_settings(terms: &MinerTerms, now_ms: u64, coin: &PoolCoin) -> String
             format!("{effective} (pool default; the miner's choice, {own}, is not offered)")
         }
     };
-    let scheme = match terms.scheme.as_ref().filter(|mined| *mined != effective) {
-        Some(mined) => format!("{mined} for its latest shares; the setting is {scheme}"),
-        None => scheme,
-    };
     let _ = writeln!(lines, "scheme    {scheme}");
+    if let Some(mined) = terms.scheme.as_ref().filter(|mined| *mined != effective) {
+        let _ = writeln!(lines, "mining    {mined}, the scheme in effect for its latest shares");
+    }
     if let Some(chosen) = &terms.fallback_from {
         let _ = writeln!(lines, "fallback  pplns replaces {chosen} while the reserve is exhausted");
     }
@@ -181,10 +180,7 @@ mod tests {
         response.scheme = serde_json::from_value(json!("pplns")).unwrap();
         response.fallback_from = serde_json::from_value(json!("pps")).unwrap();
         let text = describe_settings(&response, 60_000, &PoolCoin::default());
-        assert!(
-            text.contains("scheme    pplns for its latest shares; the setting is solo"),
-            "{text}"
-        );
+        assert!(text.contains("mining    pplns, the scheme in effect"), "{text}");
         assert!(text.contains("pplns replaces pps"), "{text}");
     }
 }
