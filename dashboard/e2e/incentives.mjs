@@ -58,6 +58,7 @@ async function announce({ pool }) {
   const file = `${pool.config(1)}.incentives`;
   writeFileSync(file, readFileSync(pool.config(1), "utf8") + SETTINGS);
   const operate = (verb, ...rest) => pool.run(["pool", verb, file, "--reason=test", ...rest]);
+  await pool.fundWallet(505e8);
   await operate("move", "--from=deposits", "--to=reserve", "--amount=500 XEL", "--force");
   await operate("apply", "--yes");
   await operate("move", "--from=deposits", "--to=bonus", "--amount=5 XEL", "--force");

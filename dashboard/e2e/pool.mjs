@@ -98,6 +98,8 @@ export async function startPool(env, more = []) {
       (await Promise.all(ids.map(addresses).map((node) => node && isReady(node)))).every(Boolean),
     run,
     stratum: (id) => addresses(id).stratum[0],
+    fundWallet: (amount_atomic) =>
+      post(`${network().control}/control/fund_wallet`, { amount_atomic }),
     wallet: () => ({
       url: `${network().wallet}/json_rpc`,
       address: network().pool_address,

@@ -87,6 +87,11 @@ impl SimulatedNetwork {
         self.control("produce_blocks", json!({"count": count})).await.map(drop)
     }
 
+    /// Adds funds to the pool's wallet, as for a deposit.
+    pub async fn fund_wallet(&self, amount_atomic: u64) -> Result<()> {
+        self.control("fund_wallet", json!({"amount_atomic": amount_atomic})).await.map(drop)
+    }
+
     /// Sends a request to the network's control endpoint.
     pub async fn control(&self, action: &str, body: Value) -> Result<Value> {
         let url = format!("{}/control/{action}", self.addresses.control);

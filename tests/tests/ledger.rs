@@ -69,6 +69,7 @@ async fn pps_earnings_are_journaled_and_exports_replay() -> Result<()> {
     })
     .await?;
     pool.network.produce_blocks(2).await?;
+    pool.network.fund_wallet(20_000_000_000).await?;
     offer_pps(&pool)?;
     mine_pps_shares(&pool, 3).await?;
     let hash = find_block(&pool).await?;

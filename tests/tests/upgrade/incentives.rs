@@ -85,6 +85,7 @@ async fn scenario(pool: &ClusterPool) -> Result<()> {
 async fn assert_incentives_credited(pool: &ClusterPool, sunday: u64) -> Result<()> {
     let last = pool.member(3)?;
     let node = &last.process;
+    pool.network.fund_wallet(20_000_001_000).await?;
     node.run_cli(&["pool", "apply"], &["--yes"])?;
     node.run_cli(&["pool", "move"], &FUND_BONUS_POOL)?;
     let reserve =

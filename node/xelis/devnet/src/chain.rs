@@ -260,6 +260,11 @@ impl Chain {
         self.order.last().map_or(Hash([0; 32]), |ordered| ordered.hash)
     }
 
+    /// Gives an account funds that no block or transaction has paid.
+    pub(crate) fn endow(&mut self, key: [u8; 32], amount_atomic: u64) {
+        self.accounts.endow(key, amount_atomic);
+    }
+
     /// Returns the total supply as of the best block.
     #[must_use]
     pub fn supply_atomic(&self) -> u64 {

@@ -270,6 +270,12 @@ impl Control {
         self.chain(|chain| chain.execution_is_stalled = is_stalled);
     }
 
+    /// Adds stable funds to the wallet without mining them. The state file does not keep them.
+    pub fn fund_wallet(&self, amount_atomic: u64) {
+        let key = wallet_key(&self.network.config.wallet_seed);
+        self.chain(|chain| chain.endow(key, amount_atomic));
+    }
+
     /// Spends the wallet's next nonce on a payment that the pool did not request, and mines it.
     pub fn foreign_spend(&self, amount_atomic: u64) -> Result<Hash, ControlError> {
         self.transfer(&self.network.config.wallet_seed, "foreign payee", amount_atomic)

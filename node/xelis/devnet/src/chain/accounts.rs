@@ -142,6 +142,17 @@ impl Accounts {
         put(&mut account.balances, topoheight, balance);
     }
 
+    /// Raises an account's balance at every topoheight.
+    pub(super) fn endow(&mut self, key: [u8; 32], amount_atomic: u64) {
+        if !self.by_key.contains_key(&key) {
+            self.credit(key, 0, 0);
+        }
+        self.undone.remove(&key);
+        for (_, balance) in &mut self.by_key.entry(key).or_default().balances {
+            *balance = balance.saturating_add(amount_atomic);
+        }
+    }
+
     /// Debits the amount and consumes one nonce.
     pub(super) fn spend(&mut self, key: [u8; 32], amount_atomic: u64, topoheight: u64) {
         let balance = self.balance_atomic(&key).saturating_sub(amount_atomic);

@@ -21,6 +21,7 @@
 //! | `blocks_ask` | `per_kib_atomic`: the lowest base fee |
 //! | `call_contract` | `gas_atomic`, of which the next block's miner gets 70 % |
 //! | `send_blob` | none: a stranger sends the wallet a blob |
+//! | `fund_wallet` | `amount_atomic` |
 //! | `lose_events` | `changes` whose events reach no subscriber |
 
 use axum::{
@@ -211,6 +212,10 @@ async fn dispatch(control: &Control, call: &str, body: &[u8]) -> Result<Value, C
         "foreign_spend" => {
             let params: SpendParams = parse_params(body)?;
             Ok(json!({ "hash": control.foreign_spend(params.amount_atomic)? }))
+        }
+        "fund_wallet" => {
+            control.fund_wallet(parse_params::<SpendParams>(body)?.amount_atomic);
+            Ok(json!({}))
         }
         "call_contract" => {
             let params: ContractCallParams = parse_params(body)?;
