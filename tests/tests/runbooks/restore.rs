@@ -68,8 +68,11 @@ async fn integrated_addresses_keep_their_data_and_separate_balances() -> Result<
 async fn restore_keeps_the_reserve_covered_and_credits_nothing_twice() -> Result<()> {
     let mut pool = start_with_backups().await?;
     pool.node.apply_settings("schemes = [\"pplns\", \"pps\"]")?;
-    let amount = send_coins((&pool).into()).await?;
-    follow_runbook(&pool, "ReserveLow", "or add money", &[("AMOUNT", &amount)]).await?;
+    // A reserve below one block reward counts as exhausted.
+    for _ in 0..2 {
+        let amount = send_coins((&pool).into()).await?;
+        follow_runbook(&pool, "ReserveLow", "or add money", &[("AMOUNT", &amount)]).await?;
+    }
     mine(&pool, "scheme=pps").await?;
     find_block(&pool).await?;
     check_paid_exactly(&pool).await?;
