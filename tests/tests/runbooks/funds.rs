@@ -43,7 +43,10 @@ async fn unfunded_deposit_is_rejected_and_a_forced_one_is_reversed() -> Result<(
 #[tokio::test(flavor = "multi_thread")]
 async fn a_leaving_miner_is_paid_below_the_threshold() -> Result<()> {
     let pool = start(hashing_options()).await?;
-    pool.node.run_cli(&["pool", "set"], &["payout_threshold", "1000 XEL", "--reason", "test"])?;
+    pool.node.run_cli(
+        &["pool", "set"],
+        &["payout_threshold", "1000 XEL", "--reason", "test", "--yes"],
+    )?;
     find_block(&pool).await?;
     mine_until(&pool, "a credit", "/api/v1/pool", |it| {
         (it["totals"]["blocks_settled"] == 1).then_some(())
