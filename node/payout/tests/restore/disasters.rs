@@ -26,6 +26,8 @@ pub(crate) async fn check<N: Network>(also_expected: &[&str]) {
 struct History<N: Network> {
     backup: MemoryState,
     replaced: Option<N::Branch>,
+    /// The guarantee excludes the return of a branch that was dropped before a restore.
+    may_return: bool,
     /// No reorganization reaches below the first use of the current wallet.
     first_height: u64,
     has_moved: bool,
@@ -39,6 +41,7 @@ impl<N: Network> Pool<N> {
         let mut history = History::<N> {
             backup: self.ledger.state(),
             replaced: None,
+            may_return: false,
             first_height: self.network.height(),
             has_moved: false,
             has_restored: false,
@@ -63,7 +66,7 @@ impl<N: Network> Pool<N> {
         let choice = self.below(10);
         println!("disaster {choice} at height {}", self.network.height());
         match choice {
-            0..=1 if let Some(branch) = history.replaced.take() => {
+            0..=1 if let Some(branch) = history.replaced.take_if(|_| history.may_return) => {
                 self.situations.insert("a returning branch");
                 self.network.switch_to(branch);
             }
@@ -72,6 +75,7 @@ impl<N: Network> Pool<N> {
                 let height = first + self.below(self.network.height() + 1 - first);
                 let invalidates = self.below(2) == 0;
                 history.replaced = Some(self.network.fork(height, invalidates));
+                history.may_return = true;
             }
             5..=6 => {
                 let percent = 1 + self.below(60);
@@ -116,6 +120,7 @@ impl<N: Network> Pool<N> {
         self.wait_after_loss();
         self.ledger = Arc::new(MemoryCluster::with_state(history.backup.clone()));
         history.has_restored = true;
+        history.may_return = false;
         if !self.params.id.is_default() {
             // Nothing can exclude a transaction whose inputs neither the backup nor the chain shows.
             history.replaced = None;
