@@ -105,6 +105,11 @@ const RARE_COMMANDS: &[&str] = &[
     "record_wallet_history",
     "impose_ban",
     "lift_broad_ban",
+    // Moves no funds; the attacker of `access` draws it at random.
+    "request_payout",
+    // These need a chain; `node/payout/tests/restore/disasters.rs` draws them at random.
+    "report_differences",
+    "repair_difference",
     // These have their own model in `properties/sales.rs`.
     "reserve_sale",
     "approve_sale",
