@@ -295,7 +295,7 @@ async fn low_or_exhausted_reserve_raises_alarm() {
     change(offers(true, false));
     scanner.step().await;
     assert_eq!(scanner.alarms(), [AlarmKind::ReserveExhausted]);
-    assert!(detail(&scanner).contains("rejected"));
+    assert!(detail(&scanner).contains("disconnected"));
 
     // Enough to continue, but far less than the configured ruin probability requires.
     fixture.propose(move_funds(Account::Deposits, Account::Reserve, 7_000));
