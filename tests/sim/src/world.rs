@@ -124,7 +124,9 @@ impl World {
     pub fn reach_step(&self, node_id: u64, step: &str) {
         let is_awaited = self.trap.lock().as_ref().is_some_and(|trap| trap.step == step);
         let leader = is_awaited.then(|| self.leader()).flatten();
-        if let Some(leader) = leader.filter(|leader| leader.id == node_id) {
+        // The leader may build with another node's wallet.
+        let is_for_leader = step == "inside-build";
+        if let Some(leader) = leader.filter(|leader| is_for_leader || leader.id == node_id) {
             let trap = self.trap.lock().take();
             trap.into_iter().for_each(|trap| (trap.action)(leader.clone()));
         }
