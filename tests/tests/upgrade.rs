@@ -140,6 +140,8 @@ impl UpgradeFixture {
                 .wait_for_metric("raftpool_template_height", |value| value >= top)
                 .await?;
             pair.check_responses().await?;
+        }
+        for member in self.pool.members() {
             let token = "00112233445566ff";
             let revoke = ["token", "revoke"];
             let rejection = member.process.cli_error(&revoke, &[MINERS[0], token])?;
@@ -404,6 +406,17 @@ async fn mixed_cluster(release: Release) -> Result<()> {
         pairs.push(MinerPair::connect(&member).await?);
     }
     early.process.apply_settings("schemes = [\"pplns\"]")?;
+    // An upgraded node releases the miner instead of rejecting its shares.
+    let upgraded = pairs.iter().position(|pair| pair.node == early.id).context("no pair")?;
+    let mut released = pairs.remove(upgraded).unpaid;
+    let closed = tokio::time::timeout(HEALING_DEADLINE, async {
+        loop {
+            if let Err(error) = released.read_within(JOB_PAUSE).await {
+                return error.to_string();
+            }
+        }
+    });
+    ensure_contains(&closed.await?, "scheme solo is not offered")?;
     for leader in [early.id, old_leader] {
         pool.retry_command(&["transfer"], &[&leader.to_string()]).await?;
         ensure!(pool.leader().await? == leader);
