@@ -140,6 +140,8 @@ impl UpgradeFixture {
                 .wait_for_metric("raftpool_template_height", |value| value >= top)
                 .await?;
             pair.check_responses().await?;
+        }
+        for member in self.pool.members() {
             let token = "00112233445566ff";
             let revoke = ["token", "revoke"];
             let rejection = member.process.cli_error(&revoke, &[MINERS[0], token])?;
@@ -249,6 +251,11 @@ async fn an_upgrade_from_the_previous_release_and_back_loses_no_share_and_no_job
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn an_upgrade_from_the_third_release_and_back_loses_no_share_and_no_job() -> Result<()> {
+    upgrade_and_roll_back(Release::Third).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn an_upgrade_from_the_second_release_and_back_loses_no_share_and_no_job() -> Result<()> {
     upgrade_and_roll_back(Release::Second).await
 }
@@ -326,6 +333,11 @@ async fn nodes_of_the_previous_release_and_this_one_work_under_either_leader() -
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn nodes_of_the_third_release_and_this_one_work_under_either_leader() -> Result<()> {
+    mixed_cluster(Release::Third).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn nodes_of_the_second_release_and_this_one_work_under_either_leader() -> Result<()> {
     mixed_cluster(Release::Second).await
 }
@@ -333,6 +345,36 @@ async fn nodes_of_the_second_release_and_this_one_work_under_either_leader() -> 
 #[tokio::test(flavor = "multi_thread")]
 async fn nodes_of_the_first_release_and_this_one_work_under_either_leader() -> Result<()> {
     mixed_cluster(Release::First).await
+}
+
+/// The third node is stopped, so each target needs the vote of a leader of the other release whose
+/// lease is still valid.
+#[tokio::test(flavor = "multi_thread")]
+async fn transfer_between_the_previous_release_and_this_one_takes_one_election() -> Result<()> {
+    let Some(old) = Release::Previous.program()? else {
+        return Ok(());
+    };
+    let files = UpgradeBinaries::launchers(&old)?;
+    let pool = ClusterPool::start(ClusterOptions {
+        program: Some(files.old.clone()),
+        election_timeout_ms: 4_000,
+        ..ClusterOptions::plain()
+    })
+    .await?;
+    let old = pool.member(pool.leader().await?)?;
+    let new = pool.member(old.id % 3 + 1)?;
+    restart_with(&pool, &new, &files.new).await?;
+    pool.member(new.id % 3 + 1)?.process.kill().await;
+    for (from, to) in [(&old, &new), (&new, &old)] {
+        let term = from.process.metric("raftpool_raft_term").await?;
+        wait::until_ok("leadership is transferred", || async {
+            from.process.run_cli(&["cluster", "transfer"], &[&to.id.to_string()])
+        })
+        .await?;
+        to.process.wait_for_metric("raftpool_raft_is_leader", |value| value == 1.0).await?;
+        ensure!(to.process.metric("raftpool_raft_term").await? == term + 1.0);
+    }
+    Ok(())
 }
 
 /// Upgrades one node, moves leadership in both directions by transfer and by election, and rolls
@@ -364,6 +406,17 @@ async fn mixed_cluster(release: Release) -> Result<()> {
         pairs.push(MinerPair::connect(&member).await?);
     }
     early.process.apply_settings("schemes = [\"pplns\"]")?;
+    // An upgraded node releases the miner instead of rejecting its shares.
+    let upgraded = pairs.iter().position(|pair| pair.node == early.id).context("no pair")?;
+    let mut released = pairs.remove(upgraded).unpaid;
+    let closed = tokio::time::timeout(HEALING_DEADLINE, async {
+        loop {
+            if let Err(error) = released.read_within(JOB_PAUSE).await {
+                return error.to_string();
+            }
+        }
+    });
+    ensure_contains(&closed.await?, "scheme solo is not offered")?;
     for leader in [early.id, old_leader] {
         pool.retry_command(&["transfer"], &[&leader.to_string()]).await?;
         ensure!(pool.leader().await? == leader);

@@ -175,6 +175,8 @@ paths! {
         PausePayouts "resume" if !it.paused => Operator(Cashier), Terms;
         PausePayouts => Operator(Support), Terms;
         ReconcilePayouts => Node, Payment;
+        ReportDifferences => Node, Terms;
+        RepairDifference => Node, Payment;
         RecordWalletHistory => Node, Neutral;
         MoveFunds => Operator(Owner), Transfer;
         ReverseMove => Operator(Owner), Transfer;
@@ -206,6 +208,7 @@ paths! {
         ConfirmDestination => Node, Routing;
 
         HoldAddress => Operator(Support), Terms;
+        RequestPayout => Operator(Cashier), Terms;
         SetMinerPreferences => Operator(Cashier), Terms;
         OpenOwnerSession => Signature, Control;
         CloseOwnerSession => WalletSession, Control;
@@ -315,13 +318,13 @@ paths! {
         fpps_fee_bps => RestrictedOwner, Terms;
         donation_bps => RestrictedOwner, Terms;
         pplns_window_milli => RestrictedOwner, Terms;
-        pplns_offered => Operator(Owner), Terms;
-        solo_offered => Operator(Owner), Terms;
-        pps_offered => Operator(Owner), Terms;
-        fpps_offered => Operator(Owner), Terms;
-        default_scheme => Operator(Owner), Terms;
+        pplns_offered => RestrictedOwner, Terms;
+        solo_offered => RestrictedOwner, Terms;
+        pps_offered => RestrictedOwner, Terms;
+        fpps_offered => RestrictedOwner, Terms;
+        default_scheme => RestrictedOwner, Terms;
         reserve_ruin_per_million => Operator(Owner), Neutral;
-        reserve_floor_atomic => Operator(Owner), Terms;
+        reserve_floor_atomic => RestrictedOwner, Terms;
         payout_threshold_atomic => Operator(Owner), Terms;
         payout_interval_ms => Operator(Owner), Terms;
         payout_payees_max => Operator(Owner), Terms;

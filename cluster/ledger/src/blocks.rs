@@ -3,6 +3,7 @@
 mod delay;
 mod effort;
 mod orphans;
+pub(crate) mod reversal;
 pub(crate) mod rewards;
 pub mod settlement;
 pub(crate) mod verify;
@@ -26,10 +27,9 @@ use crate::error::CommandError;
 use crate::journal::Subject;
 use crate::notifications::events;
 use crate::record::encode_u128;
-use crate::settings::fee_bps;
 use crate::shares::schemes::{AdmittedShare, SchemeSelector};
 use crate::shares::{self, score};
-use crate::{Outcome, key, strays};
+use crate::{Outcome, key, luck, strays};
 
 /// Records a found block and the share that found it.
 ///
@@ -66,11 +66,12 @@ pub(crate) fn record(
         effort_score,
         weights_total: encode_u128(weights_total),
         found_at_ms: draft.time_ms,
-        fee_bps: fee_bps(settings, admitted.scheme),
-        donation_bps: settings.donation_bps,
+        fee_bps: admitted.rates.fee_bps,
+        donation_bps: admitted.rates.donation_bps,
         ..new_row(command, admitted)
     };
     store_maturing(draft, &block)?;
+    luck::count_found(draft, &block)?;
     events::block_found(draft, &block)?;
     Ok(Outcome::Done)
 }

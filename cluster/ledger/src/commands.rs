@@ -103,9 +103,11 @@ commands! { (draft, settings, command)
     SetBranding(reason) "set_branding" 8, 12 if command.headline_coin != 0 =>
         crate::branding::set(draft, command);
 
-    CreditShares "credit_shares" 1, 8 if command.shares.iter().any(shares::has_referral_code) =>
+    CreditShares "credit_shares" 1, 8 if command.shares.iter().any(shares::has_referral_code),
+        13 if command.shares.iter().any(|it| it.rates.is_some()) =>
         shares::credit(draft, settings, command);
-    RecordBlock "record_block" 1, 8 if command.share.iter().any(shares::has_referral_code) =>
+    RecordBlock "record_block" 1, 8 if command.share.iter().any(shares::has_referral_code),
+        13 if command.share.iter().any(|it| it.rates.is_some()) =>
         blocks::record(draft, settings, command);
     // An older release would not record who confirmed a block, or why.
     SettleBlock(reason) "settle_block" 1, 3 if !command.reason.is_empty() =>
@@ -132,9 +134,13 @@ commands! { (draft, settings, command)
     PausePayouts(reason) "pause_payouts" 1, 2 if command.until_reconciled =>
         payouts::pause(draft, command);
     ReconcilePayouts(reason) "reconcile_payouts" 2,
-        9 if command.spend.as_ref().is_some_and(payouts::inputs::spend_needs_version_9) =>
+        9 if command.spend.as_ref().is_some_and(payouts::inputs::spend_needs_version_9),
+        13 if command.spend.as_ref().is_some_and(|it| it.is_written_off && it.inputs.is_empty()) =>
         payouts::reconcile(draft, settings, command);
-    RecordWalletHistory "record_wallet_history" 12 =>
+    ReportDifferences "report_differences" 13 => crate::differences::report(draft, command);
+    RepairDifference(reason) "repair_difference" 13 =>
+        crate::differences::repair(draft, settings, command);
+    RecordWalletHistory "record_wallet_history" 12, 13 if command.rescanned_topoheight > 0 =>
         payouts::wallet_history::record(draft, settings, command);
     MoveFunds(reason) "move_funds" 1, 3 if funds::involves_bonus_pool(command),
         4 if funds::is_correction(command), 11 if funds::moves_bought_coins(command) =>
@@ -166,6 +172,7 @@ commands! { (draft, settings, command)
     SignDestination "sign_destination" 12 => sales::destination::sign(draft, command);
 
     HoldAddress(reason) "hold_address" 1 => miner_settings::hold(draft, command);
+    RequestPayout(reason) "request_payout" 13 => payouts::request::create(draft, command);
     SetMinerPreferences(reason) "set_miner_preferences" 1 =>
         miner_settings::prefer(draft, settings, command);
     OpenOwnerSession "open_owner_session" 1 => owners::open(draft, command);

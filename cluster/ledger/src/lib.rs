@@ -27,6 +27,7 @@
 //! | `journal`, `accounts` | Double-entry accounting. An overpayment becomes the miner's debt |
 //! | `accounts::opening` | Credits balances imported from another pool, once per address |
 //! | `shares::batches` | Rejects batches that were already applied |
+//! | `luck` | Expected and found blocks of each address and of the pool, and implausible gaps between them |
 //! | `blocks::weights`, `blocks::settlement` | Freeze each miner's weight when a block is found, and distribute the reward |
 //! | `payouts::reconcile`, `payouts::recovery` | Record on-chain payments that are missing from the ledger, and offset them against repeated credits |
 //! | `payouts::moved` | Funds that an operator moved, which stay subject to approval until they are paid |
@@ -76,12 +77,14 @@ pub mod window;
 pub mod worker_state;
 
 mod blocks;
+pub mod luck;
 pub mod network;
 pub mod price;
 pub mod reserve;
 pub mod strays;
 
 mod accounts;
+pub mod differences;
 pub mod incentives;
 mod journal;
 mod miner_settings;
@@ -139,12 +142,13 @@ pub use error::{ApplyError, EntryContext};
 pub use outcome::{Outcome, Rejection};
 pub use raftpool_proto::command;
 pub use scan::Violation;
-pub use shares::schemes;
 pub use shares::score::BLOCK_SCORE;
+pub use shares::{schemes, terms};
 pub use state::{StateError, StateRead};
 pub use users::rejection::UserRejection;
 pub use verify::{Checkpoint, VerificationReport, verify, verify_from};
 pub use version::supported::{ACCESS_VERSION, ARCHIVE_VERSION, COINS_VERSION, WALLET_VERSION};
+pub use version::supported::{REPAIR_VERSION, TERMS_VERSION};
 pub use version::{COMMAND_FORMAT, COMMAND_VERSION, FIRST_COMMAND_VERSION, SECURITY_VERSION};
 
 /// Items used by the doctests of typed keys.

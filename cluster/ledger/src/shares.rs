@@ -4,6 +4,7 @@ mod batches;
 pub(crate) mod meter;
 pub mod schemes;
 pub(crate) mod score;
+pub mod terms;
 pub(crate) mod view;
 mod workers;
 
@@ -27,8 +28,11 @@ use crate::record::{decode_u128, encode_u128};
 use crate::series::step::Owner;
 use crate::series::{self, Rejects, Work};
 use crate::shares::schemes::{AdmittedShare, SchemeSelector};
-use crate::shares::workers::{clamp_for_meter, close_worker, credit_worker, open_worker, report};
-use crate::{Outcome, key, window};
+use crate::shares::workers::{
+    WorkerTotals, clamp_for_meter, close_worker, credit_worker, open_worker, report,
+};
+use crate::version::is_finalized;
+use crate::{Outcome, TERMS_VERSION, key, luck, window};
 
 /// Maximum number of shares, and of worker reports, in one batch.
 pub const BATCH_ITEMS_MAX: usize = 65_536;
@@ -74,8 +78,10 @@ pub(crate) fn has_referral_code(share: &Share) -> bool {
 struct MinerTotals<'a> {
     sum: Work,
     window_score: u128,
+    /// Expected blocks, as a score.
+    expected_score: u128,
     paid: PaidWork,
-    workers: BTreeMap<&'a str, Work>,
+    workers: BTreeMap<&'a str, WorkerTotals>,
     /// Referral code of the miner's first share in the batch.
     referral_code: &'a str,
 }
@@ -103,13 +109,20 @@ pub(crate) fn credit_work(
     let mut parts: BTreeMap<&str, MinerTotals<'_>> = BTreeMap::new();
     let mut pool = Work::default();
     let mut round_score = 0;
-    for AdmittedShare { work, scheme, payment, fee } in accepted {
+    let records_schemes = is_finalized(draft, TERMS_VERSION)?;
+    for AdmittedShare { work, scheme, rates, payment, fee } in accepted {
         let part = parts.entry(work.miner).or_insert_with(|| {
             order.push(work.miner);
             MinerTotals { referral_code: work.referral_code, ..MinerTotals::default() }
         });
         part.sum.add(work.difficulty);
-        part.workers.entry(work.worker).or_default().add(work.difficulty);
+        part.expected_score += luck::expected_score(work.score);
+        let worker = part.workers.entry(work.worker).or_default();
+        worker.work.add(work.difficulty);
+        if records_schemes {
+            worker.scheme = *scheme;
+            worker.fallback_from = rates.fallback_from();
+        }
         match scheme {
             Scheme::Pplns => part.window_score += work.score,
             Scheme::Pps | Scheme::Fpps => {
@@ -123,7 +136,8 @@ pub(crate) fn credit_work(
         pool.add(work.difficulty);
         round_score += work.score;
     }
-    credit_pool(draft, pool, round_score)?;
+    let expected_score = parts.values().map(|part| part.expected_score).sum();
+    credit_pool(draft, pool, round_score, expected_score)?;
     let mut scores = Vec::with_capacity(order.len());
     let set_aside_bps = set_aside_bps(settings);
     for address in order {
@@ -134,13 +148,19 @@ pub(crate) fn credit_work(
     window::append(draft, settings, &scores)
 }
 
-fn credit_pool(draft: &mut Draft<'_>, work: Work, round_score: u128) -> Result<(), CommandError> {
+fn credit_pool(
+    draft: &mut Draft<'_>,
+    work: Work,
+    round_score: u128,
+    expected_score: u128,
+) -> Result<(), CommandError> {
     let mut totals = draft.get_or_default(&key::totals())?;
     totals.shares = add(totals.shares, work.shares, "number of shares")?;
     totals.work = encode_u128(add_wide(decode_u128(&totals.work)?, work.work, "pool work")?);
     // Saturating is safe: the round effort is only displayed and does not affect payments.
     let round_score = decode_u128(&totals.round_score)?.saturating_add(round_score);
     totals.round_score = encode_u128(round_score);
+    luck::count_work(draft, None, &mut totals.luck, expected_score)?;
     let meter = totals.meter.get_or_insert_default();
     meter::add(meter, draft.time_ms, clamp_for_meter(work.work));
     let no_rejects = Rejects::new();
@@ -165,9 +185,9 @@ fn credit_miner(
         pay(draft, &mut open, part.paid, set_aside_bps)?;
     }
     let miner = &mut open.miner;
-    for (name, work) in &part.workers {
+    for (name, totals) in &part.workers {
         let mut open = open_worker(draft, address, name, miner)?;
-        credit_worker(draft, miner.number, &mut open, *work)?;
+        credit_worker(draft, miner.number, &mut open, *totals)?;
         close_worker(draft, address, miner, open);
     }
     if miner.shares == 0 {
@@ -176,6 +196,7 @@ fn credit_miner(
     miner.shares = add(miner.shares, part.sum.shares, "miner shares")?;
     miner.work = encode_u128(add_wide(decode_u128(&miner.work)?, part.sum.work, "miner work")?);
     miner.last_share_ms = draft.time_ms;
+    luck::count_work(draft, Some(address), &mut miner.luck, part.expected_score)?;
     let (number, no_rejects) = (miner.number, Rejects::new());
     let owner = Owner::Miner(number);
     series::record_work(draft, owner, &mut miner.running, part.sum, &no_rejects)?;

@@ -84,6 +84,8 @@ impl Log {
 
 /// Commands that the random scenarios rarely or never reach. They have their own tests.
 const RARE_COMMANDS: &[&str] = &[
+    "report_differences",
+    "repair_difference",
     "report_block",
     "acknowledge_block",
     "close_owner_session",
@@ -103,6 +105,11 @@ const RARE_COMMANDS: &[&str] = &[
     "record_wallet_history",
     "impose_ban",
     "lift_broad_ban",
+    // Moves no funds; the attacker of `access` draws it at random.
+    "request_payout",
+    // These need a chain; `node/payout/tests/restore/disasters.rs` draws them at random.
+    "report_differences",
+    "repair_difference",
     // These have their own model in `properties/sales.rs`.
     "reserve_sale",
     "approve_sale",

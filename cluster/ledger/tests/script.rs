@@ -224,6 +224,7 @@ impl Interpreter {
             }),
             "import" => wallet::import(args)?,
             "history" => wallet::record_history(args)?,
+            "differ" | "repair" => wallet::difference(verb, args)?,
             "wallet" => wallet::move_wallet(args)?,
             "pay-fees" | "withdraw" => pool_fees::command(verb, args)?,
             "reverse" | "adopt" | "reopen" => correction(verb, args)?,
@@ -451,6 +452,7 @@ fn share(miner: &str, difficulty: &str, args: &ScriptArgs<'_>) -> Result<Share> 
         received_at_ms: 0,
         expected_reward_atomic: args.number("reward", 0)?,
         listener_scheme: Scheme::Unspecified.into(),
+        rates: None,
         referral_code: String::new(),
     })
 }

@@ -41,7 +41,9 @@ impl RaftNode {
             return rejected(format!("the node has stopped: {reason}"));
         }
         if self.is_leader() {
-            let changed = tokio::time::timeout(CHANGE_TIMEOUT, self.change_here(change)).await;
+            // Boxed to keep the futures of callers within the compiler's depth limit.
+            let changing = Box::pin(self.change_here(change));
+            let changed = tokio::time::timeout(CHANGE_TIMEOUT, changing).await;
             let timed_out = || ChangeError::Unknown("not committed in time".to_owned());
             return changed.unwrap_or_else(|_| Err(timed_out()));
         }
@@ -214,6 +216,7 @@ impl RaftNode {
         voters.extend(&new);
         check_not_two_voters(&voters, is_forced)?;
         check_majority(&members, &voters)?;
+        self.check_links(&voters, &new).await?;
         self.write_membership(&stored, ChangeMembers::AddVoterIds(new), true).await
     }
 
@@ -263,6 +266,7 @@ impl RaftNode {
         voters.remove(&old);
         voters.insert(new);
         check_majority(&members, &voters)?;
+        self.check_links(&voters, &BTreeSet::from([new])).await?;
         self.hand_over_before_leaving(old).await?;
         self.preserve_max_id(old).await?;
         let stored = self.stored_membership();

@@ -16,7 +16,10 @@
 //! | `peer_rpc` | Carries other crates' requests as opaque bytes |
 //! | `succession` | Replaces a leader whose port refuses connections, before its lease expires |
 //! | `peer_contact` | Keeps connections open, and logs when a peer goes and returns |
+//! | `links` | Reports which members reach each other, and checks that before a promotion |
 //! | `replicas`, `vote_floor` | Detect and repair a follower that has lost acknowledged entries |
+//! | `stall` | Gives up leadership, and then stops the node, while a disk operation hangs |
+//! | `repair` | Scrubs the stored data, and replaces damaged data when that is safe |
 //! | `divergence` | Compares the nodes' ledger digests at every 64th entry |
 //!
 //! The response to a proposal is its position in the log, and the proposing node reads the outcome
@@ -69,6 +72,8 @@ mod succession;
 
 mod peer_contact;
 
+mod links;
+
 mod replicas;
 
 mod vote_floor;
@@ -84,6 +89,10 @@ mod change;
 mod version;
 
 mod monitor;
+
+mod stall;
+
+mod repair;
 
 mod divergence;
 

@@ -6,12 +6,16 @@
 mod cluster;
 mod coins;
 mod common;
+mod damage;
 mod discovery;
 mod distance;
 mod divergence;
+mod elections;
 mod joining;
 mod kill;
+mod links;
 mod node;
 mod outcomes;
 mod reverted;
+mod stalls;
 mod versions;

@@ -20,7 +20,7 @@
 //! | `accounts`, `groups`, [`notifications`] | Login ([`Accounts`]), and the handlers for logged-in users |
 //! | [`admin`], [`panel`] | The admin socket, and the listener that exposes its handlers to operators by role |
 //! | `panel::health` | The source of all health reports |
-//! | `compatibility` | The read APIs of Miningcore and xelis-pool, over the same readers |
+//! | `compatibility` | The read APIs of other pool software, over the same readers |
 //!
 //! # Serving
 //!
@@ -94,7 +94,8 @@ pub use cluster::control;
 pub use cluster::control::{ClusterControl, MemberChangeError, MemberChangeStatus};
 pub use cluster::drain::DrainControl;
 pub use cluster::node_info::{
-    BuildInfo, Condition, NodeInfo, NodeInfoSource, PayoutInfo, PoolMetadata, TemplateInfo,
+    BuildInfo, ChainWarnings, Condition, NodeInfo, NodeInfoSource, PayoutInfo, PoolMetadata,
+    TemplateInfo,
 };
 pub use gateways::{GatewayAccess, Onboarding, OnboardingError};
 pub use health::{HealthCoinDeps, HealthDeps, HealthError, HealthServer};

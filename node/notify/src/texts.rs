@@ -214,7 +214,13 @@ impl Writer<'_> {
 
     fn security_line(&self, fact: &Fact, at: &str) -> String {
         let event = self.security(fact);
-        if fact.effective_at_ms > 0 {
+        if fact.effective_at_ms > 0 && fact.security() == SecurityEvent::DestinationStopped {
+            let until = self.zone.format_time(fact.effective_at_ms);
+            format!(
+                "{event} on {at}. Unless its wallet signs again, the balance is paid to that wallet \
+                 from {until}. If the wallet is lost, contact the pool operator before then."
+            )
+        } else if fact.effective_at_ms > 0 {
             let until = self.zone.format_time(fact.effective_at_ms);
             format!("{event} on {at}. It takes full effect on {until}.")
         } else if fact.security() == SecurityEvent::Secured {
@@ -226,6 +232,7 @@ impl Writer<'_> {
         }
     }
 
+    #[expect(clippy::too_many_lines, reason = "a table of texts")]
     fn security(&self, fact: &Fact) -> String {
         use SecurityEvent as E;
         let (address, contact) = (self.address(&fact.miner), self.contact(fact.contact_id));
@@ -261,6 +268,9 @@ impl Writer<'_> {
             E::DestinationSigned => {
                 format!("The wallet of {address} confirmed its payment destination")
             }
+            E::DestinationStopped if fact.effective_at_ms > 0 => {
+                format!("Payments to the payment destination of {address} were stopped")
+            }
             E::DestinationStopped => format!(
                 "The payment destination of {address} needs the wallet's signature; payouts were \
                  switched to the wallet"
@@ -281,6 +291,13 @@ impl Writer<'_> {
                 "A first 2FA method was added to the operator account {}",
                 defang(&fact.name)
             ),
+            E::BrandingChanged => {
+                format!(
+                    "The operator {} changed the site's {}",
+                    defang(&fact.name),
+                    defang(&fact.text)
+                )
+            }
             E::TokenCreated => "An API token was created".into(),
             E::LinkCreated => "A read-only link was created".into(),
             E::TermsChanged => {
@@ -314,8 +331,8 @@ impl Writer<'_> {
 
 /// Returns whether the pool caused the event. Securing the account does not undo these.
 fn is_by_pool(fact: &Fact) -> bool {
-    use SecurityEvent::{BalanceDebited, SaleTermsChanged};
-    matches!(fact.security(), BalanceDebited | SaleTermsChanged)
+    use SecurityEvent::{BalanceDebited, BrandingChanged, SaleTermsChanged};
+    matches!(fact.security(), BalanceDebited | BrandingChanged | SaleTermsChanged)
 }
 
 fn is_sale(fact: &Fact) -> bool {

@@ -178,7 +178,7 @@ impl Planner<'_> {
                 .ctx
                 .read(|view| view.payable_without(disabled, limits.threshold_atomic, limit))?;
             let is_complete = found.len() < limit;
-            found.retain(|(address, _)| self.isolation.admit(&self.ctx.chain, address));
+            found.retain(|(address, _)| self.isolation.admit(self.ctx, address));
             found.retain(|(address, _)| !claims.payees.contains(address));
             if is_complete || found.len() > limits.payees_max {
                 return Ok(found);
@@ -357,7 +357,11 @@ fn payable_balance(
     let terms = view.miner_settings(address)?;
     let miner = view.miner(address)?;
     let balance = miner.map_or(0, |miner| miner.balance_atomic);
-    let minimum = terms.threshold_atomic.max(threshold_atomic);
+    let minimum = if view.is_payout_requested(address)? {
+        1
+    } else {
+        terms.threshold_atomic.max(threshold_atomic)
+    };
     Ok((terms.hold.is_none() && balance >= minimum).then_some(balance))
 }
 

@@ -44,10 +44,17 @@ pub(crate) enum WaitReason {
     Ended(u64),
     #[error("the wallet's funds are locked or reserved for open payouts")]
     FundsLocked,
+    #[error(
+        "the wallet cannot spend its newest funds until topoheight {topoheight} is stable; the \
+         stable topoheight is {stable}"
+    )]
+    FundsUnstable { topoheight: u64, stable: u64 },
     #[error("the daemon is at height {ours}, but the payout was reserved at {reserved}")]
     BelowReservation { ours: u64, reserved: u64 },
     #[error("payout {payout_id} is awaiting operator approval")]
     AwaitApproval { payout_id: u64 },
+    #[error("payout {payout_id} is signed, and is sent once it is in a backup")]
+    AwaitBackup { payout_id: u64 },
     #[error(
         "transaction {tx} of abandoned payout {payout_id} was executed and cannot be charged to \
          its payees until the upgrade is finalized: run `raftpool cluster finalize`"
@@ -107,16 +114,22 @@ pub(crate) enum WaitReason {
     )]
     SlotBehind { expected: u64, found: u64 },
     #[error(
-        "nonce {slot} was used by a transaction that is not in the ledger (observed {seen} times)"
+        "payout {payout_id} cannot execute while the lower nonce {free} is unused: unless the daemon \
+         is behind, send any small amount from the wallet"
     )]
-    SlotTaken { slot: u64, seen: u32 },
+    NonceGap { payout_id: u64, free: u64 },
+    #[error("nonce {0} was used by a transaction that is not in the ledger")]
+    SlotTaken(u64),
+    #[error("the chain no longer has blocks or payouts that the ledger records as final")]
+    Reorganized,
+    #[error(
+        "{daemon} lacks the ledger's final block at {position}, and is stable only up to {stable}"
+    )]
+    BelowFinal { daemon: String, stable: u64, position: u64 },
     #[error("an input of payout {0} was spent by another transaction, which is not stable yet")]
     InputUnsettled(u64),
-    #[error(
-        "the wallet's funds were spent by a transaction that is not in the ledger (observed {seen} \
-         times)"
-    )]
-    UnknownSpend { seen: u32 },
+    #[error("the wallet's funds were spent by a transaction that is not in the ledger")]
+    UnknownSpend,
     #[error("{tx} was executed at {position} {topoheight}; the stable {position} is {stable}")]
     Unstable { tx: String, position: &'static str, topoheight: u64, stable: u64 },
     #[error("{0} is waiting for a block")]
@@ -156,6 +169,7 @@ impl WaitReason {
                 | Self::DailyLimit { .. }
                 | Self::PoolFeesTooLow { .. }
                 | Self::AwaitApproval { .. }
+                | Self::AwaitBackup { .. }
         )
     }
 

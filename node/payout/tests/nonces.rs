@@ -6,6 +6,8 @@ mod fixtures;
 mod harness;
 mod node_cluster;
 
+mod audit;
+mod backup;
 mod crash_matrix;
 mod decision_table;
 mod isolation;
@@ -26,3 +28,4 @@ mod states;
 mod strays;
 mod trust;
 mod untrusted;
+mod wallet_move;

@@ -37,6 +37,8 @@ use crate::world::World;
 pub const MINING_PORT: u16 = 5_077;
 const PEER_PORT: u16 = 5_078;
 pub const PAYOUT_THRESHOLD_ATOMIC: u64 = 5_000_000;
+pub const PPLNS_FEE_BPS: u32 = 500;
+pub const REBATE_BPS: u32 = 5_000;
 
 pub struct Machine {
     pub id: u64,
@@ -100,6 +102,17 @@ impl Machine {
             authority.share_key(&directory.join("certificates"))?;
         }
         std::fs::write(directory.join("password"), "wallet")?;
+        Self::configure(world, id, site)
+    }
+
+    /// Stops the process, and returns the same machine with the current wallet in its file.
+    pub async fn reconfigure(&self) -> anyhow::Result<Arc<Self>> {
+        self.stop().await?;
+        Self::configure(&self.world, self.id, self.site)
+    }
+
+    fn configure(world: &Arc<World>, id: u64, site: usize) -> anyhow::Result<Arc<Self>> {
+        let directory = runtime::directory().join(format!("node-{id}"));
         let text = configuration(world, id, site);
         Ok(Arc::new(Self {
             id,
@@ -180,6 +193,8 @@ impl Machine {
         lose_unsynced(&self.data_directory().join("state"))?;
         if self.world.has_bug(Bug::NoLogFlush) {
             lose_unsynced(&self.data_directory().join("raft"))?;
+            // Without an fsync, there would be no record of one either.
+            std::fs::write(self.data_directory().join("raft/SYNCED"), [])?;
         }
         Ok(())
     }
@@ -274,6 +289,7 @@ impl Machine {
         let payouts = chain.start_payouts(PayoutStartDeps {
             cluster,
             registry: Registry::new(),
+            backups: None,
             step_hook: Some(Arc::new(move |point: PayoutPoint| {
                 observer.reach_step(node_id, point.as_str())
             })),
@@ -382,16 +398,16 @@ orphan_margin_heights = 8
 [settings]
 payout_threshold_atomic = {PAYOUT_THRESHOLD_ATOMIC}
 payout_interval_ms = 1000
-pplns_fee_bps = 500
-incentives.tiers = [{{ days_min = 1, rebate_bps = 5000 }}]
+pplns_fee_bps = {PPLNS_FEE_BPS}
+incentives.tiers = [{{ days_min = 1, rebate_bps = {REBATE_BPS} }}]
 "#,
-        pool = world.chain.control.wallet_address(),
+        pool = world.chain.address(world.chain.wallet()),
         address = network::address(id, PEER_PORT),
         heartbeat_ms = setup.timing.heartbeat_ms,
         election_timeout_ms = setup.timing.election_timeout_ms,
         snapshot_entries = setup.snapshot_entries,
         entries_kept = setup.snapshot_entries / 4,
         daemon_port = DAEMON_PORT + site,
-        wallet_port = WALLET_PORT + site,
+        wallet_port = WALLET_PORT + world.chain.wallet() as u16 * setup.nodes as u16 + site,
     )
 }

@@ -54,6 +54,7 @@ records! {
     TOTALS [0x05] PerCoin totals() -> row::Totals;
     WINDOW [0x06] PerCoin window() -> row::Window;
     PAYOUT_HEAD [0x07] PerCoin payout_head() -> row::PayoutHead;
+    DIFFERENCES [0xb4] PerCoin differences() -> crate::command::ReportDifferences, given;
     AUDIT [0x08] PerCoin audit(index: u64) -> row::Audit, given;
     NODE [0x09] PerCoin node(node_id: u64) -> row::Node, given;
     COINS [0x0d] Global coins() -> row::Coins, given;
@@ -73,6 +74,7 @@ records! {
     MINER_NUMBER [0x23] PerCoin miner_number(number: u64) -> row::MinerNumber;
     SPAN [0x24] PerCoin span(owner: Owner<'_>, step: Step, number: u64) -> row::Span;
     OPENING_BALANCE [0x25] PerCoin opening_balance(address: &str) -> row::Imported, given;
+    LUCK_FINDINGS [0xb0] PerCoin luck_findings() -> row::LuckFindings, given;
 
     BLOCK [0x30] PerCoin block(number: u64) -> row::Block;
     BLOCK_NUMBER [0x31] PerCoin block_number(hash: &[u8]) -> row::Reference;
@@ -89,6 +91,7 @@ records! {
     PREFERENCES [0x44] PerCoin preferences(address: &str) -> row::MinerPreferences;
     /// A hold on payouts to an address, with its reason.
     HOLD [0x45] PerCoin hold(address: &str) -> row::Hold;
+    PAYOUT_REQUEST [0xbe] PerCoin payout_request(address: &str) -> row::PayoutRequest, given;
     /// Index of the balances that reach the miner's own threshold.
     OWN_BALANCE [0x46] PerCoin own_balance(balance_atomic: u64, address: &str) -> Mark;
     /// Index of abandoned payouts.

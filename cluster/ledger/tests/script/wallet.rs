@@ -3,11 +3,34 @@
 
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{
-    ImportBalances, MoveWallet, OpeningBalance, RecordWalletHistory, WalletFunding, WalletStart,
+    Difference, DifferenceKind, ImportBalances, MoveWallet, OpeningBalance, RecordWalletHistory,
+    RepairDifference, ReportDifferences, WalletFunding, WalletStart,
 };
 use raftpool_ledger::view::LedgerView;
 
 use super::{Result, ScriptArgs, hash, number};
+
+/// `differ|repair KIND [HASH] [amount=N] [number=N]`
+pub(super) fn difference(verb: &str, args: &ScriptArgs<'_>) -> Result<Body> {
+    let kind =
+        DifferenceKind::from_str_name(&args.name(0)?.to_uppercase()).ok_or("unknown kind")?;
+    let difference = Difference {
+        kind: kind.into(),
+        amount_atomic: args.number("amount", 0)?,
+        hash: args.name(1).map(hash).unwrap_or_default(),
+        number: args.number("number", 0)?,
+    };
+    Ok(match verb {
+        "differ" => Body::ReportDifferences(ReportDifferences {
+            differences: vec![difference],
+            term: args.number("term", 1)?,
+        }),
+        _ => Body::RepairDifference(RepairDifference {
+            difference: Some(difference),
+            reason: "checked".into(),
+        }),
+    })
+}
 
 /// `import MINER:AMOUNT[:THRESHOLD]... [undo=1]`
 pub(super) fn import(args: &ScriptArgs<'_>) -> Result<Body> {
@@ -26,7 +49,7 @@ pub(super) fn import(args: &ScriptArgs<'_>) -> Result<Body> {
     }))
 }
 
-/// `history [topoheight=N nonce=N] [funding=TX height=N] [address=POOL]`
+/// `history [topoheight=N nonce=N] [funding=TX height=N] [rescanned=N] [address=POOL]`
 pub(super) fn record_history(args: &ScriptArgs<'_>) -> Result<Body> {
     let start =
         WalletStart { topoheight: args.number("topoheight", 0)?, nonce: args.number("nonce", 0)? };
@@ -38,6 +61,7 @@ pub(super) fn record_history(args: &ScriptArgs<'_>) -> Result<Body> {
         pool_address: args.text("address", "pool").into(),
         start: args.fields.contains_key("topoheight").then_some(start),
         funding: args.fields.contains_key("funding").then_some(funding),
+        rescanned_topoheight: args.number("rescanned", 0)?,
     }))
 }
 
@@ -45,7 +69,10 @@ pub(super) fn show_history(view: &LedgerView<'_>) -> String {
     let history = view.wallet_history().unwrap();
     let start = history.start.map(|it| (it.topoheight, it.nonce));
     let funding = history.funding.map(|it| it.topoheight);
-    format!("start {start:?}, funded at {funding:?}")
+    let rescan = history.rescan.map_or(String::new(), |rescan| {
+        format!(", rescan {} to {}", rescan.first_topoheight, rescan.last_topoheight)
+    });
+    format!("start {start:?}, funded at {funding:?}{rescan}")
 }
 
 /// `wallet ADDRESS [network=NAME] [defunct=PAYOUT]`

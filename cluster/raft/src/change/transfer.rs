@@ -36,7 +36,8 @@ impl RaftNode {
     /// Sets whether this node starts an election when it loses contact with the leader. Either way,
     /// it votes for others and accepts leadership transfers.
     pub fn stand_for_election(&self, may_stand: bool) {
-        self.raft.runtime_config().elect(may_stand);
+        *self.is_willing_to_stand.lock() = may_stand;
+        self.update_candidacy();
     }
 
     /// If this node is the one leaving, transfers leadership and returns a retryable error, so that
@@ -108,12 +109,14 @@ impl RaftNode {
         }
     }
 
-    /// Returns the responsive voter with the highest matched index, excluding this node.
+    /// Returns the responsive voter with the highest matched index, excluding this node and those
+    /// that store no entries.
     fn successor(&self) -> Option<u64> {
         let own_id = self.config.identity.node_id;
         let members = self.members_here().into_iter();
         members
             .filter(|member| member.is_voter && member.node_id != own_id && member.is_responsive())
+            .filter(|member| !member.is_stalled)
             .max_by_key(|member| member.matched_index)
             .map(|member| member.node_id)
     }

@@ -107,7 +107,7 @@ function Miner({ address }: { address: string }) {
   );
 }
 
-function Terms({ address, preferences, hold, ...miner }: Read<"/miners/{address}">) {
+function Terms({ address, preferences, hold, luck, ...miner }: Read<"/miners/{address}">) {
   const own = preferences.own_threshold_atomic;
   const actions = (
     <>
@@ -138,6 +138,14 @@ function Terms({ address, preferences, hold, ...miner }: Read<"/miners/{address}
         </SelectField>
       </ChangeButton>
       <HoldButton address={address} isHeld={hold !== null} />
+      <ChangeButton
+        path="/miners/pay"
+        label={messages.pay}
+        text={messages.payText}
+        about={address}
+        disabled={miner.balance_atomic === "0"}
+        body={() => ({ address })}
+      />
       <AdjustButton address={address} />
     </>
   );
@@ -163,6 +171,11 @@ function Terms({ address, preferences, hold, ...miner }: Read<"/miners/{address}
         <DetailItem name={messages.inFlight}>
           <Amount atomic={miner.in_flight_atomic} />
         </DetailItem>
+        {luck && (
+          <DetailItem name={messages.blocks}>
+            {messages.luck(luck.found_blocks, luck.expected_blocks, luck.probability)}
+          </DetailItem>
+        )}
         <DetailItem name={messages.threshold}>
           {!own && <Tag>{messages.poolDefault}</Tag>}{" "}
           <Amount atomic={preferences.threshold_atomic} />

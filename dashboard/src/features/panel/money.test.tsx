@@ -6,6 +6,7 @@ import type { MockResponses } from "@/testing/render";
 import vectors from "../../../../node/xelis/chain/testdata/addresses.json";
 import { Audit } from "./audit";
 import { AdjustButton, MoveButton } from "./funds";
+import { Money } from "./money";
 import { Strays } from "./strays";
 
 const MINER = vectors.integrated[0]?.address ?? "";
@@ -22,6 +23,13 @@ function renderAsOwner(element: ReactNode, responses: MockResponses = {}) {
     return requests.find(({ method }) => method === "POST")?.body;
   };
 }
+
+test("the finance page lists how the ledger differs from the wallet", async () => {
+  const detail = "shortfall: the wallet holds 30 XEL less than the ledger's accounts";
+  const differences = [{ kind: "shortfall", amount_atomic: "3000000000", hash: null, detail }];
+  renderAsOwner(<Money />, { "/admin/v1/accounts": { accounts: [], reserve: null, differences } });
+  await screen.findByText(detail);
+});
 
 test("a deposit is checked against the wallet unless the box is ticked for it", async () => {
   const send = renderAsOwner(<MoveButton />);
@@ -85,6 +93,7 @@ test("a stray block shows who would be credited before it is distributed", async
       weights_at_ms: 0,
       miners: 1,
       credited_atomic: "297000000",
+      repaid_atomic: "50000000",
       parts: [{ miner: MINER, amount_atomic: "297000000", already_paid_atomic: "100000000" }],
     },
     "POST /admin/v1/blocks/distribution": { change: "funds_moved" },
@@ -92,5 +101,6 @@ test("a stray block shows who would be credited before it is distributed", async
   fireEvent.click(await screen.findByText("Distribute"));
   await screen.findByTitle(MINER);
   await screen.findByText(/^1(\.0+)? XEL of this was already paid before the restore/);
+  await screen.findByText("Paid to other addresses before the restore");
   expect(await send()).toMatchObject({ hash, scheme: "pplns", miner: null, is_forced: false });
 });

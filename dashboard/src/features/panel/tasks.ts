@@ -6,6 +6,7 @@ import type { Coin } from "@/lib/coin";
 import { payouts } from "@/lib/messages/panel";
 import { todo as messages, nodes } from "@/lib/messages/panel-overview";
 import { formatMoney, PROVIDERS } from "@/lib/sale";
+import { type Moves, movedTotal } from "./moved";
 import { fixed } from "./units";
 
 export type Target = { section: string; tab?: string };
@@ -29,6 +30,7 @@ const PRICE = { section: "money", tab: "price" };
 const TARGETS: Record<string, Target> = {
   GatewayPaused: GATEWAYS,
   GatewayUnavailable: GATEWAYS,
+  LuckImplausible: { section: "miners" },
   PayoutStuck: PAYOUTS,
   PayoutsPaused: PAYOUTS,
   PriceSourceFaulty: PRICE,
@@ -41,7 +43,7 @@ const TARGETS: Record<string, Target> = {
 
 export function findingTasks({ findings, cluster }: Read<"/health">): Task[] {
   const isMining = cluster.health !== "no_quorum" && cluster.nodes.some((node) => node.serving);
-  return findings
+  const tasks: Task[] = findings
     .filter(({ runbook }) => !READ_FROM_LEDGER.includes(runbook ?? ""))
     .map(({ key, severity, node_id, summary, runbook, coin }) => {
       const text = node_id === null ? summary : `${nodes.node(node_id)}: ${summary}`;
@@ -52,6 +54,15 @@ export function findingTasks({ findings, cluster }: Read<"/health">): Task[] {
       const texts = plain ? { title: plain, detail: text } : { title: text.replace(/\.?$/, ".") };
       return { key, severity, ...texts, runbook, coinName: coin, target: TARGETS[runbook ?? ""] };
     });
+  if (cluster.nodes.length >= 3 && cluster.nodes.filter((node) => node.is_voter).length === 1) {
+    tasks.push({
+      key: "learners",
+      severity: "info",
+      title: messages.learners,
+      detail: messages.learnersText,
+    });
+  }
+  return tasks;
 }
 
 /** Behind a load balancer, a node of an earlier release can respond. It has no list. */
@@ -63,9 +74,9 @@ export function openPayoutsOf(status: Read<"/status">): Schemas["OpenPayout"][] 
 export function payoutTasks(of: Coin, status: Read<"/status">): Task[] {
   return openPayoutsOf(status)
     .filter((payout) => payout.awaits_approval)
-    .map(({ id, transfer_atomic, payees }) => {
+    .map(({ id, transfer_atomic, payees, moved = [] }) => {
       const sum = payouts.sum(formatAmount(transfer_atomic, { of }), payees, of.symbol);
-      return approval(of, "ApprovalWanted", id, messages.payout(id, sum));
+      return approval(of, "ApprovalWanted", id, messages.payout(id, sum), moved);
     });
 }
 
@@ -80,13 +91,16 @@ export function paymentTasks(of: Coin, { open_sales }: Read<"/gateways">): Task[
     const minor = group.reduce((sum, { net }) => sum + BigInt(net.replace(".", "")), 0n);
     const sum = formatMoney(fixed(minor, sale.net.split(".")[1]?.length ?? 0), currency);
     const title = messages.payments(group.length, PROVIDERS[provider], sum);
-    return [approval(of, "SaleApprovalWanted", id, title)];
+    const moves = group.flatMap((it) => it.moved ?? []);
+    return [approval(of, "SaleApprovalWanted", id, title, moves)];
   });
 }
 
-function approval({ name }: Coin, runbook: string, id: number, title: string): Task {
-  const key = `${name}/${runbook}/${id}`;
-  return { key, severity: "warning", title, runbook, coinName: name, target: PAYOUTS };
+function approval(of: Coin, runbook: string, id: number, text: string, moves: Moves): Task {
+  const key = `${of.name}/${runbook}/${id}`;
+  const moved = payouts.movedTotal(formatAmount(movedTotal(moves), { of }), of.symbol);
+  const title = moves.length > 0 ? `${text} ${moved}` : text;
+  return { key, severity: "warning", title, runbook, coinName: of.name, target: PAYOUTS };
 }
 
 export function accountTasks({ items, next_after }: Read<"/users">): Task[] {

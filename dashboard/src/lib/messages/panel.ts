@@ -78,6 +78,13 @@ export const payouts = {
   minersPayFee: (debit: string) =>
     `With the network fee, ${debit} ${coin.symbol} is debited from their balances.`,
   poolPaysFee: "The pool pays the network fee.",
+  moved: (amount: string) => `${amount} ${coin.symbol} moved by an operator`,
+  movedTotal: (amount: string, symbol = coin.symbol) =>
+    `${amount} ${symbol} of this was moved by an operator.`,
+  movedBy: (amount: string, author: string, from: string, to: string) =>
+    `${amount} ${coin.symbol} of this was moved by ${author} from ${from} to ${to}.`,
+  movedIndirectly: (amount: string, to: string) =>
+    `${amount} ${coin.symbol} of this was moved by an operator to ${to}, through a block, a bonus, fees, a returned payment or an old move. Check the audit log.`,
   approvals: (given: number, needed: number) => `${given} of ${count(needed, "approval")}`,
   approvedBy: "Approved by",
   another: "A second operator must also approve.",
@@ -138,6 +145,9 @@ export const miners = {
   held: "On hold",
   debt: "Debt (withheld from earnings)",
   inFlight: "Sending",
+  blocks: "Blocks",
+  luck: (found: number, expected: string, probability: string) =>
+    `${found} found, ${Number(expected).toFixed(1)} expected (probability ${probability})`,
   terms: "Payout settings",
   threshold: "Minimum payout",
   scheme: "Scheme",
@@ -146,6 +156,9 @@ export const miners = {
     return `Minimum payout (${coin.symbol})`;
   },
   thresholdHint: "Leave empty to use the pool default.",
+  pay: "Pay balance",
+  payText:
+    "The next payout sends the balance to this address, even if it is below the payout threshold. A balance that is too small for its network fee is not paid, and the request expires after 7 days.",
   setTerms: "Edit payout settings",
   accounts: "Accounts with this address",
 };
@@ -237,6 +250,7 @@ export const money = {
     bonus: "Bonus pool",
     fee_budget: "Set aside for network fees",
     network_fees_pool: "Network fees paid by the pool",
+    losses: "Losses",
     income: "Settled blocks",
     expected: "Expected block rewards",
     deposits: "Deposits",
@@ -287,6 +301,7 @@ export const money = {
   minedAt: "Mined",
   weightsAt: "Weights as of",
   credited: (number: number) => `Credited to ${count(number, "miner")}`,
+  repaid: "Paid to other addresses before the restore",
   alreadyPaid: (amount: string) =>
     `${amount} ${coin.symbol} of this was already paid before the restore`,
   confirm: {
@@ -429,6 +444,7 @@ export const audit = {
     payout_released: "Payout cancelled",
     address_held: "Hold placed",
     address_not_held: "Hold removed",
+    payout_requested: "Payout requested",
     preferences_set: "Payout settings changed",
     token_made: "Token created",
     token_revoked: "Token revoked",

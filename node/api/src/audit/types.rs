@@ -120,6 +120,7 @@ impl Amount {
 }
 
 /// Returns the kind of a change, a short description of its subject, and its amount.
+#[allow(clippy::too_many_lines, reason = "a table with one entry per change")]
 fn describe(change: &Change) -> Result<(ChangeKind, Option<String>, Amount), StateError> {
     use ChangeKind as Kind;
     let bare = |kind| (kind, None, Amount::None);
@@ -141,6 +142,11 @@ fn describe(change: &Change) -> Result<(ChangeKind, Option<String>, Amount), Sta
         Change::Paused(true) => bare(Kind::PayoutsPaused),
         Change::Paused(false) => bare(Kind::PayoutsResumed),
         Change::PayoutsReconciled(_) => bare(Kind::PayoutsReconciled),
+        Change::DifferenceRepaired(it) => {
+            let kind = it.kind().as_str_name().to_lowercase().replace('_', " ");
+            let subject = format!("{kind} {}", hex::encode(&it.hash));
+            funds(Kind::PayoutsReconciled, subject.trim_end().to_owned(), it.amount_atomic)
+        }
         Change::PayoutApproved(id) => payout(Kind::PayoutApproved, *id),
         Change::PayoutRejected(id) => payout(Kind::PayoutRejected, *id),
         Change::PayoutReleased(id) => payout(Kind::PayoutReleased, *id),
@@ -174,6 +180,7 @@ fn describe(change: &Change) -> Result<(ChangeKind, Option<String>, Amount), Sta
 
         Change::AddressHeld(it) if it.is_held => about(Kind::AddressHeld, &it.miner),
         Change::AddressHeld(it) => about(Kind::AddressNotHeld, &it.miner),
+        Change::PayoutRequested(miner) => about(Kind::PayoutRequested, miner),
         Change::PreferencesSet(it) => {
             funds(Kind::PreferencesSet, it.miner.clone(), it.payout_threshold_atomic)
         }

@@ -1,16 +1,19 @@
 //! Reads miner details and rankings.
 
 use raftpool_ledger::StateError;
+use raftpool_ledger::command::Scheme;
 use raftpool_ledger::series::Step;
 use raftpool_ledger::settings::fee_bps;
 use raftpool_ledger::view::{self, LedgerView};
 
+use super::scheme::SchemesInEffect;
 use super::stats::MinerStats;
 use super::types::{Miner, MinerDetail, TopMiner, TopMiners, WorkerSums};
 use crate::blocks::types::amount_of;
 use crate::cluster::node_info::TemplateInfo;
 use crate::dto::Decimal;
 use crate::dto::enums::Ranking;
+use crate::dto::number::blocks_of_work;
 use crate::payouts::admin_types::Preferences;
 use crate::workers::types::OfflineAfter;
 use crate::workers::types::{Hashrates, WorkerCounts, last_day};
@@ -46,6 +49,7 @@ impl MinerDetail {
         // The ledger limits the workers per miner, so this read is bounded.
         let workers = view.workers(address, None, usize::MAX)?;
         let states = WorkerCounts::read(view, address, &workers, time_ms, offline)?;
+        let schemes = SchemesInEffect::new(&workers, terms.scheme);
         let workers = WorkerSums::of(&workers, states);
         let spans = view.miner_series(address, last_day(time_ms))?;
         let spans = spans.unwrap_or_default();
@@ -58,11 +62,18 @@ impl MinerDetail {
         };
         let newest = view.blocks(None, 1)?.pop();
         let newest = newest.map(|block| (amount_of(&block), block.network_difficulty));
+        let fees_atomic = view.network_fees()?.map_or(0, |fees| fees.average_fees_atomic);
+        let newest = newest.or(next_block(template, fees_atomic));
         let if_block_now = newest.map(|(amount, _)| view.window_part_of(amount, address));
-        let fee = settings.as_ref().map_or(0, |settings| fee_bps(settings, terms.scheme));
-        let estimate = |(amount, difficulty): (u64, u128)| {
-            estimated_day_atomic(hashrate, amount, difficulty, fee).into()
-        };
+        let estimated_day =
+            next_block(template, fees_atomic).or(newest).map(|(amount, difficulty)| {
+                schemes.average(|scheme| {
+                    let fee = settings.as_ref().map_or(0, |settings| fee_bps(settings, scheme));
+                    // PPS is the only scheme that does not pay transaction fees.
+                    let unpaid = if scheme == Scheme::Pps { fees_atomic } else { 0 };
+                    estimated_day_atomic(hashrate, amount.saturating_sub(unpaid), difficulty, fee)
+                })
+            });
         let payout_provider = match view.is_paid_in_fiat(address)? {
             true => view.destination(address)?.map(|(_, it)| it.provider()),
             false => None,
@@ -71,35 +82,38 @@ impl MinerDetail {
             Some(_) => view.sale_minimum_atomic(time_ms)?,
             None => None,
         };
+        // The blocks found by a hidden address are not public.
+        let luck = if view.is_hidden(address)? { None } else { view.miner_luck(address)? };
         // The pool's threshold does not apply to sales.
         let own_threshold = u128::from(terms.own_threshold_atomic);
         Ok(Some(Self {
             payout_provider: payout_provider.map(Into::into),
             sale_minimum_atomic: sale_minimum.map(|minimum| minimum.max(own_threshold).into()),
+            wallet_payouts_from_ms: view.wallet_payouts_from_ms(address)?,
+            is_payout_requested: view.is_payout_requested(address)?,
             miner: Miner::new(miner, view.totals()?.window_score),
             immature_atomic: view.immature_atomic(address)?.into(),
             payout_threshold_atomic: settings.map(|_| terms.threshold_atomic.into()),
             preferences: Preferences::new(&terms),
             on_hold: terms.hold.is_some(),
             if_block_now_atomic: if_block_now.transpose()?.map(Decimal::from),
-            estimated_day_atomic: next_block(view, template)?.or(newest).map(estimate),
+            estimated_day_atomic: estimated_day.map(Decimal::from),
+            scheme: schemes.main.into(),
+            fallback_from: schemes.fallback_from.map(Into::into),
             workers,
             hashrates,
+            luck: luck.map(Into::into),
+            round_effort: luck.map(|luck| blocks_of_work(luck.round_score)),
         }))
     }
 }
 
 /// Returns the next block's reward, including average fees, and its difficulty. The site's
 /// calculator uses the same values.
-fn next_block(
-    view: &LedgerView<'_>,
-    template: Option<&TemplateInfo>,
-) -> Result<Option<(u64, u128)>, StateError> {
-    let fees_atomic = view.network_fees()?.map_or(0, |fees| fees.average_fees_atomic);
-    Ok(template.and_then(|template| {
-        let amount_atomic = template.miner_reward_atomic?.saturating_add(fees_atomic);
-        Some((amount_atomic, template.network_difficulty.parse().ok()?))
-    }))
+fn next_block(template: Option<&TemplateInfo>, fees_atomic: u64) -> Option<(u64, u128)> {
+    let template = template?;
+    let amount_atomic = template.miner_reward_atomic?.saturating_add(fees_atomic);
+    Some((amount_atomic, template.network_difficulty.parse().ok()?))
 }
 
 /// Returns the expected blocks per day times the block reward after the fee.

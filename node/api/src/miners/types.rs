@@ -6,7 +6,8 @@ use raftpool_ledger::view;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::dto::enums::{ProviderName, RankingName};
+use crate::blocks::effort_types::Luck;
+use crate::dto::enums::{ProviderName, RankingName, SchemeName};
 use crate::dto::keys::RejectCounts;
 use crate::dto::number::{ratio, time_ms};
 use crate::dto::{Decimal, rejects, with_string_keys};
@@ -61,16 +62,25 @@ pub struct MinerDetail {
     pub payout_threshold_atomic: Option<Decimal>,
     /// The miner's preferences and the effective values.
     pub preferences: Preferences,
+    /// The reward scheme in effect for most of the miner's hashrate.
+    pub scheme: SchemeName,
+    /// The scheme that PPLNS replaces for a worker, because the reserve is exhausted; otherwise null.
+    pub fallback_from: Option<SchemeName>,
     /// Whether an operator has put the miner's payouts on hold. The miner continues to earn.
     pub on_hold: bool,
     /// Totals for the miner's workers.
     pub workers: WorkerSums,
     /// Hashrate over several periods.
     pub hashrates: Hashrates,
+    /// Expected and found blocks; null for a hidden address, and until work has been counted.
+    pub luck: Option<Luck>,
+    /// Work since the address's last block, where "1.000000" is the expected work of a block; null
+    /// if `luck` is.
+    pub round_effort: Option<String>,
     /// Estimated reward if a PPLNS block were found now and paid the same as was expected of the
-    /// latest block; null before the first block.
+    /// latest block, or the next reward before the first block; null if neither is known.
     pub if_block_now_atomic: Option<Decimal>,
-    /// Estimated daily earnings, after the fee of the miner's scheme and before any rebate. Based on
+    /// Estimated daily earnings, after the fee of each worker's scheme and before any rebate. Based on
     /// the last hour's hashrate (the last ten minutes' for a miner who started within the hour), and
     /// on the difficulty, next reward and average fees of `/api/v1/network`. A node that lacks these
     /// uses the pool's latest block, and returns null if there is none.
@@ -80,6 +90,12 @@ pub struct MinerDetail {
     /// The balance from which the provider's next payment is due, at the current price; null without
     /// a provider or a price.
     pub sale_minimum_atomic: Option<Decimal>,
+    /// The time until which the balance is not paid to the wallet, because payments through a
+    /// provider were stopped, for example by a password reset; null if the balance does not wait.
+    pub wallet_payouts_from_ms: Option<u64>,
+    /// Whether an operator has waived the payout threshold for the next payout.
+    #[serde(default)]
+    pub is_payout_requested: bool,
 }
 
 /// What a miner was credited for work, rebates, commissions and bonuses. A block's reward counts

@@ -6,13 +6,13 @@ use axum::extract::{Path, State};
 use raftpool_ledger::SECURITY_VERSION;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{
-    AbandonPayout, ApprovePayout, HoldAddress, PausePayouts, RejectPayout, ReleasePayout, Scheme,
-    SetMinerPreferences,
+    AbandonPayout, ApprovePayout, HoldAddress, PausePayouts, RejectPayout, ReleasePayout,
+    RequestPayout, Scheme, SetMinerPreferences,
 };
 
 use super::admin_types::{
     AbandonRequest, DecisionRequest, History, HistoryEntry, Hold, HoldRequest, Holds, MinerTerms,
-    PreferencesRequest, Simulation,
+    PayMinerRequest, PreferencesRequest, Simulation,
 };
 use super::readers::payment_proof;
 use super::types::PaymentProof;
@@ -26,6 +26,7 @@ use crate::http::parameters::shared::ByName;
 use crate::http::parameters::{QueryParams, Rows, query_params};
 use crate::http::problem::{self, Problem};
 use crate::http::reading::At;
+use crate::miners::scheme::SchemesInEffect;
 use crate::owners::destination_types::PaymentDestination;
 use crate::settings::types::scheme;
 
@@ -246,6 +247,15 @@ pub(crate) async fn hold(
     admin.lock_and_propose(&author, change, body).await
 }
 
+pub(crate) async fn pay_miner(
+    State(admin): State<Admin>,
+    Authored(author, request): Authored<PayMinerRequest>,
+) -> AdminResult<Changed> {
+    let miner = body_address(&admin, &request.address)?;
+    let body = Body::RequestPayout(RequestPayout { miner, reason: request.reason });
+    admin.lock_and_propose(&author, ChangeKind::PayoutRequested, body).await
+}
+
 pub(crate) async fn miner(
     State(admin): State<Admin>,
     params: QueryParams,
@@ -261,7 +271,9 @@ pub(crate) async fn miner(
         };
         let terms = view.miner_settings(&address)?;
         let destination = PaymentDestination::read(view, accounts.as_ref(), &address, now_ms)?;
-        Ok(Some(MinerTerms::new(source, miner, terms, destination)))
+        let schemes = SchemesInEffect::read(view, &address)?;
+        let luck = view.miner_luck(&address)?.map(Into::into);
+        Ok(Some(MinerTerms::new(source, miner, luck, terms, &schemes, destination)))
     });
     found.await?.or_not_found(|| unknown)
 }

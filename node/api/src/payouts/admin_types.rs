@@ -9,8 +9,10 @@ use utoipa::ToSchema;
 
 use super::types::{PayoutSummary, Transfer, transfers_of};
 use crate::admin::types::Source;
+use crate::blocks::effort_types::Luck;
 use crate::dto::enums::{LeftOutName, SchemeName};
 use crate::dto::{Decimal, Page, PageBack};
+use crate::miners::scheme::SchemesInEffect;
 use crate::owners::destination_types::PaymentDestination;
 
 /// Request body for `POST /admin/v1/payouts/approve` and `.../reject`.
@@ -57,6 +59,20 @@ pub struct HoldRequest {
     pub is_held: bool,
 }
 
+/// Request body for `POST /admin/v1/miners/pay`.
+#[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct PayMinerRequest {
+    /// Author of the change. The panel uses the logged-in account.
+    #[serde(default)]
+    #[schema(ignore)]
+    pub author: String,
+    /// Reason for the change. It is visible only to operators.
+    pub reason: String,
+    /// The miner's address.
+    pub address: String,
+}
+
 /// Request body for `POST /admin/v1/miners/preferences`. It replaces all of the miner's
 /// preferences.
 #[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
@@ -91,8 +107,15 @@ pub struct MinerTerms {
     /// Amount received in excess of earnings. It is withheld from future earnings.
     #[serde(default)]
     pub debt_atomic: Decimal,
+    /// Expected and found blocks; null until work has been counted.
+    #[serde(default)]
+    pub luck: Option<Luck>,
     /// The miner's preferences and the effective values.
     pub preferences: Preferences,
+    /// The reward scheme in effect for most of the miner's hashrate.
+    pub scheme: Option<SchemeName>,
+    /// The scheme that PPLNS replaces for a worker, because the reserve is exhausted; otherwise null.
+    pub fallback_from: Option<SchemeName>,
     /// Author of the preferences; null if none are set.
     pub preferred_by: Option<String>,
     /// Time at which the preferences were set; null if none are set.
@@ -246,7 +269,9 @@ impl MinerTerms {
     pub(crate) fn new(
         source: Source,
         miner: view::Miner,
+        luck: Option<Luck>,
         terms: view::MinerSettings,
+        schemes: &SchemesInEffect,
         destination: Option<PaymentDestination>,
     ) -> Self {
         let preferences = Preferences::new(&terms);
@@ -257,7 +282,10 @@ impl MinerTerms {
             balance_atomic: miner.balance_atomic.into(),
             in_flight_atomic: miner.in_flight_atomic.into(),
             debt_atomic: miner.debt_atomic.into(),
+            luck,
             preferences,
+            scheme: Some(schemes.main.into()),
+            fallback_from: schemes.fallback_from.map(Into::into),
             preferred_by,
             preferred_at_ms,
             hold: terms.hold.map(Hold::from),

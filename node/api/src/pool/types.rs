@@ -8,7 +8,7 @@ use raftpool_ledger::view;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::dto::enums::{FeePayer, SchemeName};
+use crate::dto::enums::{FeePayer, ProviderName, SchemeName};
 use crate::dto::keys::RejectCounts;
 use crate::dto::{Decimal, Hash, rejects, with_string_keys};
 use crate::payouts::types::PayoutSummary;
@@ -58,6 +58,9 @@ pub struct PoolAndNode {
     pub pool: Pool,
     /// Numbers of online miners and workers; at most ten seconds old.
     pub active: Active,
+    /// The part of the hashrate whose blocks are shared under PPLNS; at most ten seconds old.
+    #[serde(default)]
+    pub pplns_hashrate: u64,
     /// The responding node.
     pub node: crate::cluster::node_types::Node,
 }
@@ -96,6 +99,9 @@ pub struct PoolSettings {
     /// Whether miners can be paid through a payment gateway.
     #[serde(default)]
     pub has_gateways: bool,
+    /// The payment providers that the pool offers.
+    #[serde(default)]
+    pub providers: Vec<ProviderName>,
 }
 
 /// A reward scheme that the pool offers.
@@ -185,6 +191,9 @@ pub struct Accounts {
     /// Total that the pool has paid for in a fiat currency; the source of `bought_atomic`.
     #[serde(default)]
     pub exchanged_atomic: Decimal,
+    /// Funds that left the wallet without paying a miner.
+    #[serde(default)]
+    pub losses_atomic: Decimal,
     /// Coins that the pool has bought and not withdrawn.
     #[serde(default)]
     pub bought_atomic: Decimal,
@@ -248,6 +257,12 @@ impl From<Settings> for PoolSettings {
             schemes: schemes.collect(),
             has_incentives: settings.incentives.is_some(),
             has_gateways: settings.gateway.as_ref().is_some_and(|it| !it.providers.is_empty()),
+            providers: settings
+                .gateway
+                .iter()
+                .flat_map(|it| it.providers())
+                .map(Into::into)
+                .collect(),
             network_fee_payer: settings.network_fee_payer().into(),
             network: settings.network,
             pool_address: settings.pool_address,
@@ -307,6 +322,7 @@ impl From<view::Accounts> for Accounts {
             selling_atomic: accounts.selling_atomic.into(),
             sold_atomic: accounts.sold_atomic.into(),
             exchanged_atomic: accounts.exchanged_atomic.into(),
+            losses_atomic: accounts.losses_atomic.into(),
             bought_atomic: accounts.bought_atomic.into(),
             rounding_atomic: accounts.rounding_atomic.into(),
             donations_atomic: accounts.donations_atomic.into(),

@@ -16,6 +16,8 @@ pub(super) struct SentLog {
     send_count: u64,
     conflicts: u32,
     variants: HashMap<[u8; 32], Entry>,
+    /// When each variant was first ready to be sent.
+    ready_at: HashMap<[u8; 32], Instant>,
 }
 
 #[derive(Debug)]
@@ -38,6 +40,10 @@ impl SentLog {
     pub(super) fn send_states(&self, payout: &Payout, resend_interval: Duration) -> Vec<SendState> {
         let now = Instant::now();
         let send_state = |variant: &Variant| {
+            // A payout that was recovered from the chain and then reopened has no bytes to send.
+            if variant.tx.is_empty() {
+                return SendState { rejections: u32::MAX, order: u64::MAX, is_due: false };
+            }
             let Some(entry) = self.variants.get(&variant.tx_hash) else {
                 return SendState { is_due: true, ..SendState::default() };
             };
@@ -45,6 +51,11 @@ impl SentLog {
             SendState { rejections: entry.rejections, order: entry.order, is_due }
         };
         payout.variants.iter().map(send_state).collect()
+    }
+
+    /// Records that `tx` is ready to be sent, and returns for how long it has been.
+    pub(super) fn time_since_ready(&mut self, tx: [u8; 32]) -> Duration {
+        self.ready_at.entry(tx).or_insert_with(Instant::now).elapsed()
     }
 
     /// Returns the daemons' latest response for `tx`.

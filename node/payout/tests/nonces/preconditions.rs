@@ -6,7 +6,7 @@ use raftpool_payout::testing::ControlLoop;
 use raftpool_payout::{AlarmKind, PayoutStep};
 
 use super::fixtures::{THRESHOLD, miner, pool, settings};
-use super::harness::PayoutFixture;
+use super::harness::{PayoutFixture, assert_waiting};
 
 const AMOUNT: u64 = 500_000;
 
@@ -136,7 +136,10 @@ async fn insolvent_wallet_blocks_payouts() {
     // The small balance is not due, but still counts as a liability.
     fixture.credit(&miner(2), THRESHOLD - 1);
     fixture.wallet.lock().shortfall = 1;
-    assert_eq!(assert_blocked(&fixture, "the pool owes").await, [AlarmKind::Insolvent]);
+    assert_eq!(
+        assert_blocked(&fixture, "the pool owes").await,
+        [AlarmKind::Insolvent, AlarmKind::WalletShortfall]
+    );
     fixture.wallet.lock().shortfall = 0;
     let mut driver = fixture.driver();
     fixture.finish(&mut driver).await;
@@ -157,7 +160,7 @@ async fn unsettled_rewards_do_not_count_towards_solvency() {
         assert_eq!(driver.alarms(), []);
     }
     driver.step().await;
-    assert_eq!(driver.alarms(), [AlarmKind::Insolvent]);
+    assert_eq!(driver.alarms(), [AlarmKind::Insolvent, AlarmKind::WalletShortfall]);
     assert!(fixture.payouts().is_empty());
     fixture.wallet.lock().shortfall = 0;
     fixture.finish(&mut driver).await;
@@ -357,9 +360,8 @@ async fn rejected_payee_does_not_block_others() {
     assert_eq!(fixture.miner(&miner(4)).balance_atomic, AMOUNT);
 }
 
-/// The official wallet's error kinds that are unrelated to payees, and one unknown kind.
-const WALLET_ERROR_KINDS: [&str; 10] = [
-    "PROOF",
+/// The official wallet's error kinds that are unrelated to payees and funds, and one unknown kind.
+const WALLET_ERROR_KINDS: [&str; 9] = [
     "CIPHERTEXT_DECODE",
     "DATABASE_ERROR",
     "NETWORK_ERROR",
@@ -392,6 +394,23 @@ async fn internal_wallet_errors_quarantine_no_payee() {
     }
 }
 
+#[tokio::test(start_paused = true)]
+async fn payout_waits_for_fresh_funds_without_an_alarm() {
+    let fixture = fixture_with_balance();
+    fixture.wallet.lock().funds = Some(0);
+    let mut driver = fixture.driver();
+    driver.step().await;
+    for _ in 0..super::chain::STABILITY {
+        assert_waiting(&driver.step().await, "cannot spend its newest funds until");
+        assert_eq!(driver.alarms(), []);
+        fixture.mine(1);
+        tokio::time::advance(fixture.config.stall_timeout).await;
+    }
+    fixture.wallet.lock().funds = None;
+    fixture.finish(&mut driver).await;
+    assert_eq!(fixture.payouts().len(), 1);
+}
+
 #[tokio::test]
 async fn insufficient_funds_do_not_exclude_largest_balance() {
     let fixture = PayoutFixture::new();
@@ -401,6 +420,8 @@ async fn insufficient_funds_do_not_exclude_largest_balance() {
     // Enough for all but the largest balance.
     fixture.wallet.lock().funds = Some(AMOUNT * 7 / 2);
     let mut driver = fixture.driver();
+    driver.run_steps(5).await;
+    fixture.mine_to_stability();
     for _ in 0..60 {
         driver.step().await;
         fixture.clock.advance(1_000);
@@ -445,6 +466,7 @@ async fn unexplained_nonce_stops_payouts_until_resumed() {
     assert_eq!(fixture.payouts().len(), 1);
     fixture.pause(false);
     fixture.finish(&mut driver).await;
+    driver.step().await;
     assert_eq!(driver.alarms(), []);
     assert_eq!(fixture.confirmed()[0].nonce, 2);
 }

@@ -142,6 +142,7 @@ impl PayoutFixture {
     pub(super) fn leader(&self, step_hook: Option<StepHook>) -> Leader {
         let config = PayoutConfig {
             observation_gap: Duration::ZERO,
+            audit_delay: Duration::ZERO,
             resend_interval: Duration::ZERO,
             retry_interval: Duration::ZERO,
             disabled_gateways: self.disabled_gateways.clone(),
@@ -160,6 +161,7 @@ impl PayoutFixture {
             clock: TestClock::at(NOW_MS),
             coin,
             registry: Registry::new(),
+            backups: None,
             step_hook,
         };
         let ctx = Arc::new(Context::new(config, deps).unwrap());

@@ -201,6 +201,7 @@ impl Reporter {
             ("certificate_reload", reload),
             ("ca_key", self.raft.authority_problem()),
             ("stopped", status.stopped),
+            ("damaged", status.damage),
             ("diverged", status.divergence),
             ("twin", status.duplicate),
             (CUT_OFF_WIRE_FAULT, status.address_problem),
@@ -365,6 +366,9 @@ fn add_serving_state(report: &mut NodeReport, serving: &Serving) -> Vitals {
         let error = "no local daemon is usable; falling back to the daemons of other nodes";
         report.errors.push(error.into());
         faults.push(fault("no_daemon", error));
+    }
+    for (kind, detail) in serving.chain.warnings().by_kind() {
+        faults.extend(detail.map(|detail| fault(kind, &detail)));
     }
     if let Some(template) = serving.chain.template() {
         report.template_height = Some(template.height);

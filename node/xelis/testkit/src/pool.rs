@@ -73,6 +73,7 @@ impl GatedCluster {
             pplns_offered: true,
             solo_offered: true,
             default_scheme: Scheme::Pplns.into(),
+            reserve_ruin_per_million: 1_000,
             payout_threshold_atomic: 1,
             payout_interval_ms: 1,
             payout_payees_max: 255,
@@ -81,7 +82,8 @@ impl GatedCluster {
         change(&mut settings);
         let change =
             ChangeSettings { replaces: None, settings: Some(settings), reason: "test".into() };
-        self.command(1, Body::ChangeSettings(change));
+        let outcome = self.command(1, Body::ChangeSettings(change));
+        assert!(!matches!(outcome, Outcome::Rejected(_)), "{outcome:?}");
     }
 
     /// Applies an operator command, bypassing the gate.
@@ -284,10 +286,26 @@ impl Pool {
         pool
     }
 
+    /// Starts a pool whose shares pass verification, but are rejected by the ledger.
+    pub async fn with_invalid_reward() -> Self {
+        let pool = Self::without_template(config(), GatedCluster::new(), 1).await;
+        pool.new_template(Template { miner_reward_atomic: u64::MAX, ..template(100) });
+        pool
+    }
+
     pub async fn without_template(
         config: StratumConfig,
         cluster: Arc<GatedCluster>,
         epoch: u64,
+    ) -> Self {
+        Self::as_node(config, cluster, NodeIdentity { node_id: 1, epoch }).await
+    }
+
+    /// Starts one of several nodes, without a template.
+    pub async fn as_node(
+        config: StratumConfig,
+        cluster: Arc<GatedCluster>,
+        identity: NodeIdentity,
     ) -> Self {
         let daemon = Arc::new(BlockSink::default());
         let templates = watch::Sender::new(None);
@@ -298,7 +316,7 @@ impl Pool {
             cluster: cluster.handle(),
             clock: clock.clone(),
             registry: registry.clone(),
-            identity: NodeIdentity { node_id: 1, epoch },
+            identity,
             availability: availability.clone(),
         };
         let xelis = XelisDeps {

@@ -6,6 +6,7 @@ use clap::Args;
 use raftpool::formatting::{ago, sanitize};
 use raftpool::system::{now_ms, user_name};
 use raftpool_api::dto::Decimal;
+use raftpool_api::dto::effort::Luck;
 use raftpool_api::dto::payout_rules::{MinerTerms, PreferencesRequest};
 use raftpool_api::{At, paths};
 use raftpool_client::admin_client::encode_path_segment;
@@ -110,9 +111,22 @@ fn describe_settings(terms: &MinerTerms, now_ms: u64, coin: &PoolCoin) -> String
         }
     };
     let _ = writeln!(lines, "scheme    {scheme}");
+    if let Some(mined) = terms.scheme.as_ref().filter(|mined| *mined != effective) {
+        let _ = writeln!(lines, "mining    {mined}, the scheme in effect for its latest shares");
+    }
+    if let Some(chosen) = &terms.fallback_from {
+        let _ = writeln!(lines, "fallback  pplns replaces {chosen} while the reserve is exhausted");
+    }
     if let Some(author) = &terms.preferred_by {
         let when = ago(terms.preferred_at_ms.unwrap_or(now_ms), now_ms);
         let _ = writeln!(lines, "set       by {} {when}", sanitize(author));
+    }
+    if let Some(Luck { expected_blocks, found_blocks, probability }) = &terms.luck {
+        let _ = writeln!(
+            lines,
+            "blocks    {found_blocks} found, {expected_blocks} expected (probability of at most \
+             this many: {probability})"
+        );
     }
     if let Some(hold) = &terms.hold {
         let (author, reason) = (sanitize(&hold.author), sanitize(&hold.reason));
@@ -152,7 +166,7 @@ mod tests {
             "hold": {"address": "xel:a", "reason": "r", "author": "eve", "since_ms": 0},
             "destination": {"provider": "paypal", "account": "a@b.example", "awaits_signature": true},
         });
-        let response = serde_json::from_value(response).unwrap();
+        let mut response = serde_json::from_value(response).unwrap();
         assert_eq!(
             describe_settings(&response, 60_000, &PoolCoin::default()),
             "miner     xel:a\n\
@@ -163,5 +177,10 @@ mod tests {
              held      by eve 1 minute ago: r\n\
              gateway   paypal to a@b.example (awaits the wallet's signature)\n"
         );
+        response.scheme = serde_json::from_value(json!("pplns")).unwrap();
+        response.fallback_from = serde_json::from_value(json!("pps")).unwrap();
+        let text = describe_settings(&response, 60_000, &PoolCoin::default());
+        assert!(text.contains("mining    pplns, the scheme in effect"), "{text}");
+        assert!(text.contains("pplns replaces pps"), "{text}");
     }
 }
