@@ -48,12 +48,12 @@ async fn voter_behind_the_log_gets_one_snapshot_from_the_leader_that_it_elects()
 }
 
 #[tokio::test(start_paused = true)]
-async fn running_leader_that_refuses_one_follower_keeps_leading() {
+async fn running_leader_that_rejects_one_follower_keeps_leading() {
     let log = Log::default();
     let _guard = tracing::subscriber::set_default(log.clone());
     let (mut nodes, network) = form(default_timing).await;
     let before = nodes.get(1).leadership();
-    network.refuse(1, &[3]);
+    network.reject(1, &[3]);
     sleep(LONG).await;
     assert_eq!(log.count("connection refused by the leader's address"), 1);
     credit(&nodes.get(2), 1).await.unwrap();
@@ -69,7 +69,7 @@ async fn running_leader_that_is_replaced_within_its_lease_confirms_nothing() {
     let (mut nodes, network) = form(|_| {}).await;
     let old = nodes.get(1);
     credit(&old, 1).await.unwrap();
-    network.refuse(1, &[2, 3]);
+    network.reject(1, &[2, 3]);
     // The lease lasts longer than the election timeout.
     let in_lease = Duration::from_millis(nodes.config(1).timing.election_timeout_ms);
     tokio::time::timeout(in_lease, propose_with_retry(&nodes.get(2), &batch(2))).await.unwrap();

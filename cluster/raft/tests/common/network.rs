@@ -24,8 +24,8 @@ pub struct Network {
     listeners: Mutex<BTreeMap<u16, (u64, Backlog)>>,
     /// Pairs of nodes between which nothing is delivered.
     cut: watch::Sender<BTreeSet<(u64, u64)>>,
-    /// Callers and targets between which new connections are refused.
-    refused: Mutex<BTreeSet<(u64, u64)>>,
+    /// Callers and targets between which new connections are rejected.
+    rejected: Mutex<BTreeSet<(u64, u64)>>,
 }
 
 impl Network {
@@ -34,7 +34,7 @@ impl Network {
             round_trip,
             listeners: Mutex::default(),
             cut: watch::Sender::default(),
-            refused: Mutex::default(),
+            rejected: Mutex::default(),
         })
     }
 
@@ -51,14 +51,14 @@ impl Network {
         self.cut.send_modify(|cut| cut.extend(pairs));
     }
 
-    /// Like [`Self::cut`], but `node` refuses their connections, as a firewall can.
-    pub fn refuse(&self, node: u64, others: &[u64]) {
-        self.refused.lock().unwrap().extend(others.iter().map(|&other| (other, node)));
+    /// Like [`Self::cut`], but `node` rejects their connections, as a firewall can.
+    pub fn reject(&self, node: u64, others: &[u64]) {
+        self.rejected.lock().unwrap().extend(others.iter().map(|&other| (other, node)));
         self.cut(node, others);
     }
 
     pub fn heal(&self) {
-        self.refused.lock().unwrap().clear();
+        self.rejected.lock().unwrap().clear();
         self.cut.send_replace(BTreeSet::new());
     }
 
@@ -111,7 +111,7 @@ impl Transport for Host {
             let port: u16 = address.rsplit_once(':').unwrap().1.parse().unwrap();
             let listener = || network.listeners.lock().unwrap().get(&port).cloned();
             let (target, _) = listener().ok_or(io::ErrorKind::ConnectionRefused)?;
-            if network.refused.lock().unwrap().contains(&(self.id, target)) {
+            if network.rejected.lock().unwrap().contains(&(self.id, target)) {
                 return Err(io::ErrorKind::ConnectionRefused.into());
             }
             network.wait_open((self.id, target)).await;
