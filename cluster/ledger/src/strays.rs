@@ -54,6 +54,7 @@ pub(crate) fn report(
         reported_index: draft.entry.index,
         reported_at_ms: draft.time_ms,
         acknowledgement: None,
+        pays_former_wallet: false,
     };
     draft.put(stray_key, &stray);
     change_head(draft, |head| {
@@ -123,6 +124,17 @@ pub(crate) fn acknowledge(
     let change = row::audit::Change::StrayAcknowledged(acknowledged);
     audit(draft, &command.reason, change)?;
     Ok(Outcome::Done)
+}
+
+/// Records that the pool leaves the wallet that all reported blocks pay.
+pub(crate) fn record_wallet_move(draft: &mut Draft<'_>) -> Result<(), CommandError> {
+    for stray in draft.view().stray_blocks()? {
+        draft.change(key::stray_block(&stray.hash), |stray| {
+            stray.pays_former_wallet = true;
+            Ok(())
+        })?;
+    }
+    Ok(())
 }
 
 /// Removes the stray report, if any, of a block that has now been recorded.

@@ -51,6 +51,25 @@ impl Pool {
             reason: "test".into(),
             ..PausePayouts::default()
         }));
+        self.record_payout(paid);
+    }
+
+    /// Repeats a lost move, and leaves the former wallet's blocks at `topoheights` undistributed.
+    fn move_wallet(&self, topoheights: &[u8]) {
+        for &at in topoheights {
+            self.done(report_block([at; 32], 1, at.into(), REWARD));
+            let command = AcknowledgeBlock { hash: vec![at; 32], reason: "test".into() };
+            self.done(Body::AcknowledgeBlock(command));
+        }
+        self.done(Body::MoveWallet(MoveWallet {
+            network: sample_settings().network,
+            pool_address: "second".into(),
+            reason: "test".into(),
+            ..MoveWallet::default()
+        }));
+    }
+
+    fn record_payout(&self, paid: &BTreeMap<String, u64>) {
         let nonce = self.view(|view| view.next_payout_id());
         let payees = paid.clone().into_iter();
         let spend = ExecutedSpend {
@@ -122,7 +141,7 @@ fn random_window(random: &mut Random) -> BTreeMap<String, u64> {
 #[test]
 fn lost_blocks_are_paid_once_in_total_and_exactly_if_the_window_is_right() {
     const ROUNDING: u64 = 50;
-    for seed in 0..200 {
+    for seed in 0..400 {
         println!("seed {seed}");
         let mut random = Random::new(seed);
         let window = random_window(&mut random);
@@ -142,7 +161,19 @@ fn lost_blocks_are_paid_once_in_total_and_exactly_if_the_window_is_right() {
         blocks.sort_by_cached_key(|_| random.below(100));
 
         let pool = Pool::new(COMMAND_VERSION, &window);
-        pool.recover(&paid);
+        if seed < 200 {
+            pool.recover(&paid);
+        } else {
+            let (mut before, mut after) = (BTreeMap::new(), BTreeMap::new());
+            for (miner, amount) in &paid {
+                let part = 1 + random.below(amount - 1);
+                before.insert(miner.clone(), part);
+                after.insert(miner.clone(), amount - part);
+            }
+            pool.recover(&before);
+            pool.move_wallet(&Vec::from_iter(1..=random.below(earlier + 1) as u8));
+            pool.record_payout(&after);
+        }
         pool.distribute(&blocks, Scheme::Pplns, 1 + random.below(4) as usize);
 
         let balances = pool.balances();

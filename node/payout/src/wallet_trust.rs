@@ -134,6 +134,7 @@ fn expected_entries(view: &LedgerView<'_>) -> Result<Vec<HistoryEntry>, StateErr
     });
     let ids = wallet.first_payout_id..view.next_payout_id()?;
     let settled = |block: &Block| match block.status {
+        _ if block.pays_former_wallet => None,
         BlockStatus::Settled { topoheight, .. } if block.number >= wallet.first_block_number => {
             Some(reward(block.hash, topoheight))
         }
@@ -145,7 +146,8 @@ fn expected_entries(view: &LedgerView<'_>) -> Result<Vec<HistoryEntry>, StateErr
     if let Some(start) = wallet.start.filter(|_| first_block.is_none()) {
         // After a restore, the scanner finds the blocks that the backup lacks.
         let strays = view.stray_blocks()?.into_iter();
-        let strays = strays.filter(|stray| stray.topoheight >= start.topoheight);
+        let strays = strays
+            .filter(|stray| !stray.pays_former_wallet && stray.topoheight >= start.topoheight);
         let first = strays.min_by_key(|stray| stray.topoheight);
         first_block = first.map(|stray| reward(stray.hash, stray.topoheight));
     }
@@ -235,6 +237,7 @@ async fn lost_blocks(ctx: &Context) -> Result<Vec<StaleSignal>, WaitReason> {
     for block in blocks {
         let is_orphaned = match block.status {
             _ if block.number < wallet.first_block_number => break,
+            _ if block.pays_former_wallet => continue,
             BlockStatus::Settled { .. } => break,
             BlockStatus::Orphaned { .. } => true,
             BlockStatus::Maturing => false,

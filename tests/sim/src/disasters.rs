@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use rand::seq::SliceRandom;
 
-use crate::chain::{STABLE_DEPTH, Wallet};
+use crate::chain::STABLE_DEPTH;
 use crate::checks::{self, payouts_continue, recover};
 use crate::faults::any;
 use crate::operator::{self, repair};
@@ -54,7 +54,10 @@ pub async fn run(world: &Arc<World>, seed: u64) -> anyhow::Result<()> {
                 repair::move_wallet(world).await?;
                 lowest_topoheight = chain.control.state().topoheight;
             }
-            Restore => restore(world, &backup).await?,
+            Restore => {
+                operator::lose_and_restore(world, &backup).await?;
+                repair::resume(world).await;
+            }
         }
         world.set_mining(|_| true);
         if rand::random() {
@@ -79,19 +82,5 @@ async fn reorganize(world: &World, lowest_topoheight: u64) -> anyhow::Result<()>
     world.observed.lock().dropped.extend(blocks.iter().rev().take(depth as usize));
     world.chain.control.rewind(depth, rand::random())?;
     world.chain.control.produce_blocks(depth + 1, None)?;
-    Ok(())
-}
-
-async fn restore(world: &Arc<World>, backup: &operator::Backup) -> anyhow::Result<()> {
-    let has_lost_move = backup.wallet == Wallet::First && world.chain.wallet() == Wallet::Second;
-    if has_lost_move {
-        // The runbook blocks the mining ports while the nodes have the former address.
-        world.set_mining(|_| false);
-    }
-    operator::lose_and_restore(world, backup).await?;
-    if has_lost_move {
-        repair::switch_wallet(world).await?;
-    }
-    repair::resume(world).await;
     Ok(())
 }

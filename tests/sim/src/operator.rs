@@ -93,6 +93,11 @@ pub async fn back_up(world: &World) -> Backup {
 pub async fn lose_and_restore(world: &Arc<World>, backup: &Backup) -> anyhow::Result<()> {
     world.observed.lock().expects_differences = true;
     world.observed.lock().has_restored = true;
+    let has_lost_move = backup.wallet != world.chain.wallet();
+    if has_lost_move {
+        // The runbook blocks the mining ports while the nodes have the former address.
+        world.set_mining(|_| false);
+    }
     world.chain.use_wallet(backup.wallet);
     world.machines().iter().for_each(|machine| machine.kill());
     for machine in world.machines() {
@@ -113,6 +118,10 @@ pub async fn lose_and_restore(world: &Arc<World>, backup: &Backup) -> anyhow::Re
     }
     first.start().await?;
     add_other_nodes(world).await?;
+    if has_lost_move {
+        repair::reconcile_payouts(world).await;
+        return repair::switch_wallet(world).await;
+    }
     repair::reconcile(world).await;
     Ok(())
 }

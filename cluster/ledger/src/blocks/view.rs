@@ -64,6 +64,8 @@ pub struct Block {
     pub weights_total: u128,
     /// Whether the block was orphaned and later reopened because the chain ordered it.
     pub is_reopened: bool,
+    /// Whether the block was adopted after the pool left the wallet that it pays.
+    pub pays_former_wallet: bool,
     pub status: BlockStatus,
 }
 
@@ -115,6 +117,7 @@ fn read_block(block: row::Block) -> Result<Block> {
         network_difficulty: decode_u128(&block.network_difficulty)?,
         found_at_ms: block.found_at_ms,
         heights_late: block.heights_late,
+        pays_former_wallet: block.pays_former_wallet,
         effort_score: decode_u128(&block.effort_score)?,
         expected_atomic: block.expected_atomic,
         fee_bps: block.fee_bps,

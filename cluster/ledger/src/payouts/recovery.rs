@@ -9,8 +9,8 @@
 //! establish.
 //!
 //! The excess has already left the wallet, so the pool's own accounts cover it immediately. Each
-//! offset refunds them. The total excess is the *advance*, which adopted PPLNS blocks repay whoever
-//! received it (`strays/repayment.rs`).
+//! offset refunds them. Adopted PPLNS blocks repay the total excess ([`row::Advance`]), no matter
+//! who received it (`strays/repayment.rs`).
 
 use raftpool_proto::ledger as row;
 use row::EntryKind;
@@ -38,8 +38,12 @@ pub(super) fn record_advance(
         return Ok(());
     }
     let mut recovery = draft.get_or_default(&key::recovery())?;
-    // What an earlier recovery left unrepaid is the pool's loss, not that of later blocks.
-    let mut advance = recovery.advance.filter(|it| !it.is_complete).unwrap_or_default();
+    // What an earlier restore left unrepaid is the pool's loss, not that of later blocks.
+    let restore_index = draft.get_or_default(&key::beginning())?.index;
+    let mut advance = recovery
+        .advance
+        .filter(|it| it.restore_index == restore_index)
+        .unwrap_or(row::Advance { restore_index, ..row::Advance::default() });
     advance.topoheight = advance.topoheight.max(topoheight);
     for payee in payees {
         let miner = draft.get_or_default(&key::miner(&payee.address))?;
@@ -98,9 +102,6 @@ pub(crate) fn cover(
     }
     draft.change(key::recovery(), |recovery| {
         recovery.covers.append(&mut covers);
-        if let Some(advance) = &mut recovery.advance {
-            advance.is_complete = true;
-        }
         Ok(())
     })
 }

@@ -54,6 +54,7 @@ pub(crate) fn adopt(
         fee_bps: fee_bps(settings, command.scheme()),
         donation_bps: settings.donation_bps,
         mined_at_ms: command.mined_at_ms,
+        pays_former_wallet: stray.pays_former_wallet,
         is_moved: draft.journal.is_marking,
         ..allocate_row(draft, &stray.hash)?
     };

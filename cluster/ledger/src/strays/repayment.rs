@@ -130,8 +130,13 @@ impl LedgerView<'_> {
     /// Sums the other blocks below `topoheight` that are stray, or adopted but not settled.
     fn other_lost_blocks_atomic(&self, block: &row::Block, topoheight: u64) -> Result<u64> {
         let mut sum_atomic = 0_u64;
+        let restored_at_ms = self.last_restore()?.map_or(0, |restore| restore.time_ms);
         for stray in self.stray_blocks()? {
-            if stray.acknowledgement.is_none() && stray.topoheight < topoheight {
+            // An operator who repeats a lost move acknowledges blocks to distribute them after it.
+            let awaits_distribution = stray.acknowledgement.is_none_or(|it| {
+                stray.pays_former_wallet && it.acknowledged_at_ms >= restored_at_ms
+            });
+            if awaits_distribution && stray.topoheight < topoheight {
                 sum_atomic = sum_atomic.saturating_add(stray.amount_atomic);
             }
         }

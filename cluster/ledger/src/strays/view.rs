@@ -31,6 +31,8 @@ pub struct StrayBlock {
     /// Ledger time of the report.
     pub reported_at_ms: u64,
     pub acknowledgement: Option<Acknowledgement>,
+    /// Whether the pool has left the wallet that the block pays.
+    pub pays_former_wallet: bool,
 }
 
 /// Stray block queries.
@@ -66,6 +68,7 @@ fn read_stray(stray: row::StrayBlock) -> Result<StrayBlock> {
         topoheight: stray.topoheight,
         amount_atomic: stray.amount_atomic,
         reported_at_ms: stray.reported_at_ms,
+        pays_former_wallet: stray.pays_former_wallet,
         acknowledgement: stray.acknowledgement,
     })
 }

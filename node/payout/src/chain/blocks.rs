@@ -74,6 +74,7 @@ impl<'a> BlockRules<'a> {
         if let Some(seen) = seen
             && seen.miner != self.pool_address
             && block.number >= self.first_block_number
+            && !block.pays_former_wallet
         {
             return BlockObservation::ForeignMiner { miner: seen.miner.clone() };
         }
@@ -175,6 +176,7 @@ mod tests {
             fee_bps: 0,
             weights_total: 0,
             is_reopened: false,
+            pays_former_wallet: false,
             status: BlockStatus::Maturing,
         }
     }

@@ -7,9 +7,9 @@ use std::time::Duration;
 use anyhow::{Context, bail, ensure};
 use raftpool_ledger::Outcome;
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{AdoptBlock, DifferenceKind, MoveWallet, Scheme};
+use raftpool_ledger::command::{AcknowledgeBlock, AdoptBlock, DifferenceKind, MoveWallet, Scheme};
 use raftpool_ledger::testing::abandon_payout;
-use raftpool_ledger::view::PayoutStatus;
+use raftpool_ledger::view::{PayoutStatus, StrayBlock};
 use raftpool_payout::{AlarmKind, PayoutQueries, ServiceStatus, Statements};
 use tokio::time::sleep;
 
@@ -41,8 +41,12 @@ pub async fn attend(world: &World, goal: impl Future<Output = ()>) {
 
 /// Records the transactions and blocks that a paused ledger lacks.
 pub async fn reconcile(world: &World) {
-    repeat(world, "the ledger is reconciled", async || record_transactions(world).await).await;
+    reconcile_payouts(world).await;
     repeat(world, "stray blocks are distributed", async || distribute_strays(world).await).await;
+}
+
+pub async fn reconcile_payouts(world: &World) {
+    repeat(world, "the ledger is reconciled", async || record_transactions(world).await).await;
 }
 
 pub async fn resume(world: &World) {
@@ -67,7 +71,10 @@ pub async fn switch_wallet(world: &Arc<World>) -> anyhow::Result<()> {
     world.set_mining(|_| false);
     sleep(INTERVAL).await;
     let moved = async || {
-        distribute_strays(world).await?;
+        for stray in scanned_strays(world).await? {
+            let body = AcknowledgeBlock { hash: stray.hash.to_vec(), reason: REASON.to_owned() };
+            apply(world, Body::AcknowledgeBlock(body)).await?;
+        }
         let defunct = queries(world)?.defunct_payout_ids().await;
         let body = Body::MoveWallet(MoveWallet {
             network: "devnet".to_owned(),
@@ -160,10 +167,7 @@ async fn distribute_strays(world: &World) -> anyhow::Result<()> {
         return Ok(());
     }
     let queries = queries(world)?;
-    let stable = queries.stable_topoheight().await.map_err(anyhow::Error::msg)?;
-    sleep(INTERVAL).await;
-    ensure!(queries.scanned_up_to() >= Some(stable), "the stable blocks are not scanned yet");
-    for stray in world.view(|view| view.stray_blocks()).unwrap_or_default() {
+    for stray in scanned_strays(world).await? {
         let origin = queries.block_origin(stray.hash).await;
         let (mined_at_ms, network_difficulty) = origin.map_err(anyhow::Error::msg)?;
         let weights = world.view(|view| view.weights_nearest(mined_at_ms)).flatten();
@@ -180,6 +184,14 @@ async fn distribute_strays(world: &World) -> anyhow::Result<()> {
         apply(world, body).await?;
     }
     Ok(())
+}
+
+async fn scanned_strays(world: &World) -> anyhow::Result<Vec<StrayBlock>> {
+    let queries = queries(world)?;
+    let stable = queries.stable_topoheight().await.map_err(anyhow::Error::msg)?;
+    sleep(INTERVAL).await;
+    ensure!(queries.scanned_up_to() >= Some(stable), "the stable blocks are not scanned yet");
+    world.view(|view| view.stray_blocks()).context("no node runs")
 }
 
 /// Cancels or abandons the payouts that cannot finish.
