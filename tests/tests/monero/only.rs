@@ -137,9 +137,9 @@ impl Pool {
         let api = node.addresses().context("node 1 is down")?.api;
         let page = reqwest::get(format!("http://{api}/")).await?.text().await?;
         ensure_contains(&page, r#"id="default-coin">{"name":"monero""#)?;
-        for path in ["/api/v1/coins/xelis/pool", "/stats"] {
-            ensure!(node.api_if_found(path).await?.is_none(), "{path} is served");
-        }
+        ensure!(node.api_if_found("/api/v1/coins/xelis/pool").await?.is_none(), "XELIS is served");
+        let stats = node.api("/stats").await?;
+        ensure!(stats["config"]["symbol"] == "XMR", "{stats}");
         ensure!(node.metric(r#"raftpool_coin_unit_atomic{symbol="XMR"}"#).await? == 1e12);
         ensure_no_xelis(&node.metrics().await?)
     }
