@@ -174,12 +174,16 @@ impl Planner<'_> {
         let mut limit = limits.payees_max + excluded + claims.payees.len() + batch::SKIPPED_MAX;
         loop {
             let disabled = &self.ctx.config.disabled_gateways;
-            let mut found = self
+            let payable = self
                 .ctx
                 .read(|view| view.payable_without(disabled, limits.threshold_atomic, limit))?;
-            let is_complete = found.len() < limit;
-            found.retain(|(address, _)| self.isolation.admit(self.ctx, address));
-            found.retain(|(address, _)| !claims.payees.contains(address));
+            let is_complete = payable.len() < limit;
+            let mut found = Vec::new();
+            for (address, balance_atomic) in payable {
+                if self.isolation.admit(self.ctx, &address)? && !claims.payees.contains(&address) {
+                    found.push((address, balance_atomic));
+                }
+            }
             if is_complete || found.len() > limits.payees_max {
                 return Ok(found);
             }

@@ -62,7 +62,7 @@ impl PayoutDriver {
         }
         // A search finishes first, so that one cancellation removes all faulty payees.
         let failure = self.lane.builds.for_payout(payout).search.due();
-        if failure.is_none() && self.has_excluded_payee(payout) {
+        if failure.is_none() && self.has_excluded_payee(payout)? {
             return self.release_for_payee(payout, term).await;
         }
         if payout.awaits_approval() {

@@ -64,10 +64,13 @@ impl PayoutDriver {
 
     /// Returns whether a payout has a payee that is or should be excluded. An earlier version may
     /// have reserved it.
-    pub(super) fn has_excluded_payee(&mut self, payout: &Payout) -> bool {
-        let isolation = &mut self.state.isolation;
-        let mut addresses = payout.payees.iter().map(|payee| &payee.address);
-        addresses.any(|address| !isolation.admit(&self.ctx, address))
+    pub(super) fn has_excluded_payee(&mut self, payout: &Payout) -> Result<bool, WaitReason> {
+        for payee in &payout.payees {
+            if !self.state.isolation.admit(&self.ctx, &payee.address)? {
+                return Ok(true);
+            }
+        }
+        Ok(false)
     }
 
     /// Releases a payout because of a faulty payee. The wallet works for the others, so the next
@@ -104,7 +107,7 @@ impl PayoutDriver {
         let after = audit.after.as_deref();
         let mut page = self.ctx.read(|view| view.miners(after, AUDIT_PAGE))?;
         for miner in page.iter().filter(|miner| miner.balance_atomic > 0) {
-            self.state.isolation.admit(&self.ctx, &miner.address);
+            self.state.isolation.admit(&self.ctx, &miner.address)?;
         }
         audit.is_finished = page.len() < AUDIT_PAGE;
         audit.after = page.pop().map(|miner| miner.address);

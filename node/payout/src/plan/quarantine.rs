@@ -10,6 +10,7 @@ use tokio::time::Instant;
 
 use super::search::Search;
 use crate::context::Context;
+use crate::wait_reason::WaitReason;
 
 /// Maximum number of payees listed in the alarm.
 const LISTED_MAX: usize = 10;
@@ -35,24 +36,22 @@ struct Quarantine {
 impl PayeeIsolation {
     /// Returns whether an address may be a payee. An address that the coin rejects, or that belongs
     /// to a former wallet of the pool, is excluded from then on.
-    pub(crate) fn admit(&mut self, ctx: &Context, address: &str) -> bool {
+    pub(crate) fn admit(&mut self, ctx: &Context, address: &str) -> Result<bool, WaitReason> {
         let coin = &ctx.chain.coin;
         // The pool's own earnings stay in its balance and need no operator action.
         if self.is_excluded(address) || coin.is_pool(address) {
-            return false;
+            return Ok(false);
         }
-        let Ok(former) = ctx.read(|view| view.former_addresses()) else {
-            return false;
-        };
+        let former = ctx.read(|view| view.former_addresses())?;
         let reason = if let Err(reason) = coin.check_payee(address) {
             reason
         } else if former.iter().any(|former| coin.is_same_wallet(address, former)) {
             "it belongs to a former wallet of the pool".to_owned()
         } else {
-            return true;
+            return Ok(true);
         };
         self.quarantined.insert(address.to_owned(), Quarantine { until: None, reason });
-        false
+        Ok(false)
     }
 
     /// Excludes a payee that causes wallet failures for at least `duration`.
