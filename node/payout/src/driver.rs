@@ -5,7 +5,7 @@
 //! In-memory state affects only timing, never safety. Transaction bytes are sent only from the
 //! record, so never before they are committed.
 
-mod abandoned;
+pub(crate) mod abandoned;
 mod auditing;
 pub(crate) mod backup;
 mod build;

@@ -1,6 +1,7 @@
 //! Chain checks that must pass before a coin moves to another wallet (guarantee P3).
 
 use crate::context::Context;
+use crate::driver::abandoned::is_defunct;
 use crate::wait_reason::WaitReason;
 
 const MINERS_PER_PAGE: usize = 256;
@@ -28,7 +29,7 @@ pub(crate) async fn own_addresses(ctx: &Context) -> Result<Vec<String>, WaitReas
 }
 
 /// Returns the forcibly abandoned payouts that can no longer execute, because another transaction
-/// has irreversibly used their nonce or anchor.
+/// has irreversibly used their nonce or anchor, or because the chain has dropped the anchor.
 pub(crate) async fn defunct_payout_ids(ctx: &Context) -> Result<Vec<u64>, WaitReason> {
     let (chain, mut defunct) = (&ctx.chain, Vec::new());
     for id in ctx.read(|view| view.executable_abandoned_ids())? {
@@ -39,8 +40,7 @@ pub(crate) async fn defunct_payout_ids(ctx: &Context) -> Result<Vec<u64>, WaitRe
         let tip = chain.trusted_tip().await?;
         let slot = chain.slot_of(&payout, &tip).await?.state;
         let executions = chain.executions(&payout).await?;
-        if slot.is_finally_used() && executions.iter().all(Option::is_none) {
-            chain.check_not_executed(&payout).await?;
+        if executions.iter().all(Option::is_none) && is_defunct(ctx, &payout, slot, &tip).await? {
             defunct.push(id);
         }
     }

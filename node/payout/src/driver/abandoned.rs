@@ -12,7 +12,8 @@ use super::PayoutDriver;
 use crate::alarm::AlarmKind;
 use crate::chain::Tip;
 use crate::chain::slots::PayoutSlot;
-use crate::decision::Execution;
+use crate::context::Context;
+use crate::decision::{Execution, SlotState};
 use crate::driver::snapshot::LedgerSnapshot;
 use crate::status::PayoutStep;
 use crate::wait_reason::WaitReason;
@@ -47,41 +48,12 @@ impl PayoutDriver {
                 let confirmed = self.confirm_late(snapshot, &payout, variant, execution, stable);
                 return confirmed.await.map(Some);
             }
-            if slot.is_finally_used()
-                || (slot.is_free()
-                    && self.has_lost_anchor(snapshot, &payout, &tip).await == Ok(true))
-            {
-                chain.check_not_executed(&payout).await?;
+            if is_defunct(&self.ctx, &payout, slot, &tip).await? {
                 self.state.defunct.insert(*id);
             }
         }
         self.alarms.clear(AlarmKind::AbandonedExecuted);
         Ok(None)
-    }
-
-    /// Returns whether an unspent anchor existed only on a branch that the chain has dropped.
-    async fn has_lost_anchor(
-        &self,
-        snapshot: &LedgerSnapshot,
-        payout: &Payout,
-        tip: &Tip,
-    ) -> Result<bool, WaitReason> {
-        let PayoutSlot::Anchor(anchor) = PayoutSlot::of(payout) else {
-            return Ok(false);
-        };
-        // The anchor may be the change of an earlier payout that can still execute.
-        if snapshot.open.iter().any(|open| open.id < payout.id) {
-            return Ok(false);
-        }
-        let wallet = self.ctx.trusted_wallet(tip.topoheight).await?;
-        if wallet.has_output(anchor).await?
-            || self.ctx.chain.mempools(payout).await?.pending.contains(&true)
-        {
-            return Ok(false);
-        }
-        // The wallet may have seen it spent before the daemon has.
-        let spends = wallet.spends(tip.stable_topoheight).await?;
-        Ok(spends.iter().all(|spend| !spend.inputs.contains(&anchor)))
     }
 
     async fn confirm_late(
@@ -107,4 +79,38 @@ impl PayoutDriver {
         tracing::warn!(payout_id, tx, "an abandoned payout was executed; charging its payees");
         self.confirm(payout, variant, execution).await
     }
+}
+
+/// Returns whether an abandoned payout that has not executed never will on this chain.
+pub(crate) async fn is_defunct(
+    ctx: &Context,
+    payout: &Payout,
+    slot: SlotState,
+    tip: &Tip,
+) -> Result<bool, WaitReason> {
+    let is_defunct = slot.is_finally_used()
+        || (slot.is_free() && has_lost_anchor(ctx, payout, tip).await == Ok(true));
+    if is_defunct {
+        ctx.chain.check_not_executed(payout).await?;
+    }
+    Ok(is_defunct)
+}
+
+/// Returns whether an unspent anchor existed only on a branch that the chain has dropped.
+async fn has_lost_anchor(ctx: &Context, payout: &Payout, tip: &Tip) -> Result<bool, WaitReason> {
+    let PayoutSlot::Anchor(anchor) = PayoutSlot::of(payout) else {
+        return Ok(false);
+    };
+    // The anchor may be the change of an earlier payout that can still execute.
+    if ctx.read(|view| view.open_payouts())?.iter().any(|open| open.id < payout.id) {
+        return Ok(false);
+    }
+    let wallet = ctx.trusted_wallet(tip.topoheight).await?;
+    if wallet.has_output(anchor).await? || ctx.chain.mempools(payout).await?.pending.contains(&true)
+    {
+        return Ok(false);
+    }
+    // The wallet may have seen it spent before the daemon has.
+    let spends = wallet.spends(tip.stable_topoheight).await?;
+    Ok(spends.iter().all(|spend| !spend.inputs.contains(&anchor)))
 }
