@@ -16,7 +16,8 @@ const RUNBOOK: &str = "LedgerMismatch";
 async fn missed_fork_and_shortfall_are_shown_and_repaired() -> Result<()> {
     let pool = start(hashing_options()).await?;
     let amount = send_coins((&pool).into()).await?;
-    check_shown(&pool, &["pool accounts"], "surplus").await?;
+    let everywhere = ["doctor", "pool accounts", "payout reconcile"];
+    check_shown(&pool, &everywhere, "surplus").await?;
     follow_runbook(&pool, RUNBOOK, "If the wallet has a surplus", &[("AMOUNT", &amount)]).await?;
     let fork = topoheight(&pool).await?;
     let block = find_block(&pool).await?;
@@ -26,7 +27,6 @@ async fn missed_fork_and_shortfall_are_shown_and_repaired() -> Result<()> {
     pool.control("rewind", json!({"count": count, "return_to_mempool": false})).await?;
     pool.network.produce_blocks(count + 1).await?;
     alarm(&pool, AlarmKind::ChainReorganized).await?;
-    let everywhere = ["doctor", "pool accounts", "payout reconcile"];
     check_shown(&pool, &everywhere, &block).await?;
     let rejected = pool.node.cli_error(&["payout", "reconcile"], &["--apply", "--reason=test"])?;
     ensure_contains(&rejected, "only one daemon")?;

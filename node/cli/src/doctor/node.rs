@@ -6,6 +6,8 @@ use raftpool::formatting::pluralize;
 use raftpool::node::KEY_FAULT;
 use raftpool_api::dto::admin::Status;
 use raftpool_api::dto::cluster::{ClusterStatus, Health};
+use raftpool_api::dto::enums::DifferenceKind;
+use raftpool_api::dto::ledger_accounts::Difference;
 use raftpool_api::dto::panel::{HealthFinding, Severity};
 use raftpool_api::{At, paths};
 use raftpool_client::admin_client::{AdminClient, is_invalid_response, is_not_running};
@@ -52,6 +54,9 @@ pub(super) async fn examine(client: &AdminClient) -> NodeDiagnosis {
                 let subject = coin.key("payouts");
                 findings.push(Finding::problem(&subject, error_chain(error), advice));
             }
+        }
+        if let Ok(At { value: accounts, .. }) = client.get(paths::ACCOUNTS).await {
+            findings.extend(accounts.differences.iter().map(|it| difference_finding(it, coin)));
         }
     }
     // Releases before 0.3.0 have no archive, and an unreadable ledger is reported above.
@@ -158,6 +163,15 @@ fn latency_finding(status: &ClusterStatus) -> Option<Finding> {
         true => Finding::warning("latency", message, advice),
         false => Finding::fine("latency", message),
     })
+}
+
+fn difference_finding(difference: &Difference, coin: &PoolCoin) -> Finding {
+    let subject = coin.key("audit");
+    if difference.kind == DifferenceKind::Surplus {
+        return Finding::fine(&subject, &difference.detail);
+    }
+    let advice = format!("run {}", coin.command("payout reconcile"));
+    Finding::warning(&subject, &difference.detail, &advice)
 }
 
 fn payout_findings(status: &Status, coin: &PoolCoin) -> Vec<Finding> {
