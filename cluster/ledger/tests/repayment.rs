@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use raftpool_base::time::DAY_MS;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::*;
 use raftpool_ledger::testing::*;
@@ -33,7 +34,12 @@ impl Pool {
 
     #[track_caller]
     fn done(&self, body: Body) {
-        let outcome = self.0.propose_now(compose("test", 1_000_000, body)).unwrap().outcome;
+        self.done_at(1_000_000, body);
+    }
+
+    #[track_caller]
+    fn done_at(&self, time_ms: u64, body: Body) {
+        let outcome = self.0.propose_now(compose("test", time_ms, body)).unwrap().outcome;
         assert!(!matches!(outcome, Outcome::Rejected(_)), "{outcome:?}");
     }
 
@@ -54,6 +60,35 @@ impl Pool {
         self.record_payout(paid);
     }
 
+    fn pause_at(&self, time_ms: u64, paused: bool) {
+        self.done_at(time_ms, set_paused(paused, "test"));
+    }
+
+    /// Pays a balance with a payout of the ledger's own.
+    fn pay(&self, miner: &str, amount_atomic: u64) {
+        let id = self.view(|view| view.next_payout_id());
+        let payee = Payee {
+            address: miner.into(),
+            debit_atomic: amount_atomic,
+            transfer_atomic: amount_atomic,
+        };
+        self.done(reserve_payout(id, vec![payee]));
+        let tx_hash = vec![id as u8; 32];
+        self.done(Body::SignPayout(SignPayout {
+            payout_id: id,
+            tx_hash: tx_hash.clone(),
+            tx: vec![1],
+            term: 1,
+            ..SignPayout::default()
+        }));
+        self.done(Body::ConfirmPayout(ConfirmPayout {
+            payout_id: id,
+            tx_hash,
+            block_hash: vec![PAYOUT_TOPOHEIGHT; 32],
+            topoheight: PAYOUT_TOPOHEIGHT.into(),
+        }));
+    }
+
     /// Repeats a lost move, and leaves the former wallet's blocks at `topoheights` undistributed.
     fn move_wallet(&self, topoheights: &[u8]) {
         for &at in topoheights {
@@ -70,11 +105,25 @@ impl Pool {
     }
 
     fn record_payout(&self, paid: &BTreeMap<String, u64>) {
-        let nonce = self.view(|view| view.next_payout_id());
+        self.done(self.reconciliation(self.view(|view| view.next_payout_id()), paid));
+    }
+
+    fn reverse_payout(&self, id: u8) {
+        let difference = Some(Difference {
+            kind: DifferenceKind::LostPayout.into(),
+            hash: vec![id; 32],
+            number: id.into(),
+            ..Difference::default()
+        });
+        self.done(Body::RepairDifference(RepairDifference { difference, reason: "test".into() }));
+    }
+
+    fn reconciliation(&self, nonce: u64, paid: &BTreeMap<String, u64>) -> Body {
+        let id = self.view(|view| view.next_payout_id());
         let payees = paid.clone().into_iter();
         let spend = ExecutedSpend {
             nonce,
-            tx_hash: vec![nonce as u8; 32],
+            tx_hash: vec![id as u8; 32],
             block_hash: vec![PAYOUT_TOPOHEIGHT; 32],
             topoheight: PAYOUT_TOPOHEIGHT.into(),
             payees: payees
@@ -82,12 +131,12 @@ impl Pool {
                 .collect(),
             ..ExecutedSpend::default()
         };
-        self.done(Body::ReconcilePayouts(ReconcilePayouts {
+        Body::ReconcilePayouts(ReconcilePayouts {
             spend: Some(spend),
             is_complete: true,
             reason: "test".into(),
             ..ReconcilePayouts::default()
-        }));
+        })
     }
 
     /// Reports the blocks at `topoheights`, adopts `batch` of them at a time, and checks that each
@@ -269,4 +318,64 @@ fn pps_block_does_not_let_a_paid_miner_be_credited_again() {
     pool.distribute(&[1], Scheme::Pps, 1);
     pool.distribute(&[2], Scheme::Pplns, 1);
     assert_eq!(pool.balances()["a"], 0);
+}
+
+#[test]
+fn blocks_repay_a_payout_that_appears_after_the_reconciliation() {
+    let pool = Pool::new(COMMAND_VERSION, &one("a", 1));
+    pool.recover(&one("b", SHARED));
+    pool.pause_at(30 * DAY_MS, true);
+    pool.record_payout(&one("c", SHARED));
+    pool.distribute(&[1, 2, 3], Scheme::Pplns, 1);
+    assert_eq!(pool.balances()["a"], SHARED);
+    assert_eq!(pool.view(|view| view.accounts()).reserve_atomic, RESERVE.into());
+}
+
+#[test]
+fn recovered_payout_that_is_dropped_and_abandoned_leaves_no_balance() {
+    let pool = Pool::new(COMMAND_VERSION, &one("a", 1));
+    pool.recover(&one("b", SHARED));
+    pool.reverse_payout(1);
+    pool.done(abandon_payout(1, "test", true));
+    pool.distribute(&[1], Scheme::Pplns, 1);
+    assert_eq!(pool.balances().values().sum::<u64>(), SHARED);
+    assert_eq!(pool.balances()["b"], 0);
+}
+
+#[test]
+fn second_payment_is_owed_only_while_a_lost_payout_can_execute() {
+    for (version, days, debt_atomic) in [(13, 6, SHARED), (13, 8, 0), (12, 6, 0)] {
+        let pool = Pool::new(version, &one("a", 1));
+        pool.done(import_balance("a", SHARED));
+        pool.recover(&one("b", 1));
+        pool.pause_at(DAY_MS, false);
+        pool.pay("a", SHARED);
+        pool.pause_at(days * DAY_MS, true);
+        // Lost work may have earned the part above the restored balance.
+        pool.record_payout(&one("a", SHARED + 5));
+        let miner = pool.view(|view| view.miner("a")).unwrap();
+        assert_eq!(miner.debt_atomic, debt_atomic, "version {version}, day {days}");
+        assert_eq!(pool.view(|view| view.verify()), []);
+    }
+}
+
+#[test]
+fn reopened_payout_does_not_resend_what_a_returning_branch_has_paid() {
+    let pool = Pool::new(COMMAND_VERSION, &one("a", 1));
+    pool.done(import_balance("a", 2 * SHARED));
+    pool.recover(&one("b", 1));
+    pool.pause_at(DAY_MS, false);
+    pool.pay("a", SHARED);
+    pool.pay("a", SHARED);
+    pool.pause_at(30 * DAY_MS, true);
+    pool.reverse_payout(3);
+    pool.reverse_payout(2);
+    let returned = pool.reconciliation(2, &one("a", 2 * SHARED));
+    let outcome = pool.0.propose_now(compose("test", 0, returned.clone())).unwrap().outcome;
+    assert!(format!("{outcome:?}").contains("reopened payout 3: abandon it"), "{outcome:?}");
+    pool.done(abandon_payout(3, "test", true));
+    pool.done(returned);
+    let miner = pool.view(|view| view.miner("a")).unwrap();
+    assert_eq!(miner.paid_atomic, 2 * SHARED);
+    assert_eq!([miner.balance_atomic, miner.in_flight_atomic, miner.debt_atomic], [0; 3]);
 }

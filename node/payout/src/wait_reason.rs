@@ -115,7 +115,7 @@ pub(crate) enum WaitReason {
     SlotBehind { expected: u64, found: u64 },
     #[error(
         "payout {payout_id} cannot execute while the lower nonce {free} is unused: unless the daemon \
-         is behind, send any small amount from the wallet"
+         is behind, send any small amount from the wallet and write it off"
     )]
     NonceGap { payout_id: u64, free: u64 },
     #[error("nonce {0} was used by a transaction that is not in the ledger")]

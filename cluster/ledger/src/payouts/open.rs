@@ -8,7 +8,7 @@ use crate::command::Account;
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::journal::Subject;
-use crate::payouts::{daily_limit, fee_budget};
+use crate::payouts::{daily_limit, fee_budget, recovery};
 use crate::{Rejection, key};
 
 /// Ends a payout and refunds the payees' balances and the pool's fee budget.
@@ -25,10 +25,14 @@ pub(super) fn refund_payout(
         false => EntryKind::PayoutAbandoned,
     };
     draft.begin_entry(kind, Subject::Payout(payout.id), reason);
+    let is_offset = recovery::may_be_prepaid(draft, &payout)?;
     for payee in &payout.payees {
         let mut open = draft.open_miner(&payee.address)?;
         let debit = payee.debit_atomic;
         draft.transfer_for(&mut open, Account::InFlight, Account::Mature, debit)?;
+        if is_offset {
+            recovery::offset(draft, &mut open, debit)?;
+        }
         draft.close_miner(open)?;
     }
     fee_budget::close(draft, &payout, 0)?;

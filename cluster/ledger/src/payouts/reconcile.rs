@@ -32,7 +32,7 @@ use crate::journal::Subject;
 use crate::payouts::confirm::confirm;
 use crate::payouts::open::{all_open, open, withdraw};
 use crate::payouts::sign::find_variant;
-use crate::payouts::{daily_limit, fee_budget, inputs, recovery};
+use crate::payouts::{daily_limit, fee_budget, inputs, lost, recovery};
 use crate::record::each;
 use crate::settings::pool_pays_network_fee;
 use crate::state::Direction;
@@ -52,6 +52,7 @@ pub(crate) fn reconcile(
     check_blocks(draft, command.stable_height)?;
     let has_corrections = has_correction_rules(draft)?;
     let is_restored = pause.until_reconciled && has_corrections;
+    let mut is_late = false;
     if let Some(spend) = &command.spend
         && !is_recorded(draft, spend)?
     {
@@ -63,7 +64,8 @@ pub(crate) fn reconcile(
             }
             None => {
                 check_unused(draft, spend, lowest_nonce)?;
-                record_spend(draft, settings, spend, is_restored, &command.reason)?;
+                is_late = !is_restored && lost::may_be_lost(draft, spend, &pause)?;
+                record_spend(draft, settings, spend, is_restored || is_late, &command.reason)?;
             }
         }
         differences::remove(draft, |it| it.hash == spend.tx_hash)?;
@@ -71,8 +73,8 @@ pub(crate) fn reconcile(
     if is_restored {
         recovery::offset_through_today(draft, settings)?;
     }
-    if command.is_complete && has_corrections {
-        recovery::cover(draft, settings, is_restored, &command.reason)?;
+    if is_late || (command.is_complete && has_corrections) {
+        recovery::cover(draft, settings, is_restored || is_late, &command.reason)?;
     }
     if command.is_complete {
         pause.until_reconciled = false;
@@ -238,14 +240,18 @@ fn record_spend(
         ..row::Payout::default()
     };
     if is_restored {
-        recovery::record_advance(draft, &payout.payees, spend.topoheight)?;
+        lost::check_reopened(draft, spend)?;
     }
     let mut debits = 0_u64;
+    let mut excess_atomic = 0_u64;
     for payee in &payout.payees {
         debits = add(debits, payee.debit_atomic, "debits")?;
-        charge(draft, payee, is_restored)?;
+        excess_atomic = add(excess_atomic, charge(draft, payee, is_restored)?, "excess")?;
         let index = row::Reference { number: id };
         draft.put(key::miner_payout(&payee.address, id), &index);
+    }
+    if payout.is_recovered && !spend.is_written_off {
+        recovery::record_advance(draft, excess_atomic, spend.topoheight)?;
     }
     fee_budget::close(draft, &payout, pool_part)?;
     payout.end = Some(End::Confirmed(row::Confirmed {
@@ -346,9 +352,11 @@ fn payees_of(spend: &ExecutedSpend, fee_atomic: u64) -> Result<Vec<Payee>, Comma
     spend.payees.iter().zip(0..).map(payee).collect()
 }
 
-/// Debits a payment from a balance. Any shortfall is attributed to lost work.
-fn charge(draft: &mut Draft<'_>, payee: &Payee, is_restored: bool) -> Result<(), CommandError> {
+/// Debits a payment from a balance. Returns the shortfall that is attributed to lost work.
+fn charge(draft: &mut Draft<'_>, payee: &Payee, is_restored: bool) -> Result<u64, CommandError> {
+    let owed_atomic = if is_restored { lost::paid_again_atomic(draft, payee)? } else { 0 };
     let mut open = draft.open_miner(&payee.address)?;
+    draft.transfer_for(&mut open, Account::Debt, Account::Mature, owed_atomic)?;
     let lost = payee.debit_atomic.saturating_sub(open.miner.balance_atomic);
     if lost > remaining_supply_atomic(draft)? {
         return Err(invalid("amount_atomic", "exceeds the maximum supply").into());
@@ -364,5 +372,6 @@ fn charge(draft: &mut Draft<'_>, payee: &Payee, is_restored: bool) -> Result<(),
     ] {
         draft.transfer_for(&mut open, from, to, amount)?;
     }
-    draft.close_miner(open)
+    draft.close_miner(open)?;
+    Ok(lost)
 }

@@ -17,7 +17,7 @@ use row::EntryKind;
 
 use super::fee_budget::SOURCES;
 use crate::arithmetic::add;
-use crate::command::{Account, Payee, Settings};
+use crate::command::{Account, Settings};
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::incentives::day_of;
@@ -26,17 +26,14 @@ use crate::journal::Subject;
 use crate::key;
 use crate::miners::OpenMiner;
 use crate::version::is_finalized;
-use crate::version::supported::{REPAIR_VERSION, WALLET_VERSION};
+use crate::version::supported::WALLET_VERSION;
 
-/// Adds a recovered payout's excess to the advance. The payees must not have been charged yet.
+/// Adds a recovered payout's excess to the advance.
 pub(super) fn record_advance(
     draft: &mut Draft<'_>,
-    payees: &[Payee],
+    excess_atomic: u64,
     topoheight: u64,
 ) -> Result<(), CommandError> {
-    if payees.is_empty() || !is_finalized(draft, REPAIR_VERSION)? {
-        return Ok(());
-    }
     let mut recovery = draft.get_or_default(&key::recovery())?;
     // What an earlier restore left unrepaid is the pool's loss, not that of later blocks.
     let restore_index = draft.get_or_default(&key::beginning())?.index;
@@ -45,12 +42,7 @@ pub(super) fn record_advance(
         .filter(|it| it.restore_index == restore_index)
         .unwrap_or(row::Advance { restore_index, ..row::Advance::default() });
     advance.topoheight = advance.topoheight.max(topoheight);
-    for payee in payees {
-        let miner = draft.get_or_default(&key::miner(&payee.address))?;
-        let excess_atomic = payee.debit_atomic.saturating_sub(miner.balance_atomic);
-        // Charging the payees rejects a total above the supply.
-        advance.amount_atomic = advance.amount_atomic.saturating_add(excess_atomic);
-    }
+    advance.amount_atomic = add(advance.amount_atomic, excess_atomic, "advance")?;
     recovery.advance = Some(advance);
     draft.put(key::recovery(), &recovery);
     Ok(())
@@ -151,6 +143,18 @@ pub(crate) fn offset_daily(
         return Ok(());
     }
     offset(draft, open, credit_atomic)
+}
+
+/// Returns whether the refund of a payout is offset like a repeated credit. A recovered payout holds
+/// the prepaid amounts themselves, and the lost ledger may have refunded and paid an older one.
+pub(super) fn may_be_prepaid(
+    draft: &Draft<'_>,
+    payout: &row::Payout,
+) -> Result<bool, CommandError> {
+    let restore = draft.get_or_default(&key::beginning())?;
+    let advance = draft.get_or_default(&key::recovery())?.advance;
+    let has_advance = advance.is_some_and(|it| it.restore_index == restore.index);
+    Ok(payout.is_recovered || (has_advance && payout.reserved_at_ms <= restore.kept_until_ms))
 }
 
 /// Offsets a new credit against the amount that was prepaid to the miner before the restore.

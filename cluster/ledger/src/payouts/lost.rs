@@ -1,0 +1,115 @@
+//! Recognizes a payout of a lost cluster that appears only after the restored ledger was reconciled,
+//! because it waited in a mempool or its branch has returned (guarantee P3).
+//!
+//! It is recovered like the others (`recovery.rs`). But the restored ledger may have put the same
+//! balances into payouts of its own by then. Those must end if they can, and are otherwise owed.
+
+use std::ops::ControlFlow;
+
+use raftpool_base::time::DAY_MS;
+use raftpool_proto::ledger as row;
+use row::payout::End;
+
+use super::open::{all_open, find};
+use super::recovery::restored_at_ms;
+use crate::check::invalid;
+use crate::command::{ExecutedSpend, Payee};
+use crate::draft::Draft;
+use crate::error::CommandError;
+use crate::record::each;
+use crate::state::Direction;
+use crate::version::is_finalized;
+use crate::{REPAIR_VERSION, key};
+
+/// The longest that a mempool keeps a transaction, which is Monero's for one from a dropped block.
+const PENDING_MAX_MS: u64 = 7 * DAY_MS;
+
+/// Returns whether an unknown transaction that caused `pause` may come from the lost cluster.
+///
+/// Once the mempools have forgotten it, only a branch from before the restore can contain it, and
+/// that branch lacks the restored ledger's payouts.
+pub(super) fn may_be_lost(
+    draft: &Draft<'_>,
+    spend: &ExecutedSpend,
+    pause: &row::Pause,
+) -> Result<bool, CommandError> {
+    let restored_at_ms = restored_at_ms(draft)?;
+    if spend.is_written_off || restored_at_ms == 0 || !is_finalized(draft, REPAIR_VERSION)? {
+        return Ok(false);
+    }
+    if pause.since_ms.saturating_sub(restored_at_ms) < PENDING_MAX_MS {
+        return Ok(true);
+    }
+    let mut has_paid = false;
+    each(draft.state(), key::payouts_between(0, u64::MAX), Direction::Descending, |_, payout| {
+        let is_new = payout.reserved_at_ms > restored_at_ms;
+        has_paid = is_new && is_own_payment(&payout);
+        Ok(if is_new && !has_paid { ControlFlow::Continue(()) } else { ControlFlow::Break(()) })
+    })?;
+    Ok(!has_paid)
+}
+
+fn is_own_payment(payout: &row::Payout) -> bool {
+    let has_payees = !payout.payees.is_empty() || payout.pruned.is_some();
+    has_payees && !payout.is_recovered && matches!(payout.end, Some(End::Confirmed(_)))
+}
+
+/// Rejects a recovered transaction while a reopened payout would send the same balance again.
+pub(super) fn check_reopened(draft: &Draft<'_>, spend: &ExecutedSpend) -> Result<(), CommandError> {
+    let open = all_open(draft)?;
+    for paid in &spend.payees {
+        let address = &paid.address;
+        let holds_amount = |it: &&row::Payout| it.is_reopened && debit_atomic(it, address) > 0;
+        if draft.get_or_default(&key::miner(address))?.balance_atomic < paid.amount_atomic
+            && let Some(payout) = open.iter().find(holds_amount)
+        {
+            let id = payout.id;
+            let problem =
+                format!("{address} is also in reopened payout {id}: abandon it by force first");
+            return Err(invalid("payees", problem).into());
+        }
+    }
+    Ok(())
+}
+
+/// Returns how much of a recovered payment is missing from the payee's balance only because the
+/// restored ledger has paid it too, or is paying it.
+pub(super) fn paid_again_atomic(draft: &Draft<'_>, payee: &Payee) -> Result<u64, CommandError> {
+    if !is_finalized(draft, REPAIR_VERSION)? {
+        return Ok(0);
+    }
+    let restored_at_ms = restored_at_ms(draft)?;
+    let mut paid_atomic = 0_u64;
+    let mut before = None;
+    while let Some(id) = previous_payout(draft, &payee.address, before)? {
+        let payout = find(draft, id)?;
+        if restored_at_ms == 0 || payout.reserved_at_ms <= restored_at_ms {
+            break;
+        }
+        if is_own_payment(&payout) || (payout.end.is_none() && !payout.is_recovered) {
+            paid_atomic = paid_atomic.saturating_add(debit_atomic(&payout, &payee.address));
+        }
+        before = Some(id);
+    }
+    let miner = draft.get_or_default(&key::miner(&payee.address))?;
+    let missing_atomic = payee.debit_atomic.saturating_sub(miner.balance_atomic);
+    Ok(missing_atomic.min(paid_atomic.saturating_sub(miner.debt_atomic)))
+}
+
+fn previous_payout(
+    draft: &Draft<'_>,
+    address: &str,
+    before: Option<u64>,
+) -> Result<Option<u64>, CommandError> {
+    let mut id = None;
+    let range = key::miner_payouts_below(address, before);
+    each(draft.state(), range, Direction::Descending, |_, reference| {
+        id = Some(reference.number);
+        Ok(ControlFlow::Break(()))
+    })?;
+    Ok(id)
+}
+
+fn debit_atomic(payout: &row::Payout, address: &str) -> u64 {
+    payout.payees.iter().find(|it| it.address == address).map_or(0, |it| it.debit_atomic)
+}
