@@ -23,14 +23,16 @@ use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::*;
 use raftpool_ledger::sales::{PROVIDERS, SALES_VERSION, Sale};
+use raftpool_ledger::state::MemoryState;
 use raftpool_ledger::testing::*;
 use raftpool_ledger::view::{BlockStatus, LedgerView};
 use raftpool_ledger::{COMMAND_VERSION, Clock, Cluster, Outcome, StateError, compose};
 use raftpool_payout::testing::{
     Alarms, Context, ControlLoop, PayoutDriver, Scanner, new_alarms, queries, surplus_atomic,
 };
-use raftpool_payout::{PayoutConfig, PayoutDeps, Reconciliation, Statements};
+use raftpool_payout::{BackedUp, PayoutConfig, PayoutDeps, Reconciliation, Statements};
 use raftpool_testkit::{Random, TestClock};
+use tokio::sync::watch;
 
 const SEEDS: u64 = 100;
 /// Enough for an execution to become stable on every test chain.
@@ -144,6 +146,9 @@ struct Pool<N> {
     params: CoinParams,
     addresses: Vec<String>,
     ledger: Arc<MemoryCluster>,
+    backup: MemoryState,
+    /// Set if each payout is backed up before it is sent. No log survives a loss then.
+    backed_up: Option<watch::Sender<BackedUp>>,
     time: Arc<TestClock>,
     leader: Option<Leader>,
     random: Random,
@@ -161,6 +166,8 @@ impl<N: Network> Pool<N> {
             params: network.coin().chain.params(),
             addresses: N::addresses(),
             ledger: Arc::default(),
+            backup: MemoryState::default(),
+            backed_up: None,
             time: TestClock::at(N::CREATED_AT_MS),
             leader: None,
             random: Random::new(seed),
@@ -214,7 +221,7 @@ impl<N: Network> Pool<N> {
             self.event(true).await;
             self.check_audit_is_quiet();
         }
-        let backup = self.ledger.state();
+        self.backup = self.ledger.state();
         for _ in 0..self.below(50) {
             self.event(true).await;
             self.check_audit_is_quiet();
@@ -227,7 +234,7 @@ impl<N: Network> Pool<N> {
         }
         self.leader = None;
         self.wait_after_loss();
-        self.ledger = Arc::new(MemoryCluster::with_state(backup));
+        self.ledger = Arc::new(MemoryCluster::with_state(self.backup.clone()));
         self.follow_runbook().await;
         for _ in 0..self.below(15) {
             self.event(false).await;
@@ -442,7 +449,7 @@ impl<N: Network> Pool<N> {
                 clock: self.time.clone(),
                 coin: self.network.coin(),
                 registry: prometheus::Registry::new(),
-                backups: None,
+                backups: self.backed_up.as_ref().map(watch::Sender::subscribe),
                 step_hook: None,
             };
             let context = Arc::new(Context::new(config, parts).unwrap());
@@ -457,10 +464,24 @@ impl<N: Network> Pool<N> {
     }
 
     async fn work(&mut self, steps: u64) {
-        let leader = self.leader();
-        leader.scanner.step().await;
+        self.leader().scanner.step().await;
         for _ in 0..steps {
-            leader.driver.step().await;
+            self.leader().driver.step().await;
+            self.back_up_signed_payouts();
+        }
+    }
+
+    fn back_up_signed_payouts(&mut self) {
+        let Some(backed_up) = &self.backed_up else {
+            return;
+        };
+        let open = self.view(|view| view.open_payouts());
+        let variants = open.iter().flat_map(|payout| &payout.variants);
+        let transactions = BTreeSet::from_iter(variants.map(|variant| variant.tx_hash));
+        if !transactions.is_subset(&backed_up.borrow().transactions) {
+            self.backup = self.ledger.state();
+            backed_up
+                .send_replace(BackedUp { index: self.view(|view| view.index()), transactions });
         }
     }
 }

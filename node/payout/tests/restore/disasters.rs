@@ -4,10 +4,11 @@
 //! The operator acts only on pauses, alarms and the reported differences. The expected amounts come
 //! from the chain.
 
-use raftpool_ledger::state::MemoryState;
 use raftpool_payout::AlarmKind;
 
 use super::*;
+
+const LOST_REBROADCAST: &str = "a rebroadcast of a branch that a restore has lost";
 
 pub(crate) async fn check<N: Network>(also_expected: &[&str]) {
     let expected = [
@@ -19,15 +20,25 @@ pub(crate) async fn check<N: Network>(also_expected: &[&str]) {
         "a returning branch",
         "a lost payout",
         "a lost move",
+        LOST_REBROADCAST,
     ];
     check_seeds(&[&expected, also_expected].concat(), Pool::<N>::run_disasters).await;
 }
 
+#[derive(Debug, Clone, Copy)]
+enum Disaster {
+    Fork,
+    /// The branch that the latest fork replaced becomes the chain again.
+    Return,
+    Theft,
+    Move,
+    Restore,
+}
+
 struct History<N: Network> {
-    backup: MemoryState,
     replaced: Option<N::Branch>,
-    /// The guarantee excludes the return of a branch that was dropped before a restore.
-    may_return: bool,
+    /// Whether a restore may have lost payouts that were on no chain at that time.
+    has_lost_branch: bool,
     /// No reorganization reaches below the first use of the current wallet.
     first_height: u64,
     has_moved: bool,
@@ -37,23 +48,24 @@ struct History<N: Network> {
 impl<N: Network> Pool<N> {
     async fn run_disasters(&mut self) {
         self.done(finalize_at(COMMAND_VERSION, 1));
+        self.backed_up = (self.below(3) == 0).then(watch::Sender::default);
         self.work(1).await;
+        self.backup = self.ledger.state();
         let mut history = History::<N> {
-            backup: self.ledger.state(),
             replaced: None,
-            may_return: false,
+            has_lost_branch: false,
             first_height: self.network.height(),
             has_moved: false,
             has_restored: false,
         };
-        for _ in 0..4 {
+        for disaster in self.choose_disasters() {
             for _ in 0..self.below(25) {
                 self.event(false).await;
                 if self.below(15) == 0 {
-                    history.backup = self.ledger.state();
+                    self.backup = self.ledger.state();
                 }
             }
-            self.disaster(&mut history).await;
+            self.strike(disaster, &mut history).await;
             if self.below(3) > 0 {
                 self.recover(&history).await;
             }
@@ -62,27 +74,36 @@ impl<N: Network> Pool<N> {
         self.check_against_chain(&history);
     }
 
-    async fn disaster(&mut self, history: &mut History<N>) {
-        let choice = self.below(10);
-        println!("disaster {choice} at height {}", self.network.height());
-        match choice {
-            0..=1 if let Some(branch) = history.replaced.take_if(|_| history.may_return) => {
+    fn choose_disasters(&mut self) -> [Disaster; 4] {
+        use Disaster::{Fork, Move, Restore, Return, Theft};
+        let choices = [Return, Return, Fork, Fork, Fork, Theft, Theft, Move, Restore, Restore];
+        let mut chosen = std::array::from_fn(|_| choices[self.below(10) as usize]);
+        // Chance alone seldom finds this order.
+        if self.below(4) == 0 {
+            chosen[1..].copy_from_slice(&[Fork, Restore, Return]);
+        }
+        chosen
+    }
+
+    async fn strike(&mut self, disaster: Disaster, history: &mut History<N>) {
+        println!("{disaster:?} at height {}", self.network.height());
+        match disaster {
+            Disaster::Return if let Some(branch) = history.replaced.take() => {
                 self.situations.insert("a returning branch");
                 self.network.switch_to(branch);
             }
-            0..=4 => {
+            Disaster::Return | Disaster::Fork => {
                 let first = history.first_height;
                 let height = first + self.below(self.network.height() + 1 - first);
                 let invalidates = self.below(2) == 0;
                 history.replaced = Some(self.network.fork(height, invalidates));
-                history.may_return = true;
             }
-            5..=6 => {
+            Disaster::Theft => {
                 let percent = 1 + self.below(60);
                 self.network.send_away(percent);
             }
-            7 if !history.has_moved => self.move_wallet(history).await,
-            _ => self.restore(history).await,
+            Disaster::Move if !history.has_moved => self.move_wallet(history).await,
+            Disaster::Move | Disaster::Restore => self.restore(history).await,
         }
     }
 
@@ -102,7 +123,7 @@ impl<N: Network> Pool<N> {
     }
 
     async fn switch_wallet(&mut self) {
-        self.acknowledge_deposits();
+        self.acknowledge_strays(|_| true);
         let defunct_payout_ids = queries(&self.leader().driver).defunct_payout_ids().await.unwrap();
         self.network.use_wallet(1);
         self.leader = None;
@@ -118,13 +139,9 @@ impl<N: Network> Pool<N> {
     async fn restore(&mut self, history: &mut History<N>) {
         self.leader = None;
         self.wait_after_loss();
-        self.ledger = Arc::new(MemoryCluster::with_state(history.backup.clone()));
+        self.ledger = Arc::new(MemoryCluster::with_state(self.backup.clone()));
         history.has_restored = true;
-        history.may_return = false;
-        if !self.params.id.is_default() {
-            // Nothing can exclude a transaction whose inputs neither the backup nor the chain shows.
-            history.replaced = None;
-        }
+        history.has_lost_branch |= history.replaced.is_some() && self.backed_up.is_none();
         let has_lost_move =
             history.has_moved && self.view(|view| view.former_addresses()).is_empty();
         if has_lost_move {
@@ -135,8 +152,10 @@ impl<N: Network> Pool<N> {
         self.network.restore_wallet(0);
         self.leader = None;
         if has_lost_move {
-            self.repeat_lost_credits();
             self.close_open_payouts(usize::MAX);
+            self.work(3).await;
+            self.network.mine(STABLE_BLOCKS);
+            self.work(3).await;
             self.switch_wallet().await;
             self.reconcile().await;
         }
@@ -148,6 +167,7 @@ impl<N: Network> Pool<N> {
         for _ in 0..60 {
             if let Some(branch) = history.replaced.as_ref().filter(|_| self.below(2) == 0) {
                 self.network.rebroadcast(branch);
+                self.situations.extend(history.has_lost_branch.then_some(LOST_REBROADCAST));
             }
             self.network.mine(STABLE_BLOCKS);
             self.settle_blocks();
@@ -182,13 +202,18 @@ impl<N: Network> Pool<N> {
 
     /// The fake chains deliver a deposit as a block, which the scanner reports.
     fn acknowledge_deposits(&self) {
+        self.acknowledge_strays(|hash| {
+            let is_mined = self.records.blocks.iter().any(|(it, ..)| it.hash == hash);
+            !(is_mined && self.network.has_block(hash))
+        });
+    }
+
+    fn acknowledge_strays(&self, select: impl Fn([u8; 32]) -> bool) {
         for stray in self.view(|view| view.stray_blocks()) {
-            let is_mined = self.records.blocks.iter().any(|(it, ..)| it.hash == stray.hash);
-            if stray.acknowledgement.is_none() && !(is_mined && self.network.has_block(stray.hash))
-            {
+            if stray.acknowledgement.is_none() && select(stray.hash) {
                 self.done(Body::AcknowledgeBlock(AcknowledgeBlock {
                     hash: stray.hash.to_vec(),
-                    reason: "a deposit".into(),
+                    reason: "test".into(),
                 }));
             }
         }
@@ -220,12 +245,15 @@ impl<N: Network> Pool<N> {
     async fn unblock_payouts(&mut self) {
         let step = self.leader().driver.step().await.to_string();
         let alarms = Vec::from_iter(self.leader().alarms.list().iter().map(|alarm| alarm.kind));
-        let has_nonces = self.params.id.is_default();
+        let may_lack_inputs = !self.params.id.is_default()
+            && alarms
+                .iter()
+                .any(|it| matches!(it, AlarmKind::BuildFailing | AlarmKind::NonceContested));
         if step.contains("send any small amount") {
             self.situations.insert("a free nonce below a payout");
             self.network.receive(self.coins(1));
             self.network.send_away(1);
-        } else if alarms.contains(&AlarmKind::BuildFailing) && !has_nonces && self.below(3) == 0 {
+        } else if may_lack_inputs && self.below(3) == 0 {
             self.situations.insert("a payout without its inputs");
             self.close_open_payouts(1);
         } else if alarms.contains(&AlarmKind::Insolvent)
@@ -259,7 +287,11 @@ impl<N: Network> Pool<N> {
             let miner = self.view(|view| view.miner(address)).unwrap_or_default();
             assert_eq!(miner.paid_atomic, received, "charged wrongly: {miner:?}");
             let ever_earned = self.earned(address);
-            assert!(received <= ever_earned, "paid twice, earned {ever_earned}: {miner:?}");
+            // Nothing can exclude a transaction that neither the backup nor the chain shows.
+            let may_owe = self.situations.contains(LOST_REBROADCAST)
+                || (history.has_lost_branch && !self.params.id.is_default());
+            let received_max = ever_earned + if may_owe { miner.debt_atomic } else { 0 };
+            assert!(received <= received_max, "paid twice, earned {ever_earned}: {miner:?}");
             let own = self.records.blocks.iter().filter(|(_, finder, _)| finder == address);
             let dropped =
                 own.map(|(income, ..)| income).filter(|it| !self.network.has_block(it.hash));

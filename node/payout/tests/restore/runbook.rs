@@ -101,6 +101,7 @@ impl<N: Network> Pool<N> {
                     Some(Some(guess)) if *guess == address => "a right guess",
                     Some(Some(_)) => "a wrong guess",
                 };
+                assert!(self.backed_up.is_none(), "{situation}, and the logs are lost");
                 self.situations.insert(situation);
                 is_needed |= situation != "a right guess";
                 let paid = PaidTo { address, amount_atomic };
@@ -131,11 +132,20 @@ impl<N: Network> Pool<N> {
             let outcome = self.propose(command);
             if outcome != Outcome::Done {
                 println!("{outcome:?}");
-                self.close_payout();
+                match self.reopened_payout_named_in(&outcome) {
+                    Some(id) => self.done(abandon_payout(id, "test", true)),
+                    None => self.close_payout(),
+                }
                 return false;
             }
         }
         !found.is_reversal()
+    }
+
+    fn reopened_payout_named_in(&self, rejection: &Outcome) -> Option<u64> {
+        let output = format!("{rejection:?}");
+        let mut open = self.view(|view| view.open_payouts()).into_iter().map(|payout| payout.id);
+        open.find(|id| output.contains(&format!("reopened payout {id}:")))
     }
 
     /// Cancels an unsigned payout, or abandons one whose slot the leader has seen used.
