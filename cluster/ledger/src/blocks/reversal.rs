@@ -18,7 +18,7 @@ use crate::error::CommandError;
 use crate::journal::Subject;
 use crate::journal::net::{NetChange, entries_in, gain};
 use crate::payouts::recovery;
-use crate::{Rejection, key, reserve};
+use crate::{Rejection, key, luck, reserve};
 
 /// The pool's accounts that return their part. The part that was set aside for incentives is
 /// already promised to miners, so the pool bears it.
@@ -48,6 +48,7 @@ pub(crate) fn reverse(
     if settled.reserve_atomic > 0 {
         reserve::reverse_income(draft, &block, settled.amount_atomic)?;
     }
+    luck::count_orphaned(draft, &block)?;
     block.reversed_index = draft.entry.index;
     block.awaits_archive = false;
     block.end = Some(End::Orphaned(row::Orphaned {
