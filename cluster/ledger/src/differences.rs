@@ -83,6 +83,9 @@ pub(crate) fn repair(
         DifferenceKind::Surplus => record_surplus(draft, difference.amount_atomic)?,
         _ => return Err(invalid("kind", "must be recorded by a reconciliation").into()),
     }
+    if is_lost(&difference) && payouts::lost::may_have_appeared(draft)? {
+        payouts::wallet_history::scan_again(draft)?;
+    }
     payouts::recovery::cover(draft, settings, false, reason)?;
     remove(draft, |it| it.kind == difference.kind && [0, difference.number].contains(&it.number))?;
     audit(draft, reason, row::audit::Change::DifferenceRepaired(difference))?;

@@ -20,7 +20,7 @@ mod daily_limit;
 pub(crate) mod fee_budget;
 pub(crate) mod inputs;
 mod late;
-mod lost;
+pub(crate) mod lost;
 pub(crate) mod moved;
 mod open;
 pub(crate) mod origins;

@@ -23,6 +23,7 @@ use crate::chain::PoolWallet;
 use crate::chain::slots::Nonces;
 use crate::context::Context;
 use crate::driver::snapshot::LedgerSnapshot;
+use crate::scanner::orphans::returned_orphans;
 use crate::wait_reason::WaitReason;
 
 pub use payees::{Statements, UncertainTransfer};
@@ -106,9 +107,14 @@ pub(crate) async fn reconcile(
     if statements.surplus_atomic > 0 {
         // A stale balance must not be recorded as a deposit.
         chain.rescans.hurry(ctx.config.wallet_timeout);
+        if ctx.read(|view| view.wallet_history())?.rescan.is_some() {
+            let problem = "the chain is being scanned again: wait, because the surplus may be \
+                           the reward of stray blocks";
+            report.problems.push(problem.to_owned());
+        }
     }
     report.problems.extend(wallet_problems(ctx, wallet.as_ref(), &tip).await?);
-    report.report_pending_state(ctx)?;
+    report.report_pending_state(ctx, &tip).await?;
     report.match_history(ctx, &snapshot, wallet.as_ref(), statements).await?;
     if report.problems.is_empty() {
         let funds = Funds::read(ctx, &snapshot, &PoolWallet::new(chain.clone(), wallet)).await?;
@@ -177,10 +183,13 @@ impl Reconciliation {
         ctx.read(|view| self.assign_payees(view, &*ctx.chain.coin, &transfers, statements))
     }
 
-    fn report_pending_state(&mut self, ctx: &Context) -> Result<(), WaitReason> {
+    async fn report_pending_state(&mut self, ctx: &Context, tip: &Tip) -> Result<(), WaitReason> {
+        // Read first, because the scanner turns them into maturing blocks.
+        let returned = returned_orphans(ctx, tip).await?.len();
         let blocks =
             ctx.read(|view| Ok([view.blocks_maturing()?, view.blocks_undistributed()?].concat()))?;
-        let waiting = blocks.iter().filter(|block| block.height <= self.stable_height).count();
+        let waiting =
+            returned + blocks.iter().filter(|block| block.height <= self.stable_height).count();
         if waiting > 0 {
             self.problems.push(format!(
                 "{waiting} stable blocks are not settled yet: wait until they are settled, because \

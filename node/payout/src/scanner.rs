@@ -7,6 +7,7 @@
 //! Ranges have a fixed number of blocks, so that every node uses the same boundaries. Each range is
 //! read between two reads of the tip, and is cross-checked with a second daemon if there is one.
 
+pub(crate) mod orphans;
 mod reading;
 mod rescan;
 mod strays;
@@ -25,6 +26,7 @@ use crate::alarm::{AlarmKind, Alarms};
 use crate::chain::Tip;
 use crate::context::{Context, Proposal};
 use crate::observations::ObservationCounter;
+use crate::scanner::orphans::OrphanChecks;
 use crate::scanner::reading::{BlockRange, RangeError};
 use crate::scanner::sums::RangeTotals;
 use crate::status::ScanStep;
@@ -37,8 +39,7 @@ pub struct Scanner {
     alarms: Arc<Alarms>,
     /// Ranges that the daemons could not provide, keyed by first topoheight.
     unreadable: ObservationCounter<u64>,
-    /// The end of the newest sample at the time the orphaned blocks were last checked.
-    orphans_checked_at: Option<u64>,
+    orphans: OrphanChecks,
     /// The last topoheight scanned beyond the newest sample.
     scanned_ahead: Option<u64>,
     /// The tip at which the record of the wallet's history was last refreshed.
@@ -52,7 +53,8 @@ impl ControlLoop for Scanner {
     async fn step(&mut self) -> ScanStep {
         if leading_term(&*self.ctx.cluster).is_none() {
             self.unreadable.clear();
-            (self.orphans_checked_at, self.scanned_ahead) = (None, None);
+            self.orphans = OrphanChecks::default();
+            self.scanned_ahead = None;
             *self.ctx.scanned_up_to.lock() = None;
             self.alarms.clear_all();
             return ScanStep::NotLeading;
@@ -71,7 +73,7 @@ impl Scanner {
             ctx,
             alarms,
             unreadable,
-            orphans_checked_at: None,
+            orphans: OrphanChecks::default(),
             scanned_ahead: None,
             refreshed_at: None,
         }
@@ -95,10 +97,10 @@ impl Scanner {
         if let Some(step) = self.rescan(&before).await? {
             return Ok(step);
         }
-        if let Some(step) = self.recheck_orphaned(&before, fees).await? {
+        let topoheight = fees.map(|fees| fees.last_topoheight);
+        if let Some(step) = self.recheck_orphans(&before, topoheight).await? {
             return Ok(step);
         }
-        let topoheight = fees.map(|fees| fees.last_topoheight);
         let range = self.next_range(fees, &before);
         if range.last > before.stable_topoheight {
             return self.scan_ahead(topoheight, range.first, &before).await;

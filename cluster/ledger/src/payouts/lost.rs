@@ -24,19 +24,16 @@ use crate::{REPAIR_VERSION, key};
 /// The longest that a mempool keeps a transaction, which is Monero's for one from a dropped block.
 const PENDING_MAX_MS: u64 = 7 * DAY_MS;
 
-/// Returns whether an unknown transaction that caused `pause` may come from the lost cluster.
+/// Returns whether the lost cluster's transactions and blocks may be the cause of the current pause.
 ///
-/// Once the mempools have forgotten it, only a branch from before the restore can contain it, and
-/// that branch lacks the restored ledger's payouts.
-pub(super) fn may_be_lost(
-    draft: &Draft<'_>,
-    spend: &ExecutedSpend,
-    pause: &row::Pause,
-) -> Result<bool, CommandError> {
+/// Once the mempools have forgotten them, only a branch from before the restore can contain them,
+/// and that branch lacks the restored ledger's payouts.
+pub(crate) fn may_have_appeared(draft: &Draft<'_>) -> Result<bool, CommandError> {
     let restored_at_ms = restored_at_ms(draft)?;
-    if spend.is_written_off || restored_at_ms == 0 || !is_finalized(draft, REPAIR_VERSION)? {
+    if restored_at_ms == 0 || !is_finalized(draft, REPAIR_VERSION)? {
         return Ok(false);
     }
+    let pause = draft.get_or_default(&key::pause())?;
     if pause.since_ms.saturating_sub(restored_at_ms) < PENDING_MAX_MS {
         return Ok(true);
     }

@@ -32,7 +32,7 @@ use crate::journal::Subject;
 use crate::payouts::confirm::confirm;
 use crate::payouts::open::{all_open, open, withdraw};
 use crate::payouts::sign::find_variant;
-use crate::payouts::{daily_limit, fee_budget, inputs, lost, recovery};
+use crate::payouts::{daily_limit, fee_budget, inputs, lost, recovery, wallet_history};
 use crate::record::each;
 use crate::settings::pool_pays_network_fee;
 use crate::state::Direction;
@@ -64,7 +64,7 @@ pub(crate) fn reconcile(
             }
             None => {
                 check_unused(draft, spend, lowest_nonce)?;
-                is_late = !is_restored && lost::may_be_lost(draft, spend, &pause)?;
+                is_late = !is_restored && !spend.is_written_off && lost::may_have_appeared(draft)?;
                 record_spend(draft, settings, spend, is_restored || is_late, &command.reason)?;
             }
         }
@@ -72,6 +72,9 @@ pub(crate) fn reconcile(
     }
     if is_restored {
         recovery::offset_through_today(draft, settings)?;
+    }
+    if is_late {
+        wallet_history::scan_again(draft)?;
     }
     if is_late || (command.is_complete && has_corrections) {
         recovery::cover(draft, settings, is_restored || is_late, &command.reason)?;

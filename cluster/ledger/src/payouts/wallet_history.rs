@@ -84,6 +84,15 @@ pub(crate) fn restart(
     Ok(())
 }
 
+/// Makes the leader look for the lost cluster's blocks again, because the chain has another branch.
+pub(crate) fn scan_again(draft: &mut Draft<'_>) -> Result<(), CommandError> {
+    let rescan = scanned_since_restore(draft)?;
+    draft.change(key::wallet_history(), |history| {
+        history.rescan = rescan;
+        Ok(())
+    })
+}
+
 /// Returns the blocks that were scanned since the restored backup. The lost cluster may have made
 /// the same move, and mined some of them to the new wallet.
 fn scanned_since_restore(draft: &Draft<'_>) -> Result<Option<row::Rescan>, CommandError> {

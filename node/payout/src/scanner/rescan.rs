@@ -1,5 +1,5 @@
-//! Scans blocks again after a move in a restored ledger. The lost cluster may have made the same
-//! move, and the scanner has passed its blocks while looking for the former address.
+//! Scans blocks again after a move or a deep reorganization in a restored ledger. The scanner may have
+//! passed the lost cluster's blocks while it looked for another address or followed another branch.
 
 use raftpool_base::time::DAY_MS;
 use raftpool_ledger::command::{RecordWalletHistory, command::Body};
@@ -19,6 +19,7 @@ impl Scanner {
         let Some(rescan) = self.ctx.read(|view| view.wallet_history())?.rescan else {
             return Ok(None);
         };
+        *self.ctx.scanned_up_to.lock() = None;
         let first = match rescan.first_topoheight {
             0 => self.next_range(None, tip).first.clamp(1, rescan.last_topoheight.max(1)),
             first => first,

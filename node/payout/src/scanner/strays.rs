@@ -3,7 +3,7 @@
 
 use raftpool_coin::payout::ChainBlock;
 use raftpool_ledger::command::{ReopenBlock, ReportBlock, command::Body};
-use raftpool_ledger::view::{BlockStatus, LedgerView, NetworkFees};
+use raftpool_ledger::view::{BlockStatus, LedgerView};
 use raftpool_ledger::{Rejection, StateError};
 
 use super::Scanner;
@@ -14,13 +14,8 @@ use crate::context::Proposal;
 use crate::status::ScanStep;
 use crate::wait_reason::WaitReason;
 
-/// Number of recent blocks searched for orphans to recheck.
-const ORPHAN_SEARCH_DEPTH: usize = 200;
-/// Maximum number of orphans rechecked after one sample.
-const ORPHANED_MAX: usize = 20;
-
 /// A stable block that pays the pool.
-pub(super) struct PoolBlock {
+pub(crate) struct PoolBlock {
     hash: [u8; 32],
     height: u64,
     topoheight: u64,
@@ -35,34 +30,6 @@ impl Scanner {
         ours.filter_map(PoolBlock::from_block).collect()
     }
 
-    /// Checks once per sample whether the chain has paid any orphaned block.
-    pub(super) async fn recheck_orphaned(
-        &mut self,
-        tip: &Tip,
-        fees: Option<NetworkFees>,
-    ) -> Result<Option<ScanStep>, WaitReason> {
-        let scanned = fees.map(|fees| fees.last_topoheight);
-        if scanned.is_none() || self.orphans_checked_at == scanned {
-            return Ok(None);
-        }
-        let hashes = self.ctx.read(orphaned_hashes)?;
-        let pool = self.ctx.chain.pool();
-        for hash in hashes {
-            let seen = self.ctx.chain.block(hash).await?;
-            let seen = seen.filter(|block| block.miner == pool);
-            let Some(paid) = seen.as_ref().and_then(PoolBlock::from_block) else {
-                continue;
-            };
-            let is_stable =
-                paid.height <= tip.stable_height && paid.topoheight <= tip.stable_topoheight;
-            if is_stable && let Some(step) = self.handle_pool_block(&paid).await? {
-                return Ok(Some(step));
-            }
-        }
-        self.orphans_checked_at = scanned;
-        Ok(None)
-    }
-
     /// Reopens or reports a stable block that pays the pool. Returns `None` if no action is needed.
     pub(super) async fn handle_pool_block(
         &self,
@@ -70,7 +37,6 @@ impl Scanner {
     ) -> Result<Option<ScanStep>, WaitReason> {
         let status = self.ctx.read(|view| ledger_status(view, paid.hash))?;
         match status {
-            _ if paid.amount_atomic == 0 => Ok(None),
             LedgerStatus::Recorded | LedgerStatus::Reported => Ok(None),
             LedgerStatus::Unknown if self.predates_pool(paid)? => Ok(None),
             LedgerStatus::Unknown => self.report(paid).await,
@@ -160,15 +126,19 @@ impl Scanner {
 }
 
 impl PoolBlock {
-    /// Returns `None` if the block is not ordered or its total payment overflows.
-    fn from_block(block: &ChainBlock) -> Option<Self> {
+    pub(super) fn is_stable(&self, tip: &Tip) -> bool {
+        self.height <= tip.stable_height && self.topoheight <= tip.stable_topoheight
+    }
+
+    /// Returns `None` if the block is not ordered, or its total payment is zero or overflows.
+    pub(super) fn from_block(block: &ChainBlock) -> Option<Self> {
         let ordered = block.ordered?;
         let amount = ordered.miner_reward_atomic.checked_add(ordered.total_fees_atomic);
         Some(Self {
             hash: block.hash,
             height: block.height,
             topoheight: ordered.topoheight,
-            amount_atomic: amount?,
+            amount_atomic: amount.filter(|amount| *amount > 0)?,
             mined_at_ms: block.timestamp_ms,
         })
     }
@@ -191,16 +161,4 @@ fn ledger_status(view: &LedgerView<'_>, hash: [u8; 32]) -> Result<LedgerStatus, 
         Some(BlockStatus::Orphaned { .. }) => LedgerStatus::Orphaned,
         Some(_) => LedgerStatus::Recorded,
     })
-}
-
-/// Returns the newest orphaned blocks that have not been reported as stray.
-fn orphaned_hashes(view: &LedgerView<'_>) -> Result<Vec<[u8; 32]>, StateError> {
-    let mut hashes = Vec::new();
-    for block in view.blocks(None, ORPHAN_SEARCH_DEPTH)? {
-        let is_orphaned = matches!(block.status, BlockStatus::Orphaned { .. });
-        if is_orphaned && hashes.len() < ORPHANED_MAX && view.stray_block(&block.hash)?.is_none() {
-            hashes.push(block.hash);
-        }
-    }
-    Ok(hashes)
 }

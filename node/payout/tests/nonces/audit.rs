@@ -4,9 +4,10 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
 use std::time::Duration;
 
-use raftpool_ledger::command::{Account, DifferenceKind};
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::{Account, BeginAnew, DifferenceKind};
 use raftpool_ledger::testing::{abandon_payout, finalize_at, move_funds, set_paused};
-use raftpool_ledger::{Outcome, WALLET_VERSION};
+use raftpool_ledger::{COMMAND_VERSION, Outcome, WALLET_VERSION};
 use raftpool_payout::testing::{PayoutDriver, queries};
 use raftpool_payout::{AlarmKind, PayoutConfig, Statements};
 
@@ -90,6 +91,59 @@ async fn missed_fork_is_reversed_and_its_return_pays_nobody_twice() {
     assert_eq!(fixture.chain.lock().nonce(), 2);
     assert_eq!(fixture.miner(&miner(2)).earned_atomic, AMOUNT);
     assert_eq!((driver.alarms(), listed(&fixture)), (vec![], vec![]));
+}
+
+#[tokio::test]
+async fn every_block_of_a_returning_branch_is_credited_and_none_is_a_surplus() {
+    const BLOCKS: u64 = 25;
+    let fixture = PayoutFixture::new();
+    let mut scanner = fixture.scanner();
+    fixture.pause(true);
+    let height = fixture.chain.lock().top();
+    for _ in 0..BLOCKS {
+        fixture.credit(&miner(1), AMOUNT);
+    }
+    fixture.mine(30);
+    let old = fixture.chain.lock().blocks.clone();
+    fixture.chain.lock().fork(height);
+    repair(&fixture, trusting()).await.unwrap();
+    // These become the newest orphans.
+    for _ in 0..BLOCKS {
+        fixture.credit(&miner(2), AMOUNT);
+    }
+    fixture.mine(30);
+    scanner.run_steps(60).await;
+
+    fixture.chain.lock().switch_to(old);
+    repair(&fixture, trusting()).await.unwrap();
+    let surplus = Statements { surplus_atomic: AMOUNT, ..Statements::default() };
+    let rejection = repair(&fixture, surplus).await.unwrap_err();
+    assert!(rejection.contains("25 stable blocks are not settled"), "{rejection}");
+    scanner.run_steps(60).await;
+    fixture.settler().run_steps(60).await;
+    assert_eq!(fixture.miner(&miner(1)).earned_atomic, BLOCKS * AMOUNT);
+    assert_eq!(fixture.miner(&miner(2)).earned_atomic, 0);
+}
+
+#[tokio::test]
+async fn branch_that_returns_after_a_restore_is_scanned_for_lost_blocks() {
+    let fixture = PayoutFixture::new();
+    let mut scanner = fixture.scanner();
+    let restore = BeginAnew { version: COMMAND_VERSION, reason: "test".into() };
+    assert_eq!(fixture.propose(Body::BeginAnew(restore)), Outcome::Done);
+    fixture.pause(true);
+    let height = fixture.chain.lock().top();
+    let (lost, _) = fixture.chain.lock().mine_for_pool(AMOUNT);
+    let old = fixture.chain.lock().blocks.clone();
+    fixture.chain.lock().fork(height);
+    fixture.credit(&miner(1), AMOUNT);
+    fixture.mine(200);
+    scanner.run_steps(30).await;
+
+    fixture.chain.lock().switch_to(old);
+    repair(&fixture, trusting()).await.unwrap();
+    scanner.run_steps(30).await;
+    assert!(fixture.view(|view| view.stray_block(&lost.0)).is_some());
 }
 
 #[tokio::test]
