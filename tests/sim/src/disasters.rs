@@ -3,6 +3,7 @@
 
 use std::sync::Arc;
 
+use raftpool_devnet::Branch;
 use rand::seq::SliceRandom;
 
 use crate::chain::STABLE_DEPTH;
@@ -16,6 +17,8 @@ use crate::world::World;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Disaster {
     Reorganization,
+    /// The branch that the latest reorganization replaced becomes the chain again.
+    Return,
     Theft,
     Deposit,
     WalletMove,
@@ -23,7 +26,7 @@ enum Disaster {
 }
 
 pub async fn run(world: &Arc<World>, seed: u64) -> anyhow::Result<()> {
-    use Disaster::{Deposit, Reorganization, Restore, Theft, WalletMove};
+    use Disaster::{Deposit, Reorganization, Restore, Return, Theft, WalletMove};
     let chain = &world.chain;
     // The audit does not cover a former wallet, so no reorganization reaches below a move.
     let mut lowest_topoheight = chain.control.state().topoheight;
@@ -39,6 +42,12 @@ pub async fn run(world: &Arc<World>, seed: u64) -> anyhow::Result<()> {
         choices.insert(rand::random_range(0..2), WalletMove);
         choices.insert(2, Restore);
     }
+    if seed % 4 == 2 {
+        choices.retain(|disaster| *disaster != WalletMove);
+        choices.insert(0, Reorganization);
+        choices.insert(2, Return);
+    }
+    let mut replaced = None;
     for disaster in choices.into_iter().take(3) {
         let staying = any(&world.miners).home;
         world.set_mining(|miner| miner.home == staying || rand::random());
@@ -46,7 +55,11 @@ pub async fn run(world: &Arc<World>, seed: u64) -> anyhow::Result<()> {
         note(format_args!("disaster: {disaster:?}"));
         world.observed.lock().expects_differences |= disaster != Deposit;
         match disaster {
-            Reorganization => reorganize(world, lowest_topoheight).await?,
+            Return if let Some(branch) = replaced.take() => switch_to(world, branch).await?,
+            Reorganization | Return => {
+                replaced = Some(chain.control.branch());
+                reorganize(world, lowest_topoheight).await?;
+            }
             Theft => chain.steal(chain.wallet_atomic() / rand::random_range(2..20))?,
             Deposit => chain.deposit(rand::random_range(1..100_000_000))?,
             WalletMove => {
@@ -70,6 +83,16 @@ pub async fn run(world: &Arc<World>, seed: u64) -> anyhow::Result<()> {
     recover(world).await;
     world.set_mining(|_| false);
     repair::attend(world, checks::differences_end(world)).await;
+    Ok(())
+}
+
+async fn switch_to(world: &World, branch: Branch) -> anyhow::Result<()> {
+    let before = world.chain.blocks().await?;
+    world.chain.control.switch_to(branch)?;
+    let after = world.chain.blocks().await?;
+    let dropped = &mut world.observed.lock().dropped;
+    dropped.extend(before);
+    dropped.retain(|block| after.iter().all(|it| it.hash != block.hash));
     Ok(())
 }
 

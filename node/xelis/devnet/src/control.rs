@@ -102,6 +102,9 @@ pub struct Control {
     network: Arc<Network>,
 }
 
+/// A copy of the chain, including its mempool.
+pub struct Branch(Chain);
+
 impl Control {
     pub(crate) fn new(network: Arc<Network>) -> Self {
         Self { network }
@@ -163,6 +166,16 @@ impl Control {
     pub fn produce_side_block(&self, miner: Option<&str>) -> Result<Hash, ControlError> {
         let miner_key = self.miner(miner)?;
         Ok(self.chain(|chain| chain.produce_sibling_of_top(miner_key))?)
+    }
+
+    /// Returns a copy of the chain for [`Self::switch_to`].
+    pub fn branch(&self) -> Branch {
+        Branch(self.chain(|chain| chain.clone()))
+    }
+
+    /// Replaces the chain with another branch, and extends that until it is the longer one.
+    pub fn switch_to(&self, branch: Branch) -> Result<(), ControlError> {
+        Ok(self.chain(|chain| chain.switch_to(branch.0, self.network.foreign_miner))?)
     }
 
     /// Removes the last `count` ordered blocks.

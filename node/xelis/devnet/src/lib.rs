@@ -51,7 +51,7 @@ mod persistence;
 
 pub use chain::{BlockRejection, ExecutedTransaction, ManipulationError, RestoreError};
 pub use config::{Clock, DevnetConfig, DifficultyRule, ListenConfig};
-pub use control::{AccountState, Control, ControlError, DaemonState, NetworkState};
+pub use control::{AccountState, Branch, Control, ControlError, DaemonState, NetworkState};
 pub use devnet::{Devnet, DevnetError};
 pub use dialect::{Dialect, UnknownDialect};
 pub use faults::{Endpoint, Fault, FaultKind};

@@ -1,6 +1,6 @@
 //! Compares the chain, the ledger and the model of earnings.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::{Context, ensure};
 use raftpool_ledger::command::Account;
@@ -24,12 +24,11 @@ pub async fn check(world: &World) -> anyhow::Result<()> {
     let mut total = Bounds::default();
     for miner in &world.miners {
         let statement = world.view(|view| Statement::read(view, &miner.address));
-        let mut statement = statement.context("no node runs")?;
+        let statement = statement.context("no node runs")?;
         let income = income(world, miner, statement.rebates_atomic)?;
         total = total + income;
         if is_split_known {
             check_income(&model, miner.home, income, statement.rebates_atomic)?;
-            statement.blocks_atomic.retain(|hash, _| dropped.iter().all(|it| it.hash != *hash));
             check_statement(&model, miner.home, statement)?;
         }
     }
@@ -166,12 +165,20 @@ impl Statement {
     fn read(view: &LedgerView<'_>, address: &str) -> view::Result<Self> {
         let blocks = view.blocks(None, usize::MAX)?;
         let mut statement = Self::default();
+        // A reversal cancels the older credits, which come later in the statement.
+        let mut reversed = BTreeSet::new();
         for (entry, line) in view.statement(address, None, usize::MAX)? {
             let block = blocks.iter().find(|block| Some(block.number) == entry.block_number);
             let sum = match (entry.kind, block) {
                 (EntryKind::WorkPaid, _) => &mut statement.shares_atomic,
                 (EntryKind::RebatesPaid, _) => &mut statement.rebates_atomic,
-                (EntryKind::BlockSettled | EntryKind::BlockDistributed, Some(block)) => {
+                (EntryKind::BlockReversed, Some(block)) => {
+                    reversed.insert(block.hash);
+                    continue;
+                }
+                (EntryKind::BlockSettled | EntryKind::BlockDistributed, Some(block))
+                    if !reversed.contains(&block.hash) =>
+                {
                     statement.blocks_atomic.entry(block.hash).or_default()
                 }
                 _ => continue,

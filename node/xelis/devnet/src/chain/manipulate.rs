@@ -119,6 +119,21 @@ impl Chain {
         Ok(())
     }
 
+    /// Becomes `branch`, and extends it beyond the height of the chain that it replaces.
+    pub fn switch_to(
+        &mut self,
+        branch: Self,
+        miner_key: [u8; 32],
+    ) -> Result<(), ManipulationError> {
+        let replaced = std::mem::replace(self, branch);
+        self.random = replaced.random.clone();
+        self.emit_changes_since(&replaced.head());
+        while self.height() <= replaced.height() {
+            self.produce(Production::of(1, miner_key))?;
+        }
+        Ok(())
+    }
+
     /// Orphans a block by building a branch that overtakes it and never merges it.
     ///
     /// # Errors
