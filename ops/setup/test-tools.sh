@@ -30,6 +30,12 @@ command -v bwrap >/dev/null || missing+=(bubblewrap)
 /usr/bin/python3 -c 'import yaml' 2>/dev/null || missing+=(python3-yaml)
 # Runs the documented export of Miningcore's balances.
 command -v initdb >/dev/null || compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null || missing+=(postgresql)
+# Install and boot the hosts that run the Debian package.
+[ -x /usr/sbin/debootstrap ] || missing+=(debootstrap)
+command -v systemd-nspawn >/dev/null || missing+=(systemd-container)
+command -v pgrep >/dev/null || missing+=(procps)
+# Emulates an old CPU.
+command -v qemu-x86_64 >/dev/null || missing+=(qemu-user)
 # Validate the service, the Debian package and the recipes.
 command -v systemd-analyze >/dev/null || missing+=(systemd)
 command -v dpkg-shlibdeps >/dev/null || missing+=(dpkg-dev)

@@ -93,6 +93,23 @@ fn shipped_binary_has_no_test_hooks() -> Result<()> {
     Ok(())
 }
 
+#[cfg(target_arch = "x86_64")]
+#[test]
+fn binary_names_its_requirement_on_a_cpu_without_x86_64_v2() -> Result<()> {
+    let shipped = executable()?.with_file_name("raftpool");
+    let run_on = |cpu| {
+        let mut emulator = Command::new("qemu-x86_64");
+        let output = emulator.args(["-cpu", cpu]).arg(&shipped).arg("--version").output();
+        output.context("run qemu-x86_64; `make test-tools` installs it")
+    };
+    let old = run_on("qemu64")?;
+    ensure!(old.status.code() == Some(64), "{old:?}");
+    ensure_contains(&String::from_utf8_lossy(&old.stderr), "requires a CPU with x86-64-v2")?;
+    let oldest_supported = run_on("Nehalem")?;
+    ensure!(oldest_supported.status.success(), "{oldest_supported:?}");
+    Ok(())
+}
+
 /// Reproduces the dashboard build of `cargo install --git`: the build script must work in a fresh
 /// clone without `make`, and must not modify the clone.
 #[test]

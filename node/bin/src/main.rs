@@ -1,6 +1,9 @@
 //! Entry point of the `raftpool` binary. The implementation is in `node/cli`.
 
-#![forbid(unsafe_code)]
+#![deny(unsafe_code)]
+
+#[cfg(all(target_arch = "x86_64", target_feature = "sse4.2"))]
+mod cpu;
 
 use std::process::ExitCode;
 
