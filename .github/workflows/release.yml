@@ -1,4 +1,5 @@
-# A tag such as v0.3.0 creates a draft release with the archive, the Debian package, licences and checksums.
+# A tag such as v0.3.0 creates a draft release with the archive, the Debian package, licences and checksums,
+# for x86-64 and arm64. Publishing the draft publishes the image (image.yml).
 name: Release
 
 on:
@@ -15,8 +16,11 @@ jobs:
       full: true
 
   build:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    strategy:
+      matrix:
+        runner: [ubuntu-24.04, ubuntu-24.04-arm]
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 120
     # The binary runs on this Debian release and newer ones.
     container: rust:1.95-bookworm
     env:
@@ -37,13 +41,15 @@ jobs:
           grep --fixed-strings "## [$version]" CHANGELOG.md
       - run: cargo install --locked cargo-cyclonedx
       - run: ops/bin/release-archive.sh /tmp/release
+      - name: Check the hashes on this architecture
+        run: ops/bin/cargo.sh test --locked --package raftpool-pow --package raftpool-randomx -- vectors
       - name: Install the package
         run: |
           apt-get install --yes /tmp/release/*.deb
           raftpool --version
       - uses: actions/upload-artifact@v4
         with:
-          name: release
+          name: release-${{ runner.arch }}
           path: /tmp/release
 
   publish:
@@ -58,7 +64,8 @@ jobs:
           persist-credentials: false
       - uses: actions/download-artifact@v5
         with:
-          name: release
+          pattern: release-*
+          merge-multiple: true
           path: release
       - name: Create the draft
         env:

@@ -32,7 +32,7 @@ tree=$temporary/$name
 ops/setup/install.sh --binary "$program" --destdir "$tree" >/dev/null
 rm -r "$tree/etc/raftpool"
 put_pages "$program" "$tree/usr/local/share" zsh/site-functions
-licenses=raftpool-$version-third-party-licenses.txt
+licenses=$name-third-party-licenses.txt
 ops/bin/third-party-licenses.sh >"$target/$licenses"
 install -m 0644 "$target/$licenses" "$tree/usr/local/share/doc/raftpool/third-party-licenses.txt"
 
