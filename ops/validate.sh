@@ -40,19 +40,16 @@ units() {
   done
 }
 
-# Every secret in the installed example must be a separate credential that the unit loads.
+# Every secret in the installed example must be a separate file that only root can read.
 credentials() {
   local found wanted
   found=$(awk -F'"' '/^#?\[/ { section = $0 } /^#?[a-z_]+_file = / && !/ca_file/ { print section, $2 }' "$1" | tr -d '#')
-  wanted=$(printf '[%s] /run/credentials/raftpool.service/%s\n' wallet wallet-password accounts accounts.key \
+  wanted=$(printf '[%s] /etc/raftpool/secrets/%s\n' wallet wallet-password accounts accounts.key \
     notifications.mail mail-password notifications.sms.twilio twilio-token notifications.sms.vonage vonage-secret \
     notifications.sms.gateway gateway-secret notifications.telegram telegram-token \
     backup.remote backup-secret-key archive.remote archive-secret-key gateways.paypal paypal-secret \
     gateways.stripe stripe-key coins.monero.wallet monero-wallet-password coins.monero.options monero-daemon-password)
   [ "$found" = "$wanted" ] || fail "the installed example has these secrets: $found"
-  while read -r _ file; do
-    grep -q "^#\?LoadCredential=${file##*/}:" ops/systemd/raftpool.service || fail "the unit does not load $file"
-  done <<<"$found"
 }
 
 # A second run must change nothing, and the installed files must match the repository.
@@ -129,10 +126,13 @@ package() {
     tail -1 /etc/raftpool/raftpool.toml | grep -q edited
     [ -d /var/lib/raftpool/data ]
     dpkg --purge raftpool </dev/null >/dev/null
+    rm -r /etc/raftpool/raftpool.toml /var/lib/raftpool/data
+    install_it
+    dpkg --purge raftpool </dev/null >/dev/null
     [ ! -e /etc/raftpool ] && [ ! -e /var/lib/raftpool ]
   ' "$file" || state=$?
   case $state in
-    0) passed "the Debian package installs, upgrades and goes, and keeps what was edited until it is purged" ;;
+    0) passed "the Debian package installs, upgrades and goes, and keeps only the ledger and what was edited" ;;
     77) skipped+=("installing the Debian package (root, and overlayfs)") ;;
     *) fail "the Debian package: $(tail -3 "$temporary/copy.log")" ;;
   esac

@@ -21,10 +21,11 @@ jobs:
   test:
     runs-on: ubuntu-24.04
     timeout-minutes: 120
-    # The tests create network namespaces and mount file systems.
+    # The tests create network namespaces and mount file systems. An overlay cannot store its changes
+    # on the container's own overlay, so /tmp is a volume.
     container:
       image: rust:1.95-trixie
-      options: --privileged --init
+      options: --privileged --init --volume /tmp
     env:
       RAFTPOOL_CACHE: /cache/raftpool
       SUITE: ${{ (inputs.full || github.event_name == 'schedule') && 'test-full' || 'test' }}

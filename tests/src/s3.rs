@@ -28,6 +28,11 @@ impl S3Server {
     /// Starts a server with an empty bucket. Returns `None` if rclone is missing and the test must
     /// be skipped; in CI that is an error.
     pub async fn start() -> Result<Option<Self>> {
+        Self::start_at(free_address()).await
+    }
+
+    /// Like [`S3Server::start`], for [hosts](crate::hosts), which cannot reach the test's loopback.
+    pub async fn start_at(address: SocketAddr) -> Result<Option<Self>> {
         let help = Command::new("rclone").args(["serve", "s3", "--help"]).output();
         let help = help.await.map(|output| output.stdout).unwrap_or_default();
         if !String::from_utf8_lossy(&help).contains("--auth-key") {
@@ -37,7 +42,7 @@ impl S3Server {
         let directory = tempfile::tempdir()?;
         std::fs::create_dir_all(directory.path().join("buckets").join(BUCKET))?;
         std::fs::write(directory.path().join("secret"), SECRET_KEY)?;
-        let mut server = Self { child: None, directory, address: free_address() };
+        let mut server = Self { child: None, directory, address };
         server.resume().await?;
         Ok(Some(server))
     }

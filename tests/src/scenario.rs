@@ -156,7 +156,7 @@ pub async fn audit_payouts<'a>(pool: impl Into<PoolView<'a>>) -> Result<u64> {
 
 /// Returns the on-chain total paid from the pool's wallet to each address, and the transaction
 /// hashes.
-async fn executed(network: &SimulatedNetwork) -> Result<(BTreeMap<String, u128>, Vec<String>)> {
+pub async fn executed(network: &SimulatedNetwork) -> Result<(BTreeMap<String, u128>, Vec<String>)> {
     let state = network.state().await?;
     let (mut paid, mut hashes) = (BTreeMap::<String, u128>::new(), Vec::new());
     for executed in state["executed"].as_array().context("executed")? {

@@ -89,7 +89,7 @@ async fn doctor_reports_unusable_remote_storage() -> Result<()> {
         (good.clone(), "fine     backup.remote: s3://"),
         (good.replace("bucket = \"", "bucket = \"no-"), "PROBLEM  backup.remote: cannot access"),
         (secret("wrong"), "PROBLEM  backup.remote: access to s3://"),
-        (secret("absent"), "RAFTPOOL__BACKUP__REMOTE__SECRET_KEY_FILE"),
+        (secret("absent"), "backup.remote.secret_key_file: cannot read"),
         ("[archive.remote]\ndirectory = \"mount/pool\"".into(), "the directory does not exist"),
     ] {
         std::fs::write(&file, format!("{base}{section}"))?;

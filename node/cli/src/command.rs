@@ -28,6 +28,7 @@ mod pool;
 mod pow;
 mod price;
 mod run;
+mod sandbox;
 mod support_dump;
 mod token;
 
@@ -113,6 +114,8 @@ enum Command {
     Pow(pow::PowCommand),
     #[command(hide = true)]
     Hasher(hasher::HasherArgs),
+    #[command(subcommand, hide = true)]
+    Sandbox(sandbox::SandboxCommand),
     Completions(completions::CompletionsArgs),
     Help(help::HelpArgs),
     Man(man::ManArgs),
@@ -189,6 +192,7 @@ fn execute(cli: &Cli, load_hooks: TestHooksLoader) -> anyhow::Result<ExitCode> {
         Command::SupportDump(args) => runtime()?.block_on(support_dump::execute(args)),
         Command::Pow(args) => pow::execute(args),
         Command::Hasher(args) => hasher::execute(args),
+        Command::Sandbox(args) => sandbox::execute(args),
         Command::Completions(args) => Ok(completions::execute(args)),
         Command::Help(args) => help::execute(args),
         Command::Man(args) => man::execute(args),
@@ -199,7 +203,13 @@ fn execute(cli: &Cli, load_hooks: TestHooksLoader) -> anyhow::Result<ExitCode> {
 fn exit_code(error: &anyhow::Error) -> ExitCode {
     let is_usage =
         error.is::<ConfigError>() || error.is::<BootstrapError>() || error.is::<NotOwner>();
-    if is_usage {
+    // systemd does not restart after 64, but a volume or the right daemon may yet appear.
+    let can_heal = error.is::<NotOwner>()
+        || matches!(
+            error.downcast_ref(),
+            Some(BootstrapError::LostLedger(_) | BootstrapError::WrongNetwork { .. })
+        );
+    if is_usage && !(can_heal && raftpool::service::is_this_process()) {
         return ExitCode::from(EXIT_USAGE);
     }
     ExitCode::FAILURE

@@ -13,6 +13,7 @@ mod identity;
 mod names;
 mod node;
 mod price;
+mod service;
 mod storage;
 
 use std::path::Path;
@@ -34,6 +35,7 @@ pub(crate) async fn examine(config: &Config, config_file: &Path) -> anyhow::Resu
     }
     findings.extend(damage::examine(config, node.is_running));
     findings.extend(files::examine(config));
+    findings.extend(service::examine(config, node.is_running));
     findings.extend(node.findings);
     for mode in config.raw.test_modes_on_mainnet() {
         findings.push(Finding::problem(&mode.key, mode.problem, mode.advice));

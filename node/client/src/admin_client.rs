@@ -323,8 +323,8 @@ impl AdminClient {
         match last.filter(|last| last.is_ledger_wrong) {
             Some(last) => format!("it does not participate in the cluster because {}", last.reason),
             None => format!(
-                "start it with `raftpool run {}`, or correct node.data_directory",
-                self.config_file.display()
+                "start it with `{}`, or correct node.data_directory",
+                raftpool::service::start_command(&self.config_file)
             ),
         }
     }

@@ -22,15 +22,20 @@ const CURRENT_EXE: &str = "/proc/self/exe";
 
 /// The data directory belongs to another user.
 #[derive(Debug, thiserror::Error)]
-#[error(
-    "{} is owned by {owner}: run this command as that user, for example with `runuser -u {owner} \
-     -- raftpool ...`, or the node will lose access to its ledger", path.display()
-)]
+#[error("{} is owned by {owner}: {advice}", path.display())]
 pub struct NotOwner {
     /// The path whose owner was checked.
     path: PathBuf,
     /// The owner's user name, or the user ID if it has none.
     owner: String,
+    pub advice: String,
+}
+
+/// Whose files a command can read after root has switched to the node's user.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum ReadAccess {
+    Owner,
+    Root,
 }
 
 /// The user and group that own `path`.
@@ -60,10 +65,44 @@ impl Owner {
     }
 
     fn not_owner(self) -> NotOwner {
-        NotOwner {
-            owner: user_name(self.user).unwrap_or_else(|| format!("#{}", self.user)),
-            path: self.path,
-        }
+        let owner = user_name(self.user).unwrap_or_else(|| format!("#{}", self.user));
+        let advice = if self.user == 0 {
+            "mount the data directory's volume and give it to the node's user, or correct \
+             node.data_directory"
+                .to_owned()
+        } else {
+            format!(
+                "run this command as that user, for example with `runuser -u {owner} -- raftpool \
+                 ...`, or the node will lose access to its ledger"
+            )
+        };
+        NotOwner { path: self.path, owner, advice }
+    }
+
+    /// Returns a command that runs its arguments as this user.
+    fn setpriv(&self) -> Command {
+        let mut command = Command::new("setpriv");
+        command.args([format!("--reuid={}", self.user), format!("--regid={}", self.group)]);
+        command.arg(user_name(self.user).map_or("--clear-groups", |_| "--init-groups"));
+        command
+    }
+
+    /// Returns a command that runs this binary as this user, who can then read what root can.
+    fn with_root_read_access(&self) -> Option<Command> {
+        let keeping = |capability: &str| {
+            let mut command = self.setpriv();
+            command.args(["--inh-caps", capability, "--ambient-caps", capability]);
+            // Otherwise access(2), with which RocksDB finds its files, ignores the capability.
+            command.args(["--securebits", "+no_setuid_fixup"]);
+            command
+        };
+        // In a container, root usually has only the second.
+        let capability = ["+dac_read_search", "+dac_override"].into_iter().find(|capability| {
+            keeping(capability).arg("true").output().is_ok_and(|output| output.status.success())
+        })?;
+        let mut command = keeping(capability);
+        command.arg(std::env::current_exe().ok()?);
+        Some(command)
     }
 }
 
@@ -88,22 +127,27 @@ pub fn ensure_owner(directory: &Path) -> anyhow::Result<()> {
 ///
 /// # Errors
 /// Fails like [`ensure_owner`], or if root cannot switch to the user.
-pub(crate) fn become_owner(directory: &Path) -> anyhow::Result<()> {
+pub(crate) fn become_owner(directory: &Path, access: ReadAccess) -> anyhow::Result<()> {
     let owner = Owner::of(directory)?;
     if !geteuid().is_root() || owner.user == 0 {
         return ensure_owner(directory);
     }
-    let (user, group) = (owner.user, owner.group);
+    let mut arguments = std::env::args_os();
+    let name = arguments.next().unwrap_or_else(|| "raftpool".into());
+    let privileged = (access == ReadAccess::Root).then(|| owner.with_root_read_access());
+    let mut command = privileged.flatten().unwrap_or_else(|| {
+        let mut command = Command::new(CURRENT_EXE);
+        command.arg0(name).uid(owner.user).gid(owner.group);
+        command
+    });
     let not_owner = owner.not_owner();
     eprintln!(
         "raftpool: {} is owned by {}; continuing as that user",
         not_owner.path.display(),
         not_owner.owner
     );
-    let mut arguments = std::env::args_os();
-    let name = arguments.next().unwrap_or_else(|| "raftpool".into());
     // `exec` returns only on failure.
-    let error = Command::new(CURRENT_EXE).arg0(name).args(arguments).uid(user).gid(group).exec();
+    let error = command.args(arguments).exec();
     Err(anyhow::Error::new(error).context(not_owner))
 }
 
@@ -144,10 +188,9 @@ impl NodeUser {
         let Some(owner) = &self.0 else {
             return Ok(access(path, wanted).is_ok());
         };
-        let groups = user_name(owner.user).map_or("--clear-groups", |_| "--init-groups");
-        let output = Command::new("setpriv")
-            .args([format!("--reuid={}", owner.user), format!("--regid={}", owner.group)])
-            .args([groups, "test", test])
+        let output = owner
+            .setpriv()
+            .args(["test", test])
             .arg(std::path::absolute(path)?)
             .output()
             .context("cannot run setpriv")?;
@@ -155,10 +198,13 @@ impl NodeUser {
         Ok(output.status.success())
     }
 
-    /// Creates a directory that only this user and root can read, unless it exists.
+    /// Creates a directory that only this user and root can read, and its parents, unless it exists.
     pub fn create_directory(&self, path: &Path) -> anyhow::Result<()> {
         if path.is_dir() {
             return Ok(());
+        }
+        if let Some(parent) = path.parent().filter(|parent| !parent.as_os_str().is_empty()) {
+            self.create_directory(parent)?;
         }
         let created = fs::create_dir(path).and_then(|()| self.grant(path, 0o700, 0o050));
         created.with_context(|| format!("cannot create {}", path.display()))

@@ -14,11 +14,26 @@ use raftpool_raft::certified_name;
 use raftpool_store::{Bootstrap, Identity, OfflineLedger, StoreOptions, stored_identity};
 
 use crate::config::Config;
+use crate::owner::{ReadAccess, become_owner};
+use crate::service;
 use crate::system::{now_ms, user_name};
 
 /// Prepares to write a ledger: switches to the directory's owner and makes new files private.
 pub fn write_as_owner(directory: &Path) -> anyhow::Result<()> {
-    crate::owner::become_owner(directory)?;
+    become_owner(directory, ReadAccess::Owner)?;
+    crate::files::restrict_umask();
+    Ok(())
+}
+
+/// Like [`write_as_owner`], on a host that may lack the service's directories, and with a backup or
+/// a bucket's secret that only root can read.
+pub fn restore_as_owner(config: &Config) -> anyhow::Result<()> {
+    let data_directory = &config.raw.node.data_directory;
+    if service::is_config(&config.file) && rustix::process::geteuid().is_root() {
+        service::create_directory(data_directory)?;
+        service::create_directories(config);
+    }
+    become_owner(data_directory, ReadAccess::Root)?;
     crate::files::restrict_umask();
     Ok(())
 }
@@ -97,6 +112,7 @@ pub fn identity_mismatch(
 
 pub fn print_next_steps(config: &Config, identity: Identity) {
     println!("cluster {}", hex::encode(identity.cluster_id));
+    println!("start the node with `{}`", service::start_command(&config.file));
     let coins = coin_names(config);
     if coins.len() > 1 {
         println!(

@@ -1,16 +1,25 @@
 //! The systemd service that the Debian package and `ops/setup/install.sh` install.
 
+mod directories;
+mod sandbox;
+
+use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::{Context, ensure};
 
+pub use directories::{
+    Directory, can_create_directory, create_directories, create_directory, directories,
+};
+pub use sandbox::{Sandbox, privileged_listeners};
+
 pub const UNIT: &str = "raftpool";
 const CONFIG_FILE: &str = "/etc/raftpool/raftpool.toml";
-/// The only directory to which the service may write.
+/// The service may always write here, and its user is the owner.
 pub const STATE_DIRECTORY: &str = "/var/lib/raftpool";
 pub(crate) const DATA_DIRECTORY: &str = "/var/lib/raftpool/data";
-/// The one credential that the supplied unit loads.
+/// The credential that the supplied unit loads whatever the configuration.
 pub const WALLET_PASSWORD: &str = "/run/credentials/raftpool.service/wallet-password";
 /// Where systemd puts copies of the secrets while the service runs.
 const CREDENTIALS: &str = "/run/credentials/raftpool.service";
@@ -24,14 +33,41 @@ pub fn is_config(file: &Path) -> bool {
         && Path::new("/run/systemd/system").is_dir()
 }
 
-/// Returns the original of one of the service's credentials, or `None` for any other path.
-pub fn secret_behind(path: &Path) -> Option<PathBuf> {
-    Some(Path::new(SECRETS).join(path.strip_prefix(CREDENTIALS).ok()?))
+/// Returns whether this process is the service.
+pub fn is_this_process() -> bool {
+    std::env::var_os("CREDENTIALS_DIRECTORY").is_some_and(|directory| directory == CREDENTIALS)
 }
 
-/// Lets commands read a credential while the service is stopped.
+/// Returns whether the service has stopped with an error, or waits to be restarted after one.
+pub fn has_failed() -> bool {
+    property("SubState").is_ok_and(|state| state == "failed" || state.starts_with("auto-restart"))
+}
+
+/// Returns the command that starts the node of this configuration file.
+pub fn start_command(file: &Path) -> String {
+    if is_config(file) {
+        format!("systemctl enable --now {UNIT}")
+    } else {
+        format!("raftpool run {}", file.display())
+    }
+}
+
+/// Returns the original of one of the service's secrets, given the path of the original or of the
+/// service's copy. Returns `None` for any other path.
+pub fn secret_behind(path: &Path) -> Option<PathBuf> {
+    let path = std::path::absolute(path).ok()?;
+    let original = Path::new(SECRETS).join(path.file_name()?);
+    [SECRETS, CREDENTIALS].map(Path::new).contains(&path.parent()?).then_some(original)
+}
+
+/// Returns the path at which this process can read a file. The service has only its copies of the
+/// secrets, and those exist only once it has started with them.
 pub(crate) fn locate(path: PathBuf) -> PathBuf {
-    secret_behind(&path).filter(|_| !Path::new(CREDENTIALS).exists()).unwrap_or(path)
+    let Some(original) = secret_behind(&path) else {
+        return path;
+    };
+    let copy = Path::new(CREDENTIALS).join(original.file_name().unwrap_or_default());
+    [path, copy].into_iter().find(|path| File::open(path).is_ok()).unwrap_or(original)
 }
 
 /// Runs `systemctl ARGUMENTS raftpool`, which waits until the node listens.
@@ -43,4 +79,17 @@ pub fn systemctl(arguments: &[&str]) -> anyhow::Result<()> {
         arguments.join(" ")
     );
     Ok(())
+}
+
+fn property(name: &str) -> anyhow::Result<String> {
+    output_of(Command::new("systemctl").args(["show", "--value", "--property", name, UNIT]))
+}
+
+/// Runs a command that must succeed.
+fn output_of(command: &mut Command) -> anyhow::Result<String> {
+    let program = command.get_program().display().to_string();
+    let output = command.output().with_context(|| format!("cannot run {program}"))?;
+    let complaint = String::from_utf8_lossy(&output.stderr);
+    ensure!(output.status.success(), "{program} failed: {}", complaint.trim());
+    Ok(String::from_utf8_lossy(&output.stdout).trim().to_owned())
 }

@@ -1,35 +1,35 @@
-#!/bin/bash
-# Turns new mount and PID namespaces into a host: a disposable copy of this machine's root file
-# system, with stand-ins for sudo and systemctl. It prints "ready", and lasts until its input closes.
-#   boot.sh DIRECTORY BINARY HOSTS_FILE PACKAGES
+#!/usr/bin/env bash
+# Boots a host with systemd, until it shuts down or standard input is closed, which cuts its power.
+# Run it in new mount and cgroup namespaces, and in the network namespace of the host.
+#   boot.sh ROOT DISK SHARED
+#     ROOT    a Debian installation, which is not changed
+#     DISK    the directory that keeps the host's changes to it, and systemd-nspawn's process ID
+#     SHARED  a directory with `packages`, and the `libraries` that their binaries need
 set -euo pipefail
-directory=$1 binary=$2 hosts=$3 packages=$4 root=$1/root
-mount -t tmpfs tmpfs "$directory"
-mkdir "$directory/changes" "$directory/work" "$root"
-mount -t overlay -o "lowerdir=/,upperdir=$directory/changes,workdir=$directory/work" overlay "$root"
-mount --rbind /dev "$root/dev"
-mount -t proc proc "$root/proc"
-mount -t tmpfs -o mode=0755 tmpfs "$root/run"
-mkdir -p "$root/run/systemd/system" "$root/packages"
-mount --bind -o ro "$packages" "$root/packages"
-rm -rf "$root"/{etc,var/lib}/raftpool "$root/usr/sbin/policy-rc.d" "$root/etc/hosts"
-cp "$hosts" "$root/etc/hosts"
-install "$(dirname "$0")/systemctl" "$root/usr/bin/systemctl"
-printf '#!/bin/sh\nexec env SUDO_USER=otto "$@"\n' | install /dev/stdin "$root/usr/bin/sudo"
+root=$1 disk=$2 shared=$3
 
-# A development build links libraries in the builder's cache, which the service's user must reach.
-ldd "$binary" | awk '$3 ~ /^\// { print $3 }' | xargs -n1 dirname | xargs realpath | sort -u |
-  { grep -v '^/usr/\|^/lib' || true; } | while read -r libraries; do
-  mkdir -p "$root$libraries"
-  path=$libraries
-  while path=$(dirname "$path") && [ "$path" != / ]; do chmod o+x "$root$path"; done
-  mount --bind -o ro "$libraries" "$root$libraries"
-done
+mkdir -p "$disk"/{changes,work,root}
+mount -t overlay -o "lowerdir=$root,upperdir=$disk/changes,workdir=$disk/work" overlay "$disk/root"
+mount -t tmpfs tmpfs /run
+mount -t cgroup2 cgroup2 /sys/fs/cgroup
+group=/sys/fs/cgroup/raftpool-host-$$
+mkdir "$group"
 
-mkdir "$root/previous"
-cd "$root"
-pivot_root . previous
-umount --lazy /previous
-echo ready
-# As the namespace's first process, the shell also reaps the nodes that have exited.
-cat >/dev/null
+cut_power() {
+  echo 1 >"$group/cgroup.kill"
+  until grep -qx 'populated 0' "$group/cgroup.events"; do sleep 0.1; done
+  find "$group" -depth -type d -delete
+}
+trap cut_power EXIT
+
+# Starts a process that ends with the host.
+start() {
+  (echo "$BASHPID" >"$group/cgroup.procs" && exec "$@") <&0 &
+}
+
+start systemd-nspawn --boot --directory="$disk/root" --machine="${disk##*/}" --register=no --keep-unit \
+  --resolv-conf=off --link-journal=no --console=read-only --network-namespace-path="/proc/$$/ns/net" \
+  --bind-ro="$shared/packages:/packages" --bind-ro="$shared/libraries:/usr/local/lib" </dev/null
+echo "$!" >"$disk/pid"
+start cat
+wait -n

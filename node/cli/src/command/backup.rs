@@ -13,8 +13,8 @@ use raftpool::config::{BackupSection, Config, environment};
 use raftpool::formatting::{duration, error_chain, pluralize};
 use raftpool::progress::Progress;
 use raftpool::recovery::{
-    bootstrap, identity_mismatch, identity_of, new_identity, print_next_steps, store_options,
-    write_as_owner,
+    bootstrap, identity_mismatch, identity_of, new_identity, print_next_steps, restore_as_owner,
+    store_options, write_as_owner,
 };
 use raftpool::system::now_ms;
 use raftpool::verifier::pruned_segments;
@@ -253,7 +253,7 @@ fn report_archive(path: &Path, segments: &[Segment]) -> anyhow::Result<bool> {
 
 async fn restore(args: &OneBackupArgs) -> anyhow::Result<()> {
     let config = &load(&args.node.config)?;
-    write_as_owner(&config.raw.node.data_directory)?;
+    restore_as_owner(config)?;
     let source = Source::find(args, true).await?;
     let path = &source.path;
     let progress = Progress::bytes("verifying", 0);

@@ -176,12 +176,14 @@ fn init(arguments: &InitArgs) -> anyhow::Result<()> {
         print!("{text}");
         return Ok(());
     };
-    match is_service && is_installed_example(file) {
-        true => NodeUser::of(&data_directory)?.replace_config(file, &text)?,
-        false => raftpool::files::write_new(file, text.as_bytes()).with_context(|| {
+    if is_service && is_installed_example(file) {
+        service::create_directory(&data_directory)?;
+        NodeUser::of(&data_directory)?.replace_config(file, &text)?;
+    } else {
+        raftpool::files::write_new(file, text.as_bytes()).with_context(|| {
             let shown = file.display();
             format!("cannot write {shown} (an existing file is never overwritten)")
-        })?,
+        })?;
     }
     print_next_steps(arguments, file, is_service);
     Ok(())
@@ -210,10 +212,7 @@ fn print_next_steps(arguments: &InitArgs, file: &Path, is_service: bool) {
         );
     }
     println!("- check the setup: `raftpool doctor {shown}`");
-    match is_service {
-        true => println!("- start the node: `systemctl enable --now {}`", service::UNIT),
-        false => println!("- start the node: `raftpool run {shown}`"),
-    }
+    println!("- start the node: `{}`", service::start_command(file));
     let address = arguments.cluster_address.as_deref().unwrap_or_default();
     let add = format!("`raftpool cluster add CONFIG {id} {address}`");
     match arguments.kind {

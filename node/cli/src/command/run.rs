@@ -11,7 +11,9 @@ use clap::Args;
 use raftpool::config::{Config, ConfigError, environment};
 use raftpool::node::{LastStop, Node};
 use raftpool::open_files::OpenFiles;
+use raftpool::owner::{NotOwner, ensure_owner};
 use raftpool::process::write_addresses;
+use raftpool::service;
 use raftpool::shutdown::{ShutdownRequest, ShutdownSignal, ignore_hangups};
 use raftpool::system::log_as_configured;
 use rustix::process::{DumpableBehavior, set_dumpable_behavior};
@@ -56,7 +58,7 @@ pub(super) fn execute(args: &RunArgs, interfere: TestHooksLoader) -> anyhow::Res
     for warning in config.warnings() {
         tracing::warn!(target: LOG_TARGET, doubt = warning, "possible configuration mistake");
     }
-    raftpool::owner::ensure_owner(&config.raw.node.data_directory)?;
+    check_user(&config)?;
     raftpool::files::restrict_umask();
     OpenFiles::raise(&config.raw).fit(&mut config.raw);
     let runtime = raftpool::system::runtime()?;
@@ -71,6 +73,19 @@ pub(super) fn execute(args: &RunArgs, interfere: TestHooksLoader) -> anyhow::Res
     // Do not wait for the remaining tasks: a blocking read of standard input may never return.
     runtime.shutdown_background();
     served
+}
+
+/// Outside the service, the node's user would lack the secrets and ports that systemd provides.
+fn check_user(config: &Config) -> anyhow::Result<()> {
+    ensure_owner(&config.raw.node.data_directory).map_err(|mut error| {
+        if let Some(NotOwner { advice, .. }) = error.downcast_mut()
+            && service::is_config(&config.file)
+            && !service::is_this_process()
+        {
+            *advice = format!("start the node with `{}`", service::start_command(&config.file));
+        }
+        error
+    })
 }
 
 async fn serve(

@@ -33,7 +33,10 @@ fn check(config: &Config) -> anyhow::Result<Vec<Finding>> {
             findings.push(Finding::problem(&key, format!("{name} cannot read {shown}"), &advice));
         }
     }
-    if let Some(backup) = &config.raw.backup {
+    // The service's directories are checked in its sandbox.
+    if let Some(backup) = &config.raw.backup
+        && !service::is_config(&config.file)
+    {
         let directory = super::host::nearest_existing(&backup.directory);
         if !user.can(Permission::Write, &directory)? {
             let message = format!("{name} cannot write to {}", directory.display());
@@ -48,7 +51,7 @@ fn check(config: &Config) -> anyhow::Result<Vec<Finding>> {
 }
 
 /// Returns the files that the node reads, each with its configuration key.
-fn files(config: &Config) -> anyhow::Result<Vec<(String, PathBuf)>> {
+pub(super) fn files(config: &Config) -> anyhow::Result<Vec<(String, PathBuf)>> {
     let mut files = config.named_files()?;
     files.push(("configuration".into(), config.file.clone()));
     if let Some(cluster) = &config.raw.cluster {

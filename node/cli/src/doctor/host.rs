@@ -36,10 +36,12 @@ pub(super) fn examine(config: &Config) -> Vec<Finding> {
 /// Runs the checks that apply only before startup. A running node has its own limits, reports disk
 /// latency in its metrics, and would be slowed by the benchmark.
 pub(super) async fn examine_for_start(config: &Config) -> Vec<Finding> {
-    let mut findings = vec![
-        check_open_files(OpenFiles::raise(&config.raw)),
-        check_disk_speed(&nearest_existing(&config.raw.node.data_directory)),
-    ];
+    let mut findings = Vec::new();
+    // The service's limit comes from its unit, not from this shell.
+    if !raftpool::service::is_config(&config.file) {
+        findings.push(check_open_files(OpenFiles::raise(&config.raw)));
+    }
+    findings.push(check_disk_speed(&nearest_existing(&config.raw.node.data_directory)));
     findings.extend(check_ledger(config).await);
     findings.extend(check_ports(config).await);
     findings

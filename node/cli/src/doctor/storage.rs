@@ -27,11 +27,7 @@ async fn probe(
     let storage = match opened {
         Ok(storage) => storage?,
         Err(error) => {
-            let variable = section.to_uppercase().replace('.', "__");
-            let advice = format!(
-                "correct [{section}]; if only the service can read the secret, name the original \
-                 file in RAFTPOOL__{variable}__SECRET_KEY_FILE"
-            );
+            let advice = format!("correct [{section}], or run this command as root");
             return Some(Finding::problem(section, error_chain(error), &advice));
         }
     };

@@ -1,16 +1,19 @@
 //! The part of a node's configuration that a joining node inherits, and the file that it becomes.
 
 use std::collections::BTreeMap;
+use std::io::Write;
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context, anyhow};
+use anyhow::{Context, anyhow, ensure};
 use serde::{Deserialize, Serialize};
 use toml::{Table, Value};
 
 use super::document::{self, ParseError};
 use super::paths::beside;
 use super::{Config, environment};
+use crate::files::AtomicFile;
+use crate::owner::{NodeUser, Permission};
 use crate::service;
 
 /// Relative to the configuration file.
@@ -49,7 +52,9 @@ pub struct MemberConfig {
     pub text: String,
     pub config: Config,
     /// The files that it names, with their content.
-    pub files: Vec<(PathBuf, Vec<u8>)>,
+    files: BTreeMap<PathBuf, Vec<u8>>,
+    /// One for each file whose path differs from that on the inviting node.
+    warnings: Vec<String>,
 }
 
 impl Config {
@@ -129,19 +134,52 @@ impl SharedConfig {
                 set(&mut table, section, "directory", writable.display().to_string());
             }
         }
-        let mut files = Vec::new();
+        let mut files = BTreeMap::new();
+        let mut warnings = Vec::new();
         for (key, path) in file_keys(&mut table, "") {
-            *path = host.file_name_for(&key);
+            if !host.accepts_path(Path::new(path)) {
+                let name = host.file_name_for(&key);
+                warnings.push(format!("{key} is {name} on this host, instead of {path}"));
+                *path = name;
+            }
             let content = self.files.get(&key).with_context(|| format!("{key} was not sent"))?;
+            let content = hex::decode(content)?;
             let path = beside(&host.file, path);
-            files.push((service::secret_behind(&path).unwrap_or(path), hex::decode(content)?));
+            let path = service::secret_behind(&path).unwrap_or(path);
+            let stored = files.entry(path).or_insert_with(|| content.clone());
+            ensure!(*stored == content, "cannot copy {key}: another file has the same name");
         }
         let text = format!(
             "# Created by `raftpool cluster join`. `raftpool config reference` describes every key.\n\n{}",
             toml::to_string(&table)?
         );
         let config = Config::parse_without_secrets(&host.file, &text, environment()?)?;
-        Ok(MemberConfig { text, config, files })
+        Ok(MemberConfig { text, config, files, warnings })
+    }
+}
+
+impl MemberConfig {
+    /// Writes the files that the configuration names, except those that the host already has.
+    pub fn write_files(&self, user: &NodeUser) -> anyhow::Result<()> {
+        for (path, content) in &self.files {
+            // The package creates the wallet's password file empty.
+            if has_content(path) {
+                println!("kept this host's {}", path.display());
+                continue;
+            }
+            user.create_directory(raftpool_base::durable::parent(path))?;
+            if service::secret_behind(path).is_some() {
+                AtomicFile::private(path)
+                    .and_then(|mut file| file.write_all(content).and_then(|()| file.finish()))
+                    .with_context(|| format!("cannot write {}", path.display()))?;
+            } else {
+                user.write(path, content)?;
+            }
+        }
+        for warning in &self.warnings {
+            eprintln!("warning: {warning}");
+        }
+        Ok(())
     }
 }
 
@@ -193,17 +231,49 @@ impl HostConfig {
         beside(&self.file, self.text("node", "data_directory").unwrap_or_default())
     }
 
+    /// Creates the service's data directory, and returns the user that the node will run as.
+    pub fn prepare(&self) -> anyhow::Result<NodeUser> {
+        if self.is_service {
+            service::create_directory(&self.data_directory())?;
+        }
+        NodeUser::of(&self.data_directory())
+    }
+
     fn text(&self, section: &str, key: &str) -> Option<&str> {
         get(&self.table, section, key)?.as_str()
     }
 
-    /// Names a file after its key, so that the names are distinct and no other host chooses a path.
+    /// Returns whether a file can keep the path that it has on the inviting node. That node must not
+    /// make root write outside the configuration's directory, or read what the service may not.
+    fn accepts_path(&self, path: &Path) -> bool {
+        let file = std::path::absolute(&self.file).unwrap_or_else(|_| self.file.clone());
+        let path = beside(&file, path);
+        if let Ok(inner) = path.strip_prefix(raftpool_base::durable::parent(&file)) {
+            let is_plain = inner.iter().all(|name| !name.as_encoded_bytes().starts_with(b"."));
+            let is_data = std::path::absolute(self.data_directory())
+                .is_ok_and(|directory| path.starts_with(directory));
+            let is_reserved = is_data || path == file || inner.starts_with(CERTIFICATES_DIRECTORY);
+            return is_plain && !is_reserved;
+        }
+        let is_provided = || {
+            let user = NodeUser::of(Path::new(service::STATE_DIRECTORY));
+            has_content(&path)
+                && user.and_then(|it| it.can(Permission::Read, &path)).unwrap_or(false)
+        };
+        self.is_service && (service::secret_behind(&path).is_some() || is_provided())
+    }
+
+    /// Names a file after its key.
     fn file_name_for(&self, key: &str) -> String {
         if self.is_service && key == "wallet.password_file" {
             return service::WALLET_PASSWORD.to_owned();
         }
         key.trim_end_matches("_file").replace(|it: char| !it.is_ascii_alphanumeric(), "-")
     }
+}
+
+fn has_content(file: &Path) -> bool {
+    file.metadata().is_ok_and(|found| found.len() > 0)
 }
 
 /// Returns the listener for a peer address: its port on every interface, unless it is loopback.
@@ -316,17 +386,24 @@ mod tests {
         assert_eq!((raw.public.region.as_deref(), &raw.public.node_name), (Some("West"), &None));
         assert_eq!(raw.accounts.as_ref().unwrap().url.as_deref(), Some("https://first.example"));
         assert!(!member.text.contains("settings"), "{}", member.text);
-        let expected = [
-            ("accounts-key", "accounts"),
-            ("stratum-tls-certificate", "miners.crt"),
-            ("stratum-tls-key", "miners.key"),
-            ("wallet-password", "rpc"),
-        ];
-        let mut files = member.files;
-        files.sort();
-        assert_eq!(files, expected.map(|(name, content)| (at(name), Vec::from(content))));
+        let expected = ["accounts", "miners.crt", "miners.key", "rpc"];
+        let expected = expected.map(|name| (at("keys").join(name), Vec::from(name)));
+        assert_eq!(member.files, expected.into());
 
         std::fs::remove_file(at("keys/rpc")).unwrap();
         assert!(SharedConfig::read(&at("first.toml"), &[]).is_err());
+    }
+
+    #[test]
+    fn inviting_node_chooses_paths_only_beside_the_configuration() {
+        let host = HostConfig::empty(Path::new("/srv/pool/node.toml"));
+        for path in ["key", "./tls/key.pem", "/srv/pool/tls/key.pem"] {
+            assert!(host.accepts_path(Path::new(path)), "{path}");
+        }
+        let outside = ["/srv/key", "../key", "/srv/pool/a/../../key", service::WALLET_PASSWORD];
+        let reserved = [".profile", "node.toml", "certificates/ca.key", "data/key"];
+        for path in outside.into_iter().chain(reserved) {
+            assert!(!host.accepts_path(Path::new(path)), "{path}");
+        }
     }
 }

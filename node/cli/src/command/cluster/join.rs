@@ -9,7 +9,7 @@ use anyhow::{Context, anyhow, bail};
 use clap::Args;
 use raftpool::config::{CERTIFICATES_DIRECTORY, Config, HostConfig};
 use raftpool::invitation::{Admission, Invitation, JoinError, JoinRequest, JoinResponse};
-use raftpool::owner::{NodeUser, ensure_owner};
+use raftpool::owner::ensure_owner;
 use raftpool::service;
 use raftpool_api::dto::cluster::MemberChange;
 use raftpool_client::admin_client::AdminClient;
@@ -193,19 +193,12 @@ fn install(
     admission: &Admission,
 ) -> anyhow::Result<Config> {
     let member = admission.config.for_host(host, admission.node_id, &admission.peers)?;
-    let user = NodeUser::of(&host.data_directory())?;
+    let user = host.prepare()?;
     let certificates = args.config.with_file_name(CERTIFICATES_DIRECTORY);
     user.create_directory(&certificates)?;
     let authority_key = admission.authority_key.as_deref();
     key.install(&certificates, &admission.certificate, &admission.authority, authority_key)?;
-    for (path, content) in &member.files {
-        match std::fs::metadata(path).map(|existing| existing.len()) {
-            // The package creates the wallet's password file empty, and only for root.
-            Ok(0) => raftpool::files::write(path, content)?,
-            Ok(_) => println!("kept this host's {}", path.display()),
-            Err(_) => user.write(path, content)?,
-        }
-    }
+    member.write_files(&user)?;
     user.replace_config(&args.config, &member.text)?;
     Ok(member.config)
 }

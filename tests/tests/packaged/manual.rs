@@ -1,0 +1,30 @@
+//! Extracts commands and configuration from the manual.
+
+use anyhow::{Context, Result, ensure};
+use raftpool_tests::files::repository;
+
+/// A fenced code block.
+pub struct Block {
+    /// The text after the opening fence, such as `sh node-2`.
+    pub info: String,
+    pub lines: Vec<String>,
+}
+
+/// Returns the code blocks between a heading and the next one.
+pub fn blocks(page: &str, heading: &str) -> Result<Vec<Block>> {
+    let text = std::fs::read_to_string(repository().join(page))?.replace("\\\n", "");
+    let (_, rest) = text.split_once(&format!("# {heading}\n")).context("no such heading")?;
+    let section = rest.split("\n#").next().unwrap_or_default();
+    let blocks = Vec::from_iter(section.split("```").skip(1).step_by(2).map(|block| {
+        let mut lines = block.trim_end().lines().map(|line| line.trim().to_owned());
+        Block { info: lines.next().unwrap_or_default(), lines: lines.collect() }
+    }));
+    ensure!(!blocks.is_empty(), "no code under `{heading}`");
+    Ok(blocks)
+}
+
+/// Returns the command that a message advises, in backticks or on a line of its own.
+pub fn advice<'a>(message: &'a str, start: &str) -> Result<&'a str> {
+    let mut parts = message.split(['`', '\n']).map(str::trim);
+    parts.find(|part| part.starts_with(start)).with_context(|| format!("no `{start}`: {message}"))
+}
