@@ -18,8 +18,15 @@ async fn only_settings_written_in_the_file_are_reported_as_different() -> Result
     ensure_contains(&node.cli_error(SET, &["donation", "5%"])?, "pass --yes")?;
     ensure_contains(&node.run_cli(SET, &["donation", "5%", "--dry-run"])?, "dry run")?;
     ensure_contains(&node.cli_error(SET, &["donation", "150%", "--yes"])?, "donation_bps")?;
+    let rejected = node.cli_error(SET, &["pplns_fee", "101%", "--dry-run"])?;
+    ensure_contains(&rejected, "invalid pplns_fee_bps: must be at most 10000 (100%)")?;
+    let rejected = node.cli_error(SET, &["fee_recipients.xet:a", "100%", "--dry-run"])?;
+    ensure_contains(&rejected, "xet:a")?;
+    let preview = node.run_cli(SET, &["payout_threshold", "0.5", "XEL", "--dry-run"])?;
+    ensure_contains(&preview, " XEL to 0.5 XEL\n")?;
     let changed = node.run_cli(SET, &["donation", "5%", "--yes"])?;
     ensure_contains(&changed, "- settings.donation_bps = 0\n+ settings.donation_bps = 500\n")?;
+    ensure_contains(&changed, "from 0% to 5%\n")?;
     ensure_contains(&node.run_cli(SET, &["donation_bps", "500"])?, "nothing to change")?;
 
     pool.stop_node().await;

@@ -1,25 +1,37 @@
-//! The warnings of `raftpool pool set` and `raftpool pool apply`.
+//! The checks and warnings of `raftpool pool set` and `raftpool pool apply`.
 
+use anyhow::bail;
 use raftpool::formatting::sanitize;
 use raftpool_api::dto::admin::AdminSettings;
 use raftpool_api::dto::audit::ChangeByHand;
 use raftpool_api::dto::finance::ReviewRequest;
 use raftpool_api::paths;
-use raftpool_client::admin_client::AdminClient;
+use raftpool_client::admin_client::{AdminClient, AdminClientError};
 use raftpool_client::pool_coin::PoolCoin;
 
 use super::history::all_changes;
 
-/// Prints the warnings about a change. They are advisory, so the change proceeds even if the node
-/// cannot provide them, for example because it runs an earlier release.
-pub(super) async fn warn(client: &AdminClient, proposed: &AdminSettings) {
-    let settings = proposed.clone();
-    let request = ReviewRequest { settings };
-    let warnings = match client.post(paths::REVIEW_SETTINGS, &request).await {
-        Ok(review) => review.value.warnings,
-        Err(error) => vec![format!("cannot check these settings for mistakes: {error}")],
+/// Prints the warnings about a change, and fails if the ledger would reject it. The change proceeds
+/// if the node cannot review it, for example because it runs an earlier release.
+pub(super) async fn check(client: &AdminClient, proposed: &AdminSettings) -> anyhow::Result<()> {
+    let request = ReviewRequest { settings: proposed.clone() };
+    let review = match client.post(paths::REVIEW_SETTINGS, &request).await {
+        Ok(review) => review.value,
+        Err(error) => {
+            if let Some(AdminClientError::Rejected { status: 400 | 422, .. }) = error.downcast_ref()
+            {
+                return Err(error);
+            }
+            print_warnings(vec![format!("cannot check these settings for mistakes: {error}")]);
+            return Ok(());
+        }
     };
-    print_warnings(warnings);
+    if let Some(error) = review.errors.first() {
+        let field = error.field.as_deref().unwrap_or("settings");
+        bail!("nothing was changed: invalid {field}: {}", sanitize(&error.problem));
+    }
+    print_warnings(review.warnings);
+    Ok(())
 }
 
 /// Warns if the settings from a file would undo a change made in the admin panel.

@@ -24,9 +24,10 @@ pub(crate) struct SetArgs {
     node: ConfigArgs,
     /// A key that `raftpool pool show` lists; `settings.` and the unit suffix are optional
     key: String,
-    /// The new value, such as 1.5%, "0.5 XEL", 30m, "5 USD", pplns,solo, true, none or a TOML table;
+    /// The new value, such as 1.5%, 0.5 XEL, 1h30m, 5 USD, pplns,solo, true, none or a TOML table;
     /// a plain number is in the unit of the key's suffix, which is then required
-    value: String,
+    #[arg(required = true)]
+    value: Vec<String>,
     #[command(flatten)]
     confirmation: Confirmation,
 }
@@ -35,17 +36,20 @@ pub(super) async fn execute(args: &SetArgs, option: &CoinOption) -> anyhow::Resu
     let client =
         args.node.coin_client(option, Access::financial_if(!args.confirmation.dry_run)).await?;
     let (current, coin) = (read_settings(&client).await?, client.coin());
-    let assignment = Assignment::parse(&args.key, &args.value, &current, coin)?;
+    let assignment = Assignment::parse(&args.key, &args.value.join(" "), &current, coin)?;
     let proposed = assignment.applied_to(&current)?;
     if proposed == current {
         println!("nothing to change: {} already has this value", assignment.key());
         return Ok(());
     }
     print!("{}", difference(&current, &proposed, coin));
+    if let Some(summary) = assignment.summary(&current, coin) {
+        println!("{summary}");
+    }
     if proposed.0.get("incentives") != current.0.get("incentives") {
         forecast::print_estimate(&client, proposed.clone()).await?;
     }
-    review::warn(&client, &proposed).await;
+    review::check(&client, &proposed).await?;
     if args.confirmation.confirm()? {
         let index = submit(&client, &assignment, current, &args.confirmation).await?;
         println!("changed {} at log index {index}", assignment.key());

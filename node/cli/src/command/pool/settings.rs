@@ -108,7 +108,7 @@ pub(super) async fn apply(args: &ApplyArgs, option: &CoinOption) -> anyhow::Resu
             coin.command("pool set")
         );
     }
-    review::warn(&client, &proposed).await;
+    review::check(&client, &proposed).await?;
     review::warn_about_panel_changes(&client, &proposed).await;
     if !args.confirmation.confirm()? {
         return Ok(());

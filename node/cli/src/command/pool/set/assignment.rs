@@ -3,6 +3,7 @@
 use anyhow::{Context, bail, ensure};
 use raftpool_api::dto::admin::AdminSettings;
 use raftpool_api::input::{ParsedNumber, number, trimmed};
+use raftpool_base::time::DAY_MS;
 use raftpool_client::pool_coin::PoolCoin;
 use raftpool_ledger::sales::fiat_decimals;
 use serde_json::{Map, Value, json};
@@ -10,14 +11,22 @@ use serde_json::{Map, Value, json};
 /// The suffixes of keys that have a unit.
 const SUFFIXES: [&str; 6] = ["_bps", "_per_million", "_atomic", "_minor", "_ms", "_milli"];
 
+const DURATION: &str = "a duration such as 30m, 1h30m or 7d";
+const TOO_LARGE: &str = "the number is too large";
+
 /// The names of each time unit, with its length in milliseconds.
-const TIME_UNITS: [(&[&str], u64); 5] = [
+const TIME_UNITS: [(&[&str], u64); 6] = [
     (&["ms"], 1),
-    (&["s", "sec", "second", "seconds"], 1_000),
-    (&["m", "min", "minute", "minutes"], 60_000),
-    (&["h", "hour", "hours"], 3_600_000),
-    (&["d", "day", "days"], 86_400_000),
+    (&["s", "sec", "secs", "second", "seconds"], 1_000),
+    (&["m", "min", "mins", "minute", "minutes"], 60_000),
+    (&["h", "hr", "hrs", "hour", "hours"], 3_600_000),
+    (&["d", "day", "days"], DAY_MS),
+    (&["w", "week", "weeks"], 7 * DAY_MS),
 ];
+
+/// Words that other pools use for parts of the keys.
+const SYNONYMS: [(&str, &str); 4] =
+    [("min", "threshold"), ("minimum", "threshold"), ("payment", "payout"), ("pool", "pplns")];
 
 /// A new value for one setting.
 #[derive(Debug)]
@@ -56,6 +65,9 @@ impl Assignment {
                 let is_suffix_given = key.to_lowercase().contains(suffix);
                 parse_quantity(text, suffix, is_suffix_given, coin, fiat).map(Value::from)
             }
+            _ if full_key.contains("days") && text.contains(char::is_alphabetic) => {
+                parse_days(text).map(Value::from)
+            }
             ("true" | "yes" | "on", _, Value::Bool(_)) => Ok(true.into()),
             ("false" | "no" | "off", _, Value::Bool(_)) => Ok(false.into()),
             (_, _, Value::Number(_) | Value::Null) if text.starts_with(char::is_numeric) => {
@@ -72,6 +84,18 @@ impl Assignment {
 
     pub(super) fn value_in(&self, settings: &AdminSettings) -> Value {
         self.path.iter().fold(&as_table(settings), |table, name| &table[name]).clone()
+    }
+
+    /// Describes the change in the units that people use, if the key has another.
+    pub(super) fn summary(&self, current: &AdminSettings, coin: &PoolCoin) -> Option<String> {
+        let suffix = self.path.iter().rev().find_map(|name| suffix_of(name))?;
+        let settings = as_table(current);
+        let fiat = settings["gateway"]["currency"].as_str().unwrap_or_default();
+        let show = |value: &Value| match value {
+            Value::Null => Some("none".to_owned()),
+            value => Some(format_quantity(value.as_u64()?, suffix, coin, fiat)),
+        };
+        Some(format!("from {} to {}", show(&self.value_in(current))?, show(&self.value)?))
     }
 
     /// Returns `current` with only this setting changed. Fails if the value has the wrong type; the
@@ -116,15 +140,26 @@ fn resolve<'a>(key: &str, settings: &'a Value) -> anyhow::Result<(Vec<String>, &
         };
         let name = table.keys().find(is_named);
         if name.is_none() && path.is_empty() {
-            let similarity = |name: &String| strsim::jaro_winkler(name, part);
-            let nearest = table.keys().max_by(|a, b| similarity(a).total_cmp(&similarity(b)));
-            bail!("unknown setting `{key}`; did you mean `{}`?", nearest.map_or("", |it| it));
+            bail!("unknown setting `{key}`; did you mean `{}`?", nearest(part, table));
         }
         let name = name.map_or(part, String::as_str);
         value = &value[name];
         path.push(name.to_owned());
     }
     Ok((path, value))
+}
+
+/// Returns the key that shares the most words with `unknown`, and then the most similar one.
+fn nearest<'a>(unknown: &str, table: &'a Map<String, Value>) -> &'a str {
+    let unknown = unknown.to_lowercase();
+    let translate = |word| SYNONYMS.iter().find(|it| it.0 == word).map_or(word, |it| it.1);
+    let words: Vec<_> = unknown.split('_').map(translate).collect();
+    let shared = |name: &str| name.split('_').filter(|word| words.contains(word)).count();
+    let similarity = |name: &str| strsim::jaro_winkler(name, &unknown);
+    let names = table.keys().map(String::as_str);
+    names
+        .max_by(|a, b| shared(a).cmp(&shared(b)).then(similarity(a).total_cmp(&similarity(b))))
+        .unwrap_or_default()
 }
 
 fn parse_toml(text: &str) -> anyhow::Result<Value> {
@@ -156,10 +191,8 @@ fn parse_quantity(
             factor_if(fiat, 10_u64.pow(fiat_decimals(fiat))),
             format!("an amount such as \"5 {fiat}\""),
         ),
-        "_ms" => (
-            TIME_UNITS.iter().find(|(names, _)| names.contains(&unit.as_str())).map(|it| it.1),
-            "a duration such as 30m or 2h".into(),
-        ),
+        "_ms" if !unit.is_empty() => return parse_duration_ms(text),
+        "_ms" => (None, DURATION.into()),
         _ => (
             factor_if("block", 1_000).or(factor_if("blocks", 1_000)),
             "a length such as \"2.5 blocks\"".to_owned(),
@@ -174,9 +207,47 @@ fn parse_quantity(
     }
 }
 
+/// The inverse of [`parse_quantity`].
+fn format_quantity(value: u64, suffix: &str, coin: &PoolCoin, fiat: &str) -> String {
+    let decimal = |places: u32| {
+        let one = 10_u64.pow(places);
+        let text = format!("{}.{:0width$}", value / one, value % one, width = places as usize);
+        text.trim_end_matches('0').trim_end_matches('.').to_owned()
+    };
+    match suffix {
+        "_bps" => format!("{}%", decimal(2)),
+        "_per_million" => format!("{}%", decimal(4)),
+        "_atomic" => format!("{} {}", decimal(coin.currency.decimals()), coin.currency.symbol()),
+        "_minor" => format!("{} {fiat}", decimal(fiat_decimals(fiat))),
+        "_ms" => humantime::format_duration(std::time::Duration::from_millis(value)).to_string(),
+        _ => format!("{} blocks", decimal(3)),
+    }
+}
+
+/// Adds up one or more numbers that each have a time unit.
+fn parse_duration_ms(text: &str) -> anyhow::Result<u64> {
+    let expected = || format!("expected {DURATION}");
+    let text = text.to_lowercase();
+    let mut rest = text.as_str();
+    let mut total_ms: u64 = 0;
+    while !rest.is_empty() {
+        let (digits, tail) = rest.split_at(rest.find(char::is_alphabetic).with_context(expected)?);
+        rest = tail.trim_start_matches(char::is_alphabetic);
+        let name = &tail[..tail.len() - rest.len()];
+        let unit = TIME_UNITS.iter().find(|(names, _)| names.contains(&name));
+        let (_, unit_ms) = unit.with_context(expected)?;
+        total_ms = total_ms.checked_add(scaled(digits, *unit_ms)?).context(TOO_LARGE)?;
+    }
+    Ok(total_ms)
+}
+
+fn parse_days(text: &str) -> anyhow::Result<u64> {
+    let duration_ms = parse_duration_ms(text).ok().filter(|it| it.is_multiple_of(DAY_MS));
+    Ok(duration_ms.context("expected whole days, such as 365 or 365d")? / DAY_MS)
+}
+
 /// Multiplies a decimal number by `factor`. Fails instead of rounding.
 fn scaled(text: &str, factor: u64) -> anyhow::Result<u64> {
-    const TOO_LARGE: &str = "the number is too large";
     let ParsedNumber { whole, fraction } = number(text)?;
     let digits: u128 = format!("{whole}{fraction}").parse().ok().context(TOO_LARGE)?;
     let product = digits.checked_mul(factor.into()).context(TOO_LARGE)?;
@@ -218,6 +289,11 @@ mod tests {
             ("payout_threshold_atomic", "1 000xel", "payout_threshold_atomic = 100000000000"),
             ("payout_threshold_atomic", "12,000,000", "payout_threshold_atomic = 12000000"),
             ("payout_interval", "1.5 hours", "payout_interval_ms = 5400000"),
+            ("payout_interval", "1h30m", "payout_interval_ms = 5400000"),
+            ("payout_interval", "1 hour 30 Mins", "payout_interval_ms = 5400000"),
+            ("payout_interval", "2hrs", "payout_interval_ms = 7200000"),
+            ("history_days", "365d", "history_days = 365"),
+            ("history_days", "52 weeks", "history_days = 364"),
             ("pplns_window", "2.5 blocks", "pplns_window_milli = 2500"),
             ("payout_payees_max", "17", "payout_payees_max = 17"),
             ("payout_approval_above", "None", "payout_approval_above_atomic = never"),
@@ -249,6 +325,12 @@ mod tests {
             ("payout_threshold", "1,000 XEL", "ambiguous"),
             ("payout_threshold", "999999999999 XEL", "too large"),
             ("payout_interval", "30", "a duration"),
+            ("payout_interval", "1h30", "a duration"),
+            ("payout_interval", "1 month", "a duration"),
+            ("history_days", "36h", "whole days"),
+            ("pplns_fee", "1 5%", "invalid"),
+            ("pool_fee", "1%", "did you mean `pplns_fee_bps`"),
+            ("min_payout", "1 XEL", "did you mean `payout_threshold_atomic`"),
             ("default_scheme", "prop", "expected pplns"),
             ("ppnls_fee", "1%", "did you mean `pplns_fee_bps`"),
             ("", "1%", "unknown setting"),
