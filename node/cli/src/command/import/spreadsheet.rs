@@ -154,8 +154,7 @@ impl Header {
                 |name, column| parser.read(cell(column)).map_err(|it| format!("{name}: {it}"));
             let amount = read("amount", Some(self.amount))?;
             let threshold = read("threshold", self.threshold)?;
-            amount.or(threshold).ok_or("the amount is missing")?;
-            row.amount_atomic = amount.unwrap_or(0);
+            row.amount_atomic = amount.ok_or("the amount is missing; write 0 for no balance")?;
             row.threshold_atomic = threshold.unwrap_or(0);
             row.paid_atomic = read("paid", self.paid)?;
             Ok(())
@@ -256,6 +255,13 @@ mod tests {
             assert!(problem.contains(cause), "{row}: {problem}");
             assert_eq!((rows[1].line, &rows[0].problem), (Some(6), &None), "{row}");
         }
+    }
+
+    #[test]
+    fn empty_amount_is_reported_even_with_a_threshold() {
+        let rows = read(b"address,amount,threshold\nxel:a, ,2\nxel:b,0,2\n").unwrap();
+        assert!(rows[0].problem.as_deref().unwrap().contains("amount is missing"));
+        assert_eq!((&rows[1].problem, rows[1].threshold_atomic), (&None, 200_000_000));
     }
 
     #[test]
