@@ -1,4 +1,7 @@
-//! `cluster invite` and `cluster join` with real processes.
+//! Joining and leaving a cluster, with real processes.
+
+mod advice;
+mod rotation;
 
 use std::path::Path;
 
@@ -12,6 +15,9 @@ use serde_json::Value;
 
 /// A stalled process must not cause an election. Joining nodes inherit the value.
 const PATIENT: [(&str, &str); 1] = [("RAFTPOOL__CLUSTER__ELECTION_TIMEOUT_MS", "1000")];
+
+const LIST: &[&str] = &["cluster", "invitation", "list"];
+const CANCEL: &[&str] = &["cluster", "invitation", "cancel"];
 
 /// Starts a standalone node, turns it into a cluster at `address`, and returns two invitations.
 async fn start_cluster(address: &str) -> Result<(Pool, Vec<String>)> {
@@ -94,18 +100,19 @@ async fn nodes_join_in_any_order_and_a_dead_one_is_replaced_at_its_address() -> 
     let arguments = [replacement.as_str(), "--address", &second_address];
     let error = second.cli_error(&["cluster", "join"], &arguments)?;
     ensure_contains(&error, "contains the ledger of node 2")?;
-    // The leader needs a moment to notice that node 2 has gone.
-    wait::until_ok("the replacement joins", || async {
-        join(&fourth, &replacement, &second_address)
-    })
-    .await?;
+    let additional = invite(&third, &[])?.remove(0);
+    let error =
+        fourth.cli_error(&["cluster", "join"], &[&additional, "--address", &second_address])?;
+    ensure_contains(&error, "create the invitation with `--replace 2`")?;
+    join(&fourth, &replacement, &second_address)?;
     // Whichever node leads next finishes the replacement.
     pool.node.kill().await;
     fourth.start(&[]).await?;
     pool.node.start(&PATIENT).await?;
     wait_for_members(&pool.node, &[(1, true), (3, true), (4, true)]).await?;
     let log = audit_log(&pool).await?;
-    ensure!(log[..3] == ["node_joined by node 3", "node_invited by otto", "node_joined by node 1"]);
+    let invited = "node_invited by otto";
+    ensure!(log[..4] == ["node_joined by node 3", invited, invited, "node_joined by node 1"]);
     Ok(())
 }
 
@@ -116,9 +123,18 @@ async fn unusable_invitations_are_rejected_and_change_nothing() -> Result<()> {
     other.node.kill().await;
     let (pool, invitations) = start_cluster(&own_address).await?;
     let (used, valid) = (&invitations[0], &invitations[1]);
-    let taken_address = address()?;
-    join(&new_host(&pool, "second")?, used, &taken_address)?;
+    join(&new_host(&pool, "second")?, used, &address()?)?;
     let expired = invite(&pool.node, &["--expires-in=1ms"])?.remove(0);
+    let cancelled = invite(&pool.node, &[])?.remove(0);
+    let listed = pool.node.run_cli_json(LIST, &[])?;
+    ensure!(listed["items"].as_array().context("items")?.len() == 2, "{listed}");
+    let id = listed["items"][1]["id"].as_str().context("id")?;
+    ensure_contains(&pool.node.run_cli(LIST, &[])?, id)?;
+    pool.node.run_cli(CANCEL, &[id])?;
+    ensure_contains(&pool.node.run_cli(CANCEL, &[&cancelled])?, id)?;
+    ensure!(!pool.node.run_cli(LIST, &[])?.contains(id));
+    ensure_contains(&pool.node.cli_error(CANCEL, &[used])?, "cluster remove CONFIG 2")?;
+    ensure_contains(&pool.node.cli_error(CANCEL, &["0123"])?, "cluster invitation list")?;
     let typo = if valid[20..].starts_with('x') { 'y' } else { 'x' };
     let mistyped = format!("{}{typo}{}", &valid[..20], &valid[21..]);
 
@@ -133,7 +149,7 @@ async fn unusable_invitations_are_rejected_and_change_nothing() -> Result<()> {
     reject(&mistyped, &free, "mistyped or incomplete")?;
     reject(&valid[..valid.len() - 9], &free, "mistyped or incomplete")?;
     reject(&foreign[0], &free, "belongs to another cluster")?;
-    reject(valid, &taken_address, "node 2 already uses address")?;
+    reject(&cancelled, &free, "invitation: cancelled")?;
     ensure!(std::fs::read_dir(pool.directory().join("third"))?.count() == 0, "files were written");
     std::fs::write(host.config_file(), format!("cluster.listen = \"{}\"", address()?))?;
     reject(valid, &free, "cannot reach this host")?;

@@ -141,6 +141,7 @@ paths! {
         AddCoin => Node, Routing;
         MoveWallet => Node, Routing;
         InviteNode => Node, Control;
+        CancelNodeInvitation => Node, Control;
         RedeemNodeInvitation => Node, Control;
         SetBranding => Operator(Owner), Neutral;
 

@@ -100,6 +100,8 @@ commands! { (draft, settings, command)
     InviteNode(reason) "invite_node" 12 => crate::node_invitations::invite(draft, command);
     RedeemNodeInvitation "redeem_node_invitation" 12 =>
         crate::node_invitations::redeem(draft, command);
+    CancelNodeInvitation(reason) "cancel_node_invitation" 13 =>
+        crate::node_invitations::cancel(draft, command);
     SetBranding(reason) "set_branding" 8, 12 if command.headline_coin != 0 =>
         crate::branding::set(draft, command);
 
@@ -232,6 +234,7 @@ pub(crate) fn coin_for(body: &Body, requested: CoinId) -> CoinId {
         | Body::AddCoin(_)
         | Body::SetBranding(_)
         | Body::InviteNode(_)
+        | Body::CancelNodeInvitation(_)
         | Body::RedeemNodeInvitation(_)
         | Body::RegisterUser(_)
         | Body::CreateUser(_)

@@ -9,7 +9,7 @@ use raftpool_proto::ledger::{NodeInvitation, NodeInvitationAudit, NodeInvitation
 
 use crate::audits::audit;
 use crate::check::{check_hash, check_reason, hex, invalid};
-use crate::command::{InviteNode, RedeemNodeInvitation};
+use crate::command::{CancelNodeInvitation, InviteNode, RedeemNodeInvitation};
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::reader::{LedgerView, Result as ViewResult};
@@ -20,6 +20,7 @@ pub const NODE_INVITATION_MS_MAX: u64 = DAY_MS;
 /// Maximum number of recorded invitations. The oldest expired one makes room for a new one.
 pub const NODE_INVITATIONS_MAX: usize = 32;
 const ADDRESS_BYTES_MAX: usize = 300;
+const UNKNOWN: &str = "not known to this cluster";
 
 pub(crate) fn invite(draft: &mut Draft<'_>, command: &InviteNode) -> Result<Outcome, CommandError> {
     check_reason(&command.reason)?;
@@ -72,12 +73,37 @@ pub(crate) fn redeem(
     Ok(Outcome::Done)
 }
 
+pub(crate) fn cancel(
+    draft: &mut Draft<'_>,
+    command: &CancelNodeInvitation,
+) -> Result<Outcome, CommandError> {
+    check_reason(&command.reason)?;
+    let mut invitations = draft.view().node_invitations()?;
+    let invitation = invitations.iter_mut().find(|known| known.hash == command.hash);
+    let invitation = invitation.ok_or_else(|| invalid("invitation", UNKNOWN))?;
+    if invitation.is_cancelled {
+        return Ok(Outcome::Done);
+    }
+    invitation.is_cancelled = true;
+    // An expired invitation makes room for a new one.
+    invitation.expires_at_ms = invitation.expires_at_ms.min(draft.time_ms);
+    audit(draft, &command.reason, audit_of(invitation))?;
+    draft.put(key::node_invitations(), &NodeInvitations { invitations });
+    Ok(Outcome::Done)
+}
+
+/// Returns the ID under which operators see the invitation with this hash.
+pub fn invitation_id(hash: &[u8]) -> String {
+    hex(hash).chars().take(8).collect()
+}
+
 /// Returns the position of the invitation with this hash. Until it expires, a redeemed invitation
 /// can be redeemed again with the same claim, because the first response may have been lost.
 ///
 /// # Errors
 ///
-/// Fails if the invitation is unknown, was redeemed with another claim, or has expired.
+/// Fails if the invitation is unknown, was redeemed with another claim, was cancelled or has
+/// expired.
 pub fn find_redeemable(
     invitations: &[NodeInvitation],
     hash: &[u8],
@@ -86,11 +112,14 @@ pub fn find_redeemable(
 ) -> Result<usize, Rejection> {
     let reject = |problem: String| Err(invalid("invitation", problem));
     let Some(position) = invitations.iter().position(|known| known.hash == hash) else {
-        return reject("not known to this cluster".into());
+        return reject(UNKNOWN.into());
     };
     let invitation = &invitations[position];
     if invitation.node_id != 0 && invitation.claim != claim {
         return reject(format!("already used by node {}", invitation.node_id));
+    }
+    if invitation.is_cancelled {
+        return reject("cancelled".into());
     }
     match now_ms < invitation.expires_at_ms {
         true => Ok(position),
@@ -115,9 +144,10 @@ impl LedgerView<'_> {
 
 fn audit_of(invitation: &NodeInvitation) -> Change {
     Change::NodeInvitation(NodeInvitationAudit {
-        id: hex(&invitation.hash).chars().take(8).collect(),
+        id: invitation_id(&invitation.hash),
         replaces_node_id: invitation.replaces_node_id,
         node_id: invitation.node_id,
         address: invitation.address.clone(),
+        is_cancelled: invitation.is_cancelled,
     })
 }

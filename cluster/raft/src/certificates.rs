@@ -9,6 +9,7 @@ mod authority;
 
 mod store;
 mod tls;
+mod trust;
 
 mod name;
 mod pinned;
@@ -21,6 +22,7 @@ pub use name::PeerName;
 pub(crate) use name::{PeerCertificate, extra_names};
 pub(crate) use pinned::pinned_client_config;
 pub use store::{CertificateStore, certified_name};
+pub(crate) use trust::Trust;
 
 /// The node's certificate, followed by any intermediates.
 pub const NODE_CERTIFICATE: &str = "node.pem";

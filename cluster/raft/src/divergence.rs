@@ -45,6 +45,7 @@ pub(crate) struct DivergenceStatus {
     pub(crate) divergence: Option<String>,
     /// Highest index at which all responding nodes agreed.
     pub(crate) index: Option<u64>,
+    pub(crate) is_removed: bool,
 }
 
 /// The task that compares this node's ledger with those of its peers.
@@ -126,10 +127,11 @@ impl DivergenceWatcher {
 
     fn stop_as_removed(&self, index: u64) {
         let (id, directory) = (self.node_id, self.data_directory.display());
-        self.fail_stop.trip(&format!(
+        self.divergence_status.lock().is_removed = true;
+        self.fail_stop.retire(&format!(
             "node {id} was removed from the cluster by entry {index}, and its ID cannot be reused; \
-             do not restart it. To rejoin, use an empty data directory instead of {directory} and \
-             a new ID (`raftpool cluster add`)"
+             do not restart it. To rejoin, move {directory} away and run `raftpool cluster join` \
+             with a new invitation"
         ));
     }
 

@@ -4,6 +4,7 @@
 //! The client selects it with an ALPN protocol. Such a connection carries one request and one
 //! response, each prefixed with its length, and never reaches the gRPC service.
 
+use std::convert::Infallible;
 use std::io;
 use std::net::SocketAddr;
 use std::sync::{Arc, Weak};
@@ -30,6 +31,7 @@ const RESPONSE_BYTES_MAX: u32 = 16 << 20;
 /// the handshake.
 const READ_TIMEOUT: Duration = Duration::from_secs(3);
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
+const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(100);
 /// Covers a proposal and a membership change.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(60);
 
@@ -50,7 +52,7 @@ pub enum EnrollmentError {
     #[error("{0}")]
     Unreachable(String),
     /// The server does not have the pinned CA, so the request was not sent.
-    #[error("the node belongs to another cluster")]
+    #[error("the node belongs to another cluster, or its CA was rotated: create a new invitation")]
     OtherCluster,
     /// The server is another node or its certificate is not valid, so the request was not sent.
     #[error("cannot authenticate the node: {0}")]
@@ -117,12 +119,34 @@ impl Enrollment {
     }
 }
 
-/// Opens a TCP connection to the first address of a peer that accepts one.
+/// Sends `greeting` to everyone who connects to a joining host. Never returns.
+pub async fn send_greetings(listener: tokio::net::TcpListener, greeting: &[u8]) -> Infallible {
+    loop {
+        match listener.accept().await {
+            // The inviting node reports a greeting that does not arrive.
+            Ok((mut socket, _)) => drop(socket.write_all(greeting).await),
+            Err(_) => tokio::time::sleep(ACCEPT_RETRY_DELAY).await,
+        }
+    }
+}
+
+/// Checks that `address` leads to the joining host that [sends](send_greetings) `greeting`.
 ///
 /// # Errors
 ///
-/// Fails if the name does not resolve or no address accepts the connection.
-pub async fn connect_to_peer(address: &str) -> io::Result<tokio::net::TcpStream> {
+/// Fails if nothing or something else accepts connections there.
+pub async fn expect_greeting(address: &str, greeting: &[u8]) -> io::Result<()> {
+    let mut socket = connect_to_peer(address).await?;
+    let mut received = vec![0; greeting.len()];
+    let read = within(CONNECT_TIMEOUT, socket.read_exact(&mut received)).await;
+    if read.is_err() || received != greeting {
+        return Err(io::Error::other("the address leads to another process"));
+    }
+    Ok(())
+}
+
+/// Opens a TCP connection to the first address of a peer that accepts one.
+async fn connect_to_peer(address: &str) -> io::Result<tokio::net::TcpStream> {
     let addresses = resolve_peer(address).await.map_err(|error| io::Error::other(chain(&error)))?;
     let mut connected = Err(io::ErrorKind::NotFound.into());
     for address in addresses {

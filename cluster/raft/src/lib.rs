@@ -8,6 +8,7 @@
 //! | Module | Contents |
 //! |---|---|
 //! | `network`, `certificates` | The peer transport, which is gRPC over mutual TLS, and the authentication of peers |
+//! | `renewal`, `rotation` | Replace a node's certificate, and the cluster's CA |
 //! | `joining` | Joining a cluster |
 //! | `enrollment` | Carries the request with which a host without a certificate redeems an invitation |
 //! | `leader` | Runs an operation on the leader, whether local or remote |
@@ -84,6 +85,8 @@ mod duplicate_node;
 
 mod renewal;
 
+mod rotation;
+
 mod change;
 
 mod version;
@@ -116,7 +119,7 @@ pub use certificates::{
     CertificateAuthority, CertificateError, CertificateOptions, PeerName, certified_name,
 };
 pub use config::{LogPolicy, PeerSettings, RaftNodeConfig, Timing};
-pub use enrollment::{Enrollment, EnrollmentError, Inviter, connect_to_peer};
+pub use enrollment::{Enrollment, EnrollmentError, Inviter, expect_greeting, send_greetings};
 pub use error::RaftNodeError;
 pub use leader::ChangeError;
 pub use membership::Member;

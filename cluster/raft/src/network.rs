@@ -16,6 +16,8 @@ mod gate;
 
 mod listener;
 
+mod stream;
+
 mod service;
 
 mod snapshot;

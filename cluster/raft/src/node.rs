@@ -291,6 +291,11 @@ impl RaftNode {
         }
     }
 
+    /// Returns whether this node has stopped because it was removed from the cluster.
+    pub fn is_removed(&self) -> bool {
+        self.divergence_status.lock().is_removed
+    }
+
     pub fn identity(&self) -> raftpool_store::Identity {
         self.config.identity
     }

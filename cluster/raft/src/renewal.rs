@@ -12,12 +12,12 @@ use openraft::ChangeMembers;
 use parking_lot::Mutex;
 use raftpool_base::backoff::Backoff;
 use raftpool_store::PoolNode;
-use rcgen::{KeyPair, PublicKeyData};
 
-use crate::certificates::{AUTHORITY_KEY, CertificateAuthority, CertificateStore};
+use crate::certificates::{CertificateAuthority, CertificateStore, NodeKey};
 use crate::leader::{ChangeError, rejected};
 use crate::network::{PeerClient, Purpose, peer};
 use crate::node::RaftNode;
+use crate::rotation::Pending;
 
 /// First command version that preserves revocations. Older binaries would drop them when writing
 /// the membership.
@@ -29,12 +29,14 @@ const BACKOFF_MAX: Duration = Duration::from_secs(600);
 /// Timeout of a certificate request to one member.
 const RENEW_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// Error of the latest renewal attempt, if it failed.
-#[derive(Debug, Default)]
+#[derive(Default)]
 pub(crate) struct Renewal {
+    /// The rotation whose steps this node accepts. It is locked while certificate files are written.
+    pub(crate) rotation: Mutex<Option<Pending>>,
+    /// Error of the latest renewal attempt, if it failed.
     problem: Mutex<Option<String>>,
     /// Why this node cannot use the CA that it holds.
-    authority_problem: Mutex<Option<String>>,
+    pub(crate) authority_problem: Mutex<Option<String>>,
 }
 
 /// Renews the node's certificate once a third of its lifetime has passed. Runs until the node
@@ -74,24 +76,24 @@ impl RaftNode {
     ///
     /// # Errors
     ///
-    /// Fails if the CA cannot be read or belongs to another cluster.
+    /// Fails if the CA cannot be read, is being rotated or belongs to another cluster.
     pub fn authority(&self) -> Result<Option<CertificateAuthority>, String> {
-        let directory = self.config.peers.as_ref().and_then(|peers| {
-            let has_key = peers.certificates.join(AUTHORITY_KEY).exists();
-            let fallback = has_key.then_some(&peers.certificates);
-            peers.authority.as_ref().or(fallback)
-        });
-        let Some(directory) = directory else {
+        let (Some(certificates), Some(peers)) = (&self.certificates, &self.config.peers) else {
             return Ok(None);
         };
         let id = self.config.identity.node_id;
-        let failed = |reason: String| format!("node {id} cannot use the CA: {reason}");
-        let authority = CertificateAuthority::load(directory)
-            .map_err(|error| failed(crate::error::chain(&error)))?;
-        match authority.cluster_id() == self.config.identity.cluster_id {
-            true => Ok(Some(authority)),
-            false => Err(failed("it belongs to another cluster".to_owned())),
+        let failed = |reason: &str| format!("node {id} cannot use the CA: {reason}");
+        match certificates.authority(peers.authority.as_deref()) {
+            Ok(Some(other)) if other.cluster_id() != self.config.identity.cluster_id => {
+                Err(failed("it belongs to another cluster"))
+            }
+            loaded => loaded.map_err(|error| failed(&crate::error::chain(&error))),
         }
+    }
+
+    /// Returns the certificates of the trusted CAs as PEM, or `None` on a standalone node.
+    pub fn trusted_authorities(&self) -> Option<String> {
+        Some(self.certificates.as_ref()?.current().trust.pem.clone())
     }
 
     fn is_renewal_due(&self, certificates: &CertificateStore) -> bool {
@@ -103,14 +105,20 @@ impl RaftNode {
     }
 
     async fn renew(&self, certificates: &CertificateStore) -> Result<(), String> {
-        let key = KeyPair::generate().map_err(|error| error.to_string())?;
-        let public_key = key.subject_public_key_info();
+        let generation = certificates.generation();
+        let key = NodeKey::generate().map_err(|error| error.to_string())?;
+        let public_key = key.public_key();
         let (own_id, names) = (self.config.identity.node_id, certificates.dns_names());
         let certificate = match self.sign_certificate(own_id, &public_key, names) {
             Ok(certificate) => certificate,
             Err(reason) => self.request_certificate(public_key, reason).await?,
         };
-        let saved = certificates.save_renewed(&certificate, &key.serialize_pem());
+        let _writing = self.renewal.rotation.lock();
+        // A rotation may have replaced the certificate in the meantime.
+        if certificates.generation() != generation {
+            return Ok(());
+        }
+        let saved = certificates.save_renewed(&certificate, &key.pem());
         let saved = saved.and_then(|()| certificates.reload());
         saved.map_err(|error| crate::error::chain(&error))?;
         if self.is_renewal_due(certificates) {
@@ -120,7 +128,7 @@ impl RaftNode {
         Ok(())
     }
 
-    /// Requests a certificate from each other member in turn. Most members do not hold the CA.
+    /// Requests a certificate from each other member in turn. Some may not hold the CA key.
     async fn request_certificate(
         &self,
         public_key: Vec<u8>,
@@ -167,6 +175,19 @@ impl RaftNode {
         Ok(certificate)
     }
 
+    pub(crate) fn require_version(&self, version: u32) -> Result<(), ChangeError> {
+        let finalized = self.finalized_version();
+        let finalized = finalized.map_err(|error| ChangeError::NotLeader(error.to_string()))?;
+        if finalized.version < version {
+            return rejected(format!(
+                "this requires command version {version}, but the cluster has finalized version \
+                 {}: upgrade every node, then run `raftpool cluster finalize`",
+                finalized.version
+            ));
+        }
+        Ok(())
+    }
+
     /// Revokes all certificates of a member that are older than its current one.
     pub(crate) async fn revoke_here(&self, node_id: u64) -> Result<(), ChangeError> {
         let stored = self.stored_membership();
@@ -175,15 +196,7 @@ impl RaftNode {
                 "node {node_id} is not a member: its certificates are already rejected"
             ));
         };
-        let finalized = self.finalized_version();
-        let finalized = finalized.map_err(|error| ChangeError::NotLeader(error.to_string()))?;
-        if finalized.version < REVOKING_VERSION {
-            return rejected(format!(
-                "this requires command version {REVOKING_VERSION}, but the cluster has finalized \
-                 version {}: upgrade every node, then run `raftpool cluster finalize`",
-                finalized.version
-            ));
-        }
+        self.require_version(REVOKING_VERSION)?;
         let certificates_from_ms = match node_id == self.config.identity.node_id {
             true => self.status_message().certificate_from_ms,
             false => {

@@ -69,6 +69,13 @@ impl FailStop {
         }
     }
 
+    /// Like [`trip`](Self::trip), for a stop that is not a failure.
+    pub fn retire(&self, reason: &str) {
+        if self.reason.set(reason.to_owned()).is_ok() {
+            (self.on_fatal)(reason);
+        }
+    }
+
     /// Returns the reason if the store has stopped.
     pub fn reason(&self) -> Option<&str> {
         self.reason.get().map(String::as_str)

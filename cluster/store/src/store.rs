@@ -109,7 +109,7 @@ impl Store {
 }
 
 /// Names that the store and the rest of the node create in a data directory.
-const KNOWN_NAMES: [&str; 14] = [
+const KNOWN_NAMES: [&str; 15] = [
     "FORMAT",
     "LOCK",
     "raft",
@@ -124,6 +124,7 @@ const KNOWN_NAMES: [&str; 14] = [
     "archive",
     "certificate.pem",
     "certificate.tmp",
+    "ca",
 ];
 /// Prefix of temporary files that are about to be renamed.
 const TEMPORARY_PREFIX: &str = ".raftpool-";

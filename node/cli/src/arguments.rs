@@ -1,5 +1,6 @@
 //! Arguments shared by several commands, and parsers for typed or pasted input.
 
+use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use clap::Args;
@@ -7,6 +8,7 @@ use raftpool_api::input::{first_invisible, trimmed, without_whitespace};
 use raftpool_client::admin_client::AdminClient;
 pub(crate) use raftpool_client::admin_client::OutputFormat;
 use raftpool_client::coin_option::{Access, CoinOption};
+use raftpool_raft::PeerAddress;
 
 /// The node that a command applies to.
 #[derive(Debug, Args)]
@@ -88,6 +90,16 @@ impl RequiredReason {
 /// Parses a miner's address or an IP address, removing whitespace.
 pub(crate) fn address(input: &str) -> Result<String, String> {
     non_empty(without_whitespace(input))
+}
+
+/// Parses the address at which other nodes reach a node.
+pub(crate) fn peer_address(input: &str) -> Result<String, String> {
+    let address = trimmed(input);
+    address.parse::<PeerAddress>().map_err(|error| error.to_string())?;
+    if address.parse::<SocketAddr>().is_ok_and(|address| address.ip().is_unspecified()) {
+        return Err("other nodes cannot connect to it; use this host's name or IP address".into());
+    }
+    Ok(address.to_owned())
 }
 
 /// Parses a name, rejecting invisible characters.

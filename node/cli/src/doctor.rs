@@ -17,7 +17,7 @@ mod storage;
 
 use std::path::Path;
 
-use raftpool::config::Config;
+use raftpool::config::{CoinConfig, Config};
 use raftpool::finding::Finding;
 use raftpool_client::admin_client::AdminClient;
 
@@ -43,14 +43,20 @@ pub(crate) async fn examine(config: &Config, config_file: &Path) -> anyhow::Resu
     findings.extend(names::examine(config).await);
     findings.extend(storage::examine(config).await);
     for coin in config.coins() {
-        for mut finding in coin.kind.diagnose(&coin.chain()).await {
-            finding.subject = coin.key(&finding.subject);
-            findings.push(finding);
-        }
+        findings.extend(examine_chain(&coin).await);
         findings.extend(price::examine(&coin).await);
     }
     findings.extend(identity::examine(config, &client, node.is_running).await);
     // The sort is stable, so findings of equal severity stay in startup order.
     findings.sort_by_key(|finding| finding.severity);
     Ok(findings)
+}
+
+/// Checks a coin's daemons and wallet.
+pub(crate) async fn examine_chain(coin: &CoinConfig) -> Vec<Finding> {
+    let mut findings = coin.kind.diagnose(&coin.chain()).await;
+    for finding in &mut findings {
+        finding.subject = coin.key(&finding.subject);
+    }
+    findings
 }

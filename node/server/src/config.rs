@@ -87,6 +87,8 @@ pub struct Config {
     pub raw: RawConfig,
     /// The file that the configuration was read from.
     pub file: PathBuf,
+    /// Whether the file or the environment sets `node.id`.
+    pub has_node_id: bool,
     /// Wallet passwords by coin name; empty if secrets were not loaded. See [`Config::coin`].
     wallet_passwords: BTreeMap<String, String>,
 }
@@ -144,7 +146,9 @@ impl Config {
                 ConfigError::Environment { variable, message }
             }
         })?;
-        Self::check(path, raw).map_err(|error| {
+        let has_node_id = document::table(text, &overrides)
+            .map_or(true, |table| table.get("node").and_then(|node| node.get("id")).is_some());
+        Self::check(path, raw, has_node_id).map_err(|error| {
             let ConfigError::Value { key, problem } = &error else {
                 return error;
             };
@@ -163,11 +167,18 @@ impl Config {
         self.raw.node.data_directory.join("admin.sock")
     }
 
-    fn check(path: &Path, mut raw: RawConfig) -> Result<Self, ConfigError> {
+    fn check(path: &Path, mut raw: RawConfig, has_node_id: bool) -> Result<Self, ConfigError> {
         raw.normalize_coins()?;
         raw.check()?;
         paths::resolve(&mut raw, path)?;
-        Ok(Self { raw, file: path.into(), wallet_passwords: BTreeMap::new() })
+        // The node reports an unusable certificate when it starts.
+        if !has_node_id
+            && let Some(cluster) = &raw.cluster
+            && let Ok(name) = raftpool_raft::certified_name(&cluster.certificates)
+        {
+            raw.node.id = name.node_id;
+        }
+        Ok(Self { raw, file: path.into(), has_node_id, wallet_passwords: BTreeMap::new() })
     }
 
     /// Returns warnings about values that are valid but probably unintended.

@@ -227,12 +227,17 @@ impl Node {
         }
     }
 
-    /// Waits for a fatal storage or consensus error, and returns its reason.
+    /// Waits for a fatal storage or consensus error or for removal, and returns its reason.
     pub async fn failed(&self) -> String {
         match self.fatal.lock().await.recv().await {
             Some(reason) => reason,
             None => std::future::pending().await,
         }
+    }
+
+    /// Returns whether [`Self::failed`] reports the node's removal from the cluster.
+    pub fn is_removed(&self) -> bool {
+        self.raft.is_removed()
     }
 
     /// Records the failure reason for the next start, on a best-effort basis.
@@ -408,7 +413,6 @@ async fn start_raft(
 ) -> anyhow::Result<Arc<RaftNode>> {
     let directory = &config.raw.node.data_directory;
     let on_fatal: OnFatal = Arc::new(move |reason: &str| {
-        tracing::error!(reason, "fatal storage or consensus error; the process must exit");
         // A full channel already holds a reason.
         let _ = fatal.try_send(reason.to_owned());
     });

@@ -226,6 +226,10 @@ pub fn payout_request() -> Vec<Body> {
     ]
 }
 
+pub fn cancelled_node_invitation() -> Body {
+    Body::CancelNodeInvitation(CancelNodeInvitation { hash: vec![1; 32], reason: "golden".into() })
+}
+
 /// An invitation for a node, and its redemption.
 pub fn node_invitations() -> Vec<Body> {
     vec![

@@ -66,6 +66,7 @@ pub fn scenario() -> Vec<Body> {
     scenario.push(missing_blocks());
     scenario.extend(features::differences());
     scenario.extend(features::payout_request());
+    scenario.push(features::cancelled_node_invitation());
     scenario
 }
 

@@ -72,6 +72,26 @@ fn invitation_expires_and_then_makes_room() {
 }
 
 #[test]
+fn cancelled_invitation_admits_nobody_and_makes_room() {
+    let cancel = |secret| {
+        let hash = vec![secret; 32];
+        Body::CancelNodeInvitation(CancelNodeInvitation { hash, reason: "test".into() })
+    };
+    let mut ledger = TestLedger::new();
+    for secret in 0..NODE_INVITATIONS_MAX {
+        ledger.apply_ok(invite(secret as u8, HOUR_MS));
+    }
+    ledger.assert_rejected(cancel(100), rejection("not known to this cluster"));
+    ledger.apply_ok(cancel(1));
+    ledger.apply_ok(cancel(1));
+    assert_eq!(audited(&ledger).len(), NODE_INVITATIONS_MAX + 1);
+    ledger.apply_ok(invite(1, HOUR_MS));
+    ledger.assert_rejected(redeem(1, 7, 1), rejection("cancelled"));
+    ledger.apply_ok(redeem(2, 7, 1));
+    ledger.apply_ok(invite(100, HOUR_MS));
+}
+
+#[test]
 fn restore_drops_invitations() {
     let mut ledger = TestLedger::new();
     ledger.apply_ok(invite(1, HOUR_MS));

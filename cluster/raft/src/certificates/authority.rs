@@ -60,6 +60,10 @@ impl NodeKey {
         self.0.subject_public_key_info()
     }
 
+    pub(crate) fn pem(&self) -> String {
+        self.0.serialize_pem()
+    }
+
     /// Writes the key, its certificate, the CA certificates and optionally the CA key, all PEM.
     ///
     /// # Errors
@@ -74,10 +78,13 @@ impl NodeKey {
     ) -> Result<(), CertificateError> {
         create_directory(directory)?;
         let put = |name, pem: &str, mode| write(&directory.join(name), pem.as_bytes(), mode);
-        put(NODE_KEY, &self.0.serialize_pem(), 0o600)?;
-        put(NODE_CERTIFICATE, certificate, 0o644)?;
+        put(NODE_KEY, &self.pem(), 0o600)?;
         put(AUTHORITY_CERTIFICATE, authority, 0o644)?;
-        authority_key.map_or(Ok(()), |key| put(AUTHORITY_KEY, key, 0o600))
+        if let Some(key) = authority_key {
+            put(AUTHORITY_KEY, key, 0o600)?;
+        }
+        // Last, because a node may be started as soon as this file exists.
+        put(NODE_CERTIFICATE, certificate, 0o644)
     }
 }
 
@@ -107,6 +114,15 @@ impl CertificateAuthority {
                 return Err(CertificateError::AuthorityExists { path: path.clone() });
             }
         }
+        let authority = Self::generate(cluster_id, now_ms)?;
+        create_directory(directory)?;
+        authority.share_key(directory)?;
+        write(&certificate_path, authority.certificate.as_bytes(), 0o644)?;
+        Ok(authority)
+    }
+
+    /// Creates a CA in memory.
+    pub(crate) fn generate(cluster_id: [u8; 16], now_ms: u64) -> Result<Self, CertificateError> {
         let key = KeyPair::generate().map_err(CertificateError::generate("the CA key"))?;
         let mut params = CertificateParams::default();
         params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
@@ -116,10 +132,12 @@ impl CertificateAuthority {
         (params.not_before, params.not_after) = validity(now_ms, AUTHORITY_VALIDITY);
         let created =
             params.self_signed(&key).map_err(CertificateError::generate("the CA certificate"))?;
-        create_directory(directory)?;
-        write(&key_path, key.serialize_pem().as_bytes(), 0o600)?;
-        write(&certificate_path, created.pem().as_bytes(), 0o644)?;
-        Self::load(directory)
+        Ok(Self {
+            cluster_id,
+            certificate: created.pem(),
+            key: key.serialize_pem(),
+            issuer: Issuer::new(params, key),
+        })
     }
 
     /// Loads an existing CA.
@@ -146,6 +164,15 @@ impl CertificateAuthority {
 
     pub fn cluster_id(&self) -> [u8; 16] {
         self.cluster_id
+    }
+
+    pub(crate) fn certificate_pem(&self) -> &str {
+        &self.certificate
+    }
+
+    /// Returns the private key as PEM.
+    pub fn key_pem(&self) -> &str {
+        &self.key
     }
 
     /// Returns the BLAKE3 hash of the CA certificate, which an invitation pins.
@@ -265,8 +292,16 @@ fn cluster_of(certificate: &str) -> Option<[u8; 16]> {
     cluster.try_into().ok()
 }
 
-fn create_directory(path: &Path) -> Result<(), CertificateError> {
+pub(super) fn create_directory(path: &Path) -> Result<(), CertificateError> {
     fs::create_dir_all(path).map_err(CertificateError::file("create directory", path))
+}
+
+/// Removes a file if it exists.
+pub(super) fn remove(path: &Path) -> Result<(), CertificateError> {
+    match fs::remove_file(path) {
+        Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(()),
+        removed => removed.map_err(CertificateError::file("remove", path)),
+    }
 }
 
 /// Atomically replaces the file at `path` with `content`.
@@ -277,12 +312,7 @@ fn create_directory(path: &Path) -> Result<(), CertificateError> {
 /// from `mode`.
 pub(super) fn write(path: &Path, content: &[u8], mode: u32) -> Result<(), CertificateError> {
     let temporary = path.with_extension("tmp");
-    match fs::remove_file(&temporary) {
-        Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
-            return Err(CertificateError::file("remove", &temporary)(error));
-        }
-        _ => {}
-    }
+    remove(&temporary)?;
     let file: Result<File, _> =
         OpenOptions::new().write(true).create_new(true).mode(mode).open(&temporary);
     let mut file = file.map_err(CertificateError::file("create", &temporary))?;

@@ -7,20 +7,24 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use arc_swap::{ArcSwap, ArcSwapOption};
+use parking_lot::Mutex;
 use raftpool_base::pem::normalize_pem;
 use raftpool_ledger::Clock;
-use tokio_rustls::rustls::crypto::ring;
+use tokio::sync::Notify;
 use tokio_rustls::rustls::pki_types::pem::PemObject;
-use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer, UnixTime};
-use tokio_rustls::rustls::server::WebPkiClientVerifier;
-use tokio_rustls::rustls::{ClientConfig, RootCertStore, ServerConfig};
+use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer};
+use tokio_rustls::rustls::{ClientConfig, ServerConfig};
 use x509_parser::prelude::{FromDer, X509Certificate};
 
 use super::error::CertificateError;
-use super::name::{PeerName, extra_names, valid_from_ms};
+use super::name::{PeerCertificate, PeerName, extra_names, valid_from_ms};
 use super::pinned::enrollment_server_config;
 use super::tls::tls_configs;
-use super::{AUTHORITY_CERTIFICATE, NODE_CERTIFICATE, NODE_KEY, RENEWED, authority};
+use super::trust::{ROTATED, Trust};
+use super::{
+    AUTHORITY_CERTIFICATE, AUTHORITY_KEY, CertificateAuthority, NODE_CERTIFICATE, NODE_KEY,
+    RENEWED, authority,
+};
 use crate::Identity;
 use crate::monitor::every;
 
@@ -29,21 +33,23 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// briefly mismatch.
 const FAILURES_TOLERATED: u32 = 3;
 
-/// A node's current certificates. A reload does not affect existing connections.
+/// A node's current certificates. A reload ends only the connections whose CA it drops.
 pub struct CertificateStore {
     source: Source,
     identity: Identity,
     current: ArcSwap<Material>,
     reload_problem: ArcSwapOption<String>,
+    /// Keeps a slow reload from replacing the result of a later one.
+    reloading: Mutex<()>,
+    reloaded: Notify,
 }
 
 /// The locations of the certificate files.
 struct Source {
     /// The directory that operators provision.
     directory: PathBuf,
-    /// The file with the automatically renewed certificate, which is used while it is the newer
-    /// one.
-    renewed: Option<PathBuf>,
+    /// Has the renewed certificate and the rotated CA, if any.
+    data_directory: Option<PathBuf>,
     clock: Option<Arc<dyn Clock>>,
 }
 
@@ -55,6 +61,7 @@ pub(crate) struct Material {
     /// For joining hosts, which have no certificate yet.
     pub(crate) enrollment: Arc<ServerConfig>,
     pub(crate) client: Arc<ClientConfig>,
+    pub(crate) trust: Trust,
     node_from_ms: u64,
     node_expires_at_ms: u64,
     authority_expires_at_ms: u64,
@@ -66,7 +73,7 @@ pub(crate) struct Material {
 ///
 /// Modification time and size cannot detect a replacement: a renewed certificate has the same
 /// length as the old one, and timestamps can be coarse or fixed by the deployment tool.
-type Fingerprint = [Option<u64>; 4];
+type Fingerprint = Vec<Option<u64>>;
 
 /// Returns the name in the node certificate in `directory`.
 ///
@@ -88,12 +95,12 @@ impl CertificateStore {
     /// Fails if a file is missing or invalid, or the certificate belongs to another node or
     /// cluster.
     pub fn open(directory: &Path, identity: Identity) -> Result<Self, CertificateError> {
-        let source = Source { directory: directory.into(), renewed: None, clock: None };
+        let source = Source { directory: directory.into(), data_directory: None, clock: None };
         Self::open_source(source, identity)
     }
 
-    /// Like [`open`](Self::open), but also considers a renewed certificate in `data_directory`, and
-    /// validates peers' certificates against `clock`.
+    /// Like [`open`](Self::open), but also considers a renewed certificate and a rotated CA in
+    /// `data_directory`, and validates peers' certificates against `clock`.
     pub fn open_renewed(
         directory: &Path,
         data_directory: &Path,
@@ -102,7 +109,7 @@ impl CertificateStore {
     ) -> Result<Self, CertificateError> {
         let source = Source {
             directory: directory.into(),
-            renewed: Some(data_directory.join(RENEWED)),
+            data_directory: Some(data_directory.into()),
             clock,
         };
         Self::open_source(source, identity)
@@ -115,6 +122,8 @@ impl CertificateStore {
             identity,
             current: ArcSwap::from_pointee(material),
             reload_problem: ArcSwapOption::empty(),
+            reloading: Mutex::default(),
+            reloaded: Notify::new(),
         })
     }
 
@@ -123,16 +132,70 @@ impl CertificateStore {
         self.reload_problem.load().as_deref().cloned()
     }
 
+    /// Loads the CA that signs certificates, or returns `None` if this node does not hold its key.
+    /// `configured` is the directory in which the operator keeps it.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the CA cannot be read or is being rotated.
+    pub fn authority(
+        &self,
+        configured: Option<&Path>,
+    ) -> Result<Option<CertificateAuthority>, CertificateError> {
+        let trust = &self.current().trust;
+        if trust.is_rotating() {
+            return Err(CertificateError::Rotating);
+        }
+        let directory = if trust.is_rotated() {
+            self.source.rotated_authority()
+        } else {
+            configured.map(Path::to_owned).or_else(|| self.source.provisioned_authority())
+        };
+        directory.as_deref().map(CertificateAuthority::load).transpose()
+    }
+
+    /// Returns whether the node's own directories have the key of this CA or an earlier one.
+    pub(crate) fn has_authority_key(&self) -> bool {
+        self.source.rotated_authority().or(self.source.provisioned_authority()).is_some()
+    }
+
+    /// Returns the start of a PEM certificate's validity, if it is trusted and valid at `now_ms`.
+    pub(crate) fn verify(&self, certificate: &str, now_ms: u64) -> Option<u64> {
+        let chain = [CertificateDer::from_pem_slice(certificate.as_bytes()).ok()?];
+        self.current().trust.issuer_at(&chain, now_ms)?;
+        Some(PeerCertificate::from_chain(Some(&chain))?.from_ms)
+    }
+
+    /// Waits until a peer's `chain`, which `generation` has accepted, is no longer trusted.
+    pub(crate) async fn until_distrusted(
+        self: Arc<Self>,
+        chain: Vec<CertificateDer<'static>>,
+        generation: u64,
+    ) {
+        loop {
+            let reloaded = self.reloaded.notified();
+            let current = self.current();
+            if current.generation != generation && current.trust.issuer_of(&chain).is_none() {
+                return;
+            }
+            reloaded.await;
+        }
+    }
+
     /// Saves a renewed certificate and its key, both as PEM. The next reload picks them up.
     pub(crate) fn save_renewed(
         &self,
         certificate: &str,
         key: &str,
     ) -> Result<(), CertificateError> {
-        let Some(renewed) = &self.source.renewed else {
+        let Some(data_directory) = &self.source.data_directory else {
             return Ok(());
         };
-        authority::write(renewed, format!("{certificate}{key}").as_bytes(), 0o600)
+        authority::write(
+            &data_directory.join(RENEWED),
+            format!("{certificate}{key}").as_bytes(),
+            0o600,
+        )
     }
 
     /// Returns the expiry of this node's certificate, in milliseconds since the Unix epoch.
@@ -170,12 +233,14 @@ impl CertificateStore {
     ///
     /// Fails like [`CertificateStore::open`]. The current certificates then remain in use.
     pub fn reload(&self) -> Result<bool, CertificateError> {
+        let _reloading = self.reloading.lock();
         let current = self.current.load();
         if self.source.fingerprint() == current.fingerprint {
             return Ok(false);
         }
         let next = Material::read(&self.source, self.identity, current.generation + 1)?;
         self.current.store(Arc::new(next));
+        self.reloaded.notify_waiters();
         Ok(true)
     }
 
@@ -227,21 +292,21 @@ impl Material {
         };
         let (certificate_path, certificates) = read(NODE_CERTIFICATE)?;
         let (key_path, key) = read(NODE_KEY)?;
-        let (authority_path, authorities) = read(AUTHORITY_CERTIFICATE)?;
+        let trust = Trust::read(directory, source.data_directory.as_deref())?;
 
         let mut chain = parse_all(&certificate_path, &certificates)?;
-        let trusted = parse_all(&authority_path, &authorities)?;
+        let trusted = trust.authorities.clone();
         let provisioned = x509(&certificate_path, &chain[0])?;
         check_name(&certificate_path, &provisioned, identity)?;
         let mut private_key = PrivateKeyDer::from_pem_slice(&key)
             .map_err(|error| CertificateError::unusable(key_path, error))?;
-        if let Some(renewed) = source.renewed(identity, &chain[0], &trusted) {
+        if let Some(renewed) = source.renewed(identity, &chain, &trust) {
             (chain, private_key) = renewed;
         }
         let node = x509(&certificate_path, &chain[0])?;
         let mut authority_expires_at_ms = u64::MAX;
         for authority in &trusted {
-            let expires = expires_at_ms(&x509(&authority_path, authority)?);
+            let expires = expires_at_ms(&x509(&trust.path, authority)?);
             authority_expires_at_ms = authority_expires_at_ms.min(expires);
         }
         let node_expires_at_ms = expires_at_ms(&node);
@@ -255,6 +320,7 @@ impl Material {
             server: Arc::new(server),
             enrollment: Arc::new(enrollment),
             client: Arc::new(client),
+            trust,
             node_from_ms: valid_from_ms(&node),
             node_expires_at_ms,
             authority_expires_at_ms,
@@ -287,7 +353,10 @@ fn name_of(path: &Path, certificate: &X509Certificate<'_>) -> Result<PeerName, C
         .ok_or_else(|| CertificateError::unusable(path, "does not identify a cluster node"))
 }
 
-fn parse_all(path: &Path, pem: &[u8]) -> Result<Vec<CertificateDer<'static>>, CertificateError> {
+pub(super) fn parse_all(
+    path: &Path,
+    pem: &[u8],
+) -> Result<Vec<CertificateDer<'static>>, CertificateError> {
     let certificates: Result<Vec<_>, _> =
         CertificateDer::pem_slice_iter(&normalize_pem(pem)).collect();
     let certificates = certificates.map_err(|error| CertificateError::unusable(path, error))?;
@@ -311,41 +380,50 @@ fn expires_at_ms(certificate: &X509Certificate<'_>) -> u64 {
 impl Source {
     fn fingerprint(&self) -> Fingerprint {
         let provisioned = [NODE_CERTIFICATE, NODE_KEY, AUTHORITY_CERTIFICATE];
-        let [certificate, key, authority] = provisioned.map(|name| Some(self.directory.join(name)));
-        [certificate, key, authority, self.renewed.clone()].map(|path| {
+        let mut paths = Vec::from(provisioned.map(|name| self.directory.join(name)));
+        if let Some(data_directory) = &self.data_directory {
+            paths.push(data_directory.join(RENEWED));
+            paths.extend(Trust::files(data_directory));
+        }
+        let hash = |path| {
             let mut hasher = DefaultHasher::new();
-            hasher.write(&fs::read(path?).ok()?);
+            hasher.write(&fs::read(path).ok()?);
             Some(hasher.finish())
-        })
+        };
+        paths.into_iter().map(hash).collect()
+    }
+
+    fn provisioned_authority(&self) -> Option<PathBuf> {
+        self.directory.join(AUTHORITY_KEY).exists().then(|| self.directory.clone())
+    }
+
+    fn rotated_authority(&self) -> Option<PathBuf> {
+        let directory = self.data_directory.as_ref()?.join(ROTATED);
+        directory.join(AUTHORITY_KEY).exists().then_some(directory)
     }
 
     /// Returns the renewed certificate and its key if it is newer than the provisioned one and
-    /// signed by a trusted CA. Any other renewed certificate is ignored.
+    /// signed by a trusted CA. After a rotation, the one from the newer CA counts as newer.
     fn renewed(
         &self,
         identity: Identity,
-        provisioned: &CertificateDer<'_>,
-        trusted: &[CertificateDer<'static>],
+        provisioned: &[CertificateDer<'_>],
+        trust: &Trust,
     ) -> Option<(Vec<CertificateDer<'static>>, PrivateKeyDer<'static>)> {
-        let path = self.renewed.as_ref()?;
+        let path = &self.data_directory.as_ref()?.join(RENEWED);
         let pem = fs::read(path).ok()?;
         let chain = parse_all(path, &pem).ok()?;
         let key = PrivateKeyDer::from_pem_slice(&pem).ok()?;
         let certificate = x509(path, &chain[0]).ok()?;
         check_name(path, &certificate, identity).ok()?;
-        let from_ms = valid_from_ms(&certificate);
-        if from_ms <= valid_from_ms(&x509(path, provisioned).ok()?) {
-            return None;
-        }
-        let mut roots = RootCertStore::empty();
-        roots.add_parsable_certificates(trusted.iter().cloned());
-        #[expect(deprecated, reason = "ring is the only provider that is built")]
-        let provider = Arc::new(ring::default_provider());
-        let verifier = WebPkiClientVerifier::builder_with_provider(Arc::new(roots), provider);
-        let at = UnixTime::since_unix_epoch(Duration::from_millis(from_ms));
-        let verifier = verifier.build().ok()?;
-        verifier.verify_client_cert(&chain[0], &chain[1..], at).ok()?;
-        Some((chain, key))
+        let issuer = Some(trust.issuer_of(&chain)?);
+        let provisioned_issuer = trust.issuer_of(provisioned);
+        let is_newer = if trust.is_rotated() && issuer != provisioned_issuer {
+            issuer > provisioned_issuer
+        } else {
+            valid_from_ms(&certificate) > valid_from_ms(&x509(path, &provisioned[0]).ok()?)
+        };
+        is_newer.then_some((chain, key))
     }
 }
 
@@ -354,7 +432,6 @@ mod tests {
     use raftpool_base::time::DAY_MS;
 
     use super::*;
-    use crate::CertificateAuthority;
 
     const NOW_MS: u64 = 1_800_000_000_000;
     const IDENTITY: Identity = Identity { cluster_id: [3; 16], node_id: 7 };

@@ -10,7 +10,6 @@ use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio::time::Instant;
 use tokio_rustls::TlsConnector;
-use tokio_rustls::client::TlsStream;
 use tokio_rustls::rustls::pki_types::ServerName;
 use tonic::codegen::http::Uri;
 use tonic::transport::{Channel, Endpoint};
@@ -20,7 +19,8 @@ use tower::Service;
 use super::dial::{DialError, Dialer};
 use super::envelope::ANY_NODE;
 use super::peer::peer_client::PeerClient;
-use super::{Connection, MESSAGE_BYTES_MAX, envelope, peer};
+use super::stream::PeerStream;
+use super::{MESSAGE_BYTES_MAX, envelope, peer};
 use crate::Identity;
 use crate::certificates::{CertificateStore, PeerCertificate, PeerName};
 use crate::error::chain;
@@ -231,8 +231,7 @@ impl Channels {
         purpose: Purpose,
         until: Instant,
     ) -> Result<Link, PeerRpcError> {
-        let material = self.certificates.current();
-        let generation = material.generation;
+        let generation = self.certificates.generation();
         let link = |channel| Link {
             client: PeerClient::new(channel)
                 .max_decoding_message_size(MESSAGE_BYTES_MAX)
@@ -260,8 +259,7 @@ impl Channels {
         let endpoint = endpoint(&name).map_err(|error| not_sent(chain(&error)))?;
         let endpoint = endpoint.connect_timeout(self.connect_timeout());
         let server = ServerName::try_from(name).map_err(|error| not_sent(error.to_string()))?;
-        let tls = TlsConnector::from(material.client.clone());
-        let connector = self.connector(address, tls, server);
+        let connector = self.connector(address, server);
         let channel = match purpose.connects_first() {
             true => {
                 let connected = endpoint.connect_with_connector(connector);
@@ -313,28 +311,29 @@ impl Channels {
     fn connector(
         &self,
         address: &str,
-        tls: TlsConnector,
         server: ServerName<'static>,
-    ) -> impl Service<
-        Uri,
-        Response = TokioIo<TlsStream<Box<dyn Connection>>>,
-        Error = BoxError,
-        Future: Send,
-    > + Send
+    ) -> impl Service<Uri, Response = TokioIo<PeerStream<()>>, Error = BoxError, Future: Send>
+    + Send
     + use<> {
         let (dialer, address) = (self.dialer.clone(), address.to_owned());
         let registry = self.registry.clone();
+        let certificates = self.certificates.clone();
         tower::service_fn(move |_| {
             let (dialer, address) = (dialer.clone(), address.clone());
-            let (tls, server, registry) = (tls.clone(), server.clone(), registry.clone());
+            let server = server.clone();
+            let registry = registry.clone();
+            let certificates = certificates.clone();
             async move {
                 let stream = dialer.open(&address).await?;
+                let material = certificates.current();
+                let tls = TlsConnector::from(material.client.clone());
                 let stream = tls.connect(server, stream).await?;
-                let certificate =
-                    PeerCertificate::from_chain(stream.get_ref().1.peer_certificates());
+                let chain = stream.get_ref().1.peer_certificates().unwrap_or_default().to_vec();
+                let certificate = PeerCertificate::from_chain(Some(&chain));
                 let certificate = certificate.ok_or("its certificate does not identify a node")?;
                 registry.check_certificate(certificate.name.node_id, certificate.from_ms)?;
-                Ok::<_, BoxError>(TokioIo::new(stream))
+                let distrusted = certificates.until_distrusted(chain, material.generation);
+                Ok::<_, BoxError>(TokioIo::new(PeerStream::new(stream, (), distrusted)))
             }
         })
     }

@@ -2,25 +2,21 @@
 
 use std::io;
 use std::net::SocketAddr;
-use std::pin::Pin;
 use std::sync::{Arc, Weak};
-use std::task::{Context, Poll};
 use std::time::Duration;
 
 use futures_util::{StreamExt, stream};
-use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpListener;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 use tokio::task::JoinHandle;
-use tokio_rustls::server::TlsStream;
-use tokio_util::sync::{CancellationToken, WaitForCancellationFutureOwned};
+use tokio_util::sync::CancellationToken;
 use tonic::service::interceptor::InterceptedService;
 use tonic::transport::Server;
-use tonic::transport::server::Connected;
 use tonic::{Request, Status};
 
 use super::peer::peer_server::PeerServer;
 use super::service::Service;
+use super::stream::PeerStream;
 use super::{Connection, Incoming, MESSAGE_BYTES_MAX, envelope};
 use crate::Identity;
 use crate::certificates::{CertificateStore, PeerCertificate, extra_names};
@@ -93,7 +89,11 @@ impl Listener {
     }
 }
 
-async fn serve(connections: mpsc::Receiver<PeerStream>, identity: Identity, service: Service) {
+async fn serve(
+    connections: mpsc::Receiver<PeerStream<PeerInfo>>,
+    identity: Identity,
+    service: Service,
+) {
     let incoming = stream::unfold(connections, |mut connections| async {
         let connection = connections.recv().await?;
         Some((Ok::<_, io::Error>(connection), connections))
@@ -136,7 +136,7 @@ struct Acceptor {
     node: Weak<RaftNode>,
     certificates: Arc<CertificateStore>,
     capacity: Arc<Semaphore>,
-    accepted: mpsc::Sender<PeerStream>,
+    accepted: mpsc::Sender<PeerStream<PeerInfo>>,
     closing: CancellationToken,
 }
 
@@ -168,6 +168,7 @@ impl Acceptor {
         from: SocketAddr,
         capacity: OwnedSemaphorePermit,
     ) {
+        let generation = self.certificates.generation();
         let handshake = enrollment::accept(socket, &self.certificates);
         let handshake = tokio::time::timeout(HANDSHAKE_TIMEOUT, handshake);
         let handshake = self.closing.run_until_cancelled(handshake).await;
@@ -199,12 +200,13 @@ impl Acceptor {
             peer_certificate,
             dns_names: certificate.map(extra_names).unwrap_or_default().into(),
         };
-        let stream = PeerStream {
-            stream,
-            peer_info,
-            closing: Box::pin(self.closing.clone().cancelled_owned()),
-            _permit: capacity,
-        };
+        let chain = certificates.unwrap_or_default().to_vec();
+        let distrusted = self.certificates.clone().until_distrusted(chain, generation);
+        let closing = self.closing.clone();
+        let stream = PeerStream::new(stream, peer_info, async move {
+            let _capacity = capacity;
+            closing.run_until_cancelled(distrusted).await;
+        });
         let _ = self.accepted.send(stream).await;
     }
 }
@@ -215,61 +217,4 @@ pub(super) struct PeerInfo {
     peer_certificate: PeerCertificate,
     /// The certificate's additional names, which are for use by other programs.
     pub(super) dns_names: Arc<[String]>,
-}
-
-/// An authenticated peer connection. I/O fails once the listener is closed.
-struct PeerStream {
-    stream: TlsStream<Box<dyn Connection>>,
-    peer_info: PeerInfo,
-    closing: Pin<Box<WaitForCancellationFutureOwned>>,
-    _permit: OwnedSemaphorePermit,
-}
-
-impl PeerStream {
-    fn poll_open(&mut self, context: &mut Context<'_>) -> io::Result<()> {
-        match self.closing.as_mut().poll(context) {
-            Poll::Ready(()) => Err(io::ErrorKind::ConnectionAborted.into()),
-            Poll::Pending => Ok(()),
-        }
-    }
-}
-
-impl Connected for PeerStream {
-    type ConnectInfo = PeerInfo;
-
-    fn connect_info(&self) -> PeerInfo {
-        self.peer_info.clone()
-    }
-}
-
-impl AsyncRead for PeerStream {
-    fn poll_read(
-        mut self: Pin<&mut Self>,
-        context: &mut Context<'_>,
-        buffer: &mut ReadBuf<'_>,
-    ) -> Poll<io::Result<()>> {
-        self.poll_open(context)?;
-        Pin::new(&mut self.stream).poll_read(context, buffer)
-    }
-}
-
-impl AsyncWrite for PeerStream {
-    fn poll_write(
-        mut self: Pin<&mut Self>,
-        context: &mut Context<'_>,
-        bytes: &[u8],
-    ) -> Poll<io::Result<usize>> {
-        self.poll_open(context)?;
-        Pin::new(&mut self.stream).poll_write(context, bytes)
-    }
-
-    fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        self.poll_open(context)?;
-        Pin::new(&mut self.stream).poll_flush(context)
-    }
-
-    fn poll_shutdown(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        self.poll_open(context)?;
-        Pin::new(&mut self.stream).poll_shutdown(context)
-    }
 }

@@ -234,6 +234,15 @@ impl Peer for Service {
         Ok(Response::new(peer::AskResponse { response }))
     }
 
+    async fn rotate_authority(
+        &self,
+        request: Request<peer::RotateAuthorityRequest>,
+    ) -> RpcResult<peer::RotateAuthorityResponse> {
+        let (node, caller) = self.gate.authorize_peer(&request)?;
+        let taken = node.follow_rotation(caller.node_id, request.into_inner()).await;
+        taken.map(Response::new).map_err(Status::failed_precondition)
+    }
+
     async fn renew(&self, request: Request<peer::RenewRequest>) -> RpcResult<peer::RenewResponse> {
         use peer::renew_response::Result as Renewed;
         let result = match self.gate.authorize_member(&request, 0)? {

@@ -1,5 +1,6 @@
 mod durability;
 mod fixture;
+mod rotation;
 mod unauthorized;
 
 use std::sync::Arc;
@@ -153,8 +154,7 @@ async fn certificates_are_reloaded_at_run_time() {
     let late = fixture.client(4);
     let late = late.status(&fixture.peer(1)).await.unwrap_err();
     assert_contains(late, "certificate");
-    let kept = early.status(&fixture.peer(1)).await;
-    assert_eq!(kept, Ok(1), "connections go on with what they began with");
+    assert!(early.status(&fixture.peer(1)).await.is_err(), "a connection ends with its CA");
     fixture.shutdown().await;
 }
 

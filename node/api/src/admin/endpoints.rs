@@ -27,7 +27,7 @@ use crate::blocks::stray_types::{
 };
 use crate::branding::types::{BrandingRequest, BrandingSettings};
 use crate::cluster::drain::{DrainRequest, DrainStatus, UndrainRequest};
-use crate::cluster::types::{ClusterStatus, MemberChangeResponse, MemberRequest};
+use crate::cluster::types::{ClusterStatus, MemberChangeResponse, MemberRequest, NodeInvitations};
 use crate::coins::types::CoinList;
 use crate::dto::PageBack;
 use crate::finance::admin::{IncomePage, PoolFees, ReviewRequest, SettingsReview, WithdrawRequest};
@@ -369,6 +369,9 @@ endpoints! {
     /// The status of the cluster's members.
     CLUSTER: Get<ClusterStatus> = "/admin/v1/cluster"
         => cluster::admin::status, socket_only();
+    /// The unused invitations for nodes.
+    NODE_INVITATIONS: Get<At<NodeInvitations>> = "/admin/v1/node-invitations"
+        => cluster::admin::invitations, socket_only();
     /// Changes the membership. `{change}` is the change's
     /// [name](crate::cluster::types::MemberChange::name).
     CHANGE_MEMBERS: Post<MemberRequest, MemberChangeResponse> = "/admin/v1/cluster/{change}"

@@ -132,6 +132,9 @@ fn describe(change: &Change) -> Result<(ChangeKind, Option<String>, Amount), Sta
         Change::BrandingChanged(it) => {
             about(Kind::BrandingChanged, &crate::branding::types::summary(it))
         }
+        Change::NodeInvitation(it) if it.is_cancelled => {
+            about(Kind::InvitationRevoked, &format!("invitation {} for a node", it.id))
+        }
         Change::NodeInvitation(it) => {
             let kind = if it.node_id == 0 { Kind::NodeInvited } else { Kind::NodeJoined };
             about(kind, &invitation_summary(it))
@@ -235,7 +238,7 @@ fn user_summary(managed: &view::UserManaged) -> String {
 }
 
 fn invitation_summary(invitation: &view::NodeInvitationAudit) -> String {
-    let view::NodeInvitationAudit { id, replaces_node_id, node_id, address } = invitation;
+    let view::NodeInvitationAudit { id, replaces_node_id, node_id, address, .. } = invitation;
     let joined = (*node_id != 0).then(|| format!(", node {node_id} at {address}"));
     let replaces = (*replaces_node_id != 0).then(|| format!(", replaces node {replaces_node_id}"));
     format!("invitation {id}{}{}", joined.unwrap_or_default(), replaces.unwrap_or_default())

@@ -2,13 +2,18 @@
 
 use axum::extract::{Path, State};
 use axum::{Extension, Json};
+use raftpool_ledger::node_invitations::invitation_id;
 
 use super::control::{MemberChangeError, MemberChangeStatus};
-use super::types::{ClusterStatus, MemberChange, MemberChangeResponse, MemberRequest};
+use super::types::{
+    ClusterStatus, MemberChange, MemberChangeResponse, MemberRequest, NodeInvitation,
+    NodeInvitations,
+};
 use crate::admin::body::{AdminResult, JsonBody, parse_body};
 use crate::admin::changes::{Admin, Author, Peer};
 use crate::http::parameters::QueryParams;
 use crate::http::problem::{self, Problem};
+use crate::http::reading::At;
 use crate::input::shorten;
 
 pub(crate) async fn status(
@@ -16,6 +21,25 @@ pub(crate) async fn status(
     _: QueryParams,
 ) -> AdminResult<Json<ClusterStatus>> {
     Ok(Json(admin.status_of_all_coins(|_, _| {}).await))
+}
+
+pub(crate) async fn invitations(
+    State(admin): State<Admin>,
+    params: QueryParams,
+) -> AdminResult<At<NodeInvitations>> {
+    admin.catch_up().await?;
+    let now_ms = admin.now_ms();
+    let recorded = admin.reader.read(params.min_index, |view| view.node_invitations()).await?;
+    Ok(recorded.map(|mut invitations| {
+        invitations.retain(|it| it.node_id == 0 && !it.is_cancelled && it.expires_at_ms > now_ms);
+        let items = invitations.iter().map(|it| NodeInvitation {
+            id: invitation_id(&it.hash),
+            created_at_ms: it.created_at_ms,
+            expires_at_ms: it.expires_at_ms,
+            replaces_node_id: Some(it.replaces_node_id).filter(|node_id| *node_id != 0),
+        });
+        NodeInvitations { items: items.collect() }
+    }))
 }
 
 pub(crate) async fn change(
@@ -28,6 +52,7 @@ pub(crate) async fn change(
     let author = match &change {
         MemberChange::Finalize { is_check: false, reason }
         | MemberChange::Invite { reason, .. }
+        | MemberChange::CancelInvitation { reason, .. }
         | MemberChange::SetTime { reason, .. } => Author::new(author, reason, peer)?,
         _ => Author::without_reason(author, peer)?,
     };

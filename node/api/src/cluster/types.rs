@@ -299,6 +299,23 @@ impl From<ClusterNode> for PublicNode {
     }
 }
 
+/// Response of `GET /admin/v1/node-invitations`.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct NodeInvitations {
+    /// The invitations with which a node can still join, oldest first.
+    pub items: Vec<NodeInvitation>,
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+pub struct NodeInvitation {
+    /// Identifies the invitation without revealing it, as in the audit log.
+    pub id: String,
+    pub created_at_ms: u64,
+    pub expires_at_ms: u64,
+    /// The voter that the new node replaces.
+    pub replaces_node_id: Option<u64>,
+}
+
 /// A membership change or other cluster-wide operation.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "snake_case", deny_unknown_fields)]
@@ -324,6 +341,15 @@ pub enum MemberChange {
         /// One line, recorded in the ledger.
         reason: String,
     },
+    /// Makes an unused invitation unusable.
+    CancelInvitation {
+        /// See [`NodeInvitation::id`].
+        id: String,
+        /// One line, recorded in the ledger.
+        reason: String,
+    },
+    /// Replaces the CA and every member's certificate, and cancels all invitations.
+    RotateCa,
     /// Reports how far the receiving node has joined, and changes nothing.
     JoinStatus,
     /// Promotes learners to voters.
@@ -378,6 +404,8 @@ impl MemberChange {
             Self::Init => "init",
             Self::Add { .. } => "add",
             Self::Invite { .. } => "invite",
+            Self::CancelInvitation { .. } => "cancel-invitation",
+            Self::RotateCa => "rotate-ca",
             Self::JoinStatus => "join-status",
             Self::Promote { .. } => "promote",
             Self::Replace { .. } => "replace",

@@ -2,6 +2,7 @@
 
 mod certificates;
 mod force_new;
+mod invitation;
 mod invite;
 mod join;
 mod members;
@@ -15,6 +16,7 @@ use super::{TestHooksLoader, examples};
 use crate::arguments::{NodeArgs, QueryArgs};
 use certificates::{AuthorityCommand, IssueArgs};
 use force_new::ForceNewArgs;
+use invitation::InvitationCommand;
 use invite::InviteArgs;
 use join::JoinArgs;
 use members::{
@@ -24,7 +26,7 @@ use members::{
 
 /// Bootstrap a cluster, show its status and change its membership
 ///
-/// To add or replace a node, use `invite` and `join`. Except for `join`, the certificate commands
+/// To add or replace a node, use `invite` and `join`. Except for `join`, `ca init`, `issue`
 /// and `force-new`, these commands connect to the running node
 /// that the configuration file describes, through the admin socket (`admin.sock` in its data
 /// directory). Only the node's user and root have access. Any node accepts any command, and every
@@ -39,12 +41,17 @@ pub(crate) enum ClusterCommand {
     /// configuration; that node must then be restarted once.
     #[command(after_help = examples::CLUSTER_INVITE)]
     Invite(InviteArgs),
+    /// List and cancel unused invitations
+    #[command(subcommand)]
+    Invitation(InvitationCommand),
     /// Join a cluster with an invitation, and start the node
     ///
     /// Run this on the new host. It obtains a node ID, a certificate and the cluster's
     /// configuration. For /etc/raftpool/raftpool.toml, it then enables the systemd service and waits
     /// until the node has joined; for any other file, it runs the node in the foreground. The node
-    /// becomes a voter once it has caught up and the number of voters stays odd.
+    /// becomes a voter once it has caught up and the number of voters stays odd. The node is not started
+    /// while its daemon or wallet has a problem. Repeat the command to resume; on a node that has
+    /// joined, it changes nothing.
     #[command(after_help = examples::CLUSTER_JOIN)]
     Join(JoinArgs),
     /// Manage the certificate authority (CA) of a cluster
@@ -93,6 +100,8 @@ pub(crate) enum ClusterCommand {
     #[command(after_help = examples::CLUSTER_REPLACE)]
     Replace(ReplaceArgs),
     /// Remove a node permanently; its ID cannot be reused
+    ///
+    /// The node exits. The command lists the secrets that its host still knows.
     #[command(after_help = examples::CLUSTER_REMOVE)]
     Remove(RemoveArgs),
     /// Transfer leadership to another node
@@ -139,7 +148,8 @@ pub(super) fn execute(
     match command {
         ClusterCommand::Invite(args) => runtime.block_on(invite::execute(args))?,
         ClusterCommand::Join(args) => return join::execute(args, &runtime, load_hooks),
-        ClusterCommand::Ca(command) => certificates::create_authority(command)?,
+        ClusterCommand::Ca(command) => runtime.block_on(certificates::execute(command))?,
+        ClusterCommand::Invitation(command) => runtime.block_on(invitation::execute(command))?,
         ClusterCommand::Issue(args) => certificates::issue(args)?,
         ClusterCommand::ForceNew(args) => force_new::execute(args)?,
         ClusterCommand::Init(args) => runtime.block_on(members::init(args))?,

@@ -28,7 +28,8 @@ const LOG_TARGET: &str = "raftpool::command::run";
 /// the API, settles found blocks and sends payouts. On Ctrl-C or SIGTERM, it moves its miners to
 /// other nodes and shuts down gracefully; a second signal stops it immediately. SIGHUP is ignored.
 ///
-/// Exit codes: 64 if the configuration is invalid; 1 if the node failed.
+/// Exit codes: 0 if the node was stopped or removed from its cluster;
+/// 64 if the configuration is invalid; 1 if the node failed.
 #[derive(Debug, Args)]
 #[command(after_help = examples::RUN)]
 pub(crate) struct RunArgs {
@@ -86,8 +87,12 @@ async fn serve(
     let result = tokio::select! {
         () = wait_for_shutdown(&node, &mut stop) => Ok(()),
         reason = node.failed() => {
-            node.record_failure(&reason).await;
-            abort_process(&reason)
+            if !node.is_removed() {
+                node.record_failure(&reason).await;
+                abort_process(&reason)
+            }
+            tracing::warn!(target: LOG_TARGET, reason, "stopping");
+            Ok(())
         }
         served = serve_miners(args, &node) => served,
     };

@@ -128,7 +128,8 @@ impl PoolSection {
 #[derive(Debug, Clone, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NodeSection {
-    /// This node's ID in the cluster. IDs are never reused.
+    /// This node's ID in the cluster. IDs are never reused. If it is omitted, a cluster member takes
+    /// the ID in its certificate.
     #[serde(default = "NodeSection::default_id")]
     pub id: u64,
     /// Directory in which the ledger is stored.

@@ -3,6 +3,7 @@
 
 mod connections;
 mod describe;
+mod invitations;
 mod join;
 mod status;
 
@@ -175,6 +176,8 @@ impl ClusterAdmin {
                 self.invite(InviteNode { hash, lifetime_ms, replaces_node_id, reason }, author)
                     .await
             }
+            MemberChange::CancelInvitation { id, reason } => self.cancel(&id, reason, author).await,
+            MemberChange::RotateCa => self.rotate_authority(&author).await,
             MemberChange::JoinStatus => self.join_status().await,
             MemberChange::Promote { node_ids, is_forced } => {
                 self.wait_for_catch_up(&node_ids).await;
@@ -188,10 +191,7 @@ impl ClusterAdmin {
             MemberChange::Replace { old_node_id, new_node_id, address } => {
                 self.replace(old_node_id, new_node_id, &address).await
             }
-            MemberChange::Remove { node_id, is_forced } => {
-                self.raft.remove(node_id, is_forced).await?;
-                done(format!("node {node_id} is not a member"))
-            }
+            MemberChange::Remove { node_id, is_forced } => self.remove(node_id, is_forced).await,
             MemberChange::Transfer { node_id } => {
                 self.raft.transfer(node_id).await?;
                 done(format!("node {node_id} is the leader"))
@@ -210,6 +210,49 @@ impl ClusterAdmin {
                 done(set_time(&self.raft, author, reason, is_forced).await?)
             }
         }
+    }
+
+    async fn remove(
+        &self,
+        node_id: u64,
+        is_forced: bool,
+    ) -> Result<MemberChangeStatus, ChangeError> {
+        let was_member = self.raft.members().await.iter().any(|it| it.node_id == node_id);
+        self.raft.remove(node_id, is_forced).await?;
+        let outcome = if was_member { "was removed" } else { "is not a member" };
+        Ok(MemberChangeStatus::Done(format!("node {node_id} {outcome}")))
+    }
+
+    async fn rotate_authority(&self, author: &str) -> Result<MemberChangeStatus, ChangeError> {
+        self.require_quorum().await?;
+        self.raft.check_rotation().await?;
+        // Before, so that no node joins meanwhile, and after, because until then a holder of the old
+        // key can create invitations.
+        self.cancel_all(author).await?;
+        self.raft.rotate_authority().await?;
+        self.cancel_all(author).await?;
+        Ok(MemberChangeStatus::Done(
+            "rotated the CA: every member now rejects the old CA's certificates and invitations"
+                .into(),
+        ))
+    }
+
+    /// Catches up with the leader, or explains why that is impossible.
+    async fn require_quorum(&self) -> Result<(), ChangeError> {
+        let Err(error) = self.raft.linearize().await else {
+            return Ok(());
+        };
+        let mut voters = self.raft.member_statuses().await;
+        voters.retain(|(member, _)| member.is_voter);
+        let responding = voters.iter().filter(|(_, status)| status.is_ok()).count();
+        if voters.is_empty() || responding > voters.len() / 2 {
+            return Err(ChangeError::NotLeader(error.to_string()));
+        }
+        Err(ChangeError::Rejected(format!(
+            "the cluster has no quorum, with {responding} of {} voters responding: start the others \
+             or, if they are lost, follow ops/runbooks/recovery/LostQuorum.md",
+            voters.len()
+        )))
     }
 
     /// Finalizes this binary's command version or, with `is_check`, reports whether that is

@@ -31,6 +31,14 @@ pub fn now_ms() -> u64 {
     UNIX_EPOCH.elapsed().unwrap().as_millis() as u64
 }
 
+struct WallClock;
+
+impl raftpool_ledger::Clock for WallClock {
+    fn now_ms(&self) -> u64 {
+        now_ms()
+    }
+}
+
 impl TestCluster {
     /// Starts a cluster that node 1 has bootstrapped.
     pub async fn single_node() -> Self {
@@ -77,6 +85,7 @@ impl TestCluster {
     pub async fn start_on(&mut self, id: u64, seeds: Vec<String>, disk: Option<Arc<dyn Fault>>) {
         let mut config = config(self.root.path().join(format!("node-{id}")), id);
         config.fault = disk;
+        config.clock = Some(Arc::new(WallClock));
         // These tests assume a stable leader, so a stalled process must not cause an election.
         config.timing.election_timeout_ms = 2_000;
         config.peers = Some(PeerSettings {

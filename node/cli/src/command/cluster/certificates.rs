@@ -1,14 +1,18 @@
 //! `raftpool cluster ca` and `raftpool cluster issue`
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use anyhow::Context;
 use clap::{Args, Subcommand};
 use raftpool::config::{Config, environment};
 use raftpool::formatting::pluralize;
 use raftpool::system::now_ms;
+use raftpool_api::dto::cluster::MemberChange;
 use raftpool_raft::{CertificateAuthority, CertificateOptions};
 use raftpool_store::stored_identity;
+
+use super::members::change;
+use crate::arguments::NodeArgs;
 
 /// The certificate authority (CA) that signs the certificates of one cluster's nodes.
 #[derive(Debug, Subcommand)]
@@ -25,6 +29,13 @@ pub(crate) enum AuthorityCommand {
         #[arg(long = "for", value_name = "CONFIG")]
         node: Option<PathBuf>,
     },
+    /// Replace the CA and every node's certificate while the cluster runs
+    ///
+    /// Run this on a voter, while every member is running. Afterwards, the old CA's key, its
+    /// certificates and all earlier invitations are useless. The new CA is stored in `ca` in each
+    /// node's data directory. This node and those that had the old key receive the new one. If the
+    /// command is interrupted, the cluster keeps working; repeat it on any voter.
+    Rotate(NodeArgs),
 }
 
 #[derive(Debug, Args)]
@@ -50,8 +61,14 @@ pub(crate) struct IssueArgs {
     with_ca: bool,
 }
 
-pub(super) fn create_authority(command: &AuthorityCommand) -> anyhow::Result<()> {
-    let AuthorityCommand::Init { directory, node } = command;
+pub(super) async fn execute(command: &AuthorityCommand) -> anyhow::Result<()> {
+    match command {
+        AuthorityCommand::Init { directory, node } => create_authority(directory, node.as_deref()),
+        AuthorityCommand::Rotate(args) => change(&args.config, MemberChange::RotateCa).await,
+    }
+}
+
+fn create_authority(directory: &Path, node: Option<&Path>) -> anyhow::Result<()> {
     let cluster_id = match node {
         None => rand::random(),
         Some(file) => {

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use anyhow::{Context, bail, ensure};
 use clap::Args;
-use raftpool::config::{CERTIFICATES_DIRECTORY, Config, environment};
+use raftpool::config::{CERTIFICATES_DIRECTORY, ClusterSection, Config, environment};
 use raftpool::invitation::{Invitation, Secret, hash_of};
 use raftpool::owner::NodeUser;
 use raftpool::service;
@@ -13,8 +13,8 @@ use raftpool::system::now_ms;
 use raftpool_api::dto::cluster::MemberChange;
 use raftpool_client::admin_client::AdminClient;
 use raftpool_ledger::node_invitations::NODE_INVITATION_MS_MAX;
-use raftpool_raft::certificates::AUTHORITY_KEY;
-use raftpool_raft::{CertificateAuthority, Identity, Inviter, PeerName};
+use raftpool_raft::certificates::{AUTHORITY_KEY, CertificateStore};
+use raftpool_raft::{CertificateAuthority, Identity, Inviter, PeerName, certified_name};
 use raftpool_store::stored_identity;
 
 /// Which invitations to create.
@@ -23,7 +23,7 @@ pub(crate) struct InviteArgs {
     /// Configuration file of a running node
     config: PathBuf,
     /// Address at which other nodes reach this node; required if it is standalone
-    #[arg(long, value_name = "HOST:PORT")]
+    #[arg(long, value_name = "HOST:PORT", value_parser = crate::arguments::peer_address)]
     address: Option<String>,
     /// Number of invitations, one for each new node
     #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u8).range(1..=8))]
@@ -50,10 +50,7 @@ pub(super) async fn execute(args: &InviteArgs) -> anyhow::Result<()> {
     let address = own_address(&config, args.address.as_deref())?;
     let new_text = config.raw.cluster.is_none().then(|| config.text_with_cluster(&address));
     let new_text = new_text.transpose()?;
-    let existing = config.raw.cluster.as_ref().map(|cluster| {
-        CertificateAuthority::load(cluster.ca_directory.as_ref().unwrap_or(&cluster.certificates))
-            .context("cannot invite: run this command on a node that has the CA key")
-    });
+    let existing = config.raw.cluster.as_ref().map(|cluster| load_authority(&config, cluster));
     let existing = existing.transpose()?;
 
     // The node is asked first, so that its rejection leaves the files unchanged.
@@ -99,6 +96,18 @@ fn own_address(config: &Config, requested: Option<&str>) -> anyhow::Result<Strin
              which other nodes will reach it"
         ),
     }
+}
+
+fn load_authority(
+    config: &Config,
+    cluster: &ClusterSection,
+) -> anyhow::Result<CertificateAuthority> {
+    let PeerName { cluster_id, node_id } = certified_name(&cluster.certificates)?;
+    let identity = Identity { cluster_id, node_id };
+    let data = &config.raw.node.data_directory;
+    CertificateStore::open_renewed(&cluster.certificates, data, identity, None)?
+        .authority(cluster.ca_directory.as_deref())?
+        .context("cannot invite: run this command on a node that has the CA key")
 }
 
 /// Records the invitations in the ledger, and returns their secrets.

@@ -1,33 +1,39 @@
 //! `raftpool cluster join`
 
-use std::net::IpAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::Duration;
 
-use anyhow::{Context, anyhow, bail};
+use anyhow::{Context, anyhow, bail, ensure};
 use clap::Args;
-use raftpool::config::{CERTIFICATES_DIRECTORY, Config, HostConfig};
+use raftpool::config::{CERTIFICATES_DIRECTORY, Config, HostConfig, environment};
+use raftpool::finding::{Severity, format_findings};
 use raftpool::invitation::{Admission, Invitation, JoinError, JoinRequest, JoinResponse};
 use raftpool::owner::{NodeUser, ensure_owner};
 use raftpool::service;
 use raftpool_api::dto::cluster::MemberChange;
+use raftpool_base::durable::parent;
 use raftpool_client::admin_client::AdminClient;
 use raftpool_ledger::COMMAND_VERSION;
 use raftpool_raft::certificates::NodeKey;
-use raftpool_raft::{Enrollment, EnrollmentError, Inviter, PeerAddress};
+use raftpool_raft::{Enrollment, EnrollmentError, Inviter, send_greetings};
 use raftpool_store::stored_identity;
 use tokio::net::TcpListener;
 use tokio::runtime::Runtime;
 use tokio::time::{Instant, sleep};
 
+use crate::arguments::peer_address;
 use crate::command::{TestHooksLoader, run};
+use crate::doctor::examine_chain;
 
 /// How long to retry while the inviting node is unreachable, which covers its restart.
 const CONNECT_PATIENCE: Duration = Duration::from_secs(10);
 /// How long to repeat a request that may have used the invitation.
 const REQUEST_PATIENCE: Duration = Duration::from_secs(120);
 const RETRY_DELAY: Duration = Duration::from_millis(500);
+/// The file next to the node's certificate that has the hash of the invitation that it used.
+const RECEIPT: &str = "invitation";
 
 /// Which cluster to join, and how this host differs from the inviting one.
 #[derive(Debug, Args)]
@@ -38,14 +44,20 @@ pub(crate) struct JoinArgs {
     invitation: String,
     /// Address at which the other nodes reach this node; defaults to this host's IP address and the
     /// inviting node's port
-    #[arg(long, value_name = "HOST:PORT")]
+    #[arg(long, value_name = "HOST:PORT", value_parser = peer_address)]
     address: Option<String>,
+    /// Local address to listen on for other nodes, if NAT forwards --address to another port
+    #[arg(long, value_name = "IP:PORT")]
+    listen: Option<SocketAddr>,
     /// URL of this host's daemon, if it differs from the inviting node's; repeat for several
     #[arg(long, value_name = "URL", value_parser = url)]
     daemon: Vec<String>,
     /// RPC URL of this host's wallet, if it differs from the inviting node's
     #[arg(long, value_name = "URL", value_parser = url)]
     wallet: Option<String>,
+    /// Use the existing configuration, which must omit node.id, and write only the certificates
+    #[arg(long, conflicts_with_all = ["address", "listen", "daemon", "wallet"])]
+    keep_config: bool,
     /// Only write the files; the node joins when you start it
     #[arg(long)]
     no_start: bool,
@@ -56,7 +68,24 @@ pub(super) fn execute(
     runtime: &Runtime,
     load_hooks: TestHooksLoader,
 ) -> anyhow::Result<ExitCode> {
-    let config = runtime.block_on(enroll(args))?;
+    let invitation: Invitation = args.invitation.parse()?;
+    let existing = Config::load_without_secrets(&args.config, environment()?).ok();
+    if let Some(config) = &existing
+        && let Some(client) = runtime.block_on(running_member(config, &invitation))
+    {
+        let id = config.raw.node.id;
+        println!("node {id} of this cluster is already running here; nothing was changed");
+        if !args.no_start {
+            runtime.block_on(follow(&client))?;
+        }
+        return Ok(ExitCode::SUCCESS);
+    }
+    let config = if has_used(args, existing.as_ref(), &invitation) {
+        println!("this host has already used the invitation; keeping {}", args.config.display());
+        Config::load_without_secrets(&args.config, environment()?)?
+    } else {
+        runtime.block_on(enroll(args, &invitation))?
+    };
     if args.no_start {
         println!("start the node to finish joining");
         return Ok(ExitCode::SUCCESS);
@@ -64,12 +93,12 @@ pub(super) fn execute(
     let client = AdminClient::new(&config, &args.config)?;
     let unfinished = || {
         format!(
-            "node {} is configured but not running; correct {} and start the node, which then \
-             finishes joining",
+            "node {} is configured in {} but not running; correct the cause and repeat this command",
             config.raw.node.id,
             args.config.display()
         )
     };
+    runtime.block_on(check_chains(&config)).with_context(unfinished)?;
     if service::is_config(&args.config) {
         service::systemctl(&["enable", "--now"]).with_context(unfinished)?;
         runtime.block_on(follow(&client)).with_context(unfinished)?;
@@ -84,6 +113,40 @@ pub(super) fn execute(
     run::execute(&run::RunArgs::new(args.config.clone()), load_hooks).with_context(unfinished)
 }
 
+/// Returns a client for this host's node if it runs and belongs to the inviting cluster.
+async fn running_member(config: &Config, invitation: &Invitation) -> Option<AdminClient> {
+    let client = AdminClient::new(config, &config.file).ok()?;
+    let status = client.get(raftpool_api::paths::CLUSTER).await.ok()?;
+    (status.cluster_id == hex::encode(invitation.inviter.name.cluster_id)).then_some(client)
+}
+
+fn has_used(args: &JoinArgs, config: Option<&Config>, invitation: &Invitation) -> bool {
+    let receipt = std::fs::read_to_string(certificates_directory(args, config).join(RECEIPT));
+    receipt.is_ok_and(|receipt| receipt == receipt_for(invitation))
+}
+
+fn receipt_for(invitation: &Invitation) -> String {
+    hex::encode(raftpool::invitation::hash_of(&invitation.secret))
+}
+
+fn certificates_directory(args: &JoinArgs, config: Option<&Config>) -> PathBuf {
+    match config.and_then(|config| config.raw.cluster.as_ref()) {
+        Some(cluster) => cluster.certificates.clone(),
+        None => args.config.with_file_name(CERTIFICATES_DIRECTORY),
+    }
+}
+
+/// A node falls back to other nodes' daemons and wallets, so it would look healthy without its own.
+async fn check_chains(config: &Config) -> anyhow::Result<()> {
+    let mut problems = Vec::new();
+    for coin in config.coins() {
+        problems.extend(examine_chain(&coin).await);
+    }
+    problems.retain(|finding| finding.severity == Severity::Problem);
+    ensure!(problems.is_empty(), "\n{}", format_findings(&problems).trim_end());
+    Ok(())
+}
+
 /// Prints the node's progress until it has joined.
 async fn follow(client: &AdminClient) -> anyhow::Result<()> {
     client.change_members(MemberChange::JoinStatus, |text| println!("{text}")).await
@@ -91,15 +154,79 @@ async fn follow(client: &AdminClient) -> anyhow::Result<()> {
 
 /// Redeems the invitation and writes the node's files. Everything that can be checked is checked
 /// first, because the invitation works only once.
-async fn enroll(args: &JoinArgs) -> anyhow::Result<Config> {
-    let Invitation { inviter, secret } = args.invitation.parse()?;
+async fn enroll(args: &JoinArgs, invitation: &Invitation) -> anyhow::Result<Config> {
+    let inviter = &invitation.inviter;
     let mut host = HostConfig::read(&args.config)?;
-    check_host(&args.config, &host.data_directory())?;
+    let kept = args.keep_config.then(|| kept_config(&args.config, &mut host)).transpose()?;
+    let certificates = certificates_directory(args, kept.as_ref());
+    check_host(args, &host.data_directory(), &certificates)?;
     let cannot_join = || format!("cannot join through {}", inviter.address);
-    let default_address = connect(&inviter).await.with_context(cannot_join)?.default_address()?;
-    let address = args.address.as_deref().or(host.address());
-    let address = address.map_or_else(|| default_address.to_string(), str::to_owned);
-    address.parse::<PeerAddress>()?;
+    let default_address = connect(inviter).await.with_context(cannot_join)?.default_address()?;
+    let address = apply_options(args, &mut host, default_address)?;
+    let listen = host.listen().unwrap_or_default();
+    let listener = TcpListener::bind(listen).await;
+    let listener = listener.with_context(|| format!("cannot listen for peers on {listen}"))?;
+    let key = NodeKey::generate()?;
+    let request = JoinRequest {
+        secret: invitation.secret,
+        nonce: rand::random(),
+        public_key: key.public_key(),
+        address: address.clone(),
+        command_version: COMMAND_VERSION,
+        greeting: rand::random::<[u8; 16]>().into(),
+    };
+    let admission = tokio::select! {
+        admission = redeem(inviter, &request) => admission.with_context(cannot_join)?,
+        never = send_greetings(listener, &request.greeting) => match never {},
+    };
+    let node_id = admission.node_id;
+    let store = || {
+        let config = if args.keep_config {
+            let Admission { certificate, authority, authority_key, .. } = &admission;
+            raftpool::owner::NodeUser::of(&host.data_directory())?
+                .create_directory(&certificates)?;
+            key.install(&certificates, certificate, authority, authority_key.as_deref())?;
+            Config::load_without_secrets(&args.config, environment()?)?
+        } else {
+            install(args, &host, &key, &admission).inspect(|it| warn_of_shared_daemons(args, it))?
+        };
+        raftpool::files::write(&certificates.join(RECEIPT), receipt_for(invitation).as_bytes())?;
+        anyhow::Ok(config)
+    };
+    let config = store().with_context(|| {
+        format!("cannot configure node {node_id}; correct the cause and use a new invitation")
+    })?;
+    let created = if args.keep_config { &certificates } else { &args.config };
+    println!("created {} for node {node_id} at {address}", created.display());
+    Ok(config)
+}
+
+/// Loads the configuration for `--keep-config`, and gives `host` its listener.
+fn kept_config(file: &Path, host: &mut HostConfig) -> anyhow::Result<Config> {
+    let config = Config::load_without_secrets(file, environment()?)?;
+    let cluster = config.raw.cluster.as_ref();
+    let cluster = cluster.context("cannot use --keep-config: add a [cluster] section")?;
+    ensure!(!config.has_node_id, "the cluster assigns the node's ID: remove node.id");
+    host.set("cluster", "listen", cluster.listen.to_string());
+    Ok(config)
+}
+
+/// Sets the host's keys from the command line, and returns its peer address.
+fn apply_options(
+    args: &JoinArgs,
+    host: &mut HostConfig,
+    default_address: SocketAddr,
+) -> anyhow::Result<String> {
+    let address = match args.address.as_deref().or(host.address()) {
+        Some(address) => peer_address(address).map_err(|it| anyhow!("cluster.address: {it}"))?,
+        None => {
+            let port = args.listen.unwrap_or(default_address).port();
+            SocketAddr::new(default_address.ip(), port).to_string()
+        }
+    };
+    if let Some(listen) = args.listen {
+        host.set("cluster", "listen", listen.to_string());
+    }
     host.set_address(&address);
     if !args.daemon.is_empty() {
         host.set("daemon", "urls", args.daemon.clone());
@@ -107,50 +234,35 @@ async fn enroll(args: &JoinArgs) -> anyhow::Result<Config> {
     if let Some(wallet) = &args.wallet {
         host.set("wallet", "url", wallet.as_str());
     }
-    // The inviting node connects to it, to verify the address.
-    let listen = host.listen().unwrap_or_default();
-    let listener = TcpListener::bind(listen).await;
-    let _listener = listener.with_context(|| format!("cannot listen for peers on {listen}"))?;
-    let key = NodeKey::generate()?;
-    let request = JoinRequest {
-        secret,
-        nonce: rand::random(),
-        public_key: key.public_key(),
-        address: address.clone(),
-        command_version: COMMAND_VERSION,
-    };
-    let admission = redeem(&inviter, &request).await.with_context(cannot_join)?;
-    let node_id = admission.node_id;
-    let config = install(args, &host, &key, &admission).with_context(|| {
-        format!(
-            "cannot configure node {node_id}; on a member, run `raftpool cluster remove CONFIG \
-             {node_id}` and create another invitation"
-        )
-    })?;
-    println!("created {} for node {node_id} at {address}", args.config.display());
-    warn_of_shared_daemons(args, &config);
-    Ok(config)
+    Ok(address)
 }
 
-fn check_host(file: &Path, data_directory: &Path) -> anyhow::Result<()> {
+fn check_host(args: &JoinArgs, data_directory: &Path, certificates: &Path) -> anyhow::Result<()> {
     if let Some(identity) = stored_identity(data_directory)? {
         bail!(
-            "{} contains the ledger of node {}, and a joining node must start empty: stop that \
-             node and move the directory away",
+            "{} contains the ledger of node {}: to keep that node, start it instead; to join as a \
+             new node, stop it and move the directory away",
             data_directory.display(),
             identity.node_id
         );
     }
-    if !service::is_config(file) {
+    for (name, _) in environment()? {
+        let sets_id = name.eq_ignore_ascii_case("RAFTPOOL__NODE__ID");
+        ensure!(!sets_id, "the cluster assigns the node's ID: unset {name}");
+    }
+    if !service::is_config(&args.config) {
         ensure_owner(data_directory)?;
     }
-    let certificates = file.with_file_name(CERTIFICATES_DIRECTORY);
-    let existing = certificates.exists().then_some(certificates.as_path());
-    for directory in existing.into_iter().chain([raftpool_base::durable::parent(file)]) {
-        tempfile::tempfile_in(directory)
-            .with_context(|| format!("cannot write to {}", directory.display()))?;
+    let check_writable = |directory: &Path| {
+        let created = tempfile::tempfile_in(directory).map(drop);
+        created.with_context(|| format!("cannot write to {}", directory.display()))
+    };
+    if !args.keep_config {
+        check_writable(parent(&args.config)).context(
+            "cannot create the configuration; to use a read-only one, add --keep-config",
+        )?;
     }
-    Ok(())
+    check_writable(if certificates.exists() { certificates } else { parent(certificates) })
 }
 
 async fn connect(inviter: &Inviter) -> anyhow::Result<Enrollment> {

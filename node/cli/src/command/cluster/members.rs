@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use clap::Args;
+use raftpool::config::{Config, environment};
 use raftpool_api::dto::cluster::MemberChange;
 use raftpool_client::admin_client::AdminClient;
 
@@ -122,12 +123,14 @@ pub(super) async fn replace(args: &ReplaceArgs) -> anyhow::Result<()> {
         new_node_id: args.new.into(),
         address: args.address.clone(),
     };
-    change(&args.config, replace).await
+    change(&args.config, replace).await?;
+    print_secrets(&args.config)
 }
 
 pub(super) async fn remove(args: &RemoveArgs) -> anyhow::Result<()> {
     let remove = MemberChange::Remove { node_id: args.node.into(), is_forced: args.force };
-    change(&args.config, remove).await
+    change(&args.config, remove).await?;
+    print_secrets(&args.config)
 }
 
 pub(super) async fn transfer(args: &TransferArgs) -> anyhow::Result<()> {
@@ -145,8 +148,31 @@ pub(super) async fn finalize(args: &FinalizeArgs) -> anyhow::Result<()> {
     change(&args.config, finalize).await
 }
 
+/// Lists the secrets of this node, which a former member has most likely had too.
+fn print_secrets(config_file: &Path) -> anyhow::Result<()> {
+    let config = Config::load_without_secrets(config_file, environment()?)?;
+    println!(
+        "If you no longer trust that node's host, replace these (docs/operations/cluster.md):"
+    );
+    println!("- the CA: `raftpool cluster ca rotate {}`", config_file.display());
+    for coin in config.coins().iter().filter(|coin| coin.sections.wallet.is_some()) {
+        let name = &coin.kind.coin().display_name;
+        println!("- the {name} wallet, if the host had its seed: `raftpool pool move-wallet`");
+    }
+    for (key, path) in config.named_files()? {
+        if !key.ends_with(".certificate") && !key.ends_with("ca_file") {
+            println!("- {key}: {}", path.display());
+        }
+    }
+    if config.raw.api.tls.as_ref().is_some_and(|tls| tls.acme.is_some()) {
+        println!("- api.tls.acme: the site's certificate and the ACME account");
+    }
+    println!("- any password or token in the configuration itself, such as in a URL or a header");
+    Ok(())
+}
+
 /// Requests a change, retrying until it has been applied.
-async fn change(config_file: &Path, change: MemberChange) -> anyhow::Result<()> {
+pub(super) async fn change(config_file: &Path, change: MemberChange) -> anyhow::Result<()> {
     let client = AdminClient::from_config_file(config_file)?;
     let report = |text: &str| println!("{text}");
     client.change_members(change, report).await

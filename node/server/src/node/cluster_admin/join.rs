@@ -10,13 +10,13 @@ use std::time::Duration;
 use anyhow::Context;
 use raftpool_api::MemberChangeStatus;
 use raftpool_ledger::cluster::{ProposeError, read};
+use raftpool_ledger::command::RedeemNodeInvitation;
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{InviteNode, RedeemNodeInvitation};
 use raftpool_ledger::node_invitations::find_redeemable;
 use raftpool_ledger::view::{LedgerView, NodeInvitation};
 use raftpool_ledger::{Cluster, Outcome, compose};
-use raftpool_raft::certificates::{AUTHORITY_CERTIFICATE, AUTHORITY_KEY};
-use raftpool_raft::{ChangeError, Member, connect_to_peer};
+use raftpool_raft::certificates::AUTHORITY_KEY;
+use raftpool_raft::{CertificateAuthority, ChangeError, Member, expect_greeting};
 
 use super::ClusterAdmin;
 use crate::config::SharedConfig;
@@ -35,22 +35,6 @@ enum Promotion {
 }
 
 impl ClusterAdmin {
-    pub(super) async fn invite(
-        &self,
-        invite: InviteNode,
-        author: String,
-    ) -> Result<MemberChangeStatus, ChangeError> {
-        let replaced = invite.replaces_node_id;
-        if replaced != 0 && !is_voter(&self.raft.members().await, replaced) {
-            return Err(rejected(format!(
-                "node {replaced} is not a voter; only a voter can be replaced"
-            )));
-        }
-        // Retrying cannot help while the command version is not finalized.
-        self.commit(author, Body::InviteNode(invite), ChangeError::Rejected).await?;
-        Ok(MemberChangeStatus::Done("the invitation is recorded".into()))
-    }
-
     /// Handles an anonymous host's request, and returns the encoded [`JoinResponse`].
     pub(super) async fn handle_join(&self, request: &[u8]) -> Option<Vec<u8>> {
         let response: JoinResponse = self.redeem(request).await.map_err(|error| {
@@ -67,10 +51,13 @@ impl ClusterAdmin {
         let request: JoinRequest = serde_json::from_slice(bytes)
             .map_err(|_| rejected("invalid request: run the same version on both hosts"))?;
         let (hash, claim) = (hash_of(&request.secret), *blake3::hash(bytes).as_bytes());
+        let unusable = |rejection| {
+            rejected(format!("{rejection}; create another with `raftpool cluster invite`"))
+        };
         let find = || {
             let mut invitations = self.invitations()?;
             let position = find_redeemable(&invitations, &hash, &claim, now_ms());
-            Ok::<_, ChangeError>(invitations.swap_remove(position.map_err(rejected)?))
+            Ok::<_, ChangeError>(invitations.swap_remove(position.map_err(unusable)?))
         };
         // This check authenticates the caller, who must not cause any other work before it.
         let invitation = find()?;
@@ -81,7 +68,7 @@ impl ClusterAdmin {
         self.check_candidate(&request, &invitation, &members).await?;
         let authority = self.raft.authority().map_err(rejected)?;
         let authority = authority.ok_or_else(|| rejected("the inviting node has no CA key"))?;
-        let admission = self.shared_files().map_err(|error| {
+        let admission = self.shared_files(&authority).map_err(|error| {
             rejected(format!("the inviting node's configuration: {}", error_chain(&error)))
         })?;
 
@@ -94,6 +81,12 @@ impl ClusterAdmin {
         let author = format!("node {}", self.raft.identity().node_id);
         self.commit(author, Body::RedeemNodeInvitation(redeem), ChangeError::NotLeader).await?;
         let node_id = find()?.node_id;
+        // An interrupted join leaves a learner behind, whose address this host has shown to hold.
+        for member in &members {
+            if !member.is_voter && member.address == request.address && member.node_id < node_id {
+                self.raft.remove(member.node_id, false).await?;
+            }
+        }
         self.raft.add_invited(node_id, &request.address, invitation.replaces_node_id).await?;
         let certificate = authority.renew(node_id, &request.public_key, Vec::new(), now_ms());
         tracing::info!(node = node_id, address = request.address, "invitation redeemed");
@@ -122,32 +115,31 @@ impl ClusterAdmin {
             )));
         }
         let address = &request.address;
-        let mut others = members.iter().filter(|member| member.node_id != invitation.node_id);
-        if let Some(other) =
-            others.find(|it| it.holds_address(address, invitation.replaces_node_id))
-        {
-            let other = other.node_id;
+        let mut holders = members
+            .iter()
+            .filter(|member| member.address == *address && member.node_id != invitation.node_id);
+        let stays = |it: &&Member| it.is_voter && it.node_id != invitation.replaces_node_id;
+        if let Some(Member { node_id, .. }) = holders.clone().find(stays) {
             return Err(rejected(format!(
-                "node {other} already uses address {address}; to replace that node, stop it and \
-                 create the invitation with `--replace {other}`"
+                "node {node_id} already uses address {address}; to replace that node, stop it and \
+                 create the invitation with `--replace {node_id}`"
             )));
         }
-        connect_to_peer(address).await.map(drop).map_err(|error| {
+        expect_greeting(address, &request.greeting).await.map_err(|error| {
             rejected(format!(
                 "the cluster cannot reach this host at {address}: {error}; check `--address` and \
-                 the firewall"
+                 the firewall, and add `--listen` if the port is forwarded to another"
             ))
+        })?;
+        // The leader needs a moment to notice that a node has stopped.
+        holders.find(|member| member.is_responsive()).map_or(Ok(()), |member| {
+            Err(unavailable(format!("node {} still responds at {address}", member.node_id)))
         })
     }
 
     /// Returns the part of an admission that is the same for every node.
-    fn shared_files(&self) -> anyhow::Result<Admission> {
+    fn shared_files(&self, authority: &CertificateAuthority) -> anyhow::Result<Admission> {
         let directory = self.certificates.as_ref().context("no [cluster] section")?;
-        let read = |name: &str| {
-            let path = directory.join(name);
-            std::fs::read_to_string(&path)
-                .with_context(|| format!("cannot read {}", path.display()))
-        };
         // A key that the operator keeps in `cluster.ca_directory` stays on this host.
         let has_key = directory.join(AUTHORITY_KEY).exists();
         let pending = self.coins[1..].iter().filter(|coin| !coin.is_added());
@@ -156,8 +148,8 @@ impl ClusterAdmin {
             node_id: 0,
             certificate: String::new(),
             peers: Vec::new(),
-            authority: read(AUTHORITY_CERTIFICATE)?,
-            authority_key: has_key.then(|| read(AUTHORITY_KEY)).transpose()?,
+            authority: self.raft.trusted_authorities().context("no [cluster] section")?,
+            authority_key: has_key.then(|| authority.key_pem().to_owned()),
             config: SharedConfig::read(&self.config_file, &pending)?,
         })
     }
@@ -248,11 +240,11 @@ impl ClusterAdmin {
         ready
     }
 
-    fn invitations(&self) -> Result<Vec<NodeInvitation>, ChangeError> {
+    pub(super) fn invitations(&self) -> Result<Vec<NodeInvitation>, ChangeError> {
         read(&*self.raft, |state| LedgerView::new(state).node_invitations()).map_err(unavailable)
     }
 
-    async fn commit(
+    pub(super) async fn commit(
         &self,
         author: String,
         body: Body,
@@ -292,11 +284,11 @@ fn plan(members: &[Member], ready: &[NodeInvitation]) -> Option<Promotion> {
     (!node_ids.is_empty()).then_some(Promotion::Promote(node_ids))
 }
 
-fn is_voter(members: &[Member], node_id: u64) -> bool {
+pub(super) fn is_voter(members: &[Member], node_id: u64) -> bool {
     members.iter().any(|member| member.node_id == node_id && member.is_voter)
 }
 
-fn rejected(reason: impl ToString) -> ChangeError {
+pub(super) fn rejected(reason: impl ToString) -> ChangeError {
     ChangeError::Rejected(reason.to_string())
 }
 

@@ -1,0 +1,68 @@
+//! `raftpool cluster invitation`
+
+use clap::Subcommand;
+use raftpool::formatting::{duration, table};
+use raftpool::invitation::{Invitation, hash_of};
+use raftpool::system::now_ms;
+use raftpool_api::dto::cluster::{MemberChange, NodeInvitation};
+use raftpool_api::paths;
+use raftpool_ledger::node_invitations::invitation_id;
+
+use super::members::change;
+use crate::arguments::{ChangeArgs, OutputFormat, QueryArgs};
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum InvitationCommand {
+    /// List the invitations with which a node can still join
+    List(QueryArgs),
+    /// Cancel an unused invitation
+    Cancel {
+        #[command(flatten)]
+        args: ChangeArgs,
+        /// An ID that `list` shows, or the invitation itself
+        invitation: String,
+    },
+}
+
+pub(super) async fn execute(command: &InvitationCommand) -> anyhow::Result<()> {
+    match command {
+        InvitationCommand::List(args) => {
+            let response = args.node.client()?.get(paths::NODE_INVITATIONS).await?;
+            match args.output {
+                OutputFormat::Text => print!("{}", describe(&response.value.items, now_ms())),
+                OutputFormat::Json => println!("{:#}", serde_json::json!(response)),
+            }
+            Ok(())
+        }
+        InvitationCommand::Cancel { args, invitation } => {
+            let id = id_of(invitation)?;
+            let reason = args.reason.text("invitation cancelled");
+            change(&args.node.config, MemberChange::CancelInvitation { id, reason }).await
+        }
+    }
+}
+
+/// A mistyped invitation is rejected here, so that its secret does not reach the node's log.
+fn id_of(text: &str) -> anyhow::Result<String> {
+    let text = text.trim();
+    if text.chars().all(|character| character.is_ascii_hexdigit()) {
+        return Ok(text.to_lowercase());
+    }
+    Ok(invitation_id(&hash_of(&text.parse::<Invitation>()?.secret)))
+}
+
+fn describe(invitations: &[NodeInvitation], now_ms: u64) -> String {
+    if invitations.is_empty() {
+        return "no unused invitations\n".to_owned();
+    }
+    let mut rows = vec![["ID", "AGE", "EXPIRES IN", "REPLACES"].map(str::to_owned)];
+    rows.extend(invitations.iter().map(|it| {
+        [
+            it.id.clone(),
+            duration(now_ms.saturating_sub(it.created_at_ms)),
+            duration(it.expires_at_ms.saturating_sub(now_ms)),
+            it.replaces_node_id.map_or("-".into(), |node_id| format!("node {node_id}")),
+        ]
+    }));
+    table(&rows)
+}
