@@ -14,9 +14,8 @@ name: raftpool
 
 x-raftpool: &raftpool
   image: raftpool
-  build:
-    context: ..
-    dockerfile: docker/Dockerfile
+  # Only `devnet` builds the image, because concurrent builds of one tag can fail.
+  pull_policy: never
   restart: unless-stopped
   init: false
   read_only: true
@@ -50,6 +49,9 @@ x-miner: &miner
 services:
   devnet:
     <<: *raftpool
+    build:
+      context: ..
+      dockerfile: docker/Dockerfile
     command:
       - devnet
       - --host=0.0.0.0

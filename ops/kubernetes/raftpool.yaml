@@ -1,32 +1,39 @@
 # A three-node pool as one StatefulSet. Requires Kubernetes 1.31 or newer, because pod ordinals
-# start at 1 to match the node IDs. See docs/setup/containers.md for how this file is tested.
+# start at 1. See docs/setup/containers.md for how this file is tested.
 #
 # Each node needs its own XELIS daemon and wallet. All wallets must use the same seed and RPC
-# password (see docs/setup/single-node.md). Node N uses the services xelis-daemon-N:8080 and
+# password (see docs/setup/single-node.md). Pod N uses the services xelis-daemon-N:8080 and
 # xelis-wallet-N:8081, which you must provide.
 #
 # Before you apply this file:
 # - Set the image, `[pool]`, the host name pool.example, and the values marked "your cluster".
-# - Create the certificates as described in docs/setup/first-cluster.md, then create the secrets:
+# - Add `[backup.remote]` (see docs/operations/backups.md), so that backups outlive the cluster.
+# - Create the secrets, and keep a copy of accounts.key:
 #
-#   for n in 1 2 3; do kubectl create secret generic raftpool-certificates-$n --from-file=certificates-$n; done
 #   kubectl create secret generic raftpool-wallet --from-file=wallet-password
 #   raftpool account create-key accounts.key && kubectl create secret generic raftpool-accounts --from-file=accounts.key
 #   kubectl create secret tls raftpool-tls --cert=pool.crt --key=pool.key
 #
-# If the secrets include ca.key (`cluster issue --with-ca`), the nodes renew their certificates
-# automatically. Keep a copy of accounts.key.
+# A node's ID and certificate are on its volume. A pod with an empty volume waits for them in its
+# init container. The commands below use these definitions:
 #
-# After `kubectl apply --filename ops/kubernetes/raftpool.yaml`, bootstrap the cluster once:
+#   in_node() { pod=$1; shift; kubectl exec "raftpool-$pod" -c raftpool -- raftpool cluster "$@"; }
+#   in_empty() { pod=$1; shift; kubectl exec "raftpool-$pod" -c identity -- raftpool cluster "$@"; }
+#   file=/etc/raftpool/raftpool.toml; certificates=/var/lib/raftpool/certificates
 #
-#   in_pod="kubectl exec raftpool-1 -- raftpool cluster"; file=/etc/raftpool/raftpool.toml
-#   $in_pod init $file
-#   $in_pod add $file 2 raftpool-2.raftpool-nodes:5078
-#   $in_pod add $file 3 raftpool-3.raftpool-nodes:5078
-#   $in_pod promote $file 2 3
+# After `kubectl apply --filename ops/kubernetes/raftpool.yaml`, bootstrap the cluster once. Repeat a
+# command that fails because its container is still starting.
 #
-# A pod that has lost its volume must not rejoin with the same node ID. See "Replace a failed node"
-# in docs/operations/cluster.md.
+#   in_empty 1 ca init $certificates
+#   in_empty 1 issue 1 --ca $certificates --out $certificates
+#   in_node 1 init $file
+#   in_empty 2 join $file --keep-config --no-start "$(in_node 1 invite $file)"
+#   in_empty 3 join $file --keep-config --no-start "$(in_node 1 invite $file)"
+#
+# If pod 3 has lost its volume, it replaces its former node under a new ID. `in_node 1 status $file`
+# shows the former ID for `--replace`.
+#
+#   in_empty 3 join $file --keep-config --no-start "$(in_node 1 invite $file --replace 3)"
 ---
 apiVersion: v1
 kind: ConfigMap
@@ -42,6 +49,7 @@ data:
     [node]
     data_directory = "/var/lib/raftpool/data"
     [cluster]
+    certificates = "/var/lib/raftpool/certificates"
     peers = ["raftpool-1.raftpool-nodes:5078", "raftpool-2.raftpool-nodes:5078", "raftpool-3.raftpool-nodes:5078"]
     [wallet]
     username = "pool"
@@ -55,6 +63,8 @@ data:
     [accounts]
     key_file = "/run/secrets/accounts/accounts.key"
     url = "https://pool.example"
+    [backup]
+    directory = "/var/backups/raftpool/backups"
     [log]
     format = "json"
 ---
@@ -158,7 +168,6 @@ metadata:
 spec:
   serviceName: raftpool-nodes
   replicas: 3
-  # Node IDs start at 1.
   ordinals: { start: 1 }
   # Start all pods in parallel, because no node becomes ready without a quorum. Updates still
   # replace one pod at a time and wait for it to become ready.
@@ -190,10 +199,10 @@ spec:
                 matchLabels: { app.kubernetes.io/name: raftpool }
       containers:
         - name: raftpool
-          image: raftpool:0.5.0
+          image: &image raftpool:0.5.0
           args: [run, /etc/raftpool/raftpool.toml]
-          env:
-            - name: RAFTPOOL__NODE__ID
+          env: &environment
+            - name: POD_INDEX
               valueFrom:
                 fieldRef: { fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']" }
             - name: POD_NAME
@@ -201,14 +210,10 @@ spec:
                 fieldRef: { fieldPath: metadata.name }
             - name: RAFTPOOL__CLUSTER__ADDRESS
               value: $(POD_NAME).raftpool-nodes:5078
-            # All certificates are mounted so that renewals take effect without a restart. Files
-            # mounted with subPath are never updated.
-            - name: RAFTPOOL__CLUSTER__CERTIFICATES
-              value: /etc/raftpool/certificates/$(RAFTPOOL__NODE__ID)
             - name: RAFTPOOL__DAEMON__URLS
-              value: '["http://xelis-daemon-$(RAFTPOOL__NODE__ID):8080"]'
+              value: '["http://xelis-daemon-$(POD_INDEX):8080"]'
             - name: RAFTPOOL__WALLET__URL
-              value: http://xelis-wallet-$(RAFTPOOL__NODE__ID):8081
+              value: http://xelis-wallet-$(POD_INDEX):8081
             # Probes come from outside the pod.
             - name: RAFTPOOL__HEALTH__LISTEN
               value: 0.0.0.0:8001
@@ -237,19 +242,37 @@ spec:
                 command: [raftpool, node, drain, /etc/raftpool/raftpool.toml]
           # With Monero, the hasher runs in this container and chooses its mode within the limit.
           # Set the memory request and the limit to 8Gi for fast mode (see docs/operations/sizing.md).
-          resources:
+          resources: &resources
             requests: { cpu: "1", memory: 1Gi }
             limits: { memory: 4Gi }
-          securityContext:
+          securityContext: &restrictions
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities: { drop: [ALL] }
-          volumeMounts:
+          volumeMounts: &mounts
             - { name: data, mountPath: /var/lib/raftpool }
             - { name: configuration, mountPath: /etc/raftpool/raftpool.toml, subPath: raftpool.toml, readOnly: true }
-            - { name: certificates, mountPath: /etc/raftpool/certificates, readOnly: true }
+            - { name: backups, mountPath: /var/backups/raftpool }
             - { name: wallet, mountPath: /run/secrets/wallet, readOnly: true }
             - { name: accounts, mountPath: /run/secrets/accounts, readOnly: true }
+      initContainers:
+        # The last `sleep` lets the command that wrote the certificate finish.
+        - name: identity
+          image: *image
+          command:
+            - sh
+            - -c
+            - |
+              trap 'exit 1' TERM
+              certificate=/var/lib/raftpool/certificates/node.pem
+              [ -e $certificate ] && exit
+              echo "this volume is empty: waiting for raftpool cluster join"
+              until [ -e $certificate ]; do sleep 1; done
+              sleep 2
+          env: *environment
+          resources: *resources
+          securityContext: *restrictions
+          volumeMounts: *mounts
       volumes:
         - name: configuration
           configMap: { name: raftpool }
@@ -257,46 +280,14 @@ spec:
           secret: { secretName: raftpool-wallet, defaultMode: 0440 }
         - name: accounts
           secret: { secretName: raftpool-accounts, defaultMode: 0440 }
-        - name: certificates
-          projected:
-            defaultMode: 0440
-            sources:
-              - secret:
-                  name: raftpool-certificates-1
-                  items:
-                    - { key: node.pem, path: 1/node.pem }
-                    - { key: node.key, path: 1/node.key }
-                    - { key: ca.pem, path: 1/ca.pem }
-              - secret:
-                  name: raftpool-certificates-1
-                  optional: true
-                  items:
-                    - { key: ca.key, path: 1/ca.key }
-              - secret:
-                  name: raftpool-certificates-2
-                  items:
-                    - { key: node.pem, path: 2/node.pem }
-                    - { key: node.key, path: 2/node.key }
-                    - { key: ca.pem, path: 2/ca.pem }
-              - secret:
-                  name: raftpool-certificates-2
-                  optional: true
-                  items:
-                    - { key: ca.key, path: 2/ca.key }
-              - secret:
-                  name: raftpool-certificates-3
-                  items:
-                    - { key: node.pem, path: 3/node.pem }
-                    - { key: node.key, path: 3/node.key }
-                    - { key: ca.pem, path: 3/ca.pem }
-              - secret:
-                  name: raftpool-certificates-3
-                  optional: true
-                  items:
-                    - { key: ca.key, path: 3/ca.key }
   volumeClaimTemplates:
     - metadata: { name: data }
       spec:
         accessModes: [ReadWriteOnce]
         resources:
           requests: { storage: 50Gi }
+    - metadata: { name: backups }
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests: { storage: 100Gi }

@@ -28,6 +28,8 @@ command -v monerod >/dev/null && command -v monero-wallet-rpc >/dev/null || miss
 command -v bwrap >/dev/null || missing+=(bubblewrap)
 [ -x /usr/sbin/dnsmasq ] || missing+=(dnsmasq-base)
 /usr/bin/python3 -c 'import yaml' 2>/dev/null || missing+=(python3-yaml)
+# Builds and runs the image's final stage.
+command -v buildah >/dev/null || missing+=(buildah)
 # Runs the documented export of Miningcore's balances.
 command -v initdb >/dev/null || compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null || missing+=(postgresql)
 # Validate the service, the Debian package and the recipes.

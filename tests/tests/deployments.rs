@@ -1,8 +1,9 @@
 //! Runs the shipped Compose file and Kubernetes manifest as local processes until a payout is
-//! confirmed.
+//! confirmed, and builds and runs the image.
 
 mod compose;
 mod container;
+mod image;
 mod kubernetes;
 
 use std::net::IpAddr;

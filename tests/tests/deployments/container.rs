@@ -95,6 +95,10 @@ impl Container {
 
     /// Starts a process that is killed when the returned handle is dropped.
     pub fn spawn(&self, args: &[&str]) -> Result<Child> {
+        self.command(args)?.spawn().context("start a container")
+    }
+
+    fn command(&self, args: &[&str]) -> Result<Command> {
         let mut command = Command::new(PROGRAM);
         command.args(["netns", "exec", &self.host.namespace, "bwrap"]);
         command.args(["--unshare-pid", "--die-with-parent", "--proc", "/proc"]);
@@ -131,7 +135,14 @@ impl Container {
             .stdout(log.try_clone()?)
             .stderr(log)
             .kill_on_drop(true);
-        command.spawn().context("start a container")
+        Ok(command)
+    }
+
+    /// Runs a command that must succeed, and returns its standard output.
+    pub async fn output(&self, args: &[&str]) -> Result<String> {
+        let output = self.command(args)?.stdout(Stdio::piped()).spawn()?.wait_with_output().await?;
+        ensure!(output.status.success(), "{args:?}: {output:?}");
+        Ok(String::from_utf8(output.stdout)?)
     }
 
     /// Runs a command and fails unless it succeeds.

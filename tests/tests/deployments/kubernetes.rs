@@ -1,5 +1,6 @@
 //! Runs the three pods of `ops/kubernetes/raftpool.yaml` with their environment and volumes,
-//! following the manifest's own setup instructions. The test acts as the ingress controller.
+//! following the manifest's own instructions to set them up and to replace one. The test acts
+//! as the ingress controller.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -9,7 +10,6 @@ use std::sync::{Arc, Mutex};
 
 use anyhow::{Context, Result, bail, ensure};
 use raftpool_tests::account::{PASSWORD, create_key_file};
-use raftpool_tests::command::run_cli;
 use raftpool_tests::devnet::SimulatedNetwork;
 use raftpool_tests::files::repository;
 use raftpool_tests::hosts::{Hosts, in_namespace};
@@ -24,6 +24,7 @@ use super::container::{Container, USER, set_owner, start_dns_server, with_logs};
 use super::{items, read_yaml, set_pace, text, wait_for_payout};
 
 const MANIFEST: &str = "ops/kubernetes/raftpool.yaml";
+const CONFIG: &str = "/etc/raftpool/raftpool.toml";
 const PODS: u8 = 3;
 /// The resolver options that the kubelet sets for a pod in the `default` namespace.
 const RESOLVER: &str =
@@ -54,15 +55,30 @@ async fn scenario(hosts: &Hosts, directory: &Path) -> Result<()> {
     create_objects(of_kind("ConfigMap").context("no ConfigMap")?, &network, directory)?;
     let set = &of_kind("StatefulSet").context("no StatefulSet")?["spec"];
     let template = &set["template"]["spec"]["containers"][0];
-    let arguments = items(&template["args"]).filter_map(Value::as_str);
-    let args: Vec<_> = ["raftpool"].into_iter().chain(arguments).collect();
-    let (mut pods, mut running) = (Vec::new(), Vec::new());
-    for index in 1..=u64::from(PODS) {
-        let pod = pod(set, index, hosts, directory)?;
-        running.push(pod.spawn(&args)?);
-        pods.push(pod);
-    }
-    form_cluster(&pods[0]).await?;
+    let pods = (1..=u64::from(PODS)).map(|index| pod(set, index, hosts, directory));
+    let pods = pods.collect::<Result<Vec<_>>>()?;
+    let instructions = fs::read_to_string(repository().join(MANIFEST))?;
+    let (setup, replacement) = instructions.split_once("has lost its volume").context(MANIFEST)?;
+    let (_first, _second, mut last, ()) = tokio::try_join!(
+        start_pod(set, &pods[0]),
+        start_pod(set, &pods[1]),
+        start_pod(set, &pods[2]),
+        follow(setup, &pods)
+    )?;
+    wait_for_voters(&pods[0], [1, 2, 3]).await?;
+
+    last.kill().await?;
+    wait::until_ok("the volume is empty", || async {
+        ensure!(TcpStream::connect((pods[2].host.ip, 5_078)).await.is_err());
+        for entry in fs::read_dir(directory.join("raftpool-3-data"))? {
+            fs::remove_dir_all(entry?.path())?;
+        }
+        Ok(())
+    })
+    .await?;
+    let (_third, ()) = tokio::try_join!(start_pod(set, &pods[2]), follow(replacement, &pods))?;
+    wait_for_voters(&pods[0], [1, 2, 4]).await?;
+    pods[2].run(&["raftpool", "cluster", "ca", "rotate", CONFIG]).await?;
     let probe = text(&template["readinessProbe"]["httpGet"]["path"])?;
     for pod in &pods {
         wait::until("the pod is ready", DEADLINE, || async {
@@ -82,6 +98,8 @@ async fn scenario(hosts: &Hosts, directory: &Path) -> Result<()> {
     ensure!(miner.accepted == 1, "{:?}", miner.rejected);
     set_pace(control, 200, DIFFICULTY).await?;
     wait_for_payout(third, control).await?;
+    pods[2].run(&["raftpool", "backup", "create", CONFIG]).await?;
+    ensure!(fs::read_dir(directory.join("raftpool-3-backups/backups"))?.next().is_some());
 
     let calls = calls.lock().expect("no relay panics").clone();
     let is_own = |(name, caller): &(String, IpAddr)| {
@@ -144,12 +162,6 @@ fn create_objects(config_map: &Value, network: &SimulatedNetwork, directory: &Pa
     let password = object("raftpool-wallet")?.join("wallet-password");
     fs::copy(network.password_file(), password)?;
     create_key_file(&object("raftpool-accounts")?)?;
-    let authority = directory.join("authority").display().to_string();
-    run_cli(&["cluster", "ca", "init", &authority])?;
-    for index in (1..=PODS).map(|index| index.to_string()) {
-        let out = format!("--out={}/raftpool-certificates-{index}", directory.display());
-        run_cli(&["cluster", "issue", &index, "--ca", &authority, &out, "--with-authority"])?;
-    }
     Ok(())
 }
 
@@ -178,7 +190,10 @@ fn pod(set: &Value, index: u64, hosts: &Hosts, directory: &Path) -> Result<Conta
         set_owner(&source, 0, USER, 0o2775)?;
         match items(&spec["volumes"]).find(|volume| volume["name"] == mount["name"]) {
             Some(volume) => populate_volume(&source, volume, directory)?,
-            None => ensure!(set["volumeClaimTemplates"][0]["metadata"]["name"] == mount["name"]),
+            None => {
+                let mut claims = items(&set["volumeClaimTemplates"]);
+                ensure!(claims.any(|claim| claim["metadata"]["name"] == mount["name"]));
+            }
         }
         source.extend(mount["subPath"].as_str());
         pod.mount(source, text(&mount["mountPath"])?, mount["readOnly"] == true);
@@ -188,40 +203,65 @@ fn pod(set: &Value, index: u64, hosts: &Hosts, directory: &Path) -> Result<Conta
 
 /// Copies the keys of ConfigMaps and secrets into a volume.
 fn populate_volume(target: &Path, volume: &Value, directory: &Path) -> Result<()> {
-    let kinds = ["configMap", "secret", "projected"];
+    let kinds = ["configMap", "secret"];
     let kind = kinds.iter().find_map(|kind| volume.get(kind));
     let kind = kind.with_context(|| format!("the test does not know {volume}"))?;
     let mode = u32::try_from(kind["defaultMode"].as_u64().unwrap_or(0o644))?;
-    let copy = |from: &Path, path: &Path| {
-        let to = target.join(path);
-        fs::create_dir_all(to.parent().context("a directory")?)?;
-        fs::copy(from, &to).with_context(|| format!("no key {}", from.display()))?;
-        set_owner(&to, 0, USER, mode)
-    };
-    if let Some(name) = kind["name"].as_str().or(kind["secretName"].as_str()) {
-        for entry in fs::read_dir(directory.join(name))? {
-            let entry = entry?;
-            copy(&entry.path(), entry.file_name().as_ref())?;
-        }
-    }
-    for source in items(&kind["sources"]) {
-        let secret = directory.join(text(&source["secret"]["name"])?);
-        for item in items(&source["secret"]["items"]) {
-            copy(&secret.join(text(&item["key"])?), text(&item["path"])?.as_ref())?;
-        }
+    for entry in
+        fs::read_dir(directory.join(text(kind.get("name").unwrap_or(&kind["secretName"]))?))?
+    {
+        let entry = entry?;
+        let copy = target.join(entry.file_name());
+        fs::copy(entry.path(), &copy)?;
+        set_owner(&copy, 0, USER, mode)?;
     }
     Ok(())
 }
 
-/// Runs the `kubectl exec` commands from the manifest's comment in the first pod.
-async fn form_cluster(pod: &Container) -> Result<()> {
-    let manifest = fs::read_to_string(repository().join(MANIFEST))?;
-    for line in manifest.lines().filter_map(|line| line.strip_prefix("#   $in_pod ")) {
-        let line = line.replace("$file", "/etc/raftpool/raftpool.toml");
-        let args: Vec<_> = ["raftpool", "cluster"].into_iter().chain(line.split(' ')).collect();
-        wait::until_ok(&line, || async { pod.run(&args).await }).await?;
+/// Runs the init container to its end, and then starts the node.
+async fn start_pod(set: &Value, pod: &Container) -> Result<Child> {
+    let init = &set["template"]["spec"]["initContainers"][0];
+    let node = &set["template"]["spec"]["containers"][0];
+    ensure!(init["env"] == node["env"] && init["volumeMounts"] == node["volumeMounts"]);
+    pod.run(&Vec::from_iter(items(&init["command"]).filter_map(Value::as_str))).await?;
+    let arguments = items(&node["args"]).filter_map(Value::as_str);
+    pod.spawn(&Vec::from_iter(["raftpool"].into_iter().chain(arguments)))
+}
+
+/// Runs the `in_node` and `in_empty` commands from a part of the manifest's comment.
+async fn follow(instructions: &str, pods: &[Container]) -> Result<()> {
+    let lines = instructions.lines().filter_map(|line| line.strip_prefix("#   in_"));
+    for line in lines.filter(|line| !line.contains("()")) {
+        match line.trim_end_matches(")\"").split_once("\"$(") {
+            Some((outer, inner)) => {
+                exec(&format!("{outer}{}", exec(inner, pods).await?), pods).await?
+            }
+            None => exec(line, pods).await?,
+        };
     }
     Ok(())
+}
+
+async fn exec(line: &str, pods: &[Container]) -> Result<String> {
+    let line = line.replace("$file", CONFIG);
+    let line = line.replace("$certificates", "/var/lib/raftpool/certificates");
+    let mut words = line.split_whitespace().skip(1);
+    let pod = &pods[words.next().context("a pod")?.parse::<usize>()? - 1];
+    let args: Vec<_> = ["raftpool", "cluster"].into_iter().chain(words).collect();
+    wait::until_ok(&line, || pod.output(&args)).await
+}
+
+/// Waits until the cluster is healthy and has exactly these members.
+async fn wait_for_voters(pod: &Container, expected: [u64; 3]) -> Result<()> {
+    wait::until_ok("the expected voters", || async {
+        let status =
+            pod.output(&["raftpool", "cluster", "status", CONFIG, "--output=json"]).await?;
+        let status: Value = serde_json::from_str(&status)?;
+        let voters = items(&status["nodes"]).filter(|node| node["is_voter"] == true);
+        ensure!(voters.filter_map(|node| node["id"].as_u64()).eq(expected), "{status}");
+        Ok(())
+    })
+    .await
 }
 
 /// Posts credentials to a path under `/api/v1/account`, with the headers that an ingress controller

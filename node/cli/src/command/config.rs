@@ -16,6 +16,8 @@ use super::examples;
 
 /// Name of the wallet password file, next to the configuration file.
 const PASSWORD_FILE: &str = "wallet-password";
+/// Where container engines mount a secret of that name.
+const CONTAINER_PASSWORD_FILE: &str = "/run/secrets/wallet-password";
 
 /// Create and validate configuration files
 #[derive(Debug, Subcommand)]
@@ -86,6 +88,10 @@ pub(crate) struct InitArgs {
     /// Address of another cluster node; repeat for several
     #[arg(long, value_name = "HOST:PORT", requires = "cluster_address")]
     peer: Vec<String>,
+    /// Print a file for the container image: data in /var/lib/raftpool, the wallet's password in
+    /// /run/secrets/wallet-password, and the site on all interfaces
+    #[arg(long, conflicts_with = "output")]
+    container: bool,
     /// Output file; defaults to standard output
     #[arg(long, short, value_name = "FILE")]
     output: Option<PathBuf>,
@@ -150,15 +156,19 @@ fn init(arguments: &InitArgs) -> anyhow::Result<()> {
     }
     let file = arguments.output.as_deref();
     let is_service = file.is_some_and(service::is_config);
-    let (state_directory, password_file) = match is_service {
-        true => (service::STATE_DIRECTORY, service::WALLET_PASSWORD),
-        false => ("", PASSWORD_FILE),
+    let (state_directory, password_file) = if is_service {
+        (service::STATE_DIRECTORY, service::WALLET_PASSWORD)
+    } else if arguments.container {
+        (service::STATE_DIRECTORY, CONTAINER_PASSWORD_FILE)
+    } else {
+        ("", PASSWORD_FILE)
     };
     let data_directory = Path::new(state_directory).join(&arguments.data_directory);
     let node = NewNode {
         network: arguments.network.clone(),
         pool_address: arguments.pool_address.clone(),
         id: arguments.id,
+        is_container: arguments.container,
         data_directory: data_directory.display().to_string(),
         daemons: arguments.daemon.clone(),
         membership: arguments

@@ -1,5 +1,6 @@
 //! Generates the short configuration file of a new node.
 
+use std::net::Ipv4Addr;
 use std::path::Path;
 
 use raftpool_api::input::trimmed;
@@ -33,6 +34,8 @@ pub struct NewNode {
     pub membership: Option<Membership>,
     /// `None` if the node sends no payouts.
     pub wallet: Option<NewWallet>,
+    /// Whether the node runs in a container, whose loopback interface nobody else can reach.
+    pub is_container: bool,
 }
 
 /// The cluster addresses of a new node and its peers.
@@ -62,9 +65,12 @@ impl NewNode {
         let raw = Config::parse_without_secrets(path, &text, [])?.raw;
         let listen = Vec::from_iter(raw.stratum.listen.iter().map(ToString::to_string));
         text += &section("stratum", "Miners connect here.", [("listen", listen.into())]);
-        let listen = raw.api.listen.to_string();
+        let mut listen = raw.api.listen;
+        if self.is_container {
+            listen.set_ip(Ipv4Addr::UNSPECIFIED.into());
+        }
         let comment = "The site and the API. Set up HTTPS before you make them public.";
-        text += &section("api", comment, [("listen", listen.into())]);
+        text += &section("api", comment, [("listen", listen.to_string().into())]);
         Ok(text)
     }
 
@@ -164,6 +170,7 @@ mod tests {
             daemons: vec!["http://127.0.0.1:8080".into(), "http://10.0.0.9:8080".into()],
             membership: None,
             wallet: None,
+            is_container: false,
         }
     }
 
