@@ -138,6 +138,7 @@ async fn maintain(operator: &mut Operator) -> Result<()> {
     operator.provision(3).await?;
     operator.follow(CLUSTER, "Replace a failed node", 0).await?;
     operator.wait_for_voters(&[1, 2, 4]).await?;
+    rotate_ca(operator).await?;
 
     let process = operator.host(2).run(MAIN_PROCESS).await?;
     operator.host(2).run("echo 'APT::Get::ReInstall true;' >/etc/apt/apt.conf.d/again").await?;
@@ -150,6 +151,19 @@ async fn maintain(operator: &mut Operator) -> Result<()> {
         diagnose(operator.host(host)).await?;
     }
     Ok(())
+}
+
+async fn rotate_ca(operator: &mut Operator) -> Result<()> {
+    operator.follow(CLUSTER, "Rotate the CA", 2).await?;
+    for host in 1..=3 {
+        let host = operator.host(host);
+        let verify = |ca| {
+            format!("openssl verify -CAfile {ca}/ca.pem /var/lib/raftpool/data/certificate.pem")
+        };
+        host.run(&verify("/var/lib/raftpool/data/ca")).await?;
+        host.error(&verify("/etc/raftpool/certificates")).await?;
+    }
+    operator.wait_for_voters(&[1, 2, 4]).await
 }
 
 async fn lose_quorum(operator: &mut Operator) -> Result<()> {
@@ -236,7 +250,7 @@ async fn diagnose(host: &Machine) -> Result<()> {
     let misplaced = "find /var/lib/raftpool -ignore_readdir_race ! -user raftpool; \
                      find /etc/systemd -name raftpool.service.d; \
                      find /etc/raftpool/secrets -prune -perm /go+rx; \
-                     find /etc/raftpool -name secrets -prune -o -type f ! -name '*.pem' -perm /o+r -print";
+                     find /etc/raftpool -type d ! -perm /o+x -prune -o -type f -perm /o+r -print";
     ensure!(host.run(misplaced).await?.is_empty());
     Ok(())
 }
