@@ -44,10 +44,19 @@ fn run(version: u32, capability: Capability, number: u64) -> Attacker {
 
 /// Asserts the property, and that the runs had enough coverage to detect a violation.
 fn check(capability: Capability, seeds: u64) -> Vec<Attacker> {
+    check_until(capability, seeds, |_| true)
+}
+
+/// Like [`check`], with a further condition for enough coverage.
+fn check_until(
+    capability: Capability,
+    seeds: u64,
+    is_enough: fn(&[Attacker]) -> bool,
+) -> Vec<Attacker> {
     let mut attackers = simulate(COMMAND_VERSION, capability, seeds);
     // Every new row of the access table changes what a seed covers.
     for number in seeds..3 * seeds {
-        if !uncovered(capability, &attackers).is_empty() {
+        if !uncovered(capability, &attackers).is_empty() || !is_enough(&attackers) {
             attackers.push(run(COMMAND_VERSION, capability, number));
         }
     }
@@ -59,6 +68,7 @@ fn check(capability: Capability, seeds: u64) -> Vec<Attacker> {
     }
     let missing = uncovered(capability, &attackers);
     assert!(missing.is_empty(), "not covered: {missing:?}");
+    assert!(is_enough(&attackers));
     attackers
 }
 
@@ -91,10 +101,10 @@ fn must_succeed(capability: Capability, path: &Path) -> bool {
 }
 
 fn check_account_compromise(capability: Capability) {
-    let attackers = check(capability, 3);
-    let exposed = attackers.iter().map(|it| it.pool.counts.exposed_rounds);
     // In each of these rounds, only the missing signature protected the holder's balance.
-    assert!(exposed.sum::<u64>() >= 30);
+    check_until(capability, 3, |attackers| {
+        attackers.iter().map(|it| it.pool.counts.exposed_rounds).sum::<u64>() >= 30
+    });
 }
 
 #[test]
