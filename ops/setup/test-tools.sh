@@ -28,8 +28,16 @@ command -v monerod >/dev/null && command -v monero-wallet-rpc >/dev/null || miss
 command -v bwrap >/dev/null || missing+=(bubblewrap)
 [ -x /usr/sbin/dnsmasq ] || missing+=(dnsmasq-base)
 /usr/bin/python3 -c 'import yaml' 2>/dev/null || missing+=(python3-yaml)
+# Builds and runs the image's final stage.
+command -v buildah >/dev/null || missing+=(buildah)
 # Runs the documented export of Miningcore's balances.
 command -v initdb >/dev/null || compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null || missing+=(postgresql)
+# Install and boot the hosts that run the Debian package.
+[ -x /usr/sbin/debootstrap ] || missing+=(debootstrap)
+command -v systemd-nspawn >/dev/null || missing+=(systemd-container)
+command -v pgrep >/dev/null || missing+=(procps)
+# Emulates an old CPU.
+command -v qemu-x86_64 >/dev/null || missing+=(qemu-user)
 # Validate the service, the Debian package and the recipes.
 command -v systemd-analyze >/dev/null || missing+=(systemd)
 command -v dpkg-shlibdeps >/dev/null || missing+=(dpkg-dev)

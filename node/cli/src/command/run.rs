@@ -11,7 +11,9 @@ use clap::Args;
 use raftpool::config::{Config, ConfigError, environment};
 use raftpool::node::{LastStop, Node};
 use raftpool::open_files::OpenFiles;
+use raftpool::owner::{NotOwner, ensure_owner};
 use raftpool::process::write_addresses;
+use raftpool::service;
 use raftpool::shutdown::{ShutdownRequest, ShutdownSignal, ignore_hangups};
 use raftpool::system::log_as_configured;
 use rustix::process::{DumpableBehavior, set_dumpable_behavior};
@@ -28,7 +30,8 @@ const LOG_TARGET: &str = "raftpool::command::run";
 /// the API, settles found blocks and sends payouts. On Ctrl-C or SIGTERM, it moves its miners to
 /// other nodes and shuts down gracefully; a second signal stops it immediately. SIGHUP is ignored.
 ///
-/// Exit codes: 64 if the configuration is invalid; 1 if the node failed.
+/// Exit codes: 0 if the node was stopped or removed from its cluster;
+/// 64 if the configuration is invalid; 1 if the node failed.
 #[derive(Debug, Args)]
 #[command(after_help = examples::RUN)]
 pub(crate) struct RunArgs {
@@ -56,7 +59,7 @@ pub(super) fn execute(args: &RunArgs, interfere: TestHooksLoader) -> anyhow::Res
     for warning in config.warnings() {
         tracing::warn!(target: LOG_TARGET, doubt = warning, "possible configuration mistake");
     }
-    raftpool::owner::ensure_owner(&config.raw.node.data_directory)?;
+    check_user(&config)?;
     raftpool::files::restrict_umask();
     OpenFiles::raise(&config.raw).fit(&mut config.raw);
     let runtime = raftpool::system::runtime()?;
@@ -73,6 +76,19 @@ pub(super) fn execute(args: &RunArgs, interfere: TestHooksLoader) -> anyhow::Res
     served
 }
 
+/// Outside the service, the node's user would lack the secrets and ports that systemd provides.
+fn check_user(config: &Config) -> anyhow::Result<()> {
+    ensure_owner(&config.raw.node.data_directory).map_err(|mut error| {
+        if let Some(NotOwner { advice, .. }) = error.downcast_mut()
+            && service::is_config(&config.file)
+            && !service::is_this_process()
+        {
+            *advice = format!("start the node with `{}`", service::start_command(&config.file));
+        }
+        error
+    })
+}
+
 async fn serve(
     args: &RunArgs,
     config: Config,
@@ -86,8 +102,12 @@ async fn serve(
     let result = tokio::select! {
         () = wait_for_shutdown(&node, &mut stop) => Ok(()),
         reason = node.failed() => {
-            node.record_failure(&reason).await;
-            abort_process(&reason)
+            if !node.is_removed() {
+                node.record_failure(&reason).await;
+                abort_process(&reason)
+            }
+            tracing::warn!(target: LOG_TARGET, reason, "stopping");
+            Ok(())
         }
         served = serve_miners(args, &node) => served,
     };
