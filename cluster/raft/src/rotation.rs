@@ -11,6 +11,7 @@
 //! Certificates and the key are only ever sent to the members' addresses. They cannot be requested,
 //! because a holder of the old key can pose as any caller.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -42,6 +43,8 @@ pub(crate) struct Rotation {
     /// The responses to the first step, in the order of `node_ids`.
     responses: Vec<RotateAuthorityResponse>,
     calls: usize,
+    /// Every node ID and address that a step was sent to.
+    recipients: BTreeSet<(u64, String)>,
 }
 
 impl RaftNode {
@@ -71,10 +74,15 @@ impl RaftNode {
     /// Replaces the CA and every member's certificate, after [`Self::check_rotation`]. This node and
     /// those that held the old CA's key hold the new one.
     ///
+    /// Returns the node IDs and addresses that took part. The operator must check them, because a
+    /// holder of the old key can add or move a member.
+    ///
     /// # Errors
     ///
     /// Fails if a member does not take a step. The cluster keeps working, and may trust both CAs.
-    pub async fn rotate_authority(self: &Arc<Self>) -> Result<(), ChangeError> {
+    pub async fn rotate_authority(
+        self: &Arc<Self>,
+    ) -> Result<BTreeSet<(u64, String)>, ChangeError> {
         let unfinished = |reason| {
             ChangeError::Rejected(format!(
                 "cannot finish the rotation: {reason}; the old CA may still be trusted, so repeat \
@@ -85,7 +93,7 @@ impl RaftNode {
         while !rotation.is_done() {
             rotation.advance().await.map_err(unfinished)?;
         }
-        Ok(())
+        Ok(rotation.recipients)
     }
 
     /// Takes one step of a rotation on this node.
@@ -170,6 +178,7 @@ impl Rotation {
             node_ids: node.confirmed_members().await?,
             responses: Vec::new(),
             calls: 0,
+            recipients: BTreeSet::new(),
             node,
         })
     }
@@ -208,13 +217,14 @@ impl Rotation {
         Ok(())
     }
 
-    async fn call(&self, node_id: u64, step: Step) -> Result<RotateAuthorityResponse, String> {
+    async fn call(&mut self, node_id: u64, step: Step) -> Result<RotateAuthorityResponse, String> {
         let authority = self.authority.certificate_pem().to_owned();
         let request = RotateAuthorityRequest { authority, step: Some(step) };
+        let address = self.node.registry.dial_address(node_id, "");
+        self.recipients.insert((node_id, address.clone()));
         if node_id == self.node.config.identity.node_id {
             return self.node.clone().follow_rotation(node_id, request).await;
         }
-        let address = self.node.registry.dial_address(node_id, "");
         let channels = self.node.channels().map_err(|error| error.to_string())?;
         let method = PeerClient::rotate_authority;
         let call =

@@ -35,7 +35,11 @@ async fn removed_host_is_locked_out_while_shares_are_accepted() -> Result<()> {
 
     let stratum = third.stratum().context("not serving")?;
     let mut miner = ScriptedMiner::connect(stratum, MINERS[0], "rig", "d=1").await?;
-    let rotation = tokio::task::spawn_blocking(move || second.run_cli(ROTATE, &[]).map(|_| second));
+    let peer = third.addresses().and_then(|it| it.peer).context("no listener")?;
+    let recipient = format!("- node 3 at {peer}\n");
+    let rotation = tokio::task::spawn_blocking(move || {
+        ensure_contains(&second.run_cli(ROTATE, &[])?, &recipient).map(|()| second)
+    });
     let mut is_rotated = false;
     while !is_rotated {
         is_rotated = rotation.is_finished();
@@ -64,7 +68,7 @@ async fn removed_host_is_locked_out_while_shares_are_accepted() -> Result<()> {
     pool.node.kill().await;
     second.kill().await;
     let error = third.cli_error(&["cluster", "invite"], &["--replace=1"])?;
-    ensure_contains(&error, "1 of 3 voters responding: start the others")?;
+    ensure_contains(&error, "no quorum: start or reconnect the other voters")?;
     ensure_contains(&error, "LostQuorum.md")?;
     second.start(&[]).await?;
     join(&sixth, &third.retry_cli(&["cluster", "invite"], &["--replace=1"]).await?, &address()?)?;

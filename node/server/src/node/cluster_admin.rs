@@ -229,12 +229,14 @@ impl ClusterAdmin {
         // Before, so that no node joins meanwhile, and after, because until then a holder of the old
         // key can create invitations.
         self.cancel_all(author).await?;
-        self.raft.rotate_authority().await?;
+        let recipients = self.raft.rotate_authority().await?;
         self.cancel_all(author).await?;
-        Ok(MemberChangeStatus::Done(
-            "rotated the CA: every member now rejects the old CA's certificates and invitations"
-                .into(),
-        ))
+        let lines = recipients.iter().map(|(id, address)| format!("\n- node {id} at {address}"));
+        Ok(MemberChangeStatus::Done(format!(
+            "rotated the CA: the old CA's certificates and invitations are now rejected\n\
+             These nodes received the new CA; if one is not yours, remove it and rotate again:{}",
+            lines.collect::<String>()
+        )))
     }
 
     /// Catches up with the leader, or explains why that is impossible.
@@ -242,17 +244,16 @@ impl ClusterAdmin {
         let Err(error) = self.raft.linearize().await else {
             return Ok(());
         };
-        let mut voters = self.raft.member_statuses().await;
-        voters.retain(|(member, _)| member.is_voter);
-        let responding = voters.iter().filter(|(_, status)| status.is_ok()).count();
-        if voters.is_empty() || responding > voters.len() / 2 {
+        *self.cached.lock().await = None;
+        let statuses = self.statuses().await;
+        let status = &statuses[&self.coins[0].id];
+        if !status.is_member || status.has_quorum(|_| true) {
             return Err(ChangeError::NotLeader(error.to_string()));
         }
-        Err(ChangeError::Rejected(format!(
-            "the cluster has no quorum, with {responding} of {} voters responding: start the others \
-             or, if they are lost, follow ops/runbooks/recovery/LostQuorum.md",
-            voters.len()
-        )))
+        Err(join::rejected(
+            "the cluster has no quorum: start or reconnect the other voters or, if they are lost, \
+             follow ops/runbooks/recovery/LostQuorum.md",
+        ))
     }
 
     /// Finalizes this binary's command version or, with `is_check`, reports whether that is
