@@ -8,8 +8,9 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use openraft::EntryPayload;
+use raftpool_base::error::chain;
 use raftpool_ledger::state::Overlay;
-use raftpool_ledger::{ApplyError, EntryContext, command_name};
+use raftpool_ledger::{ApplyError, EntryContext, StateError, command_name};
 use rocksdb::WriteBatch;
 use tokio::sync::mpsc;
 
@@ -42,7 +43,7 @@ pub struct SkippedEntry {
 /// # Errors
 ///
 /// Fails if the node is running, the entry can be applied, or the failure may be specific to this
-/// node, such as an outdated binary or an unreadable state.
+/// node, such as an outdated binary or a read error.
 pub fn skip_entry(options: &StoreOptions, index: u64) -> Result<Option<SkippedEntry>, StoreError> {
     let directory = &options.directory;
     let (open, _released) = mpsc::channel(1);
@@ -95,12 +96,12 @@ fn failure_of_last(state: &Database, entries: &[Entry]) -> Result<(&'static str,
         let failure = match catch_unwind(AssertUnwindSafe(apply)) {
             Ok(Ok(_)) => continue,
             Ok(Err(
-                error @ (ApplyError::State(_)
+                error @ (ApplyError::State(StateError::Read(_))
                 | ApplyError::UnknownBody
                 | ApplyError::UnknownFormat { .. }
                 | ApplyError::UnknownVersion { .. }),
             )) => return Err(format!("entry {index} fails only on this node: {error}")),
-            Ok(Err(error)) => error.to_string(),
+            Ok(Err(error)) => chain(&error),
             Err(_) => "applying it causes a panic".to_owned(),
         };
         if position + 1 < entries.len() {

@@ -3,7 +3,7 @@
 
 use anyhow::{Context, Result, ensure};
 use futures_util::future::try_join_all;
-use raftpool_tests::cluster::{ClusterOptions, ClusterPool, HEALING_DEADLINE};
+use raftpool_tests::cluster::{ClusterOptions, ClusterPool};
 use raftpool_tests::command::ensure_contains;
 use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::node::NodeProcess;
@@ -26,10 +26,20 @@ async fn submit_shares(node: &NodeProcess, address: &str) -> Result<u64> {
     Ok(miner.accepted)
 }
 
+/// Checks that the second miner cannot log in, with a known or a new worker.
+async fn ensure_quarantined(node: &NodeProcess) -> Result<()> {
+    wait_until_serving(node).await?;
+    for worker in ["rig", "new"] {
+        let error =
+            node.connect_miner(MINERS[1], worker, "x").await.err().context("it is admitted")?;
+        ensure_contains(&format!("{error:#}"), "cannot credit this address")?;
+    }
+    Ok(())
+}
+
 /// Corrupts the second miner's record on every node's disk. Returns the number of the first miner's
 /// acknowledged shares.
 async fn corrupt_record(pool: &ClusterPool, node: &NodeProcess) -> Result<u64> {
-    ensure!(submit_shares(node, MINERS[1]).await? > 0);
     pool.wait_for_same_ledger().await?;
     for member in pool.members() {
         member.set_faults("spoil_second_miner")?;
@@ -41,10 +51,7 @@ async fn corrupt_record(pool: &ClusterPool, node: &NodeProcess) -> Result<u64> {
         })
         .await?;
         member.set_faults("")?;
-        member.process.stop().await;
-        member.process.start(&[]).await?;
     }
-    pool.wait_healthy(HEALING_DEADLINE).await?;
     Ok(acknowledged)
 }
 
@@ -57,8 +64,11 @@ async fn poison_command_fails_its_dry_run_and_committed_one_is_skipped() -> Resu
     })
     .await?;
     let (members, network) = (pool.members(), &pool.network);
-    let mut acknowledged = corrupt_record(&pool, &members[0].process).await?;
     let leader = &pool.member(pool.leader().await?)?.process;
+    let mut damaged = connect(leader, MINERS[1]).await?;
+    damaged.submit_and_wait(1).await?;
+    let mut acknowledged = corrupt_record(&pool, leader).await?;
+    ensure_quarantined(leader).await?;
     let deposit = ["--from=deposits", "--to=reserve", "--amount=9", "--force", "--reason=test"];
     leader.run_cli(&["pool", "move"], &deposit)?;
     let credit = [MINERS[1], "--credit=1", "--account=reserve", "--reason=test"];
@@ -68,8 +78,7 @@ async fn poison_command_fails_its_dry_run_and_committed_one_is_skipped() -> Resu
     ensure_contains(&alert(leader, "CommandRejected").await?, "L7")?;
     acknowledged += submit_shares(leader, MINERS[0]).await?;
 
-    // Shares have no dry run.
-    let mut damaged = connect(leader, MINERS[1]).await?;
+    // The shares of a miner that is already connected have no dry run.
     damaged.submit_fresh(1).await?;
     leader.wait_for_exit().await?;
     let log = leader.log();
@@ -86,6 +95,9 @@ async fn poison_command_fails_its_dry_run_and_committed_one_is_skipped() -> Resu
         follow_runbook(through, "NodeStopped", "If every node stops", &values).await?;
     }
     try_join_all(members.iter().map(|member| member.process.start(&[]))).await?;
+    for member in &members {
+        ensure_quarantined(&member.process).await?;
+    }
     acknowledged += submit_shares(leader, MINERS[0]).await?;
     ensure!(acknowledged == 30, "{acknowledged} shares");
     for member in &members {

@@ -23,10 +23,10 @@ use crate::abuse::shedding::LoadShedder;
 use crate::client::{Account, Client, ConnectionInfo};
 use crate::dialect::rejection::{RejectionKind, RequestRejection};
 use crate::difficulty::vardiff::{Vardiff, VardiffTarget};
-use crate::login::cryptonote;
 use crate::login::guard::{Credentials, LoginGuard};
 use crate::login::referral::Referral;
 use crate::login::username::{self, Login};
+use crate::login::{cryptonote, quarantine};
 use crate::server::disconnect::DisconnectReason;
 use crate::server::listener::{PortOptions, Protocol};
 use crate::terms::scheme_choice;
@@ -130,6 +130,7 @@ impl Authorizer {
         if let Some(rejection) = self.shedding.rejection(is_known, &info.ticket) {
             return Err(rejection);
         }
+        quarantine::check(&*self.cluster, address, &login.worker, payment, self.bans.now_ms())?;
         let stored_difficulty = worker.map(|worker| worker.difficulty);
         let last_difficulty = stored_difficulty.or(former.map(|worker| worker.difficulty));
         let vardiff = self.start_vardiff(login, last_difficulty, &info.port_options);

@@ -1,0 +1,54 @@
+//! Keeps out a miner whose shares the ledger cannot apply.
+//!
+//! Share batches enter the log without a dry run, so one share for a record that is corrupt on every
+//! node would stop them all, and again whenever its miner reconnects. The dry run happens once per
+//! login instead. Nothing is stored, so the quarantine ends when the record can be used again.
+
+use raftpool_base::error::chain;
+use raftpool_ledger::cluster::{self, Cluster};
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::{BatchId, CreditShares, Share};
+use raftpool_ledger::compose;
+use raftpool_ledger::terms::PaymentTerms;
+use raftpool_ledger::view::LedgerView;
+
+use crate::dialect::rejection::{RejectionKind, RequestRejection};
+use crate::server::disconnect::DisconnectReason;
+
+/// No node has this ID, so the batch is never a duplicate.
+const TRIAL_BATCH: BatchId = BatchId { node_id: u64::MAX, epoch: 1, sequence: 1 };
+
+/// Rejects a login if crediting a share to its worker would stop this node.
+pub(super) fn check(
+    cluster: &dyn Cluster,
+    miner: &str,
+    worker: &str,
+    terms: PaymentTerms,
+    now_ms: u64,
+) -> Result<(), RequestRejection> {
+    let share = Share {
+        miner: miner.to_owned(),
+        worker: worker.to_owned(),
+        scheme: terms.scheme.into(),
+        rates: terms.rates,
+        difficulty: 1,
+        network_difficulty: u64::MAX.to_be_bytes().to_vec(),
+        expected_reward_atomic: 1,
+        ..Share::default()
+    };
+    let batch = CreditShares { batch: Some(TRIAL_BATCH), shares: vec![share], workers: Vec::new() };
+    let command = compose("login", now_ms, Body::CreditShares(batch));
+    let trial = cluster::read(cluster, |state| {
+        let view = LedgerView::new(state);
+        Ok(view.miner(miner)?.map_or(Ok(()), |_| view.dry_run(&command, 0)))
+    });
+    let error = match trial {
+        Ok(Ok(())) => return Ok(()),
+        Ok(Err(error)) => chain(&error),
+        Err(error) => chain(&error),
+    };
+    tracing::error!(miner, worker, error, "address is quarantined: its shares cannot be credited");
+    Err(RequestRejection::other("the pool cannot credit this address, contact its operator")
+        .with_kind(RejectionKind::Unavailable)
+        .and_close(DisconnectReason::Unavailable))
+}
