@@ -17,8 +17,8 @@ use tokio::time::{MissedTickBehavior, sleep};
 const TICK: Duration = Duration::from_millis(250);
 /// Pause after a commit check that passed.
 const COMMIT_CHECK_INTERVAL: Duration = Duration::from_secs(1);
-/// Time without a passed commit check after which miners are released. It outlasts an election, and
-/// equals the time for which a share waits for a quorum.
+/// Time without a passed commit check, or a stored batch, after which miners are released. It
+/// outlasts an election, and equals the time for which a share waits for a quorum.
 const COMMIT_GRACE: Duration = Duration::from_secs(10);
 /// Time without current jobs after which miners are released. It lets a process that was
 /// stalled fetch a new template first.
@@ -62,11 +62,17 @@ struct State {
     /// The result of the monitor's checks.
     health: Result<(), Unavailable>,
     can_pay: bool,
+    /// How long batches have been proposed without any being stored. The commit check writes nothing,
+    /// so it passes while the leader or the ledger rejects this node's batches.
+    unstored_for: Option<Duration>,
 }
 
 impl State {
     fn current(&self) -> Result<(), Unavailable> {
         self.health.clone()?;
+        if self.unstored_for >= Some(COMMIT_GRACE) {
+            return Err(Unavailable::CannotCommit("its batches of shares fail".to_owned()));
+        }
         if self.can_pay { Ok(()) } else { Err(Unavailable::ReserveExhausted) }
     }
 }
@@ -75,12 +81,12 @@ impl Availability {
     /// Creates a state that is unavailable until both checks of [`Self::monitor`] have passed.
     pub fn new() -> Self {
         let health = Err(Unavailable::CannotCommit(UNCONFIRMED.to_owned()));
-        Self(watch::Sender::new(State { health, can_pay: true }))
+        Self(watch::Sender::new(State { health, can_pay: true, unstored_for: None }))
     }
 
     /// Creates a state that needs no monitor to be available.
     pub fn always() -> Self {
-        Self(watch::Sender::new(State { health: Ok(()), can_pay: true }))
+        Self(watch::Sender::new(State { health: Ok(()), can_pay: true, unstored_for: None }))
     }
 
     /// Returns the reason if the node cannot serve the coin now.
@@ -132,6 +138,7 @@ impl Availability {
                 _ = ticks.tick() => {
                     commit.tick();
                     jobs.tick();
+                    self.update(|state| state.unstored_for = state.unstored_for.map(|it| it + TICK));
                 }
             }
             jobs.record(check_jobs());
@@ -139,6 +146,19 @@ impl Availability {
             let reason = cannot_commit.or_else(|| jobs.problem().map(Unavailable::NoJobs));
             self.update(|state| state.health = reason.map_or(Ok(()), Err));
         }
+    }
+
+    pub(crate) fn record_batch_proposed(&self) {
+        self.update(|state| state.unstored_for = state.unstored_for.or(Some(Duration::ZERO)));
+    }
+
+    pub(crate) fn record_batch_stored(&self) {
+        self.update(|state| state.unstored_for = None);
+    }
+
+    /// Returns whether another batch must be stored for the node to stay or become available.
+    pub(crate) fn awaits_batch(&self) -> bool {
+        self.0.borrow().unstored_for > Some(Duration::ZERO)
     }
 
     pub(crate) fn set_can_pay(&self, can_pay: bool) {

@@ -2,6 +2,7 @@
 
 use std::future::ready;
 
+use raftpool_ledger::testing::Fault;
 use raftpool_stratum::Availability;
 use raftpool_testkit::eventually;
 use raftpool_xelis_testkit::getwork::assert_upgrade_rejected;
@@ -44,6 +45,21 @@ async fn miners_of_every_protocol_are_released_and_rejected_until_the_node_can_c
     assert_eq!(pool.rejected_connections("unavailable"), 2.0);
 
     set_can_commit(&pool.availability, true).await;
+    assert!(is_accepted(&pool.miner(MINER, "x").await.share(1).await));
+}
+
+#[tokio::test]
+async fn node_whose_batches_fail_releases_its_miners_although_its_commit_check_passes() {
+    let pool = Pool::configured(|config| config.no_quorum_wait_ms = 3_000).await;
+    let availability = pool.availability.clone();
+    tokio::spawn(async move { availability.monitor(|| ready(Ok(())), || Ok(())).await });
+    let mut client = pool.miner(MINER, "x").await;
+    pool.cluster.memory.fail_next(1_000, Fault::UnknownLost);
+    assert_rejected(&client.share(1).await, 20, "no quorum");
+    client.assert_closed_with(REASON).await;
+
+    pool.cluster.memory.heal();
+    eventually("it recovers without a miner", || pool.availability.current().is_ok()).await;
     assert!(is_accepted(&pool.miner(MINER, "x").await.share(1).await));
 }
 

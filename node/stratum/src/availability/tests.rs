@@ -94,6 +94,22 @@ async fn outdated_jobs_release_miners_unless_they_recover_soon() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn slow_batches_release_nobody_and_failing_ones_release_everybody() {
+    let node = Node::serving(HOUR).await;
+    for _ in 0..20 {
+        node.availability.record_batch_proposed();
+        assert_eq!(node.released_within(Duration::from_secs(9)).await, None);
+        node.availability.record_batch_stored();
+    }
+    assert_eq!(node.released_within(Duration::from_secs(60)).await, None);
+    for _ in 0..RELEASE_WITHIN.as_secs() {
+        node.availability.record_batch_proposed();
+        sleep(Duration::from_secs(1)).await;
+    }
+    assert!(!node.is_admitting_within(Duration::from_secs(60)).await);
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_stall_of_the_process_releases_nobody() {
     let node = Node::serving(HOUR).await;
     node.has_leader.send_replace(false);

@@ -279,7 +279,8 @@ fn build_validator<C: Coin>(
         no_quorum_wait: config.no_quorum_wait(),
     };
     let epoch = deps.identity.epoch;
-    let (credit, batcher) = Batcher::new(limits, proposer.clone(), responder.clone(), epoch);
+    let (credit, batcher) =
+        Batcher::new(limits, proposer.clone(), responder.clone(), deps.availability.clone(), epoch);
     let blocks = Arc::new(FoundBlocks {
         proposer,
         responder: responder.clone(),

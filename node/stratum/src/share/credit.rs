@@ -22,6 +22,7 @@ use tokio_util::task::TaskTracker;
 use super::Share;
 use super::proposer::{Proposer, Undecided};
 use super::responder::Responder;
+use crate::availability::Availability;
 use crate::metrics::gauge_value;
 
 /// How often worker reports are sent when there are no shares.
@@ -52,6 +53,7 @@ pub(crate) struct Batcher {
     limits: BatchLimits,
     proposer: Proposer,
     responder: Arc<Responder>,
+    availability: Availability,
     epoch: u64,
     queue: mpsc::Receiver<Share>,
     proposals: TaskTracker,
@@ -63,11 +65,19 @@ impl Batcher {
         limits: BatchLimits,
         proposer: Proposer,
         responder: Arc<Responder>,
+        availability: Availability,
         epoch: u64,
     ) -> (mpsc::Sender<Share>, Self) {
         let (sender, queue) = mpsc::channel(limits.queue_max);
-        let batcher =
-            Self { limits, proposer, responder, epoch, queue, proposals: TaskTracker::new() };
+        let batcher = Self {
+            limits,
+            proposer,
+            responder,
+            availability,
+            epoch,
+            queue,
+            proposals: TaskTracker::new(),
+        };
         (sender, batcher)
     }
 
@@ -91,7 +101,11 @@ impl Batcher {
                 () = tokio::time::sleep_until(next_report) => None,
             };
             next_report = Instant::now() + REPORT_INTERVAL;
-            if first.is_none() && self.responder.reports.is_empty() {
+            // Without miners, only an empty batch can show that batches are stored again.
+            if first.is_none()
+                && self.responder.reports.is_empty()
+                && !self.availability.awaits_batch()
+            {
                 continue;
             }
             let shares = self.collect(first).await;
@@ -100,7 +114,7 @@ impl Batcher {
                 break;
             };
             sequence += 1;
-            self.propose(sequence, shares, slot);
+            self.propose(sequence, shares, slot, stop.clone());
         }
         self.proposals.close();
         self.proposals.wait().await;
@@ -131,7 +145,13 @@ impl Batcher {
         shares
     }
 
-    fn propose(&self, sequence: u64, shares: Vec<Share>, slot: OwnedSemaphorePermit) {
+    fn propose(
+        &self,
+        sequence: u64,
+        shares: Vec<Share>,
+        slot: OwnedSemaphorePermit,
+        stop: CancellationToken,
+    ) {
         let batch = Batch {
             id: BatchId { node_id: self.proposer.node_id, epoch: self.epoch, sequence },
             reports: self.responder.reports.take(BATCH_REPORTS_MAX),
@@ -139,8 +159,14 @@ impl Batcher {
         };
         let (proposer, responder) = (self.proposer.clone(), self.responder.clone());
         let wait = self.limits.no_quorum_wait;
+        let availability = self.availability.clone();
+        let is_empty = batch.shares.is_empty() && batch.reports.is_empty();
         self.proposals.spawn(async move {
-            batch.run(&proposer, &responder, wait).await;
+            tokio::select! {
+                biased;
+                () = batch.run(&proposer, &responder, &availability, wait) => {}
+                () = stop.cancelled(), if is_empty => {}
+            }
             drop(slot);
         });
     }
@@ -154,7 +180,13 @@ struct Batch {
 }
 
 impl Batch {
-    async fn run(self, proposer: &Proposer, responder: &Responder, wait: Duration) {
+    async fn run(
+        self,
+        proposer: &Proposer,
+        responder: &Responder,
+        availability: &Availability,
+        wait: Duration,
+    ) {
         let shares: Vec<_> = self.shares.iter().filter_map(Share::command).collect();
         debug_assert_eq!(shares.len(), self.shares.len(), "only authorized miners have shares");
         responder.metrics.batch_shares.observe(shares.len() as f64);
@@ -166,7 +198,11 @@ impl Batch {
         let oldest = self.shares.iter().map(|share| share.waiting_since).min();
         let started = Instant::now();
         let deadline = oldest.unwrap_or(started) + wait;
+        availability.record_batch_proposed();
         let result = proposer.propose(&command, Some(deadline)).await;
+        if matches!(result, Ok(Outcome::SharesCredited { .. } | Outcome::AlreadyCredited)) {
+            availability.record_batch_stored();
+        }
         responder.metrics.commit_time.observe(started.elapsed().as_secs_f64());
         match result {
             Ok(outcome) => self.decided(outcome, responder),
