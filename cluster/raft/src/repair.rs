@@ -10,12 +10,15 @@
 //! its log as the vote floor.
 
 use std::collections::BTreeSet;
+use std::fs::File;
+use std::io;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use futures_util::future::join_all;
 use openraft::RaftLogReader;
 use openraft::storage::RaftLogStorage;
+use raftpool_base::durable;
 use raftpool_store::{Damage, LogId, Store, StoreError, StoreOptions, Vote, is_damage};
 use tokio::sync::Notify;
 use tokio::time::{Instant, sleep, timeout};
@@ -162,12 +165,19 @@ async fn with_options<T: Send + 'static>(
 pub(crate) async fn watch_damage(node: Weak<RaftNode>, channels: Arc<Channels>) {
     let mut interval = every(CHECK_INTERVAL);
     let mut stored_peers = String::new();
+    let mut has_warned = false;
     loop {
         interval.tick().await;
         let Some(node) = node.upgrade() else {
             return;
         };
-        node.store_peers(&mut stored_peers).await;
+        let stored = node.store_peers(&mut stored_peers).await;
+        if let Err(error) = &stored
+            && !has_warned
+        {
+            tracing::warn!(%error, "cannot store the peers' addresses, which a repair needs");
+        }
+        has_warned = stored.is_err();
         let Some(damage) = node.fail_stop.damage() else {
             continue;
         };
@@ -200,14 +210,21 @@ pub(crate) async fn scrub(node: Weak<RaftNode>, interval: Duration, requested: A
 }
 
 impl RaftNode {
-    /// Writes the peers' addresses if they differ from `stored`. A failure is retried on the next call.
-    async fn store_peers(&self, stored: &mut String) {
+    /// Writes the peers' addresses if they differ from `stored`.
+    async fn store_peers(&self, stored: &mut String) -> io::Result<()> {
         let others = self.other_members().into_iter();
         let peers: String = others.map(|id| self.registry.dial_address(id, "") + "\n").collect();
-        let path = self.config.data_directory.join(PEERS_FILE);
-        if peers != *stored && tokio::fs::write(path, &peers).await.is_ok() {
-            *stored = peers;
+        if peers == *stored {
+            return Ok(());
         }
+        let path = self.config.data_directory.join(PEERS_FILE);
+        let write = move || {
+            let temporary = path.with_extension("new");
+            durable::replace(File::create(&temporary)?, &temporary, &path, peers.as_bytes())?;
+            io::Result::Ok(peers)
+        };
+        *stored = tokio::task::spawn_blocking(write).await??;
+        Ok(())
     }
 
     async fn transfer_to_intact_voter(&self) {
