@@ -254,11 +254,12 @@ async fn nothing_is_acknowledged_until_quorum_returns() {
     nodes.assert_converged().await;
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+/// Time is simulated, because a stall of one second makes every member count as unresponsive.
+#[tokio::test(start_paused = true)]
 async fn membership_changes_are_idempotent_and_preserve_quorum() {
-    let mut nodes = Nodes::new();
-    let one = nodes.start(1).await;
-    init_ledger(&one).await;
+    let network = network::Network::new(Duration::from_millis(10));
+    let mut nodes = Nodes::form_on(&network, &[1], |_| {}).await;
+    let one = nodes.get(1);
     assert_rejected(one.remove(1, true).await, "only voter");
     assert_rejected(one.promote(&[2], false).await, "not a member");
     nodes.start(2).await;
@@ -313,6 +314,7 @@ async fn membership_changes_are_idempotent_and_preserve_quorum() {
     .await;
     assert_rejected(through.remove(healthy, true).await, "only 1 respond");
     through.remove(offline, true).await.unwrap();
+    nodes.stop_all().await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
