@@ -81,8 +81,8 @@ async fn wrong_network_and_incompatible_data_directory_are_rejected() -> Result<
     let header = data.join("FORMAT");
     let text = std::fs::read_to_string(&header)?;
     let (magic, rest) = text.split_once(' ').context("no version")?;
-    let (version, rest) = rest.split_once('\n').context("no line")?;
-    let newer = format!("{magic} 9{version}\n{rest}");
+    let (version, _) = rest.split_once('\n').context("no line")?;
+    let newer = format!("{magic} 9{version}\n");
     std::fs::write(&header, newer)?;
     assert_fails(&run(&["run", &pool.config_file().display().to_string()])?, 1, "newer");
     std::fs::write(&header, text)?;

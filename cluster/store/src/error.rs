@@ -43,14 +43,14 @@ pub enum StoreError {
     OlderVersion { path: PathBuf, found: u32 },
     /// The header cannot be parsed.
     #[error(
-        "header {} is corrupt ({problem}): restore the file, or move the data directory aside and \
-         let the node resynchronize from the cluster", path.display()
+        "header {} is corrupt ({problem}): restore the file, or see \
+         ops/runbooks/LedgerUnreadable.md", path.display()
     )]
     DamagedHeader { path: PathBuf, problem: String },
     /// The directory has databases but no header.
     #[error(
-        "data directory {} has databases but no header {}: restore the file, or move the directory \
-         aside and let the node resynchronize from the cluster",
+        "data directory {} has databases but no header {}: restore the file, or see \
+         ops/runbooks/LedgerUnreadable.md",
         directory.display(),
         header.display()
     )]

@@ -5,6 +5,7 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use hex::FromHex;
+use raftpool_base::durable;
 
 use crate::error::StoreError;
 use crate::files;
@@ -22,6 +23,8 @@ pub const FORMAT_VERSION: u32 = 3;
 
 const MAGIC: &str = "raftpool-data";
 const FILE_NAME: &str = "FORMAT";
+/// Stands in for a damaged header. It is kept with the vote, whose owner it names.
+const COPY_NAME: &str = "raft/FORMAT";
 
 /// The cluster and node that own a data directory.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -36,26 +39,34 @@ pub struct Identity {
 ///
 /// # Errors
 ///
-/// Fails if the header is corrupt, has an unsupported version, or is missing although databases
-/// exist.
+/// Fails if the header has an unsupported version, or if both it and its copy are corrupt, or missing
+/// although databases exist.
 pub fn stored_identity(directory: &Path) -> Result<Option<Identity>, StoreError> {
     let path = directory.join(FILE_NAME);
+    let copy = || parse(directory, &path, &fs::read(directory.join(COPY_NAME)).ok()?).ok();
     match fs::read(&path) {
-        Ok(bytes) => parse(directory, &path, &bytes).map(Some),
+        Ok(bytes) => parse(directory, &path, &bytes).map(Some).or_else(|error| {
+            // A header that really has another version has another checksum too.
+            let is_damaged = |copy: &Identity| {
+                matches!(error, StoreError::DamagedHeader { .. })
+                    || String::from_utf8_lossy(&bytes).lines().last()
+                        == render(*copy).lines().last()
+            };
+            copy().filter(is_damaged).map(Some).ok_or(error)
+        }),
         Err(error) if error.kind() == ErrorKind::NotFound => {
-            let has_databases = ["raft", "state"].iter().any(|name| directory.join(name).exists());
-            match has_databases {
-                true => {
-                    Err(StoreError::MissingHeader { directory: directory.into(), header: path })
-                }
-                false => Ok(None),
+            if ["raft", "state"].iter().all(|name| !directory.join(name).exists()) {
+                return Ok(None);
             }
+            let directory = directory.into();
+            copy().map(Some).ok_or(StoreError::MissingHeader { directory, header: path })
         }
         Err(error) => Err(StoreError::file("read", path)(error)),
     }
 }
 
-/// Checks that the directory belongs to `identity`, or assigns it if it is new.
+/// Checks that the directory belongs to `identity`, or assigns it if it is new. Repairs a damaged
+/// header or copy.
 pub(crate) fn claim(directory: &Path, identity: Identity) -> Result<(), StoreError> {
     let Some(found) = stored_identity(directory)? else {
         return replace(directory, identity);
@@ -68,12 +79,19 @@ pub(crate) fn claim(directory: &Path, identity: Identity) -> Result<(), StoreErr
             expected: identity.node_id,
         });
     }
-    Ok(())
+    replace(directory, identity)
 }
 
 /// Assigns the directory to `identity`, regardless of its previous owner.
 pub(crate) fn replace(directory: &Path, identity: Identity) -> Result<(), StoreError> {
-    files::write_atomically(&directory.join(FILE_NAME), render(identity).as_bytes())
+    let header = render(identity).into_bytes();
+    for path in [FILE_NAME, COPY_NAME].map(|name| directory.join(name)) {
+        if !fs::read(&path).is_ok_and(|found| found == header) {
+            files::create_directory(durable::parent(&path))?;
+            files::write_atomically(&path, &header)?;
+        }
+    }
+    Ok(())
 }
 
 /// Rejects any on-disk version other than the current one.
@@ -200,6 +218,26 @@ mod tests {
         let other = claim(path, cluster).unwrap_err();
         assert!(matches!(other, StoreError::WrongCluster { .. }));
         assert!(other.to_string().contains(&hex::encode([7; 16])));
+    }
+
+    #[test]
+    fn copy_repairs_any_damage_but_hides_no_newer_version() {
+        let directory = tempfile::tempdir().unwrap();
+        let header = directory.path().join(FILE_NAME);
+        claim(directory.path(), IDENTITY).unwrap();
+        let good = fs::read(&header).unwrap();
+        for bit in 0..8 * good.len() {
+            let mut bytes = good.clone();
+            bytes[bit / 8] ^= 1 << (bit % 8);
+            fs::write(&header, bytes).unwrap();
+            assert_eq!(stored_identity(directory.path()).unwrap(), Some(IDENTITY));
+        }
+        fs::remove_file(&header).unwrap();
+        claim(directory.path(), Identity { node_id: 4, ..IDENTITY }).unwrap_err();
+        claim(directory.path(), IDENTITY).unwrap();
+        assert_eq!(fs::read(&header).unwrap(), good);
+        fs::write(&header, "raftpool-data 9\nsomething else\n").unwrap();
+        assert!(matches!(stored_identity(directory.path()), Err(StoreError::NewerVersion { .. })));
     }
 
     #[test]

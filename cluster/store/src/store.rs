@@ -46,9 +46,7 @@ impl Store {
         let claim = DirectoryClaim { _lock: lock, _open: open };
         let fail_stop = Arc::new(FailStop::new(options));
 
-        let raft = directory.join("raft");
-        files::create_directory(&raft)?;
-        let raft = Database::open_raft(&raft, options, claim.clone())?;
+        let raft = Database::open_raft(&directory.join("raft"), options, claim.clone())?;
         let log = LogStore::open(raft, options, fail_stop.clone())?;
 
         let state = directory.join("state");

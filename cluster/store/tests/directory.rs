@@ -32,6 +32,7 @@ async fn wrong_node_cluster_or_version_is_rejected_with_a_specific_error() {
     let error = open_error(path, other_cluster);
     assert!(matches!(error, WrongCluster { .. }), "{error}");
 
+    fs::remove_file(path.join("raft/FORMAT")).unwrap();
     let header = path.join("FORMAT");
     let good = fs::read_to_string(&header).unwrap();
     fs::write(&header, good.replace("raftpool-data 3", "raftpool-data 1")).unwrap();

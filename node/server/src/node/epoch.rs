@@ -7,7 +7,7 @@
 use std::io::ErrorKind;
 use std::path::Path;
 
-use anyhow::{Context, bail};
+use anyhow::Context;
 use parking_lot::Mutex;
 
 const FILE: &str = "epoch";
@@ -20,15 +20,12 @@ static ALLOCATION_LOCK: Mutex<()> = Mutex::new(());
 pub(super) fn allocate(directory: &Path, wanted: u64) -> anyhow::Result<u64> {
     let _guard = ALLOCATION_LOCK.lock();
     let path = directory.join(FILE);
-    let last = match std::fs::read_to_string(&path) {
-        Ok(text) => match text.trim().parse::<u64>() {
-            Ok(last) => last,
-            Err(_) => bail!(
-                "{} does not contain a valid number; remove it only if the system clock has never \
-                 been set back",
-                path.display()
-            ),
-        },
+    let last = match std::fs::read(&path) {
+        // The ledger's epochs and the clock remain, as they do if the file is lost.
+        Ok(bytes) => String::from_utf8_lossy(&bytes).trim().parse().unwrap_or_else(|_| {
+            tracing::warn!(path = %path.display(), "replacing a damaged file; check the disk");
+            0_u64
+        }),
         Err(error) if error.kind() == ErrorKind::NotFound => 0,
         Err(error) => return Err(error).with_context(|| format!("cannot read {}", path.display())),
     };
@@ -49,7 +46,7 @@ mod tests {
         assert_eq!(take(1_000), 1_000);
         assert_eq!(take(500), 1_001);
         assert_eq!(take(2_000), 2_000);
-        std::fs::write(directory.path().join(FILE), "x").unwrap();
-        assert!(super::allocate(directory.path(), 1).is_err());
+        std::fs::write(directory.path().join(FILE), [0xff]).unwrap();
+        assert_eq!([take(3_000), take(1)], [3_000, 3_001]);
     }
 }
