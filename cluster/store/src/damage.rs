@@ -1,6 +1,6 @@
 //! Finds damage in a stopped node's data directory, and sets the damaged parts aside.
 //!
-//! The search changes no file. It precedes every start, because opening a database for writing
+//! The search discards no data. It precedes every start, because opening a database for writing
 //! deletes the files that a damaged manifest no longer names.
 
 use std::fs;
@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use raftpool_base::durable;
 use raftpool_base::error::chain;
 
-use crate::database::{Database, families_of, family, open_offline_state};
+use crate::database::{Database, families_of, family, manifest_sequence, open_offline_state};
 use crate::error::{StoreError, is_damage};
 use crate::files::{self, DirectoryLock};
 use crate::header::stored_identity;
@@ -21,6 +21,7 @@ use crate::snapshot::{self, SnapshotFiles};
 use crate::state::{Position, generation};
 use crate::synced::SyncedMark;
 use crate::types::LogId;
+use crate::write_ahead::{ZeroTails, first_sequence};
 
 /// An empty file that makes the next start verify everything.
 pub(crate) const SUSPECT: &str = "verify-at-start";
@@ -54,7 +55,8 @@ impl Damage {
         Ok(Survey::of(options, Depth::Contents)?.into_damage(&options.directory))
     }
 
-    /// Like [`Self::find`], but reads the tables only if there is a sign of damage.
+    /// Like [`Self::find`], but reads the tables only if there is a sign of damage. It also
+    /// discards a manifest's last record if a power failure has torn it.
     pub fn find_at_start(options: &StoreOptions) -> Result<Option<Self>, StoreError> {
         let directory = &options.directory;
         if stored_identity(directory)? != Some(options.identity) {
@@ -65,6 +67,7 @@ impl Damage {
         if !suspect.exists() && !Survey::of(options, Depth::Structure)?.is_suspect() {
             return Ok(None);
         }
+        trim_manifests(options)?;
         let damage = Survey::of(options, Depth::Contents)?.into_damage(directory);
         if damage.is_none() && suspect.exists() {
             fs::remove_file(&suspect).map_err(StoreError::file("remove", suspect))?;
@@ -99,6 +102,27 @@ impl Damage {
         let _ = fs::remove_file(self.directory.join(SUSPECT));
         Ok(copy)
     }
+}
+
+/// Removes the zeros at the end of each manifest, if its database is complete without them.
+fn trim_manifests(options: &StoreOptions) -> Result<(), StoreError> {
+    let trim = |database: &Path, read: fn(&mut Survey, &StoreOptions, Depth) -> _| {
+        if database.exists()
+            && let Some(tails) = ZeroTails::of_manifests(database)?
+        {
+            let open = || read(&mut Survey::default(), options, Depth::Structure);
+            problem_of(tails.open_without(open))?;
+        }
+        Ok::<_, StoreError>(())
+    };
+    let raft = options.directory.join("raft");
+    if SyncedMark::read(&raft)?.is_some() {
+        trim(&raft, Survey::read_log)?;
+    }
+    if let Ok(Some(state)) = generation::find(&options.directory.join("state")) {
+        trim(&state, Survey::read_state)?;
+    }
+    Ok(())
 }
 
 fn copy_paths(directory: &Path) -> impl Iterator<Item = PathBuf> {
@@ -154,6 +178,7 @@ impl Survey {
             return Ok(());
         }
         let db = open_offline_state(&current)?;
+        check_continuity(&current)?;
         let meta = db.cf_handle(family::META).expect("the family is opened with the database");
         let position = Position::read(|key| db.get_cf(meta, key).map_err(StoreError::read(key)))?;
         self.applied = position.applied;
@@ -190,7 +215,8 @@ impl Survey {
         let damaged = snapshot.damaged_files()?;
         if let Ok(Some(state)) = generation::find(&options.directory.join("state")) {
             let inode = |path: &Path| fs::metadata(path).ok().map(|found| found.ino());
-            for name in &damaged {
+            // The state also shares its options file, but never reads it.
+            for name in damaged.iter().filter(|name| name.ends_with(".sst")) {
                 let table = state.join(name);
                 if table.exists() && inode(&table) == inode(&snapshot.path().join(name)) {
                     self.state_problem.get_or_insert(format!("{} has changed", table.display()));
@@ -216,6 +242,7 @@ impl Survey {
         }
         let database = Database::open_offline_raft(&raft)?;
         self.purged = Extent::read(&database, options)?.purged;
+        check_continuity(&raft)?;
         if depth == Depth::Contents {
             scan(database.db(), &|| Ok(()))?;
         }
@@ -254,6 +281,18 @@ fn problem_of(result: Result<(), StoreError>) -> Result<Option<String>, StoreErr
         Err(error) if is_damage(&error) => Ok(Some(chain(&error))),
         Err(error) => Err(error),
     }
+}
+
+/// Fails if writes are missing between the tables and the write-ahead files. RocksDB accepts a
+/// shortened manifest, and would replay the newest writes over outdated tables.
+fn check_continuity(database: &Path) -> Result<(), StoreError> {
+    if let Some(first) = first_sequence(database)?
+        && manifest_sequence(database)?.is_some_and(|last| first > last + 1)
+    {
+        let problem = format!("{} lacks writes before number {first}", database.display());
+        return Err(StoreError::damaged("database", problem));
+    }
+    Ok(())
 }
 
 /// Returns whether a database's creation was completed, and fails if it has data nonetheless.

@@ -14,7 +14,8 @@ use tokio::sync::mpsc;
 use crate::error::{StoreError, is_damage};
 use crate::files::{self, DirectoryLock};
 use crate::options::StoreOptions;
-use crate::synced::{SyncedMark, ZeroTail};
+use crate::synced::SyncedMark;
+use crate::write_ahead::ZeroTails;
 
 const MIB: usize = 1 << 20;
 /// Maximum number of open table files per database.
@@ -31,14 +32,9 @@ pub(crate) struct DirectoryClaim {
     pub(crate) _open: mpsc::Sender<()>,
 }
 
-/// Write buffer size when simulating the loss of unsynced data. Far more than any test writes.
-const LOST_BYTES_MAX: u64 = 64 << 20;
-
 /// An open database. Field order matters: RocksDB must close its files first.
 pub(crate) struct Database {
-    db: Arc<DB>,
-    /// Whether syncing is disabled. See [`Fault::loses_unsynced`](crate::Fault::loses_unsynced).
-    loses_unsynced: bool,
+    db: DB,
     /// Number of requests for a background compaction that none has served yet.
     compaction_requests: AtomicUsize,
     retired: RemoveOnDrop,
@@ -66,11 +62,10 @@ impl Database {
         family.set_block_based_table_factory(&table);
         family.set_compression_type(DBCompressionType::None);
         let families = [family::LOG, family::META];
-        let open =
-            || Self::open(path, database.clone(), &family, &families, options, claim.clone());
+        let open = || Self::open(path, &database, &family, &families, claim.clone());
         let mut opened = match open() {
             Err(error) if is_damage(&error) => {
-                ZeroTail::find(path)?.ok_or(error)?.open_without(open)?
+                ZeroTails::of_log(path)?.ok_or(error)?.open_without(open)?
             }
             opened => opened?,
         };
@@ -78,7 +73,7 @@ impl Database {
         Ok(opened)
     }
 
-    /// Opens a stopped node's `raft/` without modifying its files. A [`ZeroTail`] cannot be removed
+    /// Opens a stopped node's `raft/` without modifying its files. [`ZeroTails`] cannot be removed
     /// here, so the database then ends at its first corrupt record.
     pub(crate) fn open_offline_raft(path: &Path) -> Result<Self, StoreError> {
         let open = |mode| {
@@ -90,18 +85,17 @@ impl Database {
             DB::open_cf_for_read_only(&options, path, families, false).map_err(open_error(path))
         };
         let db = match open(DBRecoveryMode::TolerateCorruptedTailRecords) {
-            Err(error) if is_damage(&error) && ZeroTail::find(path)?.is_some() => {
+            Err(error) if is_damage(&error) && ZeroTails::of_log(path)?.is_some() => {
                 open(DBRecoveryMode::PointInTime)?
             }
             opened => opened?,
         };
-        Ok(Self::new(Arc::new(db), false, None))
+        Ok(Self::new(db, None))
     }
 
-    fn new(db: Arc<DB>, loses_unsynced: bool, claim: Option<DirectoryClaim>) -> Self {
+    fn new(db: DB, claim: Option<DirectoryClaim>) -> Self {
         Self {
             db,
-            loses_unsynced,
             compaction_requests: AtomicUsize::new(0),
             retired: RemoveOnDrop::default(),
             synced: None,
@@ -122,33 +116,20 @@ impl Database {
         let database = with_prefix_recovery(path, &mut base_options(options))?;
         let family = state_family(&database, options.state_cache_bytes);
         let families = [family::LEDGER, family::META];
-        Self::open(path, database, &family, &families, options, claim)
+        Self::open(path, &database, &family, &families, claim)
     }
 
     fn open(
         path: &Path,
-        mut database: Options,
+        database: &Options,
         family: &Options,
         families: &[&str],
-        options: &StoreOptions,
         claim: DirectoryClaim,
     ) -> Result<Self, StoreError> {
-        let fault = options.fault.as_ref();
-        let loses_unsynced = fault.is_some_and(|fault| fault.loses_unsynced());
-        if loses_unsynced {
-            // Writes stay in this process until a manual flush, which never happens.
-            database.set_manual_wal_flush(true);
-            database.set_writable_file_max_buffer_size(LOST_BYTES_MAX);
-        }
         let descriptors =
             families.iter().map(|name| ColumnFamilyDescriptor::new(*name, family.clone()));
-        let db = DB::open_cf_descriptors(&database, path, descriptors).map_err(open_error(path))?;
-        let db = Arc::new(db);
-        if loses_unsynced {
-            // RocksDB flushes on close, so never close it.
-            std::mem::forget(db.clone());
-        }
-        Ok(Self::new(db, loses_unsynced, Some(claim)))
+        let db = DB::open_cf_descriptors(database, path, descriptors).map_err(open_error(path))?;
+        Ok(Self::new(db, Some(claim)))
     }
 
     pub(crate) fn db(&self) -> &DB {
@@ -168,9 +149,6 @@ impl Database {
 
     /// Blocks until all previous writes are durable.
     pub(crate) fn sync(&self) -> Result<(), StoreError> {
-        if self.loses_unsynced {
-            return Ok(());
-        }
         let sequence = self.db.latest_sequence_number();
         self.db.flush_wal(true).map_err(StoreError::write("the write-ahead log (fsync)"))?;
         self.synced.as_ref().map_or(Ok(()), |synced| synced.record(sequence))
@@ -178,9 +156,6 @@ impl Database {
 
     /// Moves all of the log's writes into tables, so that no write-ahead file is needed. Blocks.
     pub(crate) fn flush_log(&self) -> Result<(), StoreError> {
-        if self.loses_unsynced {
-            return Ok(());
-        }
         let families = [family::LOG, family::META].map(|name| self.family(name));
         let flushed = self.db.flush_cfs_opt(&families, &rocksdb::FlushOptions::default());
         flushed.map_err(StoreError::write("the log (flush)"))
@@ -269,11 +244,30 @@ pub(crate) fn open_checkpoint(path: &Path) -> Result<DB, StoreError> {
 /// Like [`open_checkpoint`], for reading a few keys. It opens tables on demand, because loading the
 /// index of each would cost in proportion to the whole ledger.
 pub(crate) fn peek_checkpoint(path: &Path) -> Result<DB, StoreError> {
+    open_read_only(path, &peek_options())
+}
+
+/// Returns the last sequence number in the manifest of a stopped database that is known to open.
+/// Returns `None` if the manifest names write-ahead files, which RocksDB then verifies itself.
+pub(crate) fn manifest_sequence(path: &Path) -> Result<Option<u64>, StoreError> {
+    let mut options = peek_options();
+    // There are no write-ahead files in that directory, so none is replayed.
+    options.set_wal_dir(path.join(".."));
+    // Otherwise RocksDB tries to remove their names, which crashes a read-only open.
+    options.set_track_and_verify_wals_in_manifest(true);
+    match DB::open_cf_for_read_only(&options, path, families_of(path)?, false) {
+        Ok(db) => Ok(Some(db.latest_sequence_number())),
+        Err(error) if is_damage(&error) => Ok(None),
+        Err(error) => Err(open_error(path)(error)),
+    }
+}
+
+fn peek_options() -> Options {
     let mut options = quiet_options();
     options.set_max_open_files(PEEK_FILES_MAX);
     options.set_max_file_opening_threads(1);
     options.set_skip_stats_update_on_db_open(true);
-    open_read_only(path, &options)
+    options
 }
 
 /// Opens a stopped node's `state/` read-only, without modifying its files. The contents are the

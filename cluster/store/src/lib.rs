@@ -13,7 +13,7 @@
 //! | `state::outcomes` | The outcomes of recent commands, kept in memory for the node that proposed them |
 //! | `state::cache` | The record cache, which only the state writer reads |
 //! | `snapshot` | A RocksDB checkpoint of the state, with a manifest |
-//! | `synced` | Tells lost log writes from those that were never synced |
+//! | `synced`, `write_ahead` | Tell lost writes from those that were never synced |
 //! | `scrub`, `damage` | Verify a running and a stopped node's files, and set damaged ones aside |
 //! | `backup` | Copies a snapshot out of the data directory, and creates a new cluster from a backup or a surviving node |
 //!
@@ -56,6 +56,8 @@ mod backup;
 mod database;
 
 mod synced;
+
+mod write_ahead;
 
 mod scrub;
 

@@ -47,6 +47,8 @@ pub struct StateStatus {
     pub database_bytes: u64,
     /// Highest index covered by a snapshot on disk.
     pub snapshot_index: Option<u64>,
+    /// Snapshot transfers to this node that have begun since the store was opened.
+    pub snapshot_transfers: u64,
 }
 
 /// Counters updated by the log's threads.

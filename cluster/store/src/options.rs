@@ -30,7 +30,7 @@ pub struct StoreOptions {
     pub state_cache_bytes: usize,
     /// Number of snapshots kept on disk. At least 1.
     pub snapshots_kept: usize,
-    /// Fault injection for tests: failing, stalling or lossy disks.
+    /// Fault injection for tests: failing or stalling disks.
     pub fault: Option<Arc<dyn Fault>>,
 }
 
@@ -70,20 +70,16 @@ pub trait Fault: Send + Sync {
         Ok(())
     }
 
-    /// Returns whether to skip every `fsync` while reporting success, and to lose unsynced data
-    /// when the process exits. Called once, when a database is opened.
-    ///
-    /// This breaks the node's guarantees, and serves as a negative control for tests that detect
-    /// data loss.
-    fn loses_unsynced(&self) -> bool {
-        false
-    }
-
     /// Returns a future that lasts as long as one `fsync` of the log, or `None` for a real disk.
     ///
     /// If this returns a future when the store is opened, the log is written by a task instead of
     /// threads, so that it follows a paused clock. Nothing is written before its `fsync` ends.
     fn simulated_sync(&self) -> Option<BoxFuture<'static, ()>> {
+        None
+    }
+
+    /// Returns a future that delays a write to the state, where a paused clock rules out blocking.
+    fn simulated_state_write(&self) -> Option<BoxFuture<'static, ()>> {
         None
     }
 

@@ -82,6 +82,10 @@ impl Snapshots {
         self.list.lock().last().cloned()
     }
 
+    pub(crate) fn transfers(&self) -> u64 {
+        self.received.load(Ordering::Relaxed)
+    }
+
     /// Creates a snapshot of the current state.
     pub(crate) fn build(&self, database: &Database) -> Result<Arc<SnapshotFiles>, StoreError> {
         let _guard = self.build_lock.lock();

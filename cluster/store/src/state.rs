@@ -27,6 +27,7 @@ pub(crate) use self::core::{CLUSTER, MEMBERSHIP, Position, StateCore};
 pub use self::read::StateReader;
 pub(crate) use self::read::StateView;
 use crate::error::StoreError;
+use crate::progress::DiskOperation;
 use crate::snapshot::{SnapshotBuilder, SnapshotFiles, SnapshotReceiver};
 use crate::types::{Entry, LogId, SnapshotMeta, StoredMembership, TypeConfig};
 
@@ -107,6 +108,11 @@ impl RaftStateMachine<TypeConfig> for StateStore {
             let (chunk, responders) = next_chunk(&mut entries).await?;
             if chunk.is_empty() {
                 return Ok(());
+            }
+            let fault = self.core.options.fault.as_ref();
+            if let Some(delay) = fault.and_then(|fault| fault.simulated_state_write()) {
+                self.core.fail_stop.progress().begin(DiskOperation::StateWrite);
+                delay.await;
             }
             self.run(move |core| core.apply(&chunk)).await?;
             for responder in responders.into_iter().flatten() {

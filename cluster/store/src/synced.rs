@@ -8,7 +8,7 @@
 use std::fs::{self, File};
 use std::io::ErrorKind;
 use std::os::unix::fs::FileExt;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use crate::error::StoreError;
 use crate::files;
@@ -52,55 +52,4 @@ impl SyncedMark {
 fn encode(sequence: u64) -> Vec<u8> {
     let bytes = sequence.to_be_bytes();
     [&bytes[..], &crc32c::crc32c(&bytes).to_be_bytes()].concat()
-}
-
-/// Zeros at the end of a write-ahead file, which remain if its size reached the disk before its data.
-///
-/// RocksDB reports the record in which they begin as corrupt. Without them that record is merely
-/// incomplete, while damage to any other record is still reported.
-pub(crate) struct ZeroTail {
-    path: PathBuf,
-    start: u64,
-    end: u64,
-}
-
-impl ZeroTail {
-    /// Inspects the newest write-ahead file that has data. Finds nothing without a [`SyncedMark`],
-    /// which is needed to tell whether the record was acknowledged.
-    pub(crate) fn find(database: &Path) -> Result<Option<Self>, StoreError> {
-        if SyncedMark::read(database)?.is_none() {
-            return Ok(None);
-        }
-        let mut names = files::names(database)?;
-        names.retain(|name| name.ends_with(".log"));
-        // The numbers outgrow their padding.
-        names.sort_by_key(String::len);
-        for path in names.iter().rev().map(|name| database.join(name)) {
-            let bytes = fs::read(&path).map_err(StoreError::file("read", &path))?;
-            if let Some(last) = bytes.iter().rposition(|byte| *byte != 0) {
-                let tail = Self { path, start: last as u64 + 1, end: bytes.len() as u64 };
-                return Ok((tail.start < tail.end).then_some(tail));
-            }
-        }
-        Ok(None)
-    }
-
-    /// Removes the zeros, and puts them back if `open` still fails.
-    pub(crate) fn open_without<T>(
-        &self,
-        open: impl FnOnce() -> Result<T, StoreError>,
-    ) -> Result<T, StoreError> {
-        let resize = |length| {
-            let file = File::options().write(true).open(&self.path);
-            file.and_then(|file| file.set_len(length))
-                .map_err(StoreError::file("resize", &self.path))
-        };
-        resize(self.start)?;
-        let opened = open();
-        match &opened {
-            Ok(_) => tracing::warn!("the log's last record was incomplete and has been discarded"),
-            Err(_) => resize(self.end)?,
-        }
-        opened
-    }
 }

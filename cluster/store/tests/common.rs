@@ -67,7 +67,7 @@ pub fn sample_entry(index: u64) -> Entry {
     }
 }
 
-fn entry_of(term: u64, index: u64, body: Body) -> Entry {
+pub fn entry_of(term: u64, index: u64, body: Body) -> Entry {
     let command: Command = raftpool_ledger::compose("test", index, body);
     Entry { log_id: log_id(term, index), payload: EntryPayload::Normal(Proposal::new(command)) }
 }

@@ -3,10 +3,13 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use openraft::storage::{RaftLogReader, RaftStateMachine};
+use openraft::storage::{RaftLogReader, RaftLogStorage, RaftStateMachine};
+use raftpool_ledger::testing::{credit_shares, sample_share};
 use raftpool_ledger::view::LedgerView;
-use raftpool_store::{BackupRequest, Damage, Store, StoreError, is_damage, list_backups};
-use raftpool_testkit::{Random, seed};
+use raftpool_store::{
+    BackupRequest, Damage, Store, StoreError, Vote, is_damage, list_backups, skip_entry,
+};
+use raftpool_testkit::{Random, assert_contains, seed};
 use tempfile::TempDir;
 
 use crate::common::*;
@@ -122,6 +125,126 @@ async fn deleted_write_ahead_files_lose_nothing_after_a_clean_stop_and_are_notic
     }
 }
 
+/// Returns a killed node's files, with its vote and settings in tables and later writes outside them.
+async fn killed_after_a_restart() -> TempDir {
+    let [first, second, third] = [(); 3].map(|()| tempfile::tempdir().unwrap());
+    let store = open(first.path());
+    store.log().save_vote(&Vote::new(7, 1)).await.unwrap();
+    apply_samples(&store, 0..SYNCED).await;
+    copy_directory(first.path(), second.path());
+    store.close().await.unwrap();
+    let store = open(second.path());
+    append_durably(&mut store.log(), (0..WRITTEN).map(sample_entry).collect()).await;
+    apply_samples(&store, SYNCED..WRITTEN).await;
+    copy_directory(second.path(), third.path());
+    store.close().await.unwrap();
+    third
+}
+
+fn manifest_of(database: &Path) -> PathBuf {
+    database.join(fs::read_to_string(database.join("CURRENT")).unwrap().trim())
+}
+
+async fn assert_complete(directory: &Path) {
+    let store = open(directory);
+    assert_eq!(store.log().read_vote().await.unwrap(), Some(Vote::new(7, 1)));
+    let applied = store.reader().read(&mut |state| {
+        assert!(LedgerView::new(state).settings()?.is_some(), "the ledger has a hole");
+        Ok(())
+    });
+    assert_eq!(applied.unwrap(), WRITTEN - 1);
+    store.close().await.unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn shortened_manifest_loses_nothing_silently() {
+    let killed = killed_after_a_restart().await;
+    for database in ["state/gen-00000001", "raft"] {
+        let size = fs::read(manifest_of(&killed.path().join(database))).unwrap().len();
+        for length in (0..size).step_by(23) {
+            let copy = tempfile::tempdir().unwrap();
+            copy_directory(killed.path(), copy.path());
+            rewrite(&manifest_of(&copy.path().join(database)), |bytes| bytes.truncate(length));
+            if Damage::find_at_start(&options(copy.path())).unwrap().is_none() {
+                println!("{database}: {length} of {size} bytes");
+                assert_complete(copy.path()).await;
+            }
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn torn_record_at_the_end_of_a_manifest_is_no_damage() {
+    let killed = killed_after_a_restart().await;
+    for database in ["state/gen-00000001", "raft"] {
+        rewrite(&manifest_of(&killed.path().join(database)), |bytes| {
+            bytes.extend_from_within(..10);
+            bytes.extend([0; 200]);
+        });
+    }
+    let damage = Damage::find_at_start(&options(killed.path())).unwrap();
+    assert!(damage.is_none(), "{damage:?}");
+    assert_complete(killed.path()).await;
+}
+
+/// Returns the files that have data, except RocksDB's text logs.
+fn files_below(path: PathBuf) -> Vec<PathBuf> {
+    if path.is_dir() {
+        return paths_in(&path).into_iter().flat_map(files_below).collect();
+    }
+    let is_text_log = path.file_name().unwrap().to_string_lossy().starts_with("LOG");
+    Vec::from_iter((!is_text_log && path.metadata().unwrap().len() > 0).then_some(path))
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn damage_to_any_file_outside_the_log_is_repaired_without_a_peer() {
+    let live = killed_after_a_restart().await;
+    let killed = tempfile::tempdir().unwrap();
+    let store = open(live.path());
+    store.scrub().run().unwrap();
+    append_durably(&mut store.log(), vec![sample_entry(WRITTEN)]).await;
+    apply_samples(&store, WRITTEN..WRITTEN + 1).await;
+    let expected = contents(&store.reader());
+    copy_directory(live.path(), killed.path());
+    store.close().await.unwrap();
+    fs::write(killed.path().join("verify-at-start"), []).unwrap();
+
+    let changes: [fn(&Path, usize); 4] = [
+        |file, at| rewrite(file, |bytes| bytes[at] ^= 1),
+        |file, at| rewrite(file, |bytes| bytes[at..].fill(0)),
+        |file, at| rewrite(file, |bytes| bytes.truncate(at)),
+        |file, _| fs::remove_file(file).unwrap(),
+    ];
+    let mut random = Random::new(seed(1));
+    for file in files_below(killed.path().into()) {
+        let name = file.strip_prefix(&killed).unwrap();
+        for (number, change) in changes.iter().enumerate() {
+            let copy = tempfile::tempdir().unwrap();
+            copy_directory(killed.path(), copy.path());
+            let offset = random.below(file.metadata().unwrap().len()) as usize;
+            println!("change {number} at {offset} in {}", name.display());
+            change(&copy.path().join(name), offset);
+            match Damage::find_at_start(&options(copy.path())).unwrap() {
+                Some(damage) if damage.needs_peer => {
+                    assert!(name.starts_with("raft"), "{damage:?}");
+                    continue;
+                }
+                Some(damage) => drop(damage.set_aside().unwrap()),
+                None => {}
+            }
+            let store = open(copy.path());
+            let next = store.reader().status().applied_index.map_or(0, |index| index + 1);
+            let entries = store.log().try_get_log_entries(..).await.unwrap();
+            assert_eq!(entries, Vec::from_iter((0..=WRITTEN).map(sample_entry)));
+            assert_eq!(store.log().read_vote().await.unwrap(), Some(Vote::new(7, 1)));
+            try_apply(&store, &entries[next as usize..]).await.unwrap();
+            assert_eq!(contents(&store.reader()), expected);
+            store.scrub().run().unwrap();
+            store.close().await.unwrap();
+        }
+    }
+}
+
 /// Opens a store whose ledger is in a table that it has not read yet.
 async fn store_with_table(data: &Path) -> (Store, PathBuf) {
     let store = open(data);
@@ -173,6 +296,21 @@ async fn read_or_scrub_reports_damage_to_the_next_start() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn damaged_options_file_costs_only_the_snapshot_that_shares_it() {
+    let directory = killed_after_a_restart().await;
+    let store = open(directory.path());
+    store.scrub().run().unwrap();
+    store.log().purge(log_id(1, SYNCED)).await.unwrap();
+    store.close().await.unwrap();
+    let mut files = files_below(directory.path().join("snapshots")).into_iter();
+    rewrite(&files.find(|it| it.to_string_lossy().contains("/OPTIONS-")).unwrap(), Vec::clear);
+    let damage = Damage::find(&options(directory.path())).unwrap().unwrap();
+    assert!(!damage.needs_peer, "{damage:?}");
+    damage.set_aside().unwrap();
+    assert_complete(directory.path()).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn snapshot_whose_hashes_certify_damage_is_rejected() {
     let directory = tempfile::tempdir().unwrap();
     let (store, table) = store_with_table(directory.path()).await;
@@ -190,4 +328,28 @@ async fn snapshot_whose_hashes_certify_damage_is_rejected() {
     assert!(is_damage(&receiver.finish().unwrap_err()));
     assert_eq!(store.fail_stop().damage(), None, "the receiver is not to blame");
     store.close().await.unwrap();
+}
+
+/// A record with a valid checksum was written that way, and so may be the same on every node.
+#[tokio::test(flavor = "multi_thread")]
+async fn entry_that_needs_an_undecodable_record_can_be_skipped() {
+    let directory = tempfile::tempdir().unwrap();
+    let share = |index| entry_of(1, index, credit_shares(index, vec![sample_share("bob", 1, 9)]));
+    let entries = [blank(1, 0), settings(1, 1), share(2), share(3)];
+    let store = open(directory.path());
+    append_durably(&mut store.log(), entries.to_vec()).await;
+    try_apply(&store, &entries[..3]).await.unwrap();
+    store.close().await.unwrap();
+    skip_entry(&options(directory.path()), 3).unwrap_err();
+
+    let state = directory.path().join("state/gen-00000001");
+    let db = rocksdb::DB::open_cf(&rocksdb::Options::default(), state, ["ledger", "meta"]).unwrap();
+    let ledger = db.cf_handle("ledger").unwrap();
+    let keys = db.iterator_cf(ledger, rocksdb::IteratorMode::Start).map(|pair| pair.unwrap().0);
+    for key in keys.filter(|key| key.windows(3).any(|part| part == b"bob")) {
+        db.put_cf(ledger, key, [0xff]).unwrap();
+    }
+    drop(db);
+    let skipped = skip_entry(&options(directory.path()), 3).unwrap().unwrap();
+    assert_contains(skipped.failure, "cannot decode ledger record");
 }

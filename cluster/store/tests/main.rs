@@ -1,6 +1,6 @@
 //! The store on a real file system, with damaged, failing and slow disks.
 
-#![forbid(unsafe_code)]
+#![deny(unsafe_code)]
 #![allow(clippy::unwrap_used, reason = "a failed step is a failed test")]
 
 mod backups;
@@ -12,5 +12,5 @@ mod fail_stop;
 mod kill;
 mod log;
 mod power_cut;
+mod power_failure;
 mod state;
-mod unsynced;

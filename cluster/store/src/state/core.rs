@@ -161,6 +161,7 @@ impl StateCore {
                 .newest()
                 .and_then(|files| files.meta().last_log_id)
                 .map(|last| last.index()),
+            snapshot_transfers: self.snapshots.transfers(),
         }
     }
 
