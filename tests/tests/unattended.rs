@@ -8,6 +8,7 @@ mod links;
 mod poison;
 mod price;
 mod process;
+mod random_damage;
 mod stripe;
 
 use anyhow::{Context, Result};
