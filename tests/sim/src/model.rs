@@ -133,6 +133,8 @@ impl Model {
     pub fn share_payments(&self, miner: usize) -> Bounds {
         // A node caches the reward, which falls by about one atomic unit with every block.
         let reward = Bounds::around(self.chain.iter().map(|it| Bounds::exactly(it.reward_atomic)));
+        // A job can be for a block that is not on the chain yet.
+        let reward = Bounds { min: reward.min - 2, ..reward };
         let shares = self.history.shares.iter().filter(|share| share.miner == miner);
         let payments = shares.map(|share| {
             let payment = Bounds::around(self.offers(share).map(|(scheme, fee_bps)| {
