@@ -3,6 +3,7 @@
 mod funds;
 
 use std::collections::BTreeSet;
+use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
 use anyhow::{Context, ensure};
@@ -34,6 +35,8 @@ const REPORT_SECONDS: u64 = 300;
 const RECOVERY_SECONDS: u64 = 30;
 /// The time within which a node that serves again stores the shares and blocks that it still has.
 const RETRY_MS: u64 = 10_000;
+/// Snapshot transfers in one catch-up. A fault can interrupt one, and the log can outrun one.
+const TRANSFERS_MAX: u64 = 3;
 /// The clock skew that nodes tolerate.
 const LEDGER_AHEAD_MAX_MS: u64 = 60_000;
 
@@ -201,6 +204,20 @@ pub async fn recover(world: &World) {
         }
     }
     note("every node accepts shares");
+    check_transfers(world);
+}
+
+/// Checks that no node has needed many snapshots since the last recovery.
+fn check_transfers(world: &World) {
+    for process in world.processes() {
+        let id = process.raft.identity().node_id;
+        let total = process.raft.status().state.snapshot_transfers;
+        match total - process.earlier_transfers.swap(total, Relaxed) {
+            0 => {}
+            count @ ..=TRANSFERS_MAX => note(format_args!("snapshots sent to node {id}: {count}")),
+            count => fail(format_args!("node {id} needed {count} snapshots to catch up")),
+        }
+    }
 }
 
 /// Stops the miners, waits until everything is paid, and checks guarantees P1 to P4 and P14.

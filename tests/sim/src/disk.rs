@@ -15,6 +15,8 @@ pub enum DiskState {
     Healthy,
     Slow,
     Stalled,
+    /// Only the writes to the state hang.
+    StateStalled,
     Full,
 }
 
@@ -41,6 +43,15 @@ impl raftpool_store::Fault for Disk {
 
     fn before_state_write(&self) -> io::Result<()> {
         self.check()
+    }
+
+    fn simulated_state_write(&self) -> Option<BoxFuture<'static, ()>> {
+        let mut state = self.state.subscribe();
+        let killed = self.killed.clone();
+        Some(Box::pin(async move {
+            let resumed = state.wait_for(|state| *state != DiskState::StateStalled);
+            killed.run_until_cancelled(resumed).await;
+        }))
     }
 
     fn simulated_sync(&self) -> Option<BoxFuture<'static, ()>> {

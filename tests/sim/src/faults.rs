@@ -46,7 +46,7 @@ pub enum Fault {
     Latency,
     /// Each `fsync` takes up to 400 ms
     SlowDisk,
-    /// An `fsync` does not return
+    /// An `fsync` of the log, or a write to the state, does not return
     StalledDisk,
     /// Every write fails
     FullDisk,
@@ -80,8 +80,19 @@ pub enum Fault {
 impl Fault {
     /// Returns whether the guarantees also hold if other faults occur at the same time.
     pub fn may_overlap(self) -> bool {
-        use Fault::{Absence, ForeignSpend, OlderCopy, Replacement, Restore};
-        !matches!(self, OlderCopy | Absence | Replacement | Restore | ForeignSpend)
+        use Fault::{ForeignSpend, OlderCopy, Replacement, Restore};
+        !matches!(self, OlderCopy | Replacement | Restore | ForeignSpend)
+    }
+
+    /// Returns whether the fault can strike a pool of one node.
+    pub fn suits_one_node(self) -> bool {
+        use Fault::{
+            Crash, CrashInPayout, DeadDaemon, DeadWallet, FullDisk, HungDaemon, HungWallet,
+        };
+        use Fault::{PowerFailure, Reorganization, SlowDisk, StalledDisk, TransactionErrors};
+        matches!(self, Crash | CrashInPayout | PowerFailure | SlowDisk | StalledDisk | FullDisk)
+            || matches!(self, DeadDaemon | HungDaemon | DeadWallet | HungWallet)
+            || matches!(self, TransactionErrors | Reorganization)
     }
 
     /// Returns whether the pool must keep mining and paying while the fault lasts.
@@ -172,6 +183,8 @@ pub fn any<T: Clone>(choices: &[T]) -> T {
 
 fn pick(world: &World, except: Option<&Machine>) -> Arc<Machine> {
     let mut machines = world.machines();
-    machines.retain(|machine| except.is_none_or(|except| except.id != machine.id));
+    if machines.len() > 1 {
+        machines.retain(|machine| except.is_none_or(|except| except.id != machine.id));
+    }
     any(&machines)
 }

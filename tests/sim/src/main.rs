@@ -55,6 +55,9 @@ struct Options {
     jobs: Option<usize>,
     #[arg(long, value_enum, default_value_t = Scenario::Random)]
     scenario: Scenario,
+    /// The size of the cluster in the random scenario [default: drawn from 1, 3 and 5]
+    #[arg(long)]
+    nodes: Option<usize>,
     /// Inject only this fault
     #[arg(long, value_enum)]
     fault: Option<Fault>,
@@ -114,6 +117,7 @@ fn run_seeds(options: &Options, count: u64, tally: &Mutex<Tally>) -> anyhow::Res
         };
         let mut arguments = vec![format!("--seed={seed}")];
         arguments.extend(argument("scenario", Some(options.scenario)));
+        arguments.extend(options.nodes.map(|nodes| format!("--nodes={nodes}")));
         arguments.extend(argument("fault", options.fault));
         arguments.extend(argument("bug", options.bug));
         let mut command = Command::new(std::env::current_exe()?);

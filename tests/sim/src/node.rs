@@ -4,7 +4,7 @@
 //! Its tasks are stopped afterwards, when nothing that they do has any effect.
 
 use std::path::PathBuf;
-use std::sync::atomic::{AtomicBool, AtomicI64, Ordering::Relaxed};
+use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering::Relaxed};
 use std::sync::{Arc, OnceLock, Weak};
 
 use anyhow::Context;
@@ -62,6 +62,8 @@ pub struct Process {
     pub clock: Arc<NodeClock>,
     pub availability: Availability,
     pub services: Mutex<Option<Services>>,
+    /// The snapshot transfers to this process up to the last recovery.
+    pub earlier_transfers: AtomicU64,
     killed: CancellationToken,
 }
 
@@ -159,8 +161,14 @@ impl Machine {
             true => Availability::always(),
             false => Availability::new(),
         };
-        let process =
-            Arc::new(Process { raft, clock, availability, services: Mutex::default(), killed });
+        let process = Arc::new(Process {
+            raft,
+            clock,
+            availability,
+            services: Mutex::default(),
+            earlier_transfers: AtomicU64::new(0),
+            killed,
+        });
         *self.process.lock() = Some(process.clone());
         *self.task.lock() = Some(tokio::spawn(self.clone().run(process)));
         note(format_args!("node {} starts", self.id));
@@ -378,6 +386,7 @@ election_timeout_ms = {election_timeout_ms}
 [storage]
 snapshot_entries = {snapshot_entries}
 log_entries_kept = {entries_kept}
+snapshot_bytes_per_second = {snapshot_rate}
 [daemon]
 urls = ["http://127.0.0.1:{daemon_port}"]
 [wallet]
@@ -407,6 +416,7 @@ incentives.tiers = [{{ days_min = 1, rebate_bps = {REBATE_BPS} }}]
         election_timeout_ms = setup.timing.election_timeout_ms,
         snapshot_entries = setup.snapshot_entries,
         entries_kept = setup.snapshot_entries / 4,
+        snapshot_rate = setup.snapshot_bytes_per_second,
         daemon_port = DAEMON_PORT + site,
         wallet_port = WALLET_PORT + world.chain.wallet() as u16 * setup.nodes as u16 + site,
     )

@@ -80,6 +80,7 @@ fn setup(options: &Options) -> Setup {
         latency_ms: 1,
         timing: DISTANT,
         snapshot_entries: any(&[40, 100_000]),
+        snapshot_bytes_per_second: 100 << 20,
         share_interval: Duration::from_secs(2),
         dialect: any(&Dialect::ALL),
         renews_certificates: options.scenario == Scenario::Calendar,
@@ -87,11 +88,7 @@ fn setup(options: &Options) -> Setup {
         bug: options.bug,
     };
     match options.scenario {
-        Scenario::Random => Setup {
-            nodes: if rand::random_ratio(1, 8) { 5 } else { 3 },
-            latency_ms: any(&[1, 1, 20, 50, 100, LATENCY_MAX_MS]),
-            ..scripted
-        },
+        Scenario::Random => random_setup(options, scripted),
         Scenario::Election => Setup {
             timing: Timing::default(),
             share_interval: Duration::from_millis(250),
@@ -101,18 +98,50 @@ fn setup(options: &Options) -> Setup {
     }
 }
 
-async fn random(world: &Arc<World>, options: &Options) -> anyhow::Result<()> {
+fn random_setup(options: &Options, scripted: Setup) -> Setup {
+    let nodes = options.nodes.unwrap_or_else(|| match rand::random_range(0..8) {
+        0 => 5,
+        1 if lasting_fault(options).suits_one_node() => 1,
+        _ => 3,
+    });
+    let latency_ms = any(&[1, 1, 20, 50, 100, LATENCY_MAX_MS]);
+    Setup {
+        nodes,
+        latency_ms,
+        timing: if latency_ms == 1 { any(&[Timing::default(), DISTANT]) } else { DISTANT },
+        // At the lowest rate that a node accepts, a transfer takes about a second.
+        snapshot_bytes_per_second: 64 << 10,
+        ..scripted
+    }
+}
+
+fn lasting_fault(options: &Options) -> Fault {
     let all = Fault::value_variants();
-    let lasting = options.fault.unwrap_or(all[options.seed as usize % all.len()]);
+    options.fault.unwrap_or(all[options.seed as usize % all.len()])
+}
+
+async fn random(world: &Arc<World>, options: &Options) -> anyhow::Result<()> {
+    let has_peers = world.setup.nodes > 1;
+    let mut all = Fault::value_variants().to_vec();
+    all.retain(|fault| has_peers || fault.suits_one_node());
+    let lasting = lasting_fault(options);
+    let lasting = if all.contains(&lasting) { lasting } else { any(&all) };
     let mut enabled: Vec<_> = match options.fault {
-        Some(fault) => vec![fault],
-        None => (0..rand::random_range(1..=3)).map(|_| any(all)).collect(),
+        Some(_) => vec![lasting],
+        None => (0..rand::random_range(1..=3)).map(|_| any(&all)).collect(),
     };
     enabled.retain(|fault| fault.may_overlap());
     let count = if enabled.is_empty() { 0 } else { rand::random_range(2..=6) };
+    // The other faults must also meet the return of an absent node.
+    let latest_ms = if enabled.contains(&Fault::Absence) { 40_000 } else { 10_000 };
     let overlapping = (0..count).map(|_| async {
-        pause(0, 10_000).await;
-        inject(world, any(&enabled), pause(100, 6_000)).await
+        let fault = any(&enabled);
+        if fault == Fault::Absence {
+            pause(0, 10_000).await;
+            return inject(world, fault, pause(15_000, 25_000)).await;
+        }
+        pause(0, latest_ms).await;
+        inject(world, fault, pause(100, 6_000)).await
     });
     let changing = async {
         terms::change(world).await;
@@ -128,7 +157,7 @@ async fn random(world: &Arc<World>, options: &Options) -> anyhow::Result<()> {
     recover(world).await;
     checks::check_shares(world).await?;
 
-    if lasting.spares_majority() {
+    if has_peers && lasting.spares_majority() {
         watch_miners(world);
         let changing = async {
             pause(0, 15_000).await;

@@ -34,6 +34,7 @@ pub struct Setup {
     pub timing: Timing,
     /// Log entries between two snapshots.
     pub snapshot_entries: u64,
+    pub snapshot_bytes_per_second: u64,
     /// Time between two shares of a miner. Each node is the first choice of one miner.
     pub share_interval: Duration,
     pub dialect: Dialect,

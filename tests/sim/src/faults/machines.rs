@@ -117,6 +117,7 @@ impl Injection<'_> {
     }
 
     pub(super) async fn return_behind(self) -> anyhow::Result<()> {
+        let _reserved = self.target.reserved.lock().await;
         let id = self.target.id;
         self.target.kill();
         self.duration.await;
@@ -178,7 +179,7 @@ impl Injection<'_> {
         self.target.may_fail.store(fault != Fault::SlowDisk, Relaxed);
         self.target.disk.send_replace(match fault {
             Fault::SlowDisk => DiskState::Slow,
-            Fault::StalledDisk => DiskState::Stalled,
+            Fault::StalledDisk => any(&[DiskState::Stalled, DiskState::StateStalled]),
             _ => DiskState::Full,
         });
         self.duration.await;
