@@ -8,7 +8,7 @@ export PATH := $(PATH):$(RAFTPOOL_CACHE)/tools/bin
 # The environment depends on which RocksDB `setup` has provided, so it is read when a recipe runs.
 cargo := ops/bin/cargo.sh
 
-.PHONY: generated help setup dashboard build release deb demo demo-kill check-tools test-programs test-tools earlier-releases check test test-full test-dashboard test-rust test-rust-full browser lint fix openapi reference bench bench-parts soak sim fuzz
+.PHONY: generated help setup dashboard build release deb demo demo-kill check-tools test-programs test-tools earlier-releases check test test-full test-dashboard test-rust test-rust-full browser lint fix openapi reference bench bench-parts soak sim mutants fuzz
 
 help: ## list the targets
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/  make \1\t\2/p' $(MAKEFILE_LIST)
@@ -123,11 +123,16 @@ bench-parts: release ## run the component benchmarks (optimised build)
 soak: setup dashboard ## run the crash tests for many more rounds: make soak ROUNDS=200
 	RAFTPOOL_TEST_ROUNDS=$(or $(ROUNDS),200) $(cargo) test --locked --workspace --test system -- crash:: --nocapture
 
+raft_assertions := $(foreach crate,openraft validit,--config profile.release.package.$(crate).debug-assertions=true)
+
 # RELEASE=1 uses the optimised build, which is worth its build time from a few hundred seeds.
 sim: export RAFTPOOL_ROCKSDB := $(if $(RELEASE),source,$(RAFTPOOL_ROCKSDB))
 sim: $(if $(RELEASE),release,test-programs) ## simulate clusters under random faults: make sim SEEDS=100, or make sim ARGS="--seed=7 --log=info"
-	$(if $(RELEASE),$(cargo) build --locked --release --workspace --bin raftpool-sim)
+	$(if $(RELEASE),$(cargo) build --locked --release --workspace --bin raftpool-sim $(raft_assertions))
 	@$(CARGO_TARGET_DIR)/$(if $(RELEASE),release,debug)/raftpool-sim $(if $(SEEDS),--seeds=$(SEEDS),$(if $(ARGS),,--seeds=100)) $(ARGS)
+
+mutants: check-tools ## check that the tests notice random changes to critical code: make mutants MUTANTS=100 SEED=1
+	ops/bin/mutants.sh $(or $(MUTANTS),100) $(or $(SEED),1) $(ARGS)
 
 fuzz: setup ## fuzz miner input for the given time per target: make fuzz SECONDS=3600
 	RAFTPOOL_FUZZ_SECONDS=$(or $(SECONDS),3600) $(cargo) test --locked --workspace --test it -- --nocapture fuzz::$(TARGET)

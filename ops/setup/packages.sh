@@ -22,11 +22,17 @@ install_tool() {
     micromamba create --quiet --yes --prefix "$tools/$name" --override-channels --channel conda-forge "$package=$version" &&
       ln -sf "$tools/$name/bin/$name" "$tools/bin/$name"
   elif [[ $name == cargo-* ]]; then
-    say "building $name $version (first run only; takes several minutes)"
-    env -u CARGO_TARGET_DIR cargo install --quiet --locked --root "$tools" --version "$version" "$name"
+    build_tool "$name" "$version"
   else
     return 1
   fi
+}
+
+# Builds a cargo plugin into $tools/bin.
+build_tool() {
+  local name=$1 version=$2
+  say "building $name $version (first run only; takes several minutes)"
+  env -u CARGO_TARGET_DIR cargo install --quiet --locked --root "$tools" --version "$version" "$name"
 }
 
 # Installs Debian packages if permitted; otherwise prints the command.
