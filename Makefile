@@ -8,7 +8,7 @@ export PATH := $(PATH):$(RAFTPOOL_CACHE)/tools/bin
 # The environment depends on which RocksDB `setup` has provided, so it is read when a recipe runs.
 cargo := ops/bin/cargo.sh
 
-.PHONY: generated help setup dashboard build release deb demo demo-kill check-tools test-programs test-tools earlier-releases check test test-full test-dashboard test-rust test-rust-full browser lint fix openapi reference bench bench-parts soak sim mutants fuzz
+.PHONY: generated help setup dashboard build release deb docs demo demo-kill check-tools test-programs test-tools earlier-releases check test test-full test-dashboard test-rust test-rust-full browser lint fix openapi reference bench bench-parts soak sim mutants fuzz
 
 help: ## list the targets
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/  make \1\t\2/p' $(MAKEFILE_LIST)
@@ -35,6 +35,9 @@ release: setup dashboard ## build the production binary
 
 deb: release ## build a Debian package with the binary, service and documentation
 	@ops/bin/debian-package.sh $(CARGO_TARGET_DIR)/debian
+
+docs: ## build the manual and the runbooks as a site with search
+	@ops/bin/docs-site.sh
 
 demo: build ## run a simulated XELIS network, three nodes and three miners in one terminal; COINS=xelis,monero adds Monero
 	@ops/setup/demo.sh "$(COINS)"
