@@ -98,7 +98,7 @@ impl AlertFixture {
     /// Kills a follower and then the leader. In the other order, the last node could be a leader
     /// that keeps reporting itself as one.
     async fn node_failures(&mut self) -> Result<()> {
-        let alerts = ["NodeDown", "NoLeader", "InsufficientMembers", "NoSharesAccepted"];
+        let alerts = ["NodeDown", "NoLeader", "InsufficientMembers"];
         let first = self.pool.member(self.pool.leader().await? % 3 + 1)?;
         first.process.kill().await;
         self.prometheus.wait_firing(&alerts[..1]).await?;
@@ -118,6 +118,16 @@ impl AlertFixture {
         self.pool.wait_healthy(HEALING_DEADLINE).await?;
         self.prometheus.wait_resolved(&alerts).await
     }
+
+    /// A lost quorum does not raise this alert, because the nodes then release their miners.
+    async fn idle_miners(self) -> Result<()> {
+        let process = &self.pool.member(1)?.process;
+        let connect = || process.connect_miner(MINERS[0], "idle", "d=1");
+        let _miner = wait::until_ok("the node admits miners", connect).await?;
+        self.prometheus.wait_resolved(&["NoSharesAccepted"]).await?;
+        self.load.stop().await;
+        self.prometheus.wait_firing(&["NoSharesAccepted"]).await
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -130,8 +140,7 @@ async fn node_and_daemon_failures_raise_alerts() -> Result<()> {
     fixture.daemon_down().await?;
     fixture.paused().await?;
     fixture.node_failures().await?;
-    fixture.load.stop().await;
-    Ok(())
+    fixture.idle_miners().await
 }
 
 #[tokio::test(flavor = "multi_thread")]
