@@ -6,6 +6,7 @@ use crate::coin::{CoinId, CoinParams, CoinState};
 use crate::error::{CommandError, EntryContext};
 use crate::journal::pending::Journal;
 use crate::key::{Key, Mark, Range};
+use crate::miners::queue::PayoutOrder;
 use crate::reader::LedgerView;
 use crate::record::{self, Record};
 use crate::state::{Changes, Overlay};
@@ -25,6 +26,8 @@ pub(crate) struct Draft<'a> {
     pub(crate) author_id: u64,
     /// The command's transfers.
     pub(crate) journal: Journal,
+    /// Loaded on first use, because one command may change thousands of miners.
+    pub(crate) payout_order: Option<PayoutOrder>,
 }
 
 impl<'a> Draft<'a> {
@@ -45,6 +48,7 @@ impl<'a> Draft<'a> {
             author,
             author_id: 0,
             journal: Journal::default(),
+            payout_order: None,
         })
     }
 

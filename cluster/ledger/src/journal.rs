@@ -24,7 +24,7 @@ use crate::draft::Draft;
 use crate::error::{ApplyError, CommandError};
 use crate::invariant::broken;
 use crate::key::{self, Key};
-use crate::miners::OpenMiner;
+use crate::miners::{OpenMiner, queue};
 use crate::payouts::moved;
 use crate::record::{decode_u128, encode_u128};
 
@@ -135,6 +135,7 @@ impl Draft<'_> {
         open.miner.earned_atomic = earned.ok_or(ApplyError::Overflow { what: "earnings" })?;
         let (entry, is_marking) = (self.journal.current, self.journal.is_marking);
         moved::track_miner(&mut open.miner, (from, to), amount_atomic, entry, is_marking);
+        queue::track(&mut open.miner, from, to, entry);
         Ok(())
     }
 

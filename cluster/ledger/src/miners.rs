@@ -1,9 +1,6 @@
-//! Miner records, and the balance indexes used to select payees.
-//!
-//! Miners with their own threshold are in a separate index, and only while their balance reaches
-//! it. Held miners are in neither index. Selecting payees therefore never scans miners that are not
-//! payable.
+//! Miner records.
 
+pub(crate) mod queue;
 pub(crate) mod verify;
 pub(crate) mod view;
 
@@ -24,7 +21,7 @@ pub(crate) const NEVER: u64 = u64::MAX;
 pub(crate) struct OpenMiner {
     pub(crate) address: String,
     pub(crate) miner: row::Miner,
-    /// The miner's balance index key when the record was opened.
+    /// The miner's key in the index of payees when the record was opened.
     old_index_key: Option<Key<Mark>>,
 }
 
@@ -38,7 +35,7 @@ impl Draft<'_> {
         };
         Ok(OpenMiner {
             address: address.to_owned(),
-            old_index_key: balance_index_key(address, &miner),
+            old_index_key: self.payout_order()?.index_key(address, &miner),
             miner,
         })
     }
@@ -70,7 +67,7 @@ impl Draft<'_> {
         self.transfer_for(open, Account::Debt, Account::Mature, missing_atomic)
     }
 
-    /// Stores a modified miner and updates the balance index. The balance repays debt first, so
+    /// Stores a modified miner and updates the index of payees. The balance repays debt first, so
     /// that no payout can take it.
     pub(crate) fn close_miner(&mut self, mut open: OpenMiner) -> Result<(), CommandError> {
         let repaid_atomic = open.miner.debt_atomic.min(open.miner.balance_atomic);
@@ -78,9 +75,12 @@ impl Draft<'_> {
             let kind = row::EntryKind::DebtRepaid;
             self.transfer_separately(kind, &mut open, Account::Debt, repaid_atomic)?;
         }
-        let OpenMiner { address, miner, old_index_key } = open;
+        let OpenMiner { address, mut miner, old_index_key } = open;
         invariant::check_miner(&address, &miner)?;
-        let index_key = balance_index_key(&address, &miner);
+        let order = self.payout_order()?;
+        let end = row::QueuePosition { index: self.entry.index, time_ms: self.time_ms };
+        miner.due = order.is_queued(&miner).then(|| miner.due.unwrap_or(end));
+        let index_key = order.index_key(&address, &miner);
         if old_index_key != index_key {
             if let Some(before) = old_index_key {
                 self.delete(before);
@@ -91,19 +91,6 @@ impl Draft<'_> {
         }
         self.put(key::miner(&address), &miner);
         Ok(())
-    }
-}
-
-/// Returns a miner's key in the balance indexes, or `None` if the miner is not payable regardless
-/// of the pool's threshold.
-pub(crate) fn balance_index_key(address: &str, miner: &row::Miner) -> Option<Key<Mark>> {
-    let balance = miner.balance_atomic;
-    match miner.payable_from_atomic {
-        _ if balance == 0 => None,
-        NEVER => None,
-        0 => Some(key::balance(balance, address)),
-        threshold if balance < threshold => None,
-        _ => Some(key::own_balance(balance, address)),
     }
 }
 

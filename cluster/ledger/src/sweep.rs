@@ -5,6 +5,7 @@ use raftpool_base::time::DAY_MS;
 use crate::command::Sweep;
 use crate::draft::Draft;
 use crate::error::CommandError;
+use crate::miners::queue;
 use crate::notifications::{events, outbox, reports};
 use crate::reader::{LedgerView, Result as ViewResult};
 use crate::record::keys;
@@ -20,6 +21,7 @@ pub(crate) fn sweep(draft: &mut Draft<'_>, _: &Sweep) -> Result<Outcome, Command
     for count in keys(draft.state(), old, DELETIONS_MAX)? {
         draft.delete(count);
     }
+    draft.in_each_coin(queue::continue_review)?;
     events::process_events(draft)?;
     users::lifecycle::review(draft)?;
     sales::inherited::step(draft)?;
@@ -31,6 +33,7 @@ impl LedgerView<'_> {
     /// Returns whether a `Sweep` proposed at `now_ms` would have any work to do.
     pub fn is_sweep_due(&self, now_ms: u64) -> ViewResult<bool> {
         Ok(self.outbox()?.events > 0
+            || self.is_queue_under_review()?
             || self.load(key::destination_review())?.is_some()
             || !keys(self.state, key::user_reviews_until(now_ms), 1)?.is_empty()
             || !keys(self.state, key::report_ends_until(now_ms), 1)?.is_empty()

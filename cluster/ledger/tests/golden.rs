@@ -170,8 +170,9 @@ fn golden_log_covers_every_command_and_record_kind() {
     let found: BTreeSet<u8> = state.pairs().keys().map(|key| key[4]).collect();
     // Paused payouts, maturing blocks, blocks being distributed and due commissions no longer exist
     // at the end of the log. Only a pool that was created with version 6 has 0x0e. The destination
-    // review (0x58) finishes in the command that starts it.
-    let transient = [0x03, 0x32, 0x58, 0x68, 0x85, 0x0e];
+    // review (0x58) and the review of the payout queue (0xd1) finish in the command that starts
+    // them. That queue replaces the balance indexes (0x22, 0x46).
+    let transient = [0x03, 0x22, 0x32, 0x46, 0x58, 0x68, 0x85, 0x0e, 0xd1];
     let kinds = RECORD_KINDS.iter().map(|(kind, _)| *kind);
     let kinds = kinds.filter(|kind| !transient.contains(kind) && !ARCHIVE_KINDS.contains(kind));
     assert_eq!(found, kinds.collect());
@@ -215,8 +216,7 @@ fn full_scan_detects_missing_records_and_spurious_keys() {
             missed.push(format!("{} missing", hex(key)));
         }
     }
-    let indexes =
-        [0x22, 0x24, 0x32, 0x46, 0x47, 0x62, 0x63, 0x64, 0x65, 0x68, 0x72, 0x75, 0x79, 0x83];
+    let indexes = [0x24, 0x32, 0x47, 0x62, 0x63, 0x64, 0x65, 0x68, 0x72, 0x75, 0x79, 0x83, 0xd0];
     for (key, value) in state.pairs() {
         if indexes.contains(&key[4]) {
             let (mut wrong, mut damaged) = (key.clone(), state.clone());

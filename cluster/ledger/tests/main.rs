@@ -12,6 +12,7 @@ mod imports;
 mod incentives;
 mod integrity;
 mod memory_cluster;
+mod payout_queue;
 mod properties;
 mod repayment;
 mod script;

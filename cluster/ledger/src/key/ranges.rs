@@ -46,6 +46,10 @@ pub(crate) fn own_balances_from(threshold_atomic: u64) -> Range<Mark> {
     OWN_BALANCE.all().starting_at(first)
 }
 
+pub(crate) fn payout_queue() -> Range<Mark> {
+    QUEUED.all()
+}
+
 /// Spans of all owners.
 pub(crate) fn spans() -> Range<row::Span> {
     SPAN.all()

@@ -69,7 +69,7 @@ records! {
 
     MINER [0x20] PerCoin miner(address: &str) -> row::Miner;
     WORKER [0x21] PerCoin worker(address: &str, name: &str) -> row::Worker;
-    /// Index of positive balances, for finding the largest first.
+    /// Index of positive balances. The payout queue replaces it from command version 13.
     BALANCE [0x22] PerCoin balance(balance_atomic: u64, address: &str) -> Mark;
     MINER_NUMBER [0x23] PerCoin miner_number(number: u64) -> row::MinerNumber;
     SPAN [0x24] PerCoin span(owner: Owner<'_>, step: Step, number: u64) -> row::Span;
@@ -92,8 +92,12 @@ records! {
     /// A hold on payouts to an address, with its reason.
     HOLD [0x45] PerCoin hold(address: &str) -> row::Hold;
     PAYOUT_REQUEST [0xbe] PerCoin payout_request(address: &str) -> row::PayoutRequest, given;
-    /// Index of the balances that reach the miner's own threshold.
+    /// Index of the balances that reach the miner's own threshold, before command version 13.
     OWN_BALANCE [0x46] PerCoin own_balance(balance_atomic: u64, address: &str) -> Mark;
+    /// The payout queue: the due balances, by the log index at which they became due.
+    QUEUED [0xd0] PerCoin queued(index: u64, address: &str) -> Mark;
+    /// The number of the last miner that the running review of the payout queue has covered.
+    QUEUE_REVIEW [0xd1] PerCoin queue_review() -> row::Reference, given;
     /// Index of abandoned payouts.
     ABANDONED [0x47] PerCoin abandoned(id: u64) -> row::Reference;
     RECOVERY [0x48] PerCoin recovery() -> row::Recovery, given;

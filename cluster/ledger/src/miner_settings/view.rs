@@ -8,6 +8,7 @@ use raftpool_proto::ledger as row;
 use crate::command::{Provider, Scheme, Settings};
 use crate::key::{self, Mark, Range};
 use crate::miner_settings::effective_scheme;
+use crate::miners::queue::PayoutOrder;
 use crate::reader::{LedgerView, Result};
 use crate::record::{each_key, text};
 use crate::state::Direction;
@@ -65,8 +66,8 @@ impl LedgerView<'_> {
         self.page(range, limit, |key, hold| Ok(read_hold(text(key::text_after_kind(key))?, hold)))
     }
 
-    /// Returns the payable miners for a pool threshold of `threshold_atomic`, largest balance
-    /// first.
+    /// Returns the payable miners for the pool's threshold of `threshold_atomic`, in the order in
+    /// which their balances became due. Before command version 13, the largest comes first.
     ///
     /// A miner is payable if its balance is positive and reaches both the pool's threshold and its
     /// own, and it is neither held nor paid in fiat. An operator's request waives both thresholds.
@@ -93,7 +94,10 @@ impl LedgerView<'_> {
     ) -> Result<Vec<(String, u64)>> {
         let mut fetch_limit = limit;
         loop {
-            let candidates = self.above_threshold(threshold_atomic, fetch_limit)?;
+            let candidates = match self.payout_order()? {
+                PayoutOrder::LargestFirst => self.largest(threshold_atomic, fetch_limit)?,
+                PayoutOrder::Queue { .. } => self.oldest_due(threshold_atomic, fetch_limit)?,
+            };
             let (is_complete, mut payable) = (candidates.len() < fetch_limit, Vec::new());
             for candidate in candidates {
                 if payable.len() < limit && !self.is_sold_without(disabled, &candidate.0)? {
@@ -107,7 +111,7 @@ impl LedgerView<'_> {
         }
     }
 
-    fn above_threshold(&self, threshold_atomic: u64, limit: usize) -> Result<Vec<(String, u64)>> {
+    fn largest(&self, threshold_atomic: u64, limit: usize) -> Result<Vec<(String, u64)>> {
         let mut payable = self.read_balance_index(key::balances_from(threshold_atomic), limit)?;
         let mut own = self.read_balance_index(key::own_balances_from(threshold_atomic), limit)?;
         own.extend(self.requested_balances()?);

@@ -4,12 +4,13 @@ use std::collections::BTreeSet;
 
 use raftpool_proto::ledger as row;
 
+use crate::StateError;
 use crate::command::Account;
 use crate::invariant::amount;
 use crate::key::{self, Key};
+use crate::reader::LedgerView;
 use crate::record::{decode_u128, text};
 use crate::scan::Scan;
-use crate::{StateError, miners};
 
 #[derive(Default)]
 struct Sums {
@@ -41,7 +42,6 @@ pub(crate) fn check(
         Ok(())
     })?;
     check_sums(scan, &sums, accounts, totals)?;
-    let mut balances = BTreeSet::new();
     let mut numbers = BTreeSet::new();
     for (address, miner) in &miners {
         check_miner(scan, address, miner)?;
@@ -49,12 +49,33 @@ pub(crate) fn check(
         let known = scan.load(key::miner_number(miner.number))?;
         let label = || format!("miner number {}", miner.number);
         scan.check_equal("L10", label, known.address.as_str(), address.as_str());
-        balances.extend(miners::balance_index_key(address, miner).map(Key::into_bytes));
     }
     let known = scan.keys(key::miner_numbers())?;
     scan.check_equal("L10", || "miner numbers".into(), known, numbers);
-    let mut index = scan.keys(key::balances_from(0))?;
-    index.extend(scan.keys(key::own_balances_from(0))?);
+    check_payee_index(scan, &miners)
+}
+
+fn check_payee_index(
+    scan: &mut Scan<'_>,
+    miners: &[(String, row::Miner)],
+) -> Result<(), StateError> {
+    let view = LedgerView::new(scan.state);
+    let order = view.payout_order()?;
+    let review = view.load(key::queue_review())?;
+    let mut balances = BTreeSet::new();
+    for (address, miner) in miners {
+        balances.extend(order.index_key(address, miner).map(Key::into_bytes));
+        if review.is_none_or(|last| miner.number <= last.number) {
+            let label = || format!("whether the balance of {address} is due");
+            scan.check_equal("L10", label, miner.due.is_some(), order.is_queued(miner));
+        }
+    }
+    let mut index = scan.keys(key::payout_queue())?;
+    // The first review deletes the indexes that the queue replaces.
+    if review.is_none() {
+        index.extend(scan.keys(key::balances_from(0))?);
+        index.extend(scan.keys(key::own_balances_from(0))?);
+    }
     if index != balances {
         scan.report("L10", "the balance index does not match the miners' balances".into());
     }

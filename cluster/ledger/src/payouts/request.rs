@@ -72,10 +72,15 @@ pub(super) fn fulfil(draft: &mut Draft<'_>, payout: &row::Payout) -> Result<(), 
 impl LedgerView<'_> {
     /// Returns whether a miner's balance is payable regardless of the payout thresholds.
     pub fn is_payout_requested(&self, miner: &str) -> ViewResult<bool> {
-        match self.load(key::payout_request(miner))? {
-            Some(request) => Ok(is_open(&request, self.time_ms()?)),
-            None => Ok(false),
-        }
+        Ok(self.payout_requested_at_ms(miner)?.is_some())
+    }
+
+    /// Returns the ledger time of a miner's open request.
+    pub(crate) fn payout_requested_at_ms(&self, miner: &str) -> ViewResult<Option<u64>> {
+        let Some(request) = self.load(key::payout_request(miner))? else {
+            return Ok(None);
+        };
+        Ok(is_open(&request, self.time_ms()?).then_some(request.requested_at_ms))
     }
 
     /// Returns the positive balances that have an open request and are not on hold.

@@ -12,6 +12,7 @@ use crate::command::{
 };
 use crate::draft::Draft;
 use crate::error::CommandError;
+use crate::miners::queue;
 use crate::version::has_security_rules;
 use crate::{Outcome, Rejection, archive, incentives, key, sales};
 
@@ -27,7 +28,7 @@ pub(crate) fn apply(
     if command.replaces.is_some() && command.replaces.as_deref() != current.as_ref() {
         return Err(Rejection::SettingsChanged.into());
     }
-    if let Some(current) = current {
+    if let Some(current) = &current {
         check_fixed("network", &current.network, &settings.network)?;
         check_fixed("pool_address", &current.pool_address, &settings.pool_address)?;
     } else if draft.coin.id.is_default() && has_security_rules(draft)? {
@@ -37,6 +38,9 @@ pub(crate) fn apply(
     incentives::bonus::announce(draft, settings)?;
     sales::settings::announce_worse_terms(draft, settings)?;
     draft.put(key::settings(), settings);
+    if current.is_some_and(|it| it.payout_threshold_atomic != settings.payout_threshold_atomic) {
+        queue::start_review(draft)?;
+    }
     audit(draft, &command.reason, row::audit::Change::Settings(settings.clone()))?;
     Ok(Outcome::Done)
 }

@@ -5,6 +5,7 @@ use crate::check::{check_reason, invalid};
 use crate::command::FinalizeVersion;
 use crate::draft::Draft;
 use crate::error::{ApplyError, CommandError};
+use crate::miners::queue;
 use crate::{Outcome, Rejection, key, sales};
 
 /// Raises the finalized version.
@@ -45,6 +46,8 @@ pub(crate) fn raise(draft: &mut Draft<'_>, version: u32, reason: &str) -> Result
     if starts_access_rules {
         sales::inherited::start(draft)?;
     }
+    let starts_queue = version >= supported::LARGE_POOL_VERSION
+        && !is_finalized(draft, supported::LARGE_POOL_VERSION)?;
     let record = FinalizedVersion {
         version,
         index: draft.entry.index,
@@ -55,6 +58,9 @@ pub(crate) fn raise(draft: &mut Draft<'_>, version: u32, reason: &str) -> Result
     draft.put(key::finalized_version(), &record);
     if starts_access_rules {
         crate::incentives::consent::upgrade(draft)?;
+    }
+    if starts_queue {
+        draft.in_each_coin(queue::start_review)?;
     }
     Ok(())
 }

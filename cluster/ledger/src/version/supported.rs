@@ -14,6 +14,10 @@ pub const TERMS_VERSION: u32 = 13;
 /// The version that introduced the repair of differences between the ledger and the chain.
 pub const REPAIR_VERSION: u32 = 13;
 
+/// The version that introduced the payout queue, hourly earnings, and the distribution of several
+/// blocks in one pass.
+pub const LARGE_POOL_VERSION: u32 = 13;
+
 /// The version from which a balance waits before it is paid on chain when its sales are stopped.
 pub const STOPPED_SALES_VERSION: u32 = 13;
 
