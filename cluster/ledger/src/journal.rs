@@ -6,6 +6,7 @@
 //! line per miner with that miner's part. PPS and FPPS shares are too numerous for one entry each,
 //! so they accumulate in one entry per hour, as do the debt repayments that follow them.
 
+pub(crate) mod earnings;
 pub(crate) mod income;
 pub(crate) mod net;
 pub(crate) mod pending;
@@ -136,6 +137,9 @@ impl Draft<'_> {
         let (entry, is_marking) = (self.journal.current, self.journal.is_marking);
         moved::track_miner(&mut open.miner, (from, to), amount_atomic, entry, is_marking);
         queue::track(&mut open.miner, from, to, entry);
+        if to == Account::Mature {
+            earnings::record(self, &mut open.miner, entry, amount_atomic)?;
+        }
         Ok(())
     }
 

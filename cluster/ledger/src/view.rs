@@ -15,6 +15,7 @@ pub use crate::blocks::{
 };
 pub use crate::command::{WalletFunding, WalletStart};
 pub use crate::groups::view::UserWorker;
+pub use crate::journal::earnings::Earnings;
 pub use crate::journal::income::{Income, IncomePage};
 pub use crate::journal::view::{
     ENTRIES_SCANNED_MAX, EntryKind, JournalEntry, JournalEntryId, JournalLine, JournalQuery,

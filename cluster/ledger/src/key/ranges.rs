@@ -181,6 +181,10 @@ pub(crate) fn journal_lines(index: u64, entry: EntryKind, after: u64) -> Range<r
     lines.after(Some(journal_line(index, entry, after)))
 }
 
+pub(crate) fn all_earnings() -> Range<row::DayEarnings> {
+    EARNINGS.all()
+}
+
 pub(crate) fn statements() -> Range<Mark> {
     STATEMENT.all()
 }

@@ -149,6 +149,10 @@ records! {
     WINDOW_SUM [0x67] PerCoin window_sum(miner: u64) -> row::Score;
     /// Index of the blocks that are not fully distributed.
     BLOCK_UNDISTRIBUTED [0x68] PerCoin block_undistributed(number: u64) -> row::Reference;
+    /// A miner's recent days, in a ring of records.
+    EARNINGS [0xd2] PerCoin earnings(miner: u64, position: u64) -> row::DayEarnings, given;
+    /// The first hour whose earnings are all in the hourly totals.
+    EARNINGS_START [0xd3] Global earnings_start() -> row::Reference, given;
     PAID_HOUR [0x69] PerCoin paid_hour() -> row::PaidHour, given;
     DEBT_HOUR [0x6c] PerCoin debt_hour() -> row::PaidHour, given;
     RESERVE [0x6a] PerCoin reserve() -> row::Reserve, given;

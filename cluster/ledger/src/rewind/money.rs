@@ -9,6 +9,7 @@ use crate::check::invalid;
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::incentives::day_of;
+use crate::journal::earnings;
 use crate::{key, price};
 
 pub(super) fn rewind(draft: &mut Draft<'_>, now: Now) -> Result<(), CommandError> {
@@ -40,6 +41,11 @@ fn journal(draft: &mut Draft<'_>, now: Now) -> Result<(), CommandError> {
         now.cap(&mut entry.time_ms);
         now.cap(&mut entry.last_time_ms);
     })?;
+    // Future days may have overwritten the totals of real ones.
+    if draft.get(&key::earnings_start())?.is_some() {
+        draft.delete_all(key::all_earnings())?;
+        earnings::start(draft);
+    }
     Ok(())
 }
 

@@ -22,6 +22,7 @@ pub(super) fn rewind(draft: &mut Draft<'_>, now: Now) -> Result<(), CommandError
         now.cap(&mut miner.first_share_ms);
         now.cap(&mut miner.last_share_ms);
         running(&mut miner.running, now);
+        miner.earnings = None;
         for position in miner.due.iter_mut().chain(&mut miner.reserved_due) {
             now.cap(&mut position.time_ms);
         }

@@ -5,6 +5,7 @@ use crate::check::{check_reason, invalid};
 use crate::command::FinalizeVersion;
 use crate::draft::Draft;
 use crate::error::{ApplyError, CommandError};
+use crate::journal::earnings;
 use crate::miners::queue;
 use crate::{Outcome, Rejection, key, sales};
 
@@ -46,7 +47,7 @@ pub(crate) fn raise(draft: &mut Draft<'_>, version: u32, reason: &str) -> Result
     if starts_access_rules {
         sales::inherited::start(draft)?;
     }
-    let starts_queue = version >= supported::LARGE_POOL_VERSION
+    let starts_large_pool_rules = version >= supported::LARGE_POOL_VERSION
         && !is_finalized(draft, supported::LARGE_POOL_VERSION)?;
     let record = FinalizedVersion {
         version,
@@ -59,8 +60,9 @@ pub(crate) fn raise(draft: &mut Draft<'_>, version: u32, reason: &str) -> Result
     if starts_access_rules {
         crate::incentives::consent::upgrade(draft)?;
     }
-    if starts_queue {
+    if starts_large_pool_rules {
         draft.in_each_coin(queue::start_review)?;
+        earnings::start(draft);
     }
     Ok(())
 }

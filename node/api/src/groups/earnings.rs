@@ -8,12 +8,11 @@ use raftpool_ledger::view::{LedgerView, SeriesQuery, Span};
 
 use super::series::{GroupSlice, Spans};
 use super::types::{GroupDay, GroupEarnings};
-use crate::miners::earnings::Credits;
 
 /// Number of days in a response, including today.
 const DAYS: u64 = 8;
 
-/// Maximum number of statement lines that one request reads. A fast chain has 17,280 blocks a day.
+/// Maximum number of statement lines that one request reads, for days that have no totals.
 const LINES_READ_MAX: usize = 50_000;
 
 impl GroupEarnings {
@@ -31,18 +30,19 @@ impl GroupEarnings {
         };
         let mut sources = Vec::new();
         for part in parts {
-            sources.push((Work::read(view, part, query)?, Credits::for_work(part.address)));
+            sources.push((Work::read(view, part, query)?, part.address));
         }
         let (mut items, mut lines_left) = (Vec::new(), LINES_READ_MAX);
         'days: for days_ago in 0..DAYS {
             let start_ms = today.saturating_sub(days_ago) * DAY_MS;
             let (mut group_work, mut earned) = (0_u128, 0_u128);
-            for (work, credits) in &mut sources {
-                let Some(credited) = credits.take_since(view, start_ms, &mut lines_left)? else {
+            for (work, address) in &sources {
+                let day = start_ms..start_ms + DAY_MS;
+                let Some(credited) = view.earnings(address, day, &mut lines_left)? else {
                     break 'days;
                 };
                 group_work = group_work.saturating_add(work.group_work_on(start_ms));
-                earned += work.group_share(credited, start_ms);
+                earned += work.group_share(credited.work_atomic, start_ms);
             }
             items.push(GroupDay {
                 start_ms,
