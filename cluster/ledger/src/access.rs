@@ -151,6 +151,7 @@ paths! {
         SettleBlock "confirm" if !it.reason.is_empty() => Operator(Owner), Transfer;
         SettleBlock => Node, Transfer;
         DistributeBlock => Node, Transfer;
+        DistributeBlocks => Node, Transfer;
         OrphanBlock => Node, Transfer;
         ReopenBlock => Node, Transfer;
         ReportBlock => Node, Neutral;

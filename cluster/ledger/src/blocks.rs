@@ -1,19 +1,21 @@
 //! Records found blocks, together with the miners' weights at that moment.
 
 mod delay;
+pub mod distribution;
 mod effort;
 mod orphans;
 pub(crate) mod reversal;
 pub(crate) mod rewards;
-pub mod settlement;
+pub(crate) mod settlement;
 pub(crate) mod verify;
 pub(crate) mod view;
 pub mod weights;
 
 pub use delay::{BlockDelays, BlockOutcomes, DELAY_BLOCKS_MAX, DELAY_CLASSES, delay_class};
+pub(crate) use distribution::{distribute, distribute_several};
 pub use effort::RecentEffort;
 pub(crate) use orphans::{orphan, reopen};
-pub(crate) use settlement::{distribute, settle};
+pub(crate) use settlement::settle;
 
 use raftpool_proto::ledger as row;
 use row::EntryKind;

@@ -115,6 +115,7 @@ commands! { (draft, settings, command)
     SettleBlock(reason) "settle_block" 1, 3 if !command.reason.is_empty() =>
         blocks::settle(draft, settings, command);
     DistributeBlock "distribute_block" 1 => blocks::distribute(draft, settings, command);
+    DistributeBlocks "distribute_blocks" 13 => blocks::distribute_several(draft, settings, command);
     OrphanBlock(reason) "orphan_block" 1, 4 if command.is_manual => blocks::orphan(draft, command);
     ReopenBlock(reason) "reopen_block" 1 => blocks::reopen(draft, command);
     ReportBlock "report_block" 1 => strays::report(draft, command);

@@ -5,6 +5,10 @@
 //! accounts are still checked after every command. An entry holds the totals by account, plus one
 //! line per miner with that miner's part. PPS and FPPS shares are too numerous for one entry each,
 //! so they accumulate in one entry per hour, as do the debt repayments that follow them.
+//!
+//! An entry is identified by its log index and kind. A command that distributes several blocks
+//! therefore also uses the indexes just before its own. They always follow the newest entry, so a
+//! reader that continues after that entry misses nothing.
 
 pub(crate) mod earnings;
 pub(crate) mod income;
@@ -71,8 +75,7 @@ impl Draft<'_> {
     /// Assigns subsequent transfers to an entry of this kind.
     pub(crate) fn begin_entry(&mut self, kind: EntryKind, subject: Subject, reason: &str) {
         self.journal.current = kind;
-        let draft = self.journal.drafts.entry(kind).or_default();
-        let entry = &mut draft.entry;
+        let entry = &mut self.journal.draft().entry;
         entry.set_kind(kind);
         entry.reason = reason.to_owned();
         match subject {
@@ -99,11 +102,9 @@ impl Draft<'_> {
             moved::track_pool(self, (from, to), amount_atomic)?;
         }
         let journal = &mut self.journal;
-        let draft = journal.drafts.entry(journal.current).or_default();
-        let accounts = journal.accounts.get_or_insert_default();
         for (account, change) in [(from, -amount), (to, amount)] {
-            post(&mut accounts.amounts, account, change)?;
-            post(&mut draft.entry.amounts, account, change)?;
+            post(&mut journal.accounts.get_or_insert_default().amounts, account, change)?;
+            post(&mut journal.draft().entry.amounts, account, change)?;
         }
         Ok(())
     }
@@ -200,38 +201,43 @@ impl Draft<'_> {
         if let Some(accounts) = &journal.accounts {
             self.put(key::accounts(), accounts);
         }
-        for (kind, draft) in journal.drafts {
+        for ((kind, indexes_back), draft) in journal.drafts {
             let is_empty = draft.entry.amounts.values().all(|amount| *amount == 0);
             if !is_empty || !draft.lines.is_empty() {
-                self.store_entry(kind, draft)?;
+                self.store_entry(kind, indexes_back, draft)?;
             }
         }
         Ok(())
     }
 
-    fn store_entry(&mut self, kind: EntryKind, draft: NewEntry) -> Result<(), CommandError> {
+    fn store_entry(
+        &mut self,
+        kind: EntryKind,
+        indexes_back: u64,
+        draft: NewEntry,
+    ) -> Result<(), CommandError> {
         let index = match kind {
             EntryKind::WorkPaid => self.hourly_index(key::paid_hour())?,
             EntryKind::DebtRepaid => self.hourly_index(key::debt_hour())?,
-            _ => self.entry.index,
+            _ => self.entry.index - indexes_back,
         };
         let key = key::journal_entry(index, kind);
-        let entry = match self.get(&key)? {
-            Some(existing) => existing,
-            None => self.new_entry(index, &draft.entry),
-        };
+        let stored = self.get(&key)?;
+        let has_lines = stored.is_some();
+        let entry = stored.unwrap_or_else(|| self.new_entry(index, &draft.entry));
         let entry = self.extend_entry(entry, &draft.entry)?;
         self.put(key, &entry);
-        for (number, line) in draft.lines {
+        for (number, mut line) in draft.lines {
             let key = key::journal_line(index, kind, number);
-            let mut existing = self.get_or_default(&key)?;
-            merge(&mut existing.amounts, &line.amounts)?;
-            existing.shares = add(existing.shares, line.shares, "paid shares")?;
+            let existing =
+                if has_lines { self.get_or_default(&key)? } else { row::JournalLine::default() };
+            merge(&mut line.amounts, &existing.amounts)?;
+            line.shares = add(existing.shares, line.shares, "paid shares")?;
             let score =
                 add_wide(decode_u128(&existing.score)?, decode_u128(&line.score)?, "paid score")?;
-            existing.score = encode_u128(score);
-            existing.fee_atomic = existing.fee_atomic.saturating_add(line.fee_atomic);
-            self.put(key, &existing);
+            line.score = encode_u128(score);
+            line.fee_atomic = existing.fee_atomic.saturating_add(line.fee_atomic);
+            self.put(key, &line);
             self.put_mark(key::statement(number, index, kind));
         }
         Ok(())

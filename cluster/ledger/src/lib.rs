@@ -135,7 +135,7 @@ pub mod testing;
 
 pub use accounts::opening::IMPORTED_MAX;
 pub use apply::{apply, compose};
-pub use blocks::{settlement, weights};
+pub use blocks::{distribution, weights};
 pub use cluster::{Clock, Cluster};
 pub use commands::{command_name, version_needed};
 pub use error::{ApplyError, EntryContext};

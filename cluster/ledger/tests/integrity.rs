@@ -14,8 +14,8 @@ use raftpool_ledger::testing::{
 use raftpool_ledger::view::{JournalQuery, LedgerView};
 use raftpool_ledger::weights::BLOCKS_KEPT;
 use raftpool_ledger::{
-    ApplyError, BLOCK_SCORE, EntryContext, Outcome, Rejection, compose, settlement, shares, tokens,
-    verify, weights, window,
+    ApplyError, BLOCK_SCORE, EntryContext, Outcome, Rejection, compose, shares, tokens, verify,
+    weights, window,
 };
 
 #[derive(Default)]
@@ -361,7 +361,7 @@ fn block_with_many_miners_is_distributed_in_steps() {
         ledger.apply(distribute_block([1; 32]));
         steps += 1;
     }
-    let miners_per_command = (weights::MINERS_PER_STEP * settlement::STEPS_PER_COMMAND) as u64;
+    let miners_per_command = weights::MINERS_PER_STEP as u64;
     assert_eq!(steps, miners / miners_per_command);
     let done = Outcome::Done;
     assert_eq!(ledger.apply(distribute_block([1; 32])), done);

@@ -7,6 +7,7 @@ mod access;
 mod archive;
 mod chain;
 mod coins;
+mod distribution;
 mod earnings;
 mod golden;
 mod imports;

@@ -15,6 +15,7 @@ use raftpool_leader::{ControlLoop, leading_term};
 use raftpool_ledger::Rejection;
 use raftpool_ledger::command::{OrphanBlock, SettleBlock, command::Body};
 use raftpool_ledger::view::Block;
+use tokio::time::Instant;
 
 use crate::PayoutPoint;
 use crate::alarm::{AlarmKind, Alarms};
@@ -37,6 +38,10 @@ pub struct BlockSettler {
     /// The number of the block last acted on. The next step starts after it, so that one stuck
     /// block cannot starve the others.
     after: u64,
+    /// Whether the last step made a block final, so that the next one looks for another.
+    is_settling: bool,
+    /// The end of the pause after a pass over the miners.
+    next_pass_at: Option<Instant>,
 }
 
 impl ControlLoop for BlockSettler {
@@ -59,13 +64,25 @@ impl ControlLoop for BlockSettler {
 impl BlockSettler {
     pub fn new(ctx: Arc<Context>, alarms: Arc<Alarms>) -> Self {
         let missing = ObservationCounter::new(ctx.config.observation_gap);
-        Self { ctx, alarms, missing, after: 0 }
+        Self { ctx, alarms, missing, after: 0, is_settling: false, next_pass_at: None }
     }
 
     async fn advance(&mut self) -> Result<BlockStep, WaitReason> {
-        if let Some(step) = self.distribute().await? {
+        // A daemon's failure must not hold up blocks that are already settled.
+        if std::mem::take(&mut self.is_settling)
+            && self.ctx.read(|view| view.next_pass())?.has_room
+            && let Ok(step) = self.settle_next().await
+            && step.acted()
+        {
             return Ok(step);
         }
+        match self.distribute().await? {
+            Some(step) => Ok(step),
+            None => self.settle_next().await,
+        }
+    }
+
+    async fn settle_next(&mut self) -> Result<BlockStep, WaitReason> {
         let (settings, mut blocks) =
             self.ctx.read(|view| Ok((view.settings()?, view.blocks_maturing()?)))?;
         self.ctx.metrics.blocks_maturing.set(i64::try_from(blocks.len()).unwrap_or(i64::MAX));
@@ -81,6 +98,9 @@ impl BlockSettler {
         let before = self.ctx.synced_tip(&self.alarms).await?;
         let maturing = blocks.len();
         blocks.retain(|block| block.height <= before.stable_height);
+        if self.awaits_pass(blocks.len()) {
+            return Ok(BlockStep::Maturing { blocks: maturing });
+        }
         self.check_wallet(&blocks).await?;
         let start = blocks.iter().position(|block| block.number > self.after).unwrap_or(0);
         blocks.rotate_left(start);
@@ -202,6 +222,7 @@ impl BlockSettler {
         self.after = block.number;
         match self.ctx.propose(proposal).await {
             Ok(_) => {
+                self.is_settling = true;
                 self.alarms.clear(AlarmKind::CommandRejected);
                 Ok(())
             }

@@ -106,6 +106,17 @@ pub(crate) fn read(
     page(state, range, Direction::Ascending, records, |_, weights| decode(&weights))
 }
 
+/// Returns a block's weights from miner number `first` on: those of one step, and the next one.
+pub(crate) fn of_step(
+    state: &dyn StateRead,
+    number: u64,
+    first: u64,
+) -> Result<Vec<Weight>, StateError> {
+    let start = around(state, number, first)?.map_or(first, |record| record.first_miner());
+    let weights = read(state, number, start, 2)?.into_iter().flatten();
+    Ok(weights.filter(|(miner, _)| *miner >= first).take(MINERS_PER_STEP + 1).collect())
+}
+
 pub(crate) fn each_weight(
     state: &dyn StateRead,
     number: u64,

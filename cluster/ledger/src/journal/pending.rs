@@ -10,8 +10,11 @@ use row::EntryKind;
 pub(crate) struct Journal {
     /// Loaded on first use.
     pub(super) accounts: Option<row::Accounts>,
-    pub(super) drafts: BTreeMap<EntryKind, NewEntry>,
+    /// By kind and `indexes_back`.
+    pub(super) drafts: BTreeMap<(EntryKind, u64), NewEntry>,
     pub(super) current: EntryKind,
+    /// The distance of the current entry from the command's log index.
+    pub(crate) indexes_back: u64,
     /// Whether a single operator causes the transfers while two approvals are required.
     pub(crate) is_marking: bool,
 }
@@ -24,7 +27,10 @@ pub(super) struct NewEntry {
 
 impl Journal {
     pub(super) fn line(&mut self, number: u64) -> &mut row::JournalLine {
-        let draft = self.drafts.entry(self.current).or_default();
-        draft.lines.entry(number).or_default()
+        self.draft().lines.entry(number).or_default()
+    }
+
+    pub(super) fn draft(&mut self) -> &mut NewEntry {
+        self.drafts.entry((self.current, self.indexes_back)).or_default()
     }
 }

@@ -12,6 +12,7 @@ use super::PAID_HOUR_MS;
 use super::view::JournalEntryId;
 use crate::accounts::MINERS_ACCOUNTS;
 use crate::key::{self, Key, Range};
+use crate::reader::LedgerView;
 use crate::record::{damaged, each, each_key};
 use crate::scan::Scan;
 use crate::state::Direction;
@@ -70,12 +71,15 @@ pub(crate) fn check(
     Ok((closed, count))
 }
 
-/// Returns the log index of the oldest entry that can still grow, or of the next command.
+/// Returns the log index of the oldest entry that can still grow, or the lowest of a new one.
 fn first_growing_index(scan: &Scan<'_>, head: &row::Head) -> Result<u64, StateError> {
     let hours = [scan.load(key::paid_hour())?, scan.load(key::debt_hour())?];
     let is_running = |it: &row::PaidHour| it.index > 0 && it.hour >= head.time_ms / PAID_HOUR_MS;
     let growing = hours.into_iter().filter(is_running).map(|it| it.index);
-    Ok(growing.min().unwrap_or(head.index + 1))
+    let view = LedgerView::new(scan.state);
+    let is_distributing = !view.blocks_undistributed()?.is_empty();
+    let last = if is_distributing { view.last_recorded_index()? } else { head.index };
+    Ok(growing.min().unwrap_or(last + 1))
 }
 
 /// Names of the journal's indexes, in the order of [`Index`].

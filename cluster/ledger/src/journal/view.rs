@@ -21,7 +21,8 @@ pub type JournalEntryId = (u64, EntryKind);
 /// A balanced set of account changes.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct JournalEntry {
-    /// Log index of the command; for an hourly entry, of the first command.
+    /// Log index of the command; for an hourly entry, of the first command. The blocks that one
+    /// command distributes have consecutive indexes, which end with that of the command.
     pub index: u64,
     pub kind: EntryKind,
     /// Ledger time.
@@ -221,6 +222,15 @@ impl LedgerView<'_> {
         let ids: Option<Vec<_>> = marks.iter().map(|it| key::entry_at_end(it.as_bytes())).collect();
         let entries = self.entries_at(&ids.ok_or_else(|| damaged("journal entry key"))?)?;
         entries.into_iter().map(read_entry).collect()
+    }
+
+    /// Returns the highest log index of any journal entry or audit entry.
+    pub(crate) fn last_recorded_index(&self) -> Result<u64> {
+        let index_of = |key: &[u8]| key::number_after_kind(key).ok_or_else(|| damaged("entry key"));
+        let entry = self.page_rev(key::journal_entries_from(0), 1, |key, _| index_of(key))?;
+        let audit = self.page_rev(key::audits_below(u64::MAX), 1, |key, _| index_of(key))?;
+        let archived = self.boundary()?.end_index.saturating_sub(1);
+        Ok(entry.into_iter().chain(audit).fold(archived, u64::max))
     }
 
     pub(crate) fn first_entry_since(&self, time_ms: u64) -> Result<Option<u64>> {

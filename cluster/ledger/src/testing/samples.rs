@@ -2,9 +2,9 @@
 
 use crate::command::command::Body;
 use crate::command::{
-    Account, BanWorker, BatchId, ChangeSettings, CreditShares, DistributeBlock, ImportBalances,
-    MakeToken, MoveFunds, OpeningBalance, OrphanBlock, RecordBlock, ReportBlock, RequireToken,
-    RevokeToken, Scheme, Settings, SettleBlock, Share,
+    Account, BanWorker, BatchId, ChangeSettings, CreditShares, DistributeBlock, DistributeBlocks,
+    ImportBalances, MakeToken, MoveFunds, OpeningBalance, OrphanBlock, RecordBlock, ReportBlock,
+    RequireToken, RevokeToken, Scheme, Settings, SettleBlock, Share,
 };
 use crate::tokens::{token_hash, token_id};
 
@@ -77,6 +77,11 @@ pub fn settle_block(hash: [u8; 32], amount_atomic: u64, topoheight: u64) -> Body
 /// Runs the next step of distributing a settled block.
 pub fn distribute_block(hash: [u8; 32]) -> Body {
     Body::DistributeBlock(DistributeBlock { hash: hash.to_vec() })
+}
+
+/// Distributes the next part of the oldest settled blocks.
+pub fn distribute_blocks(blocks_max: u32) -> Body {
+    Body::DistributeBlocks(DistributeBlocks { blocks_max })
 }
 
 /// Orphans a block as the settler does, keeping its weights.

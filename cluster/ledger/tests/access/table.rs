@@ -144,6 +144,9 @@ fn use_rare_paths(pool: &mut Pool) {
     assert!(pool.run(record_block([1; 32], 100, share(0))));
     assert!(pool.run(settle_block([1; 32], REWARD, 100)));
     assert!(pool.run(distribute_block([1; 32])));
+    assert!(pool.run(record_block([2; 32], 101, share(0))));
+    assert!(pool.run(settle_block([2; 32], REWARD, 101)));
+    assert!(pool.run(distribute_blocks(1)));
 }
 
 /// Returns the holder's read-only link, API token, old session and fresh session, and a wallet

@@ -3,9 +3,9 @@
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::*;
 use raftpool_ledger::testing::{
-    add_coin, change_settings, create_token, credit_shares, distribute_block, move_funds,
-    record_block, require_token, revoke_token, sample_coin, sample_coin_settings, sample_settings,
-    sample_share, settle_block,
+    add_coin, change_settings, create_token, credit_shares, distribute_block, distribute_blocks,
+    move_funds, record_block, require_token, revoke_token, sample_coin, sample_coin_settings,
+    sample_settings, sample_share, settle_block,
 };
 
 use super::features;
@@ -67,6 +67,7 @@ pub fn scenario() -> Vec<Body> {
     scenario.extend(features::differences());
     scenario.extend(features::payout_request());
     scenario.push(features::cancelled_node_invitation());
+    scenario.extend(later_block());
     scenario
 }
 
@@ -83,6 +84,14 @@ fn job_terms() -> Vec<Body> {
         record_block([130; 32], 130, share),
         settle_block([130; 32], 10_007, 130),
     ]
+}
+
+/// A block in a later hour, which moves the earlier earnings out of the miners' records.
+fn later_block() -> Vec<Body> {
+    let mut commands = vec![distribute_blocks(0); 18];
+    commands.push(record_block([140; 32], 140, share("a", Scheme::Pplns, 10)));
+    commands.push(settle_block([140; 32], 10_009, 140));
+    commands
 }
 
 fn missing_blocks() -> Body {

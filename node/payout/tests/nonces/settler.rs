@@ -1,6 +1,7 @@
 //! Tests how the block settler settles and orphans maturing blocks.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use parking_lot::Mutex;
 use raftpool_chain::Hash;
@@ -78,6 +79,39 @@ async fn large_block_is_fully_distributed_across_leader_changes() {
     let last = fixture.miner("many2999").balance_atomic;
     // The first miner has two shares; each credit is rounded down.
     assert!(last > 0 && first.abs_diff(2 * last) <= 1, "{first} and {last}");
+}
+
+#[tokio::test(start_paused = true)]
+async fn large_blocks_that_follow_a_pass_wait_and_share_the_next() {
+    let fixture = PayoutFixture::new();
+    let share = |number| sample_share(&format!("many{number:04}"), 1, 1 << 20);
+    let share = |number| Share { scheme: Scheme::Pplns.into(), ..share(number) };
+    fixture.propose(credit_shares(1, (0..1_100).map(share).collect()));
+    let find_stable_blocks = |count| {
+        for _ in 0..count {
+            let (hash, height) = fixture.chain.lock().mine_for_pool(3_000_000);
+            fixture.propose(record_block(hash.0, height, share(0)));
+        }
+        fixture.mine(STABILITY);
+    };
+    let mut settler = fixture.settler();
+    // Returns the number of blocks that the last miner has received from each command.
+    let mut credited_blocks = async || {
+        while settler.step().await.acted() {}
+        let statement = fixture.view(|view| view.statement_from("many1099", 0, 100));
+        let commands = statement.chunk_by(|a, b| a.0.last_index == b.0.last_index);
+        Vec::from_iter(commands.map(<[_]>::len))
+    };
+
+    find_stable_blocks(1);
+    assert_eq!(credited_blocks().await, [1]);
+    find_stable_blocks(3);
+    assert_eq!(credited_blocks().await, [1]);
+    tokio::time::advance(Duration::from_secs(6)).await;
+    assert_eq!(credited_blocks().await, [1, 3]);
+    // A backlog does not wait.
+    find_stable_blocks(9);
+    assert_eq!(credited_blocks().await, [1, 3, 8]);
 }
 
 #[tokio::test]
