@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use raftpool_ledger::state::Overlay;
 use raftpool_ledger::view::{JournalEntry, JournalQuery};
 use raftpool_ledger::{EntryContext, apply, compose};
-use raftpool_testkit::random::{Random, seed};
+use raftpool_testkit::{Random, seed};
 
 use crate::incentives::pool::*;
 

@@ -1,7 +1,8 @@
 //! Hourly totals give the same earnings as the journal (guarantee P8), without reading it.
 
 use raftpool_base::time::{DAY_MS, HOUR_MS, MINUTE_MS};
-use raftpool_testkit::random::{Random, seed};
+use raftpool_ledger::testing::finalize_at;
+use raftpool_testkit::{Random, seed};
 
 use crate::incentives::pool::*;
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use raftpool_ledger::verify;
-use raftpool_testkit::random::{Random, seed};
+use raftpool_testkit::{Random, seed};
 
 use crate::users::fixture::*;
 
