@@ -28,7 +28,7 @@
 //! | `accounts::opening` | Credits balances imported from another pool, once per address |
 //! | `shares::batches` | Rejects batches that were already applied |
 //! | `luck` | Expected and found blocks of each address and of the pool, and implausible gaps between them |
-//! | `blocks::weights`, `blocks::settlement` | Freeze each miner's weight when a block is found, and distribute the reward |
+//! | `blocks::weights`, `blocks::settlement`, `blocks::distribution` | Freeze each miner's weight when a block is found, and distribute the reward |
 //! | `payouts::reconcile`, `payouts::recovery` | Record on-chain payments that are missing from the ledger, and offset them against repeated credits |
 //! | `payouts::moved` | Funds that an operator moved, which stay subject to approval until they are paid |
 //! | `sales` | Buys balances that are paid through a payment gateway (`docs/internals/sales.md`) |

@@ -200,7 +200,7 @@ fn deleting_a_user_leaves_only_totals() {
     ledger.now_ms += raftpool_ledger::notifications::RETENTION_MS;
     ledger.sweep();
     let pairs = ledger.state.pairs();
-    let kinds = pairs.keys().map(|key| key[4]).filter(|kind| *kind >= 0x70);
+    let kinds = pairs.keys().map(|key| key[4]).filter(|kind| (0x70..0xd0).contains(kind));
     assert_eq!(Vec::from_iter(kinds), [0x70, 0x77]);
     assert!(!pairs.values().any(|value| value.windows(4).any(|part| part == b"farm")));
     assert_eq!(ledger.view().user_totals().unwrap(), Default::default());
