@@ -1,6 +1,7 @@
 //! Reads block and payout events from the journal.
 
 use raftpool_ledger::StateError;
+use raftpool_ledger::distribution::PASS_BLOCKS_MAX;
 use raftpool_ledger::view::{EntryKind, JournalEntry, JournalQuery, LedgerView};
 use serde::Serialize;
 
@@ -41,12 +42,15 @@ pub(super) fn changes_after(
     index: u64,
 ) -> Result<Option<Vec<Change>>, StateError> {
     let mut changes = Vec::new();
-    let mut after = (index, EntryKind::EntryUnspecified);
+    // A command that distributes several blocks also writes entries just below its own index.
+    let mut after = (index.saturating_sub(PASS_BLOCKS_MAX.into()), EntryKind::EntryUnspecified);
     for _ in 0..ENTRIES_MAX / CHUNK {
         let entries = view.journal(JournalQuery::After(Some(after)), CHUNK)?;
         let is_last = entries.len() < CHUNK;
-        for entry in entries {
+        for mut entry in entries {
             after = (entry.index, entry.kind);
+            // An event belongs to the command that wrote it.
+            entry.index = entry.last_index;
             if entry.index <= index {
                 continue;
             }
@@ -108,4 +112,37 @@ fn encode_change(index: u64, topic: ChangeTopic, change: &impl Serialize) -> Opt
     // Serialization cannot fail: all map keys are strings and all values are representable in JSON.
     let json = to_text(change).ok()?;
     Some(Change { index, topic, json })
+}
+
+#[cfg(test)]
+mod tests {
+    use raftpool_ledger::compose;
+    use raftpool_ledger::testing::*;
+
+    use super::*;
+
+    #[test]
+    fn every_block_of_a_shared_pass_is_reported_once() {
+        let cluster = MemoryCluster::new();
+        let apply = |body| cluster.propose_now(compose("test", 1, body)).unwrap().index;
+        let share = |number| sample_share(&format!("m{number}"), 1, 1 << 20);
+        apply(change_settings(sample_settings()));
+        apply(finalize_version(1));
+        apply(credit_shares(1, (0..1_100).map(share).collect()));
+        for block in 1..=3 {
+            apply(record_block([block; 32], block.into(), share(0)));
+            apply(settle_block([block; 32], 1_000_000, block.into()));
+        }
+        apply(distribute_blocks(0));
+        let before = apply(distribute_blocks(0));
+        let pass = apply(distribute_blocks(3));
+
+        let state = cluster.state();
+        let indexes_after = |index| {
+            let changes = changes_after(&LedgerView::new(&state), index).unwrap().unwrap();
+            Vec::from_iter(changes.iter().map(|change| change.index))
+        };
+        assert_eq!(indexes_after(before), [pass; 3]);
+        assert!(indexes_after(pass).is_empty());
+    }
 }
