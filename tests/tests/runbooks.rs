@@ -48,18 +48,18 @@ pub(crate) async fn mine_block(pool: &Pool, miner: &mut ScriptedMiner) -> Result
         .await
 }
 
-/// Runs the commands in the steps after the paragraph that contains `case`, and returns their
-/// output.
+/// Runs the commands in the first numbered list under `heading`, and returns their output.
 pub(crate) async fn follow_runbook<'a>(
     pool: impl Into<PoolView<'a>>,
     runbook: &str,
-    case: &str,
+    heading: &str,
     values: &[(&str, &str)],
 ) -> Result<String> {
     let text = read(&format!("ops/runbooks/{runbook}.md"))?;
-    let mut paragraphs = text.split("\n\n").skip_while(|text| !text.contains(case));
-    let steps = paragraphs.nth(1).filter(|steps| steps.starts_with("1. "));
-    let steps = steps.with_context(|| format!("{runbook} has no steps for `{case}`"))?;
+    let (_, rest) = text.split_once(&format!("# {heading}\n")).unwrap_or_default();
+    let mut section = rest.split("\n\n").map(str::trim).take_while(|text| !text.starts_with('#'));
+    let steps = section.find(|text| text.starts_with("1. "));
+    let steps = steps.with_context(|| format!("{runbook} has no steps under `{heading}`"))?;
     let commands = steps.split('`').filter(|code| code.contains(" CONFIG"));
     run_all(pool.into(), commands, values).await
 }
@@ -124,7 +124,7 @@ async fn wallet_atomic(pool: PoolView<'_>) -> Result<u128> {
 async fn send_coins(pool: PoolView<'_>) -> Result<String> {
     let hash = blocks::mine_stray(pool).await?;
     let listed = pool.node.run_cli_json(&["block", "list-stray"], &[])?;
-    follow_runbook(pool, "StrayBlocks", "If another program", &[("HASH", &hash)]).await?;
+    follow_runbook(pool, "StrayBlocks", "Another program mined it", &[("HASH", &hash)]).await?;
     let mut blocks = listed["blocks"].as_array().context("blocks")?.iter();
     let block = blocks.find(|block| block["hash"] == hash);
     Ok(block.context("the block is not listed")?["amount_atomic"]

@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 use super::{alarm, check_paid_exactly, follow_runbook, hold_next_payout, start};
 use crate::released::paid_twice::PaidTwice;
 
-const ABANDON: &str = "If the payout is signed";
+const ABANDON: &str = "Rejected or expired payout";
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_payout_abandoned_while_pending_is_charged_when_it_executes() -> Result<()> {
@@ -53,7 +53,7 @@ impl PaidTwice {
         new.start(&[]).await?;
         let pool = PoolView { network, node: new };
         alarm(pool, AlarmKind::AbandonedExecuted).await?;
-        follow_runbook(pool, "ForeignSpend", "If the alarm is `abandoned_executed`", &[]).await?;
+        follow_runbook(pool, "ForeignSpend", "An abandoned payout executed", &[]).await?;
         let miner = format!("/api/v1/miners/{}", MINERS[0]);
         let has_debt = |miner: &Value| atomic(&miner["debt_atomic"]).filter(|debt| *debt > 0);
         mine_until(pool, "the overpayment is a debt", &miner, has_debt).await?;
@@ -96,7 +96,7 @@ async fn pay_twice(pool: PoolView<'_>) -> Result<()> {
 async fn unsignable_or_always_rejected_payout_is_replanned() -> Result<()> {
     let pool = start(hashing_options()).await?;
     for (endpoint, method, kind, case) in [
-        ("wallet", "build_transaction", AlarmKind::BuildFailing, "If the payout is reserved"),
+        ("wallet", "build_transaction", AlarmKind::BuildFailing, "Unsigned payout"),
         ("daemon", "submit_transaction", AlarmKind::VariantsExhausted, ABANDON),
     ] {
         let fault = json!({"endpoint": endpoint, "method": method, "kind": "refuse",
@@ -191,7 +191,7 @@ async fn manual_spend_is_recorded_with_or_without_a_nonce_conflict() -> Result<(
             find_block(&pool).await?;
         }
         alarm(&pool, kind).await?;
-        follow_runbook(&pool, "ForeignSpend", "If the transaction is your own", &[]).await?;
+        follow_runbook(&pool, "ForeignSpend", "Your own transaction", &[]).await?;
         check_paid_exactly(&pool).await?;
     }
     Ok(())

@@ -18,7 +18,7 @@ async fn a_payout_is_sent_with_an_alarm_while_remote_storage_fails() -> Result<(
     mine_until_paid(&pool).await?;
     alarm(&pool, AlarmKind::NotBackedUp).await?;
     std::fs::create_dir(pool.directory().join("mount"))?;
-    follow_runbook(&pool, "PayoutNotBackedUp", "## Fix", &[]).await?;
+    follow_runbook(&pool, "PayoutNotBackedUp", "Fix", &[]).await?;
     ensure!(check_paid_exactly(&pool).await? == 1);
     Ok(())
 }

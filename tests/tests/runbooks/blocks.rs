@@ -37,7 +37,8 @@ async fn stray_block_is_distributed_as_previewed() -> Result<()> {
     let deposit = ["--from", "deposits", "--to", "reserve", "--amount", "1", "--reason", "stray"];
     ensure_contains(&node.cli_error(&["pool", "move"], &deposit)?, "only 0 XEL more")?;
     let printed =
-        follow_runbook(&pool, "StrayBlocks", "If the pool's miners", &[("HASH", &hash)]).await?;
+        follow_runbook(&pool, "StrayBlocks", "The pool's miners found it", &[("HASH", &hash)])
+            .await?;
     check_paid_exactly(&pool).await?;
     let credited = earned().await? - before;
     ensure_contains(&printed, &format!("0.{credited:08} XEL to {}", MINERS[0]))?;
@@ -56,7 +57,7 @@ async fn stray_block_recorded_as_a_deposit_cannot_be_distributed() -> Result<()>
     let pool = start(hashing_options()).await?;
     find_block(&pool).await?;
     let amount = super::send_coins((&pool).into()).await?;
-    follow_runbook(&pool, "ReserveLow", "or add money", &[("AMOUNT", &amount)]).await?;
+    follow_runbook(&pool, "ReserveLow", "Fix", &[("AMOUNT", &amount)]).await?;
     let listed = pool.node.run_cli_json(&["block", "list-stray"], &[])?;
     let hash = listed["blocks"][0]["hash"].as_str().context("hash")?;
     let apply = [hash, "--apply", "--reason", "twice"];
@@ -72,7 +73,7 @@ async fn stray_block_recorded_as_a_deposit_cannot_be_distributed() -> Result<()>
 async fn a_discarded_block_is_reopened_when_the_chain_pays_it() -> Result<()> {
     let pool = start(hashing_options()).await?;
     let hash = find_block(&pool).await?;
-    follow_runbook(&pool, "StrayBlocks", "If a block pays another", &[("HASH", &hash)]).await?;
+    follow_runbook(&pool, "StrayBlocks", "It pays another address", &[("HASH", &hash)]).await?;
     let block = format!("/api/v1/blocks/{hash}");
     ensure!(pool.api(&block).await?["status"] == json!("orphaned"));
     mine_until(&pool, "it is settled", &block, |block| {
@@ -99,6 +100,6 @@ async fn operator_confirms_a_high_reward_reported_by_one_daemon() -> Result<()> 
     let amount = message.split("a reward of ").nth(1).and_then(|rest| rest.split_once(" XEL"));
     let amount = format!("{} XEL", amount.context("amount")?.0);
     let values = [("HASH", hash.context("hash")?), ("AMOUNT", &amount)];
-    follow_runbook(&pool, "DaemonsDisagree", "If only one daemon", &values).await?;
+    follow_runbook(&pool, "DaemonsDisagree", "Fix", &values).await?;
     check_paid_exactly(&pool).await.map(drop)
 }

@@ -134,7 +134,6 @@ async fn a_wallet_that_lost_its_daemon_or_started_before_it_is_reconnected() -> 
 }
 
 const STALLED: &str = r#"raftpool_chain_warning{kind="network_stalled"}"#;
-const CASE: &str = "If the daemon is stuck";
 
 /// Waits until `doctor` prints all of `expected`.
 async fn doctor_reports(node: &NodeProcess, expected: &[&str]) -> Result<()> {
@@ -161,7 +160,7 @@ async fn a_node_whose_daemon_is_behind_the_other_nodes_uses_theirs() -> Result<(
     doctor_reports(&pool.member(1)?.process, &expected).await?;
 
     pool.network.control("peers", json!({"daemon": 2, "count": 8})).await?;
-    ensure_contains(&follow_runbook(view, "DaemonUnhealthy", CASE, &[]).await?, "is healthy")
+    ensure_contains(&follow_runbook(view, "DaemonUnhealthy", "Fix", &[]).await?, "is healthy")
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -190,7 +189,7 @@ async fn a_lone_node_releases_its_miners_while_its_daemon_is_stuck() -> Result<(
 
     // The node's clock is still ahead, which must not matter once blocks arrive.
     pool.network.produce_blocks(1).await?;
-    follow_runbook(&pool, "DaemonUnhealthy", CASE, &[]).await?;
+    follow_runbook(&pool, "DaemonUnhealthy", "Fix", &[]).await?;
     pool.node.wait_for_metric(STALLED, |value| value == 0.0).await?;
     connect(&pool).await.map(drop)
 }

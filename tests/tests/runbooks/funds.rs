@@ -32,8 +32,7 @@ async fn unfunded_deposit_is_rejected_and_a_forced_one_is_reversed() -> Result<(
     find_block(&pool).await?;
     alarm(&pool, AlarmKind::Insolvent).await?;
     let index = [("INDEX", index_in(&forced)?)];
-    follow_runbook(&pool, "WalletBelowLiabilities", "If a deposit or an adjustment", &index)
-        .await?;
+    follow_runbook(&pool, "WalletBelowLiabilities", "Fix", &index).await?;
     ensure!(check_paid_exactly(&pool).await? == 2);
     ensure_contains(&node.run_cli(&["pool", "history"], &[])?, "gift; reversed at log index")?;
     let again = node.cli_error(&["pool", "reverse"], &[index[0].1, "--reason", "again"])?;
@@ -84,11 +83,11 @@ async fn payout_waits_for_pool_fees_approval_and_resume() -> Result<()> {
     find_block(&pool).await?;
     alarm(&pool, AlarmKind::PoolFeesTooLow).await?;
     let amount = send_coins((&pool).into()).await?;
-    follow_runbook(&pool, "PayoutAlarm", "`pool_fees_too_low`", &[("AMOUNT", &amount)]).await?;
+    follow_runbook(&pool, "PayoutAlarm", "Pool fees too low", &[("AMOUNT", &amount)]).await?;
     alarm(&pool, AlarmKind::ApprovalWanted).await?;
     node.run_cli(&["payout", "pause"], &[])?;
-    follow_runbook(&pool, "ApprovalWanted", "In the panel, or", &[]).await?;
-    follow_runbook(&pool, "PayoutsPaused", "After the cause is resolved", &[]).await?;
+    follow_runbook(&pool, "ApprovalWanted", "Fix", &[]).await?;
+    follow_runbook(&pool, "PayoutsPaused", "Fix", &[]).await?;
     ensure!(check_paid_exactly(&pool).await? == 1);
     Ok(())
 }
@@ -103,7 +102,7 @@ async fn pps_falls_back_to_pplns_until_the_reserve_is_funded() -> Result<()> {
     // The reserve needs ten block rewards to leave this state.
     for _ in 0..11 {
         let amount = send_coins((&pool).into()).await?;
-        follow_runbook(&pool, "ReserveLow", "or add money", &[("AMOUNT", &amount)]).await?;
+        follow_runbook(&pool, "ReserveLow", "Fix", &[("AMOUNT", &amount)]).await?;
     }
     mine_block(&pool, &mut miner).await?;
     ensure!(miner.accepted == 2, "{:?}", miner.rejected);

@@ -33,7 +33,7 @@ async fn miner_who_withholds_blocks_is_reported_and_banned() -> Result<()> {
     ensure!(pool.api("/api/v1/pool/effort").await?["luck"] == luck);
 
     let values = [("ADDRESS", cheat)];
-    let printed = follow_runbook(&pool, "LuckImplausible", "names an address", &values).await?;
+    let printed = follow_runbook(&pool, "LuckImplausible", "One address", &values).await?;
     ensure_contains(&printed, "0 found, 50.000000 expected")?;
     ensure!(pool.node.connect_miner(cheat, "other", "x").await.is_err());
     find_block(&pool).await?;

@@ -18,7 +18,7 @@ async fn missed_fork_and_shortfall_are_shown_and_repaired() -> Result<()> {
     let amount = send_coins((&pool).into()).await?;
     let everywhere = ["doctor", "pool accounts", "payout reconcile"];
     check_shown(&pool, &everywhere, "surplus").await?;
-    follow_runbook(&pool, RUNBOOK, "If the wallet has a surplus", &[("AMOUNT", &amount)]).await?;
+    follow_runbook(&pool, RUNBOOK, "Surplus", &[("AMOUNT", &amount)]).await?;
     let fork = topoheight(&pool).await?;
     let block = find_block(&pool).await?;
     check_paid_exactly(&pool).await?;
@@ -30,7 +30,7 @@ async fn missed_fork_and_shortfall_are_shown_and_repaired() -> Result<()> {
     check_shown(&pool, &everywhere, &block).await?;
     let rejected = pool.node.cli_error(&["payout", "reconcile"], &["--apply", "--reason=test"])?;
     ensure_contains(&rejected, "only one daemon")?;
-    follow_runbook(&pool, RUNBOOK, "If the network's chain has dropped", &[]).await?;
+    follow_runbook(&pool, RUNBOOK, "Dropped blocks and payouts", &[]).await?;
     check_shown(&pool, &["pool history"], &block).await?;
     for _ in 0..2 {
         find_block(&pool).await?;
@@ -41,7 +41,7 @@ async fn missed_fork_and_shortfall_are_shown_and_repaired() -> Result<()> {
     pool.node.run_cli(&["pool", "move"], &unfunded)?;
     alarm(&pool, AlarmKind::WalletShortfall).await?;
     check_shown(&pool, &everywhere, "0.000009 XEL less").await?;
-    follow_runbook(&pool, RUNBOOK, "If the missing funds will not", &[("AMOUNT", "900")]).await?;
+    follow_runbook(&pool, RUNBOOK, "Shortfall", &[("AMOUNT", "900")]).await?;
     check_paid_exactly(&pool).await?;
     let export = pool.directory().join("ledger.jsonl").display().to_string();
     pool.node.run_cli(&["ledger", "export"], &["--output", &export])?;

@@ -71,7 +71,7 @@ async fn restore_keeps_the_reserve_covered_and_credits_nothing_twice() -> Result
     // A reserve below one block reward counts as exhausted.
     for _ in 0..2 {
         let amount = send_coins((&pool).into()).await?;
-        follow_runbook(&pool, "ReserveLow", "or add money", &[("AMOUNT", &amount)]).await?;
+        follow_runbook(&pool, "ReserveLow", "Fix", &[("AMOUNT", &amount)]).await?;
     }
     mine(&pool, "scheme=pps").await?;
     find_block(&pool).await?;

@@ -38,21 +38,21 @@ async fn runbook_resolves_unknown_sales_and_corrects_a_mistake() -> Result<()> {
     let keys = || Vec::from_iter(paypal.payments().into_iter().map(|it| it.key));
     ensure!(keys() == [paid_key.as_str()], "{:?}", keys());
     let values = [("SALE", "1"), ("ID", "TRANSACTION0")];
-    follow_runbook(&pool, RUNBOOK, "If the recipient has the money", &values).await?;
+    follow_runbook(&pool, RUNBOOK, "Paid", &values).await?;
     let sale_atomic = account_balance(&pool, "sold").await?;
     ensure!(sale_atomic > 0);
 
     lose_outcome(&mut pool, &paypal, 2).await?;
     let values = [("SALE", "2"), ("ID", "mistake"), ("STATUS", "returned")];
-    follow_runbook(&pool, RUNBOOK, "If there is no payment", &values).await?;
-    ensure_contains(&follow_runbook(&pool, RUNBOOK, "## Check", &[]).await?, "no open sales")?;
+    follow_runbook(&pool, RUNBOOK, "Not paid", &values).await?;
+    ensure_contains(&follow_runbook(&pool, RUNBOOK, "Check", &[]).await?, "no open sales")?;
     ensure!(account_balance(&pool, "sold").await? == sale_atomic);
 
     // A third sale would otherwise start as soon as the second counts as paid.
     pool.node.run_cli(&["gateway", "pause"], &["paypal"])?;
-    follow_runbook(&pool, RUNBOOK, "returned or reversed by mistake", &values).await?;
+    follow_runbook(&pool, RUNBOOK, "Returned or reversed by mistake", &values).await?;
     ensure!(account_balance(&pool, "sold").await? == 2 * sale_atomic);
-    follow_runbook(&pool, RUNBOOK, "recorded as paid by mistake", &values).await?;
+    follow_runbook(&pool, RUNBOOK, "Recorded as paid by mistake", &values).await?;
     ensure!(account_balance(&pool, "sold").await? == sale_atomic);
 
     // The miner sees the pause, and switches to on-chain payment for the remaining balance.
@@ -89,14 +89,14 @@ async fn the_runbook_settles_refunds_even_after_the_bought_coins_are_gone() -> R
     let bought_atomic = account_balance(&pool, "bought").await?;
     ensure!(bought_atomic == account_balance(&pool, "sold").await?);
     let amount = before["refunded_sales"][0]["net"].as_str().context("net")?;
-    let shown = follow_runbook(&pool, RUNBOOK, "## Check", &[]).await?;
+    let shown = follow_runbook(&pool, RUNBOOK, "Check", &[]).await?;
     ensure_contains(&shown, &format!("sale 3: {amount} USD came back"))?;
 
     pool.node.run_cli(&["price", "set"], &["110", "--for", "1h"])?;
     let credit_atomic = amount.replace('.', "").parse::<u128>()? * 1_000_000 / 110;
     let values = |sale| [("SALE", sale), ("AMOUNT", amount), ("ACCOUNT", "reserve")];
-    follow_runbook(&pool, RUNBOOK, "If a refund is in the pool's", &values("1")).await?;
-    follow_runbook(&pool, RUNBOOK, "If the miner is owed nothing", &values("2")).await?;
+    follow_runbook(&pool, RUNBOOK, "Refund", &values("1")).await?;
+    follow_runbook(&pool, RUNBOOK, "Refund without a credit", &values("2")).await?;
     let left_atomic = account_balance(&pool, "bought").await?;
     ensure!(left_atomic == bought_atomic - credit_atomic);
 
@@ -106,7 +106,7 @@ async fn the_runbook_settles_refunds_even_after_the_bought_coins_are_gone() -> R
     let reserve_atomic = account_balance(&pool, "reserve").await?;
     let uncovered = ["3", "--amount", amount, "--reason", "test"];
     ensure!(pool.node.run_cli(&["gateway", "settle"], &uncovered).is_err());
-    follow_runbook(&pool, RUNBOOK, "If `bought` does not cover", &values("3")).await?;
+    follow_runbook(&pool, RUNBOOK, "Uncovered refund", &values("3")).await?;
     ensure!(account_balance(&pool, "reserve").await? == reserve_atomic - credit_atomic);
     ensure!(status()?["refunded_sales"] == json!([]));
     ensure!(check_paid_exactly(&pool).await? > 0);
@@ -189,7 +189,7 @@ async fn lose_outcome(pool: &mut Pool, paypal: &Fake, id: u64) -> Result<String>
         Ok(sale["key"].as_str().map(str::to_owned))
     })
     .await?;
-    let shown = follow_runbook(pool, RUNBOOK, "## Check", &[]).await?;
+    let shown = follow_runbook(pool, RUNBOOK, "Check", &[]).await?;
     ensure_contains(&shown, "unknown")?;
     ensure_contains(&shown, &key)?;
     ensure_contains(&shown, &format!("sale {id}: request rejected"))?;

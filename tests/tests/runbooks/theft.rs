@@ -20,9 +20,9 @@ use serde_json::json;
 use super::{alarm, follow_runbook, hold_next_payout, run_all, send_coins, wallet_atomic};
 
 const RUNBOOK: &str = "ForeignSpend";
-const SECURE: &str = "If the seed is stolen";
-const MOVE: &str = "Then move the pool";
-const RESUME: &str = "Finally, resume payouts";
+const SECURE: &str = "Stolen seed: secure the funds";
+const MOVE: &str = "Stolen seed: move the pool";
+const RESUME: &str = "Stolen seed: resume payouts";
 const MOVED: &str = "the pool has moved from";
 
 #[tokio::test(flavor = "multi_thread")]

@@ -118,7 +118,7 @@ async fn runbook_repairs_a_ledger_that_is_a_year_ahead() -> Result<()> {
     wait_until_serving(node).await?;
     ensure!(earn(&pool).await? > now_ms() + 300 * DAY_MS);
 
-    let printed = follow_runbook(&pool, "ClockWrong", "ledger's time is ahead, use", &[]).await?;
+    let printed = follow_runbook(&pool, "ClockWrong", "Fix", &[]).await?;
     ensure_contains(&printed, "was set back")?;
     wait_until_alert_clears(node, "ClockWrong").await?;
     ensure!(earn(&pool).await? <= now_ms());

@@ -68,7 +68,7 @@ async fn standalone_node_names_a_lost_log_and_the_runbook_keeps_every_share() ->
     ensure_contains(&run_command(node, &["doctor"], &[])?.1, "synced writes are missing")?;
     let cluster_id = hex::encode(identity_of(&data)?.cluster_id);
     let values = [("CLUSTER_ID", cluster_id.as_str())];
-    follow_runbook(&pool, "LedgerUnreadable", "has lost only its log", &values).await?;
+    follow_runbook(&pool, "LedgerUnreadable", "Lost log", &values).await?;
     node.start(&[]).await?;
     mine_up_to(node, 30).await
 }

@@ -92,7 +92,7 @@ async fn poison_command_fails_its_dry_run_and_committed_one_is_skipped() -> Resu
     for member in &members {
         let node = &member.process;
         let (through, values) = (PoolView { network, node }, [("INDEX", index.as_str())]);
-        follow_runbook(through, "NodeStopped", "If every node stops", &values).await?;
+        follow_runbook(through, "NodeStopped", "Every node stops", &values).await?;
     }
     try_join_all(members.iter().map(|member| member.process.start(&[]))).await?;
     for member in &members {

@@ -23,6 +23,7 @@ export function Runbook({ name }: { name: string }) {
 function Block({ text }: { text: string }) {
   if (text.startsWith("# ")) return null;
   if (text.startsWith("## ")) return <h3 className="eyebrow mt-4 mb-1">{text.slice(3)}</h3>;
+  if (text.startsWith("### ")) return <h4 className="mt-3 font-semibold">{text.slice(4)}</h4>;
   if (!text.startsWith("1. ")) return <p>{inline(text)}</p>;
   return (
     <ol className="list-decimal space-y-1 pl-6">
