@@ -8,7 +8,7 @@ export PATH := $(PATH):$(RAFTPOOL_CACHE)/tools/bin
 # The environment depends on which RocksDB `setup` has provided, so it is read when a recipe runs.
 cargo := ops/bin/cargo.sh
 
-.PHONY: generated help setup dashboard build release deb docs demo demo-kill check-tools test-programs test-tools earlier-releases check test test-full test-dashboard test-rust test-rust-full browser lint fix openapi reference bench bench-parts soak sim mutants fuzz
+.PHONY: generated help setup dashboard build release deb docs screenshots demo demo-kill check-tools test-programs test-tools earlier-releases check test test-full test-dashboard test-rust test-rust-full browser lint fix openapi reference bench bench-parts soak sim mutants fuzz
 
 help: ## list the targets
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/  make \1\t\2/p' $(MAKEFILE_LIST)
@@ -38,6 +38,10 @@ deb: release ## build a Debian package with the binary, service and documentatio
 
 docs: ## build the manual and the runbooks as a site with search
 	@ops/bin/docs-site.sh
+
+screenshots: build ## regenerate the manual's screenshots from the demo
+	@ops/setup/dashboard.sh --browser
+	RAFTPOOL_PROGRAM=$(CARGO_TARGET_DIR)/debug/raftpool node dashboard/e2e/pictures.mjs
 
 demo: build ## run a simulated XELIS network, three nodes and three miners in one terminal; COINS=xelis,monero adds Monero
 	@ops/setup/demo.sh "$(COINS)"

@@ -52,16 +52,17 @@ async function post(url, body) {
 
 /**
  * Starts a pool with extra node environment `env` and demo options `more`. `stop` ends it and
- * deletes its files.
+ * deletes its files. `isPlainDemo` keeps the demo's sample data and the load of its miners.
  */
-export async function startPool(env, more = []) {
+export async function startPool(env, more = [], { isPlainDemo = false } = {}) {
   const directory = mkdtempSync(join(tmpdir(), "raftpool-browser-"));
   const clock = join(directory, "clock");
   let ahead_ms = 0;
   // For every process that the tests start.
   process.env.RAFTPOOL_TEST_CLOCK_FILE = clock;
+  const options = ["--plain", ...more];
   // The tests create their own accounts and incentives.
-  const options = ["--plain", `--load=${MINER_LOAD_PERCENT}`, "--no-sample-data", ...more];
+  if (!isPlainDemo) options.push(`--load=${MINER_LOAD_PERCENT}`, "--no-sample-data");
   const child = spawn(program, ["demo", "--directory", directory, ...options], {
     env: { ...process.env, ...DIFFICULTIES, ...env },
     stdio: ["ignore", "pipe", "pipe"],

@@ -40,7 +40,7 @@ trap 'rm -rf "$book"' EXIT
 cp docs/site/* "$book"
 mkdir "$book/src"
 # Keeps the repository's layout, so that relative links work.
-cp --recursive --parents ./*.md docs ops/runbooks ops/config dashboard/openapi.json dashboard/pictures "$book/src"
+cp --recursive --parents ./*.md docs ops/runbooks ops/config dashboard/openapi.json "$book/src"
 rm -r "$book/src/docs/site"
 contents >"$book/src/SUMMARY.md"
 RUST_LOG=warn mdbook-mermaid install "$book"

@@ -12,6 +12,6 @@ put_pages() {
   "$program" completions zsh >"$share/$zsh/_raftpool"
   "$program" completions fish >"$share/fish/vendor_completions.d/raftpool.fish"
   # Keeps the repository's layout, so that relative links work.
-  git archive HEAD LICENSE ./*.md docs ops docker dashboard/openapi.json dashboard/pictures |
+  git archive HEAD LICENSE ./*.md docs ops docker dashboard/openapi.json |
     tar --extract --no-same-permissions --directory "$share/doc/raftpool"
 }
