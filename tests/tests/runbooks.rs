@@ -164,10 +164,12 @@ async fn check_paid_exactly<'a>(pool: impl Into<PoolView<'a>>) -> Result<u64> {
 }
 
 #[test]
-fn payout_states_page_lists_every_alarm_and_existing_tests() -> Result<()> {
+fn every_alarm_is_documented_and_has_an_existing_test() -> Result<()> {
     let page = read("docs/operations/payout-states.md")?;
+    let tests = read("docs/internals/payout-tests.md")?;
     for kind in AlarmKind::ALL {
         ensure!(page.contains(&format!("`{kind}`")), "{kind} is not listed");
+        ensure!(tests.contains(&format!("`{kind}`")), "{kind} has no test");
     }
     let mut sources = String::new();
     for directory in [
@@ -183,7 +185,7 @@ fn payout_states_page_lists_every_alarm_and_existing_tests() -> Result<()> {
             sources += &std::fs::read_to_string(entry?.path()).unwrap_or_default();
         }
     }
-    let rows = page.lines().filter(|line| line.starts_with("| ") && !line.starts_with("| State"));
+    let rows = tests.lines().filter(|line| line.starts_with("| ") && !line.starts_with("| State"));
     for row in rows {
         let test = row.rsplit('`').nth(1).with_context(|| format!("no test in {row}"))?;
         ensure!(sources.contains(&format!("fn {test}(")), "there is no test {test}");

@@ -34,7 +34,8 @@ fn blocks() -> Result<Vec<Block>> {
     let page = std::fs::read_to_string(repository().join("docs/setup/first-cluster.md"))?;
     let mut blocks = Vec::new();
     for (number, part) in page.split("```").enumerate() {
-        if number % 2 == 0 {
+        // A `text` block shows output.
+        if number % 2 == 0 || part.starts_with("text\n") {
             continue;
         }
         let (head, script) = part.split_once('\n').context("a block without lines")?;

@@ -7,7 +7,7 @@ use anyhow::{Context, Result, ensure};
 use raftpool_tests::environment;
 use serde_json::Value;
 
-const PAGE: &str = include_str!("../../../docs/operations/archive.md");
+const PAGE: &str = include_str!("../../../docs/reference/archive.md");
 
 /// Runs both queries in a coin's directory and checks that they reproduce the ledger's amounts.
 pub fn recompute(directory: &Path, block: u64, miner: &str, day: u64) -> Result<()> {

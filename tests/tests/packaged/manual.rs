@@ -10,15 +10,16 @@ pub struct Block {
     pub lines: Vec<String>,
 }
 
-/// Returns the code blocks between a heading and the next one.
+/// Returns the code blocks between a heading and the next one, except those that show output.
 pub fn blocks(page: &str, heading: &str) -> Result<Vec<Block>> {
     let text = std::fs::read_to_string(repository().join(page))?.replace("\\\n", "");
     let (_, rest) = text.split_once(&format!("# {heading}\n")).context("no such heading")?;
     let section = rest.split("\n#").next().unwrap_or_default();
-    let blocks = Vec::from_iter(section.split("```").skip(1).step_by(2).map(|block| {
+    let mut blocks = Vec::from_iter(section.split("```").skip(1).step_by(2).map(|block| {
         let mut lines = block.trim_end().lines().map(|line| line.trim().to_owned());
         Block { info: lines.next().unwrap_or_default(), lines: lines.collect() }
     }));
+    blocks.retain(|block| block.info != "text");
     ensure!(!blocks.is_empty(), "no code under `{heading}`");
     Ok(blocks)
 }
