@@ -15,9 +15,11 @@ const NODE_VERSION_MIN: (u32, u32) = (20, 19);
 const REVISION_DIGITS: usize = 9;
 
 /// Directories in `dashboard` that are not build inputs.
-const EXCLUDED: [&str; 4] = ["dist", "e2e", "node_modules", "pictures"];
+const EXCLUDED: [&str; 3] = ["dist", "e2e", "node_modules"];
 
 fn main() -> ExitCode {
+    // The compiler tracks the embedded runbooks, but would not notice a new one.
+    println!("cargo::rerun-if-changed=../../ops/runbooks");
     if let Some(revision) = revision() {
         println!("cargo::rustc-env=RAFTPOOL_BUILD_REVISION={revision}");
     }

@@ -13,7 +13,7 @@ tests:
           - exp_labels: { job: 'raftpool', instance: 'node-1:9100', severity: 'ticket' }
             exp_annotations:
               summary: 'node-1:9100 is not responding'
-              runbook: ops/runbooks/NodeDown.md
+              runbook: raftpool help NodeDown
   - interval: 1m
     input_series:
       - { series: 'raftpool_raft_is_leader{instance="node-1:9100"}', values: '0x10' }
@@ -25,7 +25,7 @@ tests:
           - exp_labels: { severity: 'page' }
             exp_annotations:
               summary: 'the cluster has no leader'
-              runbook: ops/runbooks/NoLeader.md
+              runbook: raftpool help NoLeader
   - interval: 1m
     input_series:
       - { series: 'up{job="raftpool",instance="node-1:9100"}', values: '1x10' }
@@ -39,7 +39,7 @@ tests:
           - exp_labels: { severity: 'page' }
             exp_annotations:
               summary: 'the cluster has lost quorum: too few voters are running'
-              runbook: ops/runbooks/InsufficientMembers.md
+              runbook: raftpool help InsufficientMembers
   # Total outages: a three-node pool whose last scrapes succeeded, a single-node pool, and a pool
   # whose dead nodes are no longer scrape targets.
   - interval: 1m
@@ -61,7 +61,7 @@ tests:
           - exp_labels: { severity: 'page' }
             exp_annotations:
               summary: 'the cluster has lost quorum: too few voters are running'
-              runbook: ops/runbooks/InsufficientMembers.md
+              runbook: raftpool help InsufficientMembers
       - { <<: *dead, eval_time: 90m }
       - &leaderless
         alertname: NoLeader
@@ -70,7 +70,7 @@ tests:
           - exp_labels: { severity: 'page' }
             exp_annotations:
               summary: 'the cluster has no leader'
-              runbook: ops/runbooks/NoLeader.md
+              runbook: raftpool help NoLeader
   - interval: 1m
     name: a pool of one node dies
     input_series:
@@ -112,7 +112,7 @@ tests:
           - exp_labels: { severity: 'ticket' }
             exp_annotations:
               summary: 'a voter is not monitored by Prometheus'
-              runbook: ops/runbooks/NodeDown.md
+              runbook: raftpool help NodeDown
   - interval: 1m
     name: a node that has never had a template
     input_series:
@@ -126,7 +126,7 @@ tests:
           - exp_labels: { instance: 'node-1:9100', severity: 'page' }
             exp_annotations:
               summary: 'node-1:9100 has received no new block template for 5m 0s'
-              runbook: ops/runbooks/TemplateStale.md
+              runbook: raftpool help TemplateStale
   - interval: 1m
     name: one coin fails while the other works
     input_series:
@@ -152,28 +152,28 @@ tests:
           - exp_labels: { coin: 'monero', instance: 'node-1:9100', severity: 'page' }
             exp_annotations:
               summary: 'monero: node-1:9100 has received no new block template for 20m 0s'
-              runbook: ops/runbooks/TemplateStale.md
+              runbook: raftpool help TemplateStale
       - alertname: NoSharesAccepted
         eval_time: 20m
         exp_alerts:
           - exp_labels: { coin: 'monero', severity: 'page' }
             exp_annotations:
               summary: 'monero: miners are connected but no shares are being accepted'
-              runbook: ops/runbooks/NoSharesAccepted.md
+              runbook: raftpool help NoSharesAccepted
       - alertname: HashrateDrop
         eval_time: 20m
         exp_alerts:
           - exp_labels: { coin: 'monero', severity: 'ticket' }
             exp_annotations:
               summary: 'monero: the pool hashrate is below half of its six-hour average'
-              runbook: ops/runbooks/HashrateDrop.md
+              runbook: raftpool help HashrateDrop
       - alertname: WalletBelowLiabilities
         eval_time: 20m
         exp_alerts:
           - exp_labels: { coin: 'monero', severity: 'page' }
             exp_annotations:
               summary: 'monero: the wallet holds less than the pool owes its miners'
-              runbook: ops/runbooks/WalletBelowLiabilities.md
+              runbook: raftpool help WalletBelowLiabilities
   - interval: 1m
     name: the books cannot be read while miners work
     input_series:
@@ -185,7 +185,7 @@ tests:
           - exp_labels: { severity: 'page' }
             exp_annotations:
               summary: 'miners are connected but no shares are being accepted'
-              runbook: ops/runbooks/NoSharesAccepted.md
+              runbook: raftpool help NoSharesAccepted
   - interval: 1m
     input_series:
       - { series: 'raftpool_raft_last_stop_timestamp_seconds{instance="node-1:9100"}', values: '600x100' }
@@ -197,7 +197,7 @@ tests:
           - exp_labels: { instance: 'node-1:9100', severity: 'ticket' }
             exp_annotations:
               summary: 'node-1:9100 restarted after a fatal error within the last hour'
-              runbook: ops/runbooks/NodeStoppedBefore.md
+              runbook: raftpool help NodeStoppedBefore
       - { alertname: NodeStoppedBefore, eval_time: 90m, exp_alerts: [] }
   - interval: 1m
     input_series:
@@ -209,7 +209,7 @@ tests:
           - exp_labels: { instance: 'node-1:9100', severity: 'page' }
             exp_annotations:
               summary: 'the ledger of node-1:9100 has diverged from the other nodes'
-              runbook: ops/runbooks/LedgerDiverged.md
+              runbook: raftpool help LedgerDiverged
   - interval: 1m
     input_series:
       - { series: 'raftpool_raft_stopped{instance="node-1:9100"}', values: '1x10' }
@@ -220,7 +220,7 @@ tests:
           - exp_labels: { instance: 'node-1:9100', severity: 'page' }
             exp_annotations:
               summary: 'node-1:9100 has stopped after a fatal error'
-              runbook: ops/runbooks/NodeStopped.md
+              runbook: raftpool help NodeStopped
   - interval: 1m
     input_series:
       - { series: 'raftpool_ledger_readable{instance="node-1:9100"}', values: '0x10' }
@@ -231,7 +231,7 @@ tests:
           - exp_labels: { instance: 'node-1:9100', severity: 'ticket' }
             exp_annotations:
               summary: 'node-1:9100 cannot read its ledger'
-              runbook: ops/runbooks/LedgerUnreadable.md
+              runbook: raftpool help LedgerUnreadable
   - interval: 1m
     input_series:
       - { series: 'raftpool_health_findings{alert="LedgerUnreadable",instance="node-1:9100"}', values: '1x10' }
@@ -242,7 +242,7 @@ tests:
           - exp_labels: { instance: 'node-1:9100', severity: 'ticket' }
             exp_annotations:
               summary: 'node-1:9100 cannot read its ledger'
-              runbook: ops/runbooks/LedgerUnreadable.md
+              runbook: raftpool help LedgerUnreadable
   - interval: 1m
     input_series:
       - { series: 'raftpool_raft_term{instance="node-1:9100"}', values: '1+1x30' }
@@ -253,7 +253,7 @@ tests:
           - exp_labels: { instance: 'node-1:9100', severity: 'ticket' }
             exp_annotations:
               summary: 'more than three leader elections in 15 minutes'
-              runbook: ops/runbooks/LeaderChangesOften.md
+              runbook: raftpool help LeaderChangesOften
   - interval: 1m
     input_series:
       - { series: 'raftpool_raft_committed_index{instance="node-2:9100"}', values: '5000x10' }
@@ -266,7 +266,7 @@ tests:
           - exp_labels: { instance: 'node-1:9100', severity: 'ticket' }
             exp_annotations:
               summary: 'node-1:9100 is 2000 log entries behind'
-              runbook: ops/runbooks/FollowerLags.md
+              runbook: raftpool help FollowerLags
   - interval: 1m
     input_series:
       - { series: 'raftpool_store_log_sync_seconds_bucket{instance="node-1:9100",le="0.2"}', values: '0x40' }
@@ -279,7 +279,7 @@ tests:
           - exp_labels: { instance: 'node-1:9100', severity: 'ticket' }
             exp_annotations:
               summary: 'p99 fsync latency is 398ms on node-1:9100'
-              runbook: ops/runbooks/SlowFsync.md
+              runbook: raftpool help SlowFsync
   - interval: 1m
     input_series:
       - { series: 'raftpool_stratum_commit_seconds_bucket{instance="node-1:9100",le="1"}', values: '0x40' }
@@ -292,7 +292,7 @@ tests:
           - exp_labels: { instance: 'node-1:9100', severity: 'ticket' }
             exp_annotations:
               summary: 'p99 share commit latency is 1.99s'
-              runbook: ops/runbooks/SlowCommit.md
+              runbook: raftpool help SlowCommit
   - interval: 1m
     input_series:
       - { series: 'raftpool_build_info{instance="node-1:9100",version="0.1.0"}', values: '1x430' }
@@ -304,7 +304,7 @@ tests:
           - exp_labels: { severity: 'ticket' }
             exp_annotations:
               summary: 'nodes have run different versions for six hours'
-              runbook: ops/runbooks/MixedVersions.md
+              runbook: raftpool help MixedVersions
   - interval: 1m
     input_series:
       - { series: 'raftpool_build_info{instance="node-1:9100",version="0.3.0",revision="1a2b3c4d5"}', values: '1x430' }
@@ -316,7 +316,7 @@ tests:
           - exp_labels: { severity: 'ticket' }
             exp_annotations:
               summary: 'nodes have run different versions for six hours'
-              runbook: ops/runbooks/MixedVersions.md
+              runbook: raftpool help MixedVersions
   - interval: 1m
     input_series:
       - { series: 'raftpool_node_draining{instance="node-1:9100"}', values: '1x120' }
@@ -328,7 +328,7 @@ tests:
           - exp_labels: { instance: 'node-1:9100', severity: 'ticket' }
             exp_annotations:
               summary: 'node-1:9100 has been drained for an hour'
-              runbook: ops/runbooks/DrainedTooLong.md
+              runbook: raftpool help DrainedTooLong
   - interval: 1m
     input_series:
       - { series: 'raftpool_template_age_seconds{instance="node-1:9100"}', values: '90x10' }
@@ -339,7 +339,7 @@ tests:
           - exp_labels: { instance: 'node-1:9100', severity: 'page' }
             exp_annotations:
               summary: 'node-1:9100 has received no new block template for 1m 30s'
-              runbook: ops/runbooks/TemplateStale.md
+              runbook: raftpool help TemplateStale
   - interval: 1m
     input_series:
       - { series: 'raftpool_monero_jobs_stopped{instance="node-1:9100",coin="monero",reason="unsupported_fork"}', values: '1x10' }
@@ -351,7 +351,7 @@ tests:
           - exp_labels: { instance: 'node-1:9100', coin: 'monero', reason: 'unsupported_fork', severity: 'page' }
             exp_annotations:
               summary: 'node-1:9100 has stopped serving Monero jobs (unsupported_fork)'
-              runbook: ops/runbooks/JobsStopped.md
+              runbook: raftpool help JobsStopped
   - interval: 1m
     input_series:
       - { series: 'raftpool_daemon_healthy{instance="node-1:9100",daemon="d:8080"}', values: '0x10' }
@@ -362,7 +362,7 @@ tests:
           - exp_labels: { instance: 'node-1:9100', daemon: 'd:8080', severity: 'ticket' }
             exp_annotations:
               summary: 'daemon d:8080 is unhealthy and is not used by node-1:9100'
-              runbook: ops/runbooks/DaemonUnhealthy.md
+              runbook: raftpool help DaemonUnhealthy
   - interval: 1m
     input_series:
       - { series: 'raftpool_payout_alarm{instance="node-1:9100",coin="monero",kind="not_backed_up"}', values: '0x10 1x10' }
@@ -374,7 +374,7 @@ tests:
           - exp_labels: { coin: 'monero', severity: 'ticket' }
             exp_annotations:
               summary: 'monero: a payout was sent that is missing from the backups'
-              runbook: ops/runbooks/PayoutNotBackedUp.md
+              runbook: raftpool help PayoutNotBackedUp
   - interval: 1m
     input_series:
       - { series: 'raftpool_chain_warning{instance="node-1:9100",coin="monero",kind="fork_ahead"}', values: '0x10 1x10' }
@@ -386,7 +386,7 @@ tests:
           - exp_labels: { coin: 'monero', severity: 'ticket' }
             exp_annotations:
               summary: 'monero: a hard fork is scheduled that this release does not support'
-              runbook: ops/runbooks/ForkAhead.md
+              runbook: raftpool help ForkAhead
   - interval: 1m
     input_series:
       - { series: 'raftpool_chain_warning{instance="node-1:9100",coin="monero",kind="network_stalled"}', values: '0x10 1x10' }
@@ -398,7 +398,7 @@ tests:
           - exp_labels: { coin: 'monero', severity: 'ticket' }
             exp_annotations:
               summary: 'monero: the network finds no blocks, and miners will be released unless it recovers'
-              runbook: ops/runbooks/NetworkStalled.md
+              runbook: raftpool help NetworkStalled
   - interval: 1m
     input_series:
       - { series: 'raftpool_daemon_height{instance="node-1:9100",daemon="d:8080"}', values: '100x10' }
@@ -410,7 +410,7 @@ tests:
           - exp_labels: { instance: 'node-1:9100', severity: 'ticket' }
             exp_annotations:
               summary: 'a daemon of node-1:9100 is 30 heights behind the highest in the pool'
-              runbook: ops/runbooks/DaemonsApart.md
+              runbook: raftpool help DaemonsApart
   - interval: 1m
     input_series:
       - { series: 'raftpool_shares_accepted_total{instance="node-1:9100"}', values: '500x30' }
@@ -422,7 +422,7 @@ tests:
           - exp_labels: { severity: 'page' }
             exp_annotations:
               summary: 'miners are connected but no shares are being accepted'
-              runbook: ops/runbooks/NoSharesAccepted.md
+              runbook: raftpool help NoSharesAccepted
   - interval: 1m
     input_series:
       - { series: 'raftpool_stratum_shares_total{instance="node-1:9100",result="accepted"}', values: '0+90x60' }
@@ -434,7 +434,7 @@ tests:
           - exp_labels: { instance: 'node-1:9100', severity: 'ticket' }
             exp_annotations:
               summary: '10% of the shares on node-1:9100 are rejected'
-              runbook: ops/runbooks/RejectRateHigh.md
+              runbook: raftpool help RejectRateHigh
   - interval: 1m
     input_series:
       - { series: 'raftpool_stratum_verification_wait_seconds_bucket{instance="node-1:9100",le="2"}', values: '0x40' }
@@ -447,7 +447,7 @@ tests:
           - exp_labels: { instance: 'node-1:9100', severity: 'ticket' }
             exp_annotations:
               summary: 'p99 wait for share verification is 3.98s on node-1:9100'
-              runbook: ops/runbooks/VerificationSlow.md
+              runbook: raftpool help VerificationSlow
   - interval: 1m
     input_series:
       - { series: 'raftpool_pool_hashrate{instance="node-1:9100"}', values: '1000x360 100x30' }
@@ -458,7 +458,7 @@ tests:
           - exp_labels: { severity: 'ticket' }
             exp_annotations:
               summary: 'the pool hashrate is below half of its six-hour average'
-              runbook: ops/runbooks/HashrateDrop.md
+              runbook: raftpool help HashrateDrop
   - interval: 1h
     input_series:
       - { series: 'raftpool_blocks{instance="node-1:9100",status="orphaned"}', values: '0+1x24 24x24' }
@@ -470,7 +470,7 @@ tests:
           - exp_labels: { severity: 'ticket' }
             exp_annotations:
               summary: 'more than 10% of blocks were orphaned in the last day'
-              runbook: ops/runbooks/OrphanRateHigh.md
+              runbook: raftpool help OrphanRateHigh
   - interval: 1m
     input_series:
       - { series: 'raftpool_payout_alarm{instance="node-1:9100",reconciler="payouts",kind="insolvent"}', values: '1x90' }
@@ -481,7 +481,7 @@ tests:
           - exp_labels: { severity: 'page' }
             exp_annotations:
               summary: 'the wallet holds less than the pool owes its miners'
-              runbook: ops/runbooks/WalletBelowLiabilities.md
+              runbook: raftpool help WalletBelowLiabilities
   - interval: 1m
     input_series:
       - { series: 'raftpool_payout_alarm{instance="node-1:9100",reconciler="payouts",kind="wallet_shortfall"}', values: '1x90' }
@@ -492,7 +492,7 @@ tests:
           - exp_labels: { kind: 'wallet_shortfall', severity: 'page' }
             exp_annotations:
               summary: 'the ledger differs from the chain or the wallet (wallet_shortfall)'
-              runbook: ops/runbooks/LedgerMismatch.md
+              runbook: raftpool help LedgerMismatch
   - interval: 1m
     input_series:
       - { series: 'raftpool_payout_alarm{instance="node-1:9100",reconciler="payouts",kind="foreign_spend"}', values: '1x90' }
@@ -503,7 +503,7 @@ tests:
           - exp_labels: { kind: 'foreign_spend', severity: 'page' }
             exp_annotations:
               summary: 'the wallet spent funds that are not recorded in the ledger (foreign_spend)'
-              runbook: ops/runbooks/ForeignSpend.md
+              runbook: raftpool help ForeignSpend
   - interval: 1m
     input_series:
       - { series: 'raftpool_payout_alarm{instance="node-1:9100",reconciler="payouts",kind="daemons_disagree"}', values: '1x90' }
@@ -514,7 +514,7 @@ tests:
           - exp_labels: { kind: 'daemons_disagree', severity: 'ticket' }
             exp_annotations:
               summary: 'block settlement is waiting for the daemons to agree (daemons_disagree)'
-              runbook: ops/runbooks/DaemonsDisagree.md
+              runbook: raftpool help DaemonsDisagree
   - interval: 1m
     input_series:
       - { series: 'raftpool_payout_alarm{instance="node-1:9100",reconciler="payouts",kind="stray_blocks"}', values: '1x90' }
@@ -525,7 +525,7 @@ tests:
           - exp_labels: { severity: 'ticket' }
             exp_annotations:
               summary: 'blocks on the chain do not match the ledger'
-              runbook: ops/runbooks/StrayBlocks.md
+              runbook: raftpool help StrayBlocks
   - interval: 1m
     input_series:
       - { series: 'raftpool_payout_open_age_seconds{instance="node-1:9100"}', values: '4000x10' }
@@ -536,7 +536,7 @@ tests:
           - exp_labels: { severity: 'ticket' }
             exp_annotations:
               summary: 'a payout is stalled'
-              runbook: ops/runbooks/PayoutStuck.md
+              runbook: raftpool help PayoutStuck
   - interval: 1m
     input_series:
       - { series: 'raftpool_payout_open_age_seconds{instance="node-1:9100",coin="monero"}', values: '0+60x130' }
@@ -549,7 +549,7 @@ tests:
           - exp_labels: { coin: 'monero', severity: 'ticket' }
             exp_annotations:
               summary: 'monero: a payout is stalled'
-              runbook: ops/runbooks/PayoutStuck.md
+              runbook: raftpool help PayoutStuck
   - interval: 1m
     input_series:
       - { series: 'raftpool_payout_open_age_seconds{instance="node-1:9100"}', values: '0+60x130' }
@@ -562,7 +562,7 @@ tests:
           - exp_labels: { severity: 'ticket' }
             exp_annotations:
               summary: 'a payout is stalled'
-              runbook: ops/runbooks/PayoutStuck.md
+              runbook: raftpool help PayoutStuck
   - interval: 1m
     input_series:
       - { series: 'raftpool_payout_open_age_seconds{instance="node-1:9100"}', values: '60x10' }
@@ -574,7 +574,7 @@ tests:
           - exp_labels: { severity: 'ticket' }
             exp_annotations:
               summary: 'a payout is stalled'
-              runbook: ops/runbooks/PayoutStuck.md
+              runbook: raftpool help PayoutStuck
       - alertname: PayoutAlarm
         eval_time: 10m
         exp_alerts: []
@@ -588,7 +588,7 @@ tests:
           - exp_labels: { severity: 'ticket' }
             exp_annotations:
               summary: 'a payout is waiting for approval'
-              runbook: ops/runbooks/ApprovalWanted.md
+              runbook: raftpool help ApprovalWanted
   - interval: 1m
     input_series:
       - { series: 'raftpool_payout_paused{instance="node-1:9100"}', values: '1x90' }
@@ -599,7 +599,7 @@ tests:
           - exp_labels: { severity: 'ticket' }
             exp_annotations:
               summary: 'payouts have been paused for an hour'
-              runbook: ops/runbooks/PayoutsPaused.md
+              runbook: raftpool help PayoutsPaused
   - interval: 1m
     input_series:
       - { series: 'raftpool_payout_alarm{instance="node-1:9100",reconciler="payouts",kind="build_failing"}', values: '1x90' }
@@ -610,7 +610,7 @@ tests:
           - exp_labels: { kind: 'build_failing', severity: 'ticket' }
             exp_annotations:
               summary: 'a payout alarm needs attention (build_failing)'
-              runbook: ops/runbooks/PayoutAlarm.md
+              runbook: raftpool help PayoutAlarm
   - interval: 1m
     input_series:
       - { series: 'raftpool_payout_alarm{instance="node-1:9100",reconciler="payouts",kind="reserve_low"}', values: '1x90' }
@@ -621,7 +621,7 @@ tests:
           - exp_labels: { severity: 'ticket' }
             exp_annotations:
               summary: 'the PPS and FPPS reserve is low'
-              runbook: ops/runbooks/ReserveLow.md
+              runbook: raftpool help ReserveLow
   - interval: 1m
     input_series:
       - { series: 'raftpool_payout_alarm{instance="node-1:9100",reconciler="network",kind="luck_implausible"}', values: '1x10' }
@@ -633,7 +633,7 @@ tests:
           - exp_labels: { severity: 'ticket' }
             exp_annotations:
               summary: 'a miner or the pool finds implausibly few blocks'
-              runbook: ops/runbooks/LuckImplausible.md
+              runbook: raftpool help LuckImplausible
   - interval: 1m
     input_series:
       - { series: 'raftpool_credits_due{instance="node-1:9100"}', values: '1x90' }
@@ -649,7 +649,7 @@ tests:
           - exp_labels: { severity: 'ticket' }
             exp_annotations:
               summary: 'the daily incentive run is overdue'
-              runbook: ops/runbooks/CreditsOverdue.md
+              runbook: raftpool help CreditsOverdue
   - interval: 1m
     input_series:
       - { series: 'raftpool_payout_alarm{instance="node-1:9100",reconciler="payouts",kind="reserve_exhausted"}', values: '1x90' }
@@ -660,7 +660,7 @@ tests:
           - exp_labels: { severity: 'page' }
             exp_annotations:
               summary: 'the PPS and FPPS reserve is exhausted'
-              runbook: ops/runbooks/ReserveExhausted.md
+              runbook: raftpool help ReserveExhausted
   - interval: 1m
     input_series:
       - { series: 'raftpool_peer_certificate_expires_timestamp_seconds{instance="node-1:9100"}', values: '600000x90' }
@@ -672,7 +672,7 @@ tests:
           - exp_labels: { instance: 'node-1:9100', severity: 'ticket' }
             exp_annotations:
               summary: 'a certificate of node-1:9100 expires within two weeks'
-              runbook: ops/runbooks/CertificateExpiring.md
+              runbook: raftpool help CertificateExpiring
   - interval: 1m
     input_series:
       - { series: 'raftpool_api_certificate_expires_timestamp_seconds{instance="node-1:9100"}', values: '600000x90' }
@@ -685,14 +685,14 @@ tests:
           - exp_labels: { instance: 'node-1:9100', severity: 'ticket' }
             exp_annotations:
               summary: 'a certificate of node-1:9100 expires within two weeks'
-              runbook: ops/runbooks/CertificateExpiring.md
+              runbook: raftpool help CertificateExpiring
       - alertname: CertificateFaulty
         eval_time: 11m
         exp_alerts:
           - exp_labels: { instance: 'node-1:9100', severity: 'ticket' }
             exp_annotations:
               summary: 'node-1:9100 has a certificate problem'
-              runbook: ops/runbooks/CertificateFaulty.md
+              runbook: raftpool help CertificateFaulty
   - interval: 1m
     input_series:
       - { series: 'raftpool_health_findings{instance="node-1:9100",alert="CertificateExpired"}', values: '1x400' }
@@ -725,130 +725,130 @@ tests:
           - exp_labels: { severity: 'ticket' }
             exp_annotations:
               summary: 'the price feed or a payment gateway has no usable price'
-              runbook: ops/runbooks/PriceUnavailable.md
+              runbook: raftpool help PriceUnavailable
       - alertname: PriceSourceFaulty
         eval_time: 11m
         exp_alerts:
           - exp_labels: { severity: 'ticket' }
             exp_annotations:
               summary: 'a price source fails, is frozen or contradicts the price in use'
-              runbook: ops/runbooks/PriceSourceFaulty.md
+              runbook: raftpool help PriceSourceFaulty
       - alertname: GatewayUnavailable
         eval_time: 11m
         exp_alerts:
           - exp_labels: { severity: 'ticket' }
             exp_annotations:
               summary: 'the leader cannot use a payment provider'
-              runbook: ops/runbooks/GatewayUnavailable.md
+              runbook: raftpool help GatewayUnavailable
       - alertname: TestModeOnMainnet
         eval_time: 2m
         exp_alerts:
           - exp_labels: { instance: 'node-1:9100', severity: 'page' }
             exp_annotations:
               summary: 'node-1:9100 has a test setting on mainnet'
-              runbook: ops/runbooks/TestModeOnMainnet.md
+              runbook: raftpool help TestModeOnMainnet
       - alertname: GatewayPaused
         eval_time: 11m
         exp_alerts:
           - exp_labels: { severity: 'ticket' }
             exp_annotations:
               summary: 'a payment gateway is paused'
-              runbook: ops/runbooks/GatewayPaused.md
+              runbook: raftpool help GatewayPaused
       - alertname: SaleUnresolved
         eval_time: 11m
         exp_alerts:
           - exp_labels: { severity: 'ticket' }
             exp_annotations:
               summary: 'a sale has no known outcome, or has a refund to settle'
-              runbook: ops/runbooks/SaleUnresolved.md
+              runbook: raftpool help SaleUnresolved
       - alertname: SaleApprovalWanted
         eval_time: 11m
         exp_alerts:
           - exp_labels: { severity: 'ticket' }
             exp_annotations:
               summary: 'a sale is waiting for approval'
-              runbook: ops/runbooks/SaleApprovalWanted.md
+              runbook: raftpool help SaleApprovalWanted
       - alertname: CertificateExpired
         eval_time: 11m
         exp_alerts:
           - exp_labels: { instance: 'node-1:9100', severity: 'page' }
             exp_annotations:
               summary: 'a cluster certificate of node-1:9100 has expired'
-              runbook: ops/runbooks/CertificateExpired.md
+              runbook: raftpool help CertificateExpired
       - alertname: ClockWrong
         eval_time: 11m
         exp_alerts:
           - exp_labels: { instance: 'node-1:9100', severity: 'ticket' }
             exp_annotations:
               summary: 'the clock of node-1:9100 disagrees with the chain, its peers or the ledger'
-              runbook: ops/runbooks/ClockWrong.md
+              runbook: raftpool help ClockWrong
       - alertname: ArchiveIncomplete
         eval_time: 11m
         exp_alerts:
           - exp_labels: { instance: 'node-1:9100', severity: 'ticket' }
             exp_annotations:
               summary: 'archive files are missing or damaged according to node-1:9100'
-              runbook: ops/runbooks/ArchiveIncomplete.md
+              runbook: raftpool help ArchiveIncomplete
       - alertname: ArchiveStalled
         eval_time: 61m
         exp_alerts:
           - exp_labels: { instance: 'node-1:9100', severity: 'ticket' }
             exp_annotations:
               summary: 'node-1:9100 cannot archive old history'
-              runbook: ops/runbooks/ArchiveStalled.md
+              runbook: raftpool help ArchiveStalled
       - alertname: DiskLow
         eval_time: 11m
         exp_alerts:
           - exp_labels: { instance: 'node-1:9100', severity: 'ticket' }
             exp_annotations:
               summary: 'the disk of node-1:9100 is low on space'
-              runbook: ops/runbooks/DiskLow.md
+              runbook: raftpool help DiskLow
       - alertname: DiskFillingUp
         eval_time: 61m
         exp_alerts:
           - exp_labels: { instance: 'node-1:9100', severity: 'ticket' }
             exp_annotations:
               summary: 'a disk of node-1:9100 will be full within 14 days'
-              runbook: ops/runbooks/DiskFillingUp.md
+              runbook: raftpool help DiskFillingUp
           - exp_labels: { instance: 'node-2:9100', severity: 'ticket' }
             exp_annotations:
               summary: 'a disk of node-2:9100 will be full within 14 days'
-              runbook: ops/runbooks/DiskFillingUp.md
+              runbook: raftpool help DiskFillingUp
       - alertname: DiskFull
         eval_time: 11m
         exp_alerts:
           - exp_labels: { instance: 'node-1:9100', severity: 'page' }
             exp_annotations:
               summary: 'the disk of node-1:9100 is almost full'
-              runbook: ops/runbooks/DiskFull.md
+              runbook: raftpool help DiskFull
       - alertname: CommandRejected
         eval_time: 11m
         exp_alerts:
           - exp_labels: { instance: 'node-1:9100', severity: 'page' }
             exp_annotations:
               summary: 'node-1:9100 rejected a command that would stop every node'
-              runbook: ops/runbooks/CommandRejected.md
+              runbook: raftpool help CommandRejected
       - alertname: NoBackup
         eval_time: 361m
         exp_alerts:
           - exp_labels: { severity: 'ticket' }
             exp_annotations:
               summary: 'no node has a backup of the ledger'
-              runbook: ops/runbooks/NoBackup.md
+              runbook: raftpool help NoBackup
       - alertname: CertificateFaulty
         eval_time: 11m
         exp_alerts:
           - exp_labels: { instance: 'node-1:9100', severity: 'ticket' }
             exp_annotations:
               summary: 'node-1:9100 has a certificate problem'
-              runbook: ops/runbooks/CertificateFaulty.md
+              runbook: raftpool help CertificateFaulty
       - alertname: NoticesStuck
         eval_time: 11m
         exp_alerts:
           - exp_labels: { severity: 'ticket' }
             exp_annotations:
               summary: 'notifications are not being delivered'
-              runbook: ops/runbooks/NoticesStuck.md
+              runbook: raftpool help NoticesStuck
   - interval: 1m
     input_series:
       - { series: 'raftpool_accounts_key_mismatch{instance="node-1:9100"}', values: '1x40' }
@@ -863,18 +863,18 @@ tests:
           - exp_labels: { instance: 'node-1:9100', severity: 'ticket' }
             exp_annotations:
               summary: 'node-1:9100 is missing an accounts encryption key'
-              runbook: ops/runbooks/AccountsKeyMismatch.md
+              runbook: raftpool help AccountsKeyMismatch
       - alertname: NoticesStuck
         eval_time: 30m
         exp_alerts:
           - exp_labels: { severity: 'ticket' }
             exp_annotations:
               summary: 'notifications are not being delivered'
-              runbook: ops/runbooks/NoticesStuck.md
+              runbook: raftpool help NoticesStuck
           - exp_labels: { way: 'mail', severity: 'ticket' }
             exp_annotations:
               summary: 'notifications are not being delivered by mail'
-              runbook: ops/runbooks/NoticesStuck.md
+              runbook: raftpool help NoticesStuck
   - interval: 1m
     input_series:
       - { series: 'raftpool_backup_newest_timestamp_seconds{instance="node-1:9100"}', values: '60x400' }
@@ -886,7 +886,7 @@ tests:
           - exp_labels: { instance: 'node-1:9100', severity: 'ticket' }
             exp_annotations:
               summary: 'node-1:9100 has no recent ledger backup'
-              runbook: ops/runbooks/BackupOld.md
+              runbook: raftpool help BackupOld
   - interval: 1m
     input_series:
       - { series: 'raftpool_backup_copy_failures_total{instance="node-1:9100"}', values: '0+1x60' }
@@ -898,7 +898,7 @@ tests:
           - exp_labels: { instance: 'node-1:9100', severity: 'ticket' }
             exp_annotations:
               summary: 'backups of node-1:9100 are not being copied off the host'
-              runbook: ops/runbooks/BackupNotCopied.md
+              runbook: raftpool help BackupNotCopied
   - interval: 1m
     input_series:
       - { series: 'raftpool_http_requests_total{instance="node-1:9100",route="/",status="2xx"}', values: '0+80x20' }
@@ -910,7 +910,7 @@ tests:
           - exp_labels: { instance: 'node-1:9100', severity: 'ticket' }
             exp_annotations:
               summary: '20% of API responses on node-1:9100 are server errors'
-              runbook: ops/runbooks/ApiErrors.md
+              runbook: raftpool help ApiErrors
   - interval: 1m
     input_series:
       - { series: 'up{job="raftpool",instance="node-1:9100"}', values: '1x130' }

@@ -14,87 +14,87 @@ groups:
         labels: { severity: ticket }
         annotations:
           summary: '{{ with $labels.instance }}{{ . }} is not responding{{ else }}a voter is not monitored by Prometheus{{ end }}'
-          runbook: ops/runbooks/NodeDown.md
+          runbook: raftpool help NodeDown
       - alert: NoLeader
         expr: '(sum(raftpool_raft_is_leader) or vector(0)) == 0'
         for: 1m
         labels: { severity: page }
         annotations:
           summary: 'the cluster has no leader'
-          runbook: ops/runbooks/NoLeader.md
+          runbook: raftpool help NoLeader
       - alert: InsufficientMembers
         expr: '(count(up{job="raftpool"} == 1 unless on (instance) raftpool_raft_stopped == 1) or vector(0)) < floor((max(raftpool_raft_voters) or vector(1)) / 2) + 1'
         for: 1m
         labels: { severity: page }
         annotations:
           summary: 'the cluster has lost quorum: too few voters are running'
-          runbook: ops/runbooks/InsufficientMembers.md
+          runbook: raftpool help InsufficientMembers
       - alert: LedgerDiverged
         expr: 'raftpool_raft_diverged == 1'
         labels: { severity: page }
         annotations:
           summary: 'the ledger of {{ $labels.instance }} has diverged from the other nodes'
-          runbook: ops/runbooks/LedgerDiverged.md
+          runbook: raftpool help LedgerDiverged
       - alert: NodeStopped
         expr: 'raftpool_raft_stopped == 1'
         labels: { severity: page }
         annotations:
           summary: '{{ $labels.instance }} has stopped after a fatal error'
-          runbook: ops/runbooks/NodeStopped.md
+          runbook: raftpool help NodeStopped
       - alert: NodeStoppedBefore
         expr: 'time() - (raftpool_raft_last_stop_timestamp_seconds > 0) < 3600'
         labels: { severity: ticket }
         annotations:
           summary: '{{ $labels.instance }} restarted after a fatal error within the last hour'
-          runbook: ops/runbooks/NodeStoppedBefore.md
+          runbook: raftpool help NodeStoppedBefore
       - alert: LedgerUnreadable
         expr: 'raftpool_ledger_readable == 0 or on (instance) max by (instance) (raftpool_health_findings{alert="LedgerUnreadable"}) > 0'
         for: 1m
         labels: { severity: ticket }
         annotations:
           summary: '{{ $labels.instance }} cannot read its ledger'
-          runbook: ops/runbooks/LedgerUnreadable.md
+          runbook: raftpool help LedgerUnreadable
       - alert: LeaderChangesOften
         expr: 'delta(raftpool_raft_term[15m]) > 3'
         labels: { severity: ticket }
         annotations:
           summary: 'more than three leader elections in 15 minutes'
-          runbook: ops/runbooks/LeaderChangesOften.md
+          runbook: raftpool help LeaderChangesOften
       - alert: FollowerLags
         expr: 'max(raftpool_raft_committed_index) - on() group_right() raftpool_raft_applied_index > 1000'
         for: 2m
         labels: { severity: ticket }
         annotations:
           summary: '{{ $labels.instance }} is {{ $value }} log entries behind'
-          runbook: ops/runbooks/FollowerLags.md
+          runbook: raftpool help FollowerLags
       - alert: SlowFsync
         expr: 'histogram_quantile(0.99, sum by (instance, le) (rate(raftpool_store_log_sync_seconds_bucket[5m]))) > 0.1'
         for: 10m
         labels: { severity: ticket }
         annotations:
           summary: 'p99 fsync latency is {{ $value | humanizeDuration }} on {{ $labels.instance }}'
-          runbook: ops/runbooks/SlowFsync.md
+          runbook: raftpool help SlowFsync
       - alert: SlowCommit
         expr: 'histogram_quantile(0.99, sum by (instance, le) (rate(raftpool_stratum_commit_seconds_bucket[5m]))) > 0.5'
         for: 10m
         labels: { severity: ticket }
         annotations:
           summary: 'p99 share commit latency is {{ $value | humanizeDuration }}'
-          runbook: ops/runbooks/SlowCommit.md
+          runbook: raftpool help SlowCommit
       - alert: MixedVersions
         expr: 'count(count by (version, revision) (raftpool_build_info)) > 1'
         for: 6h
         labels: { severity: ticket }
         annotations:
           summary: 'nodes have run different versions for six hours'
-          runbook: ops/runbooks/MixedVersions.md
+          runbook: raftpool help MixedVersions
       - alert: DrainedTooLong
         expr: 'raftpool_node_draining == 1'
         for: 1h
         labels: { severity: ticket }
         annotations:
           summary: '{{ $labels.instance }} has been drained for an hour'
-          runbook: ops/runbooks/DrainedTooLong.md
+          runbook: raftpool help DrainedTooLong
   - name: raftpool-mining
     rules:
       - alert: TemplateStale
@@ -103,76 +103,76 @@ groups:
         labels: { severity: page }
         annotations:
           summary: '{{ with $labels.coin }}{{ . }}: {{ end }}{{ $labels.instance }} has received no new block template for {{ $value | humanizeDuration }}'
-          runbook: ops/runbooks/TemplateStale.md
+          runbook: raftpool help TemplateStale
       - alert: JobsStopped
         expr: 'raftpool_monero_jobs_stopped == 1'
         for: 1m
         labels: { severity: page }
         annotations:
           summary: '{{ $labels.instance }} has stopped serving Monero jobs ({{ $labels.reason }})'
-          runbook: ops/runbooks/JobsStopped.md
+          runbook: raftpool help JobsStopped
       - alert: DaemonUnhealthy
         expr: 'raftpool_daemon_healthy == 0'
         for: 5m
         labels: { severity: ticket }
         annotations:
           summary: '{{ with $labels.coin }}{{ . }}: {{ end }}daemon {{ $labels.daemon }} is unhealthy and is not used by {{ $labels.instance }}'
-          runbook: ops/runbooks/DaemonUnhealthy.md
+          runbook: raftpool help DaemonUnhealthy
       - alert: NetworkStalled
         expr: 'max by (coin) (raftpool_chain_warning{kind="network_stalled"}) == 1'
         for: 1m
         labels: { severity: ticket }
         annotations:
           summary: '{{ with $labels.coin }}{{ . }}: {{ end }}the network finds no blocks, and miners will be released unless it recovers'
-          runbook: ops/runbooks/NetworkStalled.md
+          runbook: raftpool help NetworkStalled
       - alert: ForkAhead
         expr: 'max by (coin) (raftpool_chain_warning{kind="fork_ahead"}) == 1'
         for: 5m
         labels: { severity: ticket }
         annotations:
           summary: '{{ with $labels.coin }}{{ . }}: {{ end }}a hard fork is scheduled that this release does not support'
-          runbook: ops/runbooks/ForkAhead.md
+          runbook: raftpool help ForkAhead
       - alert: DaemonsApart
         expr: 'max by (coin) (raftpool_daemon_height) - on (coin) group_right () min by (coin, instance) (raftpool_daemon_height) > 20'
         for: 5m
         labels: { severity: ticket }
         annotations:
           summary: '{{ with $labels.coin }}{{ . }}: {{ end }}a daemon of {{ $labels.instance }} is {{ $value }} heights behind the highest in the pool'
-          runbook: ops/runbooks/DaemonsApart.md
+          runbook: raftpool help DaemonsApart
       - alert: NoSharesAccepted
         expr: 'sum by (coin) (raftpool_stratum_workers) > 0 unless max by (coin) (increase(raftpool_shares_accepted_total[10m])) > 0'
         for: 5m
         labels: { severity: page }
         annotations:
           summary: '{{ with $labels.coin }}{{ . }}: {{ end }}miners are connected but no shares are being accepted'
-          runbook: ops/runbooks/NoSharesAccepted.md
+          runbook: raftpool help NoSharesAccepted
       - alert: RejectRateHigh
         expr: 'sum by (coin, instance) (rate(raftpool_stratum_shares_total{result!="accepted"}[10m])) / sum by (coin, instance) (rate(raftpool_stratum_shares_total[10m])) > 0.05'
         for: 15m
         labels: { severity: ticket }
         annotations:
           summary: '{{ with $labels.coin }}{{ . }}: {{ end }}{{ $value | humanizePercentage }} of the shares on {{ $labels.instance }} are rejected'
-          runbook: ops/runbooks/RejectRateHigh.md
+          runbook: raftpool help RejectRateHigh
       - alert: VerificationSlow
         expr: 'histogram_quantile(0.99, sum by (coin, instance, le) (rate(raftpool_stratum_verification_wait_seconds_bucket[5m]))) > 1'
         for: 5m
         labels: { severity: ticket }
         annotations:
           summary: '{{ with $labels.coin }}{{ . }}: {{ end }}p99 wait for share verification is {{ $value | humanizeDuration }} on {{ $labels.instance }}'
-          runbook: ops/runbooks/VerificationSlow.md
+          runbook: raftpool help VerificationSlow
       - alert: HashrateDrop
         expr: 'max by (coin) (raftpool_pool_hashrate) < 0.5 * max by (coin) (avg_over_time(raftpool_pool_hashrate[6h]))'
         for: 10m
         labels: { severity: ticket }
         annotations:
           summary: '{{ with $labels.coin }}{{ . }}: {{ end }}the pool hashrate is below half of its six-hour average'
-          runbook: ops/runbooks/HashrateDrop.md
+          runbook: raftpool help HashrateDrop
       - alert: OrphanRateHigh
         expr: 'max by (coin) (delta(raftpool_blocks{status="orphaned"}[1d])) > 3 and max by (coin) (delta(raftpool_blocks{status="orphaned"}[1d])) > 0.1 * (max by (coin) (delta(raftpool_blocks{status="settled"}[1d])) + max by (coin) (delta(raftpool_blocks{status="orphaned"}[1d])))'
         labels: { severity: ticket }
         annotations:
           summary: '{{ with $labels.coin }}{{ . }}: {{ end }}more than 10% of blocks were orphaned in the last day'
-          runbook: ops/runbooks/OrphanRateHigh.md
+          runbook: raftpool help OrphanRateHigh
   - name: raftpool-money
     rules:
       - alert: WalletBelowLiabilities
@@ -181,34 +181,34 @@ groups:
         labels: { severity: page }
         annotations:
           summary: '{{ with $labels.coin }}{{ . }}: {{ end }}the wallet holds less than the pool owes its miners'
-          runbook: ops/runbooks/WalletBelowLiabilities.md
+          runbook: raftpool help WalletBelowLiabilities
       - alert: LedgerMismatch
         expr: 'max by (coin, kind) (raftpool_payout_alarm{kind=~"chain_reorganized|wallet_shortfall"}) == 1'
         for: 2m
         labels: { severity: page }
         annotations:
           summary: '{{ with $labels.coin }}{{ . }}: {{ end }}the ledger differs from the chain or the wallet ({{ $labels.kind }})'
-          runbook: ops/runbooks/LedgerMismatch.md
+          runbook: raftpool help LedgerMismatch
       - alert: ForeignSpend
         expr: 'max by (coin, kind) (raftpool_payout_alarm{kind=~"foreign_spend|abandoned_executed|unexplained_nonce"}) == 1'
         labels: { severity: page }
         annotations:
           summary: '{{ with $labels.coin }}{{ . }}: {{ end }}the wallet spent funds that are not recorded in the ledger ({{ $labels.kind }})'
-          runbook: ops/runbooks/ForeignSpend.md
+          runbook: raftpool help ForeignSpend
       - alert: DaemonsDisagree
         expr: 'max by (coin, kind) (raftpool_payout_alarm{kind=~"daemons_disagree|daemon_missing|implausible_reward|history_pruned"}) == 1'
         for: 5m
         labels: { severity: ticket }
         annotations:
           summary: '{{ with $labels.coin }}{{ . }}: {{ end }}block settlement is waiting for the daemons to agree ({{ $labels.kind }})'
-          runbook: ops/runbooks/DaemonsDisagree.md
+          runbook: raftpool help DaemonsDisagree
       - alert: StrayBlocks
         expr: 'max by (coin) (raftpool_payout_alarm{kind=~"stray_blocks|foreign_miner"}) == 1'
         for: 5m
         labels: { severity: ticket }
         annotations:
           summary: '{{ with $labels.coin }}{{ . }}: {{ end }}blocks on the chain do not match the ledger'
-          runbook: ops/runbooks/StrayBlocks.md
+          runbook: raftpool help StrayBlocks
       # A Monero payout needs 21 blocks, which take more than an hour in 3.5 % of cases. As the default
       # coin, Monero has no `coin` label, so it is recognized by its symbol.
       - alert: PayoutStuck
@@ -216,56 +216,56 @@ groups:
         labels: { severity: ticket }
         annotations:
           summary: '{{ with $labels.coin }}{{ . }}: {{ end }}a payout is stalled'
-          runbook: ops/runbooks/PayoutStuck.md
+          runbook: raftpool help PayoutStuck
       - alert: ApprovalWanted
         expr: 'max by (coin) (raftpool_payout_alarm{kind="approval_wanted"}) == 1'
         for: 10m
         labels: { severity: ticket }
         annotations:
           summary: '{{ with $labels.coin }}{{ . }}: {{ end }}a payout is waiting for approval'
-          runbook: ops/runbooks/ApprovalWanted.md
+          runbook: raftpool help ApprovalWanted
       - alert: PayoutsPaused
         expr: 'max by (coin) (raftpool_payout_paused) == 1'
         for: 1h
         labels: { severity: ticket }
         annotations:
           summary: '{{ with $labels.coin }}{{ . }}: {{ end }}payouts have been paused for an hour'
-          runbook: ops/runbooks/PayoutsPaused.md
+          runbook: raftpool help PayoutsPaused
       - alert: PayoutAlarm
         expr: 'max by (coin, kind) (raftpool_payout_alarm{kind!~"insolvent|chain_reorganized|wallet_shortfall|foreign_spend|abandoned_executed|unexplained_nonce|daemons_disagree|daemon_missing|implausible_reward|history_pruned|stray_blocks|foreign_miner|approval_wanted|standstill|luck_implausible|reserve_low|reserve_exhausted|credits_overdue|not_backed_up"}) == 1'
         for: 5m
         labels: { severity: ticket }
         annotations:
           summary: '{{ with $labels.coin }}{{ . }}: {{ end }}a payout alarm needs attention ({{ $labels.kind }})'
-          runbook: ops/runbooks/PayoutAlarm.md
+          runbook: raftpool help PayoutAlarm
       - alert: ReserveLow
         expr: 'max by (coin) (raftpool_payout_alarm{kind="reserve_low"}) == 1'
         for: 1h
         labels: { severity: ticket }
         annotations:
           summary: '{{ with $labels.coin }}{{ . }}: {{ end }}the PPS and FPPS reserve is low'
-          runbook: ops/runbooks/ReserveLow.md
+          runbook: raftpool help ReserveLow
       - alert: LuckImplausible
         expr: 'max by (coin) (raftpool_payout_alarm{kind="luck_implausible"}) == 1'
         for: 5m
         labels: { severity: ticket }
         annotations:
           summary: '{{ with $labels.coin }}{{ . }}: {{ end }}a miner or the pool finds implausibly few blocks'
-          runbook: ops/runbooks/LuckImplausible.md
+          runbook: raftpool help LuckImplausible
       - alert: ReserveExhausted
         expr: 'max by (coin) (raftpool_payout_alarm{kind="reserve_exhausted"}) == 1'
         for: 5m
         labels: { severity: page }
         annotations:
           summary: '{{ with $labels.coin }}{{ . }}: {{ end }}the PPS and FPPS reserve is exhausted'
-          runbook: ops/runbooks/ReserveExhausted.md
+          runbook: raftpool help ReserveExhausted
       - alert: CreditsOverdue
         expr: 'avg by (coin) (raftpool_credits_due) > 0.5'
         for: 1h
         labels: { severity: ticket }
         annotations:
           summary: '{{ with $labels.coin }}{{ . }}: {{ end }}the daily incentive run is overdue'
-          runbook: ops/runbooks/CreditsOverdue.md
+          runbook: raftpool help CreditsOverdue
   - name: raftpool-surface
     rules:
       - alert: CertificateExpiring
@@ -274,161 +274,161 @@ groups:
         labels: { severity: ticket }
         annotations:
           summary: 'a certificate of {{ $labels.instance }} expires within two weeks'
-          runbook: ops/runbooks/CertificateExpiring.md
+          runbook: raftpool help CertificateExpiring
       - alert: CertificateFaulty
         expr: 'max by (instance) (raftpool_api_certificate_faults > 0 or raftpool_health_findings{alert="CertificateFaulty"} > 0)'
         for: 10m
         labels: { severity: ticket }
         annotations:
           summary: '{{ $labels.instance }} has a certificate problem'
-          runbook: ops/runbooks/CertificateFaulty.md
+          runbook: raftpool help CertificateFaulty
       - alert: CertificateExpired
         expr: 'max by (instance) (raftpool_health_findings{alert="CertificateExpired"}) > 0'
         for: 1m
         labels: { severity: page }
         annotations:
           summary: 'a cluster certificate of {{ $labels.instance }} has expired'
-          runbook: ops/runbooks/CertificateExpired.md
+          runbook: raftpool help CertificateExpired
       - alert: ClockWrong
         expr: 'max by (instance) (raftpool_health_findings{alert="ClockWrong"}) > 0'
         for: 1m
         labels: { severity: ticket }
         annotations:
           summary: 'the clock of {{ $labels.instance }} disagrees with the chain, its peers or the ledger'
-          runbook: ops/runbooks/ClockWrong.md
+          runbook: raftpool help ClockWrong
       - alert: PriceUnavailable
         expr: 'max(raftpool_health_findings{alert="PriceUnavailable"}) > 0'
         for: 10m
         labels: { severity: ticket }
         annotations:
           summary: 'the price feed or a payment gateway has no usable price'
-          runbook: ops/runbooks/PriceUnavailable.md
+          runbook: raftpool help PriceUnavailable
       - alert: PriceSourceFaulty
         expr: 'max(raftpool_health_findings{alert="PriceSourceFaulty"}) > 0'
         for: 10m
         labels: { severity: ticket }
         annotations:
           summary: 'a price source fails, is frozen or contradicts the price in use'
-          runbook: ops/runbooks/PriceSourceFaulty.md
+          runbook: raftpool help PriceSourceFaulty
       - alert: ArchiveIncomplete
         expr: 'max by (instance) (raftpool_health_findings{alert="ArchiveIncomplete"}) > 0'
         for: 10m
         labels: { severity: ticket }
         annotations:
           summary: 'archive files are missing or damaged according to {{ $labels.instance }}'
-          runbook: ops/runbooks/ArchiveIncomplete.md
+          runbook: raftpool help ArchiveIncomplete
       - alert: ArchiveStalled
         expr: 'max by (instance) (raftpool_health_findings{alert="ArchiveStalled"}) > 0'
         for: 1h
         labels: { severity: ticket }
         annotations:
           summary: '{{ $labels.instance }} cannot archive old history'
-          runbook: ops/runbooks/ArchiveStalled.md
+          runbook: raftpool help ArchiveStalled
       - alert: GatewayUnavailable
         expr: 'max(raftpool_health_findings{alert="GatewayUnavailable"}) > 0'
         for: 10m
         labels: { severity: ticket }
         annotations:
           summary: 'the leader cannot use a payment provider'
-          runbook: ops/runbooks/GatewayUnavailable.md
+          runbook: raftpool help GatewayUnavailable
       - alert: TestModeOnMainnet
         expr: 'max by (instance) (raftpool_health_findings{alert="TestModeOnMainnet"}) > 0'
         for: 1m
         labels: { severity: page }
         annotations:
           summary: '{{ $labels.instance }} has a test setting on mainnet'
-          runbook: ops/runbooks/TestModeOnMainnet.md
+          runbook: raftpool help TestModeOnMainnet
       - alert: GatewayPaused
         expr: 'max(raftpool_health_findings{alert="GatewayPaused"}) > 0'
         for: 10m
         labels: { severity: ticket }
         annotations:
           summary: 'a payment gateway is paused'
-          runbook: ops/runbooks/GatewayPaused.md
+          runbook: raftpool help GatewayPaused
       - alert: SaleUnresolved
         expr: 'max(raftpool_health_findings{alert="SaleUnresolved"}) > 0'
         for: 10m
         labels: { severity: ticket }
         annotations:
           summary: 'a sale has no known outcome, or has a refund to settle'
-          runbook: ops/runbooks/SaleUnresolved.md
+          runbook: raftpool help SaleUnresolved
       - alert: SaleApprovalWanted
         expr: 'max(raftpool_health_findings{alert="SaleApprovalWanted"}) > 0'
         for: 10m
         labels: { severity: ticket }
         annotations:
           summary: 'a sale is waiting for approval'
-          runbook: ops/runbooks/SaleApprovalWanted.md
+          runbook: raftpool help SaleApprovalWanted
       - alert: DiskLow
         expr: 'max by (instance) (raftpool_health_findings{alert="DiskLow"}) > 0'
         for: 10m
         labels: { severity: ticket }
         annotations:
           summary: 'the disk of {{ $labels.instance }} is low on space'
-          runbook: ops/runbooks/DiskLow.md
+          runbook: raftpool help DiskLow
       - alert: DiskFillingUp
         expr: '(raftpool_disk_until_full_seconds > 0 < 14 * 86400) or (raftpool_backup_disk_until_full_seconds > 0 < 14 * 86400)'
         for: 1h
         labels: { severity: ticket }
         annotations:
           summary: 'a disk of {{ $labels.instance }} will be full within 14 days'
-          runbook: ops/runbooks/DiskFillingUp.md
+          runbook: raftpool help DiskFillingUp
       - alert: DiskFull
         expr: 'max by (instance) (raftpool_health_findings{alert="DiskFull"}) > 0'
         for: 1m
         labels: { severity: page }
         annotations:
           summary: 'the disk of {{ $labels.instance }} is almost full'
-          runbook: ops/runbooks/DiskFull.md
+          runbook: raftpool help DiskFull
       - alert: CommandRejected
         expr: 'max by (instance) (raftpool_health_findings{alert="CommandRejected"}) > 0'
         for: 1m
         labels: { severity: page }
         annotations:
           summary: '{{ $labels.instance }} rejected a command that would stop every node'
-          runbook: ops/runbooks/CommandRejected.md
+          runbook: raftpool help CommandRejected
       - alert: NoBackup
         expr: 'max(raftpool_health_findings{alert="NoBackup"}) > 0'
         for: 6h
         labels: { severity: ticket }
         annotations:
           summary: 'no node has a backup of the ledger'
-          runbook: ops/runbooks/NoBackup.md
+          runbook: raftpool help NoBackup
       - alert: BackupOld
         expr: '(time() - raftpool_backup_newest_timestamp_seconds > 6 * 3600 and raftpool_backup_newest_timestamp_seconds > 0) or increase(raftpool_backup_failures_total[2h]) > 0'
         for: 10m
         labels: { severity: ticket }
         annotations:
           summary: '{{ $labels.instance }} has no recent ledger backup'
-          runbook: ops/runbooks/BackupOld.md
+          runbook: raftpool help BackupOld
       - alert: BackupNotCopied
         expr: 'increase(raftpool_backup_copy_failures_total[30m]) > 5'
         for: 10m
         labels: { severity: ticket }
         annotations:
           summary: 'backups of {{ $labels.instance }} are not being copied off the host'
-          runbook: ops/runbooks/BackupNotCopied.md
+          runbook: raftpool help BackupNotCopied
       - alert: PayoutNotBackedUp
         expr: 'max by (coin) (raftpool_payout_alarm{kind="not_backed_up"}) == 1'
         for: 1m
         labels: { severity: ticket }
         annotations:
           summary: '{{ with $labels.coin }}{{ . }}: {{ end }}a payout was sent that is missing from the backups'
-          runbook: ops/runbooks/PayoutNotBackedUp.md
+          runbook: raftpool help PayoutNotBackedUp
       - alert: ApiErrors
         expr: 'sum by (instance) (rate(raftpool_http_requests_total{status="5xx"}[5m])) / sum by (instance) (rate(raftpool_http_requests_total[5m])) > 0.05'
         for: 5m
         labels: { severity: ticket }
         annotations:
           summary: '{{ $value | humanizePercentage }} of API responses on {{ $labels.instance }} are server errors'
-          runbook: ops/runbooks/ApiErrors.md
+          runbook: raftpool help ApiErrors
       - alert: AccountsKeyMismatch
         expr: 'raftpool_accounts_key_mismatch == 1'
         for: 5m
         labels: { severity: ticket }
         annotations:
           summary: '{{ $labels.instance }} is missing an accounts encryption key'
-          runbook: ops/runbooks/AccountsKeyMismatch.md
+          runbook: raftpool help AccountsKeyMismatch
       # Only channels that use the pool's servers; a failing webhook is its owner's responsibility.
       - alert: NoticesStuck
         expr: 'max(raftpool_notices_oldest_due_seconds) > 900 or (sum by (way) (increase(raftpool_notices_total{way=~"mail|sms|telegram",result=~"retry|failed|unknown"}[1h])) > 2.5 unless sum by (way) (increase(raftpool_notices_total{result="sent"}[1h])) > 0) or max(raftpool_health_findings{alert="NoticesStuck"}) > 0'
@@ -436,4 +436,4 @@ groups:
         labels: { severity: ticket }
         annotations:
           summary: 'notifications are not being delivered{{ if $labels.way }} by {{ $labels.way }}{{ end }}'
-          runbook: ops/runbooks/NoticesStuck.md
+          runbook: raftpool help NoticesStuck

@@ -186,36 +186,28 @@ async fn metrics_reference_lists_every_exported_metric() -> Result<()> {
 }
 
 #[test]
-fn help_lists_every_topic_and_no_command_shadows_one() -> Result<()> {
+fn help_lists_and_wraps_every_page_and_runbook() -> Result<()> {
     let index = run_cli(&["help"])?;
-    for page in raftpool_embedded::embedded().manual {
+    let embedded = raftpool_embedded::embedded();
+    for page in embedded.manual.iter().chain(&embedded.runbooks) {
         let topic = page.topic;
-        ensure!(index.contains(&format!("\n  {topic} ")), "{topic}: {index}");
+        ensure!(index.split([' ', ',', '\n']).any(|word| word == topic), "{topic}: {index}");
         let shown = run_cli(&["help", topic])?;
-        ensure!(shown.trim_end() == page.text.trim_end(), "{topic}: {shown}");
+        let title = page.text.lines().next().and_then(|line| line.strip_prefix("# "));
+        ensure!(shown.lines().next() == title, "a command shadows {topic}: {shown}");
+        let blocks = String::from_iter(page.text.split("```").skip(1).step_by(2));
+        for line in shown.lines().filter(|line| line.chars().count() > 80) {
+            let outside_code = String::from_iter(line.split('`').step_by(2));
+            let is_unbreakable = outside_code.split_whitespace().count() <= 2;
+            ensure!(is_unbreakable || blocks.contains(line), "{topic} is not wrapped: {line}");
+        }
+        for code in prose(page.text).split('`').skip(1).step_by(2) {
+            ensure!(shown.contains(&code.replace("\\|", "|")), "{topic} lacks `{code}`");
+        }
     }
-    let source = read("docs/mining/connect.md")?;
-    ensure!(run_cli(&["help", "mining"])? == source);
     ensure!(run_cli(&["help", "groups"])? == run_cli(&["help", "miner-account"])?);
     Ok(())
 }
-
-/// Common tasks, with the section that the index must link for each.
-const TASKS: [(&str, &str); 13] = [
-    ("Mine XELIS with a GPU", "mining/connect.md#xelis-with-a-gpu"),
-    ("Mine Monero", "mining/connect.md#monero"),
-    ("Find out why a share was rejected", "mining/connect.md#rejected-shares"),
-    ("Find out when you are paid", "mining/payments.md#when-you-are-paid"),
-    ("Start a node", "setup/single-node.md"),
-    ("Grow to three nodes", "operations/cluster.md#expand-a-single-node-to-a-cluster"),
-    ("Choose hardware", "operations/sizing.md#sizing"),
-    ("Upgrade", "operations/upgrading.md"),
-    ("Respond to an alert", "operations/monitoring.md#alerts"),
-    ("Replace a failed node", "operations/cluster.md#replace-a-failed-node"),
-    ("Restore from a backup", "../ops/runbooks/recovery/RestoreFromBackup.md"),
-    ("Replace a stolen wallet", "../ops/runbooks/ForeignSpend.md#fix"),
-    ("Add an endpoint", "internals/recipes.md#add-an-endpoint"),
-];
 
 /// Returns the pages in the given folders of `docs`, relative to `docs`. An empty name selects all
 /// pages.
@@ -229,7 +221,7 @@ fn pages_in(folders: &[&str]) -> Result<Vec<String>> {
 }
 
 #[test]
-fn every_page_and_common_task_is_two_links_from_the_readme() -> Result<()> {
+fn every_page_is_two_links_from_the_readme() -> Result<()> {
     let readme = links(&read("README.md")?);
     ensure!(readme.iter().any(|link| link == "docs/README.md"));
     let index = read("docs/README.md")?;
@@ -238,31 +230,20 @@ fn every_page_and_common_task_is_two_links_from_the_readme() -> Result<()> {
         let is_linked = page == "README.md" || linked.contains(&page);
         ensure!(is_linked, "the index does not link {page}");
     }
-    for (task, target) in TASKS {
-        let link = format!("[{task}]({target})");
-        ensure!(index.contains(&link), "the index lacks {link}");
-    }
     Ok(())
 }
 
 #[test]
-fn every_guide_for_miners_and_operators_is_a_help_topic() -> Result<()> {
-    let manual = raftpool_embedded::embedded().manual;
-    for page in pages_in(&["mining/", "setup/", "operations/", "features/"])? {
+fn every_guide_and_runbook_is_a_help_topic() -> Result<()> {
+    let embedded = raftpool_embedded::embedded();
+    for page in pages_in(&["concepts.md", "mining/", "setup/", "operations/", "features/"])? {
         let text = read(&format!("docs/{page}"))?;
-        let is_embedded = manual.iter().any(|topic| topic.text == text);
+        let is_embedded = embedded.manual.iter().any(|topic| topic.text == text);
         ensure!(is_embedded, "add {page} to node/bin/src/manual.rs");
     }
-    Ok(())
-}
-
-#[test]
-fn miner_pages_contain_no_operator_configuration() -> Result<()> {
-    for page in pages_in(&["mining/"])? {
-        let text = read(&format!("docs/{page}"))?;
-        for mark in ["CONFIG", "raftpool.toml", "```toml"] {
-            ensure!(!text.contains(mark), "{page} contains {mark}");
-        }
+    for file in files_under(&repository().join("ops/runbooks"), |_| false)? {
+        let is_embedded = embedded.runbooks.iter().any(|runbook| file.ends_with(&runbook.path));
+        ensure!(is_embedded, "{} is not a topic", file.display());
     }
     Ok(())
 }

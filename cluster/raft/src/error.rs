@@ -17,7 +17,7 @@ pub enum RaftNodeError {
     /// The node cannot run with its data, and cannot repair it now. No file was changed.
     #[error(
         "the data directory is damaged ({description}) and cannot be repaired automatically \
-         ({blocker}): see ops/runbooks/LedgerUnreadable.md"
+         ({blocker}): see `raftpool help LedgerUnreadable`"
     )]
     Damaged { description: String, blocker: String },
     #[error("cannot load certificates")]

@@ -44,13 +44,13 @@ pub enum StoreError {
     /// The header cannot be parsed.
     #[error(
         "header {} is corrupt ({problem}): restore the file, or see \
-         ops/runbooks/LedgerUnreadable.md", path.display()
+         `raftpool help LedgerUnreadable`", path.display()
     )]
     DamagedHeader { path: PathBuf, problem: String },
     /// The directory has databases but no header.
     #[error(
         "data directory {} has databases but no header {}: restore the file, or see \
-         ops/runbooks/LedgerUnreadable.md",
+         `raftpool help LedgerUnreadable`",
         directory.display(),
         header.display()
     )]
@@ -222,6 +222,6 @@ fn advice_on_opening(error: &rocksdb::Error) -> &'static str {
         rocksdb::ErrorKind::IOError => {
             "if the disk is full, free some space and restart; do not move or delete the database"
         }
-        _ => "do not move or delete it before you have read ops/runbooks/LedgerUnreadable.md",
+        _ => "do not move or delete it before you have read `raftpool help LedgerUnreadable`",
     }
 }

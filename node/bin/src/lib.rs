@@ -20,7 +20,8 @@ pub fn embedded() -> Embedded {
     Embedded {
         revision: option_env!("RAFTPOOL_BUILD_REVISION"),
         dashboard: dashboard_files(),
-        manual: manual::PAGES,
+        manual: manual::pages(),
+        runbooks: manual::runbooks(),
     }
 }
 

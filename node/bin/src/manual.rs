@@ -1,55 +1,81 @@
-//! The manual pages shown by `raftpool help`.
+//! The manual pages and runbooks shown by `raftpool help`.
 
+use std::path::Path;
+
+use include_dir::{Dir, include_dir};
 use raftpool::embedded::ManualPage;
+
+static RUNBOOKS: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../../ops/runbooks");
 
 /// Each row is a topic, its file in `docs`, and its summary.
 macro_rules! pages {
     ($($topic:literal, $file:literal, $summary:literal;)*) => {
-        &[$(ManualPage {
+        vec![$(ManualPage {
             topic: $topic,
+            path: concat!("docs/", $file).into(),
             summary: $summary,
             text: include_str!(concat!("../../../docs/", $file)),
         }),*]
     };
 }
 
-pub(crate) const PAGES: &[ManualPage] = pages! {
-    "index", "README.md", "all pages by reader, and common tasks";
-    "mining", "mining/connect.md", "connect a XELIS or Monero miner";
-    "payments", "mining/payments.md", "how miners are paid";
-    "payment-examples", "mining/payment-examples.md", "each reward scheme calculated step by step";
-    "incentives", "mining/incentives.md", "fee tiers, referrals and bonuses";
-    "miner-account", "mining/account.md", "a miner's account and worker groups";
-    "miner-notifications", "mining/notifications.md", "a miner's notifications and webhooks";
-    "demo-pool", "setup/demo.md", "a complete pool on one machine";
-    "install", "setup/install.md", "install Raftpool";
-    "one-node", "setup/single-node.md", "run a single-node pool";
-    "first-cluster", "setup/first-cluster.md", "set up a three-node cluster";
-    "https", "setup/https.md", "certificates and reverse proxies";
-    "names-and-balancers", "setup/dns-and-balancers.md", "DNS and load balancers for failover";
-    "containers", "setup/containers.md", "run in Docker or Kubernetes";
-    "monero", "setup/monero.md", "run a Monero pool";
-    "coins", "setup/coins.md", "mine several coins";
-    "migration", "setup/migration.md", "switch from xelis-pool or Miningcore";
-    "monitoring", "operations/monitoring.md", "alerts and probes";
-    "clusters", "operations/cluster.md", "add, drain and replace nodes";
-    "upgrading", "operations/upgrading.md", "upgrade to a new version";
-    "mining-ports", "operations/miners.md", "mining ports, tokens and bans";
-    "payouts", "operations/payouts.md", "manage payouts";
-    "payout-states", "operations/payout-states.md", "troubleshoot delayed payouts";
-    "backups", "operations/backups.md", "backups and recovery";
-    "archive", "operations/archive.md", "history retention and the archive";
-    "capacity", "operations/sizing.md", "load and hardware sizing";
-    "security", "operations/security.md", "access control";
-    "accounts", "features/accounts.md", "enable user accounts";
-    "panel", "features/panel.md", "the admin panel";
-    "notifications", "features/notifications.md", "configure email, SMS and chat notifications";
-    "incentives-setup", "features/incentives.md", "configure incentives and estimate their cost";
-    "fiat", "features/prices.md", "fiat values and the price feed";
-    "gateways", "features/gateways.md", "pay miners through PayPal or Stripe";
-    "gateway-operations", "features/gateway-operations.md", "terms, approvals and accounting";
-    "site-branding", "features/branding.md", "the site's name, logo, texts and languages";
-    "limits", "reference/limits.md", "limits and the behaviour when they are reached";
-    "api", "reference/api.md", "the HTTP API";
-    "metrics", "reference/metrics.md", "metrics reference";
-};
+pub(crate) fn pages() -> Vec<ManualPage> {
+    pages! {
+        "index", "README.md", "all pages by reader, and common tasks";
+        "mining", "mining/connect.md", "connect a XELIS or Monero miner";
+        "payments", "mining/payments.md", "how miners are paid";
+        "payment-examples", "mining/payment-examples.md", "each reward scheme, step by step";
+        "incentives", "mining/incentives.md", "fee tiers, referrals and bonuses";
+        "miner-account", "mining/account.md", "a miner's account and worker groups";
+        "miner-notifications", "mining/notifications.md", "a miner's notifications and webhooks";
+        "concepts", "concepts.md", "nodes, shares, funds and payouts";
+        "demo-pool", "setup/demo.md", "a complete pool on one machine";
+        "install", "setup/install.md", "install Raftpool";
+        "one-node", "setup/single-node.md", "run a single-node pool";
+        "first-cluster", "setup/first-cluster.md", "set up a three-node cluster";
+        "https", "setup/https.md", "certificates and reverse proxies";
+        "names-and-balancers", "setup/dns-and-balancers.md", "DNS and load balancers for failover";
+        "containers", "setup/containers.md", "run in Docker or Kubernetes";
+        "monero", "setup/monero.md", "run a Monero pool";
+        "coins", "setup/coins.md", "mine several coins";
+        "migration", "setup/migration.md", "switch from xelis-pool or Miningcore";
+        "monitoring", "operations/monitoring.md", "alerts and probes";
+        "clusters", "operations/cluster.md", "add, drain and replace nodes";
+        "upgrading", "operations/upgrading.md", "upgrade to a new version";
+        "mining-ports", "operations/miners.md", "mining ports, tokens and bans";
+        "payouts", "operations/payouts.md", "manage payouts";
+        "payout-states", "operations/payout-states.md", "troubleshoot delayed payouts";
+        "backups", "operations/backups.md", "backups and recovery";
+        "archive", "operations/archive.md", "history retention and the archive";
+        "capacity", "operations/sizing.md", "load and hardware sizing";
+        "security", "operations/security.md", "access control";
+        "accounts", "features/accounts.md", "enable user accounts";
+        "panel", "features/panel.md", "the admin panel";
+        "notifications", "features/notifications.md", "configure email, SMS and chat notifications";
+        "incentives-setup", "features/incentives.md", "configure incentives, and their cost";
+        "fiat", "features/prices.md", "fiat values and the price feed";
+        "gateways", "features/gateways.md", "pay miners through PayPal or Stripe";
+        "gateway-operations", "features/gateway-operations.md", "terms, approvals and accounting";
+        "site-branding", "features/branding.md", "the site's name, logo, texts and languages";
+        "limits", "reference/limits.md", "limits and the behaviour when they are reached";
+        "api", "reference/api.md", "the HTTP API";
+        "joining", "reference/joining.md", "what a new node receives";
+        "archive-files", "reference/archive.md", "the archive's tables, and queries";
+        "other-pools", "reference/other-pools.md", "import files, logins and APIs of other pools";
+        "metrics", "reference/metrics.md", "metrics reference";
+    }
+}
+
+/// Returns the runbooks of the alerts, followed by the recovery procedures.
+pub(crate) fn runbooks() -> Vec<ManualPage> {
+    let files = RUNBOOKS.files().chain(RUNBOOKS.dirs().flat_map(Dir::files));
+    let pages = files.filter_map(|file| {
+        Some(ManualPage {
+            topic: file.path().file_name()?.to_str()?.strip_suffix(".md")?,
+            path: Path::new("ops/runbooks").join(file.path()),
+            summary: "",
+            text: file.contents_utf8()?,
+        })
+    });
+    pages.collect()
+}

@@ -1,5 +1,6 @@
 //! The revision, dashboard and manual, which the binary crate embeds and passes in at startup.
 
+use std::path::PathBuf;
 use std::sync::{LazyLock, OnceLock};
 
 pub use raftpool_api::SiteFile;
@@ -14,14 +15,18 @@ pub struct Embedded {
     /// The dashboard's files. Empty if it was not built.
     pub dashboard: Vec<SiteFile>,
     /// The pages of `raftpool help`, in listing order.
-    pub manual: &'static [ManualPage],
+    pub manual: Vec<ManualPage>,
+    /// The runbooks, whose topics are their file names.
+    pub runbooks: Vec<ManualPage>,
 }
 
 #[derive(Debug)]
 pub struct ManualPage {
     /// The argument of `raftpool help` that shows the page.
     pub topic: &'static str,
-    /// One-line description in the list of pages.
+    /// The file in the repository, to which the page's links are relative.
+    pub path: PathBuf,
+    /// One-line description in the list of pages; empty for a runbook.
     pub summary: &'static str,
     /// Markdown source.
     pub text: &'static str,

@@ -98,7 +98,7 @@ pub fn identity_mismatch(
         {
             return Ok(Some(format!(
                 "it is a backup of another pool ({} on {}), but {} is {} on {}; if the pool has moved \
-                 to another wallet since the backup, see ops/runbooks/ForeignSpend.md",
+                 to another wallet since the backup, see `raftpool help ForeignSpend`",
                 settings.pool_address,
                 settings.network,
                 coin.key("pool.address"),

@@ -51,7 +51,8 @@ async fn next_leader_mails_payout_notification_and_node_alarm() -> Result<()> {
     let paid = text(&paid["paid_atomic"])?.parse::<f64>()? / 1e8;
     let mail = server.mail(MINER, &format!("{paid} XEL")).await?;
     let alarm = format!("node {}: unreachable at", mismatched.id);
-    server.mail(OPERATOR, &alarm).await?;
+    let alert = server.mail(OPERATOR, &alarm).await?.to_string();
+    ensure!(alert.contains("raftpool help NodeDown"), "{alert}");
     check_history_and_unsubscribe(&mut miner, &mail).await
 }
 

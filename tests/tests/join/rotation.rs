@@ -69,7 +69,7 @@ async fn removed_host_is_locked_out_while_shares_are_accepted() -> Result<()> {
     second.kill().await;
     let error = third.cli_error(&["cluster", "invite"], &["--replace=1"])?;
     ensure_contains(&error, "no quorum: start or reconnect the other voters")?;
-    ensure_contains(&error, "LostQuorum.md")?;
+    ensure_contains(&error, "help LostQuorum")?;
     second.start(&[]).await?;
     join(&sixth, &third.retry_cli(&["cluster", "invite"], &["--replace=1"]).await?, &address()?)?;
     sixth.start(&[]).await?;

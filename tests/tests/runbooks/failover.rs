@@ -156,7 +156,7 @@ async fn a_node_whose_daemon_is_behind_the_other_nodes_uses_theirs() -> Result<(
     pool.network.control("peers", json!({"daemon": 2, "count": 0})).await?;
     pool.network.produce_blocks(30).await?;
     wait_for_current_template(view).await?;
-    let expected = ["stuck or on a minority fork", "DaemonUnhealthy.md", "DaemonsApart.md"];
+    let expected = ["stuck or on a minority fork", "help DaemonUnhealthy", "help DaemonsApart"];
     doctor_reports(&pool.member(1)?.process, &expected).await?;
 
     pool.network.control("peers", json!({"daemon": 2, "count": 8})).await?;
@@ -174,7 +174,7 @@ async fn a_lone_node_releases_its_miners_while_its_daemon_is_stuck() -> Result<(
         [(CLOCK_FILE_VARIABLE, clock_name.as_str()), ("RAFTPOOL__DAEMON__PEERS_NEEDED", "true")];
     let expired = [("RAFTPOOL__DAEMON__STALL_TIMEOUT_MS", "200000")];
     pool.start_node(&[&variables[..], &expired].concat()).await?;
-    doctor_reports(&pool.node, &["it is stuck: its newest block", "DaemonUnhealthy.md"]).await?;
+    doctor_reports(&pool.node, &["it is stuck: its newest block", "help DaemonUnhealthy"]).await?;
     ensure!(pool.node.probe("/readyz?for=stratum").await? == 503);
     let connect = async |pool: &Pool| pool.node.connect_miner(MINERS[0], "rig", "x").await;
     ensure!(connect(&pool).await.is_err(), "a miner got a job from the stuck daemon");
@@ -184,7 +184,7 @@ async fn a_lone_node_releases_its_miners_while_its_daemon_is_stuck() -> Result<(
     pool.start_node(&variables).await?;
     pool.node.wait_for_probe("/readyz?for=stratum", 200).await?;
     connect(&pool).await?;
-    doctor_reports(&pool.node, &["has found no block for", "NetworkStalled.md"]).await?;
+    doctor_reports(&pool.node, &["has found no block for", "help NetworkStalled"]).await?;
     ensure!(pool.node.metric(STALLED).await? == 1.0);
 
     // The node's clock is still ahead, which must not matter once blocks arrive.

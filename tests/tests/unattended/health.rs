@@ -22,7 +22,7 @@ async fn assert_shown_everywhere(
     name: &str,
 ) -> Result<()> {
     alert(node, name).await?;
-    ensure_contains(&run_command(node, &["doctor"], &[])?.1, &format!("{name}.md"))?;
+    ensure_contains(&run_command(node, &["doctor"], &[])?.1, &format!("help {name}"))?;
     let shown = operator.request("GET", "/admin/v1/health", Value::Null).await?;
     ensure_contains(&shown.expect(200)?.to_string(), name)
 }

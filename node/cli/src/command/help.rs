@@ -1,6 +1,7 @@
-//! `raftpool help`: prints the help of a command, or a manual page embedded from `docs`.
+//! `raftpool help`: prints the help of a command, a page of the manual or a runbook.
 
 pub(super) mod groups;
+mod markdown;
 #[cfg(test)]
 mod reference;
 
@@ -9,28 +10,39 @@ use std::process::ExitCode;
 
 use anyhow::Context;
 use clap::{Args, Command, CommandFactory};
-use raftpool::embedded::{self, ManualPage};
+use raftpool::embedded::{self, Embedded};
 
 use super::Cli;
 
 /// Former names of pages, with their current ones.
 const PAGE_ALIASES: [(&str, &str); 2] = [("groups", "miner-account"), ("notices", "notifications")];
 
-/// Show the help for a command, or a page of the manual
+/// Columns of a page that is not written to a terminal.
+const WIDTH_DEFAULT: usize = 80;
+/// Longer lines are hard to read. The help of commands has the same limit.
+const WIDTH_MAX: usize = 100;
+
+/// Show the help for a command, a page of the manual, or a runbook
 ///
-/// Without a topic, lists all commands and pages.
+/// Without a topic, lists all commands, pages and runbooks.
 #[derive(Debug, Args)]
 pub(crate) struct HelpArgs {
-    /// A command, such as `cluster add`, or a page name, such as `mining`
+    /// A command, such as `cluster add`, a page, such as `mining`, or an alert, such as `NoLeader`
     topic: Vec<String>,
 }
 
 pub(super) fn execute(HelpArgs { topic }: &HelpArgs) -> anyhow::Result<ExitCode> {
-    let manual = embedded::get().manual;
-    let text = help(topic, manual);
-    let text = text.with_context(|| {
-        let (topic, pages) = (topic.join(" "), topics(manual));
-        format!("unknown help topic `{topic}`: expected a command or a page. {pages}")
+    let embedded = embedded::get();
+    let width = match rustix::termios::tcgetwinsize(std::io::stdout()) {
+        Ok(size) if size.ws_col > 0 => usize::from(size.ws_col).min(WIDTH_MAX),
+        _ => WIDTH_DEFAULT,
+    };
+    let text = help(topic, embedded, width).with_context(|| {
+        format!(
+            "unknown help topic `{}`: expected a command, a page or a runbook\n\n{}",
+            topic.join(" "),
+            topics(embedded, width)
+        )
     })?;
     println!("{}", text.trim_end());
     Ok(ExitCode::SUCCESS)
@@ -56,11 +68,11 @@ pub(super) fn move_help_first(mut args: Vec<OsString>) -> Vec<OsString> {
 }
 
 /// Returns the help of a command or the text of a page, or `None` if neither exists.
-fn help(args: &[String], manual: &[ManualPage]) -> Option<String> {
+fn help(args: &[String], embedded: &Embedded, width: usize) -> Option<String> {
     let mut command = Cli::command();
     command.build();
     if args.is_empty() {
-        return Some(format!("{}\n{}", command.render_long_help(), topics(manual)));
+        return Some(format!("{}\n{}", command.render_long_help(), topics(embedded, width)));
     }
     if let Some(found) = find(&mut command, args) {
         return Some(found.render_long_help().to_string());
@@ -68,14 +80,21 @@ fn help(args: &[String], manual: &[ManualPage]) -> Option<String> {
     let [topic] = args else { return None };
     let alias = PAGE_ALIASES.iter().find(|(old, _)| old == topic);
     let topic = alias.map_or(topic.as_str(), |(_, new)| new);
-    let page = manual.iter().find(|page| page.topic == topic);
-    page.map(|page| page.text.to_owned())
+    let pages = Vec::from_iter(embedded.manual.iter().chain(&embedded.runbooks));
+    let page = pages.iter().find(|page| page.topic.eq_ignore_ascii_case(topic))?;
+    Some(markdown::render(page, &pages, width))
 }
 
-/// Formats the list of pages.
-fn topics(manual: &[ManualPage]) -> String {
-    let lines = manual.iter().map(|page| format!("  {:<20} {}\n", page.topic, page.summary));
-    format!("Pages (`raftpool help PAGE`):\n{}", lines.collect::<String>())
+/// Formats the lists of pages and runbooks.
+fn topics(embedded: &Embedded, width: usize) -> String {
+    let pages = embedded.manual.iter();
+    let pages = pages.map(|page| format!("  {:<20} {}\n", page.topic, page.summary));
+    let runbooks = Vec::from_iter(embedded.runbooks.iter().map(|page| page.topic));
+    format!(
+        "Pages (`raftpool help PAGE`):\n{}\nRunbooks (`raftpool help NAME`):\n{}",
+        pages.collect::<String>(),
+        markdown::wrap("  ", &runbooks.join(", "), width)
+    )
 }
 
 fn find<'c>(command: &'c mut Command, args: &[String]) -> Option<&'c mut Command> {
@@ -87,6 +106,7 @@ mod tests {
     use std::path::Path;
 
     use clap::Parser;
+    use raftpool::embedded::ManualPage;
 
     use super::*;
 
@@ -96,16 +116,23 @@ mod tests {
 
     #[test]
     fn help_resolves_only_commands_and_pages() {
-        let manual = ["mining", "notifications"].map(|topic| ManualPage {
+        let page = |topic: &'static str| ManualPage {
             topic,
+            path: topic.into(),
             summary: "a summary",
             text: topic,
-        });
-        let help = |words: &[String]| help(words, &manual);
+        };
+        let embedded = Embedded {
+            manual: vec![page("mining"), page("notifications")],
+            runbooks: vec![page("NoLeader")],
+            ..Embedded::default()
+        };
+        let help = |words: &[String]| help(words, &embedded, WIDTH_DEFAULT);
         let command_help = help(&args("cluster add")).unwrap();
         assert!(command_help.contains("Usage: raftpool cluster add"), "{command_help}");
         let page = |name| help(&args(name)).unwrap();
-        assert_eq!(page("mining"), "mining");
+        assert_eq!(page("mining"), "mining\n");
+        assert_eq!(page("noleader"), "NoLeader\n");
         assert_eq!(page("notices"), page("notifications"));
         assert_eq!(page("notice test"), page("notification test"));
         assert!(help(&[]).unwrap().contains("notifications        a summary"));

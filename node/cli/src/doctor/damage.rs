@@ -8,7 +8,7 @@ use raftpool::recovery::store_options;
 use raftpool_store::{Damage, StoreError, stored_identity};
 
 const SUBJECT: &str = "stored data";
-const RUNBOOK: &str = "see ops/runbooks/LedgerUnreadable.md";
+const RUNBOOK: &str = "see `raftpool help LedgerUnreadable`";
 
 /// A running node verifies its own data, and reports damage in its status.
 pub(super) fn examine(config: &Config, is_running: bool) -> Vec<Finding> {

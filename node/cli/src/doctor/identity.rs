@@ -24,7 +24,7 @@ pub(super) async fn examine(
         if let Some((key, configured, stored)) = mismatch {
             let message = format!("{configured} is configured, but the ledger has {stored}");
             let advice = "correct the configuration and restart the node, or change the ledger's \
-                          value with `raftpool pool move-wallet` (docs/setup/coins.md)";
+                          value with `raftpool pool move-wallet` (see `raftpool help coins`)";
             findings.push(Finding::problem(&key, message, advice));
         }
         let unapplied = stored.and_then(|stored| coin.unapplied_settings(&stored).ok());

@@ -68,11 +68,12 @@ pub(super) async fn examine(client: &AdminClient) -> NodeDiagnosis {
 }
 
 fn cluster_findings(status: &ClusterStatus) -> Vec<Finding> {
-    let advice = "run `raftpool cluster status` to see every node; see ops/runbooks for remedies";
+    let advice =
+        "run `raftpool cluster status` to see every node, and `raftpool help` for runbooks";
     if !status.is_member {
         let message = status.waiting_for.clone();
         let message = message.unwrap_or_else(|| "the node is not a member of a cluster".into());
-        let advice = "see docs/operations/cluster.md";
+        let advice = "see `raftpool help clusters`";
         return vec![Finding::warning("cluster", message, advice)];
     }
     let mut findings: Vec<_> = status.findings.iter().map(convert_finding).collect();
@@ -122,7 +123,7 @@ fn disk_findings(status: &ClusterStatus) -> Vec<Finding> {
 
 fn convert_finding(finding: &HealthFinding) -> Finding {
     let advice = match &finding.runbook {
-        Some(runbook) => format!("see ops/runbooks/{runbook}.md"),
+        Some(runbook) => format!("see `raftpool help {runbook}`"),
         None => "run `raftpool cluster status` to see every node".to_owned(),
     };
     match finding.severity {
@@ -138,7 +139,7 @@ fn key_finding(status: &ClusterStatus) -> Option<Finding> {
     let own = status.nodes.iter().find(|node| node.id == status.node_id)?;
     let mut faults = own.vitals.as_ref()?.faults.iter();
     let fault = faults.find(|fault| fault.kind == KEY_FAULT)?;
-    let advice = "see ops/runbooks/AccountsKeyMismatch.md";
+    let advice = "see `raftpool help AccountsKeyMismatch`";
     Some(Finding::problem("accounts", fault.detail.clone(), advice))
 }
 

@@ -71,7 +71,7 @@ async fn check_healthy_daemon(
 ) -> Finding {
     if let Err(error) = daemon.block_template(address).await {
         let advice = match error.unsupported_fork() {
-            Some(_) => "the network has forked; upgrade Raftpool (docs/setup/monero.md)",
+            Some(_) => "the network has forked; upgrade Raftpool (see `raftpool help monero`)",
             None => "check the daemon's log and version",
         };
         return Finding::problem("daemon", error.to_string(), advice);
@@ -103,7 +103,7 @@ fn unhealthy_daemon(config: &ChainConfig, member: &MemberStatus) -> Finding {
         Health::NotSynchronized | Health::Lagging(_) => {
             "wait for the daemon to sync, or check its log"
         }
-        Health::Stuck(_) => "see ops/runbooks/DaemonUnhealthy.md",
+        Health::Stuck(_) => "see `raftpool help DaemonUnhealthy`",
         Health::NoPeers => "upgrade the daemon if the network has forked, or let it reach peers",
         _ => &format!(
             "start the daemon, or correct `urls`, including the login of any proxy; without a \

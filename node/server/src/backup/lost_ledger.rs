@@ -25,7 +25,7 @@ pub struct LostLedger {
 impl LostLedger {
     pub const ADVICE: &str = "mount the data directory's volume, or correct \
         node.data_directory. If the data is lost, use `raftpool cluster replace` in a cluster, and \
-        otherwise see ops/runbooks/recovery/RestoreFromBackup.md. To create a new pool, move the \
+        otherwise see `raftpool help RestoreFromBackup`. To create a new pool, move the \
         backups away or configure other locations in [backup]";
 }
 

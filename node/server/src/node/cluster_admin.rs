@@ -252,7 +252,7 @@ impl ClusterAdmin {
         }
         Err(join::rejected(
             "the cluster has no quorum: start or reconnect the other voters or, if they are lost, \
-             follow ops/runbooks/recovery/LostQuorum.md",
+             follow `raftpool help LostQuorum`",
         ))
     }
 

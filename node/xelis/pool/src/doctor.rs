@@ -125,10 +125,10 @@ async fn check_daemon(
         let timeout = config.daemon.stall_timeout_or(STALL_TIMEOUT);
         if status.is_level_with_peers() && Duration::from_millis(age_ms) <= timeout {
             let summary = format!("{summary}: it and its peers have had no block for {age}");
-            Finding::warning("daemon", summary, "see ops/runbooks/NetworkStalled.md")
+            Finding::warning("daemon", summary, "see `raftpool help NetworkStalled`")
         } else {
             let summary = format!("{summary}: it is stuck, with a block {age} old");
-            Finding::problem("daemon", summary, "see ops/runbooks/DaemonUnhealthy.md")
+            Finding::problem("daemon", summary, "see `raftpool help DaemonUnhealthy`")
         }
     } else if let Some(pruned) = info.pruned_topoheight {
         let summary = format!("{summary}, pruned up to {pruned}");
@@ -179,7 +179,7 @@ async fn check_wallet(
         let summary =
             format!("the wallet at {url} has address {address}, which does not match pool.address");
         let advice = "open the pool's wallet, or restore it from its seed \
-                      (docs/setup/single-node.md); \
+                      (see `raftpool help one-node`); \
                       to use another wallet, see `raftpool pool move-wallet --help`";
         return Ok(Finding::problem("wallet", summary, advice));
     }

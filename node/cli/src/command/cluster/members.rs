@@ -152,7 +152,7 @@ pub(super) async fn finalize(args: &FinalizeArgs) -> anyhow::Result<()> {
 fn print_secrets(config_file: &Path) -> anyhow::Result<()> {
     let config = Config::load_without_secrets(config_file, environment()?)?;
     println!(
-        "If you no longer trust that node's host, replace these (docs/operations/cluster.md):"
+        "If you no longer trust that node's host, replace these (see `raftpool help clusters`):"
     );
     println!("- the CA: `raftpool cluster ca rotate {}`", config_file.display());
     for coin in config.coins().iter().filter(|coin| coin.sections.wallet.is_some()) {

@@ -135,7 +135,7 @@ fn next_step(findings: &Reconciliation) -> &'static str {
     } else if findings.differences.is_empty() {
         "there is nothing to record"
     } else {
-        "nothing was changed; see ops/runbooks/LedgerMismatch.md before you record a difference"
+        "nothing was changed; see `raftpool help LedgerMismatch` before you record a difference"
     }
 }
 

@@ -106,11 +106,12 @@ impl Host for Notifier {
 }
 
 fn alarm(finding: HealthFinding) -> Alarm {
-    Alarm {
-        key: finding.key,
-        text: match finding.node_id {
-            Some(id) => format!("node {id}: {}", finding.summary),
-            None => finding.summary,
-        },
+    let mut text = match finding.node_id {
+        Some(id) => format!("node {id}: {}", finding.summary),
+        None => finding.summary,
+    };
+    if let Some(runbook) = finding.runbook {
+        text += &format!("; see `raftpool help {runbook}`");
     }
+    Alarm { key: finding.key, text }
 }
