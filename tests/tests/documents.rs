@@ -1,18 +1,14 @@
-//! Documentation checks: every link and path resolves, and the metrics reference is up to date.
+//! Documentation checks: every link and path resolves, and `raftpool help` shows every guide.
 
 mod figures;
+mod metrics;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use anyhow::{Context, Result, ensure};
-use raftpool_testkit::is_updating;
-use raftpool_tests::account::{PASSWORD, TestBrowser};
-use raftpool_tests::cluster::{ClusterOptions, ClusterPool};
 use raftpool_tests::command::run_cli;
 use raftpool_tests::files::{files_under, read, repository};
-use raftpool_tests::processes::{DEADLINE, MINERS, PoolOptions};
-use raftpool_tests::wait;
 
 /// Prefixes that identify a repository path in a page.
 const FOLDERS: [&str; 8] =
@@ -99,89 +95,6 @@ fn every_path_mentioned_in_a_page_exists() -> Result<()> {
         }
     }
     ensure!(named > 100, "only {named} files are named");
-    Ok(())
-}
-
-/// Type and help text by metric name.
-type Metrics = BTreeMap<String, (String, String)>;
-
-/// Parses a `/metrics` response.
-fn parse_exported(response: &str) -> Metrics {
-    let mut metrics = Metrics::new();
-    for line in response.lines() {
-        if let Some((name, help)) = line.strip_prefix("# HELP ").and_then(|l| l.split_once(' ')) {
-            metrics.entry(name.to_owned()).or_default().1 = help.replace('|', "\\|");
-        }
-        if let Some((name, kind)) = line.strip_prefix("# TYPE ").and_then(|l| l.split_once(' ')) {
-            metrics.entry(name.to_owned()).or_default().0 = kind.to_owned();
-        }
-    }
-    metrics.retain(|name, _| name.starts_with("raftpool_"));
-    metrics
-}
-
-/// Parses the table in the metrics reference.
-fn parse_documented(page: &str) -> Metrics {
-    let rows = page.lines().filter_map(|line| line.strip_prefix("| `"));
-    let cells = rows.map(|row| row.trim_end_matches(" |").splitn(3, " | "));
-    cells
-        .filter_map(|mut cells| {
-            let name = cells.next()?.trim_end_matches('`').to_owned();
-            Some((name, (cells.next()?.to_owned(), cells.next()?.to_owned())))
-        })
-        .collect()
-}
-
-fn render_page(metrics: &Metrics) -> String {
-    let rows =
-        metrics.iter().map(|(name, (kind, help))| format!("| `{name}` | {kind} | {help} |\n"));
-    format!(
-        "# Metrics\n\n\
-         This page is generated from the metrics that nodes export at `/metrics`. Do not edit it.\n\
-         The [alert rules](../operations/monitoring.md#prometheus-and-grafana) use many of them.\n\n\
-         | Metric | Type | Description |\n|---|---|---|\n{}",
-        rows.collect::<String>()
-    )
-}
-
-/// Labelled counters appear only after their first event, so a node exports a subset of the
-/// metrics. That subset must be documented. `UPDATE_EXPECT=1` adds new metrics to the page.
-#[tokio::test(flavor = "multi_thread")]
-async fn metrics_reference_lists_every_exported_metric() -> Result<()> {
-    let options = ClusterOptions {
-        nodes: 1,
-        pool: PoolOptions { has_accounts: true, ..PoolOptions::default() },
-        ..ClusterOptions::default()
-    };
-    let pool = ClusterPool::start(options).await?;
-    let member = pool.member(1)?;
-    let process = &member.process;
-    let mut miner = process.connect_miner(MINERS[0], "rig", "x").await?;
-    for nonce in 1..=6 {
-        miner.submit(nonce).await?;
-        miner.read_responses().await?;
-    }
-    process.api("/api/v1/pool").await?;
-    let api = process.addresses().context("no API")?.api;
-    TestBrowser::new(api).log_in("nobody", PASSWORD).await?;
-    let seen = wait::until("shares are counted", DEADLINE, || async {
-        let seen = parse_exported(&process.metrics().await?);
-        Ok(seen.contains_key("raftpool_shares_accepted_total").then_some(seen))
-    })
-    .await?;
-    let file = repository().join("docs/reference/metrics.md");
-    let mut page = parse_documented(&std::fs::read_to_string(&file).unwrap_or_default());
-    if is_updating() {
-        page.extend(seen.clone());
-        std::fs::write(&file, render_page(&page))?;
-    }
-    ensure!(seen.len() > 60, "only {} metrics", seen.len());
-    for (name, description) in &seen {
-        ensure!(
-            page.get(name) == Some(description),
-            "{name} ({description:?}) is missing or differs: run `make generated`"
-        );
-    }
     Ok(())
 }
 

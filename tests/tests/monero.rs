@@ -10,6 +10,7 @@ mod fixture;
 mod mining;
 mod only;
 mod operations;
+pub(crate) mod servers;
 mod wallets;
 
 use anyhow::{Context, Result, ensure};

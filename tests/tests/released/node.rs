@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use anyhow::{Context, Result, ensure};
-use raftpool_monero_chain::regtest::{RegtestDaemon, RegtestWallet};
 use raftpool_testkit::is_updating;
 use raftpool_tests::files::{files_under, read, repository};
 use raftpool_tests::processes::{DEADLINE, MINERS, Pool, PoolOptions};
@@ -12,6 +11,7 @@ use reqwest::StatusCode;
 use serde_json::{Value, json};
 
 use super::list::{Surface, compare, released};
+use crate::monero::servers::MoneroServers;
 
 /// Metric name prefixes. Only the remainder of a name appears in the source.
 const METRIC_PREFIXES: [&str; 4] =
@@ -94,30 +94,8 @@ async fn admin_paths(pool: &Pool) -> Result<Surface> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn released_metrics_and_admin_paths_are_preserved() -> Result<()> {
-    // Monero is added only after a daemon and a wallet have verified it.
-    let directory = tempfile::tempdir()?;
-    let path = |name: &str| directory.path().join(name);
-    let daemon = RegtestDaemon::start(&path("daemon")).await?;
-    let wallet = RegtestWallet::start(&path("wallet"), &daemon).await?;
-    let (daemon_password, wallet_password) = (path("daemon-password"), path("wallet-password"));
-    std::fs::write(&daemon_password, &daemon.login().password)?;
-    std::fs::write(&wallet_password, &wallet.login().password)?;
-    let sections = format!(
-        r#"[backup]
-directory = "backups"
-[coins.monero]
-pool = {{ network = "regtest", address = "{address}" }}
-daemon = {{ urls = ["{daemon_url}"] }}
-wallet = {{ url = "{wallet_url}", username = "{wallet_user}", password_file = {wallet_password:?} }}
-options = {{ randomx_mode = "light", daemon_username = "{daemon_user}", daemon_password_file = {daemon_password:?} }}
-stratum = {{ listen = ["127.0.0.1:0"], verifier_threads = 1 }}
-"#,
-        address = wallet.address(),
-        daemon_url = daemon.url(),
-        daemon_user = daemon.login().username,
-        wallet_url = wallet.url(),
-        wallet_user = wallet.login().username,
-    );
+    let monero = MoneroServers::start().await?;
+    let sections = format!("[backup]\ndirectory = \"backups\"\n{}", monero.section()?);
     let pool = Pool::start(PoolOptions {
         has_accounts: true,
         has_tls: true,
