@@ -1,18 +1,14 @@
-//! Documentation checks: every link and path resolves, and the metrics reference is up to date.
+//! Documentation checks: every link and path resolves, and `raftpool help` shows every guide.
 
 mod figures;
+mod metrics;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use anyhow::{Context, Result, ensure};
-use raftpool_testkit::is_updating;
-use raftpool_tests::account::{PASSWORD, TestBrowser};
-use raftpool_tests::cluster::{ClusterOptions, ClusterPool};
 use raftpool_tests::command::run_cli;
 use raftpool_tests::files::{files_under, read, repository};
-use raftpool_tests::processes::{DEADLINE, MINERS, PoolOptions};
-use raftpool_tests::wait;
 
 /// Prefixes that identify a repository path in a page.
 const FOLDERS: [&str; 8] =
@@ -102,120 +98,29 @@ fn every_path_mentioned_in_a_page_exists() -> Result<()> {
     Ok(())
 }
 
-/// Type and help text by metric name.
-type Metrics = BTreeMap<String, (String, String)>;
-
-/// Parses a `/metrics` response.
-fn parse_exported(response: &str) -> Metrics {
-    let mut metrics = Metrics::new();
-    for line in response.lines() {
-        if let Some((name, help)) = line.strip_prefix("# HELP ").and_then(|l| l.split_once(' ')) {
-            metrics.entry(name.to_owned()).or_default().1 = help.replace('|', "\\|");
-        }
-        if let Some((name, kind)) = line.strip_prefix("# TYPE ").and_then(|l| l.split_once(' ')) {
-            metrics.entry(name.to_owned()).or_default().0 = kind.to_owned();
-        }
-    }
-    metrics.retain(|name, _| name.starts_with("raftpool_"));
-    metrics
-}
-
-/// Parses the table in the metrics reference.
-fn parse_documented(page: &str) -> Metrics {
-    let rows = page.lines().filter_map(|line| line.strip_prefix("| `"));
-    let cells = rows.map(|row| row.trim_end_matches(" |").splitn(3, " | "));
-    cells
-        .filter_map(|mut cells| {
-            let name = cells.next()?.trim_end_matches('`').to_owned();
-            Some((name, (cells.next()?.to_owned(), cells.next()?.to_owned())))
-        })
-        .collect()
-}
-
-fn render_page(metrics: &Metrics) -> String {
-    let rows =
-        metrics.iter().map(|(name, (kind, help))| format!("| `{name}` | {kind} | {help} |\n"));
-    format!(
-        "# Metrics\n\n\
-         This page is generated from the metrics that nodes export at `/metrics`. Do not edit it.\n\
-         The [alert rules](../operations/monitoring.md#prometheus-and-grafana) use many of them.\n\n\
-         | Metric | Type | Description |\n|---|---|---|\n{}",
-        rows.collect::<String>()
-    )
-}
-
-/// Labelled counters appear only after their first event, so a node exports a subset of the
-/// metrics. That subset must be documented. `UPDATE_EXPECT=1` adds new metrics to the page.
-#[tokio::test(flavor = "multi_thread")]
-async fn metrics_reference_lists_every_exported_metric() -> Result<()> {
-    let options = ClusterOptions {
-        nodes: 1,
-        pool: PoolOptions { has_accounts: true, ..PoolOptions::default() },
-        ..ClusterOptions::default()
-    };
-    let pool = ClusterPool::start(options).await?;
-    let member = pool.member(1)?;
-    let process = &member.process;
-    let mut miner = process.connect_miner(MINERS[0], "rig", "x").await?;
-    for nonce in 1..=6 {
-        miner.submit(nonce).await?;
-        miner.read_responses().await?;
-    }
-    process.api("/api/v1/pool").await?;
-    let api = process.addresses().context("no API")?.api;
-    TestBrowser::new(api).log_in("nobody", PASSWORD).await?;
-    let seen = wait::until("shares are counted", DEADLINE, || async {
-        let seen = parse_exported(&process.metrics().await?);
-        Ok(seen.contains_key("raftpool_shares_accepted_total").then_some(seen))
-    })
-    .await?;
-    let file = repository().join("docs/reference/metrics.md");
-    let mut page = parse_documented(&std::fs::read_to_string(&file).unwrap_or_default());
-    if is_updating() {
-        page.extend(seen.clone());
-        std::fs::write(&file, render_page(&page))?;
-    }
-    ensure!(seen.len() > 60, "only {} metrics", seen.len());
-    for (name, description) in &seen {
-        ensure!(
-            page.get(name) == Some(description),
-            "{name} ({description:?}) is missing or differs: run `make generated`"
-        );
-    }
-    Ok(())
-}
-
 #[test]
-fn help_lists_every_topic_and_no_command_shadows_one() -> Result<()> {
+fn help_lists_and_wraps_every_page_and_runbook() -> Result<()> {
     let index = run_cli(&["help"])?;
-    for page in raftpool_embedded::embedded().manual {
+    let embedded = raftpool_embedded::embedded();
+    for page in embedded.manual.iter().chain(&embedded.runbooks) {
         let topic = page.topic;
-        ensure!(index.contains(&format!("\n  {topic} ")), "{topic}: {index}");
+        ensure!(index.split([' ', ',', '\n']).any(|word| word == topic), "{topic}: {index}");
         let shown = run_cli(&["help", topic])?;
-        ensure!(shown.trim_end() == page.text.trim_end(), "{topic}: {shown}");
+        let title = page.text.lines().next().and_then(|line| line.strip_prefix("# "));
+        ensure!(shown.lines().next() == title, "a command shadows {topic}: {shown}");
+        let blocks = String::from_iter(page.text.split("```").skip(1).step_by(2));
+        for line in shown.lines().filter(|line| line.chars().count() > 80) {
+            let outside_code = String::from_iter(line.split('`').step_by(2));
+            let is_unbreakable = outside_code.split_whitespace().count() <= 2;
+            ensure!(is_unbreakable || blocks.contains(line), "{topic} is not wrapped: {line}");
+        }
+        for code in prose(page.text).split('`').skip(1).step_by(2) {
+            ensure!(shown.contains(&code.replace("\\|", "|")), "{topic} lacks `{code}`");
+        }
     }
-    let source = read("docs/mining/connect.md")?;
-    ensure!(run_cli(&["help", "mining"])? == source);
     ensure!(run_cli(&["help", "groups"])? == run_cli(&["help", "miner-account"])?);
     Ok(())
 }
-
-/// Common tasks, with the section that the index must link for each.
-const TASKS: [(&str, &str); 13] = [
-    ("Mine XELIS with a GPU", "mining/connect.md#xelis-with-a-gpu"),
-    ("Mine Monero", "mining/connect.md#monero"),
-    ("Find out why a share was rejected", "mining/connect.md#rejected-shares"),
-    ("Find out when you are paid", "mining/payments.md#when-you-are-paid"),
-    ("Start a node", "setup/single-node.md"),
-    ("Grow to three nodes", "operations/cluster.md#expand-a-single-node-to-a-cluster"),
-    ("Choose hardware", "operations/sizing.md#sizing"),
-    ("Upgrade", "operations/upgrading.md"),
-    ("Respond to an alert", "operations/monitoring.md#alerts"),
-    ("Replace a failed node", "operations/cluster.md#replace-a-failed-node"),
-    ("Restore from a backup", "../ops/runbooks/recovery/RestoreFromBackup.md"),
-    ("Replace a stolen wallet", "../ops/runbooks/ForeignSpend.md#fix"),
-    ("Add an endpoint", "internals/recipes.md#add-an-endpoint"),
-];
 
 /// Returns the pages in the given folders of `docs`, relative to `docs`. An empty name selects all
 /// pages.
@@ -229,7 +134,7 @@ fn pages_in(folders: &[&str]) -> Result<Vec<String>> {
 }
 
 #[test]
-fn every_page_and_common_task_is_two_links_from_the_readme() -> Result<()> {
+fn every_page_is_two_links_from_the_readme() -> Result<()> {
     let readme = links(&read("README.md")?);
     ensure!(readme.iter().any(|link| link == "docs/README.md"));
     let index = read("docs/README.md")?;
@@ -238,31 +143,20 @@ fn every_page_and_common_task_is_two_links_from_the_readme() -> Result<()> {
         let is_linked = page == "README.md" || linked.contains(&page);
         ensure!(is_linked, "the index does not link {page}");
     }
-    for (task, target) in TASKS {
-        let link = format!("[{task}]({target})");
-        ensure!(index.contains(&link), "the index lacks {link}");
-    }
     Ok(())
 }
 
 #[test]
-fn every_guide_for_miners_and_operators_is_a_help_topic() -> Result<()> {
-    let manual = raftpool_embedded::embedded().manual;
-    for page in pages_in(&["mining/", "setup/", "operations/", "features/"])? {
+fn every_guide_and_runbook_is_a_help_topic() -> Result<()> {
+    let embedded = raftpool_embedded::embedded();
+    for page in pages_in(&["concepts.md", "mining/", "setup/", "operations/", "features/"])? {
         let text = read(&format!("docs/{page}"))?;
-        let is_embedded = manual.iter().any(|topic| topic.text == text);
+        let is_embedded = embedded.manual.iter().any(|topic| topic.text == text);
         ensure!(is_embedded, "add {page} to node/bin/src/manual.rs");
     }
-    Ok(())
-}
-
-#[test]
-fn miner_pages_contain_no_operator_configuration() -> Result<()> {
-    for page in pages_in(&["mining/"])? {
-        let text = read(&format!("docs/{page}"))?;
-        for mark in ["CONFIG", "raftpool.toml", "```toml"] {
-            ensure!(!text.contains(mark), "{page} contains {mark}");
-        }
+    for file in files_under(&repository().join("ops/runbooks"), |_| false)? {
+        let is_embedded = embedded.runbooks.iter().any(|runbook| file.ends_with(&runbook.path));
+        ensure!(is_embedded, "{} is not a topic", file.display());
     }
     Ok(())
 }

@@ -134,7 +134,6 @@ async fn a_wallet_that_lost_its_daemon_or_started_before_it_is_reconnected() -> 
 }
 
 const STALLED: &str = r#"raftpool_chain_warning{kind="network_stalled"}"#;
-const CASE: &str = "If the daemon is stuck";
 
 /// Waits until `doctor` prints all of `expected`.
 async fn doctor_reports(node: &NodeProcess, expected: &[&str]) -> Result<()> {
@@ -157,11 +156,11 @@ async fn a_node_whose_daemon_is_behind_the_other_nodes_uses_theirs() -> Result<(
     pool.network.control("peers", json!({"daemon": 2, "count": 0})).await?;
     pool.network.produce_blocks(30).await?;
     wait_for_current_template(view).await?;
-    let expected = ["stuck or on a minority fork", "DaemonUnhealthy.md", "DaemonsApart.md"];
+    let expected = ["stuck or on a minority fork", "help DaemonUnhealthy", "help DaemonsApart"];
     doctor_reports(&pool.member(1)?.process, &expected).await?;
 
     pool.network.control("peers", json!({"daemon": 2, "count": 8})).await?;
-    ensure_contains(&follow_runbook(view, "DaemonUnhealthy", CASE, &[]).await?, "is healthy")
+    ensure_contains(&follow_runbook(view, "DaemonUnhealthy", "Fix", &[]).await?, "is healthy")
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -175,7 +174,7 @@ async fn a_lone_node_releases_its_miners_while_its_daemon_is_stuck() -> Result<(
         [(CLOCK_FILE_VARIABLE, clock_name.as_str()), ("RAFTPOOL__DAEMON__PEERS_NEEDED", "true")];
     let expired = [("RAFTPOOL__DAEMON__STALL_TIMEOUT_MS", "200000")];
     pool.start_node(&[&variables[..], &expired].concat()).await?;
-    doctor_reports(&pool.node, &["it is stuck: its newest block", "DaemonUnhealthy.md"]).await?;
+    doctor_reports(&pool.node, &["it is stuck: its newest block", "help DaemonUnhealthy"]).await?;
     ensure!(pool.node.probe("/readyz?for=stratum").await? == 503);
     let connect = async |pool: &Pool| pool.node.connect_miner(MINERS[0], "rig", "x").await;
     ensure!(connect(&pool).await.is_err(), "a miner got a job from the stuck daemon");
@@ -185,12 +184,12 @@ async fn a_lone_node_releases_its_miners_while_its_daemon_is_stuck() -> Result<(
     pool.start_node(&variables).await?;
     pool.node.wait_for_probe("/readyz?for=stratum", 200).await?;
     connect(&pool).await?;
-    doctor_reports(&pool.node, &["has found no block for", "NetworkStalled.md"]).await?;
+    doctor_reports(&pool.node, &["has found no block for", "help NetworkStalled"]).await?;
     ensure!(pool.node.metric(STALLED).await? == 1.0);
 
     // The node's clock is still ahead, which must not matter once blocks arrive.
     pool.network.produce_blocks(1).await?;
-    follow_runbook(&pool, "DaemonUnhealthy", CASE, &[]).await?;
+    follow_runbook(&pool, "DaemonUnhealthy", "Fix", &[]).await?;
     pool.node.wait_for_metric(STALLED, |value| value == 0.0).await?;
     connect(&pool).await.map(drop)
 }
