@@ -624,6 +624,19 @@ tests:
               runbook: ops/runbooks/ReserveLow.md
   - interval: 1m
     input_series:
+      - { series: 'raftpool_payout_alarm{instance="node-1:9100",coin="monero",reconciler="payouts",kind="backlog"}', values: '1x20' }
+    alert_rule_test:
+      - { alertname: PayoutAlarm, eval_time: 16m, exp_alerts: [] }
+      - { alertname: PayoutBacklog, eval_time: 14m, exp_alerts: [] }
+      - alertname: PayoutBacklog
+        eval_time: 16m
+        exp_alerts:
+          - exp_labels: { severity: 'ticket', coin: 'monero' }
+            exp_annotations:
+              summary: 'monero: balances wait hours for their payout'
+              runbook: ops/runbooks/PayoutBacklog.md
+  - interval: 1m
+    input_series:
       - { series: 'raftpool_payout_alarm{instance="node-1:9100",reconciler="network",kind="luck_implausible"}', values: '1x10' }
     alert_rule_test:
       - { alertname: PayoutAlarm, eval_time: 6m, exp_alerts: [] }
@@ -1001,6 +1014,7 @@ tests:
       - { alertname: StrayBlocks, eval_time: 2h, exp_alerts: [] }
       - { alertname: PayoutStuck, eval_time: 2h, exp_alerts: [] }
       - { alertname: ApprovalWanted, eval_time: 2h, exp_alerts: [] }
+      - { alertname: PayoutBacklog, eval_time: 2h, exp_alerts: [] }
       - { alertname: PayoutsPaused, eval_time: 2h, exp_alerts: [] }
       - { alertname: PayoutAlarm, eval_time: 2h, exp_alerts: [] }
       - { alertname: ReserveLow, eval_time: 2h, exp_alerts: [] }

@@ -217,6 +217,13 @@ groups:
         annotations:
           summary: '{{ with $labels.coin }}{{ . }}: {{ end }}a payout is stalled'
           runbook: ops/runbooks/PayoutStuck.md
+      - alert: PayoutBacklog
+        expr: 'max by (coin) (raftpool_payout_alarm{kind="backlog"}) == 1'
+        for: 15m
+        labels: { severity: ticket }
+        annotations:
+          summary: '{{ with $labels.coin }}{{ . }}: {{ end }}balances wait hours for their payout'
+          runbook: ops/runbooks/PayoutBacklog.md
       - alert: ApprovalWanted
         expr: 'max by (coin) (raftpool_payout_alarm{kind="approval_wanted"}) == 1'
         for: 10m
@@ -232,7 +239,7 @@ groups:
           summary: '{{ with $labels.coin }}{{ . }}: {{ end }}payouts have been paused for an hour'
           runbook: ops/runbooks/PayoutsPaused.md
       - alert: PayoutAlarm
-        expr: 'max by (coin, kind) (raftpool_payout_alarm{kind!~"insolvent|chain_reorganized|wallet_shortfall|foreign_spend|abandoned_executed|unexplained_nonce|daemons_disagree|daemon_missing|implausible_reward|history_pruned|stray_blocks|foreign_miner|approval_wanted|standstill|luck_implausible|reserve_low|reserve_exhausted|credits_overdue|not_backed_up"}) == 1'
+        expr: 'max by (coin, kind) (raftpool_payout_alarm{kind!~"insolvent|chain_reorganized|wallet_shortfall|foreign_spend|abandoned_executed|unexplained_nonce|daemons_disagree|daemon_missing|implausible_reward|history_pruned|stray_blocks|foreign_miner|approval_wanted|standstill|backlog|luck_implausible|reserve_low|reserve_exhausted|credits_overdue|not_backed_up"}) == 1'
         for: 5m
         labels: { severity: ticket }
         annotations:

@@ -5,6 +5,7 @@
 //! [`check_paid_exactly`].
 
 mod abandoned;
+mod backlog;
 mod backups;
 mod blocks;
 mod failover;

@@ -144,7 +144,7 @@ function scheduled(payable: Wait, miner: Miner, { pool, now_ms }: PoolState): Wa
   const latest_ms = Math.max(payable.high_ms, held_ms);
   // A balance that misses the next payout may just miss a later one too.
   const payout_ms = latest_ms > next_ms ? latest_ms + payout_interval_ms : next_ms;
-  // The largest balances are paid first, so all others in the queue may be ahead.
+  // The miner's place in the queue is not known, so all others in it may be ahead.
   const others = Math.max(0, pool.payouts.queue.miners - (latest_ms === 0 ? 1 : 0));
   const queue_ms =
     Math.floor(others / payout_payees_max) * (adapter.payoutSpacing_ms ?? payout_interval_ms);

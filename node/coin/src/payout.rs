@@ -18,7 +18,7 @@ pub use chain::{
 };
 pub use daemon::{ChainBlock, ChainInfo, Daemon, DaemonError, Execution, OrderedBlock, Tip};
 pub use wallet::{
-    EntryKind, HistoryEntry, InputRequest, Selection, SignedTransaction, SpentTo, Wallet,
+    Capacity, EntryKind, HistoryEntry, InputRequest, Selection, SignedTransaction, SpentTo, Wallet,
     WalletError, WalletErrorKind, WalletSpend,
 };
 

@@ -58,6 +58,8 @@ pub enum AlarmKind {
     NotBackedUp,
     /// A payout should be in progress, but has not advanced for most of a minute.
     Stalled,
+    /// Payouts do not keep up: a balance has been due for hours beyond the payout interval.
+    Backlog,
     /// Payees are excluded because the wallet fails on them, or no wallet can pay their addresses.
     PayeeQuarantined,
     /// The open payout awaits an operator's approval.
@@ -102,6 +104,7 @@ impl AlarmKind {
         Self::BuildFailing,
         Self::NotBackedUp,
         Self::Stalled,
+        Self::Backlog,
         Self::PayeeQuarantined,
         Self::ApprovalWanted,
         Self::PoolFeesTooLow,
@@ -138,6 +141,7 @@ impl AlarmKind {
             Self::BuildFailing => "build_failing",
             Self::NotBackedUp => "not_backed_up",
             Self::Stalled => "standstill",
+            Self::Backlog => "backlog",
             Self::PayeeQuarantined => "payee_quarantined",
             Self::ApprovalWanted => "approval_wanted",
             Self::PoolFeesTooLow => "pool_fees_too_low",

@@ -7,6 +7,7 @@
 
 pub(crate) mod abandoned;
 mod auditing;
+mod backlog;
 pub(crate) mod backup;
 mod build;
 pub(crate) mod eviction;
@@ -69,8 +70,10 @@ struct VolatileState {
     /// The lanes of open payouts between their turns.
     lanes: BTreeMap<u64, Lane>,
     /// The turn that acted last.
-    acted: Turn,
+    acted: Option<Turn>,
     missing_backup: Option<MissingBackup>,
+    /// Whether the balances that are still payable have missed a payout in the current step.
+    has_missed_payout: bool,
 }
 
 impl VolatileState {
@@ -82,8 +85,9 @@ impl VolatileState {
             shortfalls: ObservationCounter::new(ctx.config.observation_gap),
             defunct: BTreeSet::new(),
             lanes: BTreeMap::new(),
-            acted: Turn::Opening,
+            acted: None,
             missing_backup: None,
+            has_missed_payout: false,
         }
     }
 }
@@ -117,6 +121,7 @@ impl PayoutDriver {
             self.state = VolatileState::new(&self.ctx);
             self.lane = Lane::new(&self.ctx);
             self.alarms.clear_all();
+            self.ctx.metrics.oldest_wait_seconds.set(0);
             *self.driver_view.lock() = DriverView::default();
             return PayoutStep::NotLeading;
         };
@@ -140,6 +145,11 @@ impl PayoutDriver {
 
     fn finish_turn(&mut self, outcome: Result<PayoutStep, WaitReason>) -> PayoutStep {
         self.check_stall(&outcome);
+        self.state.has_missed_payout |= backlog::leaves_backlog(&outcome);
+        self.lane.unstable_at = match &outcome {
+            Err(WaitReason::Unstable { stable, .. }) => Some(*stable),
+            _ => None,
+        };
         match outcome {
             Ok(step) => step,
             Err(reason) => {

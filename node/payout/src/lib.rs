@@ -41,6 +41,7 @@
 //! | `driver::reservation`, `driver::build`, `driver::signed` | Reserve a payout, have it signed, and broadcast it |
 //! | `decision` | Chooses the next action from the state of slots, executions and the mempool |
 //! | `driver::backup` | Delays a broadcast until a backup contains the transaction |
+//! | `driver::backlog` | Reports the oldest wait in the `queue` of payable balances |
 //! | `driver::lanes` | Drives several open payouts in turn |
 //! | `driver::eviction` | Makes daemons validate a transaction again when blocks keep leaving it out |
 //! | `driver::abandoned` | Charges the payees when an abandoned payout executes later |
@@ -93,6 +94,7 @@ mod crash_point;
 mod metrics;
 mod observations;
 mod queries;
+mod queue;
 mod service;
 mod status;
 mod wait_reason;

@@ -16,6 +16,7 @@ pub(crate) struct Metrics {
     pub(crate) paused: IntGauge,
     pub(crate) in_flight_atomic: IntGauge,
     pub(crate) taken_today_atomic: IntGauge,
+    pub(crate) oldest_wait_seconds: IntGauge,
     pub(crate) owed_atomic: IntGauge,
     pub(crate) wallet_atomic: IntGauge,
     pub(crate) wallet_timestamp_seconds: IntGauge,
@@ -78,6 +79,10 @@ impl Metrics {
             taken_today_atomic: gauge(
                 "taken_today_atomic",
                 "Amount debited from balances by today's payouts, in atomic units",
+            )?,
+            oldest_wait_seconds: gauge(
+                "oldest_wait_seconds",
+                "Time for which the oldest payable balance has been due; 0 except on the leader",
             )?,
             owed_atomic: gauge(
                 "owed_atomic",

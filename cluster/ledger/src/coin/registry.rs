@@ -8,6 +8,7 @@ use crate::error::CommandError;
 use crate::reader::{LedgerView, Result as ViewResult};
 use crate::record::damaged;
 use crate::text::is_plain;
+use crate::version::supported::LARGE_POOL_VERSION;
 use crate::{Outcome, Rejection, key, settings};
 
 /// Commands that affect every coin, such as a rewind, must stay small.
@@ -125,6 +126,18 @@ impl LedgerView<'_> {
     /// Returns the parameters of this view's coin, or `None` if it has not been added.
     pub fn coin_params(&self) -> ViewResult<Option<CoinParams>> {
         Ok(self.coin()?.map(|coin| coin.params))
+    }
+
+    /// Returns how many payouts with inputs may be open at once.
+    ///
+    /// A coin's definition cannot change, so from [`LARGE_POOL_VERSION`] it only decides whether
+    /// payouts are concurrent, and the leader chooses their number.
+    pub fn open_payouts_max(&self) -> ViewResult<usize> {
+        let defined = self.coin_params()?.map_or(1, |params| params.open_payouts_max);
+        if defined > 1 && self.finalized_version()?.version >= LARGE_POOL_VERSION {
+            return Ok(OPEN_PAYOUTS_LIMIT as usize);
+        }
+        Ok(defined as usize)
     }
 
     /// Returns the currency of this view's coin. Fails if the coin has not been added.

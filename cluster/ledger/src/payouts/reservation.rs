@@ -32,10 +32,7 @@ pub(crate) fn reserve_payout(
     if open.contains(&command.payout_id) && is_repeated(draft, command)? {
         return Ok(Outcome::Done);
     }
-    let open_max = match command.inputs.is_empty() {
-        true => 1,
-        false => draft.coin.open_payouts_max as usize,
-    };
+    let open_max = if command.inputs.is_empty() { 1 } else { draft.view().open_payouts_max()? };
     if open.len() >= open_max {
         return Err(Rejection::PayoutOpen(head.open_id).into());
     }

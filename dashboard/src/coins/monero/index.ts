@@ -17,8 +17,8 @@ export default {
   placeholder: () => "4…",
   walletsUrl: "https://www.getmonero.org/downloads/",
   checkPayment: (hash, key, address) => `check_tx_key ${hash} ${key} ${address}`,
-  // Eight payouts are open at once, for 40 minutes each.
-  payoutSpacing_ms: 300_000,
+  // Concurrent payouts reach 800 payees an hour; this is the time for 15.
+  payoutSpacing_ms: 67_500,
   protocols: { stratum: "Stratum" },
   words,
   miners: () => import("./miners"),

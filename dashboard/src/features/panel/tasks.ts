@@ -31,6 +31,7 @@ const TARGETS: Record<string, Target> = {
   GatewayPaused: GATEWAYS,
   GatewayUnavailable: GATEWAYS,
   LuckImplausible: { section: "miners" },
+  PayoutBacklog: PAYOUTS,
   PayoutStuck: PAYOUTS,
   PayoutsPaused: PAYOUTS,
   PriceSourceFaulty: PRICE,

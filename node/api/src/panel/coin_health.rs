@@ -23,6 +23,7 @@ const COIN_ALERTS: &[Alert] = &[
     Alert::LedgerMismatch,
     Alert::ForeignSpend,
     Alert::PayoutStuck,
+    Alert::PayoutBacklog,
     Alert::PayoutAlarm,
     Alert::PayoutNotBackedUp,
     Alert::PayoutsPaused,

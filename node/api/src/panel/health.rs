@@ -79,6 +79,7 @@ pub(crate) fn public_health(cluster: &ClusterStatus) -> (Health, bool) {
     let payout_alerts = [
         A::PayoutsPaused,
         A::PayoutStuck,
+        A::PayoutBacklog,
         A::ApprovalWanted,
         A::WalletBelowLiabilities,
         A::LedgerMismatch,

@@ -50,7 +50,7 @@ alerts! {
         LedgerMismatch, CommandRejected, JobsStopped, TestModeOnMainnet;
     Warning: NodeDown, LedgerUnreadable, LeaderChangesOften, FollowerLags,
         DaemonUnhealthy, DaemonsApart, DaemonsDisagree, StrayBlocks, PayoutStuck, ApprovalWanted,
-        NetworkStalled, ForkAhead, PayoutNotBackedUp,
+        NetworkStalled, ForkAhead, PayoutNotBackedUp, PayoutBacklog,
         PriceUnavailable, GatewayUnavailable, GatewayPaused, SaleUnresolved, SaleApprovalWanted,
         PayoutAlarm, ReserveLow, CertificateExpiring, CertificateFaulty, BackupOld,
         BackupNotCopied, AccountsKeyMismatch, NoticesStuck, CreditsOverdue, ClockWrong, DiskLow,
@@ -94,6 +94,7 @@ impl Alert {
             }
             "stray_blocks" | "foreign_miner" => Self::StrayBlocks,
             "standstill" => Self::PayoutStuck,
+            "backlog" => Self::PayoutBacklog,
             "not_backed_up" => Self::PayoutNotBackedUp,
             "approval_wanted" => Self::ApprovalWanted,
             "luck_implausible" => Self::LuckImplausible,

@@ -231,7 +231,7 @@ pub struct PayoutState {
     pub last_reserved_at_ms: Option<u64>,
     /// Earliest time of the next payout; null before the first payout or until the pool is set up.
     pub next_earliest_at_ms: Option<u64>,
-    /// The miners that are due for a payout. The largest balances are paid first.
+    /// The miners that are due for a payout. They are paid in the order in which they became due.
     pub queue: PayoutQueue,
 }
 

@@ -97,6 +97,14 @@ pub trait Wallet: Send + Sync + 'static {
         Box::pin(async move { self.build(payout, fee_atomic).await.map(drop) })
     }
 
+    /// Returns how the wallet's outputs limit the next payout. `taken` belong to other payouts.
+    fn capacity<'a>(
+        &'a self,
+        _taken: &'a BTreeSet<Input>,
+    ) -> BoxFuture<'a, Result<Capacity, WalletError>> {
+        Box::pin(async { Ok(Capacity::default()) })
+    }
+
     /// Selects a payout's inputs from the unlocked, stable outputs. Only called on output-based
     /// chains; see [`InputRequest::largest_first`].
     fn select_inputs<'a>(
@@ -214,6 +222,18 @@ pub struct SpentTo {
     /// The data of an integrated address, as JSON text.
     pub data: Option<String>,
     pub amount_atomic: u64,
+}
+
+/// The limits that a wallet's outputs set for the next payout. The default sets none.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Capacity {
+    /// The number of payees that leaves room for the change outputs that later payouts need.
+    pub payees_max: Option<usize>,
+    /// The most that one transaction can spend once the outputs that are not taken are stable.
+    pub spendable_soon_atomic: u64,
+    /// The most that one transaction could spend if no output were taken either, if the wallet has
+    /// more outputs than fit into one.
+    pub transaction_max_atomic: Option<u64>,
 }
 
 /// Requirements for a payout's inputs.

@@ -28,7 +28,7 @@ pub fn coin() -> Coin {
             // The first blocks of a regtest chain pay 2^45.
             expected_income_max_atomic: 1 << 46,
             payees_max: PAYEES_MAX,
-            open_payouts_max: 8,
+            open_payouts_max: 64,
             // One day.
             network_blocks_kept: 720,
         },

@@ -160,7 +160,7 @@ impl PayoutChain for MoneroChain {
     }
 
     fn payees_per_transaction(&self, payees: &[(String, u64)]) -> usize {
-        rules::payees_per_transaction(payees, self.0.network)
+        rules::payees_per_transaction(payees)
     }
 }
 

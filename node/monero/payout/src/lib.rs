@@ -6,6 +6,7 @@
 //! | Module | Contents |
 //! |---|---|
 //! | `rules` | The stability depths and the shape of transactions |
+//! | `demand` | Sizes the change to the backlog |
 //! | `local` | Makes this node's wallet spend a payout's inputs |
 //! | `server` | Lends that wallet to the leader |
 //! | `wallet` | Checks a transaction against its payout |
@@ -24,6 +25,7 @@
 
 mod chain;
 mod daemon;
+mod demand;
 mod destinations;
 mod errors;
 mod key_images;

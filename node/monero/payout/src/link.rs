@@ -13,6 +13,7 @@ use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::Value;
 
 use crate::LocalWallet;
+use crate::demand::Demand;
 use crate::errors::unavailable;
 
 /// Timeout for calls that do not build a transaction.
@@ -75,6 +76,9 @@ pub(crate) struct BuildOrder {
     /// priority.
     #[serde(default)]
     pub(crate) priority: Priority,
+    /// Read from the ledger of the node that has the wallet, so the leader may run any release.
+    #[serde(skip)]
+    pub(crate) demand: Demand,
 }
 
 impl BuildOrder {
@@ -86,6 +90,7 @@ impl BuildOrder {
             inputs: payout.inputs.iter().copied().map(KeyImage).collect(),
             fee_budget_atomic: payout.fee_budget_atomic(),
             priority,
+            demand: Demand::default(),
         }
     }
 

@@ -13,7 +13,7 @@ use tokio::sync::Mutex;
 
 use crate::errors::wallet_error;
 use crate::link::{BuildOrder, BuiltTransaction, Call};
-use crate::rules::own_transfer_atomic;
+use crate::rules::own_transfers_atomic;
 
 /// A pool wallet used only by this process. Clones share the lock that serializes builds.
 #[derive(Debug, Clone)]
@@ -131,17 +131,21 @@ async fn sign(
             _ => {}
         }
     }
-    let Some(amount_atomic) = own_transfer_atomic(order, outputs) else {
+    let own = own_transfers_atomic(order, outputs);
+    if own.is_empty() {
         return client.build_transaction(payees, order.priority).await;
-    };
+    }
+    let address = client.address().await?;
     let mut all = payees.to_vec();
-    all.push(Payee { address: client.address().await?, amount_atomic });
+    for amount_atomic in own {
+        all.push(Payee { address: address.clone(), amount_atomic });
+    }
     let larger = match client.build_transaction(&all, order.priority).await {
         Ok(built) if built.fee_atomic <= order.fee_budget_atomic => return Ok(built),
         Err(error) if error.code().is_none() => return Err(error),
         larger => larger,
     };
-    // The extra output was too expensive. If it is needed to spend the anchor, the payout is
+    // The extra outputs were too expensive. If one is needed to spend the anchor, the payout is
     // replanned.
     let plain = client.build_transaction(payees, order.priority).await?;
     match order.inputs.first() {

@@ -11,6 +11,7 @@ use raftpool_monero_chain::wallet::Priority;
 use raftpool_monero_chain::{Address, ChainError, Daemon, DaemonSet, KeyImage, Network, ViewKey};
 
 use crate::OtherNodes;
+use crate::demand::Demand;
 use crate::errors::{daemon_error, unavailable};
 use crate::key_images::KeyImageCache;
 use crate::link::{BuildOrder, Call, READ_TIMEOUT, WalletLink, WalletPeers};
@@ -47,6 +48,10 @@ impl Pool {
     ) -> Result<Vec<KeyImageStatus>, ChainError> {
         let cache = &self.key_images;
         cache.statuses(&self.daemons, &*self.cluster, requested).await
+    }
+
+    pub(crate) fn demand(&self) -> Result<Demand, WalletError> {
+        read(&*self.cluster, |state| Demand::read(&LedgerView::new(state))).map_err(unavailable)
     }
 
     /// Returns a lower bound on the fee of a transaction that this wallet builds at the configured

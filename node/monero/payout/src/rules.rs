@@ -1,10 +1,13 @@
 //! Finality depths and transaction construction rules. Performs no I/O.
 
-use raftpool_coin::payout::{InputRequest, Selection, Tip};
+use std::collections::BTreeSet;
+
+use raftpool_coin::payout::{Capacity, Input, InputRequest, Selection, Tip};
 use raftpool_monero_chain::daemon::FeeEstimate;
 use raftpool_monero_chain::wallet::{Output, Priority};
-use raftpool_monero_chain::{Address, AddressKind, COINBASE_LOCK_BLOCKS, Network, PAYEES_MAX};
+use raftpool_monero_chain::{COINBASE_LOCK_BLOCKS, Network, PAYEES_MAX};
 
+use crate::demand::Demand;
 use crate::link::BuildOrder;
 
 /// Number of blocks on top of a payout that make it final. Mainnet has had a reorganization of 18
@@ -22,9 +25,8 @@ const EMISSION_MAX_ATOMIC: u64 = 1 << 45;
 pub const PAYEES_PER_TRANSACTION: usize = PAYEES_MAX as usize - 1;
 /// The wallet rejects transactions with about 140 inputs.
 const INPUTS_MAX: usize = 100;
-/// Target number of wallet outputs: two per payout that may be open, because change cannot be used
-/// until it is stable.
-const OUTPUTS_TARGET: usize = 16;
+/// Other addresses have 95 characters.
+const INTEGRATED_LENGTH: usize = 106;
 
 /// Returns the network name used in the ledger's settings.
 pub(crate) fn network_name(network: Network) -> String {
@@ -48,12 +50,14 @@ pub(crate) fn tip_at(height: u64, network: Network) -> Tip {
 }
 
 /// Returns how many leading payees fit into one transaction. An integrated address is paid alone.
-pub(crate) fn payees_per_transaction(payees: &[(String, u64)], network: Network) -> usize {
-    let can_share = |(address, _): &&(String, u64)| {
-        !Address::parse(address, network).is_ok_and(|it| it.kind() == AddressKind::Integrated)
-    };
+pub(crate) fn payees_per_transaction(payees: &[(String, u64)]) -> usize {
     let first = payees.iter().take(PAYEES_PER_TRANSACTION);
-    first.take_while(can_share).count().max(1)
+    first.take_while(|(address, _)| !is_integrated(address)).count().max(1)
+}
+
+/// Tells valid addresses apart by their length, because parsing the whole queue is too slow.
+pub(crate) fn is_integrated(address: &str) -> bool {
+    address.len() == INTEGRATED_LENGTH
 }
 
 /// Selects inputs from stable outputs only, because a reorganization could remove an unstable
@@ -63,35 +67,64 @@ pub(crate) fn select_inputs(
     outputs: &[Output],
     height: u64,
 ) -> Selection {
-    let is_stable = |output: &&Output| {
-        output.is_unlocked && output.height.saturating_add(PAYOUT_STABILITY_BLOCKS) <= height
-    };
-    let stable = outputs.iter().filter(is_stable);
+    let stable = outputs.iter().filter(|output| is_stable(output, height));
     let stable = stable.map(|output| (output.key_image.0, output.amount_atomic));
     request.largest_first(stable.collect(), INPUTS_MAX)
 }
 
-/// Returns the amount that a payout's transaction sends to the pool in addition to its change.
+/// Returns the limits of the next payout. `outputs` lists all unspent outputs.
+pub(crate) fn capacity(
+    demand: Demand,
+    outputs: &[Output],
+    taken: &BTreeSet<Input>,
+    height: u64,
+) -> Capacity {
+    let free = outputs.iter().filter(|output| !taken.contains(&output.key_image.0));
+    let stable = free.clone().filter(|output| is_stable(output, height));
+    let anchor_atomic = stable.map(|output| output.amount_atomic).max().unwrap_or(0);
+    // An old output that is still locked may stay so for any time.
+    let unlocking = free.filter(|output| output.is_unlocked || !is_final(output, height));
+    Capacity {
+        payees_max: Some(demand.payees_max(outputs, anchor_atomic)),
+        spendable_soon_atomic: transaction_max_atomic(unlocking),
+        transaction_max_atomic: (outputs.len() > INPUTS_MAX)
+            .then(|| transaction_max_atomic(outputs.iter())),
+    }
+}
+
+fn is_stable(output: &Output, height: u64) -> bool {
+    output.is_unlocked && is_final(output, height)
+}
+
+fn is_final(output: &Output, height: u64) -> bool {
+    output.height.saturating_add(PAYOUT_STABILITY_BLOCKS) <= height
+}
+
+fn transaction_max_atomic<'a>(outputs: impl Iterator<Item = &'a Output>) -> u64 {
+    let mut amounts = Vec::from_iter(outputs.map(|output| output.amount_atomic));
+    amounts.sort_unstable();
+    amounts.into_iter().rev().take(INPUTS_MAX).fold(0, u64::saturating_add)
+}
+
+/// Returns the amounts that a payout's transaction sends to the pool in addition to its change.
 /// `outputs` lists all unspent outputs.
 ///
-/// This transfer forces the wallet to spend an anchor that it would not otherwise need. It also
-/// splits the change while the wallet has too few outputs for concurrent payouts.
-pub(crate) fn own_transfer_atomic(order: &BuildOrder, outputs: &[Output]) -> Option<u64> {
-    let (inputs, others): (Vec<&Output>, Vec<&Output>) =
-        outputs.iter().partition(|output| order.inputs.contains(&output.key_image));
-    let anchor = order.inputs.first()?;
-    let anchor = inputs.iter().find(|it| it.key_image == *anchor)?;
-    let amounts = inputs.iter().map(|output| output.amount_atomic);
-    let total = amounts.fold(0, u64::saturating_add);
-    let amounts = order.transfers.iter().map(|(_, amount)| *amount);
-    let paid = amounts.fold(0, u64::saturating_add);
-    let spare = total.checked_sub(paid)?.checked_sub(order.fee_budget_atomic)?;
-    if total - anchor.amount_atomic >= paid {
+/// These transfers force the wallet to spend an anchor that it would not otherwise need, or split
+/// the change while the wallet has too few outputs for the demand.
+pub(crate) fn own_transfers_atomic(order: &BuildOrder, outputs: &[Output]) -> Vec<u64> {
+    let Some(anchor) = outputs.iter().find(|it| order.inputs.first() == Some(&it.key_image)) else {
+        return Vec::new();
+    };
+    let inputs = outputs.iter().filter(|output| order.inputs.contains(&output.key_image));
+    let total = inputs.map(|output| output.amount_atomic).fold(0, u64::saturating_add);
+    let paid = order.transfers.iter().map(|(_, amount)| *amount).fold(0, u64::saturating_add);
+    let spare = total.saturating_sub(paid).saturating_sub(order.fee_budget_atomic);
+    if spare > 0 && total - anchor.amount_atomic >= paid {
         // The change is then smaller than the anchor, so the other inputs are not enough.
-        return Some(spare - spare.min(anchor.amount_atomic) / 2).filter(|amount| *amount > 0);
+        return vec![spare - spare.min(anchor.amount_atomic) / 2];
     }
-    let useful = others.iter().filter(|it| it.amount_atomic > paid).count();
-    (useful < OUTPUTS_TARGET && spare / 2 > paid).then_some(spare / 2)
+    let parts = order.demand.change_outputs(outputs, spare, order.transfers.len());
+    vec![spare / parts as u64; parts - 1]
 }
 
 /// Returns the fee for `weight`, or `None` if the daemon has no rate for the priority.

@@ -12,6 +12,7 @@ use raftpool_ledger::view::LedgerView;
 use tokio::sync::Semaphore;
 
 use crate::LocalWallet;
+use crate::demand::Demand;
 use crate::link::{BuildOrder, Call, Response};
 
 /// Maximum number of concurrent wallet requests.
@@ -37,15 +38,17 @@ impl WalletServer {
     ///
     /// Fails if the request is rejected. Wallet failures are encoded in the response instead.
     pub async fn respond(&self, from_node: u64, request: &[u8]) -> Result<Vec<u8>, String> {
-        let call: Call =
+        let mut call: Call =
             serde_json::from_slice(request).map_err(|_| "cannot decode the request")?;
         let _permit = self.permits.try_acquire().map_err(|_| "the wallet is busy")?;
         let is_leader_only = matches!(call, Call::Build(_) | Call::Probe(_) | Call::Thaw);
         if is_leader_only && self.cluster.leadership().leader_id != Some(from_node) {
             return Err(format!("node {from_node} is not the leader"));
         }
-        if let Call::Build(order) = &call {
+        if let Call::Build(order) = &mut call {
             self.check_recorded(order).await?;
+            let demand = read(&*self.cluster, |state| Demand::read(&LedgerView::new(state)));
+            order.demand = demand.map_err(|error| error.to_string())?;
             let payout_id = order.payout_id;
             tracing::info!(from_node, payout_id, "signing a payout for the leader");
         }

@@ -9,6 +9,7 @@ mod real;
 mod restore;
 mod rules;
 mod settlement;
+mod simulated;
 mod throughput;
 mod wallets;
 

@@ -1,9 +1,10 @@
 //! Adapts a local or remote Monero wallet to the payout service.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use raftpool_coin::payout::{
-    EntryKind, HistoryEntry, Input, InputRequest, Selection, SignedTransaction, Wallet,
+    Capacity, EntryKind, HistoryEntry, Input, InputRequest, Selection, SignedTransaction, Wallet,
     WalletError, WalletSpend,
 };
 use raftpool_ledger::cluster::BoxFuture;
@@ -152,6 +153,7 @@ impl Wallet for MoneroWallet {
         Box::pin(async move {
             let mut order = BuildOrder::from_payout(payout, self.pool.fee_priority);
             order.priority = self.pool.order_priority(&self.link, &order).await?;
+            order.demand = self.pool.demand()?;
             let payees = order.payees(self.pool.network)?;
             let view_key = self.pool.view_key_from(&self.link).await?;
             let built: BuiltTransaction = self.link.call(Call::Build(order)).await?;
@@ -187,6 +189,17 @@ impl Wallet for MoneroWallet {
             }
             let order = BuildOrder::from_payout(payout, crate::Priority::Low);
             self.link.call::<()>(Call::Probe(order)).await
+        })
+    }
+
+    fn capacity<'a>(
+        &'a self,
+        taken: &'a BTreeSet<Input>,
+    ) -> BoxFuture<'a, Result<Capacity, WalletError>> {
+        Box::pin(async move {
+            let height = self.topoheight().await?;
+            let (outputs, _) = self.outputs().await?;
+            Ok(rules::capacity(self.pool.demand()?, &outputs, taken, height))
         })
     }
 

@@ -1,11 +1,12 @@
 //! The payout service's interface to the pool's wallet: readiness, balance, fee estimates and
 //! signing. The wallet signs exactly the requested transaction and never broadcasts it.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use raftpool_coin::payout::{
-    Input, InputRequest, Selection, SignedTransaction, Wallet, WalletError, WalletErrorKind,
-    WalletSpend,
+    Capacity, Input, InputRequest, Selection, SignedTransaction, Wallet, WalletError,
+    WalletErrorKind, WalletSpend,
 };
 use raftpool_ledger::command::Payee;
 use raftpool_ledger::view::Payout;
@@ -238,6 +239,10 @@ impl PoolWallet {
     ) -> Result<u64, BuildError> {
         let estimate = self.wallet.estimate_fee_atomic(transfers, inputs).await;
         estimate.map_err(|error| self.build_error(error))
+    }
+
+    pub(crate) async fn capacity(&self, taken: &BTreeSet<Input>) -> Result<Capacity, WaitReason> {
+        self.query("outputs", self.wallet.capacity(taken)).await
     }
 
     pub(crate) async fn select_inputs(

@@ -60,6 +60,8 @@ pub(super) struct Lane {
     /// The payout that was open at the latest step, or 0 if none.
     pub(super) open_id: u64,
     pub(super) stall: StallDetector,
+    /// The stable topoheight at the latest turn, if the payout only waited to become stable.
+    pub(super) unstable_at: Option<u64>,
 }
 
 impl Lane {
@@ -74,19 +76,26 @@ impl Lane {
             required_fee: None,
             open_id: 0,
             stall: StallDetector::default(),
+            unstable_at: None,
         }
     }
 }
 
 impl PayoutDriver {
-    /// Takes one step, and reports the payees that are excluded after it.
+    /// Takes one step, and reports the payees that are waiting or excluded after it.
     pub(super) async fn take_turns(&mut self, term: u64) -> PayoutStep {
         let step = self.rotate(term).await;
+        if let Err(error) = self.report_backlog() {
+            tracing::debug!(%error, "cannot check the payout queue");
+        }
         self.report_excluded();
         step
     }
 
     /// Gives each lane a turn until one acts, starting after the one that acted last.
+    ///
+    /// Payouts are opened consecutively, because polling all lanes in between would take quadratic
+    /// time.
     async fn rotate(&mut self, term: u64) -> PayoutStep {
         let chain = &self.ctx.chain;
         if !chain.has_outputs() || chain.coin.params().open_payouts_max == 1 {
@@ -98,9 +107,12 @@ impl PayoutDriver {
         };
         self.close_lanes(&open);
         let mut turns = vec![Turn::Opening];
-        turns.extend(open.iter().copied().map(Turn::Payout));
-        let next = turns.iter().position(|turn| *turn > self.state.acted);
-        turns.rotate_left(next.unwrap_or(0));
+        turns.extend(self.worth_polling(&open).await.into_iter().map(Turn::Payout));
+        if self.state.acted != Some(Turn::Opening) {
+            let acted = self.state.acted.unwrap_or(Turn::Opening);
+            let next = turns.iter().position(|turn| *turn > acted);
+            turns.rotate_left(next.unwrap_or(0));
+        }
         // If no lane acts, the status shows the wait reason of the oldest payout.
         let reported = open.first().copied().map_or(Turn::Opening, Turn::Payout);
         let mut waiting = PayoutStep::Waiting(String::new());
@@ -110,7 +122,7 @@ impl PayoutDriver {
                 turn => self.take_turn(term, turn).await,
             };
             if step.acted() {
-                self.state.acted = turn;
+                self.state.acted = Some(turn);
                 return step;
             }
             if turn == reported {
@@ -118,6 +130,19 @@ impl PayoutDriver {
             }
         }
         waiting
+    }
+
+    /// Omits the executed payouts until the next block, which spares the daemon most queries. The
+    /// oldest payout is always polled, and reports a chain that has stopped.
+    async fn worth_polling(&self, open: &[u64]) -> Vec<u64> {
+        let unstable_at = |id: &u64| self.state.lanes.get(id)?.unstable_at;
+        let mut ids = open.to_vec();
+        if open.iter().skip(1).any(|id| unstable_at(id).is_some())
+            && let Ok(tip) = self.ctx.chain.trusted_tip().await
+        {
+            ids.retain(|id| *id == open[0] || unstable_at(id) != Some(tip.stable_topoheight));
+        }
+        ids
     }
 
     async fn take_turn_in_lane(&mut self, term: u64, id: u64) -> PayoutStep {

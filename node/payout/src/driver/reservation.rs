@@ -24,7 +24,7 @@ impl PayoutDriver {
         if let Some(reason) = &snapshot.paused {
             return Err(WaitReason::Paused(reason.clone()));
         }
-        if snapshot.is_full() {
+        if snapshot.is_full(&self.ctx) {
             return Err(WaitReason::OpenLimit(snapshot.open.len()));
         }
         self.check_retry()?;

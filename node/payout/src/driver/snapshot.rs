@@ -70,7 +70,7 @@ impl LedgerSnapshot {
             paused: view.payouts_paused()?,
             accounts: view.accounts()?,
             open: view.open_payouts()?,
-            open_max: view.coin_params()?.map_or(1, |it| it.open_payouts_max as usize),
+            open_max: view.open_payouts_max()?,
             executable_abandoned,
             is_round_unfinished: view.is_payout_round_unfinished()?,
             next_payout_id: view.next_payout_id()?,
@@ -105,8 +105,8 @@ impl LedgerSnapshot {
 
     /// Returns whether no further payout may be opened. None is opened beside one that is bound to
     /// a nonce.
-    pub(crate) fn is_full(&self) -> bool {
-        self.open.len() >= self.open_max
+    pub(crate) fn is_full(&self, ctx: &Context) -> bool {
+        self.open.len() >= self.open_max.min(ctx.chain.coin.params().open_payouts_max as usize)
             || self.open.iter().any(|it| matches!(PayoutSlot::of(it), PayoutSlot::Nonce(_)))
     }
 

@@ -18,20 +18,17 @@ pub(crate) struct FeeLimits {
 pub(crate) enum FeeSplit {
     /// Pay these payees, each with an equal share of the budget.
     Pay(Vec<Payee>),
-    /// The smallest balances cannot afford the fee. Estimate again for this many of the largest.
-    Fewer(usize),
+    /// The candidates below this amount cannot afford their share.
+    TooSmall { minimum_atomic: u128 },
 }
 
-/// Splits the estimated fee among `candidates`, which must be sorted by descending balance.
+/// Splits the estimated fee among `candidates`.
 pub(crate) fn split_fee(
     candidates: &[(String, u64)],
     fee_estimate_atomic: u64,
     limits: FeeLimits,
 ) -> FeeSplit {
-    let payees = candidates.len() as u128;
-    if payees == 0 {
-        return FeeSplit::Fewer(0);
-    }
+    let payees = candidates.len().max(1) as u128;
     let share_at = |percent: u32| {
         let budget = u128::from(fee_estimate_atomic) * u128::from(percent);
         budget.div_ceil(100).div_ceil(payees)
@@ -43,17 +40,10 @@ pub(crate) fn split_fee(
         .min(limits.available_atomic / payees);
     let wanted = share_at(limits.budget_percent).min(affordable);
     let share = wanted.max(share_at(limits.headroom_percent));
-    let can_afford = |balance: u64| {
-        let balance = u128::from(balance);
-        share < balance && share * 100 <= balance * u128::from(limits.share_max_percent)
+    let minimum_atomic = (share * 100).div_ceil(limits.share_max_percent.into()).max(share + 1);
+    let Some(share) = u64::try_from(share).ok().filter(|_| smallest >= minimum_atomic) else {
+        return FeeSplit::TooSmall { minimum_atomic };
     };
-    let keep = candidates.iter().take_while(|(_, balance)| can_afford(*balance)).count();
-    let Ok(share) = u64::try_from(share) else {
-        return FeeSplit::Fewer(0);
-    };
-    if keep < candidates.len() {
-        return FeeSplit::Fewer(keep);
-    }
     let payee = |(address, balance): &(String, u64)| Payee {
         address: address.clone(),
         debit_atomic: *balance,
@@ -83,6 +73,10 @@ mod tests {
         balances.iter().enumerate().map(|(i, balance)| (format!("miner-{i}"), *balance)).collect()
     }
 
+    fn too_small(minimum_atomic: u128) -> FeeSplit {
+        FeeSplit::TooSmall { minimum_atomic }
+    }
+
     #[test]
     fn equal_rounded_up_shares_cover_estimate_with_headroom() {
         let FeeSplit::Pay(payees) = split_fee(&candidates(&[5000, 4000, 3000]), 101, LIMITS) else {
@@ -98,13 +92,12 @@ mod tests {
     #[test]
     fn payees_that_cannot_afford_the_fee_are_left_out() {
         // A share of 42 is at most a tenth of 420, but more than a tenth of 419.
-        assert_eq!(split_fee(&candidates(&[5000, 420, 419]), 100, LIMITS), FeeSplit::Fewer(2));
+        assert_eq!(split_fee(&candidates(&[419, 5000, 420]), 100, LIMITS), too_small(420));
         assert!(matches!(
             split_fee(&candidates(&[5000, 4200, 420]), 100, LIMITS),
             FeeSplit::Pay(_)
         ));
-        assert_eq!(split_fee(&candidates(&[10]), 100, LIMITS), FeeSplit::Fewer(0));
-        assert_eq!(split_fee(&[], 100, LIMITS), FeeSplit::Fewer(0));
+        assert_eq!(split_fee(&candidates(&[10]), 100, LIMITS), too_small(1_250));
     }
 
     #[test]
@@ -113,7 +106,7 @@ mod tests {
             let limits = FeeLimits { budget_percent: 200, available_atomic, ..LIMITS };
             match split_fee(&candidates(&[balance]), 100, limits) {
                 FeeSplit::Pay(payees) => fee_budget_atomic(&payees),
-                FeeSplit::Fewer(_) => 0,
+                FeeSplit::TooSmall { .. } => 0,
             }
         };
         let by_balance = [9_000, 1_500, 1_250, 1_249].map(|balance| budget(balance, u128::MAX));
@@ -123,13 +116,14 @@ mod tests {
 
     #[test]
     fn huge_estimate_excludes_all_payees_without_overflow() {
-        assert_eq!(split_fee(&candidates(&[u64::MAX]), u64::MAX, LIMITS), FeeSplit::Fewer(0));
+        let split = split_fee(&candidates(&[u64::MAX]), u64::MAX, LIMITS);
+        assert_eq!(split, too_small(230_584_300_921_369_395_190));
     }
 
     #[test]
     fn transfer_is_positive_without_a_share_limit() {
         let limits = FeeLimits { headroom_percent: 100, share_max_percent: 100, ..LIMITS };
-        assert_eq!(split_fee(&candidates(&[100]), 100, limits), FeeSplit::Fewer(0));
+        assert_eq!(split_fee(&candidates(&[100]), 100, limits), too_small(101));
         assert!(matches!(split_fee(&candidates(&[101]), 100, limits), FeeSplit::Pay(_)));
     }
 }

@@ -22,6 +22,8 @@ pub(crate) struct PayeeIsolation {
     /// Whether the payees of a cancelled payout are waiting for the next one. The ledger shows this
     /// only for its newest payout, and a later one may be open.
     pub(crate) has_cancelled_payees: bool,
+    /// The balances that the latest plan passed over as too small for the network fee.
+    pub(crate) unaffordable: BTreeSet<String>,
     /// Failed fee estimates of the next payout.
     pub(crate) estimates: Search,
 }

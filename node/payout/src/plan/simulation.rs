@@ -109,26 +109,18 @@ pub(crate) async fn simulate(
     let snapshot = ctx.read(|view| LedgerSnapshot::read(view, now_ms))?;
     let settings = snapshot.settings.clone().ok_or(WaitReason::NoSettings)?;
     let limits = PlanLimits::new(&settings, &snapshot, ctx.chain.coin.params());
-    let mut blockers = wait_reasons(&snapshot, &settings, &isolation, now_ms);
+    let mut blockers = wait_reasons(ctx, &snapshot, &settings, &isolation, now_ms);
     let mut planner = Planner { ctx, isolation: &mut isolation };
     let candidates = planner.candidates(&limits).unwrap_or_default();
     let planned = match ctx.chain.ready_wallet(None).await {
         Ok(wallet) => planner.plan(&limits, &wallet, &Claims::attempts(&snapshot, &defunct)).await,
         Err(reason) => Err(reason),
     };
-    let is_limited_by_fee = matches!(planned, Ok(_) | Err(WaitReason::FeesTooHigh { .. }));
     let planned = planned.unwrap_or_else(|reason| {
         blockers.push(reason.to_string());
         PayoutPlan::default()
     });
-    let classifier = ExclusionClassifier::new(
-        ctx,
-        &limits,
-        &candidates,
-        &planned,
-        &isolation,
-        is_limited_by_fee,
-    );
+    let classifier = ExclusionClassifier::new(ctx, &limits, &candidates, &planned, &isolation);
     let (left_out, left_out_counts, is_complete) =
         ctx.read(|view| classifier.classify_all(view))?;
     let needs_approval =
@@ -147,6 +139,7 @@ pub(crate) async fn simulate(
 
 /// Returns the reasons the driver would wait before planning.
 fn wait_reasons(
+    ctx: &Context,
     snapshot: &LedgerSnapshot,
     settings: &Settings,
     isolation: &PayeeIsolation,
@@ -156,7 +149,7 @@ fn wait_reasons(
     if let Some(reason) = &snapshot.paused {
         wait_reasons.push(WaitReason::Paused(reason.clone()).to_string());
     }
-    if let Some(open) = snapshot.open.first().filter(|_| snapshot.is_full()) {
+    if let Some(open) = snapshot.open.first().filter(|_| snapshot.is_full(ctx)) {
         wait_reasons.push(format!("payout {} is not final yet", open.id));
     }
     let wait_ms = snapshot.due_in_ms(settings, isolation.is_urgent(), now_ms);
@@ -175,8 +168,6 @@ struct ExclusionClassifier<'a> {
     isolation: &'a PayeeIsolation,
     disabled_gateways: &'a [Provider],
     now_ms: u64,
-    /// Whether a candidate that is not a payee was dropped because of the fee.
-    is_limited_by_fee: bool,
     /// Whether the daily limit leaves no room for another payee.
     is_day_full: bool,
 }
@@ -190,7 +181,6 @@ impl<'a> ExclusionClassifier<'a> {
         candidates: &'a [(String, u64)],
         planned: &'a PayoutPlan,
         isolation: &'a PayeeIsolation,
-        is_limited_by_fee: bool,
     ) -> Self {
         let taken: u128 = candidates.iter().map(|(_, each)| u128::from(*each)).sum();
         let is_day_full = limits.left_today_atomic.is_some_and(|left| {
@@ -204,7 +194,6 @@ impl<'a> ExclusionClassifier<'a> {
             isolation,
             disabled_gateways: &ctx.config.disabled_gateways,
             now_ms: ctx.now_ms(),
-            is_limited_by_fee,
             is_day_full,
         }
     }
@@ -272,11 +261,14 @@ impl<'a> ExclusionClassifier<'a> {
         if let Some(reason) = self.isolation.exclusion_reason(address) {
             return Ok(Some(LeftOutReason::Quarantined(reason.to_owned())));
         }
-        Ok(Some(match self.candidates.contains(address) {
-            true if self.is_limited_by_fee => LeftOutReason::FeeTooHigh,
-            true => LeftOutReason::NotPlanned,
-            false if self.is_day_full => LeftOutReason::DailyLimit,
-            false => LeftOutReason::NoRoom,
+        Ok(Some(if self.isolation.unaffordable.contains(address) {
+            LeftOutReason::FeeTooHigh
+        } else if self.payees.is_empty() && self.candidates.contains(address) {
+            LeftOutReason::NotPlanned
+        } else if self.is_day_full {
+            LeftOutReason::DailyLimit
+        } else {
+            LeftOutReason::NoRoom
         }))
     }
 }

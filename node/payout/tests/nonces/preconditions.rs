@@ -247,7 +247,7 @@ async fn pool_address_is_never_paid() {
 }
 
 #[tokio::test]
-async fn payee_limit_selects_largest_balances_first() {
+async fn payee_limit_selects_oldest_balances_first() {
     let fixture = PayoutFixture::with(raftpool_ledger::command::Settings {
         payout_payees_max: 3,
         ..settings()
@@ -259,7 +259,7 @@ async fn payee_limit_selects_largest_balances_first() {
     driver.step().await;
     let payees: Vec<String> =
         fixture.open_payout().unwrap().payees.iter().map(|payee| payee.address.clone()).collect();
-    assert_eq!(payees, [miner(8), miner(7), miner(6)]);
+    assert_eq!(payees, [miner(1), miner(2), miner(3)]);
     fixture.finish(&mut driver).await;
     assert_eq!(fixture.confirmed().len(), 3);
 }

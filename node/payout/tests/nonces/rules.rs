@@ -194,8 +194,8 @@ async fn partial_payment_must_reach_miner_threshold_or_daily_limit() {
     assert_eq!(paid(3), 0);
     fixture.clock.advance(DAY_MS);
     run_until_idle(&fixture, &mut driver).await;
-    let largest = &fixture.payouts()[0].payees[0];
-    assert_eq!((&largest.address, largest.debit_atomic), (&miner(3), limit));
+    let first = &fixture.payouts()[0].payees[0];
+    assert_eq!((&first.address, first.debit_atomic), (&miner(3), limit));
     fixture.check_ledger();
 }
 

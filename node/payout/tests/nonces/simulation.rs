@@ -34,7 +34,7 @@ async fn simulation_lists_payees_and_exclusion_reasons() {
     let proposals = fixture.ledger.proposal_count();
     let simulation = run_simulation(&driver).await;
     let payees: Vec<&str> = simulation.payees.iter().map(|p| p.address.as_str()).collect();
-    assert_eq!(payees, [miner(3), miner(2), miner(1)]);
+    assert_eq!(payees, [miner(1), miner(2), miner(3)]);
     assert!(simulation.needs_approval && simulation.is_complete && simulation.blockers.is_empty());
     assert!(!simulation.is_leading, "the driver has not looked yet");
     let reasons: Vec<_> = simulation

@@ -173,10 +173,10 @@ async fn ledger_keeps_open_payouts_disjoint_and_limited() {
         let outcome = fixture.propose(reserve(2, inputs));
         assert!(matches!(outcome, Outcome::Rejected(_)), "{inputs:?}");
     }
-    for payout_id in [2, 3, 4, 3] {
+    for payout_id in (2..=64).chain([3]) {
         fixture.apply(reserve(payout_id, &[payout_id + 1]));
     }
-    assert_eq!(fixture.propose(reserve(5, &[9])), Outcome::Rejected(Rejection::PayoutOpen(1)));
-    assert_eq!(fixture.view(|view| view.accounts()).in_flight_atomic, 40);
+    assert_eq!(fixture.propose(reserve(65, &[99])), Outcome::Rejected(Rejection::PayoutOpen(1)));
+    assert_eq!(fixture.view(|view| view.accounts()).in_flight_atomic, 640);
     assert!(fixture.view(|view| view.verify()).is_empty());
 }

@@ -266,19 +266,23 @@ impl PayoutFixture {
             let own = regtest::integrated_address(fixture.pool.address(), 1).to_string();
             let mut is_sent = payable.iter().all(|(address, _)| *address == own);
             for payout in open {
-                let ids = Vec::from_iter(payout.variants.iter().map(|it| Hash(it.tx_hash)));
-                let found = fixture.chain.client().transactions(&ids).await?;
-                is_sent &= found.iter().any(|status| {
-                    matches!(
-                        status,
-                        TransactionStatus::InPool { is_relayed: true }
-                            | TransactionStatus::InBlock { .. }
-                    )
-                });
+                is_sent &= fixture.is_sent(&payout).await?;
             }
             Ok(is_sent)
         };
         self.wait("all payouts to be relayed", is_sent).await
+    }
+
+    /// Returns whether a variant of the payout is relayed or mined.
+    pub(super) async fn is_sent(&self, payout: &Payout) -> Result<bool> {
+        let ids = Vec::from_iter(payout.variants.iter().map(|it| Hash(it.tx_hash)));
+        let found = self.chain.client().transactions(&ids).await?;
+        Ok(found.iter().any(|status| {
+            matches!(
+                status,
+                TransactionStatus::InPool { is_relayed: true } | TransactionStatus::InBlock { .. }
+            )
+        }))
     }
 
     /// Resumes payouts, then kills and restarts the wallet after the next build has frozen its

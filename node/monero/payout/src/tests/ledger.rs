@@ -7,7 +7,7 @@ use raftpool_ledger::cluster::{Leadership, read};
 use raftpool_ledger::coin::CoinCluster;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{
-    Account, AddCoin, BeginAnew, Command, HoldAddress, Scheme, Settings, Share,
+    Account, AddCoin, BeginAnew, CoinDefinition, Command, HoldAddress, Scheme, Settings, Share,
 };
 use raftpool_ledger::testing::{
     MemoryCluster, change_settings, credit_shares, finalize_at, move_miner_funds, record_block,
@@ -49,7 +49,8 @@ impl Ledger {
             ..sample_settings()
         };
         let add = AddCoin {
-            coin: Some(coin().to_definition()),
+            // As release 0.4.0 stored it.
+            coin: Some(CoinDefinition { open_payouts_max: 8, ..coin().to_definition() }),
             settings: Some(settings.into()),
             reason: "test".into(),
         };
@@ -149,7 +150,11 @@ impl Ledger {
     }
 
     pub(super) fn begin_next_round(&self) {
-        self.now_ms.fetch_add(INTERVAL_MS, Relaxed);
+        self.advance(INTERVAL_MS);
+    }
+
+    pub(super) fn advance(&self, ms: u64) {
+        self.now_ms.fetch_add(ms, Relaxed);
     }
 
     /// Makes node 1 the leader of a new term and returns the term.

@@ -85,8 +85,10 @@ async fn pay_each_kind_of_address(fixture: &mut PayoutFixture) -> Result<()> {
     fixture.ledger.pause(false);
     fixture.wait_until_sent().await?;
     let open = fixture.ledger.open_payouts();
-    let sizes = Vec::from_iter(open.iter().map(|payout| payout.payees.len()));
-    assert_eq!(sizes, [14, 1, 3]);
+    let mut sizes = Vec::from_iter(open.iter().map(|payout| payout.payees.len()));
+    // Either solo block may have settled first.
+    sizes.sort_unstable();
+    assert_eq!(sizes, [1, 3, 14]);
     for payout in &open {
         assert_eq!(payout.variants.len(), 1);
         fixture.check_priority(payout, 0, Priority::Normal).await?;
@@ -178,7 +180,7 @@ async fn payouts_survive_a_killed_wallet_and_reorganizations_of_1_and_19_blocks(
     // block.
     assert!(fixture.key_image_calls() <= 4, "{}", fixture.key_image_calls());
 
-    // The first payout's 16 outputs are unlocked now, so this ring includes some of them.
+    // The first payout's 15 outputs are unlocked now, so this ring includes some of them.
     fixture.ledger.credit(fixture.payees.address(), XMR);
     fixture.ledger.begin_next_round();
     fixture.wait_until_sent().await?;
@@ -219,4 +221,40 @@ async fn payouts_survive_a_killed_wallet_and_reorganizations_of_1_and_19_blocks(
     fixture.mine(1).await?;
     fixture.check_paid_once(15).await?;
     fixture.check_transaction_keys().await.map(drop)
+}
+
+/// 800 payees an hour are 587 in 22 blocks. Their transactions fill more than one block.
+#[tokio::test]
+async fn six_outputs_are_split_so_that_the_next_round_pays_800_an_hour() -> Result<()> {
+    let mut fixture = PayoutFixture::start().await?;
+    fixture.chain.generate(6, fixture.pool.address()).await?;
+    fixture.mine(BLOCKS_FOR_RINGS - 6).await?;
+    let rounds = [6 * 8, 42 * 14];
+    for _ in 0..rounds.iter().sum::<usize>() {
+        let subaddress = fixture.payees.create_subaddress().await?;
+        fixture.ledger.credit(&subaddress, XMR / 10);
+    }
+    let mut paid = 0;
+    for (payouts, payees) in [1..=6, 7..=48].into_iter().zip(rounds) {
+        for id in payouts.clone() {
+            let is_reserved = async |fixture: &PayoutFixture| {
+                Ok(fixture.ledger.view(|view| view.next_payout_id()) > id)
+            };
+            fixture.wait("a reservation", is_reserved).await?;
+        }
+        for id in payouts.clone() {
+            let is_signed = async |fixture: &PayoutFixture| {
+                Ok(!fixture.ledger.view(|view| view.payout(id)).unwrap().variants.is_empty())
+            };
+            fixture.wait("a transaction", is_signed).await?;
+        }
+        for payout in fixture.ledger.open_payouts() {
+            fixture.wait("its relay", async |it: &PayoutFixture| it.is_sent(&payout).await).await?;
+        }
+        fixture.stop_leader().await;
+        fixture.mine(PAYOUT_STABILITY_BLOCKS + 2).await?;
+        paid += payees;
+        assert_eq!(fixture.payees.received().await?.len(), paid);
+    }
+    fixture.check_paid_once(paid).await
 }

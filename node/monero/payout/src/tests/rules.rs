@@ -5,10 +5,11 @@ use std::collections::BTreeSet;
 use raftpool_coin::payout::{InputRequest, Selection};
 use raftpool_monero_chain::regtest::{address, integrated_address};
 use raftpool_monero_chain::wallet::{Output, Priority};
-use raftpool_monero_chain::{Hash, KeyImage, Network};
+use raftpool_monero_chain::{Hash, KeyImage};
 
+use crate::demand::Demand;
 use crate::link::BuildOrder;
-use crate::rules::{own_transfer_atomic, payees_per_transaction, select_inputs, weight_min};
+use crate::rules::{own_transfers_atomic, payees_per_transaction, select_inputs, weight_min};
 
 pub(super) fn output(number: u64, amount_atomic: u64, height: u64) -> Output {
     let mut id = [0; 32];
@@ -29,7 +30,7 @@ fn an_integrated_address_is_paid_alone_and_one_output_stays_free() {
     let alone = (integrated_address(&address(1), 1).to_string(), 1);
     let fit = |payees: &[&(String, u64)]| {
         let payees: Vec<_> = payees.iter().copied().cloned().collect();
-        payees_per_transaction(&payees, Network::Regtest)
+        payees_per_transaction(&payees)
     };
     assert_eq!(fit(&[&plain; 15]), 14);
     assert_eq!(fit(&[&alone, &plain]), 1);
@@ -58,15 +59,16 @@ fn own_transfer_forces_anchor_or_splits_change() {
             inputs: outputs[..inputs].iter().map(|it| it.key_image).collect(),
             fee_budget_atomic: 2,
             priority: Priority::Low,
+            demand: Demand { payouts: 17, payout_atomic: 100 },
         };
-        own_transfer_atomic(&order, &outputs)
+        own_transfers_atomic(&order, &outputs)
     };
     // Without the anchor, 1,000 would not cover 100 + 928.
-    assert_eq!(own(&[60, 1_000], 2), Some(928));
-    assert_eq!(own(&[60, 60], 2), None);
-    assert_eq!(own(&[1_000], 1), Some(449));
-    assert_eq!(own(&[1_000; 17], 1), None);
-    assert_eq!(own(&[200], 1), None);
+    assert_eq!(own(&[60, 1_000], 2), [928]);
+    assert_eq!(own(&[60, 60], 2), [0_u64; 0]);
+    assert_eq!(own(&[1_000], 1), [449]);
+    assert_eq!(own(&[1_000; 17], 1), [0_u64; 0]);
+    assert_eq!(own(&[200], 1), [0_u64; 0]);
 }
 
 #[test]

@@ -1,0 +1,362 @@
+//! Chooses the balances of one payout from the queue (guarantee P9).
+//!
+//! A balance that cannot be paid now is passed over and keeps its place. While there are suspects,
+//! a payout takes half of them instead.
+//!
+//! A balance that exceeds the remaining daily limit or the spendable funds is paid in part if that
+//! part reaches both the pool's and the miner's threshold. A miner's threshold that no payout could
+//! ever reach is lowered, so that the balance is paid in instalments.
+
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+
+use raftpool_coin::payout::Capacity;
+use raftpool_ledger::StateError;
+use raftpool_ledger::view::LedgerView;
+
+use super::claims::Claims;
+use super::{Candidates, PlanLimits, Planner, batch};
+use crate::context::Context;
+use crate::wait_reason::WaitReason;
+
+/// The balances that share the next transaction.
+pub(super) struct Choice {
+    /// Never empty.
+    pub(super) candidates: Candidates,
+    /// Whether others were left out for lack of room or of spendable funds.
+    pub(super) has_more: bool,
+    /// Whether the candidate is an address that needs a transaction of its own.
+    is_alone: bool,
+}
+
+/// What is known so far about the payouts that are possible.
+pub(super) struct Constraints<'a> {
+    pub(super) limits: &'a PlanLimits,
+    pub(super) claims: &'a Claims,
+    pub(super) capacity: Capacity,
+    pub(super) shortage: Option<Shortage>,
+    /// The addresses that were passed over because of the fee.
+    pub(super) unaffordable: BTreeSet<String>,
+    /// The latest estimate that a candidate could not afford.
+    fee_atomic: u64,
+    /// The smallest amount that can afford its part of the fee.
+    shared_minimum_atomic: u128,
+    /// The same for an address that needs a transaction of its own.
+    alone_minimum_atomic: u128,
+}
+
+/// The funds of a wallet that could not cover an earlier choice.
+#[derive(Clone, Copy)]
+pub(super) struct Shortage {
+    pub(super) spendable_atomic: u64,
+    /// The part of any funds that the pool's fee budget takes.
+    pub(super) budget_atomic: u64,
+}
+
+/// Why a balance cannot be paid now, even as the first of a payout.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Obstacle {
+    Fee,
+    DailyLimit,
+    Funds,
+    /// Enough funds are about to unlock. The spendable ones, which are less than the balance, are
+    /// kept for it, because later payouts would otherwise lock them again and again.
+    FundsUnlocking,
+}
+
+impl Planner<'_> {
+    /// Fails with the reason to wait if no balance satisfies the constraints.
+    pub(super) fn choose(
+        &mut self,
+        constraints: &mut Constraints<'_>,
+    ) -> Result<Choice, WaitReason> {
+        let Constraints { limits, claims, .. } = *constraints;
+        let suspects = self.suspects(limits, claims)?;
+        let is_searching = suspects.is_some();
+        let mut candidates = match suspects {
+            Some(suspects) => self.eligible(suspects.into_iter().map(Ok), constraints)?,
+            None => {
+                let queue = self.ctx.queue(limits.threshold_atomic, constraints.window());
+                self.eligible(queue, constraints)?
+            }
+        };
+        let eligible = candidates.len();
+        let coin = &*self.ctx.chain.coin;
+        batch::fill(coin, &mut candidates, constraints.payees_max());
+        let has_more = is_searching
+            || candidates.len() < eligible
+            || !claims.payees.is_empty()
+            || constraints.shortage.is_some();
+        let candidates = fit_within_limit(candidates, constraints.left_atomic(), |address| {
+            constraints.part_minimum_atomic(self.ctx, address)
+        })?;
+        let (first, _) = candidates.first().ok_or(WaitReason::NothingPayable)?;
+        Ok(Choice { is_alone: batch::is_paid_alone(coin, first), candidates, has_more })
+    }
+
+    /// Returns the first balances that have no obstacle, including more than fit into a payout if
+    /// there are that many.
+    fn eligible(
+        &mut self,
+        balances: impl Iterator<Item = Result<(String, u64), WaitReason>>,
+        constraints: &mut Constraints<'_>,
+    ) -> Result<Candidates, WaitReason> {
+        let mut found = Vec::new();
+        let mut over_limit = 0;
+        // Only an operator's request can be below the threshold, which is too rare to search for.
+        let is_exhausted = constraints.left_atomic() < constraints.limits.threshold_atomic;
+        for balance in balances {
+            let (address, balance_atomic) = balance?;
+            if constraints.unaffordable.contains(&address)
+                || !self.isolation.admit(self.ctx, &address)?
+                || constraints.claims.payees.contains(&address)
+            {
+                continue;
+            }
+            match constraints.obstacle(self.ctx, &address, balance_atomic)? {
+                None => found.push((address, balance_atomic)),
+                Some(Obstacle::Fee) => {
+                    constraints.unaffordable.insert(address);
+                }
+                Some(Obstacle::DailyLimit | Obstacle::Funds) => over_limit += 1,
+                Some(Obstacle::FundsUnlocking) => break,
+            }
+            let window = constraints.window();
+            if found.len() == window || (is_exhausted && over_limit == window) {
+                break;
+            }
+        }
+        if found.is_empty() { Err(constraints.wait_reason(over_limit > 0)) } else { Ok(found) }
+    }
+
+    /// Returns the older half of the payable suspects, or `None` if there are none.
+    fn suspects(
+        &mut self,
+        limits: &PlanLimits,
+        claims: &Claims,
+    ) -> Result<Option<Candidates>, WaitReason> {
+        let mut suspects = self.isolation.suspects();
+        suspects.retain(|address| !claims.payees.contains(address));
+        if suspects.is_empty() {
+            return Ok(None);
+        }
+        let mut found = self.ctx.read(|view| {
+            let mut found = Vec::new();
+            for address in suspects {
+                if let Some(balance) = payable_balance(view, &address, limits.threshold_atomic)? {
+                    found.push((view.due_since_ms(&address)?, Reverse(balance), address));
+                }
+            }
+            Ok(found)
+        })?;
+        if found.is_empty() {
+            self.isolation.drop_suspects();
+            return Ok(None);
+        }
+        found.sort();
+        found.truncate(found.len().div_ceil(2).min(limits.payees_max));
+        Ok(Some(found.into_iter().map(|(_, balance, address)| (address, balance.0)).collect()))
+    }
+}
+
+impl<'a> Constraints<'a> {
+    pub(super) fn new(limits: &'a PlanLimits, claims: &'a Claims) -> Self {
+        Self {
+            limits,
+            claims,
+            capacity: Capacity::default(),
+            shortage: None,
+            unaffordable: BTreeSet::new(),
+            fee_atomic: 0,
+            shared_minimum_atomic: 0,
+            alone_minimum_atomic: 0,
+        }
+    }
+
+    /// Records that the fee of `choice` requires `minimum_atomic` of each payee.
+    pub(super) fn require_for_fee(
+        &mut self,
+        choice: &Choice,
+        fee_atomic: u64,
+        minimum_atomic: u128,
+    ) {
+        self.fee_atomic = fee_atomic;
+        if choice.is_alone {
+            self.alone_minimum_atomic = minimum_atomic;
+        } else if self.payees_max() < self.limits.payees_max {
+            // More payees lower each one's part, which matters more than room for change.
+            self.capacity.payees_max = None;
+        } else {
+            self.shared_minimum_atomic = minimum_atomic;
+        }
+    }
+
+    fn payees_max(&self) -> usize {
+        self.capacity.payees_max.unwrap_or(usize::MAX).clamp(1, self.limits.payees_max)
+    }
+
+    /// Returns the number of balances from which a transaction is filled.
+    fn window(&self) -> usize {
+        self.limits.payees_max + batch::SKIPPED_MAX
+    }
+
+    /// Returns the most that the payout may debit.
+    fn left_atomic(&self) -> u64 {
+        let spendable_atomic = self.shortage.map_or(u64::MAX, |it| it.spendable_atomic);
+        self.after_budget(spendable_atomic).min(self.limits.left_today_atomic.unwrap_or(u64::MAX))
+    }
+
+    fn after_budget(&self, funds_atomic: u64) -> u64 {
+        funds_atomic.saturating_sub(self.shortage.map_or(0, |it| it.budget_atomic))
+    }
+
+    fn obstacle(
+        &self,
+        ctx: &Context,
+        address: &str,
+        balance_atomic: u64,
+    ) -> Result<Option<Obstacle>, WaitReason> {
+        if u128::from(balance_atomic) < self.fee_minimum_atomic(ctx, address) {
+            return Ok(Some(Obstacle::Fee));
+        }
+        if balance_atomic <= self.left_atomic() {
+            return Ok(None);
+        }
+        let needed_atomic = self.part_minimum_atomic(ctx, address)?.min(balance_atomic);
+        Ok(if needed_atomic <= self.left_atomic() {
+            None
+        } else if self.limits.left_today_atomic.is_some_and(|left| left < needed_atomic) {
+            Some(Obstacle::DailyLimit)
+        } else if needed_atomic <= self.after_budget(self.capacity.spendable_soon_atomic) {
+            Some(Obstacle::FundsUnlocking)
+        } else {
+            Some(Obstacle::Funds)
+        })
+    }
+
+    fn fee_minimum_atomic(&self, ctx: &Context, address: &str) -> u128 {
+        if self.alone_minimum_atomic > self.shared_minimum_atomic
+            && batch::is_paid_alone(&*ctx.chain.coin, address)
+        {
+            self.alone_minimum_atomic
+        } else {
+            self.shared_minimum_atomic
+        }
+    }
+
+    /// Returns the smallest part of a balance that may be paid.
+    fn part_minimum_atomic(&self, ctx: &Context, address: &str) -> Result<u64, WaitReason> {
+        let mut own_atomic = ctx.read(|view| view.miner_settings(address))?.threshold_atomic;
+        if let Some(max_atomic) = self.capacity.transaction_max_atomic
+            && own_atomic > self.after_budget(max_atomic)
+        {
+            // The largest outputs are seldom all spendable at once.
+            own_atomic = max_atomic / 2;
+        }
+        let for_fee = u64::try_from(self.fee_minimum_atomic(ctx, address)).unwrap_or(u64::MAX);
+        Ok(min_partial_amount(self.limits, own_atomic).max(for_fee))
+    }
+
+    fn wait_reason(&self, is_any_over_limit: bool) -> WaitReason {
+        let PlanLimits { currency, daily_limit_atomic: limit_atomic, .. } = *self.limits;
+        if self.shortage.is_some() {
+            WaitReason::FundsLocked
+        } else if is_any_over_limit {
+            WaitReason::DailyLimit { left_atomic: self.left_atomic(), limit_atomic, currency }
+        } else if self.unaffordable.is_empty() {
+            WaitReason::NothingPayable
+        } else {
+            WaitReason::FeesTooHigh { fee_atomic: self.fee_atomic, currency }
+        }
+    }
+}
+
+/// Returns a miner's balance if it reaches the thresholds and is not on hold.
+fn payable_balance(
+    view: &LedgerView<'_>,
+    address: &str,
+    threshold_atomic: u64,
+) -> Result<Option<u64>, StateError> {
+    let terms = view.miner_settings(address)?;
+    let miner = view.miner(address)?;
+    let balance = miner.map_or(0, |miner| miner.balance_atomic);
+    let minimum = if view.is_payout_requested(address)? {
+        1
+    } else {
+        terms.threshold_atomic.max(threshold_atomic)
+    };
+    Ok((terms.hold.is_none() && balance >= minimum).then_some(balance))
+}
+
+/// Returns the minimum partial payment: the miner's threshold capped at the daily limit, and at
+/// least the pool's threshold.
+fn min_partial_amount(limits: &PlanLimits, own_atomic: u64) -> u64 {
+    let reachable_atomic = match limits.daily_limit_atomic {
+        0 => own_atomic,
+        limit_atomic => own_atomic.min(limit_atomic),
+    };
+    reachable_atomic.max(limits.threshold_atomic)
+}
+
+/// Takes candidates in order while `left_atomic` lasts. One that does not fit is paid in part if
+/// the part reaches its minimum.
+fn fit_within_limit(
+    candidates: Vec<(String, u64)>,
+    mut left_atomic: u64,
+    min_partial_amount: impl Fn(&str) -> Result<u64, WaitReason>,
+) -> Result<Vec<(String, u64)>, WaitReason> {
+    let mut fitting = Vec::new();
+    for (address, balance_atomic) in candidates {
+        let amount_atomic = balance_atomic.min(left_atomic);
+        let is_whole = amount_atomic == balance_atomic;
+        if is_whole || amount_atomic >= min_partial_amount(&address)? {
+            left_atomic -= amount_atomic;
+            fitting.push((address, amount_atomic));
+        }
+    }
+    Ok(fitting)
+}
+
+#[cfg(test)]
+mod tests {
+    use raftpool_ledger::coin::CoinParams;
+
+    use super::*;
+
+    fn candidates(balances: &[u64]) -> Vec<(String, u64)> {
+        let named = balances.iter().enumerate();
+        named.map(|(number, balance)| (format!("miner-{number}"), *balance)).collect()
+    }
+
+    fn amounts(fitting: Vec<(String, u64)>) -> Vec<u64> {
+        fitting.into_iter().map(|(_, amount)| amount).collect()
+    }
+
+    #[test]
+    fn balance_over_daily_limit_is_paid_partially_or_waits() {
+        let fit = |left| {
+            let fitting = fit_within_limit(candidates(&[900, 500, 300]), left, |_| Ok(100));
+            amounts(fitting.unwrap())
+        };
+        assert_eq!(fit(1_700), [900, 500, 300]);
+        assert_eq!(fit(1_500), [900, 500, 100]);
+        assert_eq!(fit(1_499), [900, 500]);
+        assert_eq!(fit(250), [250]);
+        assert!(fit(99).is_empty());
+    }
+
+    #[test]
+    fn partial_minimum_is_miner_threshold_capped_by_daily_limit() {
+        let limits = PlanLimits {
+            threshold_atomic: 100,
+            payees_max: 1,
+            left_today_atomic: Some(1),
+            daily_limit_atomic: 1_000,
+            is_fee_borne_by_pool: false,
+            currency: CoinParams::DEFAULT.currency,
+            pool_fees_atomic: 0,
+        };
+        let minimum = [0, 99, 500, 1_001].map(|own| min_partial_amount(&limits, own));
+        assert_eq!(minimum, [100, 100, 500, 1_000]);
+    }
+}
