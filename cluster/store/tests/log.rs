@@ -59,6 +59,20 @@ async fn limited_read_is_non_empty_and_has_no_gap() {
     store.close().await.unwrap();
 }
 
+/// With one entry per round trip, a distant follower could not keep up with the shares.
+#[tokio::test(flavor = "multi_thread")]
+async fn limited_read_returns_small_entries_together() {
+    let directory = tempfile::tempdir().unwrap();
+    let store = open_with_small_tail(directory.path());
+    let mut log = store.log();
+    let entries: Vec<_> = (0..100).map(sample_entry).collect();
+    append_durably(&mut log, entries.clone()).await;
+    let read = log.get_log_reader().await.limited_get_log_entries(0, 100).await.unwrap();
+    assert_eq!(read, entries);
+    drop(log);
+    store.close().await.unwrap();
+}
+
 #[test]
 fn readers_see_no_gap_or_stale_entry_while_the_log_changes() {
     let seed = raftpool_testkit::seed(rand::random());
@@ -140,6 +154,7 @@ async fn truncated_and_purged_log_is_the_same_after_reopening() {
     log.purge(log_id(1, 4)).await.unwrap();
     let before = log.try_get_log_entries(..).await.unwrap();
     assert_eq!(before.iter().map(index_of).collect::<Vec<_>>(), (10..22).collect::<Vec<_>>());
+    assert_eq!(log.status().entries, 12);
     drop(log);
     store.close().await.unwrap();
 
