@@ -239,6 +239,8 @@ pub(crate) struct WalletState {
     pub(crate) rejected_payees: BTreeSet<String>,
     /// Payees that trigger a fault.
     pub(super) faults: BTreeMap<String, (Method, Fault)>,
+    /// The method hangs for more than this number of transfers.
+    pub(super) transfers_max: Option<(Method, usize)>,
     /// If set, every build fails with this error kind.
     pub(crate) build_error: Option<&'static str>,
     /// The spendable amount, if less than the balance. Spending more fails as in the official

@@ -17,6 +17,7 @@ use tokio::time::{advance, sleep};
 use super::endpoints::WalletState;
 use super::fixtures::{THRESHOLD, address, miner, pool, settings};
 use super::harness::{Node, PayoutFixture};
+use super::rules::{hold, set_threshold};
 
 const AMOUNT: u64 = 500_000;
 const TIMEOUT: Duration = Duration::from_secs(60);
@@ -60,7 +61,11 @@ pub(super) async fn inject_fault(
         let payees = transfers.iter().map(|it| it.destination.as_str());
         let mut faults = payees.filter_map(|payee| state.faults.get(payee));
         let fault = faults.find(|it| it.0 == called).map(|it| it.1);
-        fault.or(state.is_offline.then_some(Fault::DropsConnection))
+        let is_too_large =
+            state.transfers_max.is_some_and(|(slow, max)| slow == called && transfers.len() > max);
+        fault
+            .or(is_too_large.then_some(Fault::Hangs))
+            .or(state.is_offline.then_some(Fault::DropsConnection))
     };
     Err(match fault {
         None => return Ok(()),
@@ -199,6 +204,40 @@ async fn full_payout_with_faulty_payee_is_cancelled_only_once() {
     assert!(!fixture.chain.lock().submitted.is_empty());
     let sizes = Vec::from_iter(fixture.payouts().iter().map(|it| it.payees.len()));
     assert_eq!(sizes, [254, 255]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn payees_that_fail_only_together_are_paid_in_smaller_payouts() {
+    for limit in METHODS.iter().flat_map(|&method| [(method, 1), (method, 3)]) {
+        let all = miners(7);
+        let fixture = fixture_with_balances(&all, 255);
+        fixture.wallet.lock().transfers_max = Some(limit);
+        check_isolated(&fixture, &mut fixture.driver(), &all, &[], &format!("{limit:?}")).await;
+        for (address, offset) in all.iter().zip(0..) {
+            let mut payees = fixture.confirmed().into_iter().flat_map(|payout| payout.payees);
+            let payee = payees.find(|payee| payee.address == *address).unwrap();
+            assert_eq!(payee.debit_atomic, AMOUNT - offset, "{limit:?}");
+        }
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn smaller_payouts_respect_later_holds_and_thresholds() {
+    let all = miners(4);
+    let fixture = fixture_with_balances(&all, 255);
+    fixture.wallet.lock().transfers_max = Some((Method::Build, 1));
+    let mut driver = fixture.driver();
+    let mut steps = 0;
+    while fixture.payouts().is_empty() || fixture.open_payout().is_some() {
+        assert!(steps < 20, "the first payout is not cancelled");
+        step(&fixture, &mut driver).await;
+        steps += 1;
+    }
+    hold(&fixture, 1, true);
+    set_threshold(&fixture, 2, AMOUNT);
+    check_isolated(&fixture, &mut driver, &all[2..], &[], "the other payees").await;
+    let balances = [1, 2].map(|number| fixture.miner(&miner(number)).balance_atomic);
+    assert_eq!(balances, [AMOUNT, AMOUNT - 1]);
 }
 
 #[tokio::test(start_paused = true)]
