@@ -114,13 +114,11 @@ bench: release ## print a node's capacity table (optimised build)
 	@$(cargo) bench --quiet --locked --workspace --bench capacity
 
 bench-parts: release ## run the component benchmarks (optimised build)
-	$(cargo) bench --locked --workspace --bench apply
 	$(cargo) bench --locked --workspace --bench ledger_size
-	$(cargo) bench --locked --workspace --bench commit
 	$(cargo) bench --locked --workspace --bench distance
 	$(cargo) bench --locked --workspace --bench connections
 	$(cargo) bench --locked --workspace --bench archive
-	$(cargo) bench --locked --workspace --bench pool
+	$(cargo) bench --locked --workspace --bench large_pool
 	$(cargo) bench --locked --workspace --bench cluster
 
 soak: setup dashboard ## run the crash tests for many more rounds: make soak ROUNDS=200

@@ -1,0 +1,107 @@
+//! The kernel's counts of what the nodes consume.
+
+use std::collections::HashMap;
+use std::fs::{read_dir, read_to_string};
+use std::path::{Path, PathBuf};
+use std::time::Instant;
+
+use anyhow::{Context, Result, ensure};
+use raftpool_tests::cluster::{ClusterPool, Member};
+
+/// The IPv4 and TCP headers of a segment, with timestamps.
+const HEADER_BYTES: f64 = 52.0;
+const TICKS_PER_SECOND: f64 = 100.0;
+
+/// One node's consumption since its start, or over a period.
+#[derive(Clone, Copy)]
+pub struct Usage {
+    /// Without the threads that hash shares.
+    pub cpu_seconds: f64,
+    /// Counts a page again whenever it changes after it was synced.
+    pub written_bytes: f64,
+    pub syncs: f64,
+}
+
+impl Usage {
+    async fn of(member: &Member) -> Result<Self> {
+        let id = member.process.id().await.context("the node does not run")?;
+        let process = PathBuf::from(format!("/proc/{id}"));
+        let mut seconds = cpu_seconds(&process)?;
+        for thread in read_dir(process.join("task"))?.flatten().map(|entry| entry.path()) {
+            if read_to_string(thread.join("comm")).is_ok_and(|name| name.starts_with("verifier-")) {
+                seconds -= cpu_seconds(&thread)?;
+            }
+        }
+        let io = read_to_string(process.join("io"))?;
+        let written = io.lines().find_map(|line| line.strip_prefix("write_bytes: "));
+        let syncs = member.process.metric("raftpool_store_log_sync_seconds_count").await;
+        Ok(Self {
+            cpu_seconds: seconds,
+            written_bytes: written.context("the kernel counts no written bytes")?.parse()?,
+            syncs: syncs.unwrap_or(0.0),
+        })
+    }
+}
+
+/// The counters at one moment.
+pub struct Sample {
+    at: Instant,
+    node: Usage,
+    /// Bytes in both directions, by connection between nodes.
+    traffic: HashMap<String, f64>,
+}
+
+/// The difference between two samples.
+pub struct Period {
+    pub seconds: f64,
+    pub node: Usage,
+    /// Of the whole cluster, on the connections that are still open.
+    pub traffic_bytes: f64,
+}
+
+impl Sample {
+    pub async fn take(pool: &ClusterPool, member: &Member) -> Result<Self> {
+        let traffic = traffic(pool).await?;
+        Ok(Self { at: Instant::now(), node: Usage::of(member).await?, traffic })
+    }
+
+    pub fn since(&self, start: &Self) -> Period {
+        let sent = |(connection, bytes)| bytes - start.traffic.get(connection).unwrap_or(&0.0);
+        Period {
+            seconds: (self.at - start.at).as_secs_f64(),
+            node: Usage {
+                cpu_seconds: self.node.cpu_seconds - start.node.cpu_seconds,
+                written_bytes: self.node.written_bytes - start.node.written_bytes,
+                syncs: self.node.syncs - start.node.syncs,
+            },
+            traffic_bytes: self.traffic.iter().map(sent).sum(),
+        }
+    }
+}
+
+/// Returns the user and system time of a process or thread.
+fn cpu_seconds(directory: &Path) -> Result<f64> {
+    let stat = read_to_string(directory.join("stat"))?;
+    let (_, fields) = stat.rsplit_once(')').context("the name of the process")?;
+    let ticks = fields.split_whitespace().skip(11).take(2).map(str::parse::<f64>);
+    Ok(ticks.sum::<Result<f64, _>>()? / TICKS_PER_SECOND)
+}
+
+async fn traffic(pool: &ClusterPool) -> Result<HashMap<String, f64>> {
+    let listeners: Vec<_> =
+        pool.members().iter().map(|it| format!("src {}", it.address())).collect();
+    let mut command = tokio::process::Command::new("ss");
+    command.args(["-tinHO", "state", "established", &listeners.join(" or ")]);
+    let output = command.output().await.context("run `ss`, which is part of iproute2")?;
+    ensure!(output.status.success(), "ss: {}", String::from_utf8_lossy(&output.stderr));
+    let connection = |line: &str| {
+        let count = |name| {
+            let value = line.split_whitespace().find_map(|field| field.strip_prefix(name));
+            value.and_then(|value| value.parse().ok()).unwrap_or(0.0)
+        };
+        let headers = HEADER_BYTES * (count("segs_out:") + count("segs_in:"));
+        let ends = line.split_whitespace().skip(2).take(2).collect();
+        (ends, count("bytes_sent:") + count("bytes_received:") + headers)
+    };
+    Ok(String::from_utf8(output.stdout)?.lines().map(connection).collect())
+}
