@@ -18,6 +18,8 @@ mod listener;
 
 mod stream;
 
+mod compression;
+
 mod service;
 
 mod snapshot;
@@ -36,6 +38,7 @@ mod tests;
 pub use channels::PeerRpcError;
 pub(crate) use channels::{Channels, Method, Purpose};
 pub(crate) use client::Network;
+pub(crate) use compression::COMPRESSED_PROTOCOL;
 pub(crate) use convert::{checkpoint_messages, checkpoints_of, member_message, member_of};
 pub(crate) use dial::Dialer;
 pub use dial::{InvalidAddress, PeerAddress, ResolvePeerError, resolve_peer};

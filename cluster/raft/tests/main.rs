@@ -18,4 +18,5 @@ mod node;
 mod outcomes;
 mod reverted;
 mod stalls;
+mod traffic;
 mod versions;

@@ -60,7 +60,7 @@ impl Database {
         table.set_block_cache(&Cache::new_lru_cache(8 * MIB));
         let mut family = database.clone();
         family.set_block_based_table_factory(&table);
-        family.set_compression_type(DBCompressionType::None);
+        family.set_compression_type(DBCompressionType::Zstd);
         let families = [family::LOG, family::META];
         let open = || Self::open(path, &database, &family, &families, claim.clone());
         let mut opened = match open() {
@@ -113,7 +113,10 @@ impl Database {
             let families = [family::LEDGER, family::META];
             drop(DB::open_cf(&base_options(options), path, families).map_err(open_error(path))?);
         }
-        let database = with_prefix_recovery(path, &mut base_options(options))?;
+        let mut database = with_prefix_recovery(path, &mut base_options(options))?;
+        // Every share rewrites several records, which differ little from miner to miner. The log
+        // would gain less, because each `fsync` writes a whole page.
+        database.set_wal_compression_type(DBCompressionType::Zstd);
         let family = state_family(&database, options.state_cache_bytes);
         let families = [family::LEDGER, family::META];
         Self::open(path, &database, &family, &families, claim)

@@ -15,6 +15,10 @@ const BLOCK_BYTES: usize = 32 << 10;
 const HEADER_BYTES: usize = 7;
 /// The types of a whole record, and of a record's first fragment.
 const RECORD_STARTS: [u8; 2] = [1, 2];
+/// The type of a file's first fragment if each of its records is a Zstandard frame.
+const SET_COMPRESSION: u8 = 9;
+/// Enough for the first block of a frame, which has up to 128 KiB.
+const START_BYTES: u64 = 160 << 10;
 
 /// Returns the sequence number of the first write in the oldest write-ahead file, if it has one.
 pub(crate) fn first_sequence(database: &Path) -> Result<Option<u64>, StoreError> {
@@ -23,11 +27,20 @@ pub(crate) fn first_sequence(database: &Path) -> Result<Option<u64>, StoreError>
     let Some(path) = names.min_by_key(String::len).map(|name| database.join(name)) else {
         return Ok(None);
     };
-    let mut block = Vec::new();
-    let read = File::open(&path).and_then(|it| it.take(BLOCK_BYTES as u64).read_to_end(&mut block));
-    read.map_err(StoreError::file("read", path))?;
-    let first = fragments(&block).find(|fragment| RECORD_STARTS.contains(&fragment.kind));
-    Ok(first.and_then(|first| first.data.first_chunk().copied()).map(u64::from_le_bytes))
+    let mut start = Vec::new();
+    let read = File::open(&path).and_then(|it| it.take(START_BYTES).read_to_end(&mut start));
+    read.map_err(StoreError::file("read", &path))?;
+    let records = fragments(&start).skip_while(|it| !RECORD_STARTS.contains(&it.kind));
+    let records = records.map(|fragment| fragment.data).collect::<Vec<_>>().concat();
+    let mut sequence = [0; 8];
+    let read = if fragment_at(&start, 0).is_some_and(|first| first.kind == SET_COMPRESSION) {
+        let decoder = zstd::Decoder::with_buffer(records.as_slice());
+        decoder.map_err(StoreError::file("decompress", path))?.read_exact(&mut sequence)
+    } else {
+        records.as_slice().read_exact(&mut sequence)
+    };
+    // RocksDB does not replay an incomplete record either.
+    Ok(read.ok().map(|()| u64::from_le_bytes(sequence)))
 }
 
 /// Zeros at the end of files, which remain if a file's size reached the disk before its data.
@@ -118,7 +131,26 @@ fn fragment_at(bytes: &[u8], mut offset: usize) -> Option<Fragment<'_>> {
 
 #[cfg(test)]
 mod tests {
+    use rand::rngs::StdRng;
+    use rand::{RngCore, SeedableRng};
+
     use super::*;
+
+    #[test]
+    fn first_sequence_is_read_from_a_compressed_record_of_any_size() {
+        let directory = tempfile::tempdir().unwrap();
+        let mut options = rocksdb::Options::default();
+        options.create_if_missing(true);
+        options.set_wal_compression_type(rocksdb::DBCompressionType::Zstd);
+        for (sequence, size) in (1..).zip([0, 1_000, BLOCK_BYTES, 1 << 20]) {
+            let db = rocksdb::DB::open(&options, &directory).unwrap();
+            assert_eq!(first_sequence(directory.path()).unwrap(), None);
+            let mut value = vec![0; size];
+            StdRng::seed_from_u64(1).fill_bytes(&mut value);
+            db.put("a", value).unwrap();
+            assert_eq!(first_sequence(directory.path()).unwrap(), Some(sequence));
+        }
+    }
 
     #[test]
     fn zeros_of_an_intact_record_are_no_tail() {

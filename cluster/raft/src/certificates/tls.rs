@@ -12,6 +12,8 @@ use tokio_rustls::rustls::time_provider::{DefaultTimeProvider, TimeProvider};
 use tokio_rustls::rustls::version::TLS13;
 use tokio_rustls::rustls::{ClientConfig, RootCertStore, ServerConfig};
 
+use crate::network::COMPRESSED_PROTOCOL;
+
 /// Builds the server and client configurations. Both require TLS 1.3 and a peer certificate from a
 /// trusted CA.
 pub(super) fn tls_configs(
@@ -37,7 +39,7 @@ pub(super) fn tls_configs(
         .with_protocol_versions(&[&TLS13])?
         .with_client_cert_verifier(verifier)
         .with_single_cert(chain.to_vec(), key.clone_key())?;
-    server.alpn_protocols = vec![b"h2".to_vec()];
+    server.alpn_protocols = vec![COMPRESSED_PROTOCOL.to_vec(), b"h2".to_vec()];
     let mut client = ClientConfig::builder_with_details(provider, time)
         .with_protocol_versions(&[&TLS13])?
         .with_root_certificates(roots)

@@ -20,7 +20,7 @@ use super::dial::{DialError, Dialer};
 use super::envelope::ANY_NODE;
 use super::peer::peer_client::PeerClient;
 use super::stream::PeerStream;
-use super::{MESSAGE_BYTES_MAX, envelope, peer};
+use super::{MESSAGE_BYTES_MAX, compression, envelope, peer};
 use crate::Identity;
 use crate::certificates::{CertificateStore, PeerCertificate, PeerName};
 use crate::error::chain;
@@ -53,6 +53,12 @@ impl Purpose {
     /// was sent at all.
     fn connects_first(self) -> bool {
         matches!(self, Self::Forward | Self::Service)
+    }
+
+    /// Returns whether the channel carries commands. Snapshots are already compressed, and
+    /// application requests carry private keys, about which compressed sizes must reveal nothing.
+    fn is_compressed(self) -> bool {
+        matches!(self, Self::Replication | Self::Forward)
     }
 }
 
@@ -259,7 +265,7 @@ impl Channels {
         let endpoint = endpoint(&name).map_err(|error| not_sent(chain(&error)))?;
         let endpoint = endpoint.connect_timeout(self.connect_timeout());
         let server = ServerName::try_from(name).map_err(|error| not_sent(error.to_string()))?;
-        let connector = self.connector(address, server);
+        let connector = self.connector(address, server, purpose);
         let channel = match purpose.connects_first() {
             true => {
                 let connected = endpoint.connect_with_connector(connector);
@@ -312,6 +318,7 @@ impl Channels {
         &self,
         address: &str,
         server: ServerName<'static>,
+        purpose: Purpose,
     ) -> impl Service<Uri, Response = TokioIo<PeerStream<()>>, Error = BoxError, Future: Send>
     + Send
     + use<> {
@@ -326,13 +333,18 @@ impl Channels {
             async move {
                 let stream = dialer.open(&address).await?;
                 let material = certificates.current();
-                let tls = TlsConnector::from(material.client.clone());
+                let tls = TlsConnector::from(if purpose.is_compressed() {
+                    compression::offer(&material.client)
+                } else {
+                    material.client.clone()
+                });
                 let stream = tls.connect(server, stream).await?;
                 let chain = stream.get_ref().1.peer_certificates().unwrap_or_default().to_vec();
                 let certificate = PeerCertificate::from_chain(Some(&chain));
                 let certificate = certificate.ok_or("its certificate does not identify a node")?;
                 registry.check_certificate(certificate.name.node_id, certificate.from_ms)?;
                 let distrusted = certificates.until_distrusted(chain, material.generation);
+                let stream = compression::as_negotiated(stream.into())?;
                 Ok::<_, BoxError>(TokioIo::new(PeerStream::new(stream, (), distrusted)))
             }
         })

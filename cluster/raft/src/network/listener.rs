@@ -17,7 +17,7 @@ use tonic::{Request, Status};
 use super::peer::peer_server::PeerServer;
 use super::service::Service;
 use super::stream::PeerStream;
-use super::{Connection, Incoming, MESSAGE_BYTES_MAX, envelope};
+use super::{Connection, Incoming, MESSAGE_BYTES_MAX, compression, envelope};
 use crate::Identity;
 use crate::certificates::{CertificateStore, PeerCertificate, extra_names};
 use crate::enrollment::{self, Accepted};
@@ -203,6 +203,13 @@ impl Acceptor {
         let chain = certificates.unwrap_or_default().to_vec();
         let distrusted = self.certificates.clone().until_distrusted(chain, generation);
         let closing = self.closing.clone();
+        let stream = match compression::as_negotiated(stream.into()) {
+            Ok(stream) => stream,
+            Err(error) => {
+                tracing::warn!(%from, %error, "cannot compress a peer connection");
+                return;
+            }
+        };
         let stream = PeerStream::new(stream, peer_info, async move {
             let _capacity = capacity;
             closing.run_until_cancelled(distrusted).await;

@@ -21,11 +21,11 @@ pub(super) struct PeerStream<I> {
 impl<I> PeerStream<I> {
     /// Wraps `stream`, so that its I/O fails once `closing` completes.
     pub(super) fn new(
-        stream: impl Connection,
+        stream: Box<dyn Connection>,
         info: I,
         closing: impl Future<Output = ()> + Send + 'static,
     ) -> Self {
-        Self { stream: Box::new(stream), info, closing: Some(Box::pin(closing)) }
+        Self { stream, info, closing: Some(Box::pin(closing)) }
     }
 
     fn poll_open(&mut self, context: &mut Context<'_>) -> io::Result<()> {

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::net::SocketAddr;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -26,6 +27,7 @@ pub struct Network {
     cut: watch::Sender<BTreeSet<(u64, u64)>>,
     /// Callers and targets between which new connections are rejected.
     rejected: Mutex<BTreeSet<(u64, u64)>>,
+    delivered_bytes: AtomicUsize,
 }
 
 impl Network {
@@ -35,6 +37,7 @@ impl Network {
             listeners: Mutex::default(),
             cut: watch::Sender::default(),
             rejected: Mutex::default(),
+            delivered_bytes: AtomicUsize::new(0),
         })
     }
 
@@ -60,6 +63,11 @@ impl Network {
     pub fn heal(&self) {
         self.rejected.lock().unwrap().clear();
         self.cut.send_replace(BTreeSet::new());
+    }
+
+    /// Returns the bytes delivered on all connections since the last call.
+    pub fn take_delivered_bytes(&self) -> usize {
+        self.delivered_bytes.swap(0, Ordering::Relaxed)
     }
 
     async fn wait_open(&self, link: (u64, u64)) {
@@ -89,6 +97,7 @@ impl Network {
             while let Some((due, bytes)) = receiver.recv().await {
                 sleep_until(due).await;
                 self.wait_open(link).await;
+                self.delivered_bytes.fetch_add(bytes.len(), Ordering::Relaxed);
                 if to.write_all(&bytes).await.is_err() {
                     return;
                 }
