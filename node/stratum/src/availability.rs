@@ -20,6 +20,10 @@ const COMMIT_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// Time without a passed commit check, or a stored batch, after which miners are released. It
 /// outlasts an election, and equals the time for which a share waits for a quorum.
 const COMMIT_GRACE: Duration = Duration::from_secs(10);
+/// A commit check or a batch that takes this long is a warning, well before the grace period ends.
+const SLOW_COMMIT: Duration = Duration::from_secs(1);
+/// How long that warning lasts, so that the node works off its backlog.
+const SLOW_COMMIT_HOLD: Duration = Duration::from_secs(10);
 /// Time without current jobs after which miners are released. It lets a process that was
 /// stalled fetch a new template first.
 const JOBS_GRACE: Duration = Duration::from_secs(2);
@@ -65,9 +69,26 @@ struct State {
     /// How long batches have been proposed without any being stored. The commit check writes nothing,
     /// so it passes while the leader or the ledger rejects this node's batches.
     unstored_for: Option<Duration>,
+    /// How much longer the node counts as slow to commit.
+    slow_for: Duration,
 }
 
 impl State {
+    fn new(health: Result<(), Unavailable>) -> Self {
+        Self { health, can_pay: true, unstored_for: None, slow_for: Duration::ZERO }
+    }
+
+    fn tick(&mut self, since_commit_check: Duration) {
+        self.unstored_for = self.unstored_for.map(|it| it + TICK);
+        self.slow_for = self.slow_for.saturating_sub(TICK);
+        let is_slow = since_commit_check > COMMIT_CHECK_INTERVAL + SLOW_COMMIT
+            || self.unstored_for > Some(SLOW_COMMIT);
+        // During a long outage there are no miners to protect, and people need the site.
+        if is_slow && self.current().is_ok() {
+            self.slow_for = SLOW_COMMIT_HOLD;
+        }
+    }
+
     fn current(&self) -> Result<(), Unavailable> {
         self.health.clone()?;
         if self.unstored_for >= Some(COMMIT_GRACE) {
@@ -81,17 +102,22 @@ impl Availability {
     /// Creates a state that is unavailable until both checks of [`Self::monitor`] have passed.
     pub fn new() -> Self {
         let health = Err(Unavailable::CannotCommit(UNCONFIRMED.to_owned()));
-        Self(watch::Sender::new(State { health, can_pay: true, unstored_for: None }))
+        Self(watch::Sender::new(State::new(health)))
     }
 
     /// Creates a state that needs no monitor to be available.
     pub fn always() -> Self {
-        Self(watch::Sender::new(State { health: Ok(()), can_pay: true, unstored_for: None }))
+        Self(watch::Sender::new(State::new(Ok(()))))
     }
 
     /// Returns the reason if the node cannot serve the coin now.
     pub fn current(&self) -> Result<(), Unavailable> {
         self.0.borrow().current()
+    }
+
+    /// Returns whether commits have recently been so slow that other work should yield to them.
+    pub fn is_slow_to_commit(&self) -> bool {
+        !self.0.borrow().slow_for.is_zero()
     }
 
     /// Waits until the node can serve the coin.
@@ -138,7 +164,7 @@ impl Availability {
                 _ = ticks.tick() => {
                     commit.tick();
                     jobs.tick();
-                    self.update(|state| state.unstored_for = state.unstored_for.map(|it| it + TICK));
+                    self.update(|state| state.tick(commit.since_passed));
                 }
             }
             jobs.record(check_jobs());

@@ -20,6 +20,9 @@ pub trait NodeInfoSource: Send + Sync + 'static {
     /// a known leader and a confirmed quorum).
     fn conditions(&self) -> Vec<Condition>;
 
+    /// Returns whether commits have recently been so slow that the node may release its miners.
+    fn is_slow_to_commit(&self) -> bool;
+
     /// Returns the current state of this node and its daemons.
     fn node(&self) -> NodeInfo;
 

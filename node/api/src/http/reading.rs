@@ -28,6 +28,7 @@ use utoipa::ToSchema;
 
 use super::json;
 use super::problem::{self, INDEX_HEADER, Problem};
+use super::throttle::{TURN_RECORDS, Throttle};
 
 /// How long a request waits for a permit before it fails as busy.
 const PERMIT_TIMEOUT: Duration = Duration::from_millis(500);
@@ -47,6 +48,7 @@ pub(crate) struct Reader {
     permits: Arc<Semaphore>,
     min_index_timeout: Duration,
     archive_rows_max: usize,
+    throttle: Option<Arc<Throttle>>,
 }
 
 /// A value, with the log index and ledger time at which it was read.
@@ -124,7 +126,12 @@ impl Reader {
         min_index_timeout: Duration,
     ) -> Self {
         let permits = Arc::new(Semaphore::new(reads_max));
-        Self { cluster, permits, min_index_timeout, archive_rows_max: usize::MAX }
+        Self { cluster, permits, min_index_timeout, archive_rows_max: usize::MAX, throttle: None }
+    }
+
+    /// Subjects the reads, including those of lanes created afterwards, to `throttle`.
+    pub(crate) fn with_throttle(self, throttle: Arc<Throttle>) -> Self {
+        Self { throttle: Some(throttle), ..self }
     }
 
     /// Limits the number of archive rows that each read decodes.
@@ -152,9 +159,9 @@ impl Reader {
             self.wait_for(min_index).await?;
         }
         let cluster = Arc::clone(&self.cluster);
+        let budget = Arc::new(Budget::new(self.archive_rows_max, self.throttle.clone()));
         // Dropped with this future, whether it ends by a timeout or a client disconnect.
-        let cancel_guard = CancelOnDrop(Arc::new(Budget::new(self.archive_rows_max)));
-        let budget = Arc::clone(&cancel_guard.0);
+        let cancel_guard = CancelOnDrop(Arc::clone(&budget));
         let result = self.run(move || read_within(&*cluster, &budget, query)).await?;
         result.map_err(|error| {
             if cancel_guard.0.is_exceeded() {
@@ -239,11 +246,28 @@ struct Budget {
     is_cancelled: AtomicBool,
     archive_rows: AtomicUsize,
     archive_rows_max: usize,
+    records: AtomicUsize,
+    throttle: Option<Arc<Throttle>>,
 }
 
 impl Budget {
-    fn new(archive_rows_max: usize) -> Self {
-        Self { is_cancelled: false.into(), archive_rows: 0.into(), archive_rows_max }
+    fn new(archive_rows_max: usize, throttle: Option<Arc<Throttle>>) -> Self {
+        Self {
+            is_cancelled: false.into(),
+            archive_rows: 0.into(),
+            archive_rows_max,
+            records: 0.into(),
+            throttle,
+        }
+    }
+
+    /// Counts an access to a record, which may have to wait for its turn.
+    fn pace(&self) {
+        if let Some(throttle) = &self.throttle
+            && self.records.fetch_add(1, Ordering::Relaxed).is_multiple_of(TURN_RECORDS)
+        {
+            throttle.wait_for_turn();
+        }
     }
 
     fn is_exceeded(&self) -> bool {
@@ -251,6 +275,7 @@ impl Budget {
     }
 
     fn check(&self) -> Result<(), StateError> {
+        self.pace();
         match self.is_cancelled.load(Ordering::Relaxed) || self.is_exceeded() {
             true => Err(StateError::Read("the request was cancelled".into())),
             false => Ok(()),
@@ -287,7 +312,10 @@ impl Archive for BudgetedArchive<'_> {
             self.budget.check()?;
             reserve(rows)
         };
-        self.archive.scan(file, projection, start, &charge, visit)
+        self.archive.scan(file, projection, start, &charge, &mut |row| {
+            self.budget.pace();
+            visit(row)
+        })
     }
 }
 
@@ -333,7 +361,7 @@ pub(crate) fn read_at<T: Send>(
     cluster: &dyn Cluster,
     query: impl FnOnce(&LedgerView<'_>) -> Result<T, StateError> + Send,
 ) -> Result<At<T>, ReadError> {
-    read_within(cluster, &Budget::new(usize::MAX), query)
+    read_within(cluster, &Budget::new(usize::MAX, None), query)
 }
 
 fn read_within<T: Send>(

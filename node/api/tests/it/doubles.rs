@@ -37,12 +37,15 @@ pub struct TestNodeInfo {
     pub payout: Mutex<PayoutInfo>,
     /// Replaces the default state of the node and its chain.
     pub node: Option<NodeInfo>,
+    /// The number of calls to `is_slow_to_commit`.
+    pub commit_checks: AtomicU64,
 }
 
 impl Default for TestNodeInfo {
     fn default() -> Self {
         Self {
             node: None,
+            commit_checks: AtomicU64::new(0),
             liveness: Mutex::new(Condition::new("main_loop", true, "ticked 1 s ago")),
             template_fresh: Mutex::new(Condition::new("template_fresh", true, "1 s old")),
             caught_up: Mutex::new(Condition::new("caught_up", true, "0 entries behind")),
@@ -350,6 +353,11 @@ impl NodeInfoSource for TestNodeInfo {
         let hint = |alarm: String| Condition::hint("payouts", false, alarm);
         conditions.extend(alarms.into_iter().map(hint));
         conditions
+    }
+
+    fn is_slow_to_commit(&self) -> bool {
+        self.commit_checks.fetch_add(1, Ordering::SeqCst);
+        false
     }
 
     fn node(&self) -> NodeInfo {

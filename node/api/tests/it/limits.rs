@@ -1,12 +1,13 @@
 //! A slow or unreadable ledger fails individual requests, but not the server.
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 use raftpool_testkit::{ClusterHooks, hide_stalls};
 use serde_json::Value;
 
 use crate::doubles::{FaultyCluster, ReadMode};
-use crate::support::TestPool;
+use crate::support::{ALICE, TestPool};
 
 async fn faulty_pool(request_timeout_ms: u64) -> anyhow::Result<(TestPool, Arc<FaultyCluster>)> {
     let mut faulty = None;
@@ -54,6 +55,33 @@ async fn reads_above_limit_are_rejected_as_busy() -> anyhow::Result<()> {
     let (hanging, rejected) = tokio::join!(hanging, rejected);
     assert_eq!(rejected?["code"], "busy");
     assert_eq!(hanging?["index"], 1, "the one that had its turn is answered");
+    Ok(())
+}
+
+#[tokio::test]
+async fn visitors_cannot_fail_probes_or_scrapes() -> anyhow::Result<()> {
+    let (pool, cluster) = faulty_pool(60_000).await?;
+    cluster.set(ReadMode::Hang);
+    let monitoring = async {
+        cluster.hanging().wait_for(|hanging| *hanging > 0).await?;
+        cluster.set_for_new_reads(ReadMode::Work);
+        let (probe, scrape) = tokio::join!(pool.get("/readyz"), pool.get("/metrics"));
+        cluster.set(ReadMode::Work);
+        anyhow::Ok([probe?.status(), scrape?.status()])
+    };
+    let (_, statuses) = tokio::join!(pool.get("/api/v1/blocks"), monitoring);
+    assert_eq!(statuses?, [200, 200]);
+    Ok(())
+}
+
+#[tokio::test]
+async fn visitors_reads_check_for_slow_commits() -> anyhow::Result<()> {
+    let pool = TestPool::filled().await?;
+    for path in ["", "/workers", "/earnings", "/statement.csv"] {
+        pool.info.commit_checks.store(0, Ordering::SeqCst);
+        pool.get(&format!("/api/v1/miners/{ALICE}{path}")).await?.error_for_status()?;
+        assert!(pool.info.commit_checks.load(Ordering::SeqCst) > 0, "{path}");
+    }
     Ok(())
 }
 

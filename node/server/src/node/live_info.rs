@@ -173,6 +173,11 @@ impl NodeInfoSource for LiveInfo {
         conditions
     }
 
+    fn is_slow_to_commit(&self) -> bool {
+        let is_slow = |mining: &Mining| mining.availability.is_slow_to_commit();
+        self.coins.iter().any(|coin| coin.serving.inspect_mining(is_slow) == Some(true))
+    }
+
     fn node(&self) -> NodeInfo {
         let stability_heights = self.coin.constants.stability_heights;
         let info = self.coin.serving.inspect(|serving| {

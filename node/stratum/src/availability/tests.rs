@@ -78,6 +78,32 @@ async fn elections_release_nobody_and_longer_outages_release_everybody() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn slow_commits_are_reported_long_before_the_release_and_not_during_an_outage() {
+    let node = Node::serving(HOUR).await;
+    let availability = &node.availability;
+    for _ in 0..100 {
+        availability.record_batch_proposed();
+        sleep(Duration::from_millis(800)).await;
+        assert!(!availability.is_slow_to_commit(), "a distant node is healthy");
+        availability.record_batch_stored();
+    }
+
+    availability.record_batch_proposed();
+    sleep(Duration::from_secs(2)).await;
+    availability.record_batch_stored();
+    sleep(SLOW_COMMIT_HOLD / 2).await;
+    assert!(availability.is_slow_to_commit());
+    sleep(SLOW_COMMIT_HOLD).await;
+    assert!(!availability.is_slow_to_commit());
+
+    node.has_leader.send_replace(false);
+    assert_eq!(node.released_within(Duration::from_secs(3)).await, None);
+    assert!(availability.is_slow_to_commit());
+    sleep(RELEASE_WITHIN + SLOW_COMMIT_HOLD).await;
+    assert!(!availability.is_slow_to_commit());
+}
+
+#[tokio::test(start_paused = true)]
 async fn outdated_jobs_release_miners_unless_they_recover_soon() {
     let node = Node::serving(HOUR).await;
     *node.jobs.lock() = Err("212 heights behind".to_owned());

@@ -20,6 +20,7 @@ use crate::http::app::App;
 use crate::http::origins::Origins;
 use crate::http::rate_limit::IpRateLimiter;
 use crate::http::reading::{ARCHIVE_ROWS_MAX, DOWNLOAD_ARCHIVE_ROWS_MAX, Reader};
+use crate::http::throttle::Throttle;
 use crate::metrics::{HttpMetrics, MetricsScraper, PoolCollector};
 use crate::pool::summary::PoolCache;
 use crate::site::Site;
@@ -32,6 +33,8 @@ const ACCOUNT_READS_MAX: usize = 8;
 const EARNINGS_READS_MAX: usize = 4;
 /// Maximum number of concurrent branding reads for pages.
 const PAGE_READS_MAX: usize = 4;
+/// Maximum number of concurrent reads for readiness probes, and for scrapes.
+const MONITORING_READS_MAX: usize = 4;
 
 /// State shared by all coins of a listener.
 pub(super) struct Shared<'a> {
@@ -40,6 +43,8 @@ pub(super) struct Shared<'a> {
     stopped: watch::Receiver<bool>,
     pub(super) coins: Arc<Coins>,
     reader: Reader,
+    /// A load balancer takes the miners away from a node whose probes wait behind visitors.
+    probes: Reader,
     private: Reader,
     downloads: Reader,
     earnings: Reader,
@@ -66,6 +71,11 @@ impl<'a> Shared<'a> {
         let index_timeout = Duration::from_millis(config.min_index_timeout_ms);
         let reader = Reader::new(cluster(), config.reads_max, index_timeout);
         let reader = reader.with_archive_budget(ARCHIVE_ROWS_MAX);
+        let probes = reader.lane(MONITORING_READS_MAX);
+        let scrapes = reader.lane(MONITORING_READS_MAX);
+        let live = Arc::clone(&default.live);
+        let throttle = Throttle::new(move || live.is_slow_to_commit());
+        let reader = reader.with_throttle(Arc::new(throttle));
         let proxies: Arc<[IpNet]> = config.proxied_from.clone().into();
         let account_service = deps.accounts.clone().map(|accounts| {
             UserService::new(
@@ -92,9 +102,10 @@ impl<'a> Shared<'a> {
             earnings: reader.lane(EARNINGS_READS_MAX),
             pages: reader.lane(PAGE_READS_MAX),
             account_service,
-            scraper: MetricsScraper::new(reader.clone(), &deps.default_coin, registries.collect()),
+            scraper: MetricsScraper::new(scrapes, &deps.default_coin, registries.collect()),
             http_metrics: http_metrics.map_err(ApiError::RegisterMetrics)?,
-            checks: Checks::new(cluster(), Arc::clone(&default.live), reader.clone()),
+            checks: Checks::new(cluster(), Arc::clone(&default.live), probes.clone()),
+            probes,
             site: Arc::new(Site::new(deps.site.clone(), &deps.default_coin)),
             streams: ConnectionLimiter::new(
                 config.event_streams_max,
@@ -138,7 +149,7 @@ impl<'a> Shared<'a> {
                 .map(|account_service| account_service.for_coin(&cluster, &coin.issuer)),
             scraped: self.scraper.clone(),
             http_metrics: self.http_metrics.clone(),
-            checks: self.checks.for_coin(Arc::clone(&coin.live), reader.clone()),
+            checks: self.checks.for_coin(Arc::clone(&coin.live), self.probes.for_cluster(&cluster)),
             hub,
             site: Arc::clone(&self.site),
             miner_stats: Arc::default(),
