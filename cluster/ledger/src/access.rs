@@ -300,6 +300,7 @@ paths! {
         session_hash => OwnerSession, Neutral;
         is_hidden => OwnerSession, Neutral;
         label => OwnerSession, Neutral;
+        retired_worker => OwnerSession, Neutral;
         removes_destination => OwnerSession, Routing;
         payout_threshold_atomic => FreshOwnerSession, Terms;
         scheme => FreshOwnerSession, Terms;

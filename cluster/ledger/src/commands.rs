@@ -180,7 +180,8 @@ commands! { (draft, settings, command)
     OpenOwnerSession "open_owner_session" 1 => owners::open(draft, command);
     CloseOwnerSession "close_owner_session" 1 => owners::close(draft, command);
     ChangeByOwner "change_by_owner" 1, 3 if !command.referral_code.is_empty(),
-        6 if command.evicts_account, 12 if command.removes_destination =>
+        6 if command.evicts_account, 12 if command.removes_destination,
+        13 if command.retired_worker.is_some() =>
         owners::change::apply(draft, settings, command);
     MakeToken(reason) "make_token" 1 => tokens::create(draft, command);
     RevokeToken(reason) "revoke_token" 1 => tokens::revoke(draft, command);

@@ -12,6 +12,7 @@ pub use workers::WORKERS_PER_MINER_MAX;
 
 use std::collections::BTreeMap;
 
+use raftpool_base::time::MINUTE_MS;
 use raftpool_proto::ledger::EntryKind;
 
 use crate::arithmetic::{add, add_wide};
@@ -32,7 +33,7 @@ use crate::shares::workers::{
     WorkerTotals, clamp_for_meter, close_worker, credit_worker, open_worker, report,
 };
 use crate::version::is_finalized;
-use crate::{Outcome, TERMS_VERSION, key, luck, window};
+use crate::{Outcome, TERMS_VERSION, key, luck, retirement, window};
 
 /// Maximum number of shares, and of worker reports, in one batch.
 pub const BATCH_ITEMS_MAX: usize = 65_536;
@@ -162,6 +163,10 @@ fn credit_pool(
     totals.round_score = encode_u128(round_score);
     luck::count_work(draft, None, &mut totals.luck, expected_score)?;
     let meter = totals.meter.get_or_insert_default();
+    let is_new_minute = meter.newest_minute != draft.time_ms / MINUTE_MS;
+    if is_new_minute && is_finalized(draft, TERMS_VERSION)? {
+        retirement::step(draft)?;
+    }
     meter::add(meter, draft.time_ms, clamp_for_meter(work.work));
     let no_rejects = Rejects::new();
     series::record_work(draft, Owner::Pool, &mut totals.running, work, &no_rejects)?;

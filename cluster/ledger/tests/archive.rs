@@ -25,6 +25,7 @@ fn archiving_preserves_history_and_balances_in_both_coins() {
     for coin in [CoinId::DEFAULT, SAMPLE_COIN] {
         let mut pool = Pool::new(coin);
         let (history, records) = (pool.history(), pool.ledger.state.pairs().len());
+        assert!(pool.read(|view| view.worker("idle", "w").unwrap().unwrap().is_retired));
         let mut steps = 0;
         while let Some(body) = pool.next() {
             // Simulate a retry after a lost response.

@@ -21,6 +21,7 @@ mod payees;
 mod price;
 mod random;
 mod refunds;
+mod retirement;
 mod rewind;
 pub mod sales;
 mod securing;

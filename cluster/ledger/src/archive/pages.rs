@@ -18,7 +18,7 @@ use crate::incentives::start_ms;
 use crate::key::{self, Range};
 use crate::names::scheme_name;
 use crate::reader::{LedgerView, Result};
-use crate::record::{Record, damaged, each, text};
+use crate::record::{Record, damaged, each};
 use crate::series::step::{Owner, Step};
 use crate::state::Direction;
 use crate::view::SeriesQuery;
@@ -321,19 +321,28 @@ impl Source<'_> {
     }
 
     fn worker_work(&self, page: &mut Page<'_>, number: u64, miner: &str) -> Result<()> {
-        let workers = key::workers_after(miner, None);
-        self.each(page, workers, |page, key, worker| {
-            let name = text(key::worker_name(key, miner))?;
-            let prefix = [Unsigned(number), Text(name.clone())];
-            if self.after.get(..prefix.len()) > Some(&prefix[..]) {
+        const WORKERS_PER_READ: usize = 256;
+        let mut after = None;
+        loop {
+            let workers = self.view.worker_rows(miner, after.as_deref(), WORKERS_PER_READ)?;
+            let is_last = workers.len() < WORKERS_PER_READ;
+            for (name, worker) in workers {
+                let prefix = [Unsigned(number), Text(name.clone())];
+                if self.after.get(..prefix.len()) <= Some(&prefix[..]) {
+                    let owner = Owner::Worker(number, &name);
+                    for span in self.view.series(owner, worker.running, self.days())? {
+                        page.offer(work_row(&prefix, miner, &span));
+                    }
+                }
+                if page.flow().is_break() {
+                    return Ok(());
+                }
+                after = Some(name);
+            }
+            if is_last {
                 return Ok(());
             }
-            let owner = Owner::Worker(number, &name);
-            for span in self.view.series(owner, worker.running, self.days())? {
-                page.offer(work_row(&prefix, miner, &span));
-            }
-            Ok(())
-        })
+        }
     }
 
     fn credits(&self, page: &mut Page<'_>, number: u64, miner: &str) -> Result<()> {

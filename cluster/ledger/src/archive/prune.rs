@@ -17,7 +17,8 @@ use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::incentives::start_ms;
 use crate::key::{self, Range};
-use crate::record::{damaged, keys, text};
+use crate::record::{damaged, keys};
+use crate::retirement;
 use crate::series::step::{Owner, Step};
 use crate::series::{merge, start_of};
 
@@ -214,14 +215,11 @@ impl Pruner<'_, '_> {
         let Some(row::MinerNumber { address }) = self.draft.get(&key::miner_number(number))? else {
             return Ok(false);
         };
-        let workers = key::workers_after(&address, self.head.last_worker.as_deref());
-        let mut workers = self
-            .draft
-            .view()
-            .page(workers, 1, |key, worker| Ok((text(key::worker_name(key, &address))?, worker)))?;
+        let after = self.head.last_worker.as_deref();
+        let mut workers = self.draft.view().worker_rows(&address, after, 1)?;
         if let Some((name, mut worker)) = workers.pop() {
             if self.work(number, Owner::Worker(number, &name), &mut worker.running)? {
-                self.draft.put(key::worker(&address, &name), &worker);
+                self.draft.put(retirement::key_of(&address, &name, &worker), &worker);
             }
             self.head.last_worker = Some(name);
             return Ok(true);

@@ -86,25 +86,27 @@ impl LedgerView<'_> {
         limit: usize,
     ) -> Result<Vec<BlockPart>> {
         let total = weights::total(block)?;
-        let mut parts = Vec::new();
-        let add = |(miner_number, weight): weights::Weight| -> Result<()> {
-            if miner_number >= first && parts.len() < limit {
-                parts.push(BlockPart {
-                    miner_number,
-                    miner: self.address_of(miner_number)?,
-                    weight,
-                    amount_atomic: share_of(shared, weight, total),
-                });
-            }
-            Ok(())
-        };
-        if block.weights_segment == 0 {
-            weights::each_weight(self.state, block.number, add)?;
+        let weights = if block.weights_segment == 0 {
+            self.stored_weights(block.number, first, limit)?
         } else {
-            let archived = self.archived_weights(block, first, limit)?;
-            archived.into_iter().try_for_each(add)?;
-        }
-        Ok(parts)
+            self.archived_weights(block, first, limit)?
+        };
+        let part = |(miner_number, weight)| {
+            Ok(BlockPart {
+                miner_number,
+                miner: self.address_of(miner_number)?,
+                weight,
+                amount_atomic: share_of(shared, weight, total),
+            })
+        };
+        weights.into_iter().filter(|(miner, _)| *miner >= first).take(limit).map(part).collect()
+    }
+
+    /// Reads the records that hold the next `limit` weights from miner number `first`.
+    fn stored_weights(&self, block: u64, first: u64, limit: usize) -> Result<Vec<weights::Weight>> {
+        let start = self.weights_around(block, first)?.map_or(0, |record| record.first_miner());
+        let records = limit.div_ceil(weights::MINERS_PER_STEP) + 1;
+        Ok(weights::read(self.state, block, start, records)?.concat())
     }
 
     /// Returns the total weight of the window and each miner's part of a PPLNS block of

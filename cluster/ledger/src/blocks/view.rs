@@ -74,6 +74,15 @@ impl LedgerView<'_> {
         self.block_row(hash)?.map(read_block).transpose()
     }
 
+    /// Returns the PPLNS window in effect when a block was found. Searches the audit log unless the
+    /// block recorded it.
+    pub fn window_milli_of(&self, block: &Block) -> Result<u32> {
+        match self.load(key::block(block.number))?.unwrap_or_default().window_milli {
+            0 => Ok(self.settings_at(block.found_at_ms)?.unwrap_or_default().pplns_window_milli),
+            recorded => Ok(recorded),
+        }
+    }
+
     /// Returns blocks numbered below `before`, newest first.
     pub fn blocks(&self, before: Option<u64>, limit: usize) -> Result<Vec<Block>> {
         let range = key::blocks_below(before);

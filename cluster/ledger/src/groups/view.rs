@@ -41,7 +41,7 @@ impl LedgerView<'_> {
         Ok(self.with_user_choices(user, miner, Vec::from_iter(worker))?.pop())
     }
 
-    /// Returns the workers of an address, including cleared ones, ordered by name and starting
+    /// Returns the current workers of an address, including cleared ones, ordered by name and starting
     /// after `after`.
     pub fn user_workers(
         &self,
@@ -53,7 +53,8 @@ impl LedgerView<'_> {
         self.with_user_choices(user, miner, self.workers(miner, after, limit)?)
     }
 
-    fn with_user_choices(
+    /// Adds a user's choices to workers of one address, which must be ordered by name.
+    pub fn with_user_choices(
         &self,
         user: &User,
         miner: &str,

@@ -98,8 +98,8 @@ pub(crate) fn find(
     worker: &str,
 ) -> Result<row::Worker, CommandError> {
     check_followed(user, miner)?;
-    let (coin, key) = (coin_of(draft, user, miner), key::worker(miner, worker));
-    let found = draft.view().in_coin(coin, |view| view.load(key))?;
+    let coin = coin_of(draft, user, miner);
+    let found = draft.view().in_coin(coin, |view| view.worker_row(miner, worker))?;
     found.ok_or_else(|| {
         let (miner, worker) = (miner.to_owned(), worker.to_owned());
         Rejection::UnknownWorker { miner, worker }.into()

@@ -30,8 +30,13 @@ pub(crate) fn worker_name<'k>(key: &'k [u8], address: &str) -> &'k [u8] {
     key.get(PREFIX + 2 + address.len()..).unwrap_or_default()
 }
 
-/// Returns the miner's address in a token key.
-pub(crate) fn token_owner(key: &[u8]) -> Option<&[u8]> {
+/// Returns the name in a key of the index of retirements.
+pub(crate) fn retired_name<'k>(key: &'k [u8], address: &str) -> &'k [u8] {
+    key.get(PREFIX + 1 + 2 + address.len() + 8..).unwrap_or_default()
+}
+
+/// Returns the miner's address in a token or worker key.
+pub(crate) fn leading_address(key: &[u8]) -> Option<&[u8]> {
     let length: [u8; 2] = key.get(PREFIX..PREFIX + 2)?.try_into().ok()?;
     key.get(PREFIX + 2..PREFIX + 2 + usize::from(u16::from_be_bytes(length)))
 }
@@ -69,7 +74,7 @@ mod tests {
         assert_eq!(number_after_kind(&balance), Some(7));
         assert_eq!(text_after_number(&balance), b"x");
         assert_eq!(worker_name(worker("ab", "rig").as_bytes(), "ab"), b"rig");
-        assert_eq!(token_owner(token("ab", &[7; 8]).as_bytes()), Some(&b"ab"[..]));
+        assert_eq!(leading_address(token("ab", &[7; 8]).as_bytes()), Some(&b"ab"[..]));
         assert!(ban_from_expiry_key(&ban_end(5, "ab", "rig")) == ban("ab", "rig"));
         let entry = EntryKind::PayoutConfirmed;
         let entry_id = |key: Key<Mark>| entry_at_end(key.as_bytes());

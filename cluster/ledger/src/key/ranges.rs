@@ -28,8 +28,21 @@ pub(crate) fn miner_numbers() -> Range<row::MinerNumber> {
     MINER_NUMBER.all()
 }
 
-pub(crate) fn all_workers() -> Range<row::Worker> {
-    WORKER.all()
+/// Current workers of all miners.
+pub(crate) fn all_workers_after(last: Option<&row::RetirementCursor>) -> Range<row::Worker> {
+    WORKER.all().after(last.map(|last| worker(&last.miner, &last.worker)))
+}
+
+pub(crate) fn all_retired_workers() -> Range<row::Worker> {
+    RETIRED_WORKER.all()
+}
+
+pub(crate) fn retired_workers_after(address: &str, name: Option<&str>) -> Range<row::Worker> {
+    RETIRED_WORKER.under(address).after(name.map(|name| retired_worker(address, name)))
+}
+
+pub(crate) fn retirements_since(address: &str, time_ms: u64) -> Range<Mark> {
+    RETIREMENT.under(address).starting_at(retirement(address, time_ms, ""))
 }
 
 pub(crate) fn workers_after(address: &str, name: Option<&str>) -> Range<row::Worker> {

@@ -67,6 +67,12 @@ records! {
     FINALIZED_VERSION [0x0f] Global finalized_version() -> row::FinalizedVersion, given;
     WINDOW_ENTRY [0x10] PerCoin window_entry(number: u64) -> row::WindowEntry;
 
+    RETIRED_WORKER [0xd8] PerCoin retired_worker(address: &str, name: &str) -> row::Worker;
+    /// Index of a miner's retired workers by the time of their retirement.
+    RETIREMENT [0xd9, 0] PerCoin retirement(address: &str, time_ms: u64, name: &str) -> Mark;
+    RETIRED_REJECTS [0xd9, 1] PerCoin retired_rejects(address: &str) -> row::RetiredRejects;
+    RETIREMENT_CURSOR [0xd9, 2] PerCoin retirement_cursor() -> row::RetirementCursor, given;
+
     MINER [0x20] PerCoin miner(address: &str) -> row::Miner;
     WORKER [0x21] PerCoin worker(address: &str, name: &str) -> row::Worker;
     /// Index of positive balances, for finding the largest first.

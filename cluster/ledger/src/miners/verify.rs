@@ -7,6 +7,7 @@ use raftpool_proto::ledger as row;
 use crate::command::Account;
 use crate::invariant::amount;
 use crate::key::{self, Key};
+use crate::reader::LedgerView;
 use crate::record::{decode_u128, text};
 use crate::scan::Scan;
 use crate::{StateError, miners};
@@ -93,12 +94,13 @@ fn check_miner(scan: &mut Scan<'_>, address: &str, miner: &row::Miner) -> Result
     let earned = u128::from(miner.earned_atomic) + u128::from(miner.debt_atomic);
     scan.check_equal("L7", || format!("earnings of {address}"), earned, stored);
     let (mut workers, mut shares, mut work) = (0, 0, 0);
-    scan.each(key::workers_after(address, None), |_, worker| {
-        workers += 1;
+    let rows = LedgerView::new(scan.state).worker_rows(address, None, usize::MAX)?;
+    for (_, worker) in &rows {
+        workers += u64::from(worker.retired_at_ms.is_none());
         shares += worker.shares;
         work += decode_u128(&worker.work)?;
-        Ok(())
-    })?;
+    }
+    crate::retirement::verify::check(scan, address, &rows)?;
     scan.check_equal("L10", || format!("workers of {address}"), miner.workers, workers);
     scan.check_equal("L10", || format!("shares of {address}"), miner.shares, shares);
     scan.check_equal("L10", || format!("work of {address}"), decode_u128(&miner.work)?, work);

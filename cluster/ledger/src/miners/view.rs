@@ -67,6 +67,8 @@ pub struct Worker {
     /// Ledger time of the first share, or of the first share after the latest pause of over ten
     /// minutes.
     pub run_since_ms: u64,
+    /// Whether the name is [retired](crate::retirement).
+    pub is_retired: bool,
 }
 
 impl LedgerView<'_> {
@@ -90,13 +92,14 @@ impl LedgerView<'_> {
         })
     }
 
+    /// Returns a current or retired worker.
     pub fn worker(&self, address: &str, worker: &str) -> Result<Option<Worker>> {
         let now_ms = self.time_ms()?;
-        let known = self.load(key::worker(address, worker))?;
+        let known = self.worker_row(address, worker)?;
         known.map(|known| read_worker(worker.to_owned(), known, now_ms)).transpose()
     }
 
-    /// Returns a miner's workers ordered by name, starting after `after`.
+    /// Returns a miner's current workers ordered by name, starting after `after`.
     pub fn workers(&self, address: &str, after: Option<&str>, limit: usize) -> Result<Vec<Worker>> {
         let now_ms = self.time_ms()?;
         let range = key::workers_after(address, after);
@@ -140,5 +143,6 @@ fn read_worker(name: String, mut worker: row::Worker, now_ms: u64) -> Result<Wor
         last_share_ms: worker.last_share_ms,
         hashrate: meter::hashrate(&meter, now_ms),
         run_since_ms: meter.since_ms,
+        is_retired: worker.retired_at_ms.is_some(),
     })
 }

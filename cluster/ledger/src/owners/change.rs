@@ -17,7 +17,7 @@ use crate::notifications::kinds::address_security_payload;
 use crate::users::following::check_coin;
 use crate::users::{self, policy};
 use crate::version::is_finalized;
-use crate::{Outcome, Rejection, key, miner_settings, tokens};
+use crate::{Outcome, Rejection, key, miner_settings, retirement, tokens};
 
 /// The daily limit before version 3, when changes were not counted per session.
 const LEGACY_CHANGES_PER_DAY_MAX: u64 = 200;
@@ -42,6 +42,9 @@ pub(crate) fn apply(
     }
     if let Some(label) = &command.label {
         set_label(draft, miner, label)?;
+    }
+    if let Some(worker) = &command.retired_worker {
+        retirement::retire(draft, miner, worker)?;
     }
     if let Some(token) = &command.token {
         if token.miner != *miner {
@@ -149,7 +152,7 @@ fn set_label(draft: &mut Draft<'_>, miner: &str, label: &WorkerLabel) -> Result<
         return Err(invalid("label", "must be one line of at most 64 bytes").into());
     }
     tokens::check_plain(draft, "label", label)?;
-    if draft.get(&key::worker(miner, worker))?.is_none() {
+    if draft.view().worker_row(miner, worker)?.is_none() {
         let (miner, worker) = (miner.to_owned(), worker.clone());
         return Err(Rejection::UnknownWorker { miner, worker }.into());
     }

@@ -34,11 +34,13 @@ pub(super) fn rewind(draft: &mut Draft<'_>, now: Now) -> Result<(), CommandError
             now.cap(&mut finding.time_ms);
         }
     })?;
-    rewrite(draft, key::all_workers(), |worker| {
-        now.cap(&mut worker.last_share_ms);
-        running(&mut worker.running, now);
-        meter(&mut worker.meter, now);
-    })?;
+    for workers in [key::all_workers_after(None), key::all_retired_workers()] {
+        rewrite(draft, workers, |worker| {
+            now.cap(&mut worker.last_share_ms);
+            running(&mut worker.running, now);
+            meter(&mut worker.meter, now);
+        })?;
+    }
     rewrite(draft, key::window_entries_from(0), |entry| {
         now.cap(&mut entry.time_ms);
     })?;

@@ -38,7 +38,7 @@ impl Step {
     }
 
     /// Returns the number of the oldest span that is retained at `time_ms`.
-    pub(crate) fn oldest_at(self, time_ms: u64) -> u64 {
+    pub fn oldest_at(self, time_ms: u64) -> u64 {
         let retained = self.retained().unwrap_or(u64::MAX);
         self.number_at(time_ms).saturating_sub(retained)
     }

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use raftpool_proto::ledger as row;
 
+use crate::reader::LedgerView;
 use crate::record::{count as count_keys, decode_u128, text};
 use crate::scan::Scan;
 use crate::series::step::{Owner, Step};
@@ -38,11 +39,7 @@ pub(crate) fn check(scan: &mut Scan<'_>, totals: &row::Totals) -> Result<(), Sta
 
 /// Checks the series of a miner and its workers, and returns their number of spans.
 fn check_miner(scan: &mut Scan<'_>, address: &str, miner: &row::Miner) -> Result<u64, StateError> {
-    let mut workers = Vec::new();
-    scan.each(key::workers_after(address, None), |key, worker| {
-        workers.push((text(key::worker_name(key, address))?, worker));
-        Ok(())
-    })?;
+    let workers = LedgerView::new(scan.state).worker_rows(address, None, usize::MAX)?;
     let (mut spans, mut rejects) = (0, Rejects::new());
     for (name, worker) in workers {
         let work = Work { shares: worker.shares, work: decode_u128(&worker.work)? };

@@ -63,7 +63,7 @@ impl LedgerView<'_> {
         query: SeriesQuery,
     ) -> Result<Option<Vec<Span>>> {
         let miner = self.load(key::miner(address))?.unwrap_or_default();
-        let worker = self.load(key::worker(address, name))?;
+        let worker = self.worker_row(address, name)?;
         let owner = Owner::Worker(miner.number, name);
         worker.map(|worker| self.series_with_archive(owner, worker.running, query)).transpose()
     }
@@ -85,7 +85,7 @@ impl LedgerView<'_> {
         span: &Span,
     ) -> Result<Option<u64>> {
         let miner = self.load(key::miner(address))?.unwrap_or_default();
-        let worker = self.load(key::worker(address, name))?.unwrap_or_default();
+        let worker = self.worker_row(address, name)?.unwrap_or_default();
         let since_ms = worker.meter.map(|meter| meter.since_ms);
         let owner = Owner::Worker(miner.number, name);
         self.run_start_in(owner, worker.running, since_ms, step, span)

@@ -7,13 +7,13 @@ use crate::check::check_names;
 use crate::command::{RejectReason, Scheme, WorkerReport};
 use crate::draft::Draft;
 use crate::error::CommandError;
-use crate::key;
 use crate::record::{decode_u128, encode_u128};
 use crate::series::step::Owner;
 use crate::series::{self, Rejects, Work, count};
 use crate::shares::meter;
+use crate::{key, retirement};
 
-/// Maximum number of worker records per miner. The work of additional workers is credited to the
+/// Maximum number of current workers per miner. The work of additional workers is credited to the
 /// unnamed worker, so arbitrary names cannot fill the disk.
 pub const WORKERS_PER_MINER_MAX: u64 = 10_000;
 
@@ -34,19 +34,22 @@ pub(super) struct OpenWorker<'a> {
     worker: row::Worker,
 }
 
-/// Loads a worker's record, or the unnamed worker's if the miner has too many workers.
+/// Loads a worker's record, or the unnamed worker's if the miner has too many workers. A retired
+/// worker becomes current again.
 pub(super) fn open_worker<'a>(
-    draft: &Draft<'_>,
+    draft: &mut Draft<'_>,
     address: &str,
     name: &'a str,
     miner: &row::Miner,
 ) -> Result<OpenWorker<'a>, CommandError> {
-    let load = |name| draft.get(&key::worker(address, name));
-    let (name, known) = match load(name)? {
-        None if miner.workers >= WORKERS_PER_MINER_MAX => ("", load("")?),
-        known => (name, known),
-    };
-    Ok(OpenWorker { name, is_new: known.is_none(), worker: known.unwrap_or_default() })
+    if let Some(worker) = draft.get(&key::worker(address, name))? {
+        return Ok(OpenWorker { name, is_new: false, worker });
+    }
+    if miner.workers >= WORKERS_PER_MINER_MAX && !name.is_empty() {
+        return open_worker(draft, address, "", miner);
+    }
+    let worker = retirement::take(draft, address, name)?.unwrap_or_default();
+    Ok(OpenWorker { name, is_new: true, worker })
 }
 
 pub(super) fn close_worker(

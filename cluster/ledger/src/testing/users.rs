@@ -145,6 +145,16 @@ pub fn open_owner_session(miner: &str, session_hash: &[u8], expires_at_ms: u64) 
     })
 }
 
+/// Retires a worker name, in its owner's session.
+pub fn retire_worker(miner: &str, session_hash: &[u8], worker: &str) -> Body {
+    Body::ChangeByOwner(ChangeByOwner {
+        miner: miner.into(),
+        session_hash: session_hash.to_vec(),
+        retired_worker: Some(worker.into()),
+        ..ChangeByOwner::default()
+    })
+}
+
 /// Binds an address to a referrer, in its owner's session.
 pub fn bind_referral_code(miner: &str, session_hash: &[u8], code: &str) -> Body {
     Body::ChangeByOwner(ChangeByOwner {

@@ -13,7 +13,7 @@ pub(crate) fn check(scan: &mut Scan<'_>) -> Result<(), StateError> {
     let mut counts: BTreeMap<String, u64> = BTreeMap::new();
     let mut misplaced = Vec::new();
     scan.each(key::tokens(), |key, token| {
-        let owner = key::token_owner(key).ok_or_else(|| damaged("token key"))?;
+        let owner = key::leading_address(key).ok_or_else(|| damaged("token key"))?;
         let owner = text(owner)?;
         let id = token.hash.get(..TOKEN_ID_BYTES);
         if token.hash.len() != 32 || id.is_none_or(|id| key::token(&owner, id).as_bytes() != key) {

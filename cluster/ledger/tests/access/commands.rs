@@ -318,6 +318,7 @@ pub fn owner_change(row: &str, miner: &str, credential: &[u8], is_on: bool) -> O
         "" | ".miner" | ".session_hash" => {}
         ".is_hidden" => it.is_hidden = Some(is_on),
         ".label" => it.label = Some(WorkerLabel::default()),
+        ".retired_worker" => it.retired_worker = Some("w".into()),
         ".removes_destination" => it.removes_destination = true,
         ".payout_threshold_atomic" => it.payout_threshold_atomic = Some(u64::from(is_on) * LIMIT),
         ".scheme" => it.scheme = Some(if is_on { Scheme::Solo.into() } else { 0 }),

@@ -155,6 +155,23 @@ pub fn destinations() -> Vec<Body> {
     ]
 }
 
+pub fn retired_worker() -> Vec<Body> {
+    vec![
+        Body::CreditShares(CreditShares {
+            batch: Some(BatchId { node_id: 14, epoch: 1, sequence: 1 }),
+            shares: Vec::new(),
+            workers: vec![WorkerReport {
+                miner: "seller".into(),
+                worker: "old".into(),
+                difficulty: 7,
+                rejects: vec![RejectCount { reason: RejectReason::Stale.into(), count: 2 }],
+            }],
+        }),
+        log_in(110, CredentialKind::Session, "retirement"),
+        raftpool_ledger::testing::retire_worker("seller", &credential_hash("retirement"), "old"),
+    ]
+}
+
 /// One settled and one unsettled refund.
 pub fn refunds() -> Vec<Body> {
     vec![

@@ -64,6 +64,7 @@ pub fn scenario() -> Vec<Body> {
     scenario.extend(features::node_invitations());
     scenario.extend(job_terms());
     scenario.push(missing_blocks());
+    scenario.extend(features::retired_worker());
     scenario.extend(features::differences());
     scenario.extend(features::payout_request());
     scenario.push(features::cancelled_node_invitation());
