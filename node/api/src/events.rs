@@ -12,6 +12,7 @@
 //! receives a `reset` event and must fetch its data again.
 
 mod changes;
+mod compact;
 mod hub;
 pub(crate) mod public;
 mod stream;

@@ -19,3 +19,4 @@ pub(crate) mod reading;
 pub(crate) mod router;
 pub(crate) mod server;
 pub(crate) mod spreadsheet;
+pub(crate) mod summary;

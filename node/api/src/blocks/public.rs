@@ -51,7 +51,14 @@ pub(crate) async fn blocks(
                 status.is_none_or(|status| BlockState::from(&block.status) == status)
                     && miner.as_ref().is_none_or(|miner| block.miner == **miner)
             };
-            let read = |before, count| view.blocks(before, count);
+            let read = |before: Option<u64>, count| {
+                if status != Some(BlockState::Maturing) {
+                    return view.blocks(before, count);
+                }
+                let newest_first = view.blocks_maturing()?.into_iter().rev();
+                let older = newest_first.filter(|block| before.is_none_or(|it| block.number < it));
+                Ok(older.take(count).collect())
+            };
             PageBack::filtered(page.before, page.limit, SCAN_MAX, read, |block| {
                 is_wanted(&block).then(|| Block::read(view, block)).transpose()
             })

@@ -87,11 +87,12 @@ pub(super) async fn overview_value(
     + 'static,
 ) -> Result<At<Value>, Problem> {
     let miner_stats = app.miner_stats.get(&app.reader, app.offline_after()).await?;
+    let queue = app.pool.queue(&app.reader, None).await?;
     let (cache, template) = (app.pool.clone(), app.live.node().template);
     read_value(app, move |view, now_ms| {
         let overview = Overview {
             currency: view.currency()?,
-            pool: cache.read(view, None)?,
+            pool: cache.read(view, queue)?,
             miner_stats: &miner_stats.value,
             template,
         };

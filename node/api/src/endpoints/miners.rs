@@ -26,13 +26,16 @@ endpoints! {
 
     /// List the top miners.
     ///
-    /// The ranking is at most ten seconds old, and reflects the log index in the response.
+    /// The ranking is refreshed in the background after ten seconds, and
+    /// reflects the log index in the response.
     GET "/api/v1/miners/top" => miners::public::top_miners, Anyone, indexed::<TopMiners>();
 
     /// Get a miner's balances, counters, payout terms and worker totals.
     GET "/api/v1/miners/{address}" => miners::public::miner, Anyone, indexed::<MinerDetail>();
 
     /// List a miner's workers, ordered by name.
+    ///
+    /// Retired workers are omitted. A name is retired after seven days without shares, or by its owner.
     GET "/api/v1/miners/{address}/workers" => miners::public::workers, Anyone,
         page::<WorkerHealth>();
 
@@ -155,6 +158,12 @@ endpoints! {
     /// Set or remove a worker's label.
     PUT "/api/v1/miners/{address}/workers/{worker}/label" => owners::public::set_label, Owner,
         indexed::<OwnerSettings>().described("The updated settings");
+
+    /// Retire a worker name.
+    ///
+    /// The worker leaves lists, counts and alerts until it mines again, and keeps its history.
+    PUT "/api/v1/miners/{address}/workers/{worker}/retired" => owners::public::retire_worker, Owner,
+        no_content("The worker is retired");
 
     /// Create a mining token.
     ///

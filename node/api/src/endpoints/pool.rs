@@ -41,7 +41,7 @@ endpoints! {
 
     /// Get the outcomes of found blocks, grouped by how far their template was behind.
     ///
-    /// The ledger limits the number of blocks included, so the cost of this request is limited too.
+    /// The figures are refreshed in the background after ten seconds, or for a higher `min_index`.
     GET "/api/v1/pool/lateness" => pool::public::lateness, Anyone, indexed::<Lateness>();
 
     /// Get a time series of the pool's work.

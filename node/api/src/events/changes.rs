@@ -30,6 +30,7 @@ pub(super) struct Change {
     /// Log index of the command.
     pub(super) index: u64,
     pub(super) topic: ChangeTopic,
+    pub(super) kind: EntryKind,
     /// [`BlockChange`] or [`PayoutChange`] as JSON.
     pub(super) json: String,
 }
@@ -85,7 +86,7 @@ fn block_change(
         change: entry.kind.into(),
         block: Block::read(view, block)?,
     };
-    Ok(encode_change(entry.index, ChangeTopic::Blocks, &change))
+    Ok(encode_change(entry, ChangeTopic::Blocks, &change))
 }
 
 fn payout_change(
@@ -101,11 +102,15 @@ fn payout_change(
         change: entry.kind.into(),
         payout: (&redact_payout(view, payout)?).into(),
     };
-    Ok(encode_change(entry.index, ChangeTopic::Payouts, &change))
+    Ok(encode_change(entry, ChangeTopic::Payouts, &change))
 }
 
-fn encode_change(index: u64, topic: ChangeTopic, change: &impl Serialize) -> Option<Change> {
+fn encode_change(
+    entry: &JournalEntry,
+    topic: ChangeTopic,
+    change: &impl Serialize,
+) -> Option<Change> {
     // Serialization cannot fail: all map keys are strings and all values are representable in JSON.
     let json = to_text(change).ok()?;
-    Some(Change { index, topic, json })
+    Some(Change { index: entry.index, topic, kind: entry.kind, json })
 }

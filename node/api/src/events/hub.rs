@@ -20,7 +20,7 @@ use crate::http::json::to_text;
 use crate::http::reading::{At, Reader};
 use crate::miners::types::Miner;
 use crate::pool::summary::PoolCache;
-use crate::pool::types::Pool;
+use crate::pool::types::{PayoutQueue, Pool};
 use crate::workers::types::Worker;
 
 /// Time between reads, which limits each topic to one message per second.
@@ -37,6 +37,9 @@ const WORKERS_MAX: usize = 100;
 
 /// The first event for a miner includes the workers that had a share within this period.
 const RECENT_SHARE_MS: u64 = 600_000;
+
+/// Length up to which the payout queue is counted for every update.
+const SHORT_QUEUE_MAX: u64 = 100;
 
 /// State shared by all streams.
 pub(crate) struct Hub {
@@ -179,6 +182,7 @@ impl Hub {
         known.retain(|address, _| watched.contains(address));
         let (before, ticks) = (known.clone(), self.ticks.clone());
         let pool = Arc::clone(&self.pool);
+        let long_queue = self.long_queue().await;
         let query = move |view: &LedgerView<'_>| {
             // The index of the latest command. Log entries without a command change nothing and
             // produce no events.
@@ -190,8 +194,10 @@ impl Hub {
             // Count subscribers after the view is opened: a stream that opens later reads this
             // state itself.
             let has_subscribers = ticks.receiver_count() > 0;
-            let update =
-                read_update(view, from, &watched, before, has_subscribers.then_some(&*pool))?;
+            let read_pool =
+                || pool.read(view, long_queue.map_or_else(|| PayoutQueue::read(view), Ok)?);
+            let pool = has_subscribers.then(read_pool).transpose()?;
+            let update = read_update(view, from, &watched, before, pool)?;
             Ok((index, Some(update)))
         };
         // Errors are ignored: a busy node retries on the next tick, and an unreadable ledger is
@@ -207,6 +213,16 @@ impl Hub {
         known.clone_from(&update.known);
         self.publish(index, read.ledger_time_ms, update, nodes);
         Some(index)
+    }
+
+    /// Returns the shared count of a long payout queue. A short queue is counted anew, because an
+    /// update may be the last for a long time.
+    async fn long_queue(&self) -> Option<PayoutQueue> {
+        if self.ticks.receiver_count() == 0 {
+            return None;
+        }
+        let queue = self.pool.queue(&self.reader, None).await.ok()?;
+        (queue.miners > SHORT_QUEUE_MAX).then_some(queue)
     }
 
     fn publish(&self, index: u64, ledger_time_ms: u64, update: Update, nodes: Option<Arc<str>>) {
@@ -314,21 +330,14 @@ fn read_update(
     from: u64,
     watched: &[String],
     before: HashMap<String, MinerSnapshot>,
-    pool: Option<&PoolCache>,
+    pool: Option<Pool>,
 ) -> Result<Update, StateError> {
     // This many changes in one second happen only after a snapshot. Streams detect the gap.
     let (from, changes) = match changes_after(view, from)? {
         Some(changes) => (from, changes),
         None => (view.index()?, Vec::new()),
     };
-    let mut update = Update {
-        from,
-        changes,
-        // Force fresh counts, because this may be the last update for a long time.
-        pool: pool.map(|cache| cache.read(view, Some(view.index()?))).transpose()?,
-        news: Vec::new(),
-        known: before,
-    };
+    let mut update = Update { from, changes, pool, news: Vec::new(), known: before };
     let window_score = view.totals()?.window_score;
     for address in watched {
         let Some(miner) = view.miner(address)? else {

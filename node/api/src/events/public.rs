@@ -28,6 +28,9 @@ query_params! {
         /// ID of the last event received, from any node. The `Last-Event-ID` header takes
         /// precedence.
         last_event_id: Option<u64>,
+        /// Send patches instead of whole values, limit the rate of `pool`, `nodes` and `miner`
+        /// events, and omit `block_distributed` changes. The API reference describes the format.
+        compact: Option<bool>,
     }
 }
 
@@ -47,7 +50,9 @@ pub(crate) async fn events(
     let peer = request.extensions().get::<ConnectInfo<SocketAddr>>();
     let ip = peer.map_or(IpAddr::V4(Ipv4Addr::LOCALHOST), |peer| peer.0.ip());
     let node_id = app.cluster.leadership().node_id;
-    let stream = open(&app.hub, node_id, app.clock.now_ms(), ip, topics, last_id).await?;
+    let is_compact = query.params.compact.unwrap_or(false);
+    let stream =
+        open(&app.hub, node_id, app.clock.now_ms(), ip, topics, last_id, is_compact).await?;
     if let Some(streaming) = request.extensions().get::<StreamingFlag>() {
         streaming.set();
     }

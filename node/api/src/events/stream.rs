@@ -10,13 +10,14 @@ use axum::response::sse::Event;
 use futures_util::Stream;
 use futures_util::stream;
 use raftpool_ledger::StateError;
-use raftpool_ledger::view::LedgerView;
+use raftpool_ledger::view::{EntryKind, LedgerView};
 use raftpool_net::limit::Slot;
 use serde::Serialize;
 use tokio::sync::{broadcast, watch};
 use tokio::time::Instant;
 
 use super::changes::{Change, ChangeTopic, changes_after};
+use super::compact::Compactor;
 use super::hub::{Hub, Tick, WatchGuard, initial_miner_update, stream_deadline};
 use super::topics::Topics;
 use super::types::{Hello, MinerNews, Ping, Reset};
@@ -25,7 +26,7 @@ use crate::http::json::to_text;
 use crate::http::problem::{self, Problem};
 use crate::http::reading::At;
 use crate::pool::summary::PoolCache;
-use crate::pool::types::Pool;
+use crate::pool::types::{PayoutQueue, Pool};
 
 /// Idle time after which a ping is sent, so that proxies and clients know that the stream is alive.
 const PING_INTERVAL: Duration = Duration::from_secs(15);
@@ -45,6 +46,8 @@ struct Client {
     /// Whether ticks were missed, so that the client must fetch its data again.
     is_lagging: bool,
     pending: VecDeque<Event>,
+    /// `None` unless the client requested the compact format.
+    compactor: Option<Compactor>,
     last_sent_at: Instant,
     ends_at: Instant,
     _watched: WatchGuard,
@@ -73,6 +76,7 @@ pub(crate) async fn open(
     ip: IpAddr,
     topics: Topics,
     last_id: Option<u64>,
+    is_compact: bool,
 ) -> Result<impl Stream<Item = Result<Event, Infallible>> + Send + 'static, Problem> {
     let slot = hub.slots.admit(ip).ok_or_else(|| {
         let detail = "close another stream from this IP address, or try another node";
@@ -82,7 +86,9 @@ pub(crate) async fn open(
     let (ticks, watched) = (hub.ticks.subscribe(), hub.watch(&topics.miners));
     let wanted = topics.clone();
     let pool = Arc::clone(&hub.pool);
-    let query = move |view: &LedgerView<'_>| read_initial_state(view, &pool, &wanted, last_id);
+    let queue = pool.queue(&hub.reader, None).await?;
+    let query =
+        move |view: &LedgerView<'_>| read_initial_state(view, &pool, queue, &wanted, last_id);
     let mut initial = hub.reader.read(None, query).await?.value;
     if let Some(pool) = &mut initial.pool {
         pool.value.expire_price(now_ms);
@@ -95,6 +101,7 @@ pub(crate) async fn open(
         position: initial.index,
         is_lagging: false,
         pending: VecDeque::new(),
+        compactor: is_compact.then(Compactor::default),
         last_sent_at: Instant::now(),
         ends_at: stream_deadline(hub),
         _watched: watched,
@@ -107,6 +114,7 @@ pub(crate) async fn open(
 fn read_initial_state(
     view: &LedgerView<'_>,
     pool: &PoolCache,
+    queue: PayoutQueue,
     topics: &Topics,
     last_id: Option<u64>,
 ) -> Result<InitialState, StateError> {
@@ -116,7 +124,7 @@ fn read_initial_state(
         index,
         changes: changes_after(view, last_id.unwrap_or(index))?,
         pool: match topics.pool {
-            true => Some(At { index, ledger_time_ms, value: pool.read(view, None)? }),
+            true => Some(At { index, ledger_time_ms, value: pool.read(view, queue)? }),
             false => None,
         },
         miners: miners
@@ -144,17 +152,18 @@ impl Client {
             }
         }
         if let Some(pool) = &initial.pool {
-            self.push(Some(self.position), "pool", &json(pool));
+            self.push_snapshot("pool", "", &json(pool).into());
         }
         if self.topics.nodes {
             let nodes = self.hub.nodes.borrow().clone();
             if !nodes.is_empty() {
-                self.push(Some(self.position), "nodes", &nodes);
+                self.push_snapshot("nodes", "", &nodes);
             }
         }
         for news in &initial.miners {
-            self.push(Some(self.position), "miner", &json(news));
+            self.push_snapshot("miner", &news.address, &json(news).into());
         }
+        self.push_due_snapshots();
     }
 
     async fn next(mut self) -> Option<(Result<Event, Infallible>, Self)> {
@@ -194,17 +203,32 @@ impl Client {
         if self.position > tick.index {
             return;
         }
-        let id = Some(self.position);
         if let Some(pool) = tick.pool.as_ref().filter(|_| self.topics.pool) {
-            self.push(id, "pool", pool);
+            self.push_snapshot("pool", "", pool);
         }
         if let Some(nodes) = tick.nodes.as_ref().filter(|_| self.topics.nodes) {
-            self.push(id, "nodes", nodes);
+            self.push_snapshot("nodes", "", nodes);
         }
-        for news in self.topics.miners.clone() {
-            if let Some(news) = tick.miners.get(&news) {
-                self.push(id, "miner", news);
+        for address in self.topics.miners.clone() {
+            if let Some(news) = tick.miners.get(&address) {
+                self.push_snapshot("miner", &address, news);
             }
+        }
+        self.push_due_snapshots();
+    }
+
+    /// `address` is empty except for a miner.
+    fn push_snapshot(&mut self, name: &'static str, address: &str, json: &Arc<str>) {
+        match &mut self.compactor {
+            Some(compactor) => compactor.offer(name, address, json),
+            None => self.push(Some(self.position), name, json),
+        }
+    }
+
+    fn push_due_snapshots(&mut self) {
+        let due = self.compactor.as_mut().map(Compactor::take_due);
+        for (name, data) in due.unwrap_or_default() {
+            self.push(Some(self.position), name, &data);
         }
     }
 
@@ -231,14 +255,19 @@ impl Client {
                 ChangeTopic::Blocks => self.topics.blocks,
                 ChangeTopic::Payouts => self.topics.payouts,
             };
-            is_topic && change.index > self.position
+            let is_omitted = self.compactor.is_some() && change.kind == EntryKind::BlockDistributed;
+            is_topic && !is_omitted && change.index > self.position
         };
         let wanted: Vec<&Change> = changes.iter().filter(is_wanted).collect();
         for run in wanted.chunk_by(|a, b| a.topic == b.topic) {
             let (Some(first), Some(last)) = (run.first(), run.last()) else {
                 continue;
             };
-            let items: Vec<&str> = run.iter().map(|change| change.json.as_str()).collect();
+            let encode = |change: &&Change| match &mut self.compactor {
+                Some(compactor) => compactor.encode_change(change),
+                None => change.json.clone(),
+            };
+            let items: Vec<String> = run.iter().map(encode).collect();
             let name = match first.topic {
                 ChangeTopic::Blocks => "blocks",
                 ChangeTopic::Payouts => "payouts",

@@ -11,7 +11,7 @@ use super::types::{GroupDay, GroupEarnings};
 use crate::miners::earnings::Credits;
 
 /// Number of days in a response, including today.
-const DAYS: u64 = 8;
+pub(super) const DAYS: u64 = 8;
 
 /// Maximum number of statement lines that one request reads. A fast chain has 17,280 blocks a day.
 const LINES_READ_MAX: usize = 50_000;

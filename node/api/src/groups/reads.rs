@@ -4,10 +4,12 @@
 
 use axum::extract::State;
 use axum::response::Response;
+use raftpool_base::time::DAY_MS;
 use raftpool_ledger::StateError;
 use raftpool_ledger::users::addresses_in;
 use raftpool_ledger::view::{LedgerView, User};
 
+use super::earnings;
 use super::listing::WorkersParams;
 use super::params::OfGroup;
 use super::series::GroupSlice;
@@ -64,7 +66,10 @@ pub(crate) async fn group_series(
     check_tracked(&caller, only_address.as_deref())?;
     let found = app.downloads.read(params.min_index, move |view| {
         query_if_group_exists(view, caller.user, group, |user| {
-            let worker_list = WorkerList::read(view, user, only_address.as_deref())?;
+            let since_ms =
+                query.since_ms.max(query.step.oldest_at(view.time_ms()?) * query.step.length_ms());
+            let worker_list =
+                WorkerList::read(view, user, only_address.as_deref(), Some(since_ms))?;
             GroupSeries::read(
                 view,
                 &GroupSlice::all(&worker_list, group),
@@ -86,7 +91,9 @@ pub(crate) async fn group_earnings(
     check_tracked(&caller, only_address.as_deref())?;
     let found = app.downloads.read(params.min_index, move |view| {
         query_if_group_exists(view, caller.user, group, |user| {
-            let worker_list = WorkerList::read(view, user, only_address.as_deref())?;
+            let since_ms = now_ms.saturating_sub((earnings::DAYS + 1) * DAY_MS);
+            let worker_list =
+                WorkerList::read(view, user, only_address.as_deref(), Some(since_ms))?;
             GroupEarnings::read(
                 view,
                 &GroupSlice::all(&worker_list, group),

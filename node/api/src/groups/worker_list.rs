@@ -13,8 +13,8 @@ use crate::dto::number::time_ms;
 use crate::dto::rejects;
 use crate::workers::types::{OfflineAfter, WorkerCounts};
 
-/// Maximum number of workers that one request reads. A single address has fewer, so it can always
-/// be queried on its own.
+/// Maximum number of workers that one request reads. A single address has fewer current ones, so it
+/// can be queried on its own.
 pub(super) const WORKERS_READ_MAX: usize = 25_000;
 
 /// Group ID for workers that are not in any group.
@@ -45,14 +45,21 @@ pub(super) fn group_of(worker: &UserWorker) -> u64 {
 }
 
 impl WorkerList {
+    /// With `history_since_ms`, includes the retired workers that may have work since then, so that
+    /// a group's history does not change when a name is retired.
     pub(super) fn read(
         view: &LedgerView<'_>,
         user: &User,
         only: Option<&str>,
+        history_since_ms: Option<u64>,
     ) -> Result<Self, StateError> {
         let (mut addresses, mut remaining, mut is_complete) = (Vec::new(), WORKERS_READ_MAX, true);
         for address in addresses_of(view, user, only) {
-            let workers = view.user_workers(user, address, None, remaining + 1)?;
+            let mut workers = view.user_workers(user, address, None, remaining + 1)?;
+            if let Some(since_ms) = history_since_ms {
+                let retired = view.workers_retired_since(address, since_ms, remaining + 1)?;
+                workers.extend(view.with_user_choices(user, address, retired)?);
+            }
             if workers.len() > remaining {
                 is_complete = false;
                 break;
@@ -72,7 +79,7 @@ impl Groups {
         now_ms: u64,
         offline: OfflineAfter,
     ) -> Result<Self, StateError> {
-        let worker_list = WorkerList::read(view, user, only)?;
+        let worker_list = WorkerList::read(view, user, only, None)?;
         let now_ms = now_ms.max(view.time_ms()?);
         let mut sums = BTreeMap::<u64, Sums>::new();
         for (address, workers) in &worker_list.addresses {

@@ -175,11 +175,8 @@ pub(crate) async fn block_proof(
         let amount = amount_atomic.unwrap_or(amount_of(&block));
         let read = |after, count| view.block_parts(&hash, amount, after, count);
         let parts = selection.parts(view, after, limit + 1, read)?;
-        let settings = view.settings_at(block.found_at_ms)?;
-        let weights = Weights {
-            window_milli: settings.map_or(0, |settings| settings.pplns_window_milli),
-            total: block.weights_total,
-        };
+        let weights =
+            Weights { window_milli: view.window_milli_of(&block)?, total: block.weights_total };
         let (fee_bps, parts) = (block.fee_bps, page(parts, limit));
         Ok(Some(BlockProof::new(Some(&block), fee_bps, amount, weights, parts)))
     });

@@ -46,7 +46,7 @@ pub struct WorkerSource {
     pub connections: u64,
 }
 
-/// Response of `GET /admin/v1/miners/top`. The ranking is at most ten seconds old.
+/// Response of `GET /admin/v1/miners/top`. The ranking is refreshed after ten seconds.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct LargestMiners {
     /// The online miners with the highest hashrate, the highest first.

@@ -50,7 +50,7 @@ impl MinerDetail {
         let workers = view.workers(address, None, usize::MAX)?;
         let states = WorkerCounts::read(view, address, &workers, time_ms, offline)?;
         let schemes = SchemesInEffect::new(&workers, terms.scheme);
-        let workers = WorkerSums::of(&workers, states);
+        let workers = WorkerSums::of(&workers, states, &view.retired_rejects(address)?);
         let spans = view.miner_series(address, last_day(time_ms))?;
         let spans = spans.unwrap_or_default();
         let hashrates = Hashrates::new(workers.hashrate, miner.work, &spans, time_ms);

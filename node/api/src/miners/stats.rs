@@ -8,12 +8,11 @@ use std::time::Duration;
 use raftpool_ledger::StateError;
 use raftpool_ledger::command::Scheme;
 use raftpool_ledger::view::{self, LedgerView};
-use tokio::sync::Mutex;
-use tokio::time::Instant;
 
 use super::admin_types::LargestMiner;
 use crate::http::problem::Problem;
 use crate::http::reading::{At, Reader};
+use crate::http::summary::Summary;
 use crate::pool::types::Active;
 use crate::workers::types::{OfflineAfter, WorkerCounts};
 
@@ -33,9 +32,12 @@ const RANKING_KEYS: [fn(&Row) -> u128; 3] =
     [|row| row.1.into(), |row| row.0.window_score, |row| row.0.paid_atomic.into()];
 
 /// Shares one scan between all requests.
-#[derive(Default)]
-pub(crate) struct MinerStatsCache {
-    cached: Mutex<Option<(Instant, Arc<At<MinerStats>>)>>,
+pub(crate) struct MinerStatsCache(Summary<MinerStats>);
+
+impl Default for MinerStatsCache {
+    fn default() -> Self {
+        Self(Summary::new(CACHE_TTL))
+    }
 }
 
 /// The result of a scan.
@@ -60,21 +62,13 @@ pub(crate) struct MinerStats {
 }
 
 impl MinerStatsCache {
-    /// Returns the statistics, recomputing them if they are older than [`CACHE_TTL`].
+    /// Returns the latest statistics, and refreshes them if they are older than [`CACHE_TTL`].
     pub(crate) async fn get(
         &self,
         reader: &Reader,
         offline: OfflineAfter,
     ) -> Result<Arc<At<MinerStats>>, Problem> {
-        let mut cached = self.cached.lock().await;
-        if let Some((at, stats)) = &*cached
-            && at.elapsed() < CACHE_TTL
-        {
-            return Ok(Arc::clone(stats));
-        }
-        let stats = Arc::new(reader.read(None, move |view| compute_stats(view, offline)).await?);
-        *cached = Some((Instant::now(), Arc::clone(&stats)));
-        Ok(stats)
+        self.0.get(reader, None, move |view| compute_stats(view, offline)).await
     }
 }
 

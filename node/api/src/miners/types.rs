@@ -141,7 +141,7 @@ pub struct TopMiner {
 /// Totals for all workers of a miner.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct WorkerSums {
-    /// Total number of workers ever seen.
+    /// Number of workers that are not retired.
     pub count: u64,
     /// Numbers of online and offline workers.
     #[serde(flatten)]
@@ -175,8 +175,12 @@ impl Miner {
 }
 
 impl WorkerSums {
-    pub(crate) fn of(workers: &[view::Worker], states: WorkerCounts) -> Self {
-        let mut sums: BTreeMap<&'static str, u64> = BTreeMap::new();
+    pub(crate) fn of(
+        workers: &[view::Worker],
+        states: WorkerCounts,
+        retired_rejects: &BTreeMap<i32, u64>,
+    ) -> Self {
+        let mut sums = rejects(retired_rejects);
         for (reason, count) in workers.iter().flat_map(|worker| rejects(&worker.rejects)) {
             let sum = sums.entry(reason).or_default();
             *sum = sum.saturating_add(count);

@@ -118,6 +118,17 @@ pub(crate) async fn set_label(
     change_and_read(&app, session, change).await
 }
 
+pub(crate) async fn retire_worker(
+    State(app): State<App>,
+    PathParams((address, worker)): PathParams<OfWorker>,
+    _: QueryParams,
+    request: Parts,
+) -> Result<Response, Problem> {
+    let session = owner_of(&app, address, &request).await?;
+    let change = ChangeByOwner { retired_worker: Some(worker), ..ChangeByOwner::default() };
+    Ok(no_content(owners::change(&app, &session, change).await?))
+}
+
 pub(crate) async fn make_token(
     State(app): State<App>,
     PathParams(address): PathParams<OfMiner>,

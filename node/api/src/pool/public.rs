@@ -16,13 +16,14 @@ use crate::miners::privacy::redact;
 
 pub(crate) async fn pool(State(app): State<App>, query: QueryParams) -> ApiResult<PoolAndNode> {
     let (cache, min_index) = (Arc::clone(&app.pool), query.min_index);
+    let queue = cache.queue(&app.reader, min_index).await?;
     let mut info = app.live.node();
     let read = move |view: &LedgerView<'_>| {
         let payout = &mut info.payout;
         for text in payout.alarms.iter_mut().chain([&mut payout.status]) {
             redact(view, text)?;
         }
-        Ok((cache.read(view, min_index)?, info))
+        Ok((cache.read(view, queue)?, info))
     };
     let mut found = app.reader.read(min_index, read).await?;
     found.value.0.expire_price(app.clock.now_ms());
@@ -39,7 +40,7 @@ pub(crate) async fn pool(State(app): State<App>, query: QueryParams) -> ApiResul
 }
 
 pub(crate) async fn lateness(State(app): State<App>, query: QueryParams) -> ApiResult<Lateness> {
-    app.reader.read(query.min_index, |view| Ok(Lateness::from(view.block_delays()?))).await
+    Ok(app.pool.block_delays(&app.reader, query.min_index).await?.map(Lateness::from))
 }
 
 pub(crate) async fn effort(State(app): State<App>, query: QueryParams) -> ApiResult<Effort> {

@@ -1,68 +1,74 @@
-//! A cache of the pool summary, which dashboards request on every event.
-//!
-//! The ledger changes only when its index does, so a summary stays valid while its index is the
-//! latest. The payout queue is not recounted for every share, because that reads every miner in the
-//! queue.
+//! Cached summaries of the pool, which every open page requests.
 
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use raftpool_ledger::StateError;
-use raftpool_ledger::view::LedgerView;
-use tokio::time::Instant;
+use raftpool_ledger::view::{BlockDelays, LedgerView};
 
 use super::types::{PayoutQueue, Pool};
+use crate::http::problem::Problem;
+use crate::http::reading::{At, Reader};
+use crate::http::summary::Summary;
 
-/// How long a payout queue count is reused while the ledger advances.
 const QUEUE_TTL: Duration = Duration::from_secs(1);
+const DELAYS_TTL: Duration = Duration::from_secs(10);
 
-/// The most recently read summary.
-#[derive(Default)]
 pub(crate) struct PoolCache {
-    newest: Mutex<Option<CacheEntry>>,
+    queue: Summary<PayoutQueue>,
+    delays: Summary<BlockDelays>,
+    /// The most recently read summary, with its log index.
+    newest: Mutex<Option<(u64, Pool)>>,
 }
 
-#[derive(Clone)]
-struct CacheEntry {
-    index: u64,
-    pool: Pool,
-    queue_counted: Instant,
+impl Default for PoolCache {
+    fn default() -> Self {
+        Self {
+            queue: Summary::new(QUEUE_TTL),
+            delays: Summary::new(DELAYS_TTL),
+            newest: Mutex::default(),
+        }
+    }
 }
 
 impl PoolCache {
-    /// Returns the summary as of `view`, with a payout queue counted at `min_index` or later.
+    /// Returns the payout queue as counted at `min_index` or later.
+    pub(crate) async fn queue(
+        &self,
+        reader: &Reader,
+        min_index: Option<u64>,
+    ) -> Result<PayoutQueue, Problem> {
+        Ok(self.queue.get(reader, min_index, PayoutQueue::read).await?.value.clone())
+    }
+
+    pub(crate) async fn block_delays(
+        &self,
+        reader: &Reader,
+        min_index: Option<u64>,
+    ) -> Result<At<BlockDelays>, Problem> {
+        let delays = self.delays.get(reader, min_index, |view| view.block_delays()).await?;
+        Ok(Arc::unwrap_or_clone(delays))
+    }
+
+    /// Returns the summary as of `view`, with `queue` or a later count.
     pub(crate) fn read(
         &self,
         view: &LedgerView<'_>,
-        min_index: Option<u64>,
+        queue: PayoutQueue,
     ) -> Result<Pool, StateError> {
         let index = view.index()?;
-        let cached = self.newest().clone();
-        let cached = cached.filter(|cached| cached.is_queue_fresh(index, min_index));
-        let (queue, queue_counted) = match cached {
-            Some(cached) if cached.index == index => return Ok(cached.pool),
-            Some(cached) => (cached.pool.payouts.queue, cached.queue_counted),
-            None => (PayoutQueue::read(view)?, Instant::now()),
-        };
+        if let Some((cached_index, pool)) = &*self.newest()
+            && *cached_index == index
+            && pool.payouts.queue.index >= queue.index
+        {
+            return Ok(pool.clone());
+        }
         let pool = Pool::with_queue(view, queue)?;
-        *self.newest() = Some(CacheEntry { index, pool: pool.clone(), queue_counted });
+        *self.newest() = Some((index, pool.clone()));
         Ok(pool)
     }
 
-    fn newest(&self) -> MutexGuard<'_, Option<CacheEntry>> {
+    fn newest(&self) -> MutexGuard<'_, Option<(u64, Pool)>> {
         self.newest.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
-
-impl CacheEntry {
-    fn is_queue_fresh(&self, index: u64, min_index: Option<u64>) -> bool {
-        let counted_at = self.pool.payouts.queue.index;
-        let is_recent = self.queue_counted.elapsed() < QUEUE_TTL;
-        // A count from a later index would be ahead of this view.
-        let is_same_index = counted_at == index;
-        is_same_index || (is_recent && counted_at < index && counted_at >= min_index.unwrap_or(0))
-    }
-}
-
-#[cfg(test)]
-mod tests;

@@ -235,7 +235,7 @@ pub struct PayoutState {
     pub queue: PayoutQueue,
 }
 
-/// Balances that have reached their payout threshold and are not on hold; at most one second old.
+/// Balances that have reached their payout threshold and are not on hold; recounted after a second.
 #[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
 pub struct PayoutQueue {
     /// Log index at which the balances were counted; not lower than `min_index`, if that was given.

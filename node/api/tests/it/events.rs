@@ -1,5 +1,7 @@
 //! The event stream across three nodes whose ledgers advance at different speeds.
 
+mod compact;
+
 use std::time::Duration;
 
 use anyhow::{Context, ensure};
@@ -18,6 +20,8 @@ const DEADLINE: Duration = Duration::from_secs(20);
 struct Event {
     name: String,
     data: Value,
+    /// Size on the wire, including the framing of an HTTP chunk.
+    bytes: usize,
 }
 
 /// A client that reads a stream and remembers the last event ID, like a browser.
@@ -67,7 +71,7 @@ impl Client {
             return Ok(None);
         }
         let data = serde_json::from_str(&data)?;
-        Ok(Some(Event { name, data }))
+        Ok(Some(Event { name, data, bytes: text.len() + 9 }))
     }
 
     /// Returns all events up to and including the next one with this name.

@@ -30,12 +30,12 @@ async fn slow_read_times_out_and_keeps_its_permit() -> anyhow::Result<()> {
     let (pool, cluster) = faulty_pool(50).await?;
     cluster.set(ReadMode::Hang);
     for _ in 0..3 {
-        let problem = pool.problem("/api/v1/pool", 503).await?;
+        let problem = pool.problem("/api/v1/payouts", 503).await?;
         assert_eq!(problem["code"], "too_slow");
         assert_eq!(pool.get("/livez").await?.status(), 200, "liveness reads nothing");
     }
     cluster.set(ReadMode::Work);
-    while pool.get("/api/v1/pool").await?.status() != 200 {}
+    while pool.get("/api/v1/payouts").await?.status() != 200 {}
     Ok(())
 }
 
@@ -43,7 +43,7 @@ async fn slow_read_times_out_and_keeps_its_permit() -> anyhow::Result<()> {
 async fn reads_above_limit_are_rejected_as_busy() -> anyhow::Result<()> {
     let (pool, cluster) = faulty_pool(60_000).await?;
     cluster.set(ReadMode::Hang);
-    let hanging = pool.json("/api/v1/pool");
+    let hanging = pool.json("/api/v1/payouts");
     let rejected = async {
         let mut hanging = cluster.hanging();
         hanging.wait_for(|hanging| *hanging > 0).await?;

@@ -18,6 +18,7 @@ mod events;
 mod finance;
 mod gateways;
 mod groups;
+mod growth;
 mod health;
 mod hidden;
 mod incentives;

@@ -257,6 +257,34 @@ async fn invalid_bodies_are_rejected_and_change_nothing() -> anyhow::Result<()> 
 }
 
 #[tokio::test]
+async fn only_the_owner_retires_a_worker_which_returns_with_its_next_share() -> anyhow::Result<()> {
+    let pool = TestPool::with_accounts().await?;
+    let retire = async |worker: &str, session: Option<&str>| {
+        let path = miner_path(BOB, &format!("workers/{worker}/retired"));
+        anyhow::Ok(send(&pool, Method::PUT, &path, session, None).await?.status())
+    };
+    let own = create_session(&pool, BOB).await?;
+    let foreign = create_session(&pool, ALICE).await?;
+    assert_eq!(retire("rig", None).await?, 401);
+    assert_eq!(retire("rig", Some(&foreign)).await?, 401);
+    assert_eq!(retire("nobody", Some(&own)).await?, 409);
+    for _ in 0..2 {
+        assert_eq!(retire("rig", Some(&own)).await?, 204);
+    }
+    let miner = format!("/api/v1/miners/{BOB}");
+    for count in [0, 1] {
+        let workers = &pool.json(&miner).await?["workers"];
+        assert_eq!(workers["count"], count);
+        assert_eq!(workers["rejects"], json!({"stale": 3}));
+        let list = pool.json(&miner_path(BOB, "workers")).await?;
+        assert_eq!(list["items"].as_array().map(Vec::len), Some(count));
+        assert_eq!(pool.json(&miner_path(BOB, "workers/rig")).await?["shares"], 1 + count);
+        pool.credit(BOB, "rig", 1)?;
+    }
+    Ok(())
+}
+
+#[tokio::test]
 async fn wrong_method_returns_allow_header_and_preflight_succeeds() -> anyhow::Result<()> {
     let pool = TestPool::filled().await?;
     for (rest, method, allowed) in [

@@ -34,11 +34,12 @@ const BLOCK: u8 = 10;
 const REWARD_ATOMIC: u64 = 43_867_692;
 
 #[rustfmt::skip]
-const PUBLIC: [&str; 15] = [
+const PUBLIC: [&str; 23] = [
     "pool", "coins", "branding", "payouts", "blocks", "blocks/{hash}", "blocks/{hash}/proof",
     "miners/{address}", "miners/{address}/workers", "miners/{address}/workers/{worker}",
     "miners/{address}/earnings", "miners/{address}/statement", "miners/{address}/rewards",
-    "miners/{address}/payouts", "miners/{address}/sales",
+    "miners/{address}/payouts", "miners/{address}/sales", "miners/{address}/series", "pool/series",
+    "pool/effort", "pool/lateness", "network", "nodes", "connect", "incentives",
 ];
 #[rustfmt::skip]
 const PANEL: [&str; 11] = [
@@ -92,7 +93,7 @@ async fn record(fixture: &PanelFixture) -> Result<Value> {
     for template in PUBLIC.map(|rest| format!("/api/v1/{rest}")) {
         let path = template.replace("{address}", MINER).replace("{hash}", &hash);
         let path = path.replace("{worker}", BANNED_WORKER);
-        let body = fixture.pool.json(&path).await?;
+        let body: Value = fixture.pool.get(&path).await?.error_for_status()?.json().await?;
         check_response("get", &path, 200, &body)?;
         responses.insert(template, body);
     }

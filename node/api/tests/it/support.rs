@@ -74,6 +74,13 @@ impl Default for Shared {
     }
 }
 
+/// Keeps a paused clock from advancing while the test waits for a socket, until the result is dropped.
+pub fn hold_clock() -> impl Sized {
+    let (guard, dropped) = std::sync::mpsc::channel::<()>();
+    tokio::task::spawn_blocking(move || dropped.recv());
+    guard
+}
+
 /// Returns the keyring for accounts.
 pub fn keys() -> Keyring {
     Keyring::parse(&Keyring::line(1, &[7; 32])).expect("one line of a key")

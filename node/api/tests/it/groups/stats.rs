@@ -14,7 +14,7 @@ use super::{
     GROUPS, WORKERS, change, column, create_group, credit_workers, farm, list_workers, propose,
     share,
 };
-use crate::browser::Browser;
+use crate::browser::{Browser, PASSWORD};
 use crate::support::{ALICE, BOB, TestPool, decimal};
 
 /// Shares, work and stale shares, keyed by interval start.
@@ -76,6 +76,24 @@ async fn group_stats_and_series_are_sums_of_its_workers() -> Result<()> {
     for query in ["before_ms=0", "since_ms=18446744073709551615"] {
         assert_eq!(read(&farm, id, &format!("series?{query}")).await?["items"], json!([]));
     }
+    Ok(())
+}
+
+#[tokio::test]
+async fn retired_workers_stay_in_the_history_of_their_own_group() -> Result<()> {
+    let (pool, farm) = farm().await?;
+    let id = create_group(&farm, "North", &["n", "attic"]).await?;
+    let earned = earned_by(&pool, ALICE).await?;
+    pool.clock.advance(7 * 24 * HOUR_MS);
+    farm.log_in("farm", PASSWORD).await?;
+    credit_workers(&pool, ALICE, &["n1"], 50)?;
+    assert_eq!(super::members(&farm, id).await?, json!(["n1"]));
+    assert_eq!(
+        column(&read(&farm, id, "series?step=day").await?["items"], "work"),
+        json!(["200", "50"])
+    );
+    let earnings = read(&farm, id, "earnings").await?;
+    assert_eq!(decimal(&earnings["items"][7]["earned_atomic"])?, earned / 5);
     Ok(())
 }
 
