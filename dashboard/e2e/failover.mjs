@@ -6,6 +6,7 @@ import { json, until } from "./pool.mjs";
 
 const ALICE = "xet:qrazsuyu44la5vfn3pwy35z8ke6yzuwjc9605rndvu6q0d5wcqtsqzu9wca";
 const CHANGES = ["blocks", "payouts"];
+const NOT_SENT = ["work_paid", "funds_moved", "block_distributed"];
 
 /** Runs before the page's scripts. Records every stream event with its position. */
 function record() {
@@ -97,9 +98,6 @@ async function journalBetween(api, first, last) {
     after = page.next_after;
   }
   return entries
-    .filter(
-      ({ index, kind }) =>
-        index >= first && index <= last && kind !== "work_paid" && kind !== "funds_moved",
-    )
+    .filter(({ index, kind }) => index >= first && index <= last && !NOT_SENT.includes(kind))
     .map(({ index, kind }) => `${index} ${kind}`);
 }

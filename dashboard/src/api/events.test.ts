@@ -1,25 +1,8 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { FakeSource } from "@/testing/source";
 import { changeConnection, connectionStore } from "./connection";
 import { EventStream } from "./events";
 import { learnBases, resetNodes } from "./nodes";
-
-class FakeSource extends EventTarget {
-  static opened: FakeSource[] = [];
-  isClosed = false;
-  constructor(readonly url: string) {
-    super();
-    FakeSource.opened.push(this);
-  }
-  close() {
-    this.isClosed = true;
-  }
-  send(name: string, data: unknown, lastEventId = "") {
-    this.dispatchEvent(new MessageEvent(name, { data: JSON.stringify(data), lastEventId }));
-  }
-  fail() {
-    this.dispatchEvent(new Event("error"));
-  }
-}
 
 const received: [string, unknown][] = [];
 let stream: EventStream;
@@ -52,7 +35,7 @@ test("one stream carries all topics, each once", () => {
   stream.subscribe("pool");
   vi.advanceTimersByTime(50);
   expect(FakeSource.opened.map((source) => source.url)).toEqual([
-    "/api/v1/events?topics=blocks%2Cpool",
+    "/api/v1/events?compact=true&topics=blocks%2Cpool",
   ]);
 });
 
@@ -66,7 +49,7 @@ test("unsubscribed topics are dropped, and an unchanged set does not reconnect",
   expect(FakeSource.opened).toHaveLength(1);
   unsubscribers();
   vi.advanceTimersByTime(50);
-  expect(newest().url).toBe("/api/v1/events?topics=pool");
+  expect(newest().url).toBe("/api/v1/events?compact=true&topics=pool");
   expect(FakeSource.opened[0]?.isClosed).toBe(true);
 });
 
@@ -79,7 +62,9 @@ test("when a node dies, the next resumes after the last event within a second", 
   newest().fail();
   expect(connectionStore.get().state).toBe("reconnecting");
   vi.advanceTimersByTime(1_000);
-  expect(newest().url).toBe("http://b.example/api/v1/events?topics=pool&last_event_id=41");
+  expect(newest().url).toBe(
+    "http://b.example/api/v1/events?compact=true&topics=pool&last_event_id=41",
+  );
   newest().send("pool", { hashrate: 2 }, "42");
   expect(connectionStore.get().state).toBe("live");
   expect(received).toEqual([
@@ -122,4 +107,31 @@ test("late events of a closed stream are ignored", () => {
   vi.advanceTimersByTime(1_000);
   old.fail();
   expect(newest().isClosed).toBe(false);
+});
+
+test("a patch applies to the previous value of its miner or kind of change", () => {
+  stream.subscribe("blocks");
+  vi.advanceTimersByTime(50);
+  newest().send("miner", { address: "a", patch: { "": { workers: [{ shares: 1, name: "x" }] } } });
+  newest().send("miner", { address: "b", patch: { "": { workers: [] } } });
+  newest().send("miner", { address: "a", patch: { "/workers/0/shares": 2 } });
+  newest().send("blocks", {
+    items: [
+      { change: "block_found", patch: { "": { number: 1, status: "maturing" } } },
+      { change: "block_settled", patch: { "": { number: 1, status: "settled" } } },
+      { change: "block_found", patch: { "/number": 2 } },
+    ],
+  });
+  expect(received.map(([, data]) => data)).toEqual([
+    { workers: [{ shares: 1, name: "x" }] },
+    { workers: [] },
+    { workers: [{ shares: 2, name: "x" }] },
+    {
+      items: [
+        { change: "block_found", block: { number: 1, status: "maturing" } },
+        { change: "block_settled", block: { number: 1, status: "settled" } },
+        { change: "block_found", block: { number: 2, status: "maturing" } },
+      ],
+    },
+  ]);
 });

@@ -1,7 +1,8 @@
 // The event stream: one per tab, for all topics that its components subscribe to. Event IDs are log
-// indexes, so another node resumes exactly where the last one stopped.
+// indexes, so another node resumes exactly where the last one stopped. A hidden tab has no stream.
 
 import { forCoin } from "@/lib/coin";
+import { createDecoder } from "./compact";
 import { changeConnection } from "./connection";
 import { currentBase, knownBases, leaveBase } from "./nodes";
 
@@ -28,11 +29,15 @@ export class EventStream {
   private retry: ReturnType<typeof setTimeout> | undefined;
   private watchdog: ReturnType<typeof setTimeout> | undefined;
   private openTopics = "";
+  private decode = createDecoder();
+  private readonly onVisibilityChange = () => this.schedule(SETTLE_MS);
 
   constructor(
     private readonly handle: EventHandler,
     private readonly random: () => number = Math.random,
-  ) {}
+  ) {
+    document.addEventListener("visibilitychange", this.onVisibilityChange);
+  }
 
   /** Subscribes to a topic until the returned function is called. */
   subscribe(topic: string): () => void {
@@ -48,6 +53,7 @@ export class EventStream {
 
   /** Closes the stream permanently. */
   stop(): void {
+    document.removeEventListener("visibilitychange", this.onVisibilityChange);
     clearTimeout(this.retry);
     this.close();
   }
@@ -59,7 +65,7 @@ export class EventStream {
 
   private open(): void {
     const topics = [...this.topics.keys()].sort().join(",");
-    if (topics === "") {
+    if (topics === "" || document.hidden) {
       this.close();
       return;
     }
@@ -67,10 +73,11 @@ export class EventStream {
     this.close();
     this.openTopics = topics;
     const base = currentBase.get();
-    const query = new URLSearchParams({ topics });
+    const query = new URLSearchParams({ compact: "true", topics });
     if (this.lastId !== "") query.set("last_event_id", this.lastId);
     const source = new EventSource(`${base}${forCoin(PATH)}?${query}`);
     this.source = source;
+    this.decode = createDecoder();
     this.watch(base);
     for (const name of EVENTS) {
       source.addEventListener(name, (event) => this.receive(base, name, event));
@@ -86,7 +93,7 @@ export class EventStream {
     this.watch(base);
     const data = parsed(event.data);
     // An event that cannot be parsed is skipped; the page can still load its data.
-    if (data !== undefined) this.handle(name, data);
+    if (data !== undefined) this.handle(name, this.decode(name, data));
     changeConnection({ state: "live", receivedAt_ms: Date.now() });
   }
 

@@ -2,7 +2,7 @@ import { QueryClient } from "@tanstack/react-query";
 import { beforeEach, expect, test } from "vitest";
 import { changeConnection, connectionStore } from "./connection";
 import { announcement, apply, minerUpdates } from "./live";
-import { minerQuery, poolQuery, workersQuery } from "./queries";
+import { type BlockFilter, blocksQuery, minerQuery, poolQuery, workersQuery } from "./queries";
 
 let client: QueryClient;
 beforeEach(() => {
@@ -35,12 +35,46 @@ test("a pool event creates no partial cache entry", () => {
   expect(client.getQueryData(poolQuery.queryKey)).toBeUndefined();
 });
 
-test("a found block is announced and refetches every block list", () => {
-  client.setQueryData(["blocks", "all"], { pages: [] });
-  const block = { hash: "ab", height: 7 };
-  apply(client, "blocks", { items: [{ index: 5, change: "block_found", block }] });
-  expect(announcement.get()).toEqual({ kind: "block", block });
-  expect(isStale(["blocks", "all"])).toBe(true);
+const blockOf = (number: number, status = "maturing") => ({ number, status });
+const sendBlock = (change: string, block: unknown) =>
+  apply(client, "blocks", { items: [{ change, block }] });
+
+test("a block moves through the cached lists, which stay contiguous", () => {
+  const items = Array.from({ length: 25 }, (_, at) => blockOf(30 - at));
+  const set = (filter: string, page: unknown) =>
+    client.setQueryData(["blocks", filter], { pages: [page] });
+  const get = (filter: BlockFilter) => client.getQueryData(blocksQuery(filter).queryKey)?.pages[0];
+  set("all", { items, next_before: 6 });
+  set("maturing", { items, next_before: null });
+  set("settled", { items: [], next_before: null });
+  sendBlock("block_found", blockOf(31));
+  expect(announcement.get()).toEqual({ kind: "block", block: blockOf(31) });
+  const settled = [blockOf(31, "settled"), blockOf(6, "settled")];
+  for (const block of settled) sendBlock("block_settled", block);
+  sendBlock("block_reopened", blockOf(2));
+  expect(get("all")).toEqual({ items: [settled[0], ...items.slice(0, 24)], next_before: 7 });
+  expect(get("maturing")).toEqual({ items: items.slice(0, 24), next_before: 7 });
+  expect(get("settled")).toEqual({ items: settled, next_before: null });
+  expect(isStale(["blocks", "all"])).toBe(false);
+});
+
+test("a block that is found during a request is added to its response", async () => {
+  const queryKey = ["blocks", "recent"];
+  const loading = client.fetchQuery({ queryKey, queryFn: async () => ({ items: [blockOf(1)] }) });
+  sendBlock("block_found", blockOf(2));
+  await loading;
+  expect(client.getQueryData(queryKey)).toEqual({ items: [blockOf(2), blockOf(1)] });
+});
+
+test("a miner's payouts are refetched when it is paid, and not for a share", () => {
+  const payouts = ["miner", "a", "payouts"];
+  client.setQueryData(["miner", "a"], {});
+  client.setQueryData(payouts, { pages: [] });
+  const stale = ["0", "0", "5"].map((paid_atomic, shares) => {
+    apply(client, "miner", { address: "a", miner: { paid_atomic, shares }, workers: [] });
+    return isStale(payouts);
+  });
+  expect(stale).toEqual([false, false, true]);
 });
 
 test("a credited block is not announced", () => {

@@ -1,19 +1,27 @@
 // Applies stream events to the query cache. State events (pool, nodes, miner) replace cached data;
-// block and payout events refetch the lists and are announced.
+// block and payout events update the lists and are announced.
 
 import type { InfiniteData, QueryClient } from "@tanstack/react-query";
 import { setPoolTime } from "@/lib/clock";
 import { changeConnection, connectionStore } from "./connection";
 import { type EventName, EventStream } from "./events";
+import { applyBlock, applyPayout } from "./histories";
 import { learnBases } from "./nodes";
-import { connectQuery, minerQuery, nodesQuery, poolQuery, workersQuery } from "./queries";
+import {
+  connectQuery,
+  minerPayoutsQuery,
+  minerQuery,
+  nodesQuery,
+  poolQuery,
+  workersQuery,
+} from "./queries";
+import { refreshMinutes } from "./refresh";
 import type { components } from "./schema";
 import { createStore } from "./store";
 import type { Block, Miner, Nodes, Payout, Pool, Workers } from "./types";
 
 const POLL_MS = 30_000;
-/** Refetch interval, while the stream is live, for data without events, such as charts. */
-const REFRESH_MS = 60_000;
+const MINUTE_MS = 60_000;
 const DEFAULT_TOPICS = ["pool", "blocks", "payouts", "nodes"];
 
 type Schemas = components["schemas"];
@@ -33,11 +41,16 @@ export function startLive(queryClient: QueryClient): { stream: EventStream; stop
   const stream = new EventStream((name, data) => apply(queryClient, name, data));
   const unsubscribers = DEFAULT_TOPICS.map((topic) => stream.subscribe(topic));
   const poll = setInterval(() => {
-    if (connectionStore.get().state !== "live") refreshShown(queryClient);
+    if (!document.hidden && connectionStore.get().state !== "live") refreshShown(queryClient);
   }, POLL_MS);
+  let minutes = 0;
   const refresh = setInterval(() => {
-    if (connectionStore.get().state === "live") refreshShown(queryClient);
-  }, REFRESH_MS);
+    if (document.hidden || connectionStore.get().state !== "live") return;
+    minutes += 1;
+    void queryClient.invalidateQueries({
+      predicate: (query) => minutes % refreshMinutes(query) === 0,
+    });
+  }, MINUTE_MS);
   const unwatch = watchResponses(queryClient);
   // Discovers the other nodes before a failover needs them.
   void queryClient.prefetchQuery(connectQuery);
@@ -99,14 +112,15 @@ export function apply(queryClient: QueryClient, name: EventName, data: unknown):
     case "blocks":
       for (const { change, block } of (data as Schemas["BlockChanges"]).items) {
         if (change === "block_found") announcement.set({ kind: "block", block });
+        applyBlock(queryClient, block);
+        invalidate(queryClient, ["block", block.hash]);
       }
-      invalidate(queryClient, ["blocks"], ["block"], ["effort"]);
       break;
     case "payouts":
       for (const { change, payout } of (data as Schemas["PayoutChanges"]).items) {
         if (change === "payout_confirmed") announcement.set({ kind: "payout", payout });
+        applyPayout(queryClient, payout);
       }
-      invalidate(queryClient, ["payouts"]);
       break;
     case "miner":
       applyMinerEvent(queryClient, data as MinerUpdate);
@@ -137,12 +151,17 @@ function applyPoolEvent(queryClient: QueryClient, update: Partial<Pool>): void {
 }
 
 function applyMinerEvent(queryClient: QueryClient, update: MinerUpdate): void {
+  const previous = minerUpdates.get().get(update.address)?.miner;
   minerUpdates.set(new Map(minerUpdates.get()).set(update.address, update));
   const { queryKey } = minerQuery(update.address);
   if (queryClient.getQueryData(queryKey) === undefined) {
     // The miner was unknown until now.
     invalidate(queryClient, queryKey);
     return;
+  }
+  const payoutFields = ["in_flight_atomic", "paid_atomic"] as const;
+  if (previous && payoutFields.some((field) => previous[field] !== update.miner?.[field])) {
+    invalidate(queryClient, minerPayoutsQuery(update.address).queryKey);
   }
   queryClient.setQueryData<Miner>(queryKey, (old) =>
     old && update.miner ? { ...old, ...update.miner } : old,

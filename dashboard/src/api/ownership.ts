@@ -140,6 +140,14 @@ export function setLabel(address: string, worker: string, label: string) {
   });
 }
 
+/** Removes a worker from lists and alerts until it mines again. */
+export function retireWorker(address: string, worker: string) {
+  return asOwner(address, (proof) => {
+    const params = { path: { address, worker } };
+    return doneOf(client.PUT(`${OF_MINER}/workers/{worker}/retired`, { params, ...proof }));
+  });
+}
+
 /** Creates a token. Its secret appears only in this response. */
 export function createToken(address: string, body: NewToken) {
   return asOwner(address, (proof) => {

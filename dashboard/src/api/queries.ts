@@ -6,6 +6,7 @@ import { client, dataOf } from "./client";
 
 const V1 = "/api/v1";
 export const PAGE_ROWS = 25;
+export const RECENT_BLOCKS = 100;
 
 export type SeriesStep = "ten_minutes" | "hour" | "day";
 export type BlockFilter = "all" | "maturing" | "settled" | "orphaned";
@@ -109,14 +110,18 @@ export const blocksQuery = (filter: BlockFilter = "all") =>
 export const recentBlocksQuery = queryOptions({
   queryKey: ["blocks", "recent"],
   queryFn: ({ signal }) =>
-    dataOf(client.GET(`${V1}/blocks`, { params: { query: { limit: 100 } }, signal })),
+    dataOf(client.GET(`${V1}/blocks`, { params: { query: { limit: RECENT_BLOCKS } }, signal })),
 });
+
+/** The stream omits the steps of a distribution. */
+const DISTRIBUTION_REFRESH_MS = 5_000;
 
 export const blockQuery = (hash: string) =>
   queryOptions({
     queryKey: ["block", hash],
     queryFn: ({ signal }) =>
       dataOf(client.GET(`${V1}/blocks/{hash}`, { params: { path: { hash } }, signal })),
+    refetchInterval: ({ state }) => state.data?.is_handed_out === false && DISTRIBUTION_REFRESH_MS,
   });
 
 export const payoutsQuery = historyQuery(["payouts", "all"], (query, signal) => {

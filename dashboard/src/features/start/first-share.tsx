@@ -3,6 +3,7 @@ import { Link } from "@tanstack/react-router";
 import { ArrowRight, CircleCheckBig, Radio } from "lucide-react";
 import { type ReactNode, useEffect, useState } from "react";
 import { isMissing } from "@/api/client";
+import { connectionStore } from "@/api/connection";
 import { minerUpdates } from "@/api/live";
 import { minerQuery } from "@/api/queries";
 import { useHasAccounts } from "@/api/service";
@@ -37,10 +38,11 @@ function Watch({ address }: { address: string }) {
   useTopic(`miner:${address}`);
   const update = useStore(minerUpdates).get(address);
   const [baseline, setBaseline] = useState<number | null>(null);
+  const isLive = useStore(connectionStore).state === "live";
   const miner = useQuery({
     ...minerQuery(address),
     retry: false,
-    refetchInterval: POLL_INTERVAL_MS,
+    refetchInterval: !isLive && POLL_INTERVAL_MS,
   });
   const hasAccounts = useHasAccounts();
   const isSlow = useLater(SLOW_AFTER_MS);

@@ -1,7 +1,6 @@
 import { queryOptions, skipToken } from "@tanstack/react-query";
 
 const TIMEOUT_MS = 4_000;
-const EVERY_MS = 15_000;
 
 /**
  * The latency of a small request to a node's API. `url` is null for a node without a public API.
@@ -21,6 +20,5 @@ export const pingQuery = (url: string | null) =>
             await request();
             return Math.max(1, Math.round(performance.now() - start));
           },
-    refetchInterval: EVERY_MS,
     retry: false,
   });

@@ -24,6 +24,22 @@ test("a new pool's chart is a line from its first share to now", async () => {
   expect(screen.getByText(/^1(\.0+)? kH\/s on average over 2 min\.$/)).toBeTruthy();
 });
 
+test("the line ends when its series was loaded", async () => {
+  vi.useFakeTimers({ now: NOW + 900_000, toFake: ["Date"] });
+  render(
+    <RateChart
+      items={[first]}
+      step_ms={STEP}
+      first_share_ms={NOW + 300_000}
+      markers={[]}
+      loadedAt_ms={NOW + 420_000}
+    />,
+  );
+  vi.useRealTimers();
+  await act(() => vi.dynamicImportSettled());
+  expect(screen.getByText("300000,420000: 1000,1000")).toBeTruthy();
+});
+
 test("no line is drawn without a share", () => {
   render(<RateChart items={[]} step_ms={STEP} markers={[]} />);
   expect(screen.getByText("No shares in this period.")).toBeTruthy();

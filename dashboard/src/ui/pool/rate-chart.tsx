@@ -24,14 +24,16 @@ export function RatePanel({
 }: {
   title: string;
   note?: string;
-  query: Loading<Series>;
+  query: Loading<Series> & { dataUpdatedAt?: number };
   markers?: readonly Marker[];
 }) {
   return (
     <Panel title={title} note={note} actions={<RangeButtons />}>
       <div style={{ minHeight: `calc(${CHART_SPACE}px + 3rem)` }}>
         <Loaded query={query} skeleton={<ChartSkeleton />}>
-          {(series) => <RateChart {...series} markers={markers} />}
+          {(series) => (
+            <RateChart {...series} markers={markers} loadedAt_ms={query.dataUpdatedAt} />
+          )}
         </Loaded>
       </div>
     </Panel>
@@ -44,8 +46,11 @@ export function RateChart({
   step_ms,
   first_share_ms = null,
   markers,
-}: Series & { markers: readonly Marker[] }) {
-  const points = rates(items, step_ms, poolNow(), first_share_ms);
+  loadedAt_ms,
+}: Series & { markers: readonly Marker[]; loadedAt_ms?: number | undefined }) {
+  // The time since the series was loaded has no data yet, and would show as a drop.
+  const age_ms = loadedAt_ms ? Date.now() - loadedAt_ms : 0;
+  const points = rates(items, step_ms, poolNow() - age_ms, first_share_ms);
   const [from = 0] = points.times;
   const lines = [
     {

@@ -1,5 +1,5 @@
 import { type FormEvent, useEffect, useRef, useState } from "react";
-import { setLabel } from "@/api/ownership";
+import { retireWorker, setLabel } from "@/api/ownership";
 import { type Change, useChange } from "@/api/settings-change";
 import { common, settings as messages } from "@/lib/messages";
 import { textErrorMessage } from "@/lib/text-error";
@@ -8,15 +8,17 @@ import { ChangeNote } from "@/ui/change-note";
 import { cx } from "@/ui/cx";
 import { TextField } from "@/ui/field";
 
-/** A worker and its label, which is edited in place. */
+/** A worker and its label, which is edited in place. An offline worker can be retired. */
 export function LabelRow({
   address,
   worker,
   label,
+  isOffline,
 }: {
   address: string;
   worker: string;
   label: string;
+  isOffline: boolean;
 }) {
   const { labels } = messages;
   const [isOpen, setOpen] = useState(false);
@@ -25,6 +27,7 @@ export function LabelRow({
     (text: string) => setLabel(address, worker, text),
     () => setOpen(false),
   );
+  const retirement = useChange(address, (name: string) => retireWorker(address, name));
   const edit = useFocusBack(isOpen);
   return (
     <tr>
@@ -48,22 +51,40 @@ export function LabelRow({
               {label || labels.none}
             </span>
             <ChangeNote change={change} />
+            {retirement.state === "unknown" && <ChangeNote change={retirement} />}
+            {retirement.error && (
+              <span role="alert" className="text-sm text-bad">
+                {retirement.error}
+              </span>
+            )}
           </span>
         )}
       </td>
       <td data-align="right">
         {!isOpen && (
-          <Button
-            ref={edit}
-            aria-label={labels.editNamed(worker)}
-            className="min-h-9 max-sm:w-full"
-            onClick={() => {
-              change.forget();
-              setOpen(true);
-            }}
-          >
-            {labels.edit}
-          </Button>
+          <span className="flex justify-end gap-2 max-sm:w-full">
+            {isOffline && (
+              <Button
+                aria-label={labels.retireNamed(worker)}
+                aria-busy={retirement.state === "saving"}
+                className="min-h-9 max-sm:flex-1"
+                onClick={() => retirement.send(worker)}
+              >
+                {labels.retire}
+              </Button>
+            )}
+            <Button
+              ref={edit}
+              aria-label={labels.editNamed(worker)}
+              className="min-h-9 max-sm:flex-1"
+              onClick={() => {
+                change.forget();
+                setOpen(true);
+              }}
+            >
+              {labels.edit}
+            </Button>
+          </span>
         )}
       </td>
     </tr>

@@ -81,3 +81,23 @@ test("the label of an inactive worker can be removed", async () => {
   expect(await labels.findByText("Attic")).toBeTruthy();
   expect(labels.getByRole("button", { name: "Edit label for old" })).toBeTruthy();
 });
+
+test("only an offline worker can be retired, and then leaves the list", async () => {
+  const items = [
+    { name: "rig1", state: "ok" },
+    { name: "old", state: "offline" },
+  ];
+  showOwned({
+    answers: {
+      [`${OF_OWNED}/workers`]: () => ({ items, next_after: null }),
+      [`PUT ${OF_OWNED}/workers/old/retired`]: () => {
+        items.pop();
+        return new Response(null, { status: 204 });
+      },
+    },
+  });
+  const labels = await section();
+  fireEvent.click(await labels.findByRole("button", { name: "Retire old" }));
+  expect(labels.queryByRole("button", { name: "Retire rig1" })).toBeNull();
+  await waitFor(() => expect(labels.queryByText("old")).toBeNull());
+});

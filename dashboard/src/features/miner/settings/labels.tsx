@@ -17,9 +17,11 @@ export function LabelsSection({ address, settings }: { address: string; settings
     <Section title={labels.title} text={labels.text} wide>
       <Loaded query={query} skeleton={<RowsSkeleton rows={3} cells={2} />}>
         {({ pages }) => {
-          const seen = pages.flatMap((page) => page.items.map(({ name }) => name));
+          const states = new Map(
+            pages.flatMap((page) => page.items).map(({ name, state }) => [name, state]),
+          );
           // Includes labelled workers that are on a later page or no longer mine.
-          const names = [...new Set([...seen, ...labelOf.keys()])];
+          const names = [...new Set([...states.keys(), ...labelOf.keys()])];
           if (names.length === 0) return <Empty title={labels.empty} />;
           return (
             <>
@@ -38,6 +40,7 @@ export function LabelsSection({ address, settings }: { address: string; settings
                       address={address}
                       worker={name}
                       label={labelOf.get(name) ?? ""}
+                      isOffline={name !== "" && states.get(name) === "offline"}
                     />
                   ))}
                 </tbody>
