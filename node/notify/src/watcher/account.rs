@@ -60,6 +60,9 @@ pub(super) fn examine(
         report_capacity: pool_capacity.min(REPORTS_PER_USER_MAX.saturating_sub(settings.reports)),
     };
     account.check_slump();
+    if poll.is_new_span {
+        account.close_reports_of_retired_workers()?;
+    }
     for group in view.groups(user.id)? {
         let subject = Fact { group_id: group.id, name: group.name, ..Fact::default() };
         if account.needs_series(&subject) {
@@ -120,6 +123,23 @@ impl Account<'_> {
             fact.text = "shares and work fell by a third or more from their usual level".into();
         }
         self.open_report(format!("slump {since_ms}").into_bytes(), Some(fact), 2 * DAY_MS);
+    }
+
+    /// Otherwise the reports would count against the account's limit until they expire.
+    fn close_reports_of_retired_workers(&mut self) -> view::Result<()> {
+        let mut keys = Vec::new();
+        for report in self.reports.values() {
+            if let Some(Fact { miner, worker: Some(name), .. }) = &report.fact
+                && self.view.worker(miner, name)?.is_some_and(|worker| worker.is_retired)
+            {
+                keys.push(report.key.clone());
+            }
+        }
+        keys.sort_unstable();
+        for key in keys {
+            self.close_report(key, None);
+        }
+        Ok(())
     }
 
     /// An account without addresses counts as a user of the default coin.

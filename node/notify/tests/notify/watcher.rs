@@ -96,6 +96,18 @@ async fn fast_worker_is_reported_offline_before_slow_one_and_once() {
 }
 
 #[tokio::test]
+async fn retired_worker_is_no_longer_counted_and_its_report_ends_silently() {
+    let mut farm = Farm::with_accounts(1).await;
+    farm.run(30, &[(1, "old", 12)]).await;
+    assert_eq!(farm.run(10, &[(1, "renamed", 12)]).await.len(), 1);
+    farm.pool.advance_minutes(7 * 24 * 60);
+    assert_eq!(farm.run(1, &[(1, "renamed", 12)]).await, NOTHING);
+    farm.pool.assert_metric("watched_workers 1");
+    farm.pool.assert_metric("offline_workers 0");
+    assert_eq!(farm.pool.read(|view| view.reports(1)), []);
+}
+
+#[tokio::test]
 async fn new_worker_is_reported_five_minutes_after_last_share() {
     for minutes_before in [30, 34, 39, 58] {
         let mut farm = Farm::with_accounts(1).await;
