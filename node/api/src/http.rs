@@ -19,4 +19,5 @@ pub(crate) mod reading;
 pub(crate) mod router;
 pub(crate) mod server;
 pub(crate) mod spreadsheet;
+pub(crate) mod summary;
 pub(crate) mod throttle;

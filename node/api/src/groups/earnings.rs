@@ -10,7 +10,7 @@ use super::series::{GroupSlice, Spans};
 use super::types::{GroupDay, GroupEarnings};
 
 /// Number of days in a response, including today.
-const DAYS: u64 = 8;
+pub(super) const DAYS: u64 = 8;
 
 /// Maximum number of statement lines that one request reads, for days that have no totals.
 const LINES_READ_MAX: usize = 50_000;
