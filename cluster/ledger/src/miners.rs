@@ -10,9 +10,9 @@ use crate::arithmetic::add;
 use crate::command::Account;
 use crate::draft::Draft;
 use crate::error::CommandError;
-use crate::invariant;
 use crate::key::{self, Key, Mark};
-use crate::record::damaged;
+use crate::record::{damaged, load_readable};
+use crate::{StateError, StateRead, invariant};
 
 /// A threshold that no balance reaches.
 pub(crate) const NEVER: u64 = u64::MAX;
@@ -92,6 +92,16 @@ impl Draft<'_> {
         self.put(key::miner(&address), &miner);
         Ok(())
     }
+}
+
+/// Returns a miner's record unless it is corrupt. Work that visits every miner passes over such an
+/// address, which is quarantined and must not stop the others.
+pub(crate) fn load_intact(
+    state: &dyn StateRead,
+    address: &str,
+) -> Result<Option<row::Miner>, StateError> {
+    let miner = load_readable(state, &key::miner(address))?;
+    Ok(miner.filter(|miner| invariant::check_miner(address, miner).is_ok()))
 }
 
 /// Returns the threshold that a miner's record must hold.

@@ -25,6 +25,14 @@ pub fn load<R: Record>(state: &dyn StateRead, key: &Key<R>) -> Result<Option<R>,
     found.map(|bytes| decode(&bytes)).transpose()
 }
 
+/// Like [`load`], but treats a record that cannot be decoded as missing.
+pub(crate) fn load_readable<R: Record>(
+    state: &dyn StateRead,
+    key: &Key<R>,
+) -> Result<Option<R>, StateError> {
+    Ok(state.get(key.as_bytes())?.and_then(|bytes| decode(&bytes).ok()))
+}
+
 /// Visits the records of a range until `visit` fails or breaks.
 pub(crate) fn each<R: Record>(
     state: &dyn StateRead,

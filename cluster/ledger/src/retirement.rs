@@ -13,7 +13,8 @@ use raftpool_proto::ledger as row;
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::key::{self, Key};
-use crate::record::{damaged, text};
+use crate::miners::load_intact;
+use crate::record::{damaged, keys, load_readable, text};
 use crate::series::{Rejects, start_of};
 use crate::{Rejection, StateError};
 
@@ -28,17 +29,21 @@ pub const WORKERS_PER_STEP: usize = 1_024;
 pub(crate) fn step(draft: &mut Draft<'_>) -> Result<(), CommandError> {
     let cursor = draft.get(&key::retirement_cursor())?;
     let range = key::all_workers_after(cursor.as_ref());
-    let visited = draft.view().page(range, WORKERS_PER_STEP, |key, record| {
-        let miner = text(key::leading_address(key).ok_or_else(|| damaged("worker key"))?)?;
-        let worker = text(key::worker_name(key, &miner))?;
-        Ok((row::RetirementCursor { miner, worker }, last_used_ms(&record)))
-    })?;
-    for (position, used_ms) in &visited {
-        if draft.time_ms.saturating_sub(*used_ms) >= RETIRED_AFTER_MS {
-            retire(draft, &position.miner, &position.worker)?;
+    let mut visited = Vec::new();
+    for found in keys(draft.state(), range, WORKERS_PER_STEP)? {
+        let address = key::leading_address(found.as_bytes());
+        let miner = text(address.ok_or_else(|| damaged("worker key"))?)?;
+        let worker = text(key::worker_name(found.as_bytes(), &miner))?;
+        // This is part of a share batch, which another address's corrupt record must not stop.
+        if let Some(record) = load_readable(draft.state(), &found)?
+            && draft.time_ms.saturating_sub(last_used_ms(&record)) >= RETIRED_AFTER_MS
+            && load_intact(draft.state(), &miner)?.is_some()
+        {
+            retire(draft, &miner, &worker)?;
         }
+        visited.push(row::RetirementCursor { miner, worker });
     }
-    if let Some((last, _)) = visited.get(WORKERS_PER_STEP - 1) {
+    if let Some(last) = visited.get(WORKERS_PER_STEP - 1) {
         draft.put(key::retirement_cursor(), last);
     } else if cursor.is_some() {
         draft.delete(key::retirement_cursor());

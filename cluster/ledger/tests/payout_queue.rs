@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use raftpool_ledger::retirement::RETIRED_AFTER_MS;
 use raftpool_ledger::verify;
 use raftpool_testkit::{Random, seed};
 
@@ -120,5 +121,26 @@ fn sweeps_queue_the_balances_of_a_large_pool_after_an_upgrade_or_a_new_threshold
         assert_eq!(ledger.sweep(), 2);
         assert_eq!(queue(&ledger).len(), due);
         assert_eq!(verify(&ledger.state).unwrap(), []);
+    }
+}
+
+#[test]
+fn unreadable_address_stops_neither_the_queue_nor_the_retirement_of_others() {
+    const MINER_RECORD: u8 = 0x20;
+    const WORKER_RECORD: u8 = 0x21;
+    for kind in [MINER_RECORD, WORKER_RECORD] {
+        let mut ledger = TestLedger::new();
+        ledger.apply_ok(deposit("a", 1_000));
+        ledger.apply_ok(deposit("b", 500));
+        let intact = ledger.state.clone();
+        let of_a = intact.pairs().keys().find(|key| key[4] == kind).unwrap();
+        ledger.state.commit([(of_a.clone(), Some(vec![0xff]))].into());
+
+        ledger.apply_ok(set_threshold(500));
+        assert_eq!(queue(&ledger).last().unwrap(), "b");
+        ledger.now_ms += RETIRED_AFTER_MS;
+        ledger.work("c", &["w"]);
+        assert!(ledger.view().worker("b", "w").unwrap().unwrap().is_retired);
+        ledger.state = intact;
     }
 }

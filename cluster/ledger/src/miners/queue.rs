@@ -9,14 +9,14 @@ use std::ops::ControlFlow::{Break, Continue};
 
 use raftpool_proto::ledger::{self as row, EntryKind};
 
-use super::NEVER;
+use super::{NEVER, load_intact};
 use crate::coin::CoinState;
 use crate::command::Account;
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::key::{self, Key, Mark};
 use crate::reader::{LedgerView, Result as ViewResult};
-use crate::record::{damaged, each_key, keys, load, text};
+use crate::record::{each_key, keys, load, text};
 use crate::state::Direction;
 use crate::version::supported::LARGE_POOL_VERSION;
 
@@ -108,8 +108,11 @@ fn review_after(draft: &mut Draft<'_>, reviewed: u64) -> Result<(), CommandError
     let miners = draft.get_or_default(&key::totals())?.miners;
     let last = miners.min(reviewed + REVIEW_BATCH_MAX as u64);
     for number in reviewed + 1..=last {
-        let open = draft.open_miner_by_number(number)?;
-        if open.miner.due.is_some() != order.is_queued(&open.miner) {
+        let address = draft.view().address_of(number)?;
+        if let Some(miner) = load_intact(draft.state(), &address)?
+            && miner.due.is_some() != order.is_queued(&miner)
+        {
+            let open = draft.open_miner(&address)?;
             draft.close_miner(open)?;
         }
     }
@@ -159,9 +162,10 @@ impl LedgerView<'_> {
         let mut found = Vec::new();
         let mut read = |key: &[u8]| -> ViewResult<_> {
             let address = text(key::text_after_number(key))?;
-            let miner = self.load(key::miner(&address))?.unwrap_or_default();
-            let due = miner.due.ok_or_else(|| damaged("payout queue"))?;
-            if miner.balance_atomic >= threshold_atomic {
+            if let Some(miner) = load_intact(self.state, &address)?
+                && let Some(due) = miner.due
+                && miner.balance_atomic >= threshold_atomic
+            {
                 found.push((due.time_ms, (address, miner.balance_atomic)));
             }
             Ok(if found.len() < limit { Continue(()) } else { Break(()) })
