@@ -29,7 +29,7 @@ use crate::support::{ALICE, BOB, TestPool, hold_clock, keys};
 const DAYS: u8 = 105;
 
 /// Endings of the paths that are not compared.
-const EXCLUDED: [&str; 9] = [
+const EXCLUDED: [&str; 8] = [
     // Downloads are as long as the history.
     ".csv",
     "/account/export",
@@ -40,8 +40,6 @@ const EXCLUDED: [&str; 9] = [
     "/sales/{id}",
     "/unsubscribe/{token}",
     "/{id}/proof",
-    // Earnings have tests of their own.
-    "/earnings",
     // A stream never ends.
     "/events",
 ];
