@@ -105,7 +105,7 @@ test("the event stream and downloads are the coin's, and the list of coins is no
   );
   const stream = new EventStream(() => {});
   stream.subscribe("pool");
-  await waitFor(() => expect(opened).toEqual([`${API}/events?topics=pool`]));
+  await waitFor(() => expect(opened).toEqual([`${API}/events?compact=true&topics=pool`]));
   stream.stop();
   expect(forCoin("/api/v1/miners/a/payouts.csv")).toBe(`${API}/miners/a/payouts.csv`);
   expect(forCoin("/admin/v1/coins")).toBe("/admin/v1/coins");
