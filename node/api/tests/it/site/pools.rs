@@ -257,8 +257,9 @@ impl Scenario {
 
     /// Pays every balance, once.
     fn pay(&self) -> Result<()> {
-        let balances = LedgerView::new(&self.pool.cluster.state()).payable(1, 10)?;
-        let debits = balances.iter().map(|(address, balance)| (address.as_str(), *balance));
+        let mut miners = LedgerView::new(&self.pool.cluster.state()).miners(None, 10)?;
+        miners.retain(|miner| miner.balance_atomic > 0);
+        let debits = miners.iter().map(|miner| (miner.address.as_str(), miner.balance_atomic));
         self.pool.pay(1, &Vec::from_iter(debits))?;
         self.pool.confirm(1)
     }
