@@ -8,6 +8,7 @@ use raftpool_tests::command::{ensure_contains, run};
 use raftpool_tests::processes::{MINERS, PoolOptions};
 use raftpool_tests::scenario::{hashing_options, mine_until, wait_for_current_template};
 use raftpool_tests::switches::CLOCK_FILE_VARIABLE;
+use raftpool_tests::wait;
 
 use super::{alarm, check_paid_exactly, follow_runbook, mine_block, start};
 
@@ -35,12 +36,16 @@ async fn backlog_is_reported_until_the_limits_are_raised() -> Result<()> {
     pool.node.wait_for_metric(OLDEST_WAIT, |seconds| (seconds / 3_600.0).round() == 8.0).await?;
     pool.node.run_cli(&["payout", "resume"], &[])?;
     ensure_contains(&alarm(&pool, AlarmKind::Backlog).await?, "due for more than 7 hours")?;
-    let doctor = run(&["doctor", &pool.config_file().display().to_string()])?;
-    ensure_contains(&String::from_utf8(doctor.stdout)?, "PayoutBacklog")?;
+    // The node caches the status that `doctor` reads.
+    wait::until_ok("the finding", || async {
+        let doctor = run(&["doctor", &pool.config_file().display().to_string()])?;
+        ensure_contains(&String::from_utf8(doctor.stdout)?, "PayoutBacklog")
+    })
+    .await?;
 
     let values = [("KEY", "payout_interval"), ("VALUE", "1s")];
     follow_runbook(&pool, "PayoutBacklog", "Fix", &values).await?;
     ensure!(check_paid_exactly(&pool).await? == 2);
-    ensure!(pool.node.metric(OLDEST_WAIT).await? == 0.0);
+    pool.node.wait_for_metric(OLDEST_WAIT, |seconds| seconds == 0.0).await?;
     Ok(())
 }
