@@ -185,12 +185,17 @@ impl Walkthrough {
                 ensure!(output.status.success(), "{location}: {output:?}");
                 Ok(())
             });
-            ready.await.with_context(|| {
-                std::fs::read_to_string(self.home.join(&location).join("node.log"))
-                    .unwrap_or_default()
-            })?;
+            ready.await.with_context(|| self.logs())?;
         }
         Ok(())
+    }
+
+    fn logs(&self) -> String {
+        let log_of = |location| {
+            let log = std::fs::read_to_string(self.home.join(location).join("node.log"));
+            format!("--- {location}\n{}", log.unwrap_or_default())
+        };
+        self.background.keys().map(log_of).collect()
     }
 
     async fn walk(&mut self) -> Result<()> {
