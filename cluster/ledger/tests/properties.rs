@@ -84,8 +84,7 @@ impl Log {
 
 /// Commands that the random scenarios rarely or never reach. They have their own tests.
 const RARE_COMMANDS: &[&str] = &[
-    "report_differences",
-    "repair_difference",
+    "distribute_blocks",
     "report_block",
     "acknowledge_block",
     "close_owner_session",
