@@ -54,13 +54,15 @@ passes! {
     pool_mines_credits_and_pays_for_400_days: "--scenario=calendar",
 }
 
-/// A change to any crate changes what a seed does, so each test searches for its bug.
+/// A change to any crate changes what a seed does, so each test searches for its bug. In some seeds,
+/// the bug violates another guarantee first.
 macro_rules! finds {
     ($($name:ident: $arguments:literal => $violation:literal,)*) => {$(
         #[test]
         fn $name() {
-            let (_, log) = run(concat!("--seeds=40 --jobs=1 ", $arguments));
-            assert!(log.contains(concat!("FAILED: ", $violation)), "{log}");
+            let mut logs = (0..40).map(|seed| run(&format!("--seed={seed} {}", $arguments)).1);
+            let violation = concat!("FAILED: ", $violation);
+            assert!(logs.any(|log| log.contains(violation)), "no seed violates {}", $violation);
         }
     )*};
 }
