@@ -98,7 +98,7 @@ impl BlockSettler {
         let before = self.ctx.synced_tip(&self.alarms).await?;
         let maturing = blocks.len();
         blocks.retain(|block| block.height <= before.stable_height);
-        if self.awaits_pass(blocks.len()) {
+        if self.awaits_pass(blocks.len())? {
             return Ok(BlockStep::Maturing { blocks: maturing });
         }
         self.check_wallet(&blocks).await?;

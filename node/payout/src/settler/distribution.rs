@@ -48,9 +48,10 @@ impl BlockSettler {
     }
 
     /// Returns whether the stable blocks should wait for others to share their pass.
-    pub(super) fn awaits_pass(&mut self, stable_blocks: usize) -> bool {
+    pub(super) fn awaits_pass(&mut self, stable_blocks: usize) -> Result<bool, WaitReason> {
         let is_full = stable_blocks >= PASS_BLOCKS_MAX as usize;
         self.next_pass_at.take_if(|at| is_full || *at <= Instant::now());
-        self.next_pass_at.is_some()
+        // A paused pool may need a reconciliation, which requires every stable block to be settled.
+        Ok(self.next_pass_at.is_some() && self.ctx.read(|view| view.payouts_paused())?.is_none())
     }
 }

@@ -7,7 +7,7 @@ use parking_lot::Mutex;
 use raftpool_chain::Hash;
 use raftpool_ledger::Outcome;
 use raftpool_ledger::command::{Scheme, Share};
-use raftpool_ledger::testing::{Fault, credit_shares, record_block, sample_share};
+use raftpool_ledger::testing::{Fault, credit_shares, record_block, sample_share, set_paused};
 use raftpool_ledger::view::BlockStatus;
 use raftpool_payout::{AlarmKind, BlockStep};
 
@@ -112,6 +112,9 @@ async fn large_blocks_that_follow_a_pass_wait_and_share_the_next() {
     // A backlog does not wait.
     find_stable_blocks(9);
     assert_eq!(credited_blocks().await, [1, 3, 8]);
+    // Nor does a paused pool, whose reconciliation needs them.
+    fixture.propose(set_paused(true, "test"));
+    assert_eq!(credited_blocks().await, [1, 3, 8, 1]);
 }
 
 #[tokio::test]
