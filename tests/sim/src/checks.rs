@@ -170,7 +170,8 @@ pub async fn payouts_continue(world: &World) {
         found.retain(|it| it.number > blocks && matches!(it.status, BlockStatus::Settled { .. }));
         payouts
             .retain(|it| it.id >= payout_id && matches!(it.status, PayoutStatus::Confirmed { .. }));
-        Ok(!found.is_empty() && !payouts.is_empty())
+        // A reconciliation also records confirmed payouts, while the pool is still paused.
+        Ok(!found.is_empty() && !payouts.is_empty() && view.payouts_paused()?.is_none())
     };
     let expectation = "P10: a block is settled and a payout is confirmed";
     world.until(expectation, PAYOUT_SECONDS, async || world.view(has_paid)?.then_some(())).await;
