@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use rocksdb::{DB, ReadOptions};
 
-use crate::database::{family, peek_checkpoint, quiet_options};
+use crate::database::{family, peek_checkpoint, verifying_options};
 use crate::error::StoreError;
 use crate::files;
 use crate::log::LogStore;
@@ -85,7 +85,7 @@ pub(crate) fn verify_tables(checkpoint: &Path, names: &[String]) -> Result<(), S
     for name in names {
         files::link_or_copy(&checkpoint.join(name), &scratch.join(name))?;
     }
-    let is_intact = DB::repair(&quiet_options(), &scratch).is_ok()
+    let is_intact = DB::repair(&verifying_options(), &scratch).is_ok()
         && names.iter().all(|name| scratch.join(name).exists());
     files::remove_directory(&scratch)?;
     if is_intact { Ok(()) } else { verify_checkpoint(checkpoint) }

@@ -255,6 +255,27 @@ async fn store_with_table(data: &Path) -> (Store, PathBuf) {
     (store, tables.max_by_key(|table| fs::metadata(table).unwrap().len()).unwrap())
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn damage_in_any_block_of_a_table_is_found_if_it_prevents_a_start() {
+    /// The size of the smallest filter block.
+    const STEP_BYTES: usize = 69;
+    let data = tempfile::tempdir().unwrap();
+    let (store, _) = store_with_table(data.path()).await;
+    store.close().await.unwrap();
+    fs::write(data.path().join("verify-at-start"), []).unwrap();
+    let size_of = |table: &PathBuf| fs::metadata(table).unwrap().len() as usize;
+    let tables = files_of(&data.path().join("state/gen-00000001"), "sst");
+    let table = tables.into_iter().min_by_key(size_of).unwrap();
+    for offset in (0..size_of(&table)).step_by(STEP_BYTES) {
+        let copy = tempfile::tempdir().unwrap();
+        copy_directory(data.path(), copy.path());
+        rewrite(&copy.path().join(table.strip_prefix(&data).unwrap()), |bytes| bytes[offset] ^= 1);
+        if Damage::find_at_start(&options(copy.path())).unwrap().is_none() {
+            open(copy.path()).close().await.unwrap();
+        }
+    }
+}
+
 fn back_up(store: &Store, root: &Path) -> Result<(), StoreError> {
     let request = BackupRequest {
         directory: root.join("backups"),
