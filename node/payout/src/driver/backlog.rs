@@ -17,7 +17,7 @@ use crate::wait_reason::WaitReason;
 const OVERDUE: Duration = Duration::from_secs(6 * 3600);
 
 /// Returns whether the balances that are payable after a turn have missed a payout that was due.
-/// Any other obstacle has its own alarm.
+/// Any other blocker has its own alarm.
 pub(super) fn leaves_backlog(outcome: &Result<PayoutStep, WaitReason>) -> bool {
     matches!(
         outcome,

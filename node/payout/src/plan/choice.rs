@@ -55,7 +55,7 @@ pub(super) struct Shortage {
 
 /// Why a balance cannot be paid now, even as the first of a payout.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Obstacle {
+enum Blocker {
     Fee,
     DailyLimit,
     Funds,
@@ -94,7 +94,7 @@ impl Planner<'_> {
         Ok(Choice { is_alone: batch::is_paid_alone(coin, first), candidates, has_more })
     }
 
-    /// Returns the first balances that have no obstacle, including more than fit into a payout if
+    /// Returns the first balances that have no blocker, including more than fit into a payout if
     /// there are that many.
     fn eligible(
         &mut self,
@@ -113,13 +113,13 @@ impl Planner<'_> {
             {
                 continue;
             }
-            match constraints.obstacle(self.ctx, &address, balance_atomic)? {
+            match constraints.blocker(self.ctx, &address, balance_atomic)? {
                 None => found.push((address, balance_atomic)),
-                Some(Obstacle::Fee) => {
+                Some(Blocker::Fee) => {
                     constraints.unaffordable.insert(address);
                 }
-                Some(Obstacle::DailyLimit | Obstacle::Funds) => over_limit += 1,
-                Some(Obstacle::FundsUnlocking) => break,
+                Some(Blocker::DailyLimit | Blocker::Funds) => over_limit += 1,
+                Some(Blocker::FundsUnlocking) => break,
             }
             let window = constraints.window();
             if found.len() == window || (is_exhausted && over_limit == window) {
@@ -210,14 +210,14 @@ impl<'a> Constraints<'a> {
         funds_atomic.saturating_sub(self.shortage.map_or(0, |it| it.budget_atomic))
     }
 
-    fn obstacle(
+    fn blocker(
         &self,
         ctx: &Context,
         address: &str,
         balance_atomic: u64,
-    ) -> Result<Option<Obstacle>, WaitReason> {
+    ) -> Result<Option<Blocker>, WaitReason> {
         if u128::from(balance_atomic) < self.fee_minimum_atomic(ctx, address) {
-            return Ok(Some(Obstacle::Fee));
+            return Ok(Some(Blocker::Fee));
         }
         if balance_atomic <= self.left_atomic() {
             return Ok(None);
@@ -226,11 +226,11 @@ impl<'a> Constraints<'a> {
         Ok(if needed_atomic <= self.left_atomic() {
             None
         } else if self.limits.left_today_atomic.is_some_and(|left| left < needed_atomic) {
-            Some(Obstacle::DailyLimit)
+            Some(Blocker::DailyLimit)
         } else if needed_atomic <= self.after_budget(self.capacity.spendable_soon_atomic) {
-            Some(Obstacle::FundsUnlocking)
+            Some(Blocker::FundsUnlocking)
         } else {
-            Some(Obstacle::Funds)
+            Some(Blocker::Funds)
         })
     }
 
