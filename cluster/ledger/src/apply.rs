@@ -23,9 +23,6 @@ use crate::{Outcome, Rejection, StateError, StateRead, invariant, key};
 /// Typical size of a key and its record in the digest input.
 const TYPICAL_CHANGE_BYTES: usize = 256;
 
-/// A key and its new record; `None` is a deletion.
-type Change = (Vec<u8>, Option<Vec<u8>>);
-
 /// Creates a command in the current format.
 pub fn compose(author: impl Into<String>, proposed_at_ms: u64, body: Body) -> Command {
     Command {
@@ -61,7 +58,7 @@ fn advance(
     state: &dyn StateRead,
     entry: EntryContext,
     command: &Command,
-) -> Result<(Outcome, impl Iterator<Item = Change> + use<>), ApplyError> {
+) -> Result<(Outcome, Changes), ApplyError> {
     if command.format != COMMAND_FORMAT {
         let format = command.format;
         return Err(ApplyError::UnknownFormat { format });
@@ -87,7 +84,7 @@ fn advance(
         draft.close()?;
         Ok((outcome, draft))
     });
-    let (outcome, changes) = match done {
+    let (outcome, mut changes) = match done {
         Ok((outcome, draft)) => {
             // Only `RewindTime` changes the draft's time.
             head.time_ms = draft.time_ms;
@@ -100,8 +97,8 @@ fn advance(
         Err(CommandError::Fatal(error)) => return Err(error),
     };
     head.digest = digest(&head, &changes);
-    let head = (key::head().into_bytes(), Some(head.encode_to_vec()));
-    Ok((outcome, changes.into_iter().chain([head])))
+    changes.insert(key::head().into_bytes(), Some(head.encode_to_vec()));
+    Ok((outcome, changes))
 }
 
 /// Returns a copy of the command with a sanitized author and reason, or `None` if both are plain or

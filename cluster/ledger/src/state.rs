@@ -98,8 +98,13 @@ impl<'a> Overlay<'a> {
     }
 
     /// Applies another overlay's changes on top of these.
-    pub(crate) fn extend(&mut self, changes: impl IntoIterator<Item = (Vec<u8>, Option<Vec<u8>>)>) {
-        self.changes.extend(changes);
+    pub(crate) fn extend(&mut self, mut changes: Changes) {
+        // `append` searches for no key, but its cost grows with both maps.
+        if changes.len() > self.changes.len() {
+            self.changes.append(&mut changes);
+        } else {
+            self.changes.extend(changes);
+        }
     }
 
     pub fn changes(&self) -> &Changes {
