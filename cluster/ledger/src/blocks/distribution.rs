@@ -202,8 +202,11 @@ impl Step {
         settled: row::Settled,
         set_aside_bps: u32,
     ) -> Result<Self, CommandError> {
+        // One more weight shows where the next step begins.
+        let limit = MINERS_PER_STEP + 1;
+        let weights = weights::from_miner(draft.state(), block.number, settled.next_miner, limit)?;
         Ok(Self {
-            weights: weights::of_step(draft.state(), block.number, settled.next_miner)?.into(),
+            weights: weights.into(),
             total_weight: weights::total(&block)?,
             credited_weight: decode_u128(&settled.distributed_weights)?,
             set_aside_bps,

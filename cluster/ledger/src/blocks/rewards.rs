@@ -87,7 +87,7 @@ impl LedgerView<'_> {
     ) -> Result<Vec<BlockPart>> {
         let total = weights::total(block)?;
         let weights = if block.weights_segment == 0 {
-            self.stored_weights(block.number, first, limit)?
+            weights::from_miner(self.state, block.number, first, limit)?
         } else {
             self.archived_weights(block, first, limit)?
         };
@@ -100,13 +100,6 @@ impl LedgerView<'_> {
             })
         };
         weights.into_iter().filter(|(miner, _)| *miner >= first).take(limit).map(part).collect()
-    }
-
-    /// Reads the records that hold the next `limit` weights from miner number `first`.
-    fn stored_weights(&self, block: u64, first: u64, limit: usize) -> Result<Vec<weights::Weight>> {
-        let start = self.weights_around(block, first)?.map_or(0, |record| record.first_miner());
-        let records = limit.div_ceil(weights::MINERS_PER_STEP) + 1;
-        Ok(weights::read(self.state, block, start, records)?.concat())
     }
 
     /// Returns the total weight of the window and each miner's part of a PPLNS block of

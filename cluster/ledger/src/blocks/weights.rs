@@ -106,15 +106,18 @@ pub(crate) fn read(
     page(state, range, Direction::Ascending, records, |_, weights| decode(&weights))
 }
 
-/// Returns a block's weights from miner number `first` on: those of one step, and the next one.
-pub(crate) fn of_step(
+/// Returns up to `limit` of a block's weights, from miner number `first` on.
+pub(crate) fn from_miner(
     state: &dyn StateRead,
     number: u64,
     first: u64,
+    limit: usize,
 ) -> Result<Vec<Weight>, StateError> {
     let start = around(state, number, first)?.map_or(first, |record| record.first_miner());
-    let weights = read(state, number, start, 2)?.into_iter().flatten();
-    Ok(weights.filter(|(miner, _)| *miner >= first).take(MINERS_PER_STEP + 1).collect())
+    // The first record may end before `first`.
+    let records = limit.div_ceil(MINERS_PER_STEP) + 1;
+    let weights = read(state, number, start, records)?.into_iter().flatten();
+    Ok(weights.filter(|(miner, _)| *miner >= first).take(limit).collect())
 }
 
 pub(crate) fn each_weight(
