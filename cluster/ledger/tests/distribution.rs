@@ -100,7 +100,7 @@ fn shared_pass_credits_every_block_exactly_and_only_appends_to_the_journal() {
 }
 
 #[test]
-fn shared_pass_writes_each_miner_once() {
+fn shared_pass_writes_each_miner_once_in_small_steps() {
     const MINER_RECORD: u8 = 0x20;
     let (mut ledger, _) = settled_blocks(&mut Random::new(seed(3)));
     let mut written = Vec::new();
@@ -113,6 +113,9 @@ fn shared_pass_writes_each_miner_once() {
         let mut state = Overlay::new(&ledger.state);
         let entry = EntryContext { index: ledger.index + 1, term: 1 };
         apply(&mut state, entry, &compose("test", ledger.now_ms, body.clone())).unwrap();
+        // A line and a statement key for each credit, and up to three records for each miner.
+        let records_max = 2 * 2_048 + 3 * 1_024;
+        assert!(state.changes().len() < records_max, "{} records", state.changes().len());
         written.extend(state.into_changes().into_keys().filter(|key| key[4] == MINER_RECORD));
         ledger.apply_ok(body);
     }

@@ -2,6 +2,7 @@
 
 use std::fmt::Display;
 use std::sync::Arc;
+use std::time::Duration;
 
 use parking_lot::Mutex;
 use raftpool_leader::{ControlLoop, Next, run_with_events};
@@ -12,6 +13,18 @@ use tokio::task::JoinHandle;
 use crate::alarm::{Alarm, Alarms};
 use crate::context::Context;
 use crate::status::StepRecord;
+
+/// The pause after a step, as a multiple of the step's duration. Shares wait while a step is
+/// applied, and a busy log slows steps down, so the work backs off as the pool's load rises.
+const PAUSE_FACTOR: u32 = 4;
+/// Caps the pause, because a step that waited for a distant or lost quorum did not occupy the
+/// ledger for all that time.
+const PAUSE_MAX: Duration = Duration::from_millis(500);
+
+/// Pauses after one of many steps that occupy the ledger.
+pub(crate) async fn yield_to_shares(step_took: Duration) {
+    tokio::time::sleep((step_took * PAUSE_FACTOR).min(PAUSE_MAX)).await;
+}
 
 /// The result of one control loop step.
 pub trait Step: Clone + Display + PartialEq + Send + Sync + 'static {

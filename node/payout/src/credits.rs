@@ -16,15 +16,9 @@ use tokio::time::Instant;
 use crate::PayoutPoint;
 use crate::alarm::{AlarmKind, Alarms};
 use crate::context::{Context, Proposal};
-use crate::control_loop::Step;
+use crate::control_loop::{Step, yield_to_shares};
 use crate::wait_reason::WaitReason;
 
-/// The pause after a step, as a multiple of the step's duration. Shares wait while a step is
-/// applied, and a busy log slows steps down, so the run backs off as the pool's load rises.
-const PAUSE_FACTOR: u32 = 4;
-/// Caps the pause, because a step that waited for a distant or lost quorum did not occupy the
-/// ledger for all that time.
-const PAUSE_MAX: Duration = Duration::from_millis(500);
 /// How long a run may remain due before an alarm is raised.
 const OVERDUE: Duration = Duration::from_secs(3_600);
 
@@ -91,7 +85,7 @@ impl CreditRunner {
         self.ctx.propose(proposal).await?;
         let took = began.elapsed();
         metrics.credit_step_seconds.observe(took.as_secs_f64());
-        tokio::time::sleep((took * PAUSE_FACTOR).min(PAUSE_MAX)).await;
+        yield_to_shares(took).await;
         Ok(CreditStep::Taken)
     }
 

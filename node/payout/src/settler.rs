@@ -22,6 +22,7 @@ use crate::alarm::{AlarmKind, Alarms};
 use crate::chain::Tip;
 use crate::chain::blocks::{BlockObservation, BlockRules};
 use crate::context::{Context, Proposal};
+use crate::control_loop::yield_to_shares;
 use crate::observations::ObservationCounter;
 use crate::settler::findings::Findings;
 use crate::status::BlockStep;
@@ -54,10 +55,16 @@ impl ControlLoop for BlockSettler {
             self.alarms.clear_all();
             return BlockStep::NotLeading;
         }
-        match self.advance().await {
+        let began = Instant::now();
+        let step = match self.advance().await {
             Ok(step) => step,
             Err(reason) => BlockStep::Waiting(reason.to_string()),
+        };
+        // A full pass means that settlement is behind, so it does not pause.
+        if step.acted() && self.ctx.read(|view| view.next_pass()).is_ok_and(|pass| pass.has_room) {
+            yield_to_shares(began.elapsed()).await;
         }
+        step
     }
 }
 

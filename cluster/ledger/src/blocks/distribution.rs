@@ -31,6 +31,8 @@ use crate::{Outcome, Rejection, key};
 
 /// The maximum number of blocks that share a pass.
 pub const PASS_BLOCKS_MAX: u32 = 8;
+/// The credits of all blocks in one command, during which shares wait.
+const CREDITS_PER_STEP: usize = 2 * MINERS_PER_STEP;
 
 /// What the next `DistributeBlocks` command can do.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -150,10 +152,11 @@ fn advance(
     Ok(Outcome::Done)
 }
 
-/// Credits miners until one block has had [`MINERS_PER_STEP`]. A block that is ahead of the others
-/// therefore waits for them.
+/// Credits miners until one block has had its part of [`CREDITS_PER_STEP`]. A block that is ahead
+/// of the others therefore waits for them.
 fn credit_next_miners(draft: &mut Draft<'_>, steps: &mut [Step]) -> Result<(), CommandError> {
-    let limits = steps.iter().filter_map(|step| step.weights.get(MINERS_PER_STEP));
+    let miners = (CREDITS_PER_STEP / steps.len().max(1)).min(MINERS_PER_STEP);
+    let limits = steps.iter().filter_map(|step| step.weights.get(miners));
     let end = limits.map(|(miner, _)| *miner).min().unwrap_or(u64::MAX);
     while let Some(miner) = steps.iter().filter_map(Step::next_miner).min()
         && miner < end
