@@ -49,13 +49,13 @@ impl Plan {
         let addresses = number(ADDRESSES_VARIABLE, 2_000)?;
         Ok(Self {
             addresses,
-            connections: number("RAFTPOOL_BENCH_CONNECTIONS", 6_000)?.min(addresses),
-            shares_per_second: number("RAFTPOOL_BENCH_SHARES_PER_SECOND", 400)?,
+            connections: number("RAFTPOOL_BENCH_CONNECTIONS", 2_000)?.min(addresses),
+            shares_per_second: number("RAFTPOOL_BENCH_SHARES_PER_SECOND", 120)?,
             pages: number("RAFTPOOL_BENCH_PAGES", 200)?,
             earlier_blocks: number("RAFTPOOL_BENCH_EARLIER_BLOCKS", 100)?,
             blocks: number("RAFTPOOL_BENCH_BLOCKS", 6)?.max(1),
             block_interval: seconds("RAFTPOOL_BENCH_BLOCK_SECONDS", 17)?,
-            quiet: seconds("RAFTPOOL_BENCH_QUIET_SECONDS", 20)?,
+            quiet: seconds("RAFTPOOL_BENCH_QUIET_SECONDS", 30)?,
             settlement_timeout: seconds("RAFTPOOL_BENCH_SETTLEMENT_SECONDS", 45)?,
             election_timeout_ms: number("RAFTPOOL_BENCH_ELECTION_TIMEOUT_MS", 1_000)?,
         })

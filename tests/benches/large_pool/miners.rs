@@ -145,7 +145,7 @@ impl Session {
         let stream = TcpStream::connect(node).await?;
         stream.set_nodelay(true)?;
         let mut session = Self { node, lines: BufReader::new(stream).lines(), job: String::new() };
-        session.send(1, "subscribe", r#""benchmark/1",["xel/v3"]"#).await?;
+        session.send(1, "subscribe", r#""benchmark/1",["xel/v2"]"#).await?;
         let login = format!(r#""{}","rig{}","d={difficulty}""#, miner.address, miner.number % 100);
         session.send(2, "authorize", &login).await?;
         while session.job.is_empty() {

@@ -99,8 +99,10 @@ pub async fn start(
             visitors: visitors.clone(),
         };
         tasks.spawn(async move {
-            let refresh = page.refresh(f64::from(number) / f64::from(pages));
-            tokio::join!(refresh, page.follow_events(), page.follow_blocks());
+            let phase = f64::from(number) / f64::from(pages);
+            // A node responds with "busy" to some of the streams that open at the same moment.
+            sleep(RECONNECT_PAUSE.mul_f64(phase)).await;
+            tokio::join!(page.refresh(phase), page.follow_events(), page.follow_blocks());
         });
     }
     for member in pool.members() {

@@ -8,6 +8,7 @@ use anyhow::{Context, Result};
 use futures_util::future::{join_all, try_join_all};
 use raftpool::system::local_http_client;
 use raftpool_ledger::state::Direction;
+use raftpool_pow::Algorithm;
 use raftpool_raft::{LogPolicy, Timing};
 use raftpool_store::OfflineLedger;
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool, Member};
@@ -41,6 +42,8 @@ pub async fn start_cluster(plan: &Plan, miners: &[Miner]) -> Result<Arc<ClusterP
         if plan.connections < plan.addresses { 10 * window } else { window / 2 };
     ClusterPool::start(ClusterOptions {
         pool: PoolOptions {
+            // The cheaper hash, because three nodes share the cores. No figure includes hashing.
+            algorithm: Algorithm::V2,
             network_difficulty,
             stable_depth: STABLE_DEPTH,
             foreign_block_every_ms: 5_000,
