@@ -75,7 +75,7 @@
 //! - A share never counts against its miner if it cannot be hashed, its job was withdrawn, or a
 //!   failover caused its rejection.
 //! - A revoked token is rejected on every node, and a ban made by one node holds on the others.
-//! - The crate depends on no coin's crate, not even in tests.
+//! - The crate depends on no coin's crate. Its tests use XELIS as their coin.
 
 #![forbid(unsafe_code)]
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]

@@ -8,8 +8,6 @@ use raftpool_ledger::coin::{Coin, CoinId, CoinParams, Currency};
 pub const TARGET_BLOCK_TIME: Duration = Duration::from_secs(120);
 /// Confirmations, counting the block itself, before a block reward can be spent.
 pub const COINBASE_LOCK_BLOCKS: u64 = 60;
-/// Confirmations before any other output, including change, can be spent.
-pub const OUTPUT_LOCK_BLOCKS: u64 = 10;
 /// A transaction has at most 16 outputs, and one of them is the change.
 pub const PAYEES_MAX: u32 = 15;
 

@@ -41,7 +41,7 @@ pub mod transport;
 pub mod wallet;
 
 pub use address::{Address, AddressError, AddressKind, MoneroAddresses};
-pub use coin::{COINBASE_LOCK_BLOCKS, OUTPUT_LOCK_BLOCKS, PAYEES_MAX, TARGET_BLOCK_TIME, coin};
+pub use coin::{COINBASE_LOCK_BLOCKS, PAYEES_MAX, TARGET_BLOCK_TIME, coin};
 pub use daemon::Daemon;
 pub use daemon_set::DaemonSet;
 pub use difficulty::Difficulty;

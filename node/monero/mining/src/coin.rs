@@ -29,8 +29,8 @@ pub(crate) type Context = raftpool_stratum::Context<Monero>;
 
 /// Monero-specific dependencies of the mining server.
 pub struct MoneroDeps {
-    /// Provides templates and receives blocks. The caller must poll it every
-    /// [`TIP_POLL_INTERVAL`](crate::TIP_POLL_INTERVAL).
+    /// Provides templates and receives blocks. The caller must poll it with [`DaemonSet::run`].
+    /// On average, miners work on an old tip for half of the poll interval.
     pub daemons: DaemonSet,
     /// Needs one thread per verifier thread. The server sets its seeds.
     pub hasher: Arc<dyn Hasher>,

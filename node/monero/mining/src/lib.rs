@@ -39,4 +39,3 @@ mod work;
 pub use coin::{MoneroDeps, start, with_queue_limits};
 pub use feed::{Feed, FeedStatus};
 pub use hasher::Hasher;
-pub use templates::TIP_POLL_INTERVAL;

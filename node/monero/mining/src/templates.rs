@@ -17,9 +17,6 @@ use crate::hasher::Hasher;
 use crate::jobs::JobBoard;
 use crate::work::NONCE_OFFSET;
 
-/// Poll interval for [`DaemonSet::run`]. On average, miners work on an old tip for half of it.
-pub const TIP_POLL_INTERVAL: Duration = Duration::from_millis(250);
-
 /// Timeout for a template request to one daemon, after which the next is tried.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 const RETRY_INTERVAL: Duration = Duration::from_millis(500);
