@@ -22,7 +22,7 @@ use raftpool::node::TestHooks;
 use raftpool_ledger::StateError;
 use raftpool_ledger::state::Overlay;
 use raftpool_ledger::testing::{corrupt_digest, corrupt_miner};
-use raftpool_payout::{PayoutPoint, StepHook};
+use raftpool_payout::{CrashPoint, StepHook};
 use raftpool_store::Fault;
 
 use crate::processes::MINERS;
@@ -62,12 +62,12 @@ impl Corruption {
 }
 
 impl Fault for Corruption {
-    /// `spoil_state` applies once per process, and has no visible effect other than a diverging
+    /// `corrupt_state` applies once per process, and has no visible effect other than a diverging
     /// digest.
     fn after_apply(&self, _index: u64, state: &mut Overlay<'_>) -> Result<(), StateError> {
         match std::fs::read_to_string(&self.file).unwrap_or_default().trim() {
-            "spoil_second_miner" => corrupt_miner(state, MINERS[1]),
-            "spoil_state" if !self.is_corrupted.swap(true, Ordering::Relaxed) => {
+            "corrupt_second_miner" => corrupt_miner(state, MINERS[1]),
+            "corrupt_state" if !self.is_corrupted.swap(true, Ordering::Relaxed) => {
                 corrupt_digest(state)
             }
             _ => Ok(()),
@@ -84,7 +84,7 @@ const CRASH_FILE_VARIABLE: &str = "RAFTPOOL_TEST_CRASH_FILE";
 /// Builds the step hook from the values of the two variables. Fails if [`CRASH_VARIABLE`] names no
 /// step.
 fn crash_hook(at: Option<&str>, file: Option<&str>) -> anyhow::Result<Option<StepHook>> {
-    let at: Option<PayoutPoint> = at.map(str::parse).transpose().context(CRASH_VARIABLE)?;
+    let at: Option<CrashPoint> = at.map(str::parse).transpose().context(CRASH_VARIABLE)?;
     let file = file.map(PathBuf::from);
     if at.is_none() && file.is_none() {
         return Ok(None);
@@ -105,12 +105,12 @@ fn crash_hook(at: Option<&str>, file: Option<&str>) -> anyhow::Result<Option<Ste
 
 /// Claims the request in the file if it is for `point` and no other node has claimed it. The file's
 /// extension is changed to this process's id, so that the test can see which process acted.
-fn claim_request(file: &Path, point: PayoutPoint) -> Option<()> {
+fn claim_request(file: &Path, point: CrashPoint) -> Option<()> {
     let text = std::fs::read_to_string(file).ok()?;
     let (first, rest) = text.split_once('\n').unwrap_or((&text, ""));
     let wanted = first
         .trim()
-        .parse::<PayoutPoint>()
+        .parse::<CrashPoint>()
         .inspect_err(|error| tracing::error!(%error, "unknown order"))
         .ok()?;
     if wanted != point {
@@ -129,7 +129,7 @@ fn claim_request(file: &Path, point: PayoutPoint) -> Option<()> {
     Some(())
 }
 
-fn abort_at(point: PayoutPoint) -> ! {
+fn abort_at(point: CrashPoint) -> ! {
     eprintln!("raftpool: ending at {point}, as a switch for tests asks");
     std::process::abort();
 }

@@ -159,7 +159,7 @@ async fn diverged_node_exits_and_raises_alerts_after_restart() -> Result<()> {
     };
     let load = Load::start(&pool, &options, 7);
     let corrupted = pool.member(pool.leader().await? % 3 + 1)?;
-    corrupted.set_faults("spoil_state\n")?;
+    corrupted.set_faults("corrupt_state\n")?;
     wait::until("the node ends", 2 * DEADLINE, || async {
         Ok((!corrupted.process.is_running().await).then_some(()))
     })

@@ -112,7 +112,7 @@ async fn pps_earnings_are_journaled_and_exports_replay() -> Result<()> {
     ensure_contains(&accounts, "PPS and FPPS reserve: safe")?;
 
     // Increase one of the miner's amounts by one unit.
-    let corrupted = pool.directory().join("spoilt.jsonl").display().to_string();
+    let corrupted = pool.directory().join("corrupted.jsonl").display().to_string();
     let right = format!("\"mature\":\"{earned}\"");
     let wrong = format!("\"mature\":\"{}\"", earned + 1);
     std::fs::write(&corrupted, exported.replacen(&right, &wrong, 1))?;

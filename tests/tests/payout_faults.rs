@@ -6,7 +6,7 @@
 //! with the simulated chain, which executes transactions by its own rules.
 
 use anyhow::{Context, Result, ensure};
-use raftpool_payout::PayoutPoint;
+use raftpool_payout::CrashPoint;
 use raftpool_tests::command::{ensure_contains, run};
 use raftpool_tests::processes::{DEADLINE, Pool};
 use raftpool_tests::scenario::{
@@ -16,8 +16,8 @@ use raftpool_tests::wait;
 use serde_json::{Value, json};
 
 /// Returns the crash points that a block and its payout pass when nothing fails.
-fn happy_path_points() -> impl Iterator<Item = PayoutPoint> {
-    PayoutPoint::ALL.iter().copied().filter(|point| {
+fn happy_path_points() -> impl Iterator<Item = CrashPoint> {
+    CrashPoint::ALL.iter().copied().filter(|point| {
         let others =
             ["release", "pause", "orphan", "reopen", "report", "sample", "distribute", "credit"];
         !others.iter().any(|step| point.as_str().ends_with(step))

@@ -16,7 +16,7 @@ use crate::alarm::{AlarmKind, Alarms};
 use crate::chain::{Chain, Tip};
 use crate::metrics::Metrics;
 use crate::wait_reason::WaitReason;
-use crate::{BackedUp, PayoutConfig, PayoutPoint, StepHook};
+use crate::{BackedUp, CrashPoint, PayoutConfig, StepHook};
 
 /// State shared by the control loops.
 pub struct Context {
@@ -34,8 +34,8 @@ pub struct Context {
 /// A command body with its step name and the hook points around its proposal.
 pub(crate) struct Proposal {
     pub(crate) step: &'static str,
-    pub(crate) before: PayoutPoint,
-    pub(crate) after: PayoutPoint,
+    pub(crate) before: CrashPoint,
+    pub(crate) after: CrashPoint,
     pub(crate) body: Body,
 }
 
@@ -44,7 +44,7 @@ impl Context {
         self.clock.now_ms()
     }
 
-    pub(crate) fn run_hook(&self, point: PayoutPoint) {
+    pub(crate) fn run_hook(&self, point: CrashPoint) {
         if let Some(hook) = &self.hook {
             hook(point);
         }

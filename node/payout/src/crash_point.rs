@@ -4,13 +4,13 @@ use std::fmt;
 use std::str::FromStr;
 use std::sync::Arc;
 
-/// Called at every [`PayoutPoint`]. Tests kill the process in it to verify that a crash is safe at
+/// Called at every [`CrashPoint`]. Tests kill the process in it to verify that a crash is safe at
 /// any point.
-pub type StepHook = Arc<dyn Fn(PayoutPoint) + Send + Sync>;
+pub type StepHook = Arc<dyn Fn(CrashPoint) + Send + Sync>;
 
-/// The name is not one of [`PayoutPoint::ALL`].
+/// The name is not one of [`CrashPoint::ALL`].
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("unknown payout step `{0}`: expected one of {all}", all = PayoutPoint::names())]
+#[error("unknown payout step `{0}`: expected one of {all}", all = CrashPoint::names())]
 pub struct UnknownCrashPoint(String);
 
 macro_rules! points {
@@ -19,11 +19,11 @@ macro_rules! points {
         ///
         /// An `After` point is reached when the call returns, whatever its result.
         #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
-        pub enum PayoutPoint {
+        pub enum CrashPoint {
             $($(#[$doc])* $variant,)*
         }
 
-        impl PayoutPoint {
+        impl CrashPoint {
             /// All points, in the order that a payout and then a block pass them.
             pub const ALL: &'static [Self] = &[$(Self::$variant,)*];
 
@@ -82,19 +82,19 @@ points! {
     AfterCredit = "after-credit",
 }
 
-impl PayoutPoint {
+impl CrashPoint {
     fn names() -> String {
         Self::ALL.iter().map(|point| point.as_str()).collect::<Vec<_>>().join(", ")
     }
 }
 
-impl fmt::Display for PayoutPoint {
+impl fmt::Display for CrashPoint {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.as_str())
     }
 }
 
-impl FromStr for PayoutPoint {
+impl FromStr for CrashPoint {
     type Err = UnknownCrashPoint;
 
     fn from_str(name: &str) -> Result<Self, Self::Err> {
@@ -109,10 +109,10 @@ mod tests {
 
     #[test]
     fn points_round_trip_and_unknown_names_are_rejected() {
-        for &point in PayoutPoint::ALL {
+        for &point in CrashPoint::ALL {
             assert_eq!(point.to_string().parse(), Ok(point));
         }
-        let error = "before-lunch".parse::<PayoutPoint>().unwrap_err().to_string();
+        let error = "before-lunch".parse::<CrashPoint>().unwrap_err().to_string();
         assert!(error.contains("before-lunch") && error.contains("after-send"), "{error}");
     }
 }

@@ -13,7 +13,7 @@ use raftpool_leader::{ControlLoop, leading_term};
 use raftpool_ledger::command::{CreditMiners, PayFeeRecipients, command::Body};
 use tokio::time::Instant;
 
-use crate::PayoutPoint;
+use crate::CrashPoint;
 use crate::alarm::{AlarmKind, Alarms};
 use crate::context::{Context, Proposal};
 use crate::control_loop::{Step, yield_to_shares};
@@ -78,8 +78,8 @@ impl CreditRunner {
         self.due_since.get_or_insert(began);
         let proposal = Proposal {
             step: "credit_miners",
-            before: PayoutPoint::BeforeCredit,
-            after: PayoutPoint::AfterCredit,
+            before: CrashPoint::BeforeCredit,
+            after: CrashPoint::AfterCredit,
             body: Body::CreditMiners(CreditMiners {}),
         };
         self.ctx.propose(proposal).await?;
@@ -96,8 +96,8 @@ impl CreditRunner {
         }
         let proposal = Proposal {
             step: "pay_fee_recipients",
-            before: PayoutPoint::BeforeCredit,
-            after: PayoutPoint::AfterCredit,
+            before: CrashPoint::BeforeCredit,
+            after: CrashPoint::AfterCredit,
             body: Body::PayFeeRecipients(PayFeeRecipients {}),
         };
         self.ctx.propose(proposal).await?;

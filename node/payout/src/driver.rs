@@ -32,7 +32,7 @@ use raftpool_ledger::text::pluralize;
 use raftpool_ledger::view::{Payout, PayoutStatus};
 use tokio::time::Instant;
 
-use crate::PayoutPoint;
+use crate::CrashPoint;
 use crate::alarm::{AlarmKind, Alarms};
 use crate::chain::PoolWallet;
 use crate::chain::slots::{NonceInfo, PayoutSlot, UnknownSpend};
@@ -323,7 +323,7 @@ impl PayoutDriver {
     /// again for a cause that an operator has accepted.
     async fn pause_payouts(&self, pause: PausePayouts) -> Result<PayoutStep, WaitReason> {
         let reason = pause.reason.clone();
-        let (before, after) = (PayoutPoint::BeforePause, PayoutPoint::AfterPause);
+        let (before, after) = (CrashPoint::BeforePause, CrashPoint::AfterPause);
         self.propose(Proposal {
             step: "pause_payouts",
             before,
@@ -348,7 +348,7 @@ impl PayoutDriver {
             reason: reason.clone(),
             term,
         });
-        let (before, after) = (PayoutPoint::BeforeRelease, PayoutPoint::AfterRelease);
+        let (before, after) = (CrashPoint::BeforeRelease, CrashPoint::AfterRelease);
         self.propose(Proposal { step: "release_payout", before, after, body }).await?;
         tracing::warn!(
             step = "release",

@@ -105,7 +105,7 @@ pub mod testing;
 pub use alarm::{Alarm, AlarmKind};
 pub use chain::slots::NonceInfo;
 pub use config::PayoutConfig;
-pub use crash_point::{PayoutPoint, StepHook, UnknownCrashPoint};
+pub use crash_point::{CrashPoint, StepHook, UnknownCrashPoint};
 pub use driver::backup::BackedUp;
 pub use luck::luck_probability;
 pub use past_recipients::{PastPayments, PastRecipient};

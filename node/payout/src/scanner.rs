@@ -21,7 +21,7 @@ use raftpool_ledger::Rejection;
 use raftpool_ledger::command::{PublishNetworkSample, command::Body};
 use raftpool_ledger::view::NetworkFees;
 
-use crate::PayoutPoint;
+use crate::CrashPoint;
 use crate::alarm::{AlarmKind, Alarms};
 use crate::chain::Tip;
 use crate::context::{Context, Proposal};
@@ -286,7 +286,7 @@ impl Scanner {
             fees_max_atomic: sums.fees_max_atomic,
             unreadable_blocks: range.unreadable,
         });
-        let (before, after) = (PayoutPoint::BeforeSample, PayoutPoint::AfterSample);
+        let (before, after) = (CrashPoint::BeforeSample, CrashPoint::AfterSample);
         self.propose(Proposal { step: "publish_network_sample", before, after, body }).await?;
         Ok(ScanStep::Published {
             first_topoheight: range.first,

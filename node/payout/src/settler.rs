@@ -17,7 +17,7 @@ use raftpool_ledger::command::{OrphanBlock, SettleBlock, command::Body};
 use raftpool_ledger::view::Block;
 use tokio::time::Instant;
 
-use crate::PayoutPoint;
+use crate::CrashPoint;
 use crate::alarm::{AlarmKind, Alarms};
 use crate::chain::Tip;
 use crate::chain::blocks::{BlockObservation, BlockRules};
@@ -188,7 +188,7 @@ impl BlockSettler {
             topoheight,
             reason: String::new(),
         });
-        let (before, after) = (PayoutPoint::BeforeSettle, PayoutPoint::AfterSettle);
+        let (before, after) = (CrashPoint::BeforeSettle, CrashPoint::AfterSettle);
         self.propose(block, Proposal { step: "settle_block", before, after, body }).await?;
         self.ctx.metrics.blocks_settled.inc();
         tracing::info!(
@@ -211,7 +211,7 @@ impl BlockSettler {
             keeps_weights: true,
             is_manual: false,
         });
-        let (before, after) = (PayoutPoint::BeforeOrphan, PayoutPoint::AfterOrphan);
+        let (before, after) = (CrashPoint::BeforeOrphan, CrashPoint::AfterOrphan);
         self.propose(block, Proposal { step: "orphan_block", before, after, body }).await?;
         self.ctx.metrics.blocks_orphaned.inc();
         tracing::info!(

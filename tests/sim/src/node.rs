@@ -19,7 +19,7 @@ use raftpool_ledger::cluster::{BoxFuture, read};
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::view::{self, LedgerView};
 use raftpool_ledger::{Clock, Cluster};
-use raftpool_payout::{PayoutPoint, PayoutService};
+use raftpool_payout::{CrashPoint, PayoutService};
 use raftpool_proto::node::{NodeRequest, NodeResponse};
 use raftpool_raft::{CertificateAuthority, PeerService, RaftNode};
 use raftpool_stratum::{Availability, StratumConfig, StratumServer};
@@ -298,7 +298,7 @@ impl Machine {
             cluster,
             registry: Registry::new(),
             backups: None,
-            step_hook: Some(Arc::new(move |point: PayoutPoint| {
+            step_hook: Some(Arc::new(move |point: CrashPoint| {
                 observer.reach_step(node_id, point.as_str())
             })),
             disabled_gateways: Vec::new(),

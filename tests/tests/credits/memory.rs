@@ -16,7 +16,7 @@ use raftpool_ledger::testing::{
 };
 use raftpool_ledger::view::LedgerView;
 use raftpool_ledger::{Cluster, compose};
-use raftpool_payout::{AlarmKind, PayoutConfig, PayoutPoint, PayoutService, StepHook};
+use raftpool_payout::{AlarmKind, CrashPoint, PayoutConfig, PayoutService, StepHook};
 use raftpool_testkit::ClusterHooks;
 use raftpool_tests::credits::{SUNDAY, Writer, noon_ms};
 use tokio::time::{Instant, sleep};
@@ -28,15 +28,15 @@ const MINUTE: Duration = Duration::from_secs(60);
 /// A fault that is injected into one proposal.
 #[derive(Debug, Clone, Copy)]
 enum Disruption {
-    Killed(PayoutPoint),
+    Killed(CrashPoint),
     Fails(Fault),
     /// A deposed leader's proposal is applied just before this one.
     Preempted,
 }
 
 const DISRUPTIONS: [Disruption; 6] = [
-    Disruption::Killed(PayoutPoint::BeforeCredit),
-    Disruption::Killed(PayoutPoint::AfterCredit),
+    Disruption::Killed(CrashPoint::BeforeCredit),
+    Disruption::Killed(CrashPoint::AfterCredit),
     Disruption::Fails(Fault::NotAccepted),
     Disruption::Fails(Fault::UnknownLost),
     Disruption::Fails(Fault::UnknownApplied),
@@ -83,7 +83,7 @@ async fn run_with(ledger: &Arc<MemoryCluster>, plan: [(usize, Disruption); 2]) -
     let proposals = Arc::new(AtomicUsize::new(0));
     let begun = proposals.clone();
     let hook: StepHook = Arc::new(move |point| {
-        let is_before = point == PayoutPoint::BeforeCredit;
+        let is_before = point == CrashPoint::BeforeCredit;
         begun.fetch_add(is_before.into(), Ordering::SeqCst);
         let index = begun.load(Ordering::SeqCst) - 1;
         match plan.iter().find(|planned| planned.0 == index) {

@@ -42,7 +42,7 @@ async fn ensure_quarantined(node: &NodeProcess) -> Result<()> {
 async fn corrupt_record(pool: &ClusterPool, node: &NodeProcess) -> Result<u64> {
     pool.wait_for_same_ledger().await?;
     for member in pool.members() {
-        member.set_faults("spoil_second_miner")?;
+        member.set_faults("corrupt_second_miner")?;
     }
     let acknowledged = submit_shares(node, MINERS[0]).await?;
     for member in pool.members() {

@@ -51,7 +51,7 @@ impl RunArgs {
     }
 }
 
-pub(super) fn execute(args: &RunArgs, interfere: TestHooksLoader) -> anyhow::Result<ExitCode> {
+pub(super) fn execute(args: &RunArgs, load_hooks: TestHooksLoader) -> anyhow::Result<ExitCode> {
     let mut config = Config::load(&args.config, environment()?)?;
     raftpool::log_queue::install().context("cannot start the log thread")?;
     log_as_configured(&config.raw.log)
@@ -68,7 +68,7 @@ pub(super) fn execute(args: &RunArgs, interfere: TestHooksLoader) -> anyhow::Res
         ignore_hangups()?;
         match last.filter(|last| last.is_ledger_wrong) {
             Some(last) => diverged::serve_probes(args, &config, &last).await,
-            None => serve(args, config, interfere).await,
+            None => serve(args, config, load_hooks).await,
         }
     });
     // Do not wait for the remaining tasks: a blocking read of standard input may never return.
@@ -92,10 +92,10 @@ fn check_user(config: &Config) -> anyhow::Result<()> {
 async fn serve(
     args: &RunArgs,
     config: Config,
-    interfere: TestHooksLoader,
+    load_hooks: TestHooksLoader,
 ) -> anyhow::Result<ExitCode> {
     let mut stop = ShutdownSignal::listen(args.exit_on_stdin_close)?;
-    let node = Node::start(config, interfere()?).await?;
+    let node = Node::start(config, load_hooks()?).await?;
     // Keep the watchdog until the very end, so that a node that hangs during shutdown is killed
     // too.
     let _watchdog = supervisor::notify_ready();

@@ -5,7 +5,7 @@ use raftpool_ledger::command::{SignPayout, command::Body};
 use raftpool_ledger::view::Payout;
 
 use super::PayoutDriver;
-use crate::PayoutPoint;
+use crate::CrashPoint;
 use crate::alarm::AlarmKind;
 use crate::chain::slots::PayoutSlot;
 use crate::chain::{BuildError, SignedTransaction};
@@ -130,7 +130,7 @@ impl PayoutDriver {
             reference_topoheight,
             term,
         });
-        let (before, after) = (PayoutPoint::BeforeSign, PayoutPoint::AfterSign);
+        let (before, after) = (CrashPoint::BeforeSign, CrashPoint::AfterSign);
         self.propose(Proposal { step: "sign_payout", before, after, body }).await?;
         tracing::info!(
             step = "sign",
@@ -167,9 +167,9 @@ impl PayoutDriver {
         let percent = u64::from(self.ctx.config.fee_signed_percent);
         let fee_atomic = required_atomic.saturating_mul(percent).div_ceil(100);
         let fee_atomic = fee_atomic.max(required_atomic).min(budget_atomic);
-        self.ctx.run_hook(PayoutPoint::BeforeBuild);
+        self.ctx.run_hook(CrashPoint::BeforeBuild);
         let built = wallet.build(payout, fee_atomic).await;
-        self.ctx.run_hook(PayoutPoint::AfterBuild);
+        self.ctx.run_hook(CrashPoint::AfterBuild);
         let built = built?;
         // Some wallets choose the fee themselves.
         if built.fee_atomic > budget_atomic {

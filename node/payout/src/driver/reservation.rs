@@ -3,7 +3,7 @@
 use raftpool_ledger::command::{Payee, ReservePayout, command::Body};
 
 use super::PayoutDriver;
-use crate::PayoutPoint;
+use crate::CrashPoint;
 use crate::alarm::AlarmKind;
 use crate::audit::funds::Funds;
 use crate::chain::PoolWallet;
@@ -78,7 +78,7 @@ impl PayoutDriver {
             continues_round: planned.continues_round,
             defunct_payout_ids: abandoned.filter(|id| self.state.defunct.contains(id)).collect(),
         });
-        let (before, after) = (PayoutPoint::BeforeReserve, PayoutPoint::AfterReserve);
+        let (before, after) = (CrashPoint::BeforeReserve, CrashPoint::AfterReserve);
         let proposal = Proposal { step: "reserve_payout", before, after, body };
         if let Err(reason) = self.propose(proposal).await {
             if matches!(reason, WaitReason::Rejected { .. }) {

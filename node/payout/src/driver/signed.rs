@@ -5,7 +5,7 @@ use raftpool_ledger::command::{ConfirmPayout, command::Body};
 use raftpool_ledger::view::Payout;
 
 use super::PayoutDriver;
-use crate::PayoutPoint;
+use crate::CrashPoint;
 use crate::alarm::AlarmKind;
 use crate::chain::slots::{PayoutSlot, SlotReading};
 use crate::chain::transactions::Mempools;
@@ -211,9 +211,9 @@ impl PayoutDriver {
     /// Sends the committed bytes of a variant to all daemons.
     pub(super) async fn send(&mut self, payout: &Payout, variant: usize) -> PayoutStep {
         let stored = &payout.variants[variant];
-        self.ctx.run_hook(PayoutPoint::BeforeSend);
+        self.ctx.run_hook(CrashPoint::BeforeSend);
         let (response, text) = self.ctx.chain.submit(&stored.tx).await;
-        self.ctx.run_hook(PayoutPoint::AfterSend);
+        self.ctx.run_hook(CrashPoint::AfterSend);
         self.lane.sent.record(stored.tx_hash, response, &text);
         if response != SubmitStatus::Accepted {
             self.ctx.metrics.failed("send");
@@ -247,7 +247,7 @@ impl PayoutDriver {
             block_hash: execution.block_hash.to_vec(),
             topoheight,
         });
-        let (before, after) = (PayoutPoint::BeforeConfirm, PayoutPoint::AfterConfirm);
+        let (before, after) = (CrashPoint::BeforeConfirm, CrashPoint::AfterConfirm);
         self.propose(Proposal { step: "confirm_payout", before, after, body }).await?;
         self.clear_send_alarms();
         self.ctx.metrics.confirmed.inc();

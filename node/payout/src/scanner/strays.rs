@@ -7,7 +7,7 @@ use raftpool_ledger::view::{BlockStatus, LedgerView};
 use raftpool_ledger::{Rejection, StateError};
 
 use super::Scanner;
-use crate::PayoutPoint;
+use crate::CrashPoint;
 use crate::alarm::AlarmKind;
 use crate::chain::Tip;
 use crate::context::Proposal;
@@ -67,7 +67,7 @@ impl Scanner {
             hash: paid.hash.to_vec(),
             reason: format!("ordered at {position} {topoheight} after being orphaned"),
         });
-        let (before, after) = (PayoutPoint::BeforeReopen, PayoutPoint::AfterReopen);
+        let (before, after) = (CrashPoint::BeforeReopen, CrashPoint::AfterReopen);
         self.propose(Proposal { step: "reopen_block", before, after, body }).await?;
         tracing::warn!(
             block = hash,
@@ -87,7 +87,7 @@ impl Scanner {
             topoheight: paid.topoheight,
             amount_atomic: paid.amount_atomic,
         });
-        let (before, after) = (PayoutPoint::BeforeReport, PayoutPoint::AfterReport);
+        let (before, after) = (CrashPoint::BeforeReport, CrashPoint::AfterReport);
         let proposed = self.propose(Proposal { step: "report_block", before, after, body });
         match proposed.await {
             Err(WaitReason::Rejected { rejection: Rejection::StrayBlocksFull { .. }, .. }) => {

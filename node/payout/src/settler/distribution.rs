@@ -12,7 +12,7 @@ use raftpool_ledger::view::Block;
 use tokio::time::Instant;
 
 use super::BlockSettler;
-use crate::PayoutPoint;
+use crate::CrashPoint;
 use crate::context::Proposal;
 use crate::status::BlockStep;
 use crate::wait_reason::WaitReason;
@@ -35,7 +35,7 @@ impl BlockSettler {
         } else {
             Body::DistributeBlock(DistributeBlock { hash: hash.to_vec() })
         };
-        let (before, after) = (PayoutPoint::BeforeDistribute, PayoutPoint::AfterDistribute);
+        let (before, after) = (CrashPoint::BeforeDistribute, CrashPoint::AfterDistribute);
         self.ctx.propose(Proposal { step: "distribute_block", before, after, body }).await?;
         if pass.blocks > 0 {
             let miners = self.ctx.read(|view| view.totals())?.miners;

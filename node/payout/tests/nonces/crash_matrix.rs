@@ -25,7 +25,7 @@ use super::node_cluster::NodeCluster;
 use raftpool_payout::testing::BlockSettler;
 use raftpool_payout::testing::ControlLoop;
 use raftpool_payout::testing::PayoutDriver;
-use raftpool_payout::{PayoutPoint, StepHook};
+use raftpool_payout::{CrashPoint, StepHook};
 
 const REWARD: u64 = 400_000;
 /// Number of steps that a deposed leader keeps running.
@@ -35,7 +35,7 @@ const DEPOSED_STEPS: u32 = 40;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum CrashSite {
     /// At one of the service's own crash points.
-    At(PayoutPoint),
+    At(CrashPoint),
     /// After the daemon accepted the transaction, before the response arrives.
     InsideSend,
     /// After the wallet built the transaction, before the response arrives.
@@ -43,20 +43,20 @@ enum CrashSite {
 }
 
 const CRASH_SITES: [CrashSite; 14] = [
-    CrashSite::At(PayoutPoint::BeforeSettle),
-    CrashSite::At(PayoutPoint::AfterSettle),
-    CrashSite::At(PayoutPoint::BeforeReserve),
-    CrashSite::At(PayoutPoint::AfterReserve),
-    CrashSite::At(PayoutPoint::BeforeBuild),
+    CrashSite::At(CrashPoint::BeforeSettle),
+    CrashSite::At(CrashPoint::AfterSettle),
+    CrashSite::At(CrashPoint::BeforeReserve),
+    CrashSite::At(CrashPoint::AfterReserve),
+    CrashSite::At(CrashPoint::BeforeBuild),
     CrashSite::InsideBuild,
-    CrashSite::At(PayoutPoint::AfterBuild),
-    CrashSite::At(PayoutPoint::BeforeSign),
-    CrashSite::At(PayoutPoint::AfterSign),
-    CrashSite::At(PayoutPoint::BeforeSend),
+    CrashSite::At(CrashPoint::AfterBuild),
+    CrashSite::At(CrashPoint::BeforeSign),
+    CrashSite::At(CrashPoint::AfterSign),
+    CrashSite::At(CrashPoint::BeforeSend),
     CrashSite::InsideSend,
-    CrashSite::At(PayoutPoint::AfterSend),
-    CrashSite::At(PayoutPoint::BeforeConfirm),
-    CrashSite::At(PayoutPoint::AfterConfirm),
+    CrashSite::At(CrashPoint::AfterSend),
+    CrashSite::At(CrashPoint::BeforeConfirm),
+    CrashSite::At(CrashPoint::AfterConfirm),
 ];
 
 /// A transient fault that accompanies the crash.

@@ -264,7 +264,7 @@ async fn deposed_leader_stores_and_sends_nothing() {
     let fixture = reserved().await;
     let ledger = fixture.ledger.clone();
     let hook = move |point| {
-        if point == raftpool_payout::PayoutPoint::BeforeSign {
+        if point == raftpool_payout::CrashPoint::BeforeSign {
             let old = raftpool_ledger::Cluster::leadership(ledger.as_ref());
             let leader_id = Some(2);
             ledger.set_leadership(Leadership { term: old.term + 1, leader_id, ..old });
@@ -366,7 +366,7 @@ async fn leader_reelected_during_build_discards_transaction() {
     let fixture = Arc::new(reserved().await);
     let shared = fixture.clone();
     let hook = move |point| {
-        if point == raftpool_payout::PayoutPoint::AfterBuild && shared.wallet.lock().builds == 1 {
+        if point == raftpool_payout::CrashPoint::AfterBuild && shared.wallet.lock().builds == 1 {
             shared.next_term();
         }
     };

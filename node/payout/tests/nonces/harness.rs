@@ -18,7 +18,7 @@ use raftpool_payout::testing::{
     Alarms, BlockSettler, Context, ControlLoop, PayoutDriver, Scanner, new_alarms,
 };
 use raftpool_payout::{
-    AlarmKind, BackedUp, PayoutConfig, PayoutDeps, PayoutPoint, PayoutStep, StepHook,
+    AlarmKind, BackedUp, CrashPoint, PayoutConfig, PayoutDeps, PayoutStep, StepHook,
 };
 use raftpool_testkit::TestClock;
 use raftpool_xelis_payout::XelisPayouts;
@@ -232,7 +232,7 @@ impl PayoutFixture {
     }
 
     /// Creates a driver that is killed when it first reaches `point`.
-    pub(crate) fn driver_killed_at(&self, point: PayoutPoint) -> Node<PayoutDriver> {
+    pub(crate) fn driver_killed_at(&self, point: CrashPoint) -> Node<PayoutDriver> {
         let hook: StepHook = Arc::new(move |reached| {
             if reached == point {
                 kill();

@@ -1,23 +1,23 @@
 //! Kills the process before and after each action, and checks that its successor recovers.
 
 use raftpool_payout::testing::PayoutDriver;
-use raftpool_payout::{PayoutPoint, StepHook};
+use raftpool_payout::{CrashPoint, StepHook};
 
 use super::fixtures::miner;
 use super::harness::{Node, PayoutFixture, catch_kill};
 
 /// The crash points that a successful payout passes.
-const HAPPY_PATH_POINTS: [PayoutPoint; 10] = [
-    PayoutPoint::BeforeReserve,
-    PayoutPoint::AfterReserve,
-    PayoutPoint::BeforeBuild,
-    PayoutPoint::AfterBuild,
-    PayoutPoint::BeforeSign,
-    PayoutPoint::AfterSign,
-    PayoutPoint::BeforeSend,
-    PayoutPoint::AfterSend,
-    PayoutPoint::BeforeConfirm,
-    PayoutPoint::AfterConfirm,
+const HAPPY_PATH_POINTS: [CrashPoint; 10] = [
+    CrashPoint::BeforeReserve,
+    CrashPoint::AfterReserve,
+    CrashPoint::BeforeBuild,
+    CrashPoint::AfterBuild,
+    CrashPoint::BeforeSign,
+    CrashPoint::AfterSign,
+    CrashPoint::BeforeSend,
+    CrashPoint::AfterSend,
+    CrashPoint::BeforeConfirm,
+    CrashPoint::AfterConfirm,
 ];
 
 /// Runs until the process is killed, mining a block whenever it waits. Returns false if the payouts
@@ -75,7 +75,7 @@ async fn payout_completes_once_after_kills_at_any_two_points() {
 
 #[tokio::test]
 async fn kill_around_release_returns_reserved_funds_once() {
-    for point in [PayoutPoint::BeforeRelease, PayoutPoint::AfterRelease] {
+    for point in [CrashPoint::BeforeRelease, CrashPoint::AfterRelease] {
         let fixture = fixture_with_balances(2);
         fixture.wallet.lock().rejected_payees.insert(miner(1));
         assert!(run_until_killed(&fixture, fixture.driver_killed_at(point)).await, "{point}");
@@ -86,7 +86,7 @@ async fn kill_around_release_returns_reserved_funds_once() {
 
 #[tokio::test]
 async fn kill_around_pause_still_pauses_payouts() {
-    for point in [PayoutPoint::BeforePause, PayoutPoint::AfterPause] {
+    for point in [CrashPoint::BeforePause, CrashPoint::AfterPause] {
         let fixture = fixture_with_balances(1);
         let mut driver = fixture.driver();
         driver.step().await;
@@ -104,10 +104,10 @@ async fn kill_around_pause_still_pauses_payouts() {
 #[tokio::test]
 async fn block_is_settled_or_orphaned_once_despite_kill() {
     let points = [
-        PayoutPoint::BeforeSettle,
-        PayoutPoint::AfterSettle,
-        PayoutPoint::BeforeOrphan,
-        PayoutPoint::AfterOrphan,
+        CrashPoint::BeforeSettle,
+        CrashPoint::AfterSettle,
+        CrashPoint::BeforeOrphan,
+        CrashPoint::AfterOrphan,
     ];
     for point in points {
         let fixture = PayoutFixture::new();

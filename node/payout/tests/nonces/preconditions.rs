@@ -322,9 +322,9 @@ async fn corrupt_transaction_is_not_stored_and_no_payee_is_quarantined() {
         let mut driver = fixture.driver();
         driver.run_steps(20).await;
         let alarms = driver.alarms();
-        assert_eq!(alarms, [AlarmKind::BuildFailing], "spoiler {number}");
+        assert_eq!(alarms, [AlarmKind::BuildFailing], "corruption {number}");
         let payouts = fixture.payouts();
-        assert_eq!(payouts.len(), 1, "spoiler {number}");
+        assert_eq!(payouts.len(), 1, "corruption {number}");
         assert_eq!(payouts[0].status, PayoutStatus::Reserved);
         assert!(payouts[0].variants.is_empty());
         assert!(fixture.chain.lock().submitted.is_empty());

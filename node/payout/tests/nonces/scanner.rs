@@ -10,7 +10,7 @@ use raftpool_ledger::testing::{Fault, move_funds};
 use raftpool_ledger::view::{NetworkFees, NetworkSample};
 use raftpool_ledger::{Cluster, Outcome};
 use raftpool_payout::testing::Scanner;
-use raftpool_payout::{AlarmKind, PayoutPoint, ScanStep, StepHook};
+use raftpool_payout::{AlarmKind, CrashPoint, ScanStep, StepHook};
 
 use super::chain::{FakeBlock, STABILITY};
 use super::endpoints::CallOutcome;
@@ -206,7 +206,7 @@ async fn nothing_is_published_when_daemon_fails_lags_or_rewinds() {
 
 #[tokio::test]
 async fn sample_is_published_once_despite_crash_or_lost_response() {
-    for point in [PayoutPoint::BeforeSample, PayoutPoint::AfterSample] {
+    for point in [CrashPoint::BeforeSample, CrashPoint::AfterSample] {
         let fixture = chain_with_fees();
         let mut scanner = killed_at(&fixture, point);
         assert!(catch_kill(scanner.step()).await.is_none(), "{point} was never met");
@@ -230,7 +230,7 @@ async fn finish(fixture: &PayoutFixture) {
     assert_eq!(scanner.alarms(), []);
 }
 
-pub(super) fn killed_at(fixture: &PayoutFixture, point: PayoutPoint) -> Node<Scanner> {
+pub(super) fn killed_at(fixture: &PayoutFixture, point: CrashPoint) -> Node<Scanner> {
     let hook: StepHook = std::sync::Arc::new(move |reached| {
         if reached == point {
             kill();

@@ -6,7 +6,7 @@ use raftpool_ledger::Outcome;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{AcknowledgeBlock, OrphanBlock, RecordBlock, Scheme, Share};
 use raftpool_ledger::view::{EntryKind, JournalQuery, StrayCounts};
-use raftpool_payout::{AlarmKind, PayoutPoint, ScanStep};
+use raftpool_payout::{AlarmKind, CrashPoint, ScanStep};
 
 use super::chain::STABILITY;
 use super::fixtures::{miner, pool};
@@ -200,7 +200,7 @@ async fn reappearing_orphan_without_weights_is_reported_as_stray() {
 
 #[tokio::test]
 async fn block_is_reopened_once_despite_crash() {
-    for point in [PayoutPoint::BeforeReopen, PayoutPoint::AfterReopen] {
+    for point in [CrashPoint::BeforeReopen, CrashPoint::AfterReopen] {
         let fixture = PayoutFixture::new();
         let block = orphaned_block(&fixture, true);
         scan(&fixture).await;
@@ -220,7 +220,7 @@ async fn block_is_reopened_once_despite_crash() {
 
 #[tokio::test]
 async fn stray_block_is_reported_once_despite_crash() {
-    for point in [PayoutPoint::BeforeReport, PayoutPoint::AfterReport] {
+    for point in [CrashPoint::BeforeReport, CrashPoint::AfterReport] {
         let fixture = PayoutFixture::new();
         mine_stable_block(&fixture, 4_000);
         let mut scanner = killed_at(&fixture, point);

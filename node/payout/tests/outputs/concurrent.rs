@@ -8,7 +8,7 @@ use futures_util::FutureExt;
 use raftpool_ledger::testing::{reserve_inputs, sample_payee};
 use raftpool_ledger::{Outcome, Rejection, version_needed};
 use raftpool_payout::testing::{ControlLoop, queries};
-use raftpool_payout::{AlarmKind, PayoutPoint, StepHook};
+use raftpool_payout::{AlarmKind, CrashPoint, StepHook};
 
 use super::chain::{STABILITY, id};
 use super::fixture::{PayoutFixture, REWARD};
@@ -36,8 +36,8 @@ async fn round_fills_all_lanes_and_continues_without_interval() {
 
 #[tokio::test]
 async fn leader_crash_at_any_point_never_pays_twice() {
-    let points = PayoutPoint::ALL.iter().copied();
-    for point in points.filter(|point| *point <= PayoutPoint::AfterConfirm) {
+    let points = CrashPoint::ALL.iter().copied();
+    for point in points.filter(|point| *point <= CrashPoint::AfterConfirm) {
         let fixture = PayoutFixture::with_miners(7);
         let hook: StepHook = Arc::new(move |reached| {
             if reached == point {

@@ -16,7 +16,7 @@ use raftpool_monero_chain::transport::{BoxFuture, Bytes};
 use raftpool_monero_chain::{
     Address, Daemon, DaemonSet, Hash, HttpTransport, Network, Transport, TransportError, Wallet,
 };
-use raftpool_payout::{PayoutConfig, PayoutDeps, PayoutPoint, PayoutService, StepHook};
+use raftpool_payout::{CrashPoint, PayoutConfig, PayoutDeps, PayoutService, StepHook};
 use tempfile::TempDir;
 use tokio::time::{Instant, sleep};
 
@@ -84,7 +84,7 @@ pub(super) struct PayoutFixture {
     pub(super) payees: RegtestWallet,
     pub(super) ledger: Arc<Ledger>,
     /// The next leader to reach one of these points removes it and crashes there.
-    pub(super) crash_points: Arc<Mutex<BTreeSet<PayoutPoint>>>,
+    pub(super) crash_points: Arc<Mutex<BTreeSet<CrashPoint>>>,
     /// The fee priority of the next leader.
     pub(super) fee_priority: Priority,
     counter: Arc<CountingTransport>,

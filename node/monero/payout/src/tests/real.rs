@@ -7,7 +7,7 @@ use raftpool_monero_chain::Hash;
 use raftpool_monero_chain::regtest::{self, BLOCKS_FOR_RINGS, integrated_address};
 use raftpool_monero_chain::wallet::{Payee, Priority};
 use raftpool_payout::testing::PENDING_BLOCKS_MAX;
-use raftpool_payout::{AlarmKind, PayoutPoint};
+use raftpool_payout::{AlarmKind, CrashPoint};
 
 use super::XMR;
 use super::fixture::PayoutFixture;
@@ -18,7 +18,7 @@ use crate::PAYOUT_STABILITY_BLOCKS;
 #[tokio::test]
 async fn blocks_settle_and_payouts_execute_once_despite_leader_crashes() -> Result<()> {
     let mut fixture = PayoutFixture::start().await?;
-    fixture.crash_points.lock().extend(PayoutPoint::ALL);
+    fixture.crash_points.lock().extend(CrashPoint::ALL);
     fixture.fee_priority = Priority::Normal;
     settle_blocks(&mut fixture).await?;
     pay_each_kind_of_address(&mut fixture).await?;

@@ -134,7 +134,7 @@ fn missing_or_invalid_fields_are_errors() {
     let corrupt = |change: fn(&mut Vec<wire::ChainBlock>)| {
         let mut written = codec::write_ordered_blocks(ordered_blocks(3, 6));
         change(&mut written.blocks);
-        codec::read_ordered_blocks(written, 3, 6).expect_err("spoiled")
+        codec::read_ordered_blocks(written, 3, 6).expect_err("corrupted")
     };
     for problem in [
         corrupt(|blocks| drop(blocks.pop())),
@@ -149,7 +149,7 @@ fn missing_or_invalid_fields_are_errors() {
     let corrupt = |change: fn(&mut wire::Template)| {
         let mut written = codec::write_template(&template(301));
         change(&mut written);
-        codec::read_template(written, &pool()).expect_err("spoiled")
+        codec::read_template(written, &pool()).expect_err("corrupted")
     };
     for problem in [
         corrupt(|template| template.header.truncate(50)),
