@@ -23,7 +23,7 @@ struct Counts {
 }
 
 /// An open connection, which is counted until this is dropped.
-pub struct Slot {
+pub struct Permit {
     counts: Arc<Mutex<Counts>>,
     group: IpAddr,
 }
@@ -39,22 +39,22 @@ impl ConnectionLimiter {
         Self { counts: Arc::default(), open_max: usize::MAX, per_group_max, group_of }
     }
 
-    /// Acquires a slot unless a limit is reached.
-    pub fn admit(&self, ip: IpAddr) -> Option<Slot> {
+    /// Acquires a permit unless a limit is reached.
+    pub fn admit(&self, ip: IpAddr) -> Option<Permit> {
         self.admit_up_to(ip, self.per_group_max)
     }
 
-    /// Acquires a slot for a proxy, to which only the total limit applies.
-    pub fn admit_proxy(&self, ip: IpAddr) -> Option<Slot> {
+    /// Acquires a permit for a proxy, to which only the total limit applies.
+    pub fn admit_proxy(&self, ip: IpAddr) -> Option<Permit> {
         self.admit_up_to(ip, usize::MAX)
     }
 
-    /// Returns the number of slots in use.
+    /// Returns the number of permits in use.
     pub fn open(&self) -> usize {
         self.counts.lock().open
     }
 
-    fn admit_up_to(&self, ip: IpAddr, per_group_max: usize) -> Option<Slot> {
+    fn admit_up_to(&self, ip: IpAddr, per_group_max: usize) -> Option<Permit> {
         let group = (self.group_of)(ip);
         let mut counts = self.counts.lock();
         let group_count = counts.by_group.get(&group).copied().unwrap_or(0);
@@ -63,11 +63,11 @@ impl ConnectionLimiter {
         }
         counts.open += 1;
         counts.by_group.insert(group, group_count + 1);
-        Some(Slot { counts: Arc::clone(&self.counts), group })
+        Some(Permit { counts: Arc::clone(&self.counts), group })
     }
 }
 
-impl Drop for Slot {
+impl Drop for Permit {
     fn drop(&mut self) {
         let mut counts = self.counts.lock();
         counts.open -= 1;

@@ -5,8 +5,8 @@
 //! lease expires. A leader that crashes between the steps may therefore lose an SMS and duplicate
 //! other notifications.
 //!
-//! Each transport has its own concurrency slots and a contact occupies at most one, so a slow
-//! recipient delays only itself. A notification is claimed only once it has a slot.
+//! Each transport has its own concurrency permits and a contact occupies at most one, so a slow
+//! recipient delays only itself. A notification is claimed only once it has a permit.
 
 use std::collections::HashMap;
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
@@ -30,12 +30,12 @@ const QUEUE_MAX: usize = 1_000;
 pub struct Sender {
     pub(crate) service: Arc<Service>,
     tasks: JoinSet<()>,
-    slots: HashMap<task::Id, Slot>,
+    permits: HashMap<task::Id, Permit>,
     claims: u64,
 }
 
 #[derive(Clone, Copy, PartialEq)]
-struct Slot {
+struct Permit {
     channel: Channel,
     user_id: u64,
     contact_id: u64,
@@ -43,10 +43,10 @@ struct Slot {
 
 impl Sender {
     pub fn new(service: Arc<Service>) -> Self {
-        Self { service, tasks: JoinSet::new(), slots: HashMap::new(), claims: 0 }
+        Self { service, tasks: JoinSet::new(), permits: HashMap::new(), claims: 0 }
     }
 
-    /// Starts the deliveries that are due, waiting at most `max_wait` for free slots. Only acts on
+    /// Starts the deliveries that are due, waiting at most `max_wait` for free permits. Only acts on
     /// the leader.
     pub async fn send_due(&mut self, max_wait: Duration) -> Result<(), NotifyError> {
         let Some(term) = self.service.term() else {
@@ -56,7 +56,7 @@ impl Sender {
         let (is_truncated, deadline) = (queue.len() == QUEUE_MAX, Instant::now() + max_wait);
         while !queue.is_empty() {
             while let Some(finished) = self.tasks.try_join_next_with_id() {
-                self.release_slot(finished);
+                self.release_permit(finished);
             }
             let next = self.take_ready(&mut queue);
             if !next.is_empty() {
@@ -64,13 +64,13 @@ impl Sender {
                 continue;
             }
             match timeout_at(deadline, self.tasks.join_next_with_id()).await {
-                Ok(Some(finished)) => self.release_slot(finished),
+                Ok(Some(finished)) => self.release_permit(finished),
                 _ => break,
             }
         }
         if is_truncated {
             // Move the remainder to the back of the queue, because it may hide notifications whose
-            // transport has free slots.
+            // transport has free permits.
             let requeue =
                 |notification: &Notice| postponed(notification, now_ms + 1, &notification.detail);
             let results: Vec<_> = queue.iter().map(requeue).collect();
@@ -82,7 +82,7 @@ impl Sender {
     /// Waits until all deliveries in flight have finished and been recorded.
     pub async fn drain(&mut self) {
         while let Some(finished) = self.tasks.join_next_with_id().await {
-            self.release_slot(finished);
+            self.release_permit(finished);
         }
     }
 
@@ -97,19 +97,19 @@ impl Sender {
         Ok((queue, now_ms))
     }
 
-    /// Removes and returns the queued notifications that can get a slot now.
+    /// Removes and returns the queued notifications that can get a permit now.
     fn take_ready(&self, queue: &mut Vec<Notice>) -> Vec<Notice> {
-        let mut taken: HashMap<Channel, Vec<Slot>> = HashMap::new();
-        for slot in self.slots.values() {
-            taken.entry(slot.channel).or_default().push(*slot);
+        let mut taken: HashMap<Channel, Vec<Permit>> = HashMap::new();
+        for permit in self.permits.values() {
+            taken.entry(permit.channel).or_default().push(*permit);
         }
         let next = queue.extract_if(.., |notification| {
-            let slot = Slot::of(notification);
-            let taken = taken.entry(slot.channel).or_default();
-            let is_free = taken.len() < self.service.transports.concurrency_limit(slot.channel)
-                && !taken.contains(&slot);
+            let permit = Permit::of(notification);
+            let taken = taken.entry(permit.channel).or_default();
+            let is_free = taken.len() < self.service.transports.concurrency_limit(permit.channel)
+                && !taken.contains(&permit);
             if is_free {
-                taken.push(slot);
+                taken.push(permit);
             }
             is_free
         });
@@ -137,9 +137,9 @@ impl Sender {
             return Ok(());
         }
         for (notification, recipient) in self.claim(term, ready).await? {
-            let slot = Slot::of(&notification);
+            let permit = Permit::of(&notification);
             let task = delivery::deliver(self.service.clone(), notification, recipient);
-            self.slots.insert(self.tasks.spawn(task).id(), slot);
+            self.permits.insert(self.tasks.spawn(task).id(), permit);
         }
         Ok(())
     }
@@ -188,7 +188,7 @@ impl Sender {
         Ok(())
     }
 
-    fn release_slot(&mut self, finished: Result<(task::Id, ()), JoinError>) {
+    fn release_permit(&mut self, finished: Result<(task::Id, ()), JoinError>) {
         let id = match finished {
             Ok((id, ())) => id,
             Err(error) => {
@@ -196,11 +196,11 @@ impl Sender {
                 error.id()
             }
         };
-        self.slots.remove(&id);
+        self.permits.remove(&id);
     }
 }
 
-impl Slot {
+impl Permit {
     fn of(notification: &Notice) -> Self {
         Self {
             channel: notification.channel(),

@@ -21,7 +21,7 @@
 //!
 //! This is also the suggested reading order.
 //!
-//! 1. `server::slot` reads a length-limited line through `dialect::lines`.
+//! 1. `server::cell` reads a length-limited line through `dialect::lines`.
 //! 2. The coin's session parses it and looks up the job.
 //! 3. `share::submit` checks that the share is not a duplicate, and that not too many are pending.
 //! 4. `share::verify` hashes it on a dedicated thread, fed by `share::fair_queue`.

@@ -2,10 +2,11 @@
 //!
 //! `start` wires up the components. Each listener has a task that accepts connections (`accept`).
 //! After the PROXY header and the TLS handshake (`handshake`, `proxy_header`), each connection is
-//! served by its own task (`serve`, `slot`, `connection`). New jobs bypass that task (`broadcast`).
+//! served by its own task (`serve`, `cell`, `connection`). New jobs bypass that task (`broadcast`).
 
 mod accept;
 pub(crate) mod broadcast;
+mod cell;
 pub(crate) mod connected_workers;
 pub(crate) mod connection;
 pub(crate) mod disconnect;
@@ -17,7 +18,6 @@ pub(crate) mod proxy_header;
 mod regulation;
 pub(crate) mod rejection_limiter;
 mod serve;
-mod slot;
 mod start;
 mod tokens;
 

@@ -118,9 +118,9 @@ pub(crate) fn withdraw(draft: &mut Draft<'_>, name: &str) -> Result<(), CommandE
 }
 
 /// The first of two approvals, and the final approval that lets a payout or sale proceed.
-pub(crate) type ApprovalSlots<'a> = (&'a mut Option<row::Approval>, &'a mut Option<row::Approval>);
+pub(crate) type ApprovalFields<'a> = (&'a mut Option<row::Approval>, &'a mut Option<row::Approval>);
 
-pub(crate) fn remove_approval((first, last): ApprovalSlots<'_>, name: &str) {
+pub(crate) fn remove_approval((first, last): ApprovalFields<'_>, name: &str) {
     last.take_if(|approval| is_by(approval, name));
     if first.take_if(|approval| is_by(approval, name)).is_some() {
         *first = last.take();
@@ -131,7 +131,7 @@ pub(crate) fn remove_approval((first, last): ApprovalSlots<'_>, name: &str) {
 pub(crate) fn add_approval(
     draft: &Draft<'_>,
     needs_two: bool,
-    (first, last): ApprovalSlots<'_>,
+    (first, last): ApprovalFields<'_>,
     reason: &str,
 ) -> Result<bool, CommandError> {
     if last.is_some() {

@@ -111,14 +111,14 @@ pub(crate) struct Channels {
     certificates: Arc<CertificateStore>,
     registry: Arc<MemberRegistry>,
     dialer: Arc<Dialer>,
-    slots: Mutex<HashMap<(u64, Purpose), Slot>>,
+    entries: Mutex<HashMap<(u64, Purpose), Entry>>,
     /// Whether each member responded to its latest ping.
     pings: watch::Sender<BTreeMap<u64, bool>>,
 }
 
 type BoxError = Box<dyn std::error::Error + Send + Sync>;
 
-struct Slot {
+struct Entry {
     channel: Channel,
     address: String,
     /// The certificate generation with which the channel was created.
@@ -152,7 +152,7 @@ impl Channels {
             certificates,
             registry,
             dialer: Arc::new(dialer),
-            slots: Mutex::default(),
+            entries: Mutex::default(),
             pings: watch::Sender::default(),
         }
     }
@@ -247,10 +247,10 @@ impl Channels {
             address: address.to_owned(),
             generation,
         };
-        if let Some(slot) = self.slots.lock().get(&(target, purpose))
-            && (slot.address.as_str(), slot.generation) == (address, generation)
+        if let Some(entry) = self.entries.lock().get(&(target, purpose))
+            && (entry.address.as_str(), entry.generation) == (address, generation)
         {
-            return Ok(link(slot.channel.clone()));
+            return Ok(link(entry.channel.clone()));
         }
         let not_sent = |reason: String| {
             PeerRpcError::NotSent(format!(
@@ -280,14 +280,14 @@ impl Channels {
         if target == ANY_NODE {
             return Ok(link(channel));
         }
-        let slot = Slot {
+        let entry = Entry {
             channel: channel.clone(),
             address: address.to_owned(),
             generation,
             last_active_at: Instant::now(),
             has_responded: false,
         };
-        self.slots.lock().insert((target, purpose), slot);
+        self.entries.lock().insert((target, purpose), entry);
         Ok(link(channel))
     }
 
@@ -351,9 +351,9 @@ impl Channels {
     }
 
     pub(crate) fn record_response(&self, link: &Link) {
-        if let Some(slot) = self.slots.lock().get_mut(&(link.target, link.purpose)) {
-            slot.last_active_at = Instant::now();
-            slot.has_responded = true;
+        if let Some(entry) = self.entries.lock().get_mut(&(link.target, link.purpose)) {
+            entry.last_active_at = Instant::now();
+            entry.has_responded = true;
         }
     }
 
@@ -392,20 +392,20 @@ impl Channels {
     /// Discards the channel if it has been idle for the given time. The next call creates a new
     /// one.
     fn discard(&self, link: &Link, unresponsive: Duration) {
-        let mut slots = self.slots.lock();
+        let mut entries = self.entries.lock();
         let key = (link.target, link.purpose);
-        let is_same = |slot: &Slot| {
+        let is_same = |entry: &Entry| {
             // Over a high-latency link, connecting can take several heartbeat deadlines.
-            let unresponsive = match slot.has_responded || unresponsive.is_zero() {
+            let unresponsive = match entry.has_responded || unresponsive.is_zero() {
                 true => unresponsive,
                 false => self.connect_timeout(),
             };
-            slot.address == link.address
-                && slot.generation == link.generation
-                && slot.last_active_at.elapsed() >= unresponsive
+            entry.address == link.address
+                && entry.generation == link.generation
+                && entry.last_active_at.elapsed() >= unresponsive
         };
-        if slots.get(&key).is_some_and(is_same) {
-            slots.remove(&key);
+        if entries.get(&key).is_some_and(is_same) {
+            entries.remove(&key);
         }
     }
 }

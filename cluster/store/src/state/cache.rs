@@ -15,21 +15,21 @@ use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::state::{Changes, Direction, ScanVisitor};
 use raftpool_ledger::{StateError, StateRead};
 
-const SLOTS: usize = 16_384;
+const ENTRIES: usize = 16_384;
 /// Maximum combined size of key and value. Larger records are not cached.
 const RECORD_BYTES_MAX: usize = 1_024;
 
 /// `None` means that the key is absent from the database.
 type Value = Option<Vec<u8>>;
 
-/// A direct-mapped cache in which a key's checksum selects its slot. Deliberate collisions only
+/// A direct-mapped cache in which a key's checksum selects its entry. Deliberate collisions only
 /// cause database reads.
 pub(super) struct RecordCache {
-    slots: Vec<Slot>,
+    entries: Vec<Entry>,
 }
 
 #[derive(Clone, Default)]
-struct Slot {
+struct Entry {
     record: Option<Box<(Vec<u8>, Value)>>,
     /// Checksum of the record's key.
     cached: u32,
@@ -40,8 +40,8 @@ struct Slot {
 
 impl Default for RecordCache {
     fn default() -> Self {
-        let slots = vec![Slot::default(); SLOTS];
-        Self { slots }
+        let entries = vec![Entry::default(); ENTRIES];
+        Self { entries }
     }
 }
 
@@ -55,36 +55,36 @@ impl RecordCache {
     /// Updates the cache with changes that were written to the database.
     pub(super) fn update(&mut self, written: Changes) {
         for (key, value) in written {
-            let (checksum, slot) = self.slot_of(&key);
-            match slot.find(checksum, &key) {
+            let (checksum, entry) = self.entry_of(&key);
+            match entry.find(checksum, &key) {
                 Some(known) if fits(&key, &value) => *known = value,
-                Some(_) => slot.record = None,
+                Some(_) => entry.record = None,
                 None => {}
             }
         }
     }
 
     fn get(&mut self, key: &[u8], database: &dyn StateRead) -> Result<Value, StateError> {
-        let (checksum, slot) = self.slot_of(key);
-        let is_repeated = std::mem::replace(&mut slot.last_requested, checksum) == checksum;
-        if let Some(value) = slot.find(checksum, key) {
+        let (checksum, entry) = self.entry_of(key);
+        let is_repeated = std::mem::replace(&mut entry.last_requested, checksum) == checksum;
+        if let Some(value) = entry.find(checksum, key) {
             return Ok(value.clone());
         }
         let value = database.get(key)?.map(Cow::into_owned);
         if is_repeated && fits(key, &value) {
-            slot.cached = checksum;
-            slot.record = Some(Box::new((key.to_vec(), value.clone())));
+            entry.cached = checksum;
+            entry.record = Some(Box::new((key.to_vec(), value.clone())));
         }
         Ok(value)
     }
 
-    fn slot_of(&mut self, key: &[u8]) -> (u32, &mut Slot) {
+    fn entry_of(&mut self, key: &[u8]) -> (u32, &mut Entry) {
         let checksum = crc32c::crc32c(key);
-        (checksum, &mut self.slots[checksum as usize % SLOTS])
+        (checksum, &mut self.entries[checksum as usize % ENTRIES])
     }
 }
 
-impl Slot {
+impl Entry {
     fn find(&mut self, checksum: u32, key: &[u8]) -> Option<&mut Value> {
         let (known, value) = self.record.as_deref_mut()?;
         (self.cached == checksum && known == key).then_some(value)
@@ -129,10 +129,10 @@ mod tests {
 
     use super::*;
 
-    /// Returns keys with their own slot, keys that share a slot, and keys with identical checksums.
+    /// Returns keys with their own entry, keys that share an entry, and keys with identical checksums.
     fn keys() -> Vec<Vec<u8>> {
         let numbers = || (0_u32..).map(|number| number.to_be_bytes().to_vec());
-        let neighbours = numbers().filter(|key| crc32c::crc32c(key) as usize % SLOTS == 1);
+        let neighbours = numbers().filter(|key| crc32c::crc32c(key) as usize % ENTRIES == 1);
         let collisions =
             [b"a", b"b"].map(|key| [&key[..], &crc32c::crc32c(key).to_le_bytes()].concat());
         assert_eq!(crc32c::crc32c(&collisions[0]), crc32c::crc32c(&collisions[1]));
@@ -155,7 +155,7 @@ mod tests {
                 let found = cache.get(key, &database).unwrap();
                 assert_eq!(found.as_ref(), database.pairs().get(key), "step {step}");
             }
-            let cached = cache.slot_of(key).1.record.as_deref();
+            let cached = cache.entry_of(key).1.record.as_deref();
             assert!(cached.is_none_or(|(key, value)| fits(key, value)), "step {step}");
         }
     }
@@ -167,7 +167,7 @@ mod tests {
         for _ in 0..2 {
             cache.get(b"often", &database).unwrap();
         }
-        for number in 0..20 * SLOTS {
+        for number in 0..20 * ENTRIES {
             cache.get(&number.to_be_bytes(), &database).unwrap();
         }
         let empty = MemoryState::default();

@@ -56,7 +56,7 @@ pub(crate) struct Hub {
     /// Empty before the first poll.
     cluster_id: watch::Sender<String>,
     /// Limits the number of open streams.
-    pub(super) slots: ConnectionLimiter,
+    pub(super) permits: ConnectionLimiter,
     /// Identifies the running binary and the site that it serves.
     pub(super) build: String,
     /// Maximum lifetime of a stream.
@@ -94,7 +94,7 @@ impl Hub {
         reader: Reader,
         pool: Arc<PoolCache>,
         control: Arc<dyn ClusterControl>,
-        slots: ConnectionLimiter,
+        permits: ConnectionLimiter,
         build: String,
         stream_age_max: Duration,
         stopped: watch::Receiver<bool>,
@@ -107,7 +107,7 @@ impl Hub {
             nodes: watch::Sender::new("".into()),
             api_urls: watch::Sender::default(),
             cluster_id: watch::Sender::default(),
-            slots,
+            permits,
             build,
             stream_age_max,
             stopped: stopped.clone(),

@@ -11,7 +11,7 @@ use futures_util::Stream;
 use futures_util::stream;
 use raftpool_ledger::StateError;
 use raftpool_ledger::view::{EntryKind, LedgerView};
-use raftpool_net::limit::Slot;
+use raftpool_net::limit::Permit;
 use serde::Serialize;
 use tokio::sync::{broadcast, watch};
 use tokio::time::Instant;
@@ -51,7 +51,7 @@ struct Client {
     last_sent_at: Instant,
     ends_at: Instant,
     _watched: WatchGuard,
-    _slot: Slot,
+    _permit: Permit,
 }
 
 /// The data sent when a stream opens.
@@ -78,7 +78,7 @@ pub(crate) async fn open(
     last_id: Option<u64>,
     is_compact: bool,
 ) -> Result<impl Stream<Item = Result<Event, Infallible>> + Send + 'static, Problem> {
-    let slot = hub.slots.admit(ip).ok_or_else(|| {
+    let permit = hub.permits.admit(ip).ok_or_else(|| {
         let detail = "close another stream from this IP address, or try another node";
         Problem::new(problem::TOO_MANY_STREAMS, detail).retry_after(10)
     })?;
@@ -105,7 +105,7 @@ pub(crate) async fn open(
         last_sent_at: Instant::now(),
         ends_at: stream_deadline(hub),
         _watched: watched,
-        _slot: slot,
+        _permit: permit,
     };
     client.push_initial_events(node_id, initial, last_id);
     Ok(stream::unfold(client, Client::next))

@@ -21,7 +21,7 @@ use tokio::sync::watch;
 
 use super::live_info::wait_reason;
 use super::sampler::RecentInterval;
-use super::serving::ServingSlot;
+use super::serving::ServingCell;
 use crate::coins::{ChainConstants, CoinKind};
 use crate::config::{CoinConfig, Config, MAINNET, PublicSection, TestMode};
 use crate::formatting::error_chain;
@@ -38,7 +38,7 @@ pub(super) struct NodeCoin {
     pub(super) cluster: Arc<dyn Cluster>,
     /// The process-wide registry for the default coin, or a separate one for any other coin.
     pub(super) registry: Registry,
-    pub(super) serving: ServingSlot,
+    pub(super) serving: ServingCell,
     /// The latest reading of the metrics that the health model uses.
     pub(super) gauges: Mutex<Gauges>,
     /// Price faults that need an operator.
@@ -113,7 +113,7 @@ impl NodeCoin {
                 true => registry.clone(),
                 false => Registry::new(),
             },
-            serving: ServingSlot::default(),
+            serving: ServingCell::default(),
             gauges: Mutex::default(),
             price_faults: Mutex::default(),
             gateway_alarms: Mutex::default(),

@@ -62,14 +62,14 @@ impl Serving {
 
 /// Holds the components once they have started. Readers hold the lock, so they must not block.
 #[derive(Default)]
-pub(super) struct ServingSlot(Mutex<Option<Serving>>);
+pub(super) struct ServingCell(Mutex<Option<Serving>>);
 
-impl ServingSlot {
+impl ServingCell {
     pub(super) fn put(&self, serving: Serving) {
         *self.0.lock() = Some(serving);
     }
 
-    /// Adds the mining server to the components stored by [`ServingSlot::put`].
+    /// Adds the mining server to the components stored by [`ServingCell::put`].
     pub(super) fn put_mining(&self, mining: Mining) {
         if let Some(serving) = self.0.lock().as_mut() {
             serving.mining = Some(mining);

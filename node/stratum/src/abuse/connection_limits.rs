@@ -13,7 +13,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use governor::{DefaultKeyedRateLimiter, Quota, RateLimiter};
 use ipnet::IpNet;
 use parking_lot::Mutex;
-use raftpool_net::limit::{ConnectionLimiter, Slot, subnet_of};
+use raftpool_net::limit::{ConnectionLimiter, Permit, subnet_of};
 use tokio::time::Instant;
 
 use crate::abuse::blocked_addresses::{BlockedAddress, BlockedAddresses};
@@ -128,8 +128,8 @@ impl ConnectionRejection {
 pub struct ConnectionPermit {
     limits: Arc<ConnectionLimits>,
     ticket: Arc<Ticket>,
-    /// The slots of the client's address and network; `None` until a proxy has reported them.
-    slots: Option<[Slot; 2]>,
+    /// The permits of the client's address and network; `None` until a proxy has reported them.
+    permits: Option<[Permit; 2]>,
 }
 
 impl ConnectionLimits {
@@ -182,9 +182,9 @@ impl ConnectionLimits {
     ) -> Result<ConnectionPermit, ConnectionRejection> {
         let mut open = self.open.lock();
         // Check first, so that a rejected connection causes no eviction.
-        let slots = self.acquire_slots(ip)?;
+        let permits = self.acquire_permits(ip)?;
         let mut permit = self.acquire_permit(&mut open)?;
-        permit.slots = Some(slots);
+        permit.permits = Some(permits);
         Ok(permit)
     }
 
@@ -207,11 +207,11 @@ impl ConnectionLimits {
         open.next += 1;
         let ticket = Ticket::new(open.next, self.clone());
         open.connections.insert(ticket.clone());
-        Ok(ConnectionPermit { limits: self.clone(), ticket, slots: None })
+        Ok(ConnectionPermit { limits: self.clone(), ticket, permits: None })
     }
 
     /// Counts a new connection from `ip` against its address and network, if it is allowed.
-    fn acquire_slots(&self, ip: IpAddr) -> Result<[Slot; 2], ConnectionRejection> {
+    fn acquire_permits(&self, ip: IpAddr) -> Result<[Permit; 2], ConnectionRejection> {
         // A host that reaches a dual-stack socket over both IPv4 and IPv6 must count as one.
         let ip = ip.to_canonical();
         if self.is_drained.load(Ordering::Relaxed) {
@@ -228,13 +228,13 @@ impl ConnectionLimits {
                 left_s: left.as_secs().saturating_add(1),
             });
         }
-        let slots = [
+        let permits = [
             self.by_ip.admit(ip).ok_or(ConnectionRejection::AddressFull)?,
             self.by_network.admit(ip).ok_or(ConnectionRejection::NetworkFull)?,
         ];
         let is_within_rate = self.rate_of_ip.check_key(&ip).is_ok()
             && self.rate_of_network.check_key(&network_of(ip)).is_ok();
-        is_within_rate.then_some(slots).ok_or(ConnectionRejection::TooFast)
+        is_within_rate.then_some(permits).ok_or(ConnectionRejection::TooFast)
     }
 
     /// Sets whether all new connections are rejected.
@@ -288,10 +288,10 @@ impl ConnectionPermit {
     /// Fails if the address or its network exceeds a connection or rate limit, or if the address is
     /// banned.
     pub(crate) fn claim(&mut self, ip: IpAddr) -> Result<(), ConnectionRejection> {
-        if self.slots.is_none() {
-            // The lock hides the slots of a connection that another thread is about to reject.
+        if self.permits.is_none() {
+            // The lock hides the permits of a connection that another thread is about to reject.
             let _open = self.limits.open.lock();
-            self.slots = Some(self.limits.acquire_slots(ip)?);
+            self.permits = Some(self.limits.acquire_permits(ip)?);
         }
         Ok(())
     }
@@ -305,8 +305,8 @@ impl Drop for ConnectionPermit {
     fn drop(&mut self) {
         let mut open = self.limits.open.lock();
         open.connections.remove(self.ticket.number);
-        // Under the lock, so that a permit and its slots become free together.
-        self.slots = None;
+        // Under the lock, so that a permit and its permits become free together.
+        self.permits = None;
     }
 }
 

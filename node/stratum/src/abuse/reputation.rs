@@ -13,8 +13,8 @@ use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
-/// Number of slots in the window, which slides one slot at a time.
-const SLOTS: usize = 10;
+/// Number of periods in the window, which slides one period at a time.
+const PERIODS: usize = 10;
 /// Maximum number of stored reputations. Any further one lasts only as long as its connection.
 const REPUTATIONS_MAX: usize = 200_000;
 /// Minimum ratio of accepted to bad shares for a worker to be trusted.
@@ -37,35 +37,35 @@ impl Counts {
 
 #[derive(Debug, Default)]
 struct Window {
-    /// Number of the newest slot.
+    /// Number of the newest period.
     newest: u64,
-    slots: [Counts; SLOTS],
+    periods: [Counts; PERIODS],
 }
 
 impl Window {
-    /// Advances the window to `slot` and returns the counts of the newest slot.
-    fn slide_to(&mut self, slot: u64) -> &mut Counts {
-        let passed = slot.saturating_sub(self.newest);
-        for step in 1..=passed.min(SLOTS as u64) {
-            self.slots[slot_index(self.newest.saturating_add(step))] = Counts::default();
+    /// Advances the window to `period` and returns the counts of the newest period.
+    fn slide_to(&mut self, period: u64) -> &mut Counts {
+        let passed = period.saturating_sub(self.newest);
+        for step in 1..=passed.min(PERIODS as u64) {
+            self.periods[period_index(self.newest.saturating_add(step))] = Counts::default();
         }
         self.newest += passed;
-        &mut self.slots[slot_index(self.newest)]
+        &mut self.periods[period_index(self.newest)]
     }
 
     fn sum(&self) -> Counts {
-        let add = |sum: Counts, slot: &Counts| Counts {
-            accepted: sum.accepted.saturating_add(slot.accepted),
-            work: sum.work.saturating_add(slot.work),
-            bad: sum.bad.saturating_add(slot.bad),
+        let add = |sum: Counts, period: &Counts| Counts {
+            accepted: sum.accepted.saturating_add(period.accepted),
+            work: sum.work.saturating_add(period.work),
+            bad: sum.bad.saturating_add(period.bad),
         };
-        self.slots.iter().fold(Counts::default(), add)
+        self.periods.iter().fold(Counts::default(), add)
     }
 }
 
-fn slot_index(slot: u64) -> usize {
-    // The remainder is below `SLOTS`.
-    (slot % SLOTS as u64) as usize
+fn period_index(period: u64) -> usize {
+    // The remainder is below `PERIODS`.
+    (period % PERIODS as u64) as usize
 }
 
 /// The scope of a ban.
@@ -110,20 +110,20 @@ pub(crate) struct Reputation {
     pub(crate) source: IpAddr,
     window: Mutex<Window>,
     ban: watch::Sender<Option<BanInfo>>,
-    clock: SlotClock,
+    clock: PeriodClock,
 }
 
-/// Converts elapsed time to slot numbers.
+/// Converts elapsed time to period numbers.
 #[derive(Debug, Clone, Copy)]
-struct SlotClock {
+struct PeriodClock {
     started: Instant,
-    slot: Duration,
+    period: Duration,
 }
 
-impl SlotClock {
+impl PeriodClock {
     fn now(self) -> u64 {
-        let slots = self.started.elapsed().as_millis() / self.slot.as_millis().max(1);
-        u64::try_from(slots).unwrap_or(u64::MAX)
+        let periods = self.started.elapsed().as_millis() / self.period.as_millis().max(1);
+        u64::try_from(periods).unwrap_or(u64::MAX)
     }
 }
 
@@ -213,7 +213,7 @@ impl Reputation {
 /// The reputations of all workers that this node has seen recently.
 pub(crate) struct Reputations {
     known: Mutex<Table>,
-    clock: SlotClock,
+    clock: PeriodClock,
 }
 
 #[derive(Default)]
@@ -227,8 +227,8 @@ type Key = (Arc<str>, Arc<str>);
 
 impl Reputations {
     pub(crate) fn new(window: Duration) -> Self {
-        let slots = u32::try_from(SLOTS).unwrap_or(1);
-        let clock = SlotClock { started: Instant::now(), slot: window / slots };
+        let periods = u32::try_from(PERIODS).unwrap_or(1);
+        let clock = PeriodClock { started: Instant::now(), period: window / periods };
         Self { known: Mutex::default(), clock }
     }
 

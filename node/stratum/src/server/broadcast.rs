@@ -1,7 +1,7 @@
 //! Sends each new job to all connections, starting with the highest hashrate, because a late job
 //! wastes work in proportion to hashrate.
 //!
-//! The broadcast writes to idle connections itself (see `slot`), on all threads of the runtime, and
+//! The broadcast writes to idle connections itself (see `cell`), on all threads of the runtime, and
 //! never waits for a miner. The order is computed in advance, so a job costs little more than one
 //! system call per miner.
 

@@ -1,4 +1,4 @@
-//! One connection's reaction to input, responses, jobs and timers. `slot` waits for these events.
+//! One connection's reaction to input, responses, jobs and timers. `cell` waits for these events.
 //!
 //! Reads and writes alternate, so a miner that stops reading is not read from either, and is
 //! disconnected after the write timeout without affecting others (guarantee P9, tested by
@@ -81,7 +81,7 @@ pub(super) enum Delivery {
     Buffered,
 }
 
-/// The state of a connection, which belongs to either its task or its slot.
+/// The state of a connection, which belongs to either its task or its cell.
 pub(super) struct Connection<C: Coin, D> {
     context: Arc<Context<C>>,
     client: Arc<Client>,

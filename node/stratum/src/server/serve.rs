@@ -11,9 +11,9 @@ use crate::coin::{Coin, IncomingConnection};
 use crate::context::Context;
 use crate::dialect::Dialect;
 use crate::dialect::lines::{LineSession, Lines};
+use crate::server::cell::ConnectionCell;
 use crate::server::connection::Connection;
 use crate::server::disconnect::DisconnectReason;
-use crate::server::slot::Slot;
 use crate::shared::Shared;
 
 impl Shared {
@@ -65,10 +65,10 @@ impl<C: Coin> Context<C> {
             reason: DisconnectReason::Panic,
             _permit: permit,
         };
-        let slot = Slot::register(client.clone(), &self);
+        let cell = ConnectionCell::register(client.clone(), &self);
         let connection =
             Box::new(Connection::new(open(&client), self.clone(), client, responses, hello_until));
-        guard.reason = slot.serve(connection, shared).await;
+        guard.reason = cell.serve(connection, shared).await;
         if guard.client.account.get().is_none() {
             shared.bans.record_malformed(remote.ip(), guard.reason);
         }

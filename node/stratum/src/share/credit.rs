@@ -84,7 +84,7 @@ impl Batcher {
     /// Runs until `stop` is cancelled, then proposes the queued shares and waits for the last
     /// proposal.
     pub(crate) async fn run(mut self, stop: CancellationToken) {
-        let slots = Arc::new(Semaphore::new(self.limits.in_flight));
+        let permits = Arc::new(Semaphore::new(self.limits.in_flight));
         let mut sequence = 0;
         let mut next_report = Instant::now() + REPORT_INTERVAL;
         loop {
@@ -110,11 +110,11 @@ impl Batcher {
             }
             let shares = self.collect(first).await;
             // The semaphore is never closed, so a permit eventually becomes available.
-            let Ok(slot) = slots.clone().acquire_owned().await else {
+            let Ok(permit) = permits.clone().acquire_owned().await else {
                 break;
             };
             sequence += 1;
-            self.propose(sequence, shares, slot, stop.clone());
+            self.propose(sequence, shares, permit, stop.clone());
         }
         self.proposals.close();
         self.proposals.wait().await;
@@ -149,7 +149,7 @@ impl Batcher {
         &self,
         sequence: u64,
         shares: Vec<Share>,
-        slot: OwnedSemaphorePermit,
+        permit: OwnedSemaphorePermit,
         stop: CancellationToken,
     ) {
         let batch = Batch {
@@ -167,7 +167,7 @@ impl Batcher {
                 () = batch.run(&proposer, &responder, &availability, wait) => {}
                 () = stop.cancelled(), if is_empty => {}
             }
-            drop(slot);
+            drop(permit);
         });
     }
 }

@@ -101,7 +101,7 @@ impl Acceptor {
     }
 
     /// Restricts access to these networks, if any are given. Other connections are closed before
-    /// they take a slot.
+    /// they take a permit.
     pub(crate) fn only_from(self, networks: Vec<IpNet>) -> Self {
         let peers = networks.into();
         Self { peers, ..self }
@@ -123,7 +123,7 @@ impl Acceptor {
                 _ = stopped.changed() => None,
             },
         };
-        // The client holds its slot until this function returns.
+        // The client holds its permit until this function returns.
         let Some(AcceptedConnection { stream, client }) = accepted else {
             return;
         };

@@ -4,11 +4,11 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 
 use ipnet::IpNet;
-use raftpool_net::limit::{ConnectionLimiter, Slot};
+use raftpool_net::limit::{ConnectionLimiter, Permit};
 
 use crate::http::client_ip::is_in_networks;
 
-/// Admits clients while connection slots are available.
+/// Admits clients while connection permits are available.
 #[derive(Clone)]
 pub(super) struct Gate {
     connections: ConnectionLimiter,
@@ -16,7 +16,7 @@ pub(super) struct Gate {
     proxies: Arc<[IpNet]>,
 }
 
-/// The client of a connection. Holds a connection slot until dropped.
+/// The client of a connection. Holds a connection permit until dropped.
 pub(super) struct Client {
     /// The remote address, or the original client's address if a PROXY protocol header supplied it.
     pub(super) peer: SocketAddr,
@@ -24,7 +24,7 @@ pub(super) struct Client {
     pub(super) is_proxy: bool,
     /// Whether the address came from a PROXY protocol header.
     pub(super) is_forwarded: bool,
-    slot: Slot,
+    permit: Permit,
     gate: Gate,
 }
 
@@ -40,12 +40,12 @@ impl Gate {
             peer,
             is_proxy,
             is_forwarded: false,
-            slot: self.slot(peer, is_proxy)?,
+            permit: self.permit(peer, is_proxy)?,
             gate: self.clone(),
         })
     }
 
-    fn slot(&self, peer: SocketAddr, is_proxy: bool) -> Option<Slot> {
+    fn permit(&self, peer: SocketAddr, is_proxy: bool) -> Option<Permit> {
         match is_proxy {
             true => self.connections.admit_proxy(peer.ip()),
             false => self.connections.admit(peer.ip()),
@@ -57,15 +57,15 @@ impl Client {
     /// Reassigns a load balancer's connection to the original client. Returns `None` if that client
     /// has reached its limit.
     pub(super) fn forward(self, source: SocketAddr) -> Option<Self> {
-        let Self { slot, gate, .. } = self;
-        drop(slot);
+        let Self { permit, gate, .. } = self;
+        drop(permit);
         let client = gate.admit(source)?;
         Some(Self { is_forwarded: true, ..client })
     }
 
-    /// Acquires another slot for this client unless a limit is reached.
-    pub(super) fn extra_slot(&self) -> Option<Slot> {
-        self.gate.slot(self.peer, self.is_proxy)
+    /// Acquires another permit for this client unless a limit is reached.
+    pub(super) fn extra_permit(&self) -> Option<Permit> {
+        self.gate.permit(self.peer, self.is_proxy)
     }
 }
 
@@ -83,7 +83,7 @@ mod tests {
         let first = forward(alice).unwrap();
         assert!(first.is_forwarded && !first.is_proxy && first.peer == alice);
         assert!(forward(alice).is_none(), "one of an address");
-        assert!(first.extra_slot().is_none());
+        assert!(first.extra_permit().is_none());
         let _second = forward(bob).unwrap();
         let _health_check = gate.admit(balancer).unwrap();
         assert!(gate.admit(balancer).is_none(), "three in all");

@@ -19,7 +19,7 @@ use hyper::rt::Executor;
 use hyper::server::conn::http2;
 use hyper::service::service_fn;
 use hyper_util::rt::{TokioIo, TokioTimer};
-use raftpool_net::limit::Slot;
+use raftpool_net::limit::Permit;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
@@ -84,10 +84,10 @@ pub(super) async fn serve_http_2(
     let open = OpenRequests::default();
     let counted = open.clone();
     let service = service_fn(move |mut request| {
-        // The connection's own slot covers one request at a time.
+        // The connection's own permit covers one request at a time.
         let is_concurrent = !counted.is_empty();
-        let slot = is_concurrent.then(|| client.extra_slot()).flatten();
-        let is_rejected = is_concurrent && slot.is_none();
+        let permit = is_concurrent.then(|| client.extra_permit()).flatten();
+        let is_rejected = is_concurrent && permit.is_none();
         let open_request = counted.begin();
         set_host_header(&mut request);
         let pending = (!is_rejected).then(|| responder.respond(request));
@@ -100,7 +100,7 @@ pub(super) async fn serve_http_2(
                 body,
                 buffered: Bytes::new(),
                 _open_request: open_request,
-                _slot: slot,
+                _permit: permit,
             }))
         }
     });
@@ -196,7 +196,7 @@ struct CountedBody {
     /// Data from `body` that has not been yielded yet.
     buffered: Bytes,
     _open_request: OpenRequest,
-    _slot: Option<Slot>,
+    _permit: Option<Permit>,
 }
 
 impl hyper::body::Body for CountedBody {
@@ -258,7 +258,7 @@ mod tests {
             body: Body::from(text.clone()),
             buffered: Bytes::new(),
             _open_request: open.begin(),
-            _slot: None,
+            _permit: None,
         };
         let whole = Some(text.len() as u64);
         assert_eq!(hyper::body::Body::size_hint(&response).exact(), whole);

@@ -22,35 +22,35 @@ const PREVIOUS_DATASET_LIFETIME: Duration = Duration::from_secs(60);
 
 /// The state of one seed.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Slot {
+pub(super) struct SeedState {
     pub(super) role: Role,
     pub(super) time_in_role: Duration,
     pub(super) has_cache: bool,
     pub(super) dataset: Option<Pages>,
 }
 
-/// An action on the dataset of the slot with this index.
+/// An action on the dataset of the seed with this index.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Step {
     Build(usize, Pages),
     Release(usize),
 }
 
-/// Returns the next action, if any. `slots` must be in priority order.
+/// Returns the next action, if any. `seeds` must be in priority order.
 pub(super) fn next_step(
     mode: Mode,
-    slots: &[Slot],
+    seeds: &[SeedState],
     memory: Memory,
     can_build: bool,
 ) -> Option<Step> {
     let is_low = memory.available_bytes.is_some_and(|bytes| bytes < PRESSURE_BYTES);
-    let surplus = slots.iter().rposition(|slot| {
+    let surplus = seeds.iter().rposition(|seed| {
         let is_expired =
-            slot.role == Role::Previous && slot.time_in_role >= PREVIOUS_DATASET_LIFETIME;
-        let is_required = mode == Mode::Fast && slot.role == Role::Current;
+            seed.role == Role::Previous && seed.time_in_role >= PREVIOUS_DATASET_LIFETIME;
+        let is_required = mode == Mode::Fast && seed.role == Role::Current;
         // Other processes cannot use released huge pages as ordinary memory.
-        let relieves_pressure = is_low && !is_required && slot.dataset == Some(Pages::Normal);
-        (is_expired && slot.dataset.is_some()) || relieves_pressure
+        let relieves_pressure = is_low && !is_required && seed.dataset == Some(Pages::Normal);
+        (is_expired && seed.dataset.is_some()) || relieves_pressure
     });
     if let Some(index) = surplus {
         return Some(Step::Release(index));
@@ -58,29 +58,29 @@ pub(super) fn next_step(
     if mode == Mode::Light || !can_build {
         return None;
     }
-    let lacks_dataset = |slot: &Slot| slot.role != Role::Previous && slot.dataset.is_none();
-    let index = slots.iter().position(lacks_dataset)?;
-    if !slots[index].has_cache {
+    let lacks_dataset = |seed: &SeedState| seed.role != Role::Previous && seed.dataset.is_none();
+    let index = seeds.iter().position(lacks_dataset)?;
+    if !seeds[index].has_cache {
         return None;
     }
-    if let Some(pages) = pages_for_dataset(slots, memory) {
+    if let Some(pages) = pages_for_dataset(seeds, memory) {
         return Some(Step::Build(index, pages));
     }
-    if slots[index].role != Role::Current {
+    if seeds[index].role != Role::Current {
         return None;
     }
-    match slots.iter().rposition(|slot| slot.dataset.is_some()) {
+    match seeds.iter().rposition(|seed| seed.dataset.is_some()) {
         Some(other) => Some(Step::Release(other)),
         None => (mode == Mode::Fast).then_some(Step::Build(index, Pages::Normal)),
     }
 }
 
 /// Returns the page type for another dataset, or `None` if it does not fit.
-fn pages_for_dataset(slots: &[Slot], memory: Memory) -> Option<Pages> {
+fn pages_for_dataset(seeds: &[SeedState], memory: Memory) -> Option<Pages> {
     if memory.huge_bytes >= DATASET_BYTES {
         return Some(Pages::Huge);
     }
-    let caches = slots.iter().filter(|slot| slot.has_cache).count() as u64;
+    let caches = seeds.iter().filter(|seed| seed.has_cache).count() as u64;
     let future_caches_bytes = CACHES_MAX.saturating_sub(caches) * CACHE_BYTES;
     let required_bytes = DATASET_BYTES + future_caches_bytes + HEADROOM_BYTES;
     (memory.available_bytes? >= required_bytes).then_some(Pages::Normal)
@@ -94,32 +94,32 @@ mod tests {
     use crate::engine::Pages::{Huge, Normal};
     use crate::seeds::Role::{Current, Next, Previous};
 
-    fn light(role: Role) -> Slot {
-        Slot { role, time_in_role: Duration::ZERO, has_cache: true, dataset: None }
+    fn light(role: Role) -> SeedState {
+        SeedState { role, time_in_role: Duration::ZERO, has_cache: true, dataset: None }
     }
 
-    fn fast(role: Role) -> Slot {
-        Slot { dataset: Some(Normal), ..light(role) }
+    fn fast(role: Role) -> SeedState {
+        SeedState { dataset: Some(Normal), ..light(role) }
     }
 
-    fn step(mode: Mode, slots: &[Slot], available_mib: u64) -> Option<Step> {
+    fn step(mode: Mode, seeds: &[SeedState], available_mib: u64) -> Option<Step> {
         let memory = Memory { available_bytes: Some(available_mib * MIB), huge_bytes: 0 };
-        next_step(mode, slots, memory, true)
+        next_step(mode, seeds, memory, true)
     }
 
     #[test]
     fn auto_mode_builds_a_dataset_only_if_it_fits() {
-        let slots = [light(Current)];
-        assert_eq!(step(Auto, &slots, 3104), Some(Build(0, Normal)));
-        assert_eq!(step(Auto, &slots, 3103), None);
-        assert_eq!(step(Fast, &slots, 1000), Some(Build(0, Normal)));
-        assert_eq!(step(Light, &slots, 64_000), None);
+        let seeds = [light(Current)];
+        assert_eq!(step(Auto, &seeds, 3104), Some(Build(0, Normal)));
+        assert_eq!(step(Auto, &seeds, 3103), None);
+        assert_eq!(step(Fast, &seeds, 1000), Some(Build(0, Normal)));
+        assert_eq!(step(Light, &seeds, 64_000), None);
 
-        assert_eq!(next_step(Auto, &slots, Memory::default(), true), None);
+        assert_eq!(next_step(Auto, &seeds, Memory::default(), true), None);
         let huge = Memory { available_bytes: Some(500 * MIB), huge_bytes: DATASET_BYTES };
-        assert_eq!(next_step(Auto, &slots, huge, true), Some(Build(0, Huge)));
-        assert_eq!(next_step(Auto, &slots, huge, false), None);
-        let without_cache = [Slot { has_cache: false, ..light(Current) }, light(Next)];
+        assert_eq!(next_step(Auto, &seeds, huge, true), Some(Build(0, Huge)));
+        assert_eq!(next_step(Auto, &seeds, huge, false), None);
+        let without_cache = [SeedState { has_cache: false, ..light(Current) }, light(Next)];
         assert_eq!(step(Auto, &without_cache, 64_000), None);
     }
 
@@ -127,7 +127,7 @@ mod tests {
     fn next_dataset_is_prebuilt_if_two_fit() {
         assert_eq!(step(Auto, &[fast(Current), light(Next)], 3000), Some(Build(1, Normal)));
         assert_eq!(step(Auto, &[fast(Current), fast(Previous)], 900), None);
-        let expired = Slot { time_in_role: PREVIOUS_DATASET_LIFETIME, ..fast(Previous) };
+        let expired = SeedState { time_in_role: PREVIOUS_DATASET_LIFETIME, ..fast(Previous) };
         assert_eq!(step(Auto, &[fast(Current), expired], 900), Some(Release(1)));
         assert_eq!(step(Auto, &[fast(Current), light(Previous)], 64_000), None);
     }

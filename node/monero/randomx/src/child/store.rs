@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use raftpool_base::error::chain;
 
-use super::plan::{self, Slot, Step};
+use super::plan::{self, SeedState, Step};
 use super::{Event, ServeError, spawn};
 use crate::engine::{self, Engine, EngineError, Pages};
 use crate::memory::{self, Memory};
@@ -126,8 +126,8 @@ impl Store {
         let failure = self.dataset_failure.as_ref();
         let is_delayed = failure.is_some_and(|(time, _)| time.elapsed() < DATASET_RETRY_DELAY);
         let can_build = !self.is_building_dataset && !is_delayed;
-        let slots: Vec<Slot> = self.entries.iter().map(Entry::slot).collect();
-        match plan::next_step(self.mode, &slots, memory, can_build) {
+        let seeds: Vec<SeedState> = self.entries.iter().map(Entry::state).collect();
+        match plan::next_step(self.mode, &seeds, memory, can_build) {
             Some(Step::Build(index, pages)) => self.build_dataset(index, pages)?,
             Some(Step::Release(index)) => self.entries[index].fast = None,
             None => {}
@@ -192,8 +192,8 @@ impl Entry {
         self.fast.as_ref().or(self.light.as_ref())
     }
 
-    fn slot(&self) -> Slot {
-        Slot {
+    fn state(&self) -> SeedState {
+        SeedState {
             role: self.role,
             time_in_role: self.role_since.elapsed(),
             has_cache: self.light.is_some(),

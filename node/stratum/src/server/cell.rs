@@ -1,8 +1,8 @@
-//! The per-connection task, and the slot in which it leaves its connection while it waits.
+//! The per-connection task, and the cell in which it leaves its connection while it waits.
 //!
-//! A connection has one owner at a time. The task takes it out of the slot to handle an event, and
+//! A connection has one owner at a time. The task takes it out of the cell to handle an event, and
 //! puts it back once all output is written. The broadcast sends a job to a connection that it finds
-//! in its slot, and otherwise wakes the task, which sends the newest job when it is next idle.
+//! in its cell, and otherwise wakes the task, which sends the newest job when it is next idle.
 //! Both append to the same buffer, so messages never interleave, and both register a job with the
 //! session before they write it.
 
@@ -27,7 +27,7 @@ use crate::server::disconnect::DisconnectReason;
 use crate::shared::Shared;
 
 /// The state that a connection's task shares with the broadcast.
-pub(super) struct Slot<C: Coin, D> {
+pub(super) struct ConnectionCell<C: Coin, D> {
     /// `None` while the task is busy, and after a panic.
     idle: Mutex<Option<Box<Connection<C, D>>>>,
     /// Tells the task that the broadcast has left work to it.
@@ -35,13 +35,13 @@ pub(super) struct Slot<C: Coin, D> {
     client: Arc<Client>,
 }
 
-impl<C: Coin, D: Dialect<C>> Slot<C, D> {
-    /// Creates an empty slot and adds it to the broadcast.
+impl<C: Coin, D: Dialect<C>> ConnectionCell<C, D> {
+    /// Creates an empty cell and adds it to the broadcast.
     pub(super) fn register(client: Arc<Client>, context: &Context<C>) -> Arc<Self> {
-        let slot = Arc::new(Self { idle: Mutex::new(None), wake: Notify::new(), client });
-        let recipient: Weak<Self> = Arc::downgrade(&slot);
+        let cell = Arc::new(Self { idle: Mutex::new(None), wake: Notify::new(), client });
+        let recipient: Weak<Self> = Arc::downgrade(&cell);
         context.new_recipients.lock().push(recipient);
-        slot
+        cell
     }
 
     /// Serves the connection until it closes, and returns the reason.
@@ -105,7 +105,7 @@ impl<C: Coin, D: Dialect<C>> Slot<C, D> {
     }
 
     /// Sends a job if the connection is idle. A panic drops the connection, which closes its
-    /// socket and leaves the slot empty.
+    /// socket and leaves the cell empty.
     fn try_deliver(&self, job: &Arc<C::Job>) -> Option<Delivery> {
         let mut idle = self.idle.try_lock()?;
         let mut connection = idle.take()?;
@@ -116,7 +116,7 @@ impl<C: Coin, D: Dialect<C>> Slot<C, D> {
     }
 }
 
-impl<C: Coin, D: Dialect<C>> Recipient<C> for Slot<C, D> {
+impl<C: Coin, D: Dialect<C>> Recipient<C> for ConnectionCell<C, D> {
     fn client(&self) -> &Client {
         &self.client
     }
