@@ -16,7 +16,7 @@ use tokio::io::{AsyncRead, Empty, ReadBuf, empty};
 use tokio::sync::mpsc;
 
 use crate::abuse::eviction::Ticket;
-use crate::dialect::lines::{Lines, ReadError, poll_line, reader};
+use crate::protocol::lines::{Lines, ReadError, poll_line, reader};
 use crate::server::proxy_header;
 use crate::{Client, Coin, ConnectionInfo, Context, LineSession, Next, ShareResponse};
 

@@ -7,7 +7,7 @@
 //! | Module | Contents |
 //! |---|---|
 //! | `server` | Listeners, the PROXY header and TLS (`server::handshake`), one task per connection, and the job broadcast |
-//! | `dialect` | The traits that a mining protocol implements, and line framing |
+//! | `protocol` | The traits that a mining protocol implements, and line framing |
 //! | `login` | Looks the miner up in the ledger and checks its token; `server::tokens` rechecks every connection when tokens change |
 //! | `difficulty` | The difficulty of each worker's shares |
 //! | `terms` | The scheme and fee that each job fixes for its shares |
@@ -21,7 +21,7 @@
 //!
 //! This is also the suggested reading order.
 //!
-//! 1. `server::cell` reads a length-limited line through `dialect::lines`.
+//! 1. `server::cell` reads a length-limited line through `protocol::lines`.
 //! 2. The coin's session parses it and looks up the job.
 //! 3. `share::submit` checks that the share is not a duplicate, and that not too many are pending.
 //! 4. `share::verify` hashes it on a dedicated thread, fed by `share::fair_queue`.
@@ -55,7 +55,7 @@
 //! # Adding a coin
 //!
 //! Implement [`raftpool_coin::Mining`] and [`Coin`], a [`Handler`] for each kind of listener, and a
-//! [`LineSession`] (or a [`Dialect`], for a protocol without lines). A session logs its miner in
+//! [`LineSession`] (or a [`ProtocolSocket`], for a protocol without lines). A session logs its miner in
 //! with [`Context::authorize`], gives each job its terms with [`Context::terms_for`], and
 //! passes shares to [`Context::submit`]. `testing/coin.rs` is a complete, minimal example.
 //!
@@ -86,13 +86,13 @@ mod client;
 mod coin;
 mod config;
 mod context;
-mod dialect;
 mod difficulty;
 mod error;
 #[doc(hidden)]
 pub mod fuzzing;
 pub mod login;
 mod metrics;
+mod protocol;
 mod server;
 mod share;
 mod shared;
@@ -109,14 +109,14 @@ pub use client::{Client, ConnectionInfo, SessionSnapshot, ShareResponse};
 pub use coin::{Coin, Handler, IncomingConnection};
 pub use config::{BanConfig, StratumConfig, Verification};
 pub use context::Context;
-pub use dialect::json::{RequestId, clean_agent, put_hex, put_json};
-pub use dialect::lines::LineSession;
-pub use dialect::paced_lines::LinePacing;
-pub use dialect::rejection::{RejectionKind, RequestRejection};
-pub use dialect::{Dialect, Next};
 pub use difficulty::vardiff;
 pub use error::StratumError;
 pub use login::authorize::Grant;
+pub use protocol::json::{RequestId, clean_agent, put_hex, put_json};
+pub use protocol::lines::LineSession;
+pub use protocol::paced_lines::LinePacing;
+pub use protocol::rejection::{RejectionKind, RequestRejection};
+pub use protocol::{Next, ProtocolSocket};
 pub use raftpool_net::tls::ServerCertificate;
 pub use server::disconnect::DisconnectReason;
 pub use server::handshake::{Duplex, Stream, check_no_proxy_header};

@@ -25,8 +25,8 @@ use raftpool_ledger::terms::PaymentTerms;
 use tokio::time::Instant;
 
 use crate::client::Client;
-use crate::dialect::json::RequestId;
-use crate::dialect::rejection::RequestRejection;
+use crate::protocol::json::RequestId;
+use crate::protocol::rejection::RequestRejection;
 use fair_queue::Lane;
 use responder::Responder;
 use submit::{SeenShares, ShareKey};

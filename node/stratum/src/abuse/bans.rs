@@ -28,8 +28,8 @@ use crate::abuse::blocked_addresses::BlockedAddresses;
 use crate::abuse::reputation::{BanInfo, Counts, Reputation, Reputations, Scope};
 use crate::client::Client;
 use crate::config::BanConfig;
-use crate::dialect::rejection::{RejectionKind, RequestRejection};
 use crate::metrics::{Metrics, gauge_value};
+use crate::protocol::rejection::{RejectionKind, RequestRejection};
 use crate::server::disconnect::DisconnectReason;
 use crate::share::proposer::Proposer;
 

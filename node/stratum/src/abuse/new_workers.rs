@@ -14,8 +14,8 @@ use parking_lot::Mutex;
 use prometheus::IntGauge;
 use raftpool_ledger::command::RejectReason;
 
-use crate::dialect::rejection::RequestRejection;
 use crate::metrics::gauge_value;
+use crate::protocol::rejection::RequestRejection;
 
 /// Maximum number of IP addresses that are tracked.
 const SOURCES_MAX: usize = 1_024;

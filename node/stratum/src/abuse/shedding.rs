@@ -7,8 +7,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use crate::abuse::eviction::Ticket;
-use crate::dialect::rejection::{RejectionKind, RequestRejection};
 use crate::metrics::Metrics;
+use crate::protocol::rejection::{RejectionKind, RequestRejection};
 use crate::server::disconnect::DisconnectReason;
 
 /// Fraction of the verification queue above which only known workers are admitted.

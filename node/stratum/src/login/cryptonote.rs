@@ -3,9 +3,9 @@
 
 use raftpool_ledger::tokens::TOKEN_PREFIX;
 
-use crate::dialect::rejection::RejectionKind;
 use crate::login::username::{self, DEFAULT_WORKER, Login};
 use crate::login::worker_name::{CHARS_MAX, strip_emails};
+use crate::protocol::rejection::RejectionKind;
 
 /// The response to a new worker whose login seems to have a payment ID. Ignoring the ID would send
 /// the customer's earnings to the exchange without a way to credit them.

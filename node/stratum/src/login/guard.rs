@@ -15,9 +15,9 @@ use raftpool_ledger::Clock;
 use raftpool_ledger::view::{Admission, TokenError, TokenPolicy};
 use raftpool_net::limit::source_of;
 
-use crate::dialect::rejection::{RejectionKind, RequestRejection};
 use crate::login::username::Login;
 use crate::metrics::Metrics;
+use crate::protocol::rejection::{RejectionKind, RequestRejection};
 use crate::server::proxy_header::ProxyProblem;
 
 /// Rate per minute, and burst size, of the rejections that are tolerated from one IP address.

@@ -12,7 +12,7 @@ use raftpool_ledger::compose;
 use raftpool_ledger::terms::PaymentTerms;
 use raftpool_ledger::view::LedgerView;
 
-use crate::dialect::rejection::{RejectionKind, RequestRejection};
+use crate::protocol::rejection::{RejectionKind, RequestRejection};
 use crate::server::disconnect::DisconnectReason;
 
 /// No node has this ID, so the batch is never a duplicate.

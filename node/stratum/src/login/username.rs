@@ -12,10 +12,10 @@ use raftpool_ledger::settings::parse_scheme;
 use raftpool_ledger::tokens::{TOKEN_PREFIX, token_hash};
 use raftpool_ledger::view::scheme_name;
 
-use crate::dialect::rejection::RejectionKind;
 use crate::login::difficulty_text;
 use crate::login::referral::code_of_option;
 use crate::login::worker_name::{CHARS_MAX, former_name, strip_emails, worker_name};
+use crate::protocol::rejection::RejectionKind;
 
 /// The worker name of a miner that specifies none.
 pub const DEFAULT_WORKER: &str = "default";

@@ -22,7 +22,7 @@ use crate::abuse::reputation::BanInfo;
 use crate::client::Client;
 use crate::coin::Coin;
 use crate::context::Context;
-use crate::dialect::Dialect;
+use crate::protocol::ProtocolSocket;
 use crate::server::disconnect::DisconnectReason;
 use crate::shared::Shared;
 
@@ -35,7 +35,7 @@ pub(super) struct ConnectionCell<C: Coin, D> {
     client: Arc<Client>,
 }
 
-impl<C: Coin, D: Dialect<C>> ConnectionCell<C, D> {
+impl<C: Coin, D: ProtocolSocket<C>> ConnectionCell<C, D> {
     /// Creates an empty cell and adds it to the broadcast.
     pub(super) fn register(client: Arc<Client>, context: &Context<C>) -> Arc<Self> {
         let cell = Arc::new(Self { idle: Mutex::new(None), wake: Notify::new(), client });
@@ -116,7 +116,7 @@ impl<C: Coin, D: Dialect<C>> ConnectionCell<C, D> {
     }
 }
 
-impl<C: Coin, D: Dialect<C>> Recipient<C> for ConnectionCell<C, D> {
+impl<C: Coin, D: ProtocolSocket<C>> Recipient<C> for ConnectionCell<C, D> {
     fn client(&self) -> &Client {
         &self.client
     }

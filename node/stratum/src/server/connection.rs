@@ -20,7 +20,7 @@ use crate::client::{Client, ShareResponse};
 use crate::coin::Coin;
 use crate::config::StratumConfig;
 use crate::context::Context;
-use crate::dialect::{Dialect, Next};
+use crate::protocol::{Next, ProtocolSocket};
 use crate::server::connected_workers::ListingGuard;
 use crate::server::disconnect::DisconnectReason;
 use crate::server::handshake::STOPPING;
@@ -103,7 +103,7 @@ pub(super) struct Connection<C: Coin, D> {
     next_vardiff: Instant,
 }
 
-impl<C: Coin, D: Dialect<C>> Connection<C, D> {
+impl<C: Coin, D: ProtocolSocket<C>> Connection<C, D> {
     pub(super) fn new(
         dialect: D,
         context: Arc<Context<C>>,

@@ -51,7 +51,7 @@ impl DrainHandle {
     /// have closed, which includes waiting for the pending shares of the last ones.
     ///
     /// A protocol that can redirect its miners does so in
-    /// [`Dialect::redirect`](crate::Dialect::redirect).
+    /// [`ProtocolSocket::redirect`](crate::ProtocolSocket::redirect).
     pub async fn disconnect_all(&self, over: Duration) {
         let started = Instant::now();
         let mut remaining: VecDeque<_> = self.shared.clients_in_order().into();

@@ -9,8 +9,8 @@ use crate::abuse::connection_limits::{ConnectionPermit, ConnectionRejection};
 use crate::client::{Client, ConnectionInfo};
 use crate::coin::{Coin, IncomingConnection};
 use crate::context::Context;
-use crate::dialect::Dialect;
-use crate::dialect::lines::{LineSession, Lines};
+use crate::protocol::ProtocolSocket;
+use crate::protocol::lines::{LineSession, Lines};
 use crate::server::cell::ConnectionCell;
 use crate::server::connection::Connection;
 use crate::server::disconnect::DisconnectReason;
@@ -45,7 +45,7 @@ impl<C: Coin> Context<C> {
 
     /// Serves a connection until it closes; `open` creates its dialect. The miner must log in by
     /// `hello_until`.
-    pub async fn serve<D: Dialect<C>>(
+    pub async fn serve<D: ProtocolSocket<C>>(
         self: Arc<Self>,
         info: ConnectionInfo,
         permit: ConnectionPermit,
@@ -106,13 +106,13 @@ mod tests {
 
     use super::*;
     use crate::client::ShareResponse;
-    use crate::dialect::Next;
+    use crate::protocol::Next;
     use crate::testing::{self, TestCoin, TestJob};
 
     /// A dialect that is ready immediately and panics on its first input.
     struct Broken;
 
-    impl Dialect<TestCoin> for Broken {
+    impl ProtocolSocket<TestCoin> for Broken {
         type Input = ();
 
         fn is_ready(&self) -> bool {

@@ -11,8 +11,8 @@ use super::Share;
 use super::reports::Reports;
 use crate::abuse::bans::Bans;
 use crate::client::Client;
-use crate::dialect::rejection::RequestRejection;
 use crate::metrics::Metrics;
+use crate::protocol::rejection::RequestRejection;
 
 /// Number of rejected shares per connection that are logged at info level. Above it, they are
 /// logged at that level only while they do not outnumber the accepted shares.

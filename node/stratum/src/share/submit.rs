@@ -27,8 +27,8 @@ use super::verify::Task;
 use crate::client::Client;
 use crate::coin::Coin;
 use crate::context::Context;
-use crate::dialect::json::RequestId;
-use crate::dialect::rejection::RequestRejection;
+use crate::protocol::json::RequestId;
+use crate::protocol::rejection::RequestRejection;
 use crate::terms::JobTerms;
 
 /// Maximum number of accepted shares that are remembered per connection, over all current jobs.
@@ -49,7 +49,7 @@ pub struct SubmittedShare<C: Coin> {
 
 impl<C: Coin> Context<C> {
     /// Submits a share for verification. Its response is delivered through
-    /// [`Dialect::response`](crate::Dialect::response).
+    /// [`ProtocolSocket::response`](crate::ProtocolSocket::response).
     ///
     /// # Errors
     ///

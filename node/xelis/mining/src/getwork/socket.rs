@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use axum::extract::ws::{CloseFrame, Message, WebSocket, close_code};
 use futures_util::{SinkExt, StreamExt};
-use raftpool_stratum::{Dialect, DisconnectReason, Next, ShareResponse};
+use raftpool_stratum::{DisconnectReason, Next, ProtocolSocket, ShareResponse};
 use tokio_tungstenite::tungstenite;
 
 use super::session::Session;
@@ -38,7 +38,7 @@ impl Socket {
     }
 }
 
-impl Dialect<Xelis> for Socket {
+impl ProtocolSocket<Xelis> for Socket {
     type Input = Option<Result<Message, axum::Error>>;
 
     /// Always true, because the upgrade request authorized the miner.

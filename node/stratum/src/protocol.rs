@@ -28,7 +28,7 @@ pub enum Next {
 
 /// A miner's socket and the protocol spoken over it. Writes are buffered; only `poll_flush` and
 /// `close` wait for the miner.
-pub trait Dialect<C: Coin>: Send + 'static {
+pub trait ProtocolSocket<C: Coin>: Send + 'static {
     /// The result of one read, which may be the end of the connection.
     type Input: Send;
 

@@ -19,8 +19,8 @@ use tokio_util::codec::{AnyDelimiterCodec, AnyDelimiterCodecError, FramedRead};
 use crate::client::{Client, ShareResponse};
 use crate::coin::Coin;
 use crate::context::Context;
-use crate::dialect::paced_lines::{LinePacing, PacedLines};
-use crate::dialect::{Dialect, Next};
+use crate::protocol::paced_lines::{LinePacing, PacedLines};
+use crate::protocol::{Next, ProtocolSocket};
 use crate::server::disconnect::DisconnectReason;
 use crate::server::proxy_header::{UNLISTED, is_header};
 
@@ -54,17 +54,17 @@ pub trait LineSession<C: Coin>: Send {
     /// earlier line as a response.
     fn remarks(&mut self, _out: &mut BytesMut) {}
 
-    /// See [`Dialect::sends_job_on_retarget`].
+    /// See [`ProtocolSocket::sends_job_on_retarget`].
     fn sends_job_on_retarget(&self) -> bool {
         false
     }
 
-    /// See [`Dialect::jobs_withdrawn`].
+    /// See [`ProtocolSocket::jobs_withdrawn`].
     fn jobs_withdrawn(&mut self, _context: &Context<C>, _out: &mut BytesMut) -> Next {
         Next::Continue
     }
 
-    /// See [`Dialect::redirect`].
+    /// See [`ProtocolSocket::redirect`].
     fn redirect(&self, _context: &Context<C>, _out: &mut BytesMut) {}
 
     /// Writes a message that the miner responds to.
@@ -199,7 +199,9 @@ impl<C: Coin, S: AsyncRead + AsyncWrite + Unpin> Lines<C, S> {
     }
 }
 
-impl<C: Coin, S: AsyncRead + AsyncWrite + Unpin + Send + 'static> Dialect<C> for Lines<C, S> {
+impl<C: Coin, S: AsyncRead + AsyncWrite + Unpin + Send + 'static> ProtocolSocket<C>
+    for Lines<C, S>
+{
     type Input = Result<String, ReadError>;
 
     fn is_ready(&self) -> bool {
