@@ -13,6 +13,48 @@ use protox::prost_reflect::{DescriptorPool, FieldDescriptor, MessageDescriptor};
 
 const FILES: [&str; 4] = ["command.proto", "ledger.proto", "node.proto", "peer.proto"];
 
+/// Present names, and those under which they are recorded. Neither is stored or sent.
+const RECORDED_NAMES: &[(&str, &str)] = &[
+    ("BlockReply", "BlockAnswer"),
+    ("ChainRejection", "Refusal"),
+    ("ClaimNotifications", "ClaimNotices"),
+    ("CreateToken", "MakeToken"),
+    ("ExecutionReply", "ExecutionAnswer"),
+    ("LastRestore", "Beginning"),
+    ("Notification", "Notice"),
+    ("NotificationEvent", "Fact"),
+    ("NotificationKind", "NoticeKind"),
+    ("NotificationResult", "NoticeResult"),
+    ("NotificationRule", "NoticeRule"),
+    ("NotificationSettings", "NoticeSettings"),
+    ("NotificationState", "NoticeState"),
+    ("PublicInfo", "PublicFacts"),
+    ("QueryRequest", "AskRequest"),
+    ("QueryResponse", "AskResponse"),
+    ("RaiseNotifications", "RaiseNotices"),
+    ("RecordDeliveries", "NoteNotices"),
+    ("RecordFailedLogin", "NoteFailedLogIn"),
+    ("RecordRestore", "BeginAnew"),
+    ("RecordSaleResult", "NoteSale"),
+    ("RejectedShare", "RefusedShare"),
+    ("SetNotificationRules", "SetNoticeRules"),
+    ("SubmitBlockReply", "SubmitBlockAnswer"),
+    ("SubmitTransactionReply", "SubmitTransactionAnswer"),
+    ("TokenCreated", "TokenMade"),
+    ("claim_notifications", "claim_notices"),
+    ("create_credential", "make_credential"),
+    ("create_group", "make_group"),
+    ("create_token", "make_token"),
+    ("raise_notifications", "raise_notices"),
+    ("record_deliveries", "note_notices"),
+    ("record_failed_login", "note_failed_log_in"),
+    ("record_restore", "begin_anew"),
+    ("record_sale_result", "note_sale"),
+    ("reply", "answer"),
+    ("set_notification_rules", "set_notice_rules"),
+    ("token_created", "token_made"),
+];
+
 #[test]
 fn every_field_keeps_its_number_and_its_type() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
@@ -34,6 +76,7 @@ fn every_field_keeps_its_number_and_its_type() {
             output.full_name()
         ));
     }
+    let mut lines: Vec<String> = lines.iter().map(|line| with_recorded_names(line)).collect();
     lines.sort();
     let now = lines.join("\n") + "\n";
     let path = root.join("schema.txt");
@@ -45,6 +88,19 @@ fn every_field_keeps_its_number_and_its_type() {
     let removed: Vec<&str> = removed.collect();
     assert!(removed.is_empty(), "changed or gone: {removed:#?}");
     assert_eq!(now, recorded, "there are new lines: record them");
+}
+
+fn with_recorded_names(line: &str) -> String {
+    const SEPARATORS: [char; 4] = ['.', ' ', '(', ')'];
+    let parts = line.split_inclusive(SEPARATORS).map(|part| {
+        let name = part.trim_end_matches(SEPARATORS);
+        match RECORDED_NAMES.iter().find(|(present, _)| *present == name) {
+            Some((present, recorded)) => part.replace(present, recorded),
+            // An enum's values begin with its name.
+            None => part.replace("NOTIFICATION_", "NOTICE_"),
+        }
+    });
+    parts.collect()
 }
 
 fn fields(message: &MessageDescriptor) -> Vec<String> {

@@ -136,7 +136,7 @@ paths! {
     commands(it) {
         ChangeSettings => Operator(Owner), Routing;
         FinalizeVersion => Node, Control;
-        BeginAnew => Node, Control;
+        RecordRestore => Node, Control;
         RewindTime => Node, Terms;
         AddCoin => Node, Routing;
         MoveWallet => Node, Routing;
@@ -196,7 +196,7 @@ paths! {
         ReserveSale => Node, Transfer;
         ApproveSale => Operator(Cashier), Approval;
         AttemptSale => Node, Approval;
-        NoteSale => Node, Payment;
+        RecordSaleResult => Node, Payment;
         ResolveSale "reject" if it.from() == SaleState::Reserved => Operator(Cashier), Transfer;
         ResolveSale => Operator(Owner), Payment;
         SettleRefund => Node, Transfer;
@@ -215,7 +215,7 @@ paths! {
         OpenOwnerSession => Signature, Control;
         CloseOwnerSession => WalletSession, Control;
         ChangeByOwner => OwnerSession, Routing;
-        MakeToken => Operator(Cashier), Terms;
+        CreateToken => Operator(Cashier), Terms;
         RevokeToken => Operator(Support), Terms;
         RequireToken => Operator(Cashier), Terms;
         BanWorker => Operator(Support), Terms;
@@ -225,7 +225,7 @@ paths! {
 
         RegisterUser => Public, Neutral;
         LogIn => Password, Control;
-        NoteFailedLogIn => Public, Neutral;
+        RecordFailedLogin => Public, Neutral;
         ResetPassword => RecoveryMethod, Control;
         CreateUser => Node, Control;
         ChangeInvitation => Operator(Owner), Control;
@@ -237,9 +237,9 @@ paths! {
         ConfirmContact => Recipient, Control;
         Unsubscribe => Recipient, Neutral;
         CountMessage => Public, Neutral;
-        RaiseNotices => Node, Neutral;
-        ClaimNotices => Node, Neutral;
-        NoteNotices => Node, Neutral;
+        RaiseNotifications => Node, Neutral;
+        ClaimNotifications => Node, Neutral;
+        RecordDeliveries => Node, Neutral;
     }
 
     user_changes {
@@ -248,12 +248,12 @@ paths! {
         FollowAddress => ApiToken, Neutral;
         // Requires a fresh session if the address is owned or receives the commissions.
         UnfollowAddress => ApiToken, Routing;
-        MakeGroup => ApiToken, Neutral;
+        CreateGroup => ApiToken, Neutral;
         ChangeGroup => ApiToken, Neutral;
         DeleteGroup => ApiToken, Neutral;
         ChangeWorkers => ApiToken, Neutral;
         ClearWorkers => ApiToken, Neutral;
-        SetNoticeRules => ApiToken, Neutral;
+        SetNotificationRules => ApiToken, Neutral;
         SetQuietHours => ApiToken, Neutral;
 
         StepUp => Session, Control;
@@ -268,7 +268,7 @@ paths! {
         SetRecoveryCodes => FreshSession, Control;
         AddPasskey => FreshSession, Control;
         RemovePasskey => FreshSession, Control;
-        MakeCredential => FreshSession, Control;
+        CreateCredential => FreshSession, Control;
         // Also requires a signature from the address's wallet.
         OwnAddress => FreshSession, Control;
         AddContact => FreshSession, Control;

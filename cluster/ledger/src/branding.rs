@@ -14,7 +14,7 @@ use raftpool_proto::ledger::{self as row, BrandingContent};
 use crate::audits::audit;
 use crate::check::check_reason;
 use crate::coin::CoinId;
-use crate::command::{Fact, SecurityEvent, SetBranding};
+use crate::command::{NotificationEvent, SecurityEvent, SetBranding};
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::key::Key;
@@ -104,7 +104,7 @@ fn notify_operators(
     if changed.is_empty() || !is_finalized(ledger, TERMS_VERSION)? {
         return Ok(());
     }
-    let event = Fact {
+    let event = NotificationEvent {
         name: ledger.author.to_owned(),
         text: changed.join(", "),
         ..security_payload(SecurityEvent::BrandingChanged)

@@ -90,7 +90,7 @@ commands! { (draft, settings, command)
         settings::change::apply(draft, command);
     // This command raises the version, so its proposer checks with every member instead.
     FinalizeVersion(reason) "finalize_version" 2 => version::finalize::apply(draft, command);
-    BeginAnew(reason) "begin_anew" 3 => restore::begin(draft, command);
+    RecordRestore(reason) "begin_anew" 3 => restore::begin(draft, command);
     RewindTime(reason) "rewind_time" 5 => rewind::rewind(draft, command);
     AddCoin(reason) "add_coin" 9, 10 if command.settings.as_deref().is_some_and(archive::is_configured),
         11 if command.settings.as_deref().is_some_and(sales::settings::is_configured),
@@ -163,7 +163,7 @@ commands! { (draft, settings, command)
     ReserveSale "reserve_sale" 11 => sales::reservation::reserve(draft, settings, command);
     ApproveSale(reason) "approve_sale" 11 => sales::reservation::approve(draft, command);
     AttemptSale "attempt_sale" 11 => sales::progress::attempt(draft, command);
-    NoteSale(reason) "note_sale" 11, 12 if sales::progress::needs_version_12(command) =>
+    RecordSaleResult(reason) "note_sale" 11, 12 if sales::progress::needs_version_12(command) =>
         sales::progress::record_result(draft, command);
     SettleRefund(reason) "settle_refund" 12 => sales::refund::settle(draft, settings, command);
     ResolveSale(reason) "resolve_sale" 11 => sales::progress::resolve(draft, command);
@@ -184,7 +184,7 @@ commands! { (draft, settings, command)
         6 if command.evicts_account, 12 if command.removes_destination,
         13 if command.retired_worker.is_some() =>
         owners::change::apply(draft, settings, command);
-    MakeToken(reason) "make_token" 1 => tokens::create(draft, command);
+    CreateToken(reason) "make_token" 1 => tokens::create(draft, command);
     RevokeToken(reason) "revoke_token" 1 => tokens::revoke(draft, command);
     RequireToken(reason) "require_token" 1 => tokens::require(draft, command);
     BanWorker(reason) "ban_worker" 1 => bans::ban(draft, command);
@@ -195,7 +195,7 @@ commands! { (draft, settings, command)
     RegisterUser "register_user" 3 => users::register(require_v3(draft)?, settings, command);
     LogIn "log_in" 3, 6 if command.proof.as_ref().is_some_and(|it| it.source.is_some()) =>
         users::log_in(require_v3(draft)?, command);
-    NoteFailedLogIn "note_failed_log_in" 3, 6 if command.source.is_some() =>
+    RecordFailedLogin "note_failed_log_in" 3, 6 if command.source.is_some() =>
         users::record_failure(require_v3(draft)?, command);
     ResetPassword "reset_password" 3 => users::reset_password(require_v3(draft)?, command);
     ByUser "by_user" 3, 6 if users::needs_version_6(command), 11 if users::needs_version_11(command),
@@ -215,9 +215,9 @@ commands! { (draft, settings, command)
     ConfirmContact "confirm_contact" 3 => notifications::contacts::confirm(require_v3(draft)?, command);
     Unsubscribe "unsubscribe" 3 => notifications::contacts::unsubscribe(require_v3(draft)?, command);
     CountMessage "count_message" 3 => notifications::contacts::count_message(require_v3(draft)?, command);
-    RaiseNotices "raise_notices" 3 => notifications::reports::raise(require_v3(draft)?, command);
-    ClaimNotices "claim_notices" 3 => notifications::delivery::claim(require_v3(draft)?, command);
-    NoteNotices "note_notices" 3 => notifications::delivery::record_results(require_v3(draft)?, command);
+    RaiseNotifications "raise_notices" 3 => notifications::reports::raise(require_v3(draft)?, command);
+    ClaimNotifications "claim_notices" 3 => notifications::delivery::claim(require_v3(draft)?, command);
+    RecordDeliveries "note_notices" 3 => notifications::delivery::record_results(require_v3(draft)?, command);
 }
 
 /// Returns the minimum version that the cluster must have finalized before a command may be
@@ -231,7 +231,7 @@ pub fn version_needed(body: &Body) -> u32 {
 pub(crate) fn coin_for(body: &Body, requested: CoinId) -> CoinId {
     match body {
         Body::FinalizeVersion(_)
-        | Body::BeginAnew(_)
+        | Body::RecordRestore(_)
         | Body::RewindTime(_)
         | Body::AddCoin(_)
         | Body::SetBranding(_)

@@ -11,7 +11,7 @@ use raftpool_proto::ledger as row;
 use crate::audits::audit;
 use crate::check::{check_address, check_reason, invalid};
 use crate::coin::CoinParams;
-use crate::command::{HoldAddress, NoticeKind, Scheme, SetMinerPreferences, Settings};
+use crate::command::{HoldAddress, NotificationKind, Scheme, SetMinerPreferences, Settings};
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::miners::payable_from;
@@ -35,7 +35,10 @@ pub(crate) fn prefer(
     let threshold_atomic = command.payout_threshold_atomic;
     let before = draft.get_or_default(&key::preferences(miner))?;
     if before.payout_threshold_atomic != threshold_atomic {
-        announce(draft, address_event(NoticeKind::ThresholdChanged, miner, threshold_atomic))?;
+        announce(
+            draft,
+            address_event(NotificationKind::ThresholdChanged, miner, threshold_atomic),
+        )?;
     }
     store_preferences(draft, miner, threshold_atomic, command.scheme())?;
     let change = row::audit::Change::PreferencesSet(command.clone());
@@ -90,7 +93,7 @@ pub(crate) fn hold(draft: &mut Draft<'_>, command: &HoldAddress) -> Result<Outco
     let record_key = key::hold(miner);
     if command.is_held {
         if draft.get(&record_key)?.is_none() {
-            announce(draft, address_event(NoticeKind::PayoutHeld, miner, 0))?;
+            announce(draft, address_event(NotificationKind::PayoutHeld, miner, 0))?;
         }
         let hold = row::Hold {
             reason: command.reason.clone(),

@@ -24,7 +24,7 @@ pub use rules::RULES_MAX;
 pub use settings::{CONFIRM_WITHIN_MS, all_contacts};
 pub use settings::{Switch, switch};
 
-use raftpool_proto::ledger::NoticeSettings;
+use raftpool_proto::ledger::NotificationSettings;
 use settings::change_settings;
 
 use crate::draft::Draft;
@@ -35,7 +35,7 @@ pub(crate) fn remove_user(draft: &mut Draft<'_>, user_id: u64) -> Result<(), Com
         outbox::replace(draft, notification.id, None)?;
     }
     change_settings(draft, user_id, |_, settings| {
-        *settings = NoticeSettings::default();
+        *settings = NotificationSettings::default();
         Ok(())
     })?;
     reports::remove_user(draft, user_id)

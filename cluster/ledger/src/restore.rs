@@ -15,7 +15,7 @@ use raftpool_base::time::DAY_MS;
 use raftpool_proto::ledger as row;
 
 use crate::check::check_reason;
-use crate::command::{BeginAnew, PausePayouts};
+use crate::command::{PausePayouts, RecordRestore};
 use crate::draft::Draft;
 use crate::error::{ApplyError, CommandError};
 use crate::reader::{LedgerView, Result as ViewResult};
@@ -47,7 +47,10 @@ impl RestoreInfo {
     }
 }
 
-pub(crate) fn begin(draft: &mut Draft<'_>, command: &BeginAnew) -> Result<Outcome, CommandError> {
+pub(crate) fn begin(
+    draft: &mut Draft<'_>,
+    command: &RecordRestore,
+) -> Result<Outcome, CommandError> {
     let version = command.version;
     if version > COMMAND_VERSION {
         return Err(CommandError::Fatal(ApplyError::UnknownVersion { version }));
@@ -76,7 +79,7 @@ fn restore_coin(draft: &mut Draft<'_>, reason: &str) -> Result<(), CommandError>
         payouts::pause(draft, &pause)?;
     }
     sales::restore::begin(draft, before.time_ms, reason)?;
-    let last_restore = row::Beginning {
+    let last_restore = row::LastRestore {
         index: draft.entry.index,
         time_ms: draft.time_ms,
         kept_until_ms: before.time_ms,

@@ -15,7 +15,7 @@ use raftpool_proto::ledger as row;
 use crate::arithmetic::{add, subtract};
 use crate::audits::audit;
 use crate::check::{check_address, check_hash, check_names, hex, invalid};
-use crate::command::{MakeToken, RequireToken, RevokeToken};
+use crate::command::{CreateToken, RequireToken, RevokeToken};
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::version::is_finalized;
@@ -45,7 +45,10 @@ pub fn token_id(hash: &[u8; 32]) -> [u8; TOKEN_ID_BYTES] {
     id
 }
 
-pub(crate) fn create(draft: &mut Draft<'_>, command: &MakeToken) -> Result<Outcome, CommandError> {
+pub(crate) fn create(
+    draft: &mut Draft<'_>,
+    command: &CreateToken,
+) -> Result<Outcome, CommandError> {
     check_create(draft, command)?;
     let id = &command.token_hash[..TOKEN_ID_BYTES];
     let token_key = key::token(&command.miner, id);
@@ -77,16 +80,16 @@ pub(crate) fn create(draft: &mut Draft<'_>, command: &MakeToken) -> Result<Outco
         author: draft.author.to_owned(),
     };
     draft.put(token_key, &token);
-    let created = row::TokenMade {
+    let created = row::TokenCreated {
         miner: command.miner.clone(),
         token_id: id.to_vec(),
         label: command.label.clone(),
     };
-    audit(draft, &command.reason, row::audit::Change::TokenMade(created))?;
+    audit(draft, &command.reason, row::audit::Change::TokenCreated(created))?;
     Ok(Outcome::Done)
 }
 
-fn check_create(draft: &Draft<'_>, command: &MakeToken) -> Result<(), CommandError> {
+fn check_create(draft: &Draft<'_>, command: &CreateToken) -> Result<(), CommandError> {
     check_names(draft, &command.miner, &command.worker)?;
     check_hash("token_hash", &command.token_hash)?;
     if command.label.len() > TOKEN_LABEL_BYTES_MAX {

@@ -40,6 +40,6 @@ pub use crate::window::view::WindowEntry;
 pub use raftpool_proto::ledger::audit::Change;
 pub use raftpool_proto::ledger::{
     Acknowledgement, Approval, Ban, Contact, ContactState, Credential, FollowedAddress, Invitation,
-    Lock, NetworkFees, NodeInvitation, NodeInvitationAudit, Notice, NoticeSettings, NoticeState,
-    Outbox, Passkey, Report, User, UserAction, UserManaged, UserTotals,
+    Lock, NetworkFees, NodeInvitation, NodeInvitationAudit, Notification, NotificationSettings,
+    NotificationState, Outbox, Passkey, Report, User, UserAction, UserManaged, UserTotals,
 };

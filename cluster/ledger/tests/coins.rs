@@ -244,7 +244,7 @@ fn restore_ends_sessions_and_pauses_payouts_of_added_coin() {
     let mut ledger = two_coins();
     ledger.sign("x");
     ledger.coin = FIRST;
-    ledger.apply_ok(begin_anew());
+    ledger.apply_ok(record_restore());
     assert_eq!(both(&ledger, |it| Ok(it.last_restore()?.is_some())), [true; 2]);
     let [_, sessions] = both(&ledger, |view| view.open_owner_sessions("x", ledger.now_ms));
     assert!(sessions.is_empty());

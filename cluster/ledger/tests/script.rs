@@ -15,11 +15,12 @@ use std::collections::BTreeMap;
 
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{
-    Account, AcknowledgeBlock, AdoptBlock, BatchId, BeginAnew, ChangeByOwner, ChangeSettings,
-    CloseOwnerSession, ConfirmPayout, CreditShares, FinalizeVersion, LiftBan, MakeToken, MoveFunds,
-    OpenOwnerSession, OrphanBlock, PausePayouts, Payee, PublishNetworkSample, RecordBlock,
-    RejectCount, RejectReason, ReleasePayout, ReopenBlock, ReportBlock, RequireToken,
-    ReservePayout, ReverseMove, RevokeToken, Scheme, SettleBlock, Share, SignPayout, WorkerReport,
+    Account, AcknowledgeBlock, AdoptBlock, BatchId, ChangeByOwner, ChangeSettings,
+    CloseOwnerSession, ConfirmPayout, CreateToken, CreditShares, FinalizeVersion, LiftBan,
+    MoveFunds, OpenOwnerSession, OrphanBlock, PausePayouts, Payee, PublishNetworkSample,
+    RecordBlock, RecordRestore, RejectCount, RejectReason, ReleasePayout, ReopenBlock, ReportBlock,
+    RequireToken, ReservePayout, ReverseMove, RevokeToken, Scheme, SettleBlock, Share, SignPayout,
+    WorkerReport,
 };
 use raftpool_ledger::incentives::start_ms;
 use raftpool_ledger::state::{MemoryState, Overlay};
@@ -331,7 +332,7 @@ fn token_command(verb: &str, args: &ScriptArgs<'_>) -> Result<Body> {
     let miner = args.text("miner", "a").into();
     let reason = args.text("reason", "none").into();
     Ok(match verb {
-        "token" => Body::MakeToken(MakeToken {
+        "token" => Body::CreateToken(CreateToken {
             miner,
             token_hash: hash(args.name(0)?),
             ending: args.text("ending", "wxyz").into(),
@@ -391,7 +392,7 @@ fn chain_command(verb: &str, args: &ScriptArgs<'_>) -> Result<Body> {
 fn owner_command(verb: &str, args: &ScriptArgs<'_>) -> Result<Body> {
     let miner = args.text("miner", "a").into();
     Ok(match verb {
-        "begin" => Body::BeginAnew(BeginAnew {
+        "begin" => Body::RecordRestore(RecordRestore {
             version: args.name(0)?.parse().map_err(|_| "want a version")?,
             reason: args.text("reason", "restored").into(),
         }),

@@ -75,7 +75,7 @@ impl fmt::Display for Proposal {
             Body::ReservePayout(payout) => write!(f, "(payees: {})", payout.payees.len()),
             Body::SignPayout(payout) => write!(f, "(tx_bytes: {})", payout.tx.len()),
             Body::FinalizeVersion(finalize) => write!(f, "({})", finalize.version),
-            Body::BeginAnew(begin) => write!(f, "({})", begin.version),
+            Body::RecordRestore(begin) => write!(f, "({})", begin.version),
             Body::PublishNetworkSample(sample) => write!(f, "(blocks: {})", sample.blocks),
             _ => Ok(()),
         }

@@ -21,9 +21,9 @@ use raftpool_ledger::StateError;
 use raftpool_ledger::view::{LedgerView, User};
 use serde_json::{Value, json};
 
-use crate::notifications::types::{Contact, Notice, NoticeSettings};
+use crate::notifications::types::{Contact, Notification, NotificationSettings};
 
-pub use direct_sender::{DirectMessage, DirectSender, Recipient, Way};
+pub use direct_sender::{ContactChannel, DirectMessage, DirectSender, Recipient};
 pub(crate) use hours::canonical_zone;
 pub(crate) use recipients::{display_contact, fingerprints};
 pub use unsubscribe::unsubscribe_url;
@@ -37,7 +37,7 @@ pub(crate) fn export(view: &LedgerView<'_>, user: &User) -> Result<Value, StateE
     let coins = view.coins()?;
     Ok(json!({
         "contacts": contacts.collect::<Vec<_>>(),
-        "settings": NoticeSettings::read(view, user)?,
-        "history": history.map(|row| Notice::new(row, &coins)).collect::<Vec<_>>(),
+        "settings": NotificationSettings::read(view, user)?,
+        "history": history.map(|row| Notification::new(row, &coins)).collect::<Vec<_>>(),
     }))
 }

@@ -12,7 +12,7 @@ use raftpool_ledger::cluster::BoxFuture;
 use raftpool_payout::{Payment, Reconciliation, Statements};
 
 use crate::finance::import::PastPayments;
-use crate::payouts::admin_types::{NonceInsight, Simulation};
+use crate::payouts::admin_types::{NonceStatus, Simulation};
 
 /// A block's mining time and network difficulty, according to this node's daemons.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -27,10 +27,10 @@ pub struct BlockOrigin {
 pub trait PayoutInspector: Send + Sync + 'static {
     /// Returns the on-chain status of the open payout's nonce, from memory. Returns `None` unless
     /// this node is the leader and has checked a signed payout.
-    fn nonce(&self) -> Option<NonceInsight>;
+    fn nonce(&self) -> Option<NonceStatus>;
 
     /// Like [`Self::nonce`], but for the given open payout.
-    fn nonce_of(&self, payout_id: u64) -> Option<NonceInsight> {
+    fn nonce_of(&self, payout_id: u64) -> Option<NonceStatus> {
         self.nonce().filter(|status| status.payout_id == payout_id)
     }
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use raftpool_ledger::coin::{Coin, CoinId};
-use raftpool_ledger::command::{Fact, Finding, NoticeKind};
+use raftpool_ledger::command::{Finding, NotificationEvent, NotificationKind};
 use raftpool_ledger::text::sanitize;
 use raftpool_ledger::view::{self, ContactState, LedgerView, Report};
 
@@ -43,7 +43,7 @@ struct CoinAlarms {
     /// The service, scoped to this coin.
     service: Service,
     /// The alarms seen in the previous poll, by report key.
-    before: Option<BTreeMap<Vec<u8>, Fact>>,
+    before: Option<BTreeMap<Vec<u8>, NotificationEvent>>,
 }
 
 impl AlarmWatcher {
@@ -105,7 +105,8 @@ impl CoinAlarms {
             }
             for Report { key, fact, .. } in reports {
                 if !now.contains_key(&key) && !before.contains_key(&key) {
-                    let resolved = |fact| Fact { is_resolved: true, time_ms: now_ms, ..fact };
+                    let resolved =
+                        |fact| NotificationEvent { is_resolved: true, time_ms: now_ms, ..fact };
                     add_finding(key, fact.map(resolved), true);
                 }
             }
@@ -128,13 +129,13 @@ fn operator_reports(view: &LedgerView<'_>) -> view::Result<Vec<(u64, Vec<Report>
     Ok(operators)
 }
 
-fn keyed_fact(alarm: &Alarm, now_ms: u64) -> (Vec<u8>, Fact) {
-    let fact = Fact {
-        kind: NoticeKind::Alarm.into(),
+fn keyed_fact(alarm: &Alarm, now_ms: u64) -> (Vec<u8>, NotificationEvent) {
+    let fact = NotificationEvent {
+        kind: NotificationKind::Alarm.into(),
         since_ms: now_ms,
         name: truncate(&sanitize(&alarm.key), KEY_BYTES_MAX),
         text: truncate(&sanitize(&alarm.text), TEXT_BYTES_MAX),
-        ..Fact::default()
+        ..NotificationEvent::default()
     };
     (format!("{KEY_PREFIX}{}", fact.name).into_bytes(), fact)
 }

@@ -7,9 +7,11 @@ use raftpool_base::backoff::doubled_ms;
 use raftpool_base::time::HOUR_MS;
 use raftpool_ledger::coin::{Coin, CoinId};
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{Channel, Delivery, NoteNotices, NoticeKind, NoticeResult};
+use raftpool_ledger::command::{
+    Channel, Delivery, NotificationKind, NotificationResult, RecordDeliveries,
+};
 use raftpool_ledger::notifications::all_contacts;
-use raftpool_ledger::view::{self, LedgerView, Notice, NoticeSettings, User};
+use raftpool_ledger::view::{self, LedgerView, Notification, NotificationSettings, User};
 use raftpool_secrets::Purpose;
 
 use crate::local_time::Zone;
@@ -29,14 +31,14 @@ const NO_KEY_RETRY_MS: u64 = 600_000;
 /// When to send a due notification.
 pub(crate) enum Schedule {
     Now(Recipient),
-    Later(NoticeResult),
+    Later(NotificationResult),
     /// The contact no longer exists, so claiming the notification drops it.
     Never,
 }
 
 pub(crate) struct Recipient {
     /// The user, their settings and the coin that the notification concerns.
-    context: Box<(User, NoticeSettings, Coin)>,
+    context: Box<(User, NotificationSettings, Coin)>,
     contact: Contact,
     pool_name: Option<String>,
 }
@@ -44,7 +46,7 @@ pub(crate) struct Recipient {
 pub(crate) fn schedule(
     view: &LedgerView<'_>,
     service: &Service,
-    notification: &Notice,
+    notification: &Notification,
     now_ms: u64,
 ) -> view::Result<Schedule> {
     let settings = view.notification_settings(notification.user_id)?;
@@ -69,7 +71,7 @@ pub(crate) fn schedule(
     };
     let is_urgent = matches!(
         notification.kind(),
-        NoticeKind::NewLogIn | NoticeKind::Security | NoticeKind::Alarm
+        NotificationKind::NewLogIn | NotificationKind::Security | NotificationKind::Alarm
     );
     if let Some(hours) = settings.quiet_hours.filter(|_| !is_urgent)
         && let Some(end_ms) = Zone::from_name(&user.time_zone).quiet_until_ms(hours, now_ms)
@@ -92,12 +94,16 @@ pub(crate) fn schedule(
     }))
 }
 
-pub(crate) fn postponed(notification: &Notice, until_ms: u64, reason: &str) -> NoticeResult {
+pub(crate) fn postponed(
+    notification: &Notification,
+    until_ms: u64,
+    reason: &str,
+) -> NotificationResult {
     result(notification, Delivery::Postponed, until_ms, reason)
 }
 
 /// Sends a claimed notification and records the result.
-pub(crate) async fn deliver(service: Arc<Service>, notification: Notice, to: Recipient) {
+pub(crate) async fn deliver(service: Arc<Service>, notification: Notification, to: Recipient) {
     let transport = to.contact.transport;
     let (user, settings, coin) = &*to.context;
     let message = texts::message(&service, user, settings, coin, &notification);
@@ -117,15 +123,18 @@ pub(crate) async fn deliver(service: Arc<Service>, notification: Notice, to: Rec
     };
     service.metrics.attempts(transport, result.delivery()).inc();
     let results = vec![result];
-    log_failure("noting", service.propose(Body::NoteNotices(NoteNotices { results })).await);
+    log_failure(
+        "noting",
+        service.propose(Body::RecordDeliveries(RecordDeliveries { results })).await,
+    );
 }
 
 fn failure_result(
     failure: &Failure,
     transport: Transport,
-    notification: &Notice,
+    notification: &Notification,
     now_ms: u64,
-) -> NoticeResult {
+) -> NotificationResult {
     // The retries span about three days for email, 15 minutes for SMS and one day otherwise.
     let attempts_max = match transport {
         Transport::Mail => 26,
@@ -148,12 +157,12 @@ fn failure_result(
 }
 
 fn result(
-    notification: &Notice,
+    notification: &Notification,
     delivery: Delivery,
     retry_at_ms: u64,
     detail: &str,
-) -> NoticeResult {
-    NoticeResult {
+) -> NotificationResult {
+    NotificationResult {
         notice_id: notification.id,
         claim_id: notification.claim_id,
         delivery: delivery.into(),

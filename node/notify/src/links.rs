@@ -1,20 +1,20 @@
 //! Selects the page that a notification links to.
 
-use raftpool_ledger::command::NoticeKind;
+use raftpool_ledger::command::NotificationKind;
 use raftpool_ledger::text::is_plain;
-use raftpool_ledger::view::Notice;
+use raftpool_ledger::view::Notification;
 
 const GROUPS: &str = "/account/groups";
 
 /// Returns the page's path, with a leading slash. `coin_name` is `None` for the default coin.
-pub(crate) fn page_path(notification: &Notice, coin_name: Option<&str>) -> String {
+pub(crate) fn page_path(notification: &Notification, coin_name: Option<&str>) -> String {
     let path = match notification.kind() {
-        NoticeKind::NewLogIn | NoticeKind::Security => "/account/security".into(),
-        NoticeKind::WorkerSilent
-        | NoticeKind::WorkerBack
-        | NoticeKind::LowWork
-        | NoticeKind::Refusals => workers_path(notification),
-        NoticeKind::Overflow | NoticeKind::Alarm => "/account/notifications".into(),
+        NotificationKind::NewLogIn | NotificationKind::Security => "/account/security".into(),
+        NotificationKind::WorkerSilent
+        | NotificationKind::WorkerBack
+        | NotificationKind::LowWork
+        | NotificationKind::Refusals => workers_path(notification),
+        NotificationKind::Overflow | NotificationKind::Alarm => "/account/notifications".into(),
         _ => "/account".into(),
     };
     match coin_name {
@@ -24,7 +24,7 @@ pub(crate) fn page_path(notification: &Notice, coin_name: Option<&str>) -> Strin
 }
 
 /// Returns the most specific page that shows every worker in the notification.
-fn workers_path(notification: &Notice) -> String {
+fn workers_path(notification: &Notification) -> String {
     let facts = &notification.facts;
     let Some(first) = facts.first().filter(|_| notification.more == 0) else {
         return GROUPS.into();
@@ -53,20 +53,20 @@ fn escaped(name: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use raftpool_ledger::command::Fact;
+    use raftpool_ledger::command::NotificationEvent;
 
     use super::*;
 
     fn path(workers: &[(&str, &str)]) -> String {
-        let fact = |(miner, worker): &(&str, &str)| Fact {
+        let fact = |(miner, worker): &(&str, &str)| NotificationEvent {
             miner: (*miner).into(),
             worker: Some((*worker).into()),
-            ..Fact::default()
+            ..NotificationEvent::default()
         };
-        let notification = Notice {
-            kind: NoticeKind::WorkerSilent.into(),
+        let notification = Notification {
+            kind: NotificationKind::WorkerSilent.into(),
             facts: workers.iter().map(fact).collect(),
-            ..Notice::default()
+            ..Notification::default()
         };
         page_path(&notification, None)
     }

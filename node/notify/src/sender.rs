@@ -14,9 +14,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{Channel, ClaimNotices, NoteNotices, NoticeResult};
+use raftpool_ledger::command::{Channel, ClaimNotifications, NotificationResult, RecordDeliveries};
 use raftpool_ledger::notifications::BATCH_MAX;
-use raftpool_ledger::view::{self, Notice};
+use raftpool_ledger::view::{self, Notification};
 use tokio::task::{self, JoinError, JoinSet};
 use tokio::time::{Instant, timeout_at};
 
@@ -71,8 +71,9 @@ impl Sender {
         if is_truncated {
             // Move the remainder to the back of the queue, because it may hide notifications whose
             // transport has free permits.
-            let requeue =
-                |notification: &Notice| postponed(notification, now_ms + 1, &notification.detail);
+            let requeue = |notification: &Notification| {
+                postponed(notification, now_ms + 1, &notification.detail)
+            };
             let results: Vec<_> = queue.iter().map(requeue).collect();
             self.record_results(&results).await?;
         }
@@ -86,7 +87,7 @@ impl Sender {
         }
     }
 
-    async fn queue(&self) -> Result<(Vec<Notice>, u64), NotifyError> {
+    async fn queue(&self) -> Result<(Vec<Notification>, u64), NotifyError> {
         let reading = self.service.read(|view, now_ms| {
             Ok((view.due_notifications(now_ms, QUEUE_MAX)?, view.outbox()?, now_ms))
         });
@@ -98,7 +99,7 @@ impl Sender {
     }
 
     /// Removes and returns the queued notifications that can get a permit now.
-    fn take_ready(&self, queue: &mut Vec<Notice>) -> Vec<Notice> {
+    fn take_ready(&self, queue: &mut Vec<Notification>) -> Vec<Notification> {
         let mut taken: HashMap<Channel, Vec<Permit>> = HashMap::new();
         for permit in self.permits.values() {
             taken.entry(permit.channel).or_default().push(*permit);
@@ -116,10 +117,14 @@ impl Sender {
         next.take(BATCH_MAX).collect()
     }
 
-    async fn start(&mut self, term: u64, notifications: Vec<Notice>) -> Result<(), NotifyError> {
+    async fn start(
+        &mut self,
+        term: u64,
+        notifications: Vec<Notification>,
+    ) -> Result<(), NotifyError> {
         let service = self.service.clone();
         let schedules = self.service.read(move |view, now_ms| {
-            let schedule = |notification: &Notice| {
+            let schedule = |notification: &Notification| {
                 Ok((notification.id, delivery::schedule(view, &service, notification, now_ms)?))
             };
             notifications.iter().map(schedule).collect::<view::Result<Vec<_>>>()
@@ -149,12 +154,12 @@ impl Sender {
         &mut self,
         term: u64,
         ready: Vec<(u64, Option<Recipient>)>,
-    ) -> Result<Vec<(Notice, Recipient)>, NotifyError> {
+    ) -> Result<Vec<(Notification, Recipient)>, NotifyError> {
         self.claims += 1;
         // Include the time, because a leader may restart within its term, which resets the counter.
         let claim_key = (term, self.service.clock.now_ms(), self.claims);
         let claim_id = BuildHasherDefault::<DefaultHasher>::new().hash_one(claim_key).max(1);
-        let claim = ClaimNotices {
+        let claim = ClaimNotifications {
             term,
             claim_id,
             notice_ids: ready.iter().map(|(id, _)| *id).collect(),
@@ -166,11 +171,11 @@ impl Sender {
                 .as_ref()
                 .map_or(0, |sms| sms.daily_max.into()),
         };
-        self.service.propose(Body::ClaimNotices(claim)).await?;
+        self.service.propose(Body::ClaimNotifications(claim)).await?;
         let reading = self.service.read(move |view, _| {
             let mut claimed = Vec::new();
             for (id, recipient) in ready {
-                let is_ours = |notification: &Notice| {
+                let is_ours = |notification: &Notification| {
                     notification.is_claimed && notification.claim_id == claim_id
                 };
                 claimed.extend(view.notification(id)?.filter(is_ours).zip(recipient));
@@ -180,10 +185,10 @@ impl Sender {
         reading.await
     }
 
-    async fn record_results(&self, results: &[NoticeResult]) -> Result<(), NotifyError> {
+    async fn record_results(&self, results: &[NotificationResult]) -> Result<(), NotifyError> {
         for results in results.chunks(BATCH_MAX) {
             let results = results.to_vec();
-            self.service.propose(Body::NoteNotices(NoteNotices { results })).await?;
+            self.service.propose(Body::RecordDeliveries(RecordDeliveries { results })).await?;
         }
         Ok(())
     }
@@ -201,7 +206,7 @@ impl Sender {
 }
 
 impl Permit {
-    fn of(notification: &Notice) -> Self {
+    fn of(notification: &Notification) -> Self {
         Self {
             channel: notification.channel(),
             user_id: notification.user_id,

@@ -7,7 +7,7 @@ use raftpool_leader::{ControlLoop, Next, leading_term, node_command, propose_unt
 use raftpool_ledger::cluster::{self, BoxFuture, ProposeError, ReadError};
 use raftpool_ledger::coin::{Coin, CoinCluster, CoinId};
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{Finding, RaiseNotices, Sweep};
+use raftpool_ledger::command::{Finding, RaiseNotifications, Sweep};
 use raftpool_ledger::notifications::FINDINGS_MAX;
 use raftpool_ledger::view::{self, LedgerView};
 use raftpool_ledger::{Clock, Cluster, Outcome, Rejection};
@@ -162,7 +162,7 @@ impl Service {
     pub(crate) async fn raise(&self, term: u64, findings: &[Finding]) -> Result<(), NotifyError> {
         for findings in findings.chunks(FINDINGS_MAX) {
             let findings = findings.to_vec();
-            self.propose(Body::RaiseNotices(RaiseNotices { term, findings })).await?;
+            self.propose(Body::RaiseNotifications(RaiseNotifications { term, findings })).await?;
         }
         Ok(())
     }

@@ -2,12 +2,12 @@
 //! link.
 
 use raftpool_ledger::coin::{Amount, Coin};
-use raftpool_ledger::command::{Fact, NoticeKind, SecurityEvent};
+use raftpool_ledger::command::{NotificationEvent, NotificationKind, SecurityEvent};
 use raftpool_ledger::notifications::{all_contacts, kind_name};
 use raftpool_ledger::sales::{provider_name, provider_title};
 use raftpool_ledger::text::sanitize;
 use raftpool_ledger::users::followed;
-use raftpool_ledger::view::{Notice, NoticeSettings, User};
+use raftpool_ledger::view::{Notification, NotificationSettings, User};
 use raftpool_secrets::{Keyring, Purpose};
 use serde_json::{Value, json};
 
@@ -23,16 +23,16 @@ struct Writer<'a> {
     coin: &'a Coin,
     zone: Zone,
     host: &'a dyn Host,
-    settings: &'a NoticeSettings,
+    settings: &'a NotificationSettings,
     keys: &'a Keyring,
 }
 
 pub(crate) fn message(
     service: &Service,
     user: &User,
-    settings: &NoticeSettings,
+    settings: &NotificationSettings,
     coin: &Coin,
-    notification: &Notice,
+    notification: &Notification,
 ) -> Message {
     let writer = Writer {
         user,
@@ -47,7 +47,7 @@ pub(crate) fn message(
     if notification.more > 0 {
         lines.push(format!("And {} more.", notification.more));
     }
-    let is_security = notification.kind() == NoticeKind::Security;
+    let is_security = notification.kind() == NotificationKind::Security;
     if is_security
         && notification.deleted_name.is_empty()
         && !notification.facts.iter().all(is_by_pool)
@@ -81,7 +81,7 @@ pub(crate) fn message(
 }
 
 impl Writer<'_> {
-    fn title(&self, notification: &Notice) -> String {
+    fn title(&self, notification: &Notification) -> String {
         let count = notification.facts.len() as u64 + notification.more;
         let first = notification.facts.first().map(name).unwrap_or_default();
         let subject = match count {
@@ -92,26 +92,30 @@ impl Writer<'_> {
             notification.more == 0 && notification.facts.iter().all(|fact| fact.is_resolved);
         let are_banned = notification.more == 0 && notification.facts.iter().all(is_ban);
         match notification.kind() {
-            NoticeKind::PayoutSent if count == 1 && notification.facts.iter().any(is_sale) => {
+            NotificationKind::PayoutSent
+                if count == 1 && notification.facts.iter().any(is_sale) =>
+            {
                 format!("{} paid", notification.facts[0].text)
             }
-            NoticeKind::PayoutSent => format!("{} paid", self.amount(notification.amount_atomic)),
-            NoticeKind::PayoutHeld => "Payouts on hold".into(),
-            NoticeKind::PayoutFailed => "Payout failed".into(),
-            NoticeKind::ThresholdChanged => "Minimum payout changed".into(),
-            NoticeKind::NewLogIn => format!("New login as {}", self.user.name),
-            NoticeKind::Security => format!("Security alert for {}", self.user.name),
-            NoticeKind::BlockFound if count > 1 => format!("{count} blocks found"),
-            NoticeKind::BlockFound => "Block found".into(),
-            NoticeKind::WorkerSilent if are_banned => format!("Banned: {subject}"),
-            NoticeKind::WorkerSilent => format!("Offline: {subject}"),
-            NoticeKind::WorkerBack => format!("Back online: {subject}"),
-            NoticeKind::LowWork => format!("Low hashrate: {subject}"),
-            NoticeKind::Refusals => format!("Rejected shares: {subject}"),
-            NoticeKind::PoolOutage => "Pool hashrate dropped".into(),
-            NoticeKind::Alarm if are_resolved => format!("Alert resolved: {subject}"),
-            NoticeKind::Alarm => format!("Alert: {subject}"),
-            NoticeKind::Overflow | NoticeKind::Unspecified => {
+            NotificationKind::PayoutSent => {
+                format!("{} paid", self.amount(notification.amount_atomic))
+            }
+            NotificationKind::PayoutHeld => "Payouts on hold".into(),
+            NotificationKind::PayoutFailed => "Payout failed".into(),
+            NotificationKind::ThresholdChanged => "Minimum payout changed".into(),
+            NotificationKind::NewLogIn => format!("New login as {}", self.user.name),
+            NotificationKind::Security => format!("Security alert for {}", self.user.name),
+            NotificationKind::BlockFound if count > 1 => format!("{count} blocks found"),
+            NotificationKind::BlockFound => "Block found".into(),
+            NotificationKind::WorkerSilent if are_banned => format!("Banned: {subject}"),
+            NotificationKind::WorkerSilent => format!("Offline: {subject}"),
+            NotificationKind::WorkerBack => format!("Back online: {subject}"),
+            NotificationKind::LowWork => format!("Low hashrate: {subject}"),
+            NotificationKind::Refusals => format!("Rejected shares: {subject}"),
+            NotificationKind::PoolOutage => "Pool hashrate dropped".into(),
+            NotificationKind::Alarm if are_resolved => format!("Alert resolved: {subject}"),
+            NotificationKind::Alarm => format!("Alert: {subject}"),
+            NotificationKind::Overflow | NotificationKind::Unspecified => {
                 format!("Daily notification limit exceeded by {count}")
             }
         }
@@ -119,7 +123,7 @@ impl Writer<'_> {
 
     /// Renders one line. No line begins with a user-chosen name, which could act as a formula when
     /// pasted.
-    fn line(&self, fact: &Fact) -> String {
+    fn line(&self, fact: &NotificationEvent) -> String {
         let (at, since) =
             (self.zone.format_time(fact.time_ms), self.zone.format_time(fact.since_ms));
         let (address, amount) = (self.address(&fact.miner), self.amount(fact.amount_atomic));
@@ -127,30 +131,30 @@ impl Writer<'_> {
             Some(_) => format!("Worker {} ({address})", name(fact)),
             None => format!("Group {}", name(fact)),
         };
-        let Fact { number, observed, expected, text, .. } = fact;
+        let NotificationEvent { number, observed, expected, text, .. } = fact;
         match fact.kind() {
             _ if is_sale(fact) => self.sale(fact),
-            NoticeKind::PayoutSent if text.is_empty() => {
+            NotificationKind::PayoutSent if text.is_empty() => {
                 format!("Paid {amount} to {address} on {at}.")
             }
-            NoticeKind::PayoutSent => {
+            NotificationKind::PayoutSent => {
                 let transaction = self.host.transaction_url(self.coin, text);
                 let transaction = transaction.as_ref().unwrap_or(text);
                 format!("Paid {amount} to {address} on {at}. Transaction: {transaction}")
             }
-            NoticeKind::PayoutHeld => {
+            NotificationKind::PayoutHeld => {
                 format!("Payouts to {address} were put on hold on {at}. The balance is kept.")
             }
-            NoticeKind::PayoutFailed => format!(
+            NotificationKind::PayoutFailed => format!(
                 "Payout {number} was cancelled. {amount} was returned to the balance of {address}."
             ),
-            NoticeKind::ThresholdChanged if fact.amount_atomic == 0 => {
+            NotificationKind::ThresholdChanged if fact.amount_atomic == 0 => {
                 format!("The minimum payout for {address} was reset to the pool default on {at}.")
             }
-            NoticeKind::ThresholdChanged => {
+            NotificationKind::ThresholdChanged => {
                 format!("The minimum payout for {address} was set to {amount} on {at}.")
             }
-            NoticeKind::NewLogIn => {
+            NotificationKind::NewLogIn => {
                 let origin = self.open(Purpose::CLIENT, &fact.sealed_origin);
                 let from = origin.map(|ip| format!(" from {}", String::from_utf8_lossy(&ip)));
                 let from = from.unwrap_or_default();
@@ -158,36 +162,36 @@ impl Writer<'_> {
                     "Login on {at} with {text}{from}. If this was not you, secure your account."
                 )
             }
-            NoticeKind::Security => self.security_line(fact, &at),
-            NoticeKind::BlockFound => {
+            NotificationKind::Security => self.security_line(fact, &at),
+            NotificationKind::BlockFound => {
                 format!("{subject} found a block at height {number} on {at}.")
             }
-            NoticeKind::WorkerSilent => offline_line(fact, &subject, &since),
-            NoticeKind::WorkerBack => format!("{subject} came back online on {at}."),
-            NoticeKind::LowWork => {
+            NotificationKind::WorkerSilent => offline_line(fact, &subject, &since),
+            NotificationKind::WorkerBack => format!("{subject} came back online on {at}."),
+            NotificationKind::LowWork => {
                 let (now, usual) = (hashrate(*observed), hashrate(*expected));
                 format!("{subject} has averaged {now} since {since} (usually {usual}).")
             }
-            NoticeKind::Refusals => {
+            NotificationKind::Refusals => {
                 format!("{subject} has had {observed} of {expected} shares rejected since {since}.")
             }
-            NoticeKind::PoolOutage => {
+            NotificationKind::PoolOutage => {
                 format!("The pool's total hashrate dropped by a third or more at about {since}.")
             }
-            NoticeKind::Alarm if fact.is_resolved => format!("Resolved on {at}: {text}"),
-            NoticeKind::Alarm => format!("Since {since}: {text}"),
-            NoticeKind::Overflow | NoticeKind::Unspecified => {
+            NotificationKind::Alarm if fact.is_resolved => format!("Resolved on {at}: {text}"),
+            NotificationKind::Alarm => format!("Since {since}: {text}"),
+            NotificationKind::Overflow | NotificationKind::Unspecified => {
                 format!("A notification from {at} was not sent.")
             }
         }
     }
 
-    fn sale(&self, fact: &Fact) -> String {
+    fn sale(&self, fact: &NotificationEvent) -> String {
         let (address, amount) = (self.address(&fact.miner), self.amount(fact.amount_atomic));
         let (fiat, provider) = (&fact.text, provider_title(fact.provider()));
         let at = self.zone.format_time(fact.time_ms);
         match fact.kind() {
-            NoticeKind::PayoutSent => {
+            NotificationKind::PayoutSent => {
                 format!("Paid {fiat} through {provider} for {amount} of {address} on {at}.")
             }
             _ => format!(
@@ -212,7 +216,7 @@ impl Writer<'_> {
         }
     }
 
-    fn security_line(&self, fact: &Fact, at: &str) -> String {
+    fn security_line(&self, fact: &NotificationEvent, at: &str) -> String {
         let event = self.security(fact);
         if fact.effective_at_ms > 0 && fact.security() == SecurityEvent::DestinationStopped {
             let until = self.zone.format_time(fact.effective_at_ms);
@@ -233,7 +237,7 @@ impl Writer<'_> {
     }
 
     #[expect(clippy::too_many_lines, reason = "a table of texts")]
-    fn security(&self, fact: &Fact) -> String {
+    fn security(&self, fact: &NotificationEvent) -> String {
         use SecurityEvent as E;
         let (address, contact) = (self.address(&fact.miner), self.contact(fact.contact_id));
         match fact.security() {
@@ -330,21 +334,21 @@ impl Writer<'_> {
 }
 
 /// Returns whether the pool caused the event. Securing the account does not undo these.
-fn is_by_pool(fact: &Fact) -> bool {
+fn is_by_pool(fact: &NotificationEvent) -> bool {
     use SecurityEvent::{BalanceDebited, BrandingChanged, SaleTermsChanged};
     matches!(fact.security(), BalanceDebited | BrandingChanged | SaleTermsChanged)
 }
 
-fn is_sale(fact: &Fact) -> bool {
+fn is_sale(fact: &NotificationEvent) -> bool {
     fact.provider != 0
 }
 
 /// Returns whether an offline worker is banned, in which case `text` holds the ban reason.
-fn is_ban(fact: &Fact) -> bool {
-    fact.kind() == NoticeKind::WorkerSilent && !fact.text.is_empty()
+fn is_ban(fact: &NotificationEvent) -> bool {
+    fact.kind() == NotificationKind::WorkerSilent && !fact.text.is_empty()
 }
 
-fn offline_line(fact: &Fact, subject: &str, since: &str) -> String {
+fn offline_line(fact: &NotificationEvent, subject: &str, since: &str) -> String {
     match is_ban(fact) {
         true => {
             let reason = defang(&fact.text);
@@ -356,7 +360,7 @@ fn offline_line(fact: &Fact, subject: &str, since: &str) -> String {
     }
 }
 
-fn name(fact: &Fact) -> String {
+fn name(fact: &NotificationEvent) -> String {
     match fact.worker.as_deref().filter(|_| fact.name.is_empty()) {
         Some("") => "(no name)".into(),
         Some(worker) => defang(&sanitize(worker)),
@@ -386,7 +390,7 @@ fn hashrate(per_second: u64) -> String {
 
 /// Returns the machine-readable form. Amounts and IDs are decimal strings, so that JSON parsers do
 /// not round them.
-fn fact_json(fact: &Fact) -> Value {
+fn fact_json(fact: &NotificationEvent) -> Value {
     let mut fields = json!({
         "kind": kind_name(fact.kind()),
         "time_ms": fact.time_ms,
@@ -397,7 +401,7 @@ fn fact_json(fact: &Fact) -> Value {
         "name": sanitize(&fact.name),
         "number": fact.number,
         "amount_atomic": fact.amount_atomic.to_string(),
-        "transaction": (fact.kind() == NoticeKind::PayoutSent && !fact.text.is_empty()).then_some(&fact.text),
+        "transaction": (fact.kind() == NotificationKind::PayoutSent && !fact.text.is_empty()).then_some(&fact.text),
         "observed": fact.observed,
         "expected": fact.expected,
         "is_resolved": fact.is_resolved,

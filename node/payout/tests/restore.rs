@@ -362,7 +362,7 @@ impl<N: Network> Pool<N> {
             let id = self.view(|view| view.next_sale_id());
             self.done(reserve_sale(id, &seller));
             self.done(attempt_sale(id, 1));
-            self.done(note_sale(id, SaleResult::Paid));
+            self.done(record_sale_result(id, SaleResult::Paid));
             self.records.sales.extend(self.view(|view| view.sale(id)));
         }
     }

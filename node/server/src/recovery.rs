@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use anyhow::{Context, ensure};
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{BeginAnew, PausePayouts};
+use raftpool_ledger::command::{PausePayouts, RecordRestore};
 use raftpool_ledger::users::DELAY_MS;
 use raftpool_ledger::view::LedgerView;
 use raftpool_ledger::{COMMAND_VERSION, StateError, compose};
@@ -70,8 +70,8 @@ pub fn bootstrap(config: &Config, reason: &str) -> Bootstrap {
         ..PausePayouts::default()
     };
     // Anything that was closed or revoked after this state was saved is open again in it.
-    let restart = BeginAnew { version: COMMAND_VERSION, reason: reason.to_owned() };
-    let commands = [Body::BeginAnew(restart), Body::PausePayouts(pause)];
+    let restart = RecordRestore { version: COMMAND_VERSION, reason: reason.to_owned() };
+    let commands = [Body::RecordRestore(restart), Body::PausePayouts(pause)];
     let command = |body| compose(user_name(), now_ms(), body);
     let cluster = config.raw.cluster.as_ref();
     Bootstrap {

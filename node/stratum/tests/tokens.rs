@@ -1,7 +1,7 @@
 //! Mining tokens: login restrictions, expiry and revocation.
 
 use raftpool_ledger::Outcome;
-use raftpool_ledger::command::MakeToken;
+use raftpool_ledger::command::CreateToken;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::testing::{create_token, require_token, revoke_token};
 use raftpool_ledger::tokens::token_hash;
@@ -111,12 +111,12 @@ async fn requiring_token_closes_connections_without_one() {
 #[tokio::test]
 async fn token_expires_and_is_limited_to_its_worker() {
     let pool = Pool::start().await;
-    let token = Body::MakeToken(MakeToken {
+    let token = Body::CreateToken(CreateToken {
         miner: MINER.into(),
         token_hash: token_hash(GARAGE).to_vec(),
         worker: "rig".into(),
         expires_at_ms: 1_700_000_500_000,
-        ..MakeToken::default()
+        ..CreateToken::default()
     });
     command(&pool, token);
     command(&pool, require_token(MINER, true));
@@ -133,11 +133,11 @@ async fn token_expires_and_is_limited_to_its_worker() {
 #[tokio::test]
 async fn token_for_legacy_worker_name_stays_valid() {
     let pool = Pool::start().await;
-    let token = Body::MakeToken(MakeToken {
+    let token = Body::CreateToken(CreateToken {
         miner: MINER.into(),
         token_hash: token_hash(GARAGE).to_vec(),
         worker: "rig5".into(),
-        ..MakeToken::default()
+        ..CreateToken::default()
     });
     command(&pool, token);
     command(&pool, create_token(MINER, ATTIC));

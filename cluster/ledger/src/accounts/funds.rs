@@ -9,7 +9,7 @@ use crate::arithmetic::subtract;
 use crate::audits::audit;
 use crate::check::{check_address, check_reason, invalid};
 use crate::coin::Currency;
-use crate::command::{Account, Fact, MoveFunds, SecurityEvent, Settings};
+use crate::command::{Account, MoveFunds, NotificationEvent, SecurityEvent, Settings};
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::journal::Subject;
@@ -149,7 +149,7 @@ pub(crate) fn debit(
     draft.transfer_for(&mut open, Account::Mature, to, amount_atomic)?;
     open.miner.moved_atomic = open.miner.moved_atomic.saturating_sub(amount_atomic);
     if amount_atomic > 0 && is_finalized(draft, ACCESS_VERSION)? {
-        let event = Fact {
+        let event = NotificationEvent {
             miner: open.address.clone(),
             amount_atomic,
             ..security_payload(SecurityEvent::BalanceDebited)

@@ -3,7 +3,7 @@
 use raftpool_proto::ledger::{self as row, EntryKind};
 
 use super::typed::{Key, Kind, Mark, Part, Scope};
-use crate::command::{Fact, Settings};
+use crate::command::{NotificationEvent, Settings};
 use crate::series::step::{Owner, Step};
 
 macro_rules! records {
@@ -138,7 +138,7 @@ records! {
     OWNER [0x54] PerCoin owner(address: &str) -> row::Owner, given;
     LABEL [0x55] PerCoin label(address: &str, worker: &str) -> row::OwnLabel, given;
     /// The latest restore of the ledger.
-    BEGINNING [0x56] PerCoin beginning() -> row::Beginning, given;
+    BEGINNING [0x56] PerCoin beginning() -> row::LastRestore, given;
     /// The time to which the ledger was last rewound.
     REWOUND [0x57] Global rewound() -> row::Reference, given;
 
@@ -177,9 +177,9 @@ records! {
     COUNT [0x73] Global count(day: u64, quota: u64, who: &[u8]) -> row::Count, given;
     GROUPS [0x74] Global groups(user: u64) -> row::Groups, given;
     WORKER_CHOICE [0x75] Global worker_choice(user: u64, address: &str, name: &str) -> row::WorkerChoice;
-    NOTICE_SETTINGS [0x76] Global notice_settings(user: u64) -> row::NoticeSettings, given;
+    NOTICE_SETTINGS [0x76] Global notice_settings(user: u64) -> row::NotificationSettings, given;
     OUTBOX [0x77] Global outbox() -> row::Outbox;
-    NOTICE [0x78] Global notice(id: u64) -> row::Notice;
+    NOTICE [0x78] Global notice(id: u64) -> row::Notification;
     NOTICE_DUE [0x79, 0] Global notice_due(time_ms: u64, id: u64) -> row::Reference;
     NOTICE_ENDED [0x79, 1] Global notice_ended(id: u64) -> row::Reference;
     USER_NOTICE [0x79, 2] Global user_notice(user: u64, id: u64) -> row::Reference;
@@ -187,7 +187,7 @@ records! {
     /// Index of confirmed mailboxes, for logins.
     MAILBOX [0x79, 4] Global mailbox(fingerprint: &[u8], user: u64) -> row::Reference;
     /// An event of an address whose followers have not been notified yet.
-    EVENT [0x7a] Global event(id: u64) -> Fact;
+    EVENT [0x7a] Global event(id: u64) -> NotificationEvent;
     REPORT [0x7b] Global report(user: u64, subject: &[u8]) -> row::Report;
     INVITATIONS [0x7c] Global invitations() -> row::Invitations, given;
     NODE_INVITATIONS [0x7d] Global node_invitations() -> row::NodeInvitations, given;

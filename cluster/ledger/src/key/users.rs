@@ -4,7 +4,7 @@ use raftpool_proto::ledger::{self as row, Reference};
 
 use super::table::*;
 use super::typed::{Kind, PREFIX, Range};
-use crate::command::Fact;
+use crate::command::NotificationEvent;
 
 pub(crate) fn users() -> Range<row::User> {
     USER.all()
@@ -83,7 +83,7 @@ pub(crate) fn chosen_worker<'k>(key: &'k [u8], address: &str) -> &'k [u8] {
     key.get(PREFIX + 8 + 2 + address.len()..).unwrap_or_default()
 }
 
-pub(crate) fn notification_settings_after(user: Option<u64>) -> Range<row::NoticeSettings> {
+pub(crate) fn notification_settings_after(user: Option<u64>) -> Range<row::NotificationSettings> {
     NOTICE_SETTINGS.all().after(user.map(notice_settings))
 }
 
@@ -91,7 +91,7 @@ pub(crate) fn mailboxes(fingerprint: &[u8]) -> Range<Reference> {
     Range::between(mailbox(fingerprint, 0), mailbox(fingerprint, u64::MAX).next())
 }
 
-pub(crate) fn notifications() -> Range<row::Notice> {
+pub(crate) fn notifications() -> Range<row::Notification> {
     NOTICE.all()
 }
 
@@ -111,7 +111,7 @@ pub(crate) fn user_notifications_below(user: u64, id: Option<u64>) -> Range<Refe
     USER_NOTICE.under(user).below(id.map(|id| user_notice(user, id)))
 }
 
-pub(crate) fn events() -> Range<Fact> {
+pub(crate) fn events() -> Range<NotificationEvent> {
     EVENT.all()
 }
 

@@ -1,6 +1,6 @@
 //! Notification contacts. An unconfirmed contact receives nothing but a few confirmation requests.
 
-use raftpool_proto::ledger::{Contact, ContactState, NoticeSettings, Pending, User};
+use raftpool_proto::ledger::{Contact, ContactState, NotificationSettings, Pending, User};
 
 use super::kinds::security_payload;
 use super::outbox::notify_user;
@@ -8,8 +8,8 @@ use super::settings::{all_contacts, change_settings, is_confirmed, is_mailbox, i
 use super::{CHANNELS, KINDS};
 use crate::check::check_hash;
 use crate::command::{
-    AddContact, ChangeContact, Channel, ConfirmContact, CountMessage, Fact, SecurityEvent,
-    Unsubscribe,
+    AddContact, ChangeContact, Channel, ConfirmContact, CountMessage, NotificationEvent,
+    SecurityEvent, Unsubscribe,
 };
 use crate::draft::Draft;
 use crate::error::CommandError;
@@ -183,7 +183,7 @@ fn report(
     event: SecurityEvent,
     id: u64,
 ) -> Result<(), CommandError> {
-    let info = Fact { contact_id: id, ..security_payload(event) };
+    let info = NotificationEvent { contact_id: id, ..security_payload(event) };
     policy::report(draft, user, info)
 }
 
@@ -297,7 +297,7 @@ fn count_own_message(
 
 /// Rejects a contact that cannot be used for a password reset.
 pub(crate) fn check_mailbox(
-    settings: &NoticeSettings,
+    settings: &NotificationSettings,
     id: u64,
     now_ms: u64,
 ) -> Result<(), UserRejection> {
@@ -310,11 +310,17 @@ pub(crate) fn check_mailbox(
     }
 }
 
-pub(super) fn find(settings: &mut NoticeSettings, id: u64) -> Result<&mut Contact, UserRejection> {
+pub(super) fn find(
+    settings: &mut NotificationSettings,
+    id: u64,
+) -> Result<&mut Contact, UserRejection> {
     settings.contacts.iter_mut().find(|each| each.id == id).ok_or(UserRejection::Unknown("contact"))
 }
 
-fn find_confirmed(settings: &mut NoticeSettings, id: u64) -> Result<&mut Contact, CommandError> {
+fn find_confirmed(
+    settings: &mut NotificationSettings,
+    id: u64,
+) -> Result<&mut Contact, CommandError> {
     let contact = find(settings, id)?;
     require(is_confirmed(contact), "contact", "is not verified yet")?;
     Ok(contact)

@@ -5,13 +5,15 @@
 //! other notification becomes due again with the same ID and events, so it is sent at least once.
 
 use raftpool_base::time::HOUR_MS;
-use raftpool_proto::ledger::{Contact, ContactState, Notice, NoticeState};
+use raftpool_proto::ledger::{Contact, ContactState, Notification, NotificationState};
 
 use super::contacts::find;
 use super::outbox::{discard, is_guaranteed, is_waiting, may_receive, replace};
 use super::settings::{all_contacts, change_settings, is_on, is_reachable};
 use crate::check::invalid;
-use crate::command::{Channel, ClaimNotices, Delivery, NoteNotices, NoticeKind, NoticeResult};
+use crate::command::{
+    Channel, ClaimNotifications, Delivery, NotificationKind, NotificationResult, RecordDeliveries,
+};
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::payouts::check_term;
@@ -29,14 +31,14 @@ const DETAIL_BYTES_MAX: usize = 300;
 
 pub(crate) fn claim(
     draft: &mut Draft<'_>,
-    command: &ClaimNotices,
+    command: &ClaimNotifications,
 ) -> Result<Outcome, CommandError> {
     check_term(draft, command.term)?;
     check_id("claim_id", command.claim_id)?;
     check_count("notifications per claim", command.notice_ids.len(), BATCH_MAX)?;
     require(command.lease_ms <= HOUR_MS, "lease_ms", "must be at most an hour")?;
     let now_ms = draft.time_ms;
-    let is_due = |notification: &Notice| {
+    let is_due = |notification: &Notification| {
         is_waiting(notification)
             && notification.due_at_ms <= now_ms
             && notification.claim_id != command.claim_id
@@ -64,7 +66,7 @@ pub(crate) fn claim(
             continue;
         }
         if notification.channel() == Channel::Sms {
-            notification.set_state(NoticeState::Unknown);
+            notification.set_state(NotificationState::Unknown);
         }
         notification.tries = notification.tries.saturating_add(1);
         notification.claim_id = command.claim_id;
@@ -79,7 +81,7 @@ pub(crate) fn claim(
 /// Returns the reason why a notification must no longer be sent, if any.
 fn drop_reason(
     draft: &Draft<'_>,
-    notification: &Notice,
+    notification: &Notification,
     is_guaranteed: bool,
 ) -> Result<Option<&'static str>, CommandError> {
     if notification.sealed_contact.is_empty() {
@@ -90,7 +92,7 @@ fn drop_reason(
         let settings = draft.view().notification_settings(notification.user_id)?;
         let is_ours = |contact: &&Contact| contact.id == notification.contact_id;
         let is_wanted =
-            match notification.kind() == NoticeKind::Security && has_security_rules(draft)? {
+            match notification.kind() == NotificationKind::Security && has_security_rules(draft)? {
                 true => all_contacts(&settings).find(is_ours).is_some_and(is_reachable),
                 false => settings.contacts.iter().find(is_ours).is_some_and(is_on),
             };
@@ -103,7 +105,7 @@ fn drop_reason(
 
 pub(crate) fn record_results(
     draft: &mut Draft<'_>,
-    command: &NoteNotices,
+    command: &RecordDeliveries,
 ) -> Result<Outcome, CommandError> {
     check_count("delivery results per command", command.results.len(), BATCH_MAX)?;
     for result in &command.results {
@@ -111,10 +113,10 @@ pub(crate) fn record_results(
             Delivery::Unspecified => {
                 return Err(invalid("delivery", "is not supported by this version").into());
             }
-            Delivery::Sent => NoticeState::Sent,
-            Delivery::Retry | Delivery::Postponed => NoticeState::Waiting,
-            Delivery::Refused | Delivery::Gone | Delivery::Failed => NoticeState::Failed,
-            Delivery::Unknown => NoticeState::Unknown,
+            Delivery::Sent => NotificationState::Sent,
+            Delivery::Retry | Delivery::Postponed => NotificationState::Waiting,
+            Delivery::Refused | Delivery::Gone | Delivery::Failed => NotificationState::Failed,
+            Delivery::Unknown => NotificationState::Unknown,
         };
         let notification = draft.view().notification(result.notice_id)?;
         let Some(mut notification) =
@@ -123,7 +125,7 @@ pub(crate) fn record_results(
             continue;
         };
         notification.set_state(state);
-        if state == NoticeState::Waiting {
+        if state == NotificationState::Waiting {
             notification.due_at_ms = result.retry_at_ms;
         } else {
             notification.sealed_contact.clear();
@@ -139,9 +141,9 @@ pub(crate) fn record_results(
 
 /// Returns whether a result should be applied. A late or repeated result must never requeue an SMS
 /// that may have been sent.
-fn is_applicable(notification: &Notice, result: &NoticeResult) -> bool {
+fn is_applicable(notification: &Notification, result: &NotificationResult) -> bool {
     match result.delivery() {
-        Delivery::Sent => notification.tries > 0 && notification.state() != NoticeState::Sent,
+        Delivery::Sent => notification.tries > 0 && notification.state() != NotificationState::Sent,
         _ if notification.claim_id != result.claim_id => false,
         Delivery::Postponed => is_waiting(notification),
         _ => notification.is_claimed || is_waiting(notification),
@@ -150,7 +152,7 @@ fn is_applicable(notification: &Notice, result: &NoticeResult) -> bool {
 
 fn update_contact_state(
     draft: &mut Draft<'_>,
-    notification: &Notice,
+    notification: &Notification,
     delivery: Delivery,
 ) -> Result<(), CommandError> {
     change_settings(draft, notification.user_id, |draft, settings| {

@@ -7,7 +7,7 @@ use row::payout::End;
 use super::outbox::{change_totals, notify_user};
 use crate::check::hex;
 use crate::coin::CoinId;
-use crate::command::{Fact, NoticeKind, Payee};
+use crate::command::{NotificationEvent, NotificationKind, Payee};
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::key::{self, Key};
@@ -20,25 +20,34 @@ const EVENTS_MAX: u64 = 100_000;
 /// A step ends after the event that brings it to this many users.
 const NOTIFIED_PER_STEP: usize = 64;
 
-pub(crate) fn address_event(kind: NoticeKind, miner: &str, amount_atomic: u64) -> Fact {
-    Fact { kind: kind.into(), miner: miner.to_owned(), amount_atomic, ..Fact::default() }
+pub(crate) fn address_event(
+    kind: NotificationKind,
+    miner: &str,
+    amount_atomic: u64,
+) -> NotificationEvent {
+    NotificationEvent {
+        kind: kind.into(),
+        miner: miner.to_owned(),
+        amount_atomic,
+        ..NotificationEvent::default()
+    }
 }
 
 pub(crate) fn payout_sent(draft: &mut Draft<'_>, payout: &row::Payout) -> Result<(), CommandError> {
-    announce_payout(draft, payout, NoticeKind::PayoutSent, |payee| payee.transfer_atomic)
+    announce_payout(draft, payout, NotificationKind::PayoutSent, |payee| payee.transfer_atomic)
 }
 
 pub(crate) fn payout_failed(
     draft: &mut Draft<'_>,
     payout: &row::Payout,
 ) -> Result<(), CommandError> {
-    announce_payout(draft, payout, NoticeKind::PayoutFailed, |payee| payee.debit_atomic)
+    announce_payout(draft, payout, NotificationKind::PayoutFailed, |payee| payee.debit_atomic)
 }
 
 fn announce_payout(
     draft: &mut Draft<'_>,
     payout: &row::Payout,
-    kind: NoticeKind,
+    kind: NotificationKind,
     amount: fn(&Payee) -> u64,
 ) -> Result<(), CommandError> {
     let transaction = match &payout.end {
@@ -46,7 +55,7 @@ fn announce_payout(
         _ => String::new(),
     };
     for payee in &payout.payees {
-        let event = Fact {
+        let event = NotificationEvent {
             number: payout.id,
             text: transaction.clone(),
             ..address_event(kind, &payee.address, amount(payee))
@@ -57,17 +66,20 @@ fn announce_payout(
 }
 
 pub(crate) fn block_found(draft: &mut Draft<'_>, block: &row::Block) -> Result<(), CommandError> {
-    let event = Fact {
+    let event = NotificationEvent {
         worker: Some(block.worker.clone()),
         number: block.height,
-        ..address_event(NoticeKind::BlockFound, &block.miner, block.expected_atomic)
+        ..address_event(NotificationKind::BlockFound, &block.miner, block.expected_atomic)
     };
     announce(draft, event)
 }
 
 /// Queues an event. Does nothing for an address without followers, and therefore nothing before
 /// version 3.
-pub(crate) fn announce(draft: &mut Draft<'_>, mut event: Fact) -> Result<(), CommandError> {
+pub(crate) fn announce(
+    draft: &mut Draft<'_>,
+    mut event: NotificationEvent,
+) -> Result<(), CommandError> {
     if keys(draft.state(), key::followers(&event.miner), 1)?.is_empty() {
         return Ok(());
     }
@@ -87,7 +99,9 @@ pub(crate) fn announce(draft: &mut Draft<'_>, mut event: Fact) -> Result<(), Com
 
 /// Turns the oldest events into notifications.
 pub(crate) fn process_events(draft: &mut Draft<'_>) -> Result<(), CommandError> {
-    let read = |key: &[u8], event: Fact| Ok((Key::<Fact>::from_bytes(key.to_vec()), event));
+    let read = |key: &[u8], event: NotificationEvent| {
+        Ok((Key::<NotificationEvent>::from_bytes(key.to_vec()), event))
+    };
     let mut notified = 0;
     for (key, event) in draft.view().page(key::events(), NOTIFIED_PER_STEP, read)? {
         draft.delete(key);
@@ -102,10 +116,14 @@ pub(crate) fn process_events(draft: &mut Draft<'_>) -> Result<(), CommandError> 
 }
 
 /// Notifies the followers of an address in the draft's coin, and returns their number.
-fn notify_followers(draft: &mut Draft<'_>, event: &Fact) -> Result<usize, CommandError> {
+fn notify_followers(
+    draft: &mut Draft<'_>,
+    event: &NotificationEvent,
+) -> Result<usize, CommandError> {
     let (coin, miner) = (draft.coin.id, &event.miner);
     // The blocks found by a hidden address are not public.
-    let is_private = event.kind() == NoticeKind::BlockFound && draft.view().is_hidden(miner)?;
+    let is_private =
+        event.kind() == NotificationKind::BlockFound && draft.view().is_hidden(miner)?;
     let followers = draft.view().users_in(key::followers(miner), usize::MAX)?;
     let is_recipient =
         |user: &&row::User| follows_in(user, coin, miner) && (!is_private || owns(user, miner));

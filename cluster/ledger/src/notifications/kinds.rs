@@ -1,11 +1,11 @@
 //! Notification kinds and channels, and the payloads of security notifications.
 
 use crate::coin::CoinId;
-use crate::command::NoticeKind::{self, *};
-use crate::command::{Channel, Fact, SecurityEvent};
+use crate::command::NotificationKind::{self, *};
+use crate::command::{Channel, NotificationEvent, SecurityEvent};
 
 /// All kinds that a user can configure.
-pub const KINDS: [NoticeKind; 13] = [
+pub const KINDS: [NotificationKind; 13] = [
     PayoutSent,
     PayoutHeld,
     PayoutFailed,
@@ -31,17 +31,17 @@ pub const CHANNELS: [Channel; 6] = [
 ];
 
 /// Returns whether a kind is enabled for a user without rules.
-pub fn is_on_by_default(kind: NoticeKind) -> bool {
+pub fn is_on_by_default(kind: NotificationKind) -> bool {
     is_mandatory(kind) || matches!(kind, PayoutSent | PayoutFailed | WorkerSilent | Alarm)
 }
 
 /// Returns whether the first enabled contact is notified regardless of the rules.
-pub fn is_mandatory(kind: NoticeKind) -> bool {
+pub fn is_mandatory(kind: NotificationKind) -> bool {
     matches!(kind, PayoutHeld | ThresholdChanged | NewLogIn | Security)
 }
 
 /// Returns the name of a kind in the API, webhooks and metrics.
-pub fn kind_name(kind: NoticeKind) -> &'static str {
+pub fn kind_name(kind: NotificationKind) -> &'static str {
     match kind {
         Unspecified => "unspecified",
         PayoutSent => "payout_sent",
@@ -61,8 +61,12 @@ pub fn kind_name(kind: NoticeKind) -> &'static str {
     }
 }
 
-pub(crate) fn security_payload(event: SecurityEvent) -> Fact {
-    Fact { kind: NoticeKind::Security.into(), security: event.into(), ..Fact::default() }
+pub(crate) fn security_payload(event: SecurityEvent) -> NotificationEvent {
+    NotificationEvent {
+        kind: NotificationKind::Security.into(),
+        security: event.into(),
+        ..NotificationEvent::default()
+    }
 }
 
 /// Builds the payload of a security event that concerns an address.
@@ -71,8 +75,8 @@ pub(crate) fn address_security_payload(
     coin: CoinId,
     miner: &str,
     effective_at_ms: Option<u64>,
-) -> Fact {
-    Fact {
+) -> NotificationEvent {
+    NotificationEvent {
         miner: miner.to_owned(),
         coin: coin.field(),
         effective_at_ms: effective_at_ms.unwrap_or(0),

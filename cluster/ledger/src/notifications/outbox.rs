@@ -5,14 +5,16 @@
 
 use raftpool_base::time::{DAY_MS, HOUR_MS};
 use raftpool_proto::ledger::{
-    Contact, Notice, NoticeSettings, NoticeState, Outbox, Reference, User,
+    Contact, Notification, NotificationSettings, NotificationState, Outbox, Reference, User,
 };
 
 use super::kinds::security_payload;
 use super::settings::{all_contacts, change_settings, is_on, is_reachable};
 use super::{is_mandatory, switch};
 use crate::check::invalid;
-use crate::command::{Channel, Fact, NoticeKind, Role, SecurityEvent, UserState};
+use crate::command::{
+    Channel, NotificationEvent, NotificationKind, Role, SecurityEvent, UserState,
+};
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::key::{self, Key};
@@ -46,17 +48,18 @@ pub(crate) fn warn(
 pub(crate) fn report_deletion(
     draft: &mut Draft<'_>,
     user: &User,
-    settings: &NoticeSettings,
+    settings: &NotificationSettings,
 ) -> Result<(), CommandError> {
-    let event = Fact { time_ms: draft.time_ms, ..security_payload(SecurityEvent::Deleted) };
+    let event =
+        NotificationEvent { time_ms: draft.time_ms, ..security_payload(SecurityEvent::Deleted) };
     for contact in all_contacts(settings).filter(|each| is_reachable(each)) {
         let Some(id) = allocate_id(draft, NOTIFICATIONS_MAX)? else {
             return count_dropped(draft);
         };
-        let notification = Notice {
+        let notification = Notification {
             deleted_name: user.name.clone(),
             sealed_contact: contact.sealed.clone(),
-            ..new_notification(draft, id, user.id, contact, NoticeKind::Security)
+            ..new_notification(draft, id, user.id, contact, NotificationKind::Security)
         };
         merge(draft, notification, &event)?;
     }
@@ -67,7 +70,7 @@ pub(crate) fn report_deletion(
 pub(crate) fn notify_user(
     draft: &mut Draft<'_>,
     user: &User,
-    mut event: Fact,
+    mut event: NotificationEvent,
 ) -> Result<(), CommandError> {
     let kind = event.kind();
     let is_guaranteed = is_guaranteed(draft, &event)?;
@@ -78,7 +81,7 @@ pub(crate) fn notify_user(
         event.time_ms = draft.time_ms;
     }
     change_settings(draft, user.id, |draft, settings| {
-        if kind == NoticeKind::Security && has_security_rules(draft)? {
+        if kind == NotificationKind::Security && has_security_rules(draft)? {
             let contacts = settings.contacts.iter_mut().chain(&mut settings.former_contacts);
             return contacts.filter(|each| is_reachable(each)).try_for_each(|contact| {
                 match is_guaranteed {
@@ -110,7 +113,10 @@ pub(crate) fn check_capacity(ledger: &Draft<'_>) -> Result<(), CommandError> {
     Err(invalid("destination", problem).into())
 }
 
-pub(super) fn is_guaranteed(ledger: &Draft<'_>, event: &Fact) -> Result<bool, CommandError> {
+pub(super) fn is_guaranteed(
+    ledger: &Draft<'_>,
+    event: &NotificationEvent,
+) -> Result<bool, CommandError> {
     use SecurityEvent as E;
     let is_about_destination = matches!(
         event.security(),
@@ -123,7 +129,7 @@ pub(super) fn is_guaranteed(ledger: &Draft<'_>, event: &Fact) -> Result<bool, Co
             | E::DestinationKept
     );
     Ok(is_about_destination
-        && event.kind() == NoticeKind::Security
+        && event.kind() == NotificationKind::Security
         && is_finalized(ledger, ACCESS_VERSION)?)
 }
 
@@ -133,18 +139,21 @@ fn enqueue_unmerged(
     ledger: &mut Draft<'_>,
     user_id: u64,
     contact: &Contact,
-    event: &Fact,
+    event: &NotificationEvent,
 ) -> Result<(), CommandError> {
     let Some(id) = allocate_id(ledger, NOTIFICATIONS_MAX + RESERVED_MAX)? else {
         return count_dropped(ledger);
     };
-    let notification =
-        Notice { coin: event.coin, ..new_notification(ledger, id, user_id, contact, event.kind()) };
+    let notification = Notification {
+        coin: event.coin,
+        ..new_notification(ledger, id, user_id, contact, event.kind())
+    };
     merge(ledger, notification, event)
 }
 
-pub(super) fn may_receive(user: &User, kind: NoticeKind) -> bool {
-    user.state() == UserState::Active && (kind != NoticeKind::Alarm || user.role() != Role::None)
+pub(super) fn may_receive(user: &User, kind: NotificationKind) -> bool {
+    user.state() == UserState::Active
+        && (kind != NotificationKind::Alarm || user.role() != Role::None)
 }
 
 /// Merges an event into the contact's unsent notification of the same kind and coin, or queues a
@@ -153,8 +162,8 @@ fn enqueue(
     draft: &mut Draft<'_>,
     user_id: u64,
     contact: &mut Contact,
-    kind: NoticeKind,
-    event: &Fact,
+    kind: NotificationKind,
+    event: &NotificationEvent,
 ) -> Result<(), CommandError> {
     let now_ms = draft.time_ms;
     // Amounts of different coins must not be added.
@@ -164,23 +173,23 @@ fn enqueue(
         (Some(open), _) if is_waiting(&open) && open.tries == 0 => {
             return merge(draft, open, event);
         }
-        (Some(last), NoticeKind::PayoutSent) => {
+        (Some(last), NotificationKind::PayoutSent) => {
             now_ms.max(last.changed_at_ms.saturating_add(HOUR_MS))
         }
-        (_, NoticeKind::Overflow) => quota::next_day_ms(now_ms),
+        (_, NotificationKind::Overflow) => quota::next_day_ms(now_ms),
         _ => now_ms,
     };
     let quota_key = [&user_id.to_be_bytes()[..], &contact.channel.to_be_bytes()].concat();
-    if kind != NoticeKind::Overflow
+    if kind != NotificationKind::Overflow
         && !quota_of(kind, contact.channel()).try_take(draft, &quota_key)?
     {
-        return enqueue(draft, user_id, contact, NoticeKind::Overflow, event);
+        return enqueue(draft, user_id, contact, NotificationKind::Overflow, event);
     }
     let Some(id) = allocate_id(draft, NOTIFICATIONS_MAX)? else {
         return count_dropped(draft);
     };
     contact.newest_notices.insert(slot, id);
-    let notification = Notice {
+    let notification = Notification {
         due_at_ms,
         coin: event.coin,
         ..new_notification(draft, id, user_id, contact, kind)
@@ -194,9 +203,9 @@ fn new_notification(
     id: u64,
     user_id: u64,
     contact: &Contact,
-    kind: NoticeKind,
-) -> Notice {
-    Notice {
+    kind: NotificationKind,
+) -> Notification {
+    Notification {
         id,
         user_id,
         contact_id: contact.id,
@@ -204,14 +213,14 @@ fn new_notification(
         kind: kind.into(),
         raised_at_ms: draft.time_ms,
         due_at_ms: draft.time_ms,
-        ..Notice::default()
+        ..Notification::default()
     }
 }
 
 fn merge(
     draft: &mut Draft<'_>,
-    mut notification: Notice,
-    event: &Fact,
+    mut notification: Notification,
+    event: &NotificationEvent,
 ) -> Result<(), CommandError> {
     match notification.facts.len() < EVENTS_PER_NOTIFICATION_MAX {
         true => notification.facts.push(event.clone()),
@@ -221,12 +230,12 @@ fn merge(
     replace(draft, notification.id, Some(&notification))
 }
 
-fn quota_of(kind: NoticeKind, channel: Channel) -> Quota {
+fn quota_of(kind: NotificationKind, channel: Channel) -> Quota {
     let quota = match kind {
-        NoticeKind::Alarm => quota::ALARM_NOTIFICATIONS,
-        NoticeKind::PayoutSent | NoticeKind::PayoutFailed | NoticeKind::BlockFound => {
-            quota::PAYOUT_NOTIFICATIONS
-        }
+        NotificationKind::Alarm => quota::ALARM_NOTIFICATIONS,
+        NotificationKind::PayoutSent
+        | NotificationKind::PayoutFailed
+        | NotificationKind::BlockFound => quota::PAYOUT_NOTIFICATIONS,
         kind if is_mandatory(kind) => quota::SECURITY_NOTIFICATIONS,
         _ => quota::WORKER_NOTIFICATIONS,
     };
@@ -257,7 +266,7 @@ fn allocate_id(draft: &mut Draft<'_>, capacity: u64) -> Result<Option<u64>, Comm
 pub(crate) fn replace(
     draft: &mut Draft<'_>,
     id: u64,
-    after: Option<&Notice>,
+    after: Option<&Notification>,
 ) -> Result<(), CommandError> {
     let before = draft.get(&key::notice(id))?;
     let before = before.as_ref();
@@ -265,9 +274,11 @@ pub(crate) fn replace(
         Some(notification) => draft.put(key::notice(id), notification),
         None => draft.delete(key::notice(id)),
     }
-    let keys = |notification: Option<&Notice>| notification.map(index_keys).unwrap_or_default();
+    let keys =
+        |notification: Option<&Notification>| notification.map(index_keys).unwrap_or_default();
     draft.reindex(id, keys(before), keys(after));
-    let waiting = |notification: Option<&Notice>| u64::from(notification.is_some_and(is_waiting));
+    let waiting =
+        |notification: Option<&Notification>| u64::from(notification.is_some_and(is_waiting));
     change_totals(draft, |outbox| {
         outbox.last_id = outbox.last_id.max(id);
         outbox.notices =
@@ -276,7 +287,7 @@ pub(crate) fn replace(
     })
 }
 
-pub(super) fn index_keys(notification: &Notice) -> Vec<Key<Reference>> {
+pub(super) fn index_keys(notification: &Notification) -> Vec<Key<Reference>> {
     let by_state = match is_waiting(notification) {
         true => key::notice_due(notification.due_at_ms, notification.id),
         false => key::notice_ended(notification.id),
@@ -284,8 +295,8 @@ pub(super) fn index_keys(notification: &Notice) -> Vec<Key<Reference>> {
     vec![by_state, key::user_notice(notification.user_id, notification.id)]
 }
 
-pub(super) fn is_waiting(notification: &Notice) -> bool {
-    notification.state() == NoticeState::Waiting
+pub(super) fn is_waiting(notification: &Notification) -> bool {
+    notification.state() == NotificationState::Waiting
 }
 
 pub(super) fn change_totals(
@@ -305,10 +316,10 @@ pub(super) fn count_dropped(draft: &mut Draft<'_>) -> Result<(), CommandError> {
 /// Ends a notification without sending it.
 pub(super) fn discard(
     draft: &mut Draft<'_>,
-    mut notification: Notice,
+    mut notification: Notification,
     reason: &str,
 ) -> Result<(), CommandError> {
-    notification.set_state(NoticeState::Dropped);
+    notification.set_state(NotificationState::Dropped);
     notification.is_claimed = false;
     notification.sealed_contact.clear();
     notification.detail = reason.to_owned();

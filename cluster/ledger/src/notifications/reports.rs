@@ -9,7 +9,7 @@ use super::outbox::{change_totals, count_dropped, notify_user};
 use super::settings::change_settings;
 use crate::check::{ADDRESS_BYTES_MAX, WORKER_BYTES_MAX};
 use crate::coin::CoinId;
-use crate::command::{Fact, Finding, RaiseNotices};
+use crate::command::{Finding, NotificationEvent, RaiseNotifications};
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::payouts::check_term;
@@ -33,7 +33,7 @@ const TEXT_BYTES_MAX: usize = 500;
 
 pub(crate) fn raise(
     draft: &mut Draft<'_>,
-    command: &RaiseNotices,
+    command: &RaiseNotifications,
 ) -> Result<Outcome, CommandError> {
     check_term(draft, command.term)?;
     check_count("findings per command", command.findings.len(), FINDINGS_MAX)?;
@@ -56,11 +56,11 @@ pub(crate) fn raise(
     Ok(Outcome::Done)
 }
 
-fn concerns(user: &User, event: &Fact) -> bool {
+fn concerns(user: &User, event: &NotificationEvent) -> bool {
     event.miner.is_empty() || follows_in(user, CoinId::new(event.coin), &event.miner)
 }
 
-fn sanitize(event: &Fact, coin: u32) -> Result<Fact, Rejection> {
+fn sanitize(event: &NotificationEvent, coin: u32) -> Result<NotificationEvent, Rejection> {
     require(KINDS.contains(&event.kind()), "kind", "is not a type that can be reported")?;
     let fits = event.miner.len() <= ADDRESS_BYTES_MAX && event.worker().len() <= WORKER_BYTES_MAX;
     require(
@@ -68,7 +68,7 @@ fn sanitize(event: &Fact, coin: u32) -> Result<Fact, Rejection> {
         "fact",
         "must have a miner address of at most 512 bytes and a worker name of at most 128 bytes",
     )?;
-    Ok(Fact {
+    Ok(NotificationEvent {
         name: sanitize_text(&event.name, TEXT_BYTES_MAX),
         text: sanitize_text(&event.text, TEXT_BYTES_MAX),
         coin,
@@ -80,7 +80,7 @@ fn sanitize(event: &Fact, coin: u32) -> Result<Fact, Rejection> {
 fn begin(
     draft: &mut Draft<'_>,
     finding: &Finding,
-    event: Option<Fact>,
+    event: Option<NotificationEvent>,
 ) -> Result<bool, CommandError> {
     let (user_id, now_ms) = (finding.user_id, draft.time_ms);
     let coin = draft.coin.id.field();

@@ -6,7 +6,7 @@ use super::KINDS;
 use super::outbox::{is_waiting, replace};
 use super::settings::{change_settings, scope};
 use crate::check::invalid;
-use crate::command::{Group, NoticeKind, NoticeRule, QuietHours, SetNoticeRules};
+use crate::command::{Group, NotificationKind, NotificationRule, QuietHours, SetNotificationRules};
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::groups::view::group_position;
@@ -28,10 +28,10 @@ pub(crate) fn set_initial(draft: &mut Draft<'_>, user_id: u64) -> Result<(), Com
         return Ok(());
     }
     change_settings(draft, user_id, |_, settings| {
-        settings.rules.push(NoticeRule {
-            kind: NoticeKind::WorkerBack.into(),
+        settings.rules.push(NotificationRule {
+            kind: NotificationKind::WorkerBack.into(),
             is_on: true,
-            ..NoticeRule::default()
+            ..NotificationRule::default()
         });
         Ok(())
     })
@@ -40,11 +40,12 @@ pub(crate) fn set_initial(draft: &mut Draft<'_>, user_id: u64) -> Result<(), Com
 pub(crate) fn set(
     draft: &mut Draft<'_>,
     user: &User,
-    command: &SetNoticeRules,
+    command: &SetNotificationRules,
 ) -> Result<(), CommandError> {
     check_count("switches", command.set.len().max(command.remove.len()), RULES_MAX)?;
     let groups = draft.view().groups(user.id)?;
-    let is_same = |a: &NoticeRule, b: &NoticeRule| a.kind == b.kind && scope(a) == scope(b);
+    let is_same =
+        |a: &NotificationRule, b: &NotificationRule| a.kind == b.kind && scope(a) == scope(b);
     change_settings(draft, user.id, |draft, settings| {
         let rules = &mut settings.rules;
         rules.retain(|known| {
@@ -92,7 +93,7 @@ pub(crate) fn set_quiet_hours(
 pub(crate) fn remove_matching(
     draft: &mut Draft<'_>,
     user_id: u64,
-    is_obsolete: impl Fn(&NoticeRule) -> bool,
+    is_obsolete: impl Fn(&NotificationRule) -> bool,
 ) -> Result<(), CommandError> {
     change_settings(draft, user_id, |_, settings| {
         settings.rules.retain(|rule| !is_obsolete(rule));
@@ -104,7 +105,7 @@ fn check_rule(
     draft: &Draft<'_>,
     user: &User,
     groups: &[Group],
-    rule: &NoticeRule,
+    rule: &NotificationRule,
 ) -> Result<(), CommandError> {
     require(KINDS.contains(&rule.kind()), "kind", "is not a configurable notification type")?;
     require(rule.percent <= 100, "percent", "must be at most 100")?;

@@ -4,10 +4,10 @@
 use std::collections::BTreeSet;
 
 use raftpool_base::time::DAY_MS;
-use raftpool_proto::ledger::{Contact, ContactState, NoticeSettings, Reference};
+use raftpool_proto::ledger::{Contact, ContactState, NotificationSettings, Reference};
 
 use super::is_on_by_default;
-use crate::command::{Channel, NoticeKind, NoticeRule};
+use crate::command::{Channel, NotificationKind, NotificationRule};
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::key::{self, Key};
@@ -19,7 +19,7 @@ use crate::version::has_security_rules;
 pub(crate) fn change_settings<T>(
     draft: &mut Draft<'_>,
     user_id: u64,
-    change: impl FnOnce(&mut Draft<'_>, &mut NoticeSettings) -> Result<T, CommandError>,
+    change: impl FnOnce(&mut Draft<'_>, &mut NotificationSettings) -> Result<T, CommandError>,
 ) -> Result<T, CommandError> {
     let key = key::notice_settings(user_id);
     let before = draft.get_or_default(&key)?;
@@ -35,7 +35,7 @@ pub(crate) fn change_settings<T>(
         let keys = |settings| mailbox_keys(user_id, settings);
         draft.reindex(user_id, keys(&before), keys(&settings));
         recount_sealed(draft, &sealing_keys(&before), &sealing_keys(&settings))?;
-        match settings == NoticeSettings::default() {
+        match settings == NotificationSettings::default() {
             true => draft.delete(key),
             false => draft.put(key, &settings),
         }
@@ -43,14 +43,14 @@ pub(crate) fn change_settings<T>(
     Ok(result)
 }
 
-pub(super) fn mailbox_keys(user_id: u64, settings: &NoticeSettings) -> Vec<Key<Reference>> {
+pub(super) fn mailbox_keys(user_id: u64, settings: &NotificationSettings) -> Vec<Key<Reference>> {
     let mailboxes = settings.contacts.iter().filter(|it| it.is_login);
     let fingerprints = BTreeSet::from_iter(mailboxes.map(|it| &it.fingerprint));
     let key = |fingerprint: &Vec<u8>| key::mailbox(fingerprint, user_id);
     fingerprints.into_iter().map(key).collect()
 }
 
-pub(crate) fn sealing_keys(settings: &NoticeSettings) -> Vec<u32> {
+pub(crate) fn sealing_keys(settings: &NotificationSettings) -> Vec<u32> {
     all_contacts(settings).filter_map(|contact| sealing_key(&contact.sealed)).collect()
 }
 
@@ -58,11 +58,11 @@ pub(crate) fn sealing_keys(settings: &NoticeSettings) -> Vec<u32> {
 pub const CONFIRM_WITHIN_MS: u64 = DAY_MS;
 
 /// Returns a user's current and recently removed contacts.
-pub fn all_contacts(settings: &NoticeSettings) -> impl Iterator<Item = &Contact> {
+pub fn all_contacts(settings: &NotificationSettings) -> impl Iterator<Item = &Contact> {
     settings.contacts.iter().chain(&settings.former_contacts)
 }
 
-pub(super) fn drop_expired(settings: &mut NoticeSettings, now_ms: u64) {
+pub(super) fn drop_expired(settings: &mut NotificationSettings, now_ms: u64) {
     settings.contacts.retain(|each| {
         is_confirmed(each) || now_ms.saturating_sub(each.added_at_ms) < CONFIRM_WITHIN_MS
     });
@@ -97,13 +97,13 @@ pub struct Switch {
 
 /// Resolves the most specific rule, in the order worker, group, address, user, default.
 pub fn switch(
-    settings: &NoticeSettings,
-    kind: NoticeKind,
+    settings: &NotificationSettings,
+    kind: NotificationKind,
     miner: &str,
     group_id: Option<u64>,
     worker: Option<&str>,
 ) -> Switch {
-    let specificity = |rule: &NoticeRule| match scope(rule) {
+    let specificity = |rule: &NotificationRule| match scope(rule) {
         ("", None, 0) => Some(0),
         (address, None, 0) => (address == miner).then_some(1),
         (_, None, id) => (Some(id) == group_id).then_some(2),
@@ -120,13 +120,13 @@ pub fn switch(
     Switch {
         is_on: narrowest_first().next().map_or(is_on_by_default(kind), |rule| rule.is_on),
         percent: match kind {
-            NoticeKind::LowWork => percent.unwrap_or(50),
-            NoticeKind::Refusals => percent.unwrap_or(5),
+            NotificationKind::LowWork => percent.unwrap_or(50),
+            NotificationKind::Refusals => percent.unwrap_or(5),
             _ => 0,
         },
     }
 }
 
-pub(super) fn scope(rule: &NoticeRule) -> (&str, Option<&str>, u64) {
+pub(super) fn scope(rule: &NotificationRule) -> (&str, Option<&str>, u64) {
     (&rule.miner, rule.worker.as_deref(), rule.group_id)
 }

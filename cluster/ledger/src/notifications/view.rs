@@ -2,7 +2,7 @@
 
 use std::ops::ControlFlow;
 
-use raftpool_proto::ledger::{Notice, NoticeSettings, Outbox, Reference, Report, User};
+use raftpool_proto::ledger::{Notification, NotificationSettings, Outbox, Reference, Report, User};
 
 use super::RETENTION_MS;
 use super::settings::{drop_expired, is_on};
@@ -14,7 +14,7 @@ use crate::state::Direction;
 
 impl LedgerView<'_> {
     /// Returns a user's contacts, rules and quiet hours.
-    pub fn notification_settings(&self, user_id: u64) -> Result<NoticeSettings> {
+    pub fn notification_settings(&self, user_id: u64) -> Result<NotificationSettings> {
         let mut settings = self.load(key::notice_settings(user_id))?.unwrap_or_default();
         drop_expired(&mut settings, self.time_ms()?);
         Ok(settings)
@@ -25,7 +25,7 @@ impl LedgerView<'_> {
         &self,
         after: Option<u64>,
         limit: usize,
-    ) -> Result<Vec<(User, NoticeSettings)>> {
+    ) -> Result<Vec<(User, NotificationSettings)>> {
         let mut found = Vec::new();
         let range = key::notification_settings_after(after);
         each(self.state, range, Direction::Ascending, |key, settings| {
@@ -47,12 +47,12 @@ impl LedgerView<'_> {
         Ok(self.load(key::outbox())?.unwrap_or_default())
     }
 
-    pub fn notification(&self, id: u64) -> Result<Option<Notice>> {
+    pub fn notification(&self, id: u64) -> Result<Option<Notification>> {
         self.load(key::notice(id))
     }
 
     /// Returns the waiting notifications that are due, most overdue first.
-    pub fn due_notifications(&self, now_ms: u64, limit: usize) -> Result<Vec<Notice>> {
+    pub fn due_notifications(&self, now_ms: u64, limit: usize) -> Result<Vec<Notification>> {
         self.page(key::notifications_due_until(now_ms), limit, |_, id| {
             self.indexed_notification(id)
         })
@@ -64,7 +64,7 @@ impl LedgerView<'_> {
         user_id: u64,
         before: Option<u64>,
         limit: usize,
-    ) -> Result<Vec<Notice>> {
+    ) -> Result<Vec<Notification>> {
         let range = key::user_notifications_below(user_id, before);
         self.page_rev(range, limit, |_, id| self.indexed_notification(id))
     }
@@ -94,7 +94,7 @@ impl LedgerView<'_> {
         Ok(ids)
     }
 
-    fn indexed_notification(&self, id: Reference) -> Result<Notice> {
+    fn indexed_notification(&self, id: Reference) -> Result<Notification> {
         self.notification(id.number)?.ok_or_else(|| damaged("indexed notification"))
     }
 }

@@ -6,7 +6,9 @@ use raftpool_proto::ledger::User;
 use crate::check::invalid;
 use crate::command::by_user::Change;
 use crate::command::command::Body;
-use crate::command::{ChangeSettings, Fact, Role, SecondFactorRule, SecurityEvent, Settings};
+use crate::command::{
+    ChangeSettings, NotificationEvent, Role, SecondFactorRule, SecurityEvent, Settings,
+};
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::notifications::kinds::security_payload;
@@ -191,7 +193,7 @@ pub(crate) fn delay_first_factor(
         return Ok(());
     }
     user.factor_counts_from_ms = ledger.time_ms.saturating_add(DELAY_MS);
-    let event = Fact {
+    let event = NotificationEvent {
         name: user.name.clone(),
         effective_at_ms: user.factor_counts_from_ms,
         ..security_payload(SecurityEvent::OperatorFactorAdded)

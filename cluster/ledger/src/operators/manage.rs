@@ -8,7 +8,7 @@ use crate::check::{check_reason, invalid};
 use crate::coin::CoinId;
 use crate::command::manage_user::Action;
 use crate::command::{
-    CreateUser, CredentialKind, Fact, ManageUser, Role, SecurityEvent, UserState,
+    CreateUser, CredentialKind, ManageUser, NotificationEvent, Role, SecurityEvent, UserState,
 };
 use crate::draft::Draft;
 use crate::error::CommandError;
@@ -140,7 +140,7 @@ pub(super) fn set_role(
                 false => draft.time_ms.saturating_add(DELAY_MS),
             };
         }
-        let event = Fact {
+        let event = NotificationEvent {
             name: user.name.clone(),
             effective_at_ms: user.approves_from_ms,
             ..security_payload(SecurityEvent::ApproverAdded)

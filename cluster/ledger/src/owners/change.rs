@@ -7,7 +7,7 @@ use super::{CHANGES_PER_DAY_MAX, CHANGES_PER_SESSION_MAX, LABEL_BYTES_MAX, is_op
 use crate::arithmetic::add;
 use crate::check::invalid;
 use crate::command::{
-    ChangeByOwner, MakeToken, RequireToken, RevokeToken, SecurityEvent, SetMinerPreferences,
+    ChangeByOwner, CreateToken, RequireToken, RevokeToken, SecurityEvent, SetMinerPreferences,
     Settings, WorkerLabel,
 };
 use crate::draft::Draft;
@@ -50,7 +50,7 @@ pub(crate) fn apply(
         if token.miner != *miner {
             return Err(invalid("token", "must belong to the same address").into());
         }
-        let token = MakeToken { reason: REASON.into(), ..(**token).clone() };
+        let token = CreateToken { reason: REASON.into(), ..(**token).clone() };
         tokens::create(draft, &token)?;
     }
     if !command.referral_code.is_empty() {

@@ -2,7 +2,7 @@ use raftpool_base::time::DAY_MS;
 
 use super::*;
 use crate::command::command::Body;
-use crate::command::{ChangeByOwner, MakeToken, Scheme, WorkerLabel};
+use crate::command::{ChangeByOwner, CreateToken, Scheme, WorkerLabel};
 use crate::reader::LedgerView;
 use crate::state::MemoryState;
 use crate::testing::{
@@ -209,10 +209,10 @@ fn owner_manages_tokens_only_for_own_address() {
     let mut fixture = Fixture::new();
     fixture.open(1, 1);
     let token = |miner: &str| ChangeByOwner {
-        token: Some(Box::new(MakeToken {
+        token: Some(Box::new(CreateToken {
             miner: miner.into(),
             token_hash: vec![7; 32],
-            ..MakeToken::default()
+            ..CreateToken::default()
         })),
         is_token_required: Some(true),
         ..ChangeByOwner::default()
@@ -278,12 +278,12 @@ fn closed_sessions_do_not_count_towards_open_limit() {
 fn labels_with_invisible_characters_are_rejected_from_version_3() {
     let mut fixture = Fixture::new();
     let token = |label: &str, worker: &str, number| ChangeByOwner {
-        token: Some(Box::new(MakeToken {
+        token: Some(Box::new(CreateToken {
             miner: "a".into(),
             token_hash: vec![number; 32],
             label: label.into(),
             worker: worker.into(),
-            ..MakeToken::default()
+            ..CreateToken::default()
         })),
         ..ChangeByOwner::default()
     };

@@ -6,7 +6,7 @@ use super::settings::is_offered;
 use super::transition::{enter_state, find, save, set_reason};
 use super::{Sale, awaits_approval, describe, record_audit, refund, state_name};
 use crate::check::{check_reason, invalid};
-use crate::command::{AttemptSale, NoteSale, Provider, ResolveSale, SaleResult, SaleState};
+use crate::command::{AttemptSale, Provider, RecordSaleResult, ResolveSale, SaleResult, SaleState};
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::payouts::check_term;
@@ -111,7 +111,7 @@ pub(crate) fn attempt(
 }
 
 /// Returns whether the command has a field or result that a version 11 node does not support.
-pub(crate) fn needs_version_12(command: &NoteSale) -> bool {
+pub(crate) fn needs_version_12(command: &RecordSaleResult) -> bool {
     command.result() == SaleResult::Retrying
         || command.refunded_minor > 0
         || command.attempt_without_effect > 0
@@ -119,7 +119,7 @@ pub(crate) fn needs_version_12(command: &NoteSale) -> bool {
 
 pub(crate) fn record_result(
     ledger: &mut Draft<'_>,
-    command: &NoteSale,
+    command: &RecordSaleResult,
 ) -> Result<Outcome, CommandError> {
     use {SaleResult as R, SaleState as S};
     check_term(ledger, command.term)?;

@@ -10,7 +10,7 @@ use super::transition::{find, notify, save};
 use super::{Sale, describe, fiat_decimals, format_fiat, record_audit};
 use crate::accounts::funds::move_funds;
 use crate::check::{check_reason, invalid};
-use crate::command::{Account, MoveFunds, NoticeKind, Settings, SettleRefund};
+use crate::command::{Account, MoveFunds, NotificationKind, Settings, SettleRefund};
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::payouts::fee_budget::SOURCES;
@@ -146,7 +146,7 @@ fn credit(
         ledger.close_miner(open)?;
     }
     let amounts = (amount_atomic, command.amount_minor);
-    notify(ledger, sale, NoticeKind::PayoutFailed, amounts)?;
+    notify(ledger, sale, NotificationKind::PayoutFailed, amounts)?;
     Ok(amount_atomic)
 }
 

@@ -7,7 +7,7 @@ use super::{Sale, destination, format_fiat, is_open};
 use crate::accounts::funds::remaining_supply_atomic;
 use crate::arithmetic::{add, subtract};
 use crate::check::{REASON_BYTES_MAX, invalid};
-use crate::command::{Account, Fact, NoticeKind, SaleState};
+use crate::command::{Account, NotificationEvent, NotificationKind, SaleState};
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::incentives::day_of;
@@ -102,8 +102,8 @@ pub(super) fn enter_state(
     if from != to && to != Account::Selling {
         destination::record_sale_result(ledger, sale, is_destination_at_fault)?;
         let kind = match state {
-            SaleState::Paid => NoticeKind::PayoutSent,
-            _ => NoticeKind::PayoutFailed,
+            SaleState::Paid => NotificationKind::PayoutSent,
+            _ => NotificationKind::PayoutFailed,
         };
         notify(ledger, sale, kind, (sale.amount_atomic, sale.net_minor))?;
     }
@@ -207,13 +207,13 @@ fn update_open(
 pub(super) fn notify(
     ledger: &mut Draft<'_>,
     sale: &Sale,
-    kind: NoticeKind,
+    kind: NotificationKind,
     (amount_atomic, amount_minor): (u64, u64),
 ) -> Result<(), CommandError> {
     let Some(user) = ledger.view().user(sale.user_id)? else {
         return Ok(());
     };
-    let event = Fact {
+    let event = NotificationEvent {
         number: sale.id,
         text: format_fiat(amount_minor, &sale.currency),
         provider: sale.provider,

@@ -80,14 +80,14 @@ pub fn attempt_sale(sale_id: u64, attempt: u32) -> Body {
 }
 
 /// Reports a result for the provider's payment `P`. A failure counts against the destination.
-pub fn note_sale(sale_id: u64, result: SaleResult) -> Body {
-    Body::NoteSale(NoteSale {
+pub fn record_sale_result(sale_id: u64, result: SaleResult) -> Body {
+    Body::RecordSaleResult(RecordSaleResult {
         term: 1,
         sale_id,
         result: result.into(),
         provider_id: "P".into(),
         is_destination_at_fault: result == SaleResult::Failed,
-        ..NoteSale::default()
+        ..RecordSaleResult::default()
     })
 }
 
@@ -104,13 +104,13 @@ pub fn resolve_sale(sale_id: u64, from: SaleState, to: SaleState) -> Body {
 
 /// Reports the cumulative refund of payment `P`.
 pub fn note_refund(sale_id: u64, refunded_minor: u64) -> Body {
-    Body::NoteSale(NoteSale {
+    Body::RecordSaleResult(RecordSaleResult {
         term: 1,
         sale_id,
         result: SaleResult::Reversed.into(),
         provider_id: "P".into(),
         refunded_minor,
-        ..NoteSale::default()
+        ..RecordSaleResult::default()
     })
 }
 

@@ -2,9 +2,9 @@
 
 use crate::command::command::Body;
 use crate::command::{
-    Account, BanWorker, BatchId, ChangeSettings, CreditShares, DistributeBlock, DistributeBlocks,
-    ImportBalances, MakeToken, MoveFunds, OpeningBalance, OrphanBlock, RecordBlock, ReportBlock,
-    RequireToken, RevokeToken, Scheme, Settings, SettleBlock, Share,
+    Account, BanWorker, BatchId, ChangeSettings, CreateToken, CreditShares, DistributeBlock,
+    DistributeBlocks, ImportBalances, MoveFunds, OpeningBalance, OrphanBlock, RecordBlock,
+    ReportBlock, RequireToken, RevokeToken, Scheme, Settings, SettleBlock, Share,
 };
 use crate::tokens::{token_hash, token_id};
 
@@ -131,12 +131,12 @@ pub fn ban_worker(miner: &str, worker: &str, reason: &str, until_ms: u64) -> Bod
 
 /// Creates a token for an address that is valid for any worker and never expires.
 pub fn create_token(miner: &str, token: &str) -> Body {
-    Body::MakeToken(MakeToken {
+    Body::CreateToken(CreateToken {
         miner: miner.into(),
         token_hash: token_hash(token).to_vec(),
         label: "test".into(),
         reason: "test".into(),
-        ..MakeToken::default()
+        ..CreateToken::default()
     })
 }
 

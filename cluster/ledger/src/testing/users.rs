@@ -89,7 +89,7 @@ pub fn follow_address(session: &str, miner: &str) -> Body {
 pub fn create_group(session: &str, id: u64, name: &str, prefixes: &[&str]) -> Body {
     let prefix = |text: &&str| Prefix { miner: String::new(), text: (*text).into() };
     let group = Group { id, name: name.into(), prefixes: prefixes.iter().map(prefix).collect() };
-    as_user(session, Change::MakeGroup(group))
+    as_user(session, Change::CreateGroup(group))
 }
 
 /// Assigns workers to a group.
@@ -129,10 +129,10 @@ pub fn confirm_contact(user_id: u64, contact_id: u64) -> Body {
 }
 
 /// Enables or disables a notification kind for the whole account.
-pub fn set_notifications(session: &str, kind: NoticeKind, is_on: bool) -> Body {
-    let rule = NoticeRule { kind: kind.into(), is_on, ..NoticeRule::default() };
-    let rules = SetNoticeRules { set: vec![rule], ..SetNoticeRules::default() };
-    as_user(session, Change::SetNoticeRules(rules))
+pub fn set_notifications(session: &str, kind: NotificationKind, is_on: bool) -> Body {
+    let rule = NotificationRule { kind: kind.into(), is_on, ..NotificationRule::default() };
+    let rules = SetNotificationRules { set: vec![rule], ..SetNotificationRules::default() };
+    as_user(session, Change::SetNotificationRules(rules))
 }
 
 /// Opens a session of an address's owner. The challenge is the first half of the hash.

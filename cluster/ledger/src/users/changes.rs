@@ -82,12 +82,12 @@ fn authorize(
             Change::SetTimeZone(_)
             | Change::FollowAddress(_)
             | Change::UnfollowAddress(_)
-            | Change::MakeGroup(_)
+            | Change::CreateGroup(_)
             | Change::ChangeGroup(_)
             | Change::DeleteGroup(_)
             | Change::ChangeWorkers(_)
             | Change::ClearWorkers(_)
-            | Change::SetNoticeRules(_)
+            | Change::SetNotificationRules(_)
             | Change::SetQuietHours(_),
         ) => (AuthLevel::Token, Some(CHANGES)),
         (None, Change::StepUp(_) | Change::EndCredential(_) | Change::EndOtherSessions(_)) => {
@@ -139,12 +139,12 @@ fn apply_change(
         Change::SetReferrer(set) => payees::set(draft, user, set, bearer)?,
         Change::SetDestination(set) => destination::set(draft, user, set, bearer)?,
         Change::RemoveDestination(miner) => destination::remove(draft, user, miner)?,
-        Change::MakeGroup(group) => groups::create(draft, user, group)?,
+        Change::CreateGroup(group) => groups::create(draft, user, group)?,
         Change::ChangeGroup(group) => groups::change(draft, user, group)?,
         Change::DeleteGroup(id) => groups::delete(draft, user, *id)?,
         Change::ChangeWorkers(workers) => groups::workers::change(draft, user, workers)?,
         Change::ClearWorkers(clear) => groups::workers::clear(draft, user, clear)?,
-        Change::SetNoticeRules(set) => rules::set(draft, user, set)?,
+        Change::SetNotificationRules(set) => rules::set(draft, user, set)?,
         Change::SetQuietHours(hours) => rules::set_quiet_hours(draft, user.id, *hours)?,
         Change::AddContact(contact) => contacts::add(draft, user.id, contact, bearer)?,
         Change::ChangeContact(contact) => contacts::change(draft, user, contact)?,
@@ -155,7 +155,7 @@ fn apply_change(
                 each.proved_at_ms = draft.time_ms;
             }
         }
-        Change::MakeCredential(new) => credentials::create(draft, user, new)?,
+        Change::CreateCredential(new) => credentials::create(draft, user, new)?,
         Change::EndCredential(id) => {
             let position = user.credentials.iter().position(|each| each.id == *id);
             let position = position.ok_or(UserRejection::Unknown("session, token or link"))?;

@@ -9,7 +9,7 @@ use raftpool_base::time::HOUR_MS;
 use raftpool_proto::ledger::{Lock, SourceLock, User};
 
 use super::store;
-use crate::command::{GuessSource, NoteFailedLogIn, SecurityEvent};
+use crate::command::{GuessSource, RecordFailedLogin, SecurityEvent};
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::notifications::outbox::warn;
@@ -104,7 +104,7 @@ pub(crate) fn clear_passwords(user: &mut User) {
 
 pub(crate) fn record_failure(
     draft: &mut Draft<'_>,
-    command: &NoteFailedLogIn,
+    command: &RecordFailedLogin,
 ) -> Result<Outcome, CommandError> {
     let now_ms = draft.time_ms;
     let mut user = store::find(draft, command.user_id)?;

@@ -10,7 +10,7 @@ use raftpool_proto::ledger::{ContactState, Pending, User};
 use super::following::{coin_of, owns};
 use crate::ACCESS_VERSION;
 use crate::command::by_user::Change;
-use crate::command::{ChangeByOwner, Fact};
+use crate::command::{ChangeByOwner, NotificationEvent};
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::notifications::outbox::notify_user;
@@ -88,7 +88,7 @@ impl Subject {
                 return Ok(is_payee.then_some(Self::Payee));
             }
             Change::SetReferrer(_) | Change::SetDestination(_) => Self::Payee,
-            Change::MakeCredential(_) => Self::Tokens,
+            Change::CreateCredential(_) => Self::Tokens,
             Change::DeleteUser(_) => Self::Deletion,
             _ => return Ok(None),
         }))
@@ -156,7 +156,7 @@ pub fn pending_until_ms(pending: Option<Pending>, now_ms: u64) -> Option<u64> {
 pub(crate) fn report(
     draft: &mut Draft<'_>,
     user: &User,
-    security_payload: Fact,
+    security_payload: NotificationEvent,
 ) -> Result<(), CommandError> {
     match has_security_rules(draft)? {
         true => notify_user(draft, user, security_payload),

@@ -4,7 +4,7 @@ use raftpool_proto::ledger::User;
 
 use super::{credentials, locks, store};
 use crate::check::invalid;
-use crate::command::{Fact, LogIn, NoticeKind, PasskeyUse, Proof};
+use crate::command::{LogIn, NotificationEvent, NotificationKind, PasskeyUse, Proof};
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::notifications::outbox::notify_user;
@@ -28,8 +28,11 @@ pub(crate) fn log_in(draft: &mut Draft<'_>, command: &LogIn) -> Result<Outcome, 
     user.active_at_ms = draft.time_ms;
     locks::remember_source(&mut user, proof.source);
     store::save(draft, &user)?;
-    let mut payload =
-        Fact { kind: NoticeKind::NewLogIn.into(), text: session.label.clone(), ..Fact::default() };
+    let mut payload = NotificationEvent {
+        kind: NotificationKind::NewLogIn.into(),
+        text: session.label.clone(),
+        ..NotificationEvent::default()
+    };
     if has_security_rules(draft)? {
         payload.sealed_origin.clone_from(&session.sealed_origin);
     }

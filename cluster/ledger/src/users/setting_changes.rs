@@ -12,7 +12,7 @@ use super::recovery_methods::remove_expired;
 use super::store;
 use crate::coin::CoinId;
 use crate::command::{
-    ChangeByOwner, MakeToken, RequireToken, RevokeToken, Scheme, SetMinerPreferences,
+    ChangeByOwner, CreateToken, RequireToken, RevokeToken, Scheme, SetMinerPreferences,
 };
 use crate::draft::Draft;
 use crate::error::CommandError;
@@ -53,7 +53,7 @@ pub(crate) fn record(ledger: &mut Draft<'_>, command: &ChangeByOwner) -> Result<
         before: Some(before),
         after: Some(after),
         created_token_id,
-        revoked_token: revoked.map(|token| MakeToken {
+        revoked_token: revoked.map(|token| CreateToken {
             miner: miner.clone(),
             token_hash: token.hash,
             ending: token.ending,

@@ -137,9 +137,9 @@ impl Attacker {
             }),
             "EndCredential" => Change::EndCredential(user.credentials.last().map_or(0, |it| it.id)),
             "EndOtherSessions" => Change::EndOtherSessions(true),
-            "MakeCredential" => {
+            "CreateCredential" => {
                 let text = self.pool.unique();
-                Change::MakeCredential(sample_credential(CredentialKind::ApiToken, &text))
+                Change::CreateCredential(sample_credential(CredentialKind::ApiToken, &text))
             }
             "SetPassword" => Change::SetPassword(secret),
             "SetTotp" => Change::SetTotp(SetTotp { sealed_secret: secret, ..SetTotp::default() }),
@@ -189,7 +189,7 @@ impl Attacker {
                 scheme: self.pick(&[0, Scheme::Solo.into(), Scheme::Pps.into()]),
                 reason,
             }),
-            "MakeToken" => create_token(miner, TOKEN),
+            "CreateToken" => create_token(miner, TOKEN),
             "RevokeToken" => {
                 self.pool.run(create_token(miner, TOKEN));
                 revoke_token(miner, TOKEN)
@@ -324,7 +324,7 @@ pub fn owner_change(row: &str, miner: &str, credential: &[u8], is_on: bool) -> O
         ".scheme" => it.scheme = Some(if is_on { Scheme::Solo.into() } else { 0 }),
         ".is_token_required" => it.is_token_required = Some(is_on),
         ".token" => {
-            let Body::MakeToken(token) = create_token(miner, TOKEN) else {
+            let Body::CreateToken(token) = create_token(miner, TOKEN) else {
                 unreachable!();
             };
             it.token = Some(token.into());

@@ -134,10 +134,12 @@ impl Pool {
         let sale = self.ledger.view().sale(sale.id).unwrap().unwrap();
         let now_ms = self.ledger.now_ms;
         match self.ledger.view().sale_step(&sale, now_ms).unwrap() {
-            SaleStep::Cancel(_) => assert!(self.run(note_sale(sale.id, SaleResult::Cancelled))),
+            SaleStep::Cancel(_) => {
+                assert!(self.run(record_sale_result(sale.id, SaleResult::Cancelled)))
+            }
             SaleStep::Attempt(number) => {
                 assert!(self.run(attempt_sale(sale.id, number)));
-                assert!(self.run(note_sale(sale.id, SaleResult::Paid)));
+                assert!(self.run(record_sale_result(sale.id, SaleResult::Paid)));
                 match sale.sealed_destination.starts_with(ATTACKER_PREFIX) {
                     true => self.receive(sale.miner, sale.amount_atomic, true),
                     false => self.counts.sales += 1,

@@ -154,7 +154,7 @@ fn use_rare_paths(pool: &mut Pool) {
 fn credentials(pool: &mut Pool) -> [Vec<u8>; 5] {
     assert!(pool.log_in(HOLDER, CredentialKind::Session, "old"));
     for (kind, text) in [(CredentialKind::ReadLink, "link"), (CredentialKind::ApiToken, "token")] {
-        let change = Change::MakeCredential(sample_credential(kind, text));
+        let change = Change::CreateCredential(sample_credential(kind, text));
         assert!(pool.run(as_user("old", change)));
     }
     pool.ledger.now_ms += HOUR_MS;

@@ -119,13 +119,13 @@ fn notifications_and_reports_of_different_coins_are_never_merged() {
     for (coin, miner) in [(FIRST, "a"), (SECOND, "x")] {
         ledger.coin = coin;
         ledger.apply_ok(hold(miner, true));
-        let mut offline = finding(NoticeKind::WorkerSilent, "w");
+        let mut offline = finding(NotificationKind::WorkerSilent, "w");
         offline.fact.as_mut().unwrap().miner = miner.into();
         ledger.apply_ok(raise(vec![offline]));
     }
     ledger.sweep();
     let notifications = ledger.notifications();
-    for kind in [NoticeKind::PayoutHeld, NoticeKind::WorkerSilent] {
+    for kind in [NotificationKind::PayoutHeld, NotificationKind::WorkerSilent] {
         let of_kind = notifications.iter().filter(|notification| notification.kind() == kind);
         let coins = of_kind.map(|it| (it.coin, it.facts[0].coin, it.facts.len()));
         assert_eq!(Vec::from_iter(coins), [(2, 2, 1), (0, 0, 1)], "{kind:?}");
@@ -133,7 +133,7 @@ fn notifications_and_reports_of_different_coins_are_never_merged() {
     let reports = |ledger: &TestLedger| both(ledger, |view| Ok(view.reports(1)?.len()));
     assert_eq!(reports(&ledger), [1, 1]);
     ledger.coin = FIRST;
-    ledger.apply_ok(raise(vec![finding(NoticeKind::WorkerBack, "w")]));
+    ledger.apply_ok(raise(vec![finding(NotificationKind::WorkerBack, "w")]));
     assert_eq!(reports(&ledger), [0, 1]);
     ledger.apply_ok(change(Change::DeleteUser(true)));
     assert_eq!(reports(&ledger), [0, 0]);

@@ -177,7 +177,7 @@ pub fn refunds() -> Vec<Body> {
     vec![
         note_refund(1, 100),
         settle_refund(1, 100, Account::Unspecified),
-        note_sale(1, SaleResult::Reversed),
+        record_sale_result(1, SaleResult::Reversed),
     ]
 }
 

@@ -68,7 +68,7 @@ pub fn scenario(before: &[Body]) -> Vec<Body> {
         reserve_sale(1, SELLER),
         approve_sale(1),
         attempt_sale(1, 1),
-        note_sale(1, SaleResult::Unknown),
+        record_sale_result(1, SaleResult::Unknown),
         resolve_sale(1, SaleState::Unknown, SaleState::Paid),
         pause_gateway(Provider::Paypal, true),
         record_sale(&lost_sale(), SaleState::Sent),

@@ -371,10 +371,10 @@ fn by_owner() -> Vec<Body> {
             ..ChangeByOwner::default()
         }),
         change(ChangeByOwner {
-            token: Some(Box::new(MakeToken {
+            token: Some(Box::new(CreateToken {
                 miner: "b".into(),
                 token_hash: vec![9; 32],
-                ..MakeToken::default()
+                ..CreateToken::default()
             })),
             ..ChangeByOwner::default()
         }),
@@ -386,7 +386,7 @@ fn by_owner() -> Vec<Body> {
 /// A restore from a backup, followed by an owner signing in again.
 fn restore() -> Vec<Body> {
     vec![
-        Body::BeginAnew(BeginAnew { version: 3, reason: reason() }),
+        Body::RecordRestore(RecordRestore { version: 3, reason: reason() }),
         Body::OpenOwnerSession(OpenOwnerSession {
             miner: "b".into(),
             session_hash: vec![3; 32],

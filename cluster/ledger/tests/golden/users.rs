@@ -29,7 +29,7 @@ pub fn version_6_scenario() -> Vec<Body> {
             reason: "golden".into(),
         }),
         create_user(40, "careful", Role::None),
-        Body::NoteFailedLogIn(NoteFailedLogIn { user_id: 40, is_code: false, source }),
+        Body::RecordFailedLogin(RecordFailedLogin { user_id: 40, is_code: false, source }),
         log_in(40, CredentialKind::Session, "careful"),
         as_user("careful", Change::SecureAccount(resealed.before.clone())),
         Body::Reseal(Reseal { values: vec![resealed] }),
@@ -75,11 +75,11 @@ fn account() -> Vec<Body> {
         create_group("s", 1, "hall", &["h"]),
         assign_workers("s", 1, "a", &["w"]),
         step_up(),
-        as_user("s", Change::MakeCredential(link)),
+        as_user("s", Change::CreateCredential(link)),
         step_up(),
         add_contact("s", 1, Channel::Email, b"mailbox"),
         confirm_contact(1, 1),
-        set_notifications("s", NoticeKind::BlockFound, true),
+        set_notifications("s", NotificationKind::BlockFound, true),
         Body::CountMessage(CountMessage {
             user_id: 1,
             contact_id: 1,
@@ -93,35 +93,35 @@ fn account() -> Vec<Body> {
             by: Some(reset_password::By::ContactId(1)),
             ..ResetPassword::default()
         }),
-        Body::NoteFailedLogIn(NoteFailedLogIn { source: None, user_id: 1, is_code: false }),
+        Body::RecordFailedLogin(RecordFailedLogin { source: None, user_id: 1, is_code: false }),
     ]
 }
 
 fn notifications() -> Vec<Body> {
-    let payload = Fact {
-        kind: NoticeKind::WorkerSilent.into(),
+    let payload = NotificationEvent {
+        kind: NotificationKind::WorkerSilent.into(),
         miner: "a".into(),
         worker: Some("w".into()),
-        ..Fact::default()
+        ..NotificationEvent::default()
     };
     let finding =
         Finding { user_id: 1, key: b"silent".to_vec(), fact: Some(payload), ..Finding::default() };
-    let result = NoticeResult {
+    let result = NotificationResult {
         notice_id: 1,
         claim_id: 7,
         delivery: Delivery::Sent.into(),
-        ..NoticeResult::default()
+        ..NotificationResult::default()
     };
     vec![
-        Body::RaiseNotices(RaiseNotices { term: 1, findings: vec![finding] }),
-        Body::ClaimNotices(ClaimNotices {
+        Body::RaiseNotifications(RaiseNotifications { term: 1, findings: vec![finding] }),
+        Body::ClaimNotifications(ClaimNotifications {
             term: 1,
             claim_id: 7,
             notice_ids: vec![1, 2],
             lease_ms: 60_000,
             sms_per_day_max: 0,
         }),
-        Body::NoteNotices(NoteNotices { results: vec![result] }),
+        Body::RecordDeliveries(RecordDeliveries { results: vec![result] }),
         record_block([10; 32], 70, sample_share("a", 10, 100)),
         settle_block([10; 32], 10_000, 80),
         sweep(),

@@ -17,7 +17,7 @@ impl TestLedger {
     /// Applies the initial commands of a restored ledger.
     fn restore_on(&mut self, day: u64) {
         self.now_ms = day * DAY_MS + 1;
-        self.apply_ok(Body::BeginAnew(BeginAnew {
+        self.apply_ok(Body::RecordRestore(RecordRestore {
             version: COMMAND_VERSION,
             reason: "restored".into(),
         }));

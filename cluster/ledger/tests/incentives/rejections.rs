@@ -80,7 +80,7 @@ fn referrer_needs_step_up_unique_code_and_followed_payee() {
     ledger.apply_ok(request("abcdefg8", "b"));
     ledger.apply_ok(sign_payee(3, "a", "b"));
     let token = sample_credential(CredentialKind::ApiToken, "token");
-    ledger.apply_ok(as_user(&session, Change::MakeCredential(token)));
+    ledger.apply_ok(as_user(&session, Change::CreateCredential(token)));
     ledger.assert_rejected(set_referrer("token", "abcdefg8", "a"), SessionNeeded);
     ledger.now_ms += 6 * MINUTE_MS;
     ledger.assert_rejected(request("abcdefg8", "a"), StepUpNeeded);

@@ -120,7 +120,7 @@ fn run_does_not_depend_on_funds_the_operator_can_move() {
 fn run_resumes_after_clock_skew_long_delay_or_restore() {
     assert_credits_unaffected(|ledger| ledger.now_ms -= HOUR_MS);
     assert_credits_unaffected(|ledger| ledger.now_ms += 9 * DAY_MS);
-    assert_credits_unaffected(|ledger| ledger.apply_ok(begin_anew()));
+    assert_credits_unaffected(|ledger| ledger.apply_ok(record_restore()));
 }
 
 #[test]

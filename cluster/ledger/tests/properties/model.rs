@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use raftpool_base::time::DAY_MS;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{
-    Account, BanWorker, Command, ConfirmPayout, CreditShares, ExecutedSpend, LiftBan, MakeToken,
+    Account, BanWorker, Command, ConfirmPayout, CreateToken, CreditShares, ExecutedSpend, LiftBan,
     MoveFunds, NetworkFeePayer, OrphanBlock, PaidTo, PausePayouts, Payee, PublishNetworkSample,
     ReconcilePayouts, RecordBlock, ReleasePayout, ReopenBlock, ReservePayout, Scheme, Settings,
     SettleBlock, Share, SignPayout,
@@ -190,14 +190,14 @@ impl Model {
             body @ (Body::OpenOwnerSession(_)
             | Body::CloseOwnerSession(_)
             | Body::ChangeByOwner(_)) => self.apply_owner_command(body),
-            Body::BeginAnew(begin) => {
+            Body::RecordRestore(begin) => {
                 self.rules.owners.end_all();
                 self.finalized_version = self.finalized_version.max(begin.version);
                 Some("Done".into())
             }
             Body::FinalizeVersion(finalize) if finalize.term != term => None,
             Body::FinalizeVersion(finalize) => self.finalize(finalize.version),
-            Body::MakeToken(creation) => self.create_token(creation),
+            Body::CreateToken(creation) => self.create_token(creation),
             Body::RevokeToken(revoke) => {
                 let key = (revoke.miner.clone(), revoke.token_id.clone());
                 self.tokens.remove(&key).map(|_| "Done".into())
@@ -335,7 +335,7 @@ impl Model {
         }
     }
 
-    fn create_token(&mut self, creation: &MakeToken) -> Expected {
+    fn create_token(&mut self, creation: &CreateToken) -> Expected {
         if creation.expires_at_ms == 1 {
             return None;
         }

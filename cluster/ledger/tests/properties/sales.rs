@@ -260,7 +260,7 @@ impl Model {
             }
             Step::Note(back, result) => {
                 let (position, id) = find(back)?;
-                (note_sale(id, result), self.note(position, result))
+                (record_sale_result(id, result), self.note(position, result))
             }
             Step::Resolve(back, to) => {
                 let (position, id) = find(back)?;

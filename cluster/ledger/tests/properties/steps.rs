@@ -3,9 +3,9 @@
 use proptest::prelude::*;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{
-    Account, ApprovePayout, BatchId, BeginAnew, Command, ConfirmPayout, CreditShares,
-    ExecutedSpend, LiftBan, MakeToken, OrphanBlock, PaidTo, PausePayouts, Payee,
-    PublishNetworkSample, ReconcilePayouts, RecordBlock, RejectPayout, ReleasePayout, ReopenBlock,
+    Account, ApprovePayout, BatchId, Command, ConfirmPayout, CreateToken, CreditShares,
+    ExecutedSpend, LiftBan, OrphanBlock, PaidTo, PausePayouts, Payee, PublishNetworkSample,
+    ReconcilePayouts, RecordBlock, RecordRestore, RejectPayout, ReleasePayout, ReopenBlock,
     RequireToken, ReservePayout, RevokeToken, Settings, Share, SignPayout,
 };
 use raftpool_ledger::settings::pool_pays_network_fee;
@@ -226,7 +226,7 @@ fn step() -> impl Strategy<Value = Step> {
         2 => (miner(), 0_u64..200_000_000).prop_map(|(miner, until_ms)| Step::Command(ban(miner, until_ms))),
         2 => miner().prop_map(|miner| Step::Command(lift(miner))),
         1 => (0_u32..4, 1_u64..4).prop_map(|(version, term)| Step::Command(finalize_at(version, term))),
-        1 => (0_u32..4).prop_map(|version| Step::Command(begin_anew(version))),
+        1 => (0_u32..4).prop_map(|version| Step::Command(record_restore(version))),
         4 => any::<prop::sample::Index>().prop_map(|index| Step::Repeat(index.index(1_000))),
         1 => Just(Step::NewTerm),
     ]
@@ -360,18 +360,18 @@ fn token() -> impl Strategy<Value = Body> {
         let mut token_hash = vec![name; 32];
         // Two hashes can share an ID, and must never be mistaken for each other.
         token_hash[31] = last_byte;
-        MakeToken {
+        CreateToken {
             token_hash,
             // Ledger time starts at 1,000.
             expires_at_ms: [0, 1, 1 << 60][end],
             worker: ["", "w", ""][end].into(),
-            ..MakeToken::default()
+            ..CreateToken::default()
         }
     });
     // Use fewer addresses than elsewhere, so that revoked tokens usually exist.
     let miner = || prop_oneof![3 => Just("a".to_owned()), 1 => Just("ab".to_owned())];
     prop_oneof![
-        4 => (miner(), creation).prop_map(|(miner, creation)| Body::MakeToken(MakeToken { miner, ..creation })),
+        4 => (miner(), creation).prop_map(|(miner, creation)| Body::CreateToken(CreateToken { miner, ..creation })),
         2 => (miner(), 0_u8..3).prop_map(|(miner, name)| Body::RevokeToken(RevokeToken {
             miner,
             token_id: vec![name; 8],
@@ -396,8 +396,8 @@ fn lift(miner: String) -> Body {
     Body::LiftBan(LiftBan { miner, worker: "w".into(), reason: "test".into() })
 }
 
-fn begin_anew(version: u32) -> Body {
-    Body::BeginAnew(BeginAnew { version, reason: "test".into() })
+fn record_restore(version: u32) -> Body {
+    Body::RecordRestore(RecordRestore { version, reason: "test".into() })
 }
 
 fn sample(position: u64, fees: u64) -> Body {

@@ -43,7 +43,7 @@ impl Interpreter {
             "attempt" => attempt_sale(id, number(first)? as u32),
             "note" => {
                 let name = format!("SALE_RESULT_{}", first.to_uppercase());
-                note_sale(id, SaleResult::from_str_name(&name).ok_or("no such result")?)
+                record_sale_result(id, SaleResult::from_str_name(&name).ok_or("no such result")?)
             }
             _ => resolve_sale(id, state(first)?, state(args.name(1)?)?),
         })

@@ -400,7 +400,7 @@ fn audit_change(change: Change) -> String {
         Change::PayoutRejected(id) => payout("PayoutRejected", id),
         Change::PayoutAbandoned(id) => payout("PayoutAbandoned", id),
         Change::PayoutsReconciled(it) => format!("PayoutsReconciled {{ is_complete: {it} }}"),
-        Change::TokenMade(it) => token("TokenCreated", it.miner, it.label),
+        Change::TokenCreated(it) => token("TokenCreated", it.miner, it.label),
         Change::TokenRevoked(it) => token("TokenRevoked", it.miner, it.label),
         Change::TokenRequired(it) => format!("{it:?}"),
         Change::BlockConfirmed(it) => format!("{it:?}"),

@@ -148,7 +148,7 @@ fn security_changes_require_a_recently_authenticated_session() {
         Change::SetRecoveryCodes(RecoveryCodes::default()),
         Change::AddPasskey(AddPasskey::default()),
         Change::RemovePasskey(vec![1]),
-        Change::MakeCredential(NewCredential::default()),
+        Change::CreateCredential(NewCredential::default()),
         Change::OwnAddress(AddressProof::default()),
         Change::AddContact(AddContact::default()),
         Change::RemoveContact(1),

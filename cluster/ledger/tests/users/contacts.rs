@@ -79,7 +79,7 @@ fn unsubscribing_drops_queued_notifications() {
     let notifications = ledger.notifications();
     assert_eq!(
         (notifications.len(), notifications[0].state(), notifications[0].claim_id),
-        (1, NoticeState::Dropped, 0)
+        (1, NotificationState::Dropped, 0)
     );
 }
 
@@ -87,8 +87,8 @@ fn unsubscribing_drops_queued_notifications() {
 fn most_specific_notification_rule_wins() {
     let mut ledger = TestLedger::new();
     ledger.apply_ok(create_group("s", 1, "hall", &[]));
-    let kind = NoticeKind::LowWork;
-    let rule = |miner: &str, group_id, worker: Option<&str>, is_on, percent| NoticeRule {
+    let kind = NotificationKind::LowWork;
+    let rule = |miner: &str, group_id, worker: Option<&str>, is_on, percent| NotificationRule {
         kind: kind.into(),
         miner: miner.into(),
         worker: worker.map(Into::into),
@@ -97,7 +97,11 @@ fn most_specific_notification_rule_wins() {
         percent,
     };
     let rules = |set, remove| {
-        change(Change::SetNoticeRules(SetNoticeRules { set, remove, replaces_all: false }))
+        change(Change::SetNotificationRules(SetNotificationRules {
+            set,
+            remove,
+            replaces_all: false,
+        }))
     };
     let effective = |ledger: &TestLedger, miner, group_id, worker| {
         let found = switch(
@@ -140,8 +144,9 @@ fn first_contact_is_notified_of_logins_even_when_muted() {
     let mut ledger = TestLedger::with_contact(Channel::Email);
     ledger.apply_ok(add_contact("s", 2, Channel::Ntfy, b"second"));
     ledger.apply_ok(confirm_contact(1, 2));
-    ledger.apply_ok(set_notifications("s", NoticeKind::NewLogIn, false));
-    let muted_kinds = vec![NoticeKind::NewLogIn.into(), NoticeKind::WorkerSilent.into()];
+    ledger.apply_ok(set_notifications("s", NotificationKind::NewLogIn, false));
+    let muted_kinds =
+        vec![NotificationKind::NewLogIn.into(), NotificationKind::WorkerSilent.into()];
     ledger.apply_ok(change(Change::ChangeContact(ChangeContact {
         contact_id: 1,
         is_on: true,
@@ -153,26 +158,30 @@ fn first_contact_is_notified_of_logins_even_when_muted() {
         Vec::from_iter(ledger.notifications().iter().map(|each| (each.kind(), each.contact_id)));
     assert_eq!(
         notified,
-        [(NoticeKind::WorkerSilent, 2), (NoticeKind::NewLogIn, 1), (NoticeKind::Security, 1)]
+        [
+            (NotificationKind::WorkerSilent, 2),
+            (NotificationKind::NewLogIn, 1),
+            (NotificationKind::Security, 1)
+        ]
     );
 }
 
 #[test]
 fn alarms_reach_operators_only() {
     let mut ledger = TestLedger::with_contact(Channel::Email);
-    ledger.apply_ok(raise(vec![finding(NoticeKind::Alarm, "one")]));
+    ledger.apply_ok(raise(vec![finding(NotificationKind::Alarm, "one")]));
     assert_eq!(ledger.notifications(), []);
     ledger.apply_ok(manage_user(1, Action::SetRole(Role::Viewer.into())));
-    ledger.apply_ok(raise(vec![finding(NoticeKind::Alarm, "two")]));
+    ledger.apply_ok(raise(vec![finding(NotificationKind::Alarm, "two")]));
     ledger.apply_ok(manage_user(1, Action::SetRole(Role::None.into())));
     ledger.apply_ok(claim(1, 7));
-    assert_eq!(ledger.notifications()[0].state(), NoticeState::Dropped);
+    assert_eq!(ledger.notifications()[0].state(), NotificationState::Dropped);
 }
 
 #[test]
 fn blocks_of_a_hidden_address_are_reported_only_to_its_owner() {
     let mut ledger = TestLedger::with_contact(Channel::Email);
-    ledger.apply_ok(set_notifications("s", NoticeKind::BlockFound, true));
+    ledger.apply_ok(set_notifications("s", NotificationKind::BlockFound, true));
     let session_hash = ledger.sign("a").owner_session_hash;
     ledger.apply_ok(Body::ChangeByOwner(ChangeByOwner {
         miner: "a".into(),
@@ -183,8 +192,10 @@ fn blocks_of_a_hidden_address_are_reported_only_to_its_owner() {
     for notified in [0, 1] {
         ledger.apply_ok(record_block([notified; 32], 1, sample_share("a", 1, 100)));
         ledger.sweep();
-        let blocks =
-            ledger.notifications().into_iter().filter(|it| it.kind() == NoticeKind::BlockFound);
+        let blocks = ledger
+            .notifications()
+            .into_iter()
+            .filter(|it| it.kind() == NotificationKind::BlockFound);
         assert_eq!(blocks.count(), usize::from(notified));
         ledger.own("s", "a");
     }

@@ -55,14 +55,14 @@ fn secure(session: &str) -> Body {
 
 fn create_link(ledger: &mut TestLedger, number: u32) {
     let link = sample_credential(CredentialKind::ReadLink, &format!("link {number}"));
-    ledger.apply_ok(as_user("u", Change::MakeCredential(link)));
+    ledger.apply_ok(as_user("u", Change::CreateCredential(link)));
     let id = ledger.user().credentials.last().unwrap().id;
     ledger.apply_ok(as_user("u", Change::EndCredential(id)));
 }
 
 fn claim_all(ledger: &mut TestLedger, sms_per_day_max: u64) {
     let due = ledger.view().due_notifications(ledger.now_ms, 100).unwrap();
-    ledger.apply_ok(Body::ClaimNotices(ClaimNotices {
+    ledger.apply_ok(Body::ClaimNotifications(ClaimNotifications {
         term: 1,
         claim_id: ledger.index,
         notice_ids: due.iter().map(|it| it.id).collect(),
@@ -72,7 +72,7 @@ fn claim_all(ledger: &mut TestLedger, sms_per_day_max: u64) {
 }
 
 /// Returns the notifications that contain `event`, newest first.
-fn notifications(ledger: &TestLedger, event: Event) -> Vec<Notice> {
+fn notifications(ledger: &TestLedger, event: Event) -> Vec<Notification> {
     let mut all = ledger.notifications();
     all.retain(|it| it.facts.iter().any(|entry| entry.security() == event));
     all
@@ -150,7 +150,7 @@ fn securing_reset_or_suspension_stops_sales_until_signed_again() {
             let step = ledger.view().sale_step(&sale, ledger.now_ms).unwrap();
             assert!(matches!(step, SaleStep::Cancel(_)), "{step:?}");
             ledger.assert_invalid(attempt_sale(1, 1), "attempt");
-            ledger.apply_ok(note_sale(1, SaleResult::Cancelled));
+            ledger.apply_ok(record_sale_result(1, SaleResult::Cancelled));
             ledger.advance(DAY_MS);
             assert_eq!(sale_blocker(&ledger), Some(SaleBlocker::Unsigned));
             ledger.apply_ok(signature(2));
@@ -346,8 +346,8 @@ fn destination_sms_over_the_pool_limit_is_deferred_to_the_next_day() {
         (sms.state(), sms.is_claimed)
     };
     claim_all(&mut ledger, 0);
-    assert_eq!(sms(&ledger), (NoticeState::Waiting, false));
+    assert_eq!(sms(&ledger), (NotificationState::Waiting, false));
     ledger.advance(DAY_MS);
     claim_all(&mut ledger, 1);
-    assert_eq!(sms(&ledger), (NoticeState::Unknown, true));
+    assert_eq!(sms(&ledger), (NotificationState::Unknown, true));
 }

@@ -6,7 +6,7 @@ pub use raftpool_ledger::command::command::Body;
 pub use raftpool_ledger::command::manage_user::Action;
 pub use raftpool_ledger::command::*;
 pub use raftpool_ledger::testing::*;
-pub use raftpool_ledger::view::{ContactState, Notice, NoticeState};
+pub use raftpool_ledger::view::{ContactState, Notification, NotificationState};
 pub use raftpool_ledger::{Outcome, Rejection};
 
 use raftpool_base::time::{DAY_MS, MINUTE_MS};
@@ -125,7 +125,10 @@ impl TestLedger {
         let notifications =
             self.notifications().into_iter().rev().filter(|it| it.contact_id == contact_id);
         let events = notifications.flat_map(|it| it.facts).filter(|it| it.time_ms >= since_ms);
-        events.filter(|it| it.kind() == NoticeKind::Security).map(|it| it.security()).collect()
+        events
+            .filter(|it| it.kind() == NotificationKind::Security)
+            .map(|it| it.security())
+            .collect()
     }
 
     pub fn run(&mut self, body: Body) -> Outcome {
@@ -192,7 +195,7 @@ impl TestLedger {
     }
 
     /// Returns user 1's notifications, newest first.
-    pub fn notifications(&self) -> Vec<Notice> {
+    pub fn notifications(&self) -> Vec<Notification> {
         self.view().user_notifications(1, None, usize::MAX).unwrap()
     }
 
@@ -288,11 +291,11 @@ pub fn assert_fixed_in_v6(happens: impl Fn(u32) -> bool) {
 }
 
 pub fn create_credential(kind: CredentialKind, text: &str) -> Body {
-    change(Change::MakeCredential(sample_credential(kind, text)))
+    change(Change::CreateCredential(sample_credential(kind, text)))
 }
 
-pub fn begin_anew() -> Body {
-    Body::BeginAnew(BeginAnew { version: 3, reason: "test".into() })
+pub fn record_restore() -> Body {
+    Body::RecordRestore(RecordRestore { version: 3, reason: "test".into() })
 }
 
 pub fn hold(miner: &str, is_held: bool) -> Body {
@@ -312,33 +315,33 @@ pub fn sign_payout(payout_id: u64) -> Body {
 }
 
 /// Returns a finding for user 1 about a worker of `a`, keyed by the worker's name.
-pub fn finding(kind: NoticeKind, worker: &str) -> Finding {
-    let event = Fact {
+pub fn finding(kind: NotificationKind, worker: &str) -> Finding {
+    let event = NotificationEvent {
         kind: kind.into(),
         miner: "a".into(),
         worker: Some(worker.into()),
-        ..Fact::default()
+        ..NotificationEvent::default()
     };
     Finding {
         user_id: 1,
         key: worker.into(),
         fact: Some(event),
         keep_ms: 0,
-        is_end: kind == NoticeKind::WorkerBack,
+        is_end: kind == NotificationKind::WorkerBack,
     }
 }
 
 pub fn raise(findings: Vec<Finding>) -> Body {
-    Body::RaiseNotices(RaiseNotices { term: 1, findings })
+    Body::RaiseNotifications(RaiseNotifications { term: 1, findings })
 }
 
 pub fn worker_offline(worker: &str) -> Body {
-    raise(vec![finding(NoticeKind::WorkerSilent, worker)])
+    raise(vec![finding(NotificationKind::WorkerSilent, worker)])
 }
 
 /// Claims a notification for one minute, with a pool-wide limit of four SMS a day.
 pub fn claim(notification_id: u64, claim_id: u64) -> Body {
-    Body::ClaimNotices(ClaimNotices {
+    Body::ClaimNotifications(ClaimNotifications {
         term: 1,
         claim_id,
         notice_ids: vec![notification_id],
@@ -349,11 +352,11 @@ pub fn claim(notification_id: u64, claim_id: u64) -> Body {
 
 /// Reports a delivery result. A retry is due immediately.
 pub fn note_delivery(notification_id: u64, claim_id: u64, delivery: Delivery) -> Body {
-    let result = NoticeResult {
+    let result = NotificationResult {
         notice_id: notification_id,
         claim_id,
         delivery: delivery.into(),
-        ..NoticeResult::default()
+        ..NotificationResult::default()
     };
-    Body::NoteNotices(NoteNotices { results: vec![result] })
+    Body::RecordDeliveries(RecordDeliveries { results: vec![result] })
 }

@@ -62,7 +62,7 @@ fn groups_span_addresses_and_drop_unfollowed_ones() {
     let group_of_b = |ledger: &TestLedger| {
         ledger.view().user_worker(&ledger.user(), "b", "w").unwrap().unwrap().group_id
     };
-    let only_b = change(Change::MakeGroup(group_of_address(2, "second", "b")));
+    let only_b = change(Change::CreateGroup(group_of_address(2, "second", "b")));
     ledger.assert_rejected(only_b.clone(), NotFollowed("b".into()));
     ledger.apply_ok(follow_address("s", "b"));
     ledger.apply_ok(only_b);

@@ -35,7 +35,7 @@ fn recovery_code(ledger: &TestLedger) -> Proof {
 }
 
 fn failure(is_code: bool) -> Body {
-    Body::NoteFailedLogIn(NoteFailedLogIn { source: None, user_id: 1, is_code })
+    Body::RecordFailedLogin(RecordFailedLogin { source: None, user_id: 1, is_code })
 }
 
 fn reset(password: &str, by: By, proof: Proof) -> Body {
@@ -224,7 +224,7 @@ fn restore_invalidates_credentials_and_reset_links() {
     ledger.apply_ok(create_credential(CredentialKind::ApiToken, "token"));
     ledger.apply_ok(create_credential(CredentialKind::ReadLink, "link"));
     let link = reset("new", By::ContactId(1), ledger.password());
-    ledger.apply_ok(begin_anew());
+    ledger.apply_ok(record_restore());
     ledger.assert_rejected(link, SecretsChanged);
     ledger.apply_ok(log_in_with("t", ledger.password()));
     assert_eq!(

@@ -125,7 +125,7 @@ fn is_sold(pool: &mut TestLedger) -> bool {
         by_owner(pool, resolve_sale(id, SaleState::Reserved, SaleState::Returned));
     } else {
         pool.apply_ok(attempt_sale(id, 1));
-        pool.apply_ok(note_sale(id, SaleResult::Paid));
+        pool.apply_ok(record_sale_result(id, SaleResult::Paid));
     }
     !needs_approval
 }

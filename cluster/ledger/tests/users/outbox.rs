@@ -7,19 +7,19 @@ use raftpool_ledger::testing::{abandon_payout, set_paused};
 
 use super::fixture::*;
 
-fn due(ledger: &TestLedger) -> Vec<Notice> {
+fn due(ledger: &TestLedger) -> Vec<Notification> {
     ledger.view().due_notifications(ledger.now_ms, 999).unwrap()
 }
 
 /// Claims all due notifications, reports `delivery` for each, and returns their kinds.
-fn send(ledger: &mut TestLedger, delivery: Delivery) -> Vec<NoticeKind> {
+fn send(ledger: &mut TestLedger, delivery: Delivery) -> Vec<NotificationKind> {
     ledger.sweep();
     let due = due(ledger);
     for notification in &due {
         ledger.apply_ok(claim(notification.id, 7));
         ledger.apply_ok(note_delivery(notification.id, 7, delivery));
     }
-    due.iter().map(Notice::kind).collect()
+    due.iter().map(Notification::kind).collect()
 }
 
 #[test]
@@ -39,7 +39,7 @@ fn payout_is_notified_once_and_later_ones_are_batched_hourly() {
         assert_eq!(send(&mut ledger, Delivery::Sent).len(), expected);
         ledger.now_ms += 20 * MINUTE_MS;
     }
-    assert_eq!(send(&mut ledger, Delivery::Sent), [NoticeKind::PayoutSent]);
+    assert_eq!(send(&mut ledger, Delivery::Sent), [NotificationKind::PayoutSent]);
     let amounts = Vec::from_iter(ledger.notifications().iter().map(|each| each.amount_atomic));
     assert_eq!(amounts, [3_980, 1_990]);
 }
@@ -59,10 +59,10 @@ fn failures_holds_and_thresholds_are_notified_only_on_change() {
     for (body, kind) in [
         (
             Body::RejectPayout(RejectPayout { payout_id: 1, reason: reason() }),
-            NoticeKind::PayoutFailed,
+            NotificationKind::PayoutFailed,
         ),
-        (hold("a", true), NoticeKind::PayoutHeld),
-        (prefer, NoticeKind::ThresholdChanged),
+        (hold("a", true), NotificationKind::PayoutHeld),
+        (prefer, NotificationKind::ThresholdChanged),
     ] {
         ledger.apply_ok(body.clone());
         assert_eq!(send(&mut ledger, Delivery::Sent), [kind]);
@@ -72,7 +72,7 @@ fn failures_holds_and_thresholds_are_notified_only_on_change() {
     signed.apply_ok(sign_payout(1));
     signed.apply_ok(set_paused(true, ""));
     signed.apply_ok(abandon_payout(1, &reason(), false));
-    assert_eq!(send(&mut signed, Delivery::Sent), [NoticeKind::PayoutFailed]);
+    assert_eq!(send(&mut signed, Delivery::Sent), [NotificationKind::PayoutFailed]);
 }
 
 #[test]
@@ -91,8 +91,10 @@ fn followers_are_notified_in_sweep_steps() {
 #[test]
 fn offline_and_online_events_are_notified_once_across_leaders() {
     let mut ledger = TestLedger::with_contact(Channel::Email);
-    ledger.apply_ok(set_notifications("s", NoticeKind::WorkerBack, true));
-    for (kind, reports) in [(NoticeKind::WorkerSilent, 500), (NoticeKind::WorkerBack, 0)] {
+    ledger.apply_ok(set_notifications("s", NotificationKind::WorkerBack, true));
+    for (kind, reports) in
+        [(NotificationKind::WorkerSilent, 500), (NotificationKind::WorkerBack, 0)]
+    {
         let findings = Vec::from_iter((0..500).map(|number| finding(kind, &number.to_string())));
         for expected in [&[kind][..], &[]] {
             ledger.apply_ok(raise(findings.clone()));
@@ -101,9 +103,10 @@ fn offline_and_online_events_are_notified_once_across_leaders() {
         assert_eq!(ledger.notifications()[0].more, 490);
         assert_eq!(ledger.view().reports(1).unwrap().len(), reports);
     }
-    for deposed in
-        [Body::RaiseNotices(RaiseNotices::default()), Body::ClaimNotices(ClaimNotices::default())]
-    {
+    for deposed in [
+        Body::RaiseNotifications(RaiseNotifications::default()),
+        Body::ClaimNotifications(ClaimNotifications::default()),
+    ] {
         ledger.assert_rejected(deposed, Rejection::Fenced { proposed: 0, written: 1 });
     }
 }
@@ -152,14 +155,14 @@ fn sms_is_retried_only_if_its_claim_reports_it_unsent() {
 fn postponed_notification_accumulates_later_events() {
     let mut ledger = TestLedger::with_contact(Channel::Sms);
     ledger.apply_ok(worker_offline("w"));
-    let result = NoticeResult {
+    let result = NotificationResult {
         notice_id: 1,
         claim_id: 0,
         delivery: Delivery::Postponed.into(),
         retry_at_ms: ledger.now_ms + HOUR_MS,
         detail: format!("a\nb{}", "ä".repeat(200)),
     };
-    ledger.apply_ok(Body::NoteNotices(NoteNotices { results: vec![result] }));
+    ledger.apply_ok(Body::RecordDeliveries(RecordDeliveries { results: vec![result] }));
     ledger.apply_ok(worker_offline("x"));
     assert_eq!(due(&ledger), []);
     ledger.now_ms += HOUR_MS;
@@ -178,14 +181,14 @@ fn daily_limit_merges_the_overflow_and_exempts_security_events() {
         }
         let notifications = ledger.notifications();
         assert_eq!(
-            notifications.iter().filter(|each| each.state() == NoticeState::Sent).count(),
+            notifications.iter().filter(|each| each.state() == NotificationState::Sent).count(),
             sent
         );
         assert_eq!(notifications[0].facts.len(), 7);
         ledger.apply_ok(log_in(1, CredentialKind::Session, "t"));
-        assert_eq!(send(&mut ledger, Delivery::Sent), [NoticeKind::NewLogIn]);
+        assert_eq!(send(&mut ledger, Delivery::Sent), [NotificationKind::NewLogIn]);
         ledger.now_ms += DAY_MS;
-        assert_eq!(send(&mut ledger, Delivery::Sent), [NoticeKind::Overflow]);
+        assert_eq!(send(&mut ledger, Delivery::Sent), [NotificationKind::Overflow]);
     }
 }
 
@@ -238,7 +241,7 @@ fn restore_drops_queued_notifications() {
     let mut ledger = TestLedger::with_contact(Channel::Sms);
     ledger.apply_ok(worker_offline("w"));
     ledger.apply_ok(hold("a", true));
-    ledger.apply_ok(begin_anew());
+    ledger.apply_ok(record_restore());
     assert_eq!(send(&mut ledger, Delivery::Sent), []);
-    assert_eq!(ledger.notifications()[0].state(), NoticeState::Dropped);
+    assert_eq!(ledger.notifications()[0].state(), NotificationState::Dropped);
 }

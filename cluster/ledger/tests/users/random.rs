@@ -92,7 +92,7 @@ impl Scenario {
             ..finding(self.pick(&KINDS), self.pick(&["w", "x"]))
         };
         let mut notifications = self.ledger.view().user_notifications(user_id, None, 3).unwrap();
-        notifications.push(Notice::default());
+        notifications.push(Notification::default());
         let notification = self.pick(&notifications);
         let delivery = Delivery::try_from(self.random.random_range(1..8)).unwrap();
         self.pick(&[
@@ -125,7 +125,7 @@ impl Scenario {
             ),
             manage_user(user_id, Action::SetRole(role)),
             manage_user(user_id, action),
-            Body::NoteFailedLogIn(NoteFailedLogIn { source: None, user_id, is_code: id == 1 }),
+            Body::RecordFailedLogin(RecordFailedLogin { source: None, user_id, is_code: id == 1 }),
             Body::Unsubscribe(Unsubscribe { user_id, contact_id: id }),
             Body::ResetPassword(ResetPassword {
                 user_id,
@@ -167,7 +167,7 @@ fn run_scenario(seed: u64) -> BTreeSet<&'static str> {
         };
         let body = scenario.next();
         let body = match scenario.random.random_range(0..300) {
-            0 => begin_anew(),
+            0 => record_restore(),
             1..30 => scenario.pick(&log[log.len().saturating_sub(20)..]),
             30..60 => scenario.corrupt(body),
             _ => body,

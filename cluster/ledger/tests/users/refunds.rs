@@ -27,7 +27,7 @@ fn sending(version: u32) -> TestLedger {
 
 fn paid(version: u32) -> TestLedger {
     let mut ledger = sending(version);
-    ledger.apply_ok(note_sale(1, SaleResult::Paid));
+    ledger.apply_ok(record_sale_result(1, SaleResult::Paid));
     ledger
 }
 
@@ -55,7 +55,7 @@ fn refund_of_withdrawn_coins_is_uncovered_only_before_the_upgrade() {
             let mut ledger = paid(version);
             withdraw_bought(&mut ledger);
             ledger.advance(29 * DAY_MS);
-            ledger.apply_ok(note_sale(1, result));
+            ledger.apply_ok(record_sale_result(1, result));
             assert_eq!(sale(&ledger).state(), state);
             assert_eq!(balance_and_uncovered(&ledger), (credited, credited.into()));
         }
@@ -109,7 +109,7 @@ fn an_operator_credits_only_coins_that_the_pool_has() {
 #[test]
 fn undoing_a_sale_discards_its_unsettled_refund() {
     let mut ledger = paid(ACCESS_VERSION);
-    ledger.apply_ok(note_sale(1, SaleResult::Reversed));
+    ledger.apply_ok(record_sale_result(1, SaleResult::Reversed));
     ledger.apply_ok(resolve_sale(1, State::Paid, State::Returned));
     ledger.assert_invalid(settle_refund(1, NET_MINOR, Account::Bought), "sale_id");
     assert_eq!(balance_and_uncovered(&ledger), (15 * COIN, 0));
@@ -126,18 +126,18 @@ fn declined_sale_is_returned_only_if_earlier_attempts_had_no_effect() {
     ] {
         let mut ledger = sending(ACCESS_VERSION);
         for (attempt_without_effect, next) in without_effect.into_iter().zip(2..) {
-            let retrying = NoteSale {
+            let retrying = RecordSaleResult {
                 term: 1,
                 sale_id: 1,
                 result: SaleResult::Retrying.into(),
                 attempt_without_effect,
-                ..NoteSale::default()
+                ..RecordSaleResult::default()
             };
-            ledger.apply_ok(Body::NoteSale(retrying.clone()));
-            ledger.apply_ok(Body::NoteSale(retrying));
+            ledger.apply_ok(Body::RecordSaleResult(retrying.clone()));
+            ledger.apply_ok(Body::RecordSaleResult(retrying));
             ledger.apply_ok(attempt_sale(1, next));
         }
-        ledger.apply_ok(note_sale(1, SaleResult::Declined));
+        ledger.apply_ok(record_sale_result(1, SaleResult::Declined));
         assert_eq!(sale(&ledger).state(), state, "{without_effect:?}");
     }
 }

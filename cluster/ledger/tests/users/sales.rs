@@ -66,7 +66,7 @@ fn is_paid_on_chain(ledger: &TestLedger) -> bool {
 fn sell(ledger: &mut TestLedger, id: u64, result: SaleResult) {
     ledger.apply_ok(reserve_sale(id, "a"));
     ledger.apply_ok(attempt_sale(id, 1));
-    ledger.apply_ok(note_sale(id, result));
+    ledger.apply_ok(record_sale_result(id, result));
 }
 
 fn resume_payouts() -> Body {
@@ -80,7 +80,7 @@ fn restore(ledger: &mut TestLedger) {
 /// Simulates a restore by a binary that supports command version `version`.
 fn restore_with(ledger: &mut TestLedger, version: u32) {
     ledger.now_ms += HOUR_MS;
-    ledger.apply_ok(Body::BeginAnew(BeginAnew { version, reason: "test".into() }));
+    ledger.apply_ok(Body::RecordRestore(RecordRestore { version, reason: "test".into() }));
 }
 
 fn reconcile_and_resume(ledger: &mut TestLedger) {
@@ -126,7 +126,7 @@ fn losing_a_destination_cancels_the_unsent_sale_and_pays_on_chain() {
         end(&mut ledger);
         assert!(matches!(step(&ledger, 1), SaleStep::Cancel(_)));
         ledger.assert_invalid(attempt_sale(1, 1), "attempt");
-        ledger.apply_ok(note_sale(1, SaleResult::Cancelled));
+        ledger.apply_ok(record_sale_result(1, SaleResult::Cancelled));
         assert!(is_paid_on_chain(&ledger));
         assert_eq!(balance_and_debt(&ledger), (15 * COIN, 0));
     }
@@ -214,7 +214,7 @@ fn resealing_covers_destinations_and_open_sales() {
     ledger.apply_ok(Body::Reseal(Reseal { values: vec![value] }));
     assert_eq!(sale(&ledger, 1).sealed_destination, after);
     assert_eq!(ledger.view().user_totals().unwrap().sealing_keys[&2], 2);
-    ledger.apply_ok(note_sale(1, SaleResult::Cancelled));
+    ledger.apply_ok(record_sale_result(1, SaleResult::Cancelled));
     assert_eq!(ledger.view().user_totals().unwrap().sealing_keys[&2], 1);
 }
 

@@ -157,11 +157,11 @@ fn terms(ledger: &TestLedger, miner: &str) -> MinerSettings {
 
 /// Returns a change that sets a threshold, requires tokens, and creates a token with `label`.
 fn new_terms(miner: &str, threshold_atomic: u64, label: &str) -> ChangeByOwner {
-    let token = MakeToken {
+    let token = CreateToken {
         miner: miner.into(),
         token_hash: hash(label),
         label: label.into(),
-        ..MakeToken::default()
+        ..CreateToken::default()
     };
     ChangeByOwner {
         payout_threshold_atomic: Some(threshold_atomic),

@@ -65,7 +65,7 @@ fn sensitive_changes_notify_even_disabled_or_removed_contacts() {
     ledger.apply_ok(set_payee("new", "b"));
     ledger.apply_ok(Body::ChangeByOwner(change_terms("new", "a")));
     let token = sample_credential(CredentialKind::ApiToken, "token");
-    ledger.apply_ok(as_user("new", Change::MakeCredential(token)));
+    ledger.apply_ok(as_user("new", Change::CreateCredential(token)));
     let expected = [
         E::ContactDisabled,
         E::ContactRemoved,
@@ -75,7 +75,7 @@ fn sensitive_changes_notify_even_disabled_or_removed_contacts() {
         E::TokenCreated,
     ];
     assert_eq!(ledger.security_events(1, since_ms), expected);
-    let is_security = |it: &Notice| it.kind() == NoticeKind::Security;
+    let is_security = |it: &Notification| it.kind() == NotificationKind::Security;
     let id = ledger.notifications().into_iter().find(is_security).unwrap().id;
     ledger.apply_ok(claim(id, 1));
     assert!(ledger.view().notification(id).unwrap().unwrap().is_claimed);
@@ -95,7 +95,7 @@ fn reset_revokes_read_only_links() {
         let mut ledger = TestLedger::established(version);
         ledger.log_in("new");
         let link = sample_credential(CredentialKind::ReadLink, "link");
-        ledger.apply_ok(as_user("new", Change::MakeCredential(link)));
+        ledger.apply_ok(as_user("new", Change::CreateCredential(link)));
         assert_eq!(ledger.reset_by_wallet("a"), Outcome::Done);
         ledger.authenticates("link")
     });
@@ -125,7 +125,11 @@ fn only_the_wallet_evicts_the_owning_account() {
 fn guess(ledger: &mut TestLedger, id: u64, is_panel: bool, times: usize) {
     for _ in 0..times {
         let source = Some(GuessSource { id, is_panel });
-        ledger.run(Body::NoteFailedLogIn(NoteFailedLogIn { user_id: 1, is_code: false, source }));
+        ledger.run(Body::RecordFailedLogin(RecordFailedLogin {
+            user_id: 1,
+            is_code: false,
+            source,
+        }));
     }
 }
 
@@ -225,14 +229,14 @@ fn ending_quiet_hours_releases_postponed_notifications() {
         let mut ledger = TestLedger::established(version);
         ledger.apply_ok(worker_offline("w"));
         let notification_id = ledger.notifications()[0].id;
-        let result = NoticeResult {
+        let result = NotificationResult {
             notice_id: notification_id,
             delivery: Delivery::Postponed.into(),
             retry_at_ms: ledger.now_ms + HOUR_MS,
             detail: "quiet hours".into(),
             claim_id: 0,
         };
-        ledger.apply_ok(Body::NoteNotices(NoteNotices { results: vec![result] }));
+        ledger.apply_ok(Body::RecordDeliveries(RecordDeliveries { results: vec![result] }));
         ledger.apply_ok(change(Change::SetQuietHours(QuietHours::default())));
         ledger.notifications()[0].due_at_ms > ledger.now_ms
     });

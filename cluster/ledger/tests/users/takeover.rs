@@ -63,7 +63,7 @@ impl Takeover {
                 let kinds = [CredentialKind::ApiToken, CredentialKind::ReadLink];
                 let new = sample_credential(kinds[id as usize % 2], &format!("token {fresh}"));
                 self.held.push(format!("token {fresh}"));
-                by(Change::MakeCredential(new))
+                by(Change::CreateCredential(new))
             }
             10 | 11 => {
                 self.ledger.run(add_contact(&session, id, Channel::Email, &sealed));
@@ -75,7 +75,7 @@ impl Takeover {
             }
             13 => Body::ChangeByOwner(change_terms(&session, "a")),
             _ => {
-                self.ledger.run(set_notifications(&session, NoticeKind::Security, false));
+                self.ledger.run(set_notifications(&session, NotificationKind::Security, false));
                 self.ledger.run(by(Change::RemoveContact(id)));
                 return false;
             }

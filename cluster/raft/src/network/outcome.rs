@@ -12,14 +12,14 @@ use raftpool_ledger::{Outcome, Rejection};
 
 use super::peer;
 use super::peer::outcome::Kind;
-use super::peer::rejection::Kind as Refusal;
+use super::peer::rejection::Kind as RejectionKind;
 
 pub(crate) fn outcome_message(command: Option<&Body>, outcome: &Outcome) -> peer::Outcome {
     let mut message = peer::Outcome::default();
     let kind = match outcome {
         Outcome::SharesCredited { credited, rejected } => {
             message.credited = *credited;
-            let rejected = rejected.iter().map(|(position, rejection)| peer::RefusedShare {
+            let rejected = rejected.iter().map(|(position, rejection)| peer::RejectedShare {
                 position: *position,
                 rejection: Some(rejection_message(rejection)),
             });
@@ -48,24 +48,24 @@ fn rejection_message(rejection: &Rejection) -> peer::Rejection {
     let text = |text: &str| text.to_owned();
     let (kind, texts, numbers) = match rejection {
         Rejection::Invalid { field, problem } => {
-            (Refusal::Invalid, vec![text(field), text(problem)], vec![])
+            (RejectionKind::Invalid, vec![text(field), text(problem)], vec![])
         }
         Rejection::OldEpoch { node_id, epoch, newest } => {
-            (Refusal::OldEpoch, vec![], vec![*node_id, *epoch, *newest])
+            (RejectionKind::OldEpoch, vec![], vec![*node_id, *epoch, *newest])
         }
         Rejection::OldSequence { node_id, sequence } => {
-            (Refusal::OldSequence, vec![], vec![*node_id, *sequence])
+            (RejectionKind::OldSequence, vec![], vec![*node_id, *sequence])
         }
-        Rejection::NoSettings => (Refusal::NoSettings, vec![], vec![]),
+        Rejection::NoSettings => (RejectionKind::NoSettings, vec![], vec![]),
         Rejection::SchemeNotOffered(scheme) => {
-            (Refusal::SchemeNotOffered, vec![text(scheme)], vec![])
+            (RejectionKind::SchemeNotOffered, vec![text(scheme)], vec![])
         }
         Rejection::ReserveExhausted(scheme) => {
-            (Refusal::ReserveExhausted, vec![text(scheme)], vec![])
+            (RejectionKind::ReserveExhausted, vec![text(scheme)], vec![])
         }
         other => {
             let texts = vec![text("refused"), other.to_string()];
-            (Refusal::Invalid, texts, vec![])
+            (RejectionKind::Invalid, texts, vec![])
         }
     };
     peer::Rejection { kind: kind.into(), texts, numbers }
@@ -89,8 +89,8 @@ mod tests {
             (share.position, rejection.kind(), &rejection.texts[..])
         });
         let expected = [
-            (3, Refusal::SchemeNotOffered, &["solo".to_owned()][..]),
-            (5, Refusal::ReserveExhausted, &["pps".to_owned()][..]),
+            (3, RejectionKind::SchemeNotOffered, &["solo".to_owned()][..]),
+            (5, RejectionKind::ReserveExhausted, &["pps".to_owned()][..]),
         ];
         assert!(rejected.eq(expected), "{message:?}");
     }
@@ -106,7 +106,7 @@ mod tests {
         let message = outcome_message(Some(&pause), &rejected);
         assert_eq!(message.kind(), Kind::Rejected);
         let rejection = message.rejection.unwrap();
-        assert_eq!(rejection.kind(), Refusal::Invalid);
+        assert_eq!(rejection.kind(), RejectionKind::Invalid);
         assert_eq!(rejection.texts, ["refused", "payout 7 is not open"]);
     }
 }

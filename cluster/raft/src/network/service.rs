@@ -220,7 +220,7 @@ impl Peer for Service {
         Ok(Response::new(peer::ChangeMembersResponse { result: Some(result) }))
     }
 
-    async fn ask(&self, request: Request<peer::AskRequest>) -> RpcResult<peer::AskResponse> {
+    async fn ask(&self, request: Request<peer::QueryRequest>) -> RpcResult<peer::QueryResponse> {
         let access = self.gate.authorize_member(&request, 0)?;
         let (node, caller) =
             access.map_err(|error| Status::failed_precondition(error.into_reason()))?;
@@ -231,7 +231,7 @@ impl Peer for Service {
         })?;
         let pending = service.handle_request(caller.node_id, request.into_inner().request);
         let response = pending.await.map_err(Status::failed_precondition)?;
-        Ok(Response::new(peer::AskResponse { response }))
+        Ok(Response::new(peer::QueryResponse { response }))
     }
 
     async fn rotate_authority(

@@ -11,7 +11,7 @@ use raftpool_ledger::command::FollowAddress;
 use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::users::addresses_in;
 
-use super::types::{AccountMiner, AccountMiners, AskChallenge, SignedText, SigningPurpose};
+use super::types::{AccountMiner, AccountMiners, ChallengeRequest, SignedText, SigningPurpose};
 use super::{AccountRequest, Caller, UserService, bad_field, canonical_name};
 use crate::http::app::App;
 use crate::http::common::unknown_miner;
@@ -66,7 +66,7 @@ pub(crate) async fn account_challenge(
     _: QueryParams,
     request: AccountRequest,
     headers: HeaderMap,
-    body: JsonBody<AskChallenge>,
+    body: JsonBody<ChallengeRequest>,
 ) -> Result<Response, Problem> {
     let params = parse_body(body)?;
     let name = canonical_name(&params.name)?;

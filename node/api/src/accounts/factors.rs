@@ -6,7 +6,7 @@ use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::command::{RecoveryCodes, SetTotp};
 use raftpool_secrets::{Purpose, recovery, totp};
 
-use super::types::{NewPassword, NewTotp, RecoveryCodesMade, TotpOffer};
+use super::types::{NewPassword, NewTotp, RecoveryCodesCreated, TotpOffer};
 use super::{Caller, bad_field};
 use crate::http::parameters::QueryParams;
 use crate::http::private::{JsonBody, created, no_content, parse_body};
@@ -99,6 +99,6 @@ fn generate_codes(caller: &Caller) -> (Vec<String>, RecoveryCodes) {
 }
 
 fn codes_response(index: u64, recovery_codes: Vec<String>) -> Response {
-    let body = RecoveryCodesMade { index, recovery_codes };
+    let body = RecoveryCodesCreated { index, recovery_codes };
     created(index, &body)
 }

@@ -8,7 +8,7 @@ use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::command::{CredentialKind, NewCredential};
 use raftpool_ledger::users::{credential_hash, credential_id};
 
-use super::types::{AccountKeyMade, MakeAccountLink, MakeAccountToken};
+use super::types::{AccountKeyCreated, CreateAccountLink, CreateAccountToken};
 use super::{ACCOUNT_SECRET_PREFIXES, Caller, UserService, bad_field};
 use crate::http::naming;
 use crate::http::parameters::path_params::{PathParams, path_params};
@@ -27,7 +27,7 @@ path_params! {
 pub(crate) async fn make_account_token(
     _: QueryParams,
     caller: Caller,
-    body: JsonBody<MakeAccountToken>,
+    body: JsonBody<CreateAccountToken>,
 ) -> Result<Response, Problem> {
     create(&caller, CredentialKind::ApiToken, parse_body(body)?).await
 }
@@ -43,10 +43,10 @@ pub(crate) async fn revoke_account_token(
 pub(crate) async fn make_account_link(
     _: QueryParams,
     caller: Caller,
-    body: JsonBody<MakeAccountLink>,
+    body: JsonBody<CreateAccountLink>,
 ) -> Result<Response, Problem> {
     let link = parse_body(body)?;
-    let wanted = MakeAccountToken {
+    let wanted = CreateAccountToken {
         label: link.label,
         is_read_only: true,
         expires_at_ms: link.expires_at_ms,
@@ -107,7 +107,7 @@ pub(super) fn format_id(id: u64) -> String {
 async fn create(
     caller: &Caller,
     kind: CredentialKind,
-    wanted: MakeAccountToken,
+    wanted: CreateAccountToken,
 ) -> Result<Response, Problem> {
     // The ledger would interpret zero as "never expires".
     if wanted.expires_at_ms.is_some_and(|revoke| revoke <= caller.now_ms) {
@@ -123,8 +123,8 @@ async fn create(
         is_read_only: wanted.is_read_only,
         ..credential
     };
-    let index = caller.change(Change::MakeCredential(credential)).await?;
-    Ok(created(index, &AccountKeyMade { index, id, secret }))
+    let index = caller.change(Change::CreateCredential(credential)).await?;
+    Ok(created(index, &AccountKeyCreated { index, id, secret }))
 }
 
 /// Parses a credential ID. The error omits the input, which may be the secret instead of the ID.

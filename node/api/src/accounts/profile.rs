@@ -66,7 +66,8 @@ pub(crate) async fn account_service(
             settings.is_some_and(|settings| settings.registration() != Registration::Closed);
         service.can_reset_by_mail = reset::can_mail(&request.service);
         let sender = request.service.accounts.sender();
-        service.has_mail_alerts = sender.transports().contains(&notifications::Way::Mail);
+        service.has_mail_alerts =
+            sender.transports().contains(&notifications::ContactChannel::Mail);
         service.has_telegram_alerts = sender.telegram_bot().is_some();
     }
     Ok(Json(service))

@@ -7,7 +7,7 @@
 use std::time::Duration;
 
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{GuessSource, NoteFailedLogIn, Proof};
+use raftpool_ledger::command::{GuessSource, Proof, RecordFailedLogin};
 use raftpool_ledger::users::{code_locked_until_ms, has_second_factor, password_locked_until_ms};
 use raftpool_ledger::view::User;
 use raftpool_ledger::{Rejection, UserRejection};
@@ -142,7 +142,7 @@ async fn record_failure(
     is_code: bool,
     source: Option<GuessSource>,
 ) -> Result<Option<Rejection>, Problem> {
-    let body = Body::NoteFailedLogIn(NoteFailedLogIn { source, user_id, is_code });
+    let body = Body::RecordFailedLogin(RecordFailedLogin { source, user_id, is_code });
     let service = service.clone();
     let noted = tokio::spawn(async move { service.submit(body).await }).await;
     let stopping = |_| Problem::new(problem::BUSY, "this node is shutting down; try another node");

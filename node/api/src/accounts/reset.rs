@@ -18,7 +18,7 @@ use raftpool_ledger::users::{accepts_reset, check_wallet, restore_factors};
 use raftpool_ledger::view::{Contact, User};
 use raftpool_secrets::Purpose;
 
-use super::types::{AskResetMail, PasswordReset, WalletProof};
+use super::types::{PasswordReset, ResetMailRequest, WalletProof};
 use super::{
     AccountRequest, UserService, addresses, bad_field, canonical_name, first_bytes, proof,
 };
@@ -26,7 +26,7 @@ use crate::http::app::App;
 use crate::http::parameters::QueryParams;
 use crate::http::private::{JsonBody, no_content, parse_body};
 use crate::http::problem::{self, Problem};
-use crate::notifications::{DirectMessage, Recipient, Way};
+use crate::notifications::{ContactChannel, DirectMessage, Recipient};
 use crate::owners::{self, ChallengePurpose};
 
 const LINK: Purpose = Purpose("password reset");
@@ -44,7 +44,7 @@ struct Link {
 pub(crate) async fn ask_reset_mail(
     _: QueryParams,
     request: AccountRequest,
-    body: JsonBody<AskResetMail>,
+    body: JsonBody<ResetMailRequest>,
 ) -> Result<StatusCode, Problem> {
     request.count_attempt()?;
     let name = parse_body(body)?.name;
@@ -91,7 +91,7 @@ pub(crate) async fn reset_password(
 /// Returns whether this node can email reset links.
 pub(super) fn can_mail(service: &UserService) -> bool {
     let accounts = &service.accounts;
-    accounts.site_url().is_some() && accounts.sender().transports().contains(&Way::Mail)
+    accounts.site_url().is_some() && accounts.sender().transports().contains(&ContactChannel::Mail)
 }
 
 async fn by_mail(
@@ -220,7 +220,7 @@ async fn mail(service: &UserService, user: &User, contact: &Contact) -> Result<(
         pool_name,
     };
     let plain = service.open(Purpose::CONTACT, user.id, &contact.sealed)?;
-    let receiver = Recipient::from_plaintext(Way::Mail, &plain);
+    let receiver = Recipient::from_plaintext(ContactChannel::Mail, &plain);
     let sent = service.accounts.sender().send(receiver, letter).await;
     // Omit the server's error message, which often contains the email address.
     if sent.is_err() {

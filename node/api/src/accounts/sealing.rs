@@ -11,7 +11,7 @@ use raftpool_secrets::{Keyring, Purpose, key_id_of};
 
 use super::Accounts;
 use crate::issuer::TokenIssuer;
-use crate::notifications::{Recipient, Way, fingerprints};
+use crate::notifications::{ContactChannel, Recipient, fingerprints};
 
 /// Number of values to try to decrypt when checking a key.
 const TRIALS: usize = 8;
@@ -28,7 +28,7 @@ pub(super) struct KeyCheck(Mutex<Option<(bool, Instant)>>);
 struct SealedValue {
     purpose: Purpose,
     sealed: Vec<u8>,
-    transport: Option<Way>,
+    transport: Option<ContactChannel>,
 }
 
 /// Returns whether a key decrypts at least half of a sample of the values sealed under its ID in
@@ -135,7 +135,7 @@ fn values_of(view: &LedgerView<'_>, user: &User) -> Result<Vec<SealedValue>, Sta
         }
     }
     for contact in all_contacts(&view.notification_settings(user.id)?) {
-        add(Purpose::CONTACT, &contact.sealed, Way::from_channel(contact.channel()));
+        add(Purpose::CONTACT, &contact.sealed, ContactChannel::from_channel(contact.channel()));
     }
     Ok(values)
 }

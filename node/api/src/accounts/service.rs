@@ -22,7 +22,7 @@ use crate::http::proposing;
 use crate::http::rate_limit::IpRateLimiter;
 use crate::http::reading::Reader;
 use crate::issuer::TokenIssuer;
-use crate::notifications::{Recipient, Way, fingerprints};
+use crate::notifications::{ContactChannel, Recipient, fingerprints};
 
 /// Author of account commands. Not the account's name, because the log outlives a deleted account.
 const AUTHOR: &str = "account";
@@ -159,11 +159,13 @@ impl UserService {
         if let Ok(name) = normalize_user_name(typed) {
             return self.lookup(move |view, _| view.user_by_name(&name)).await;
         }
-        let Ok(mailbox) = self.accounts.sender().check(Way::Mail, typed) else {
+        let Ok(mailbox) = self.accounts.sender().check(ContactChannel::Mail, typed) else {
             return Ok(None);
         };
-        let all =
-            fingerprints(self.keys(), &Recipient::from_plaintext(Way::Mail, mailbox.as_bytes()));
+        let all = fingerprints(
+            self.keys(),
+            &Recipient::from_plaintext(ContactChannel::Mail, mailbox.as_bytes()),
+        );
         self.lookup(move |view, _| {
             all.iter().find_map(|it| view.user_by_mailbox(it).transpose()).transpose()
         })

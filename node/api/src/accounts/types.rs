@@ -273,7 +273,8 @@ pub struct AccountKey {
 /// Request body for creating an API token.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-pub struct MakeAccountToken {
+#[schema(as = MakeAccountToken)]
+pub struct CreateAccountToken {
     /// Label that describes the token's purpose: one line of at most 64 bytes.
     pub label: String,
     /// Whether access is read-only.
@@ -286,7 +287,8 @@ pub struct MakeAccountToken {
 /// Request body for creating a read-only link.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-pub struct MakeAccountLink {
+#[schema(as = MakeAccountLink)]
+pub struct CreateAccountLink {
     /// Label: one line of at most 64 bytes. It is visible to anyone who has the link.
     pub label: String,
     /// Expiry time; null for no expiry.
@@ -295,7 +297,8 @@ pub struct MakeAccountLink {
 
 /// A newly created API token or read-only link.
 #[derive(Serialize, ToSchema)]
-pub struct AccountKeyMade {
+#[schema(as = AccountKeyMade)]
+pub struct AccountKeyCreated {
     /// Log index at which it was created.
     pub index: u64,
     /// ID of the token or link: 16 hex digits.
@@ -334,7 +337,8 @@ pub struct NewTotp {
 
 /// New recovery codes.
 #[derive(Serialize, ToSchema)]
-pub struct RecoveryCodesMade {
+#[schema(as = RecoveryCodesMade)]
+pub struct RecoveryCodesCreated {
     /// Log index of the change.
     pub index: u64,
     /// The recovery codes, returned only once; empty if the existing codes remain valid.
@@ -395,7 +399,8 @@ pub enum SigningPurpose {
 /// Request body for creating a challenge for a wallet to sign.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-pub struct AskChallenge {
+#[schema(as = AskChallenge)]
+pub struct ChallengeRequest {
     /// The purpose of the signature.
     pub purpose: SigningPurpose,
     /// Username.
@@ -417,7 +422,8 @@ pub struct SignedText {
 /// Request body for sending a password reset email.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-pub struct AskResetMail {
+#[schema(as = AskResetMail)]
+pub struct ResetMailRequest {
     /// Username or verified email address.
     pub name: String,
 }

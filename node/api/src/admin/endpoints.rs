@@ -56,9 +56,9 @@ use crate::payouts::admin_types::{
 use crate::payouts::reconcile::{ReconcileRequest, Reconciliation};
 use crate::payouts::types::PaymentProof;
 use crate::price::types::{PriceRequest, PriceStatus};
-use crate::settings::types::incentives::{ForecastAnswer, ForecastRequest};
+use crate::settings::types::incentives::{ForecastRequest, ForecastResponse};
 use crate::tokens::types::{
-    MakeTokenRequest, RequireTokenRequest, RevokeTokenRequest, TokenMade, TokenRules, Tokens,
+    CreateTokenRequest, RequireTokenRequest, RevokeTokenRequest, TokenCreated, TokenRules, Tokens,
 };
 use crate::{
     accounts, backups, bans, blocks, branding, cluster, finance, gateways, incentives, ledger,
@@ -111,7 +111,7 @@ endpoints! {
     CHANGE_SETTINGS: Post<SettingsRequest, Changed> = "/admin/v1/settings"
         => settings::admin::change, change(Owner);
     /// Estimates the cost of proposed incentives. Repeat the request until it has a result.
-    FORECAST: Post<ForecastRequest, At<ForecastAnswer>> = "/admin/v1/settings/forecast"
+    FORECAST: Post<ForecastRequest, At<ForecastResponse>> = "/admin/v1/settings/forecast"
         => incentives::forecast::forecast, query(Owner);
     /// Returns warnings about proposed settings.
     REVIEW_SETTINGS: Post<ReviewRequest, At<SettingsReview>> = "/admin/v1/settings/review"
@@ -289,7 +289,7 @@ endpoints! {
     TOKENS: Get<At<Tokens>> = "/admin/v1/tokens/{address}"
         => tokens::admin::tokens, read(Viewer);
     /// Creates a token.
-    MAKE_TOKEN: Post<MakeTokenRequest, TokenMade> = "/admin/v1/tokens/make"
+    MAKE_TOKEN: Post<CreateTokenRequest, TokenCreated> = "/admin/v1/tokens/make"
         => tokens::admin::create, change(Cashier);
     /// Revokes a token.
     REVOKE_TOKEN: Post<RevokeTokenRequest, Changed> = "/admin/v1/tokens/revoke"
@@ -408,7 +408,7 @@ macro_rules! change_requests {
 change_requests! {
     AbandonRequest, AcknowledgeRequest, BanRequest, BrandingRequest, ConfirmRequest,
     CreateUserRequest, DecisionRequest, DestinationConfirmation, DistributeRequest, GatewayRequest,
-    HoldRequest, ImportRequest, LiftRequest, MakeTokenRequest, MoveRequest, MoveWalletRequest,
+    HoldRequest, ImportRequest, LiftRequest, CreateTokenRequest, MoveRequest, MoveWalletRequest,
     PasswordRequest, PauseRequest, PayeeConfirmation, PayMinerRequest,
     PreferencesRequest, PriceRequest,
     ReconcileRequest, RefundSettlement, ReleaseRequest, RequireTokenRequest, ReverseRequest,

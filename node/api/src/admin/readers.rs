@@ -9,7 +9,7 @@ use crate::audit::types::ChangeByHand;
 use crate::bans::types::{Ban, Bans, BroadBan, NodeBan};
 use crate::blocks::stray_types::{StrayBlock, StrayBlocks, StrayCounts};
 use crate::cluster::types::ClusterNode;
-use crate::payouts::admin_types::NonceInsight;
+use crate::payouts::admin_types::NonceStatus;
 use crate::payouts::types::PayoutDetail;
 
 /// Number of recent audit entries in a status.
@@ -35,7 +35,7 @@ impl Status {
     pub(crate) fn read(
         view: &LedgerView<'_>,
         source: Source,
-        nonce: Option<NonceInsight>,
+        nonce: Option<NonceStatus>,
         leader: Option<ClusterNode>,
     ) -> Result<Self, StateError> {
         let open = view.open_payouts()?;

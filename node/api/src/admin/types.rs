@@ -11,7 +11,7 @@ use crate::audit::types::ChangeByHand;
 use crate::blocks::stray_types::StrayCounts;
 use crate::dto::Decimal;
 use crate::dto::enums::ChangeName;
-use crate::payouts::admin_types::NonceInsight;
+use crate::payouts::admin_types::NonceStatus;
 use crate::payouts::types::PayoutDetail;
 
 pub use super::source::Source;
@@ -49,7 +49,7 @@ pub struct Status {
     pub approvals_needed: u32,
     /// On-chain state of the open payout's nonce, as observed by this node while it is the leader;
     /// otherwise null.
-    pub nonce: Option<NonceInsight>,
+    pub nonce: Option<NonceStatus>,
     /// The current settings; null until the pool is set up.
     pub settings: Option<AdminSettings>,
     /// The most recent manual changes, newest first.

@@ -187,7 +187,7 @@ fn describe(change: &Change) -> Result<(ChangeKind, Option<String>, Amount), Sta
         Change::PreferencesSet(it) => {
             funds(Kind::PreferencesSet, it.miner.clone(), it.payout_threshold_atomic)
         }
-        Change::TokenMade(it) => about(Kind::TokenMade, &it.miner),
+        Change::TokenCreated(it) => about(Kind::TokenCreated, &it.miner),
         Change::TokenRevoked(it) => about(Kind::TokenRevoked, &it.miner),
         Change::TokenRequired(it) if it.is_required => about(Kind::TokenRequired, &it.miner),
         Change::TokenRequired(it) => about(Kind::TokenNotRequired, &it.miner),

@@ -5,7 +5,7 @@ use std::time::Duration;
 use serde::Serialize;
 
 use super::node_types::Daemon;
-use crate::miners::rejection_types::RefusedWorker;
+use crate::miners::rejection_types::RejectedWorker;
 use crate::workers::types::Session;
 
 /// Provides information about this node that is not in the ledger.
@@ -32,7 +32,7 @@ pub trait NodeInfoSource: Send + Sync + 'static {
     /// Returns this node's rejections of a miner's workers that the ledger does not record:
     /// rejected logins, and rejected shares of workers with no accepted share. The worker names are
     /// untrusted.
-    fn rejected_workers(&self, address: &str) -> Vec<RefusedWorker>;
+    fn rejected_workers(&self, address: &str) -> Vec<RejectedWorker>;
 }
 
 /// Operator-configured pool details and chain constants. Fixed for the lifetime of the process.

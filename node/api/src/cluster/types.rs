@@ -5,7 +5,7 @@ use utoipa::ToSchema;
 
 use crate::dto::Decimal;
 use crate::dto::enums::{DrainPhaseName, EncryptionName, ProtocolName, RoleName, SchemeName};
-use crate::panel::types::{HealthFinding, Vitals};
+use crate::panel::types::{HealthFinding, NodeHealth};
 
 /// Health of the cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -117,13 +117,13 @@ pub struct ClusterNode {
     pub drain_phase: Option<DrainPhaseName>,
     /// Public information about the node; null if it does not respond.
     #[serde(default)]
-    pub public: Option<PublicFacts>,
+    pub public: Option<PublicInfo>,
     /// Descriptions of the node's errors.
     pub errors: Vec<String>,
     /// State of the node's daemons, alarms, backups and certificates; null if it does not respond
     /// or runs an older version.
     #[serde(default)]
-    pub vitals: Option<Vitals>,
+    pub vitals: Option<NodeHealth>,
 }
 
 impl ClusterStatus {
@@ -178,7 +178,8 @@ impl ClusterNode {
 
 /// Information about a node that its operator publishes.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize, ToSchema)]
-pub struct PublicFacts {
+#[schema(as = PublicFacts)]
+pub struct PublicInfo {
     /// Name of the node; null if not configured.
     pub name: Option<String>,
     /// Region of the node; null if not configured.

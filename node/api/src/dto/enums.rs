@@ -110,7 +110,7 @@ api_enums! {
         AddressNotHeld = "address_not_held",
         PayoutRequested = "payout_requested",
         PreferencesSet = "preferences_set",
-        TokenMade = "token_made",
+        TokenCreated = "token_made",
         TokenRevoked = "token_revoked",
         TokenRequired = "token_required",
         TokenNotRequired = "token_not_required",

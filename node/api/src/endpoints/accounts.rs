@@ -3,20 +3,20 @@
 use axum::http::StatusCode;
 
 use crate::accounts::types::{
-    AccountExport, AccountKeyMade, AccountMiners, AccountOverview, AccountSecurity, AccountService,
-    LoggedIn, PasskeyChallenge, PasskeyOptions, RecoveryCodesMade, TotpOffer,
+    AccountExport, AccountKeyCreated, AccountMiners, AccountOverview, AccountSecurity,
+    AccountService, LoggedIn, PasskeyChallenge, PasskeyOptions, RecoveryCodesCreated, TotpOffer,
 };
 use crate::accounts::{
     addresses, factors, incentives, keys, passkeys, payee_signature, payout_methods, profile,
     reset, sales, securing, sessions,
 };
 use crate::gateways::sale_types::{OnboardingLink, PayoutMethods, SaleReceipt};
-use crate::groups::types::{AccountWorker, GroupEarnings, GroupMade, GroupSeries, Groups};
+use crate::groups::types::{AccountWorker, GroupCreated, GroupEarnings, GroupSeries, Groups};
 use crate::http::app::App;
 use crate::http::operation::{created, empty, indexed, json, no_content, page, page_back};
 use crate::incentives::types::{AccountIncentives, DayCommission, FullCredit};
 use crate::notifications::types::{
-    ContactAdded, Contacts, Notice, NoticeSettings, Sending, TelegramLink,
+    ContactAdded, Contacts, Notification, NotificationSettings, Sending, TelegramLink,
 };
 use crate::owners::types::OwnerChallenge;
 use crate::payouts::types::AccountPayouts;
@@ -83,7 +83,7 @@ endpoints! {
 
     /// Enables an authenticator app, replacing any previous one, and ends all other sessions.
     PUT "/api/v1/account/totp" => factors::set_totp, Cookie,
-        created::<RecoveryCodesMade>("The authenticator app is enabled; logins now require \
+        created::<RecoveryCodesCreated>("The authenticator app is enabled; logins now require \
             its codes");
 
     /// Removes the authenticator app.
@@ -92,7 +92,7 @@ endpoints! {
 
     /// Generates new recovery codes, replacing the previous ones.
     POST "/api/v1/account/recovery-codes" => factors::renew_recovery_codes, Cookie,
-        created::<RecoveryCodesMade>("The new recovery codes");
+        created::<RecoveryCodesCreated>("The new recovery codes");
 
     /// Creates a passkey challenge for login, step-up or password reset.
     POST "/api/v1/account/passkey-challenge" => passkeys::passkey_challenge, Anyone,
@@ -106,7 +106,7 @@ endpoints! {
     ///
     /// The passkey is sufficient to log in, and the password alone no longer is.
     POST "/api/v1/account/passkeys" => passkeys::add_passkey, Cookie,
-        created::<RecoveryCodesMade>("The passkey was added");
+        created::<RecoveryCodesCreated>("The passkey was added");
 
     /// Removes a passkey.
     DELETE "/api/v1/account/passkeys/{id}" => passkeys::remove_passkey, Cookie,
@@ -135,7 +135,7 @@ endpoints! {
 
     /// Creates an API token. The token is returned only once, in this response.
     POST "/api/v1/account/tokens" => keys::make_account_token, Cookie,
-        created::<AccountKeyMade>("The token was created");
+        created::<AccountKeyCreated>("The token was created");
 
     /// Revokes an API token.
     DELETE "/api/v1/account/tokens/{id}" => keys::revoke_account_token, Cookie,
@@ -145,7 +145,7 @@ endpoints! {
     ///
     /// The link's page is `/account/shared#` followed by the secret.
     POST "/api/v1/account/links" => keys::make_account_link, Cookie,
-        created::<AccountKeyMade>("The link was created");
+        created::<AccountKeyCreated>("The link was created");
 
     /// Revokes a read-only link.
     DELETE "/api/v1/account/links/{id}" => keys::revoke_account_link, Cookie,
@@ -286,7 +286,7 @@ endpoints! {
 
     /// Creates a group.
     POST "/api/v1/account/groups" => groups::changes::make_group, Account,
-        created::<GroupMade>("The group was created");
+        created::<GroupCreated>("The group was created");
 
     /// Renames a group or changes its prefixes.
     PATCH "/api/v1/account/groups/{id}" => groups::changes::change_group, Account,
@@ -366,11 +366,11 @@ endpoints! {
 
     /// Lists the account's notifications for all coins from the last 7 days, newest first.
     GET "/api/v1/account/notices" => notifications::history::notices, Account,
-        page_back::<Notice>();
+        page_back::<Notification>();
 
     /// Returns the account's notification settings.
     GET "/api/v1/account/notices/settings" => notifications::rules::notice_settings, Account,
-        indexed::<NoticeSettings>();
+        indexed::<NotificationSettings>();
 
     /// Enables or disables notification types for the account, an address, a group or a worker.
     PATCH "/api/v1/account/notices/rules" => notifications::rules::change_notice_rules, Account,

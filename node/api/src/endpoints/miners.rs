@@ -4,10 +4,10 @@ use crate::gateways::sale_types::MinerSale;
 use crate::http::app::App;
 use crate::http::operation::{created, csv, indexed, json, no_content, page, page_back};
 use crate::incentives::types::{DayCredit, MinerBonus, MinerIncentives, OwnReferral};
-use crate::miners::rejection_types::Refusals;
+use crate::miners::rejection_types::Rejections;
 use crate::miners::reward_types::Reward;
 use crate::miners::types::{Miner, MinerDetail, MinerEarnings, TopMiners};
-use crate::owners::types::{OwnTokenMade, OwnerChallenge, OwnerSettings, SessionOpened};
+use crate::owners::types::{OwnTokenCreated, OwnerChallenge, OwnerSettings, SessionOpened};
 use crate::payouts::types::{MinerPayout, PaymentProof};
 use crate::series::types::Series;
 use crate::workers::types::{WorkerDetail, WorkerHealth};
@@ -78,7 +78,7 @@ endpoints! {
     /// The data comes from this node's memory, so the response has no log index. Use it to troubleshoot
     /// a miner that the ledger does not know yet.
     GET "/api/v1/miners/{address}/refusals" => miners::public::refusals, Anyone,
-        json::<Refusals>("Live data");
+        json::<Rejections>("Live data");
 
     /// List a miner's payouts, newest first.
     GET "/api/v1/miners/{address}/payouts" => miners::public::miner_payouts, Anyone,
@@ -169,7 +169,7 @@ endpoints! {
     ///
     /// The token is returned only in this response.
     POST "/api/v1/miners/{address}/tokens" => owners::public::make_token, Owner,
-        created::<OwnTokenMade>("Token created");
+        created::<OwnTokenCreated>("Token created");
 
     /// Revoke a mining token.
     DELETE "/api/v1/miners/{address}/tokens/{id}" => owners::public::revoke_token, Owner,

@@ -11,7 +11,7 @@ use crate::coins::types::CoinList;
 use crate::http::app::App;
 use crate::http::operation::{csv, indexed, json, media, page, page_back};
 use crate::incentives::types::{BonusProof, PastBonus, PoolIncentives, ReferralCodeStatus};
-use crate::ledger::public::ReserveAnswer;
+use crate::ledger::public::ReserveResponse;
 use crate::ledger::types::{BlockProof, Entry, Statement};
 use crate::network::types::{Network, NetworkFees};
 use crate::payouts::types::{PayoutDetail, PayoutSummary};
@@ -149,7 +149,7 @@ endpoints! {
     fn ledger, state = App, tag = "books";
 
     /// Get the reserve that funds PPS and FPPS.
-    GET "/api/v1/reserve" => ledger::public::reserve, Anyone, indexed::<ReserveAnswer>();
+    GET "/api/v1/reserve" => ledger::public::reserve, Anyone, indexed::<ReserveResponse>();
 
     /// List journal entries, oldest first.
     ///

@@ -13,7 +13,7 @@ use tokio::sync::{broadcast, watch};
 use tokio::time::{Instant, MissedTickBehavior};
 
 use super::changes::{Change, changes_after};
-use super::types::MinerNews;
+use super::types::MinerUpdate;
 use crate::cluster::control::ClusterControl;
 use crate::cluster::types::Nodes;
 use crate::http::json::to_text;
@@ -321,7 +321,7 @@ struct Update {
     from: u64,
     changes: Vec<Change>,
     pool: Option<Pool>,
-    news: Vec<MinerNews>,
+    news: Vec<MinerUpdate>,
     known: HashMap<String, MinerSnapshot>,
 }
 
@@ -390,7 +390,7 @@ impl MinerSnapshot {
 pub(super) fn initial_miner_update(
     view: &LedgerView<'_>,
     address: &str,
-) -> Result<MinerNews, StateError> {
+) -> Result<MinerUpdate, StateError> {
     let (miner, window_score) = (view.miner(address)?, view.totals()?.window_score);
     let since_ms = view.time_ms()?.saturating_sub(RECENT_SHARE_MS);
     miner_update(view, address, miner, window_score, since_ms)
@@ -402,13 +402,13 @@ fn miner_update(
     miner: Option<view::Miner>,
     window_score: u128,
     since_ms: u64,
-) -> Result<MinerNews, StateError> {
+) -> Result<MinerUpdate, StateError> {
     // The ledger limits the number of workers per miner, so this read is bounded.
     let mut workers = view.workers(address, None, usize::MAX)?;
     workers.retain(|worker| worker.last_share_ms > 0 && worker.last_share_ms >= since_ms);
     workers.sort_by_key(|worker| std::cmp::Reverse(worker.last_share_ms));
     workers.truncate(WORKERS_MAX);
-    Ok(MinerNews {
+    Ok(MinerUpdate {
         index: view.index()?,
         ledger_time_ms: view.time_ms()?,
         address: address.to_owned(),

@@ -20,7 +20,7 @@ use super::changes::{Change, ChangeTopic, changes_after};
 use super::compact::Compactor;
 use super::hub::{Hub, Tick, WatchGuard, initial_miner_update, stream_deadline};
 use super::topics::Topics;
-use super::types::{Hello, MinerNews, Ping, Reset};
+use super::types::{Hello, MinerUpdate, Ping, Reset};
 use crate::dto::enums::ResetReason;
 use crate::http::json::to_text;
 use crate::http::problem::{self, Problem};
@@ -60,7 +60,7 @@ struct InitialState {
     /// `None` if there are too many to replay.
     changes: Option<Vec<Change>>,
     pool: Option<At<Pool>>,
-    miners: Vec<MinerNews>,
+    miners: Vec<MinerUpdate>,
 }
 
 /// Opens a stream for a client that has read up to `last_id`.

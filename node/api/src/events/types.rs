@@ -76,7 +76,8 @@ pub struct PayoutChange {
 /// `event: miner`: the current state of a miner. Values are totals rather than deltas, so each
 /// event supersedes the previous one.
 #[derive(Debug, Serialize, ToSchema)]
-pub struct MinerNews {
+#[schema(as = MinerNews)]
+pub struct MinerUpdate {
     /// Log index at which the data was read.
     pub index: u64,
     /// Ledger time at that index.

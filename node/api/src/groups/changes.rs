@@ -11,7 +11,9 @@ use raftpool_ledger::view::User;
 
 use super::params::{OfGroup, address, invalid_field, new_id};
 use super::reads::unknown_group;
-use super::types::{ChangeGroup, ChangeWorkers, ClearWorkers, GroupMade, GroupPrefix, MakeGroup};
+use super::types::{
+    ChangeGroup, ChangeWorkers, ClearWorkers, CreateGroup, GroupCreated, GroupPrefix,
+};
 use crate::accounts::Caller;
 use crate::http::naming;
 use crate::http::parameters::QueryParams;
@@ -23,7 +25,7 @@ use crate::input::{shorten, trimmed};
 pub(crate) async fn make_group(
     _: QueryParams,
     caller: Caller,
-    body: JsonBody<MakeGroup>,
+    body: JsonBody<CreateGroup>,
 ) -> Result<Response, Problem> {
     let request = parse_body(body)?;
     let id = new_id(&*caller.service.issuer);
@@ -32,8 +34,8 @@ pub(crate) async fn make_group(
         name: group_name(&request.name)?,
         prefixes: prefixes(&caller.record, request.prefixes)?,
     };
-    let index = caller.change(Change::MakeGroup(group)).await?;
-    Ok(created(index, &GroupMade { index, id }))
+    let index = caller.change(Change::CreateGroup(group)).await?;
+    Ok(created(index, &GroupCreated { index, id }))
 }
 
 pub(crate) async fn change_group(

@@ -126,7 +126,8 @@ pub struct AccountWorker {
 /// Request body for creating a group.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-pub struct MakeGroup {
+#[schema(as = MakeGroup)]
+pub struct CreateGroup {
     /// Name of the group: one line of 1 to 64 bytes, unique within the account.
     pub name: String,
     /// Name prefixes; at most 16.
@@ -136,7 +137,8 @@ pub struct MakeGroup {
 
 /// A newly created group.
 #[derive(Debug, Serialize, ToSchema)]
-pub struct GroupMade {
+#[schema(as = GroupMade)]
+pub struct GroupCreated {
     /// Log index at which it was created.
     pub index: u64,
     /// Group ID, used in endpoint paths.

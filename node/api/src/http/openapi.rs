@@ -174,7 +174,7 @@ fn unreferenced_schemas() -> Schemas {
         crate::events::types::BlockChange,
         crate::events::types::PayoutChanges,
         crate::events::types::PayoutChange,
-        crate::events::types::MinerNews
+        crate::events::types::MinerUpdate
     ];
     schemas.push(("At_Pool".into(), At::<Pool>::schema()));
     schemas

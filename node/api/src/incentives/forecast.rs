@@ -15,7 +15,7 @@ use crate::admin::changes::Admin;
 use crate::http::problem::{self, Problem};
 use crate::http::reading::At;
 use crate::settings::admin::complete_settings;
-use crate::settings::types::incentives::{ForecastAnswer, ForecastRequest};
+use crate::settings::types::incentives::{ForecastRequest, ForecastResponse};
 
 const STEPS_PER_REQUEST: usize = 16;
 /// Maximum number of forecasts kept between requests. The oldest is dropped and has to start over.
@@ -31,7 +31,7 @@ pub(crate) struct PendingForecasts(Mutex<Vec<(ForecastKey, Forecast)>>);
 pub(crate) async fn forecast(
     State(admin): State<Admin>,
     body: JsonBody<ForecastRequest>,
-) -> AdminResult<At<ForecastAnswer>> {
+) -> AdminResult<At<ForecastResponse>> {
     let current = admin.settings(None).await?.value;
     let settings = complete_settings(&admin, parse_body(body)?.settings, current.as_ref())?;
     check_settings(&settings, &admin.coins.get(admin.coin_id)?.params)
@@ -48,7 +48,7 @@ pub(crate) async fn forecast(
     if let (None, forecast) = &read.value {
         admin.forecasts.keep(key, forecast.clone()).await;
     }
-    Ok(read.map(|(cost, forecast)| ForecastAnswer {
+    Ok(read.map(|(cost, forecast)| ForecastResponse {
         cost: cost.map(Into::into),
         miners_read: forecast.miners_read(),
     }))

@@ -12,8 +12,8 @@ use raftpool_ledger::view::{LedgerView, User};
 
 use super::types::{
     AccountIncentives, AnnouncedBonus, Binding, BonusProgress, BonusTerms, DayCommission,
-    DayCredit, FeeToday, FullCredit, MinerIncentives, NextTier, OwnReferral, OwnReferrer,
-    OwnedIncentives, PastBonus, PoolIncentives, ReferralTerms, SchemeFee, Standing, Tier,
+    DayCredit, FeeToday, FullCredit, IncentiveProgress, MinerIncentives, NextTier, OwnReferral,
+    OwnReferrer, OwnedIncentives, PastBonus, PoolIncentives, ReferralTerms, SchemeFee, Tier,
     UnsignedPayee,
 };
 use crate::dto::number::ratio;
@@ -144,7 +144,7 @@ impl<'v, 's> IncentivesReader<'v, 's> {
         address: &str,
         metrics: incentives::TierMetrics,
         current_bps: u32,
-    ) -> Result<Standing> {
+    ) -> Result<IncentiveProgress> {
         let best = self.tiers().rfind(|tier| metrics.reaches(tier));
         let tier_rebate_bps = best.map_or(0, |tier| tier.rebate_bps);
         let is_better = |tier: &FeeTier| tier.rebate_bps > tier_rebate_bps.max(current_bps);
@@ -155,7 +155,7 @@ impl<'v, 's> IncentivesReader<'v, 's> {
             hashrate_lacking: tier.hashrate_min.saturating_sub(metrics.hashrate),
             days_lacking: tier.days_min.saturating_sub(metrics.loyal_days),
         });
-        Ok(Standing {
+        Ok(IncentiveProgress {
             addresses: metrics.addresses,
             hashrate: metrics.hashrate,
             loyal_days: metrics.loyal_days,

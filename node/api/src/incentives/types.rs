@@ -173,12 +173,13 @@ pub struct MinerIncentives {
     pub is_counted_with_others: bool,
     /// Tier status. Null if incentives are disabled, or if the address is counted with others, in
     /// which case only the owning account can see it.
-    pub standing: Option<Standing>,
+    pub standing: Option<IncentiveProgress>,
 }
 
 /// Progress towards fee tiers and the bonus, including today's work so far.
 #[derive(Debug, Serialize, ToSchema)]
-pub struct Standing {
+#[schema(as = Standing)]
+pub struct IncentiveProgress {
     /// Number of addresses that are counted together.
     pub addresses: u32,
     /// Average hashrate, in hashes per second.
@@ -297,7 +298,7 @@ pub struct BindReferral {
 pub struct AccountIncentives {
     /// Combined tier status of the addresses that the account owns; null if it owns none or
     /// incentives are disabled.
-    pub standing: Option<Standing>,
+    pub standing: Option<IncentiveProgress>,
     /// The addresses that the account owns.
     pub addresses: Vec<OwnedIncentives>,
     /// Referrer details; null until the account creates a referral code.

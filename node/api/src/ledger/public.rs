@@ -43,18 +43,19 @@ query_params! {
 pub(crate) async fn reserve(
     State(app): State<App>,
     query: QueryParams,
-) -> ApiResult<ReserveAnswer> {
+) -> ApiResult<ReserveResponse> {
     app.reader
         .read(query.min_index, |view| {
             let reserve = Reserve::read(view)?;
-            Ok(ReserveAnswer { reserve })
+            Ok(ReserveResponse { reserve })
         })
         .await
 }
 
 /// The reserve; null if no offered scheme is funded from it and it is empty.
 #[derive(Debug, serde::Serialize, utoipa::ToSchema)]
-pub(crate) struct ReserveAnswer {
+#[schema(as = ReserveAnswer)]
+pub(crate) struct ReserveResponse {
     reserve: Option<Reserve>,
 }
 

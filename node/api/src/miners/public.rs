@@ -7,7 +7,7 @@ use raftpool_ledger::StateError;
 use raftpool_ledger::view::{self, LedgerView};
 
 use super::privacy::{listed, redact_payout};
-use super::rejection_types::Refusals;
+use super::rejection_types::Rejections;
 use super::reward_types::Reward;
 use super::types::{Miner, MinerDetail, MinerEarnings, TopMiners};
 use crate::blocks::readers::RewardContext;
@@ -228,10 +228,10 @@ pub(crate) async fn refusals(
     State(app): State<App>,
     PathParams(address): PathParams<OfMiner>,
     _: QueryParams,
-) -> Result<SanitizedJson<Refusals>, Problem> {
+) -> Result<SanitizedJson<Rejections>, Problem> {
     let node_id = app.cluster.leadership().node_id;
     let workers = app.live.rejected_workers(&address);
-    Ok(SanitizedJson(Refusals::new(node_id, workers)))
+    Ok(SanitizedJson(Rejections::new(node_id, workers)))
 }
 
 pub(crate) async fn miner_payouts(

@@ -14,19 +14,21 @@ const WORKERS_MAX: usize = 100;
 /// Response of `/api/v1/miners/{address}/refusals`: rejections of a miner's workers by the
 /// responding node that are not recorded in the ledger. They are lost when the node restarts.
 #[derive(Debug, Serialize, ToSchema)]
-pub struct Refusals {
+#[schema(as = Refusals)]
+pub struct Rejections {
     /// ID of the responding node. Each node reports only its own rejections.
     pub node_id: u64,
     /// Whether all workers are listed. If false, only the most recently rejected workers are
     /// listed.
     pub is_complete: bool,
     /// The workers, most recently rejected first.
-    pub items: Vec<RefusedWorker>,
+    pub items: Vec<RejectedWorker>,
 }
 
 /// The rejections of one worker.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, ToSchema)]
-pub struct RefusedWorker {
+#[schema(as = RefusedWorker)]
+pub struct RejectedWorker {
     /// Worker name, as sent at login.
     pub name: String,
     /// Time of the first rejection.
@@ -42,8 +44,8 @@ pub struct RefusedWorker {
     pub last_words: String,
 }
 
-impl Refusals {
-    pub(crate) fn new(node_id: u64, mut workers: Vec<RefusedWorker>) -> Self {
+impl Rejections {
+    pub(crate) fn new(node_id: u64, mut workers: Vec<RejectedWorker>) -> Self {
         workers.sort_by(|a, b| (b.last_at_ms, &a.name).cmp(&(a.last_at_ms, &b.name)));
         let is_complete = workers.len() <= WORKERS_MAX;
         workers.truncate(WORKERS_MAX);

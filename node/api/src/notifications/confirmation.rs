@@ -14,7 +14,7 @@ use raftpool_secrets::Purpose;
 use super::recipients::fingerprint;
 use super::sending::send;
 use super::types::Sending;
-use super::{Recipient, Way};
+use super::{ContactChannel, Recipient};
 use crate::accounts::{Caller, random_id};
 use crate::groups::params::invalid_field;
 use crate::http::problem::Problem;
@@ -48,7 +48,7 @@ pub(super) async fn send_code(
         "{first}-{second} is your code to enable notifications. If you did not request it, ignore \
          this message."
     );
-    if recipient.transport == Way::Mail && service.accounts.site_url().is_some() {
+    if recipient.transport == ContactChannel::Mail && service.accounts.site_url().is_some() {
         text += "\n\nInstead of entering the code, you can open this link:";
     }
     // Browsers do not send the fragment, so no server or proxy logs the code.

@@ -14,7 +14,7 @@ use super::sending::send;
 use super::types::{
     AddContact, ChangeContact, ConfirmContact, Contact, ContactAdded, ContactState, Contacts,
 };
-use super::{Way, confirmation};
+use super::{ContactChannel, confirmation};
 use crate::accounts::{Caller, UserService};
 use crate::groups::params::{OfContact, new_id};
 use crate::http::json::SanitizedJson;
@@ -44,7 +44,8 @@ pub(crate) async fn add_contact(
     caller.require_session()?;
     let recipient = recipients::parse_recipient(&caller.service, parse_body(body)?)?;
     let id = new_id(&*caller.service.issuer);
-    let secret = recipient.secret.clone().filter(|_| recipient.transport == Way::Webhook);
+    let secret =
+        recipient.secret.clone().filter(|_| recipient.transport == ContactChannel::Webhook);
     let (index, sending) = confirmation::send_code(&caller, id, recipient).await?;
     let added = ContactAdded { index, id, secret, sending };
     Ok(created(index, &added))
@@ -169,7 +170,7 @@ impl Contact {
     pub(super) fn new(contact: &view::Contact, to: Option<String>) -> Option<Self> {
         Some(Self {
             id: contact.id,
-            way: Way::from_channel(contact.channel())?,
+            way: ContactChannel::from_channel(contact.channel())?,
             to,
             state: match contact.state() {
                 view::ContactState::Unconfirmed => ContactState::Unconfirmed,

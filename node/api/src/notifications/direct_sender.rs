@@ -3,12 +3,12 @@
 
 use raftpool_ledger::cluster::BoxFuture;
 
-pub use super::types::Way;
+pub use super::types::ContactChannel;
 
 /// Validates contacts and sends messages that bypass the outbox because a user is waiting for them.
 pub trait DirectSender: Send + Sync + 'static {
     /// Returns the transports that are configured on this node.
-    fn transports(&self) -> Vec<Way>;
+    fn transports(&self) -> Vec<ContactChannel>;
 
     /// Returns the name of the pool's Telegram bot, without `@`, if it is known.
     fn telegram_bot(&self) -> Option<String>;
@@ -21,7 +21,7 @@ pub trait DirectSender: Send + Sync + 'static {
     /// # Errors
     ///
     /// Returns a message for the user if the recipient is invalid or not allowed.
-    fn check(&self, transport: Way, input: &str) -> Result<String, String>;
+    fn check(&self, transport: ContactChannel, input: &str) -> Result<String, String>;
 
     /// Sends a message immediately, without retrying.
     ///
@@ -38,7 +38,7 @@ pub trait DirectSender: Send + Sync + 'static {
 /// A decrypted contact. Does not implement `Debug`, to keep it out of logs.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Recipient {
-    pub transport: Way,
+    pub transport: ContactChannel,
     /// Email address, phone number, chat or URL, as normalized by [`DirectSender::check`].
     pub to: String,
     /// The webhook signing secret or the ntfy access token.
@@ -73,7 +73,7 @@ impl Recipient {
     }
 
     /// Parses the output of [`Self::to_plaintext`].
-    pub(crate) fn from_plaintext(transport: Way, plaintext: &[u8]) -> Self {
+    pub(crate) fn from_plaintext(transport: ContactChannel, plaintext: &[u8]) -> Self {
         let plaintext = String::from_utf8_lossy(plaintext);
         let mut lines = plaintext.splitn(2, '\n').map(str::to_owned);
         Self { transport, to: lines.next().unwrap_or_default(), secret: lines.next() }

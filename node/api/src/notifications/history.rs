@@ -4,7 +4,7 @@ use axum::response::Response;
 use raftpool_ledger::coin::Coin;
 use raftpool_ledger::view;
 
-use super::types::{Notice, NoticeState, NoticeSubject, Way};
+use super::types::{ContactChannel, Notification, NotificationState, NotificationSubject};
 use crate::accounts::Caller;
 use crate::dto::PageBack;
 use crate::http::parameters::QueryParams;
@@ -21,17 +21,17 @@ pub(crate) async fn notices(
     let found = caller.service.reader.read(query.min_index, move |view| {
         let rows = view.user_notifications(user, before, limit + 1)?;
         let coins = view.coins()?;
-        Ok(PageBack::new(rows, limit, |row| row.id, |row| Notice::new(row, &coins)))
+        Ok(PageBack::new(rows, limit, |row| row.id, |row| Notification::new(row, &coins)))
     });
     Ok(uncached(found.await?))
 }
 
-impl Notice {
-    pub(super) fn new(row: view::Notice, coins: &[Coin]) -> Self {
+impl Notification {
+    pub(super) fn new(row: view::Notification, coins: &[Coin]) -> Self {
         // The field is 0 for the default coin, which matches no coin number.
         let coin = coins.iter().find(|coin| coin.params.id.number() == row.coin);
         let non_empty = |text: &str| (!text.is_empty()).then(|| text.to_owned());
-        let subjects = row.facts.iter().map(|subject| NoticeSubject {
+        let subjects = row.facts.iter().map(|subject| NotificationSubject {
             address: non_empty(&subject.miner),
             worker: subject.worker.clone(),
             name: non_empty(&subject.name),
@@ -41,22 +41,22 @@ impl Notice {
             id: row.id,
             kind: row.kind().into(),
             contact: row.contact_id,
-            way: Way::from_channel(row.channel()),
+            way: ContactChannel::from_channel(row.channel()),
             subjects: subjects.collect(),
             more: row.more,
             coin: coin.map(|coin| coin.name.clone()),
             amount_atomic: (row.amount_atomic > 0).then(|| row.amount_atomic.into()),
             state: match row.state() {
-                view::NoticeState::Waiting => NoticeState::Waiting,
-                view::NoticeState::Sent => NoticeState::Sent,
-                view::NoticeState::Failed => NoticeState::Failed,
-                view::NoticeState::Unknown => NoticeState::Unknown,
-                view::NoticeState::Dropped => NoticeState::Dropped,
+                view::NotificationState::Waiting => NotificationState::Waiting,
+                view::NotificationState::Sent => NotificationState::Sent,
+                view::NotificationState::Failed => NotificationState::Failed,
+                view::NotificationState::Unknown => NotificationState::Unknown,
+                view::NotificationState::Dropped => NotificationState::Dropped,
             },
             words: non_empty(&row.detail),
             tries: row.tries,
             raised_at_ms: row.raised_at_ms,
-            due_at_ms: (row.state() == view::NoticeState::Waiting).then_some(row.due_at_ms),
+            due_at_ms: (row.state() == view::NotificationState::Waiting).then_some(row.due_at_ms),
         }
     }
 }

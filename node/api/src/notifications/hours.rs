@@ -6,7 +6,7 @@ use raftpool_ledger::command::QuietHours;
 use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::view::User;
 
-use super::types::NoticeHours;
+use super::types::NotificationHours;
 use crate::accounts::Caller;
 use crate::groups::params::invalid_field;
 use crate::http::parameters::QueryParams;
@@ -17,7 +17,7 @@ use crate::input::{shorten, trimmed};
 pub(crate) async fn set_notice_hours(
     _: QueryParams,
     caller: Caller,
-    body: JsonBody<NoticeHours>,
+    body: JsonBody<NotificationHours>,
 ) -> Result<Response, Problem> {
     let request = parse_body(body)?;
     let quiet = quiet_hours(&request)?;
@@ -45,7 +45,7 @@ fn time_zone(input: &str) -> Result<String, Problem> {
     })
 }
 
-fn quiet_hours(request: &NoticeHours) -> Result<QuietHours, Problem> {
+fn quiet_hours(request: &NotificationHours) -> Result<QuietHours, Problem> {
     let read = |field, input: &Option<String>| {
         let minute = input.as_deref().and_then(parse_minute_of_day);
         minute.ok_or_else(|| invalid_field(field, "must be a time from 00:00 to 24:00"))
@@ -72,7 +72,7 @@ fn parse_minute_of_day(input: &str) -> Option<u32> {
     }
 }
 
-impl NoticeHours {
+impl NotificationHours {
     pub(super) fn new(user: &User, quiet: Option<QuietHours>) -> Self {
         let quiet = quiet.filter(|quiet| quiet.from_minute != quiet.until_minute);
         let text = |minute: u32| format!("{:02}:{:02}", minute / 60, minute % 60);

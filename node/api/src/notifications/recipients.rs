@@ -7,7 +7,7 @@ use raftpool_ledger::view::Contact;
 use raftpool_secrets::{Keyring, Purpose};
 
 use super::types::AddContact;
-use super::{Recipient, Way};
+use super::{ContactChannel, Recipient};
 use crate::accounts::UserService;
 use crate::groups::params::invalid_field;
 use crate::http::problem::{self, Problem};
@@ -38,10 +38,12 @@ pub(super) fn parse_recipient(
     let to = sender.check(transport, input).map_err(|detail| invalid_field("to", detail))?;
     let token = request.token.as_deref().map(trimmed);
     let secret = match (transport, token.filter(|token| !token.is_empty())) {
-        (Way::Webhook, None) => Some(format!("whsec_{}", STANDARD.encode(service.issuer.random()))),
+        (ContactChannel::Webhook, None) => {
+            Some(format!("whsec_{}", STANDARD.encode(service.issuer.random())))
+        }
         (_, None) => None,
-        (Way::Ntfy, Some(token)) if is_token(token) => Some(token.to_owned()),
-        (Way::Ntfy, Some(_)) => {
+        (ContactChannel::Ntfy, Some(token)) if is_token(token) => Some(token.to_owned()),
+        (ContactChannel::Ntfy, Some(_)) => {
             return Err(invalid_field("token", "must be a single word, such as tk_…"));
         }
         (_, Some(_)) => return Err(invalid_field("token", "is supported only for ntfy")),
@@ -60,7 +62,7 @@ pub(super) fn decrypt_recipient(
 ) -> Result<Recipient, Problem> {
     let unknown =
         || Problem::new(problem::REFUSED, "this node does not support the contact's channel");
-    let transport = Way::from_channel(contact.channel()).ok_or_else(unknown)?;
+    let transport = ContactChannel::from_channel(contact.channel()).ok_or_else(unknown)?;
     let plaintext = service.open(Purpose::CONTACT, user, &contact.sealed)?;
     Ok(Recipient::from_plaintext(transport, &plaintext))
 }
@@ -78,7 +80,7 @@ pub(super) fn fingerprint(service: &UserService, recipient: &Recipient) -> Vec<u
 pub(crate) fn fingerprints(keys: &Keyring, recipient: &Recipient) -> Vec<[u8; 32]> {
     let to = recipient.to.to_lowercase();
     let canonical = match (recipient.transport, to.rsplit_once('@')) {
-        (Way::Mail, Some((name, domain))) => {
+        (ContactChannel::Mail, Some((name, domain))) => {
             let name = name.split('+').next().unwrap_or(name);
             match domain.trim_end_matches('.') {
                 "gmail.com" | "googlemail.com" => format!("{}@gmail.com", name.replace('.', "")),
@@ -102,7 +104,10 @@ pub(crate) fn display_contact(
 /// Formats a recipient for display. URLs are abbreviated, because anyone who knows one can post to
 /// it and, with ntfy, read from it.
 pub(super) fn display_address(recipient: &Recipient) -> String {
-    if matches!(recipient.transport, Way::Mail | Way::Sms | Way::Telegram) {
+    if matches!(
+        recipient.transport,
+        ContactChannel::Mail | ContactChannel::Sms | ContactChannel::Telegram
+    ) {
         return recipient.to.clone();
     }
     let url = recipient.to.parse::<Uri>().unwrap_or_default();

@@ -3,13 +3,13 @@
 use axum::response::Response;
 use raftpool_ledger::StateError;
 use raftpool_ledger::command::by_user::Change;
-use raftpool_ledger::command::{self, NoticeKind, Role, SetNoticeRules};
+use raftpool_ledger::command::{self, NotificationKind, Role, SetNotificationRules};
 use raftpool_ledger::notifications::{KINDS, is_mandatory, kind_name, switch};
 use raftpool_ledger::view::{LedgerView, User};
 
 use super::types::{
-    ChangeNoticeRules, NoticeHours, NoticeRule, NoticeScope, NoticeSettings, NoticeSwitch,
-    NotificationKindName,
+    ChangeNotificationRules, NotificationHours, NotificationKindName, NotificationRule,
+    NotificationScope, NotificationSettings, NotificationSwitch,
 };
 use crate::accounts::Caller;
 use crate::groups::params::{address, invalid_field};
@@ -25,7 +25,7 @@ pub(crate) async fn notice_settings(
     caller.deny_link()?;
     let user = caller.user;
     let found = caller.service.reader.read(query.min_index, move |view| {
-        NoticeSettings::read(view, &view.user(user)?.unwrap_or_default())
+        NotificationSettings::read(view, &view.user(user)?.unwrap_or_default())
     });
     Ok(uncached(found.await?))
 }
@@ -33,9 +33,9 @@ pub(crate) async fn notice_settings(
 pub(crate) async fn change_notice_rules(
     _: QueryParams,
     caller: Caller,
-    body: JsonBody<ChangeNoticeRules>,
+    body: JsonBody<ChangeNotificationRules>,
 ) -> Result<Response, Problem> {
-    let mut rules = SetNoticeRules::default();
+    let mut rules = SetNotificationRules::default();
     for input in parse_body(body)?.rules {
         let rule = parse_rule(&caller.record, &input)?;
         match input.is_on {
@@ -43,11 +43,11 @@ pub(crate) async fn change_notice_rules(
             None => rules.remove.push(rule),
         }
     }
-    Ok(no_content(caller.change(Change::SetNoticeRules(rules)).await?))
+    Ok(no_content(caller.change(Change::SetNotificationRules(rules)).await?))
 }
 
 /// Parses a notification kind that can be enabled or disabled.
-pub(super) fn parse_kind(input: &NotificationKindName) -> Result<NoticeKind, Problem> {
+pub(super) fn parse_kind(input: &NotificationKindName) -> Result<NotificationKind, Problem> {
     KINDS.into_iter().find(|kind| input == kind).ok_or_else(|| {
         let (known, input) = (KINDS.map(kind_name).join(", "), shorten(input.as_str()));
         invalid_field("kind", format!("must be one of {known}, got \"{input}\""))
@@ -56,12 +56,12 @@ pub(super) fn parse_kind(input: &NotificationKindName) -> Result<NoticeKind, Pro
 
 /// Validates a rule. Rules that could never apply are rejected, because the user would rely on
 /// them.
-fn parse_rule(user: &User, input: &NoticeRule) -> Result<command::NoticeRule, Problem> {
+fn parse_rule(user: &User, input: &NotificationRule) -> Result<command::NotificationRule, Problem> {
     let kind = parse_kind(&input.kind)?;
     let scope = match (&input.address, &input.worker, input.group) {
-        (None, None, None) => NoticeScope::Account,
-        (Some(_), None, None) => NoticeScope::Address,
-        (Some(_), Some(_), None) | (None, None, Some(1..)) => NoticeScope::Worker,
+        (None, None, None) => NotificationScope::Account,
+        (Some(_), None, None) => NotificationScope::Address,
+        (Some(_), Some(_), None) | (None, None, Some(1..)) => NotificationScope::Worker,
         _ => {
             let detail = "each rule must specify a group, an address, an address and a worker, or \
                        none of these";
@@ -70,7 +70,7 @@ fn parse_rule(user: &User, input: &NoticeRule) -> Result<command::NoticeRule, Pr
     };
     if scope > finest_scope(kind) {
         let target = match finest_scope(kind) {
-            NoticeScope::Account => "the account as a whole",
+            NotificationScope::Account => "the account as a whole",
             _ => "addresses, not to workers or groups",
         };
         return Err(invalid_field("kind", format!("{} applies only to {target}", input.kind)));
@@ -86,7 +86,7 @@ fn parse_rule(user: &User, input: &NoticeRule) -> Result<command::NoticeRule, Pr
             ));
         }
     };
-    Ok(command::NoticeRule {
+    Ok(command::NotificationRule {
         kind: kind.into(),
         miner: address(user, input.address.as_deref())?,
         worker: input.worker.as_deref().map(|name| trimmed(name).to_owned()),
@@ -96,33 +96,33 @@ fn parse_rule(user: &User, input: &NoticeRule) -> Result<command::NoticeRule, Pr
     })
 }
 
-fn finest_scope(kind: NoticeKind) -> NoticeScope {
+fn finest_scope(kind: NotificationKind) -> NotificationScope {
     match kind {
-        NoticeKind::WorkerSilent
-        | NoticeKind::WorkerBack
-        | NoticeKind::LowWork
-        | NoticeKind::Refusals
-        | NoticeKind::BlockFound => NoticeScope::Worker,
-        NoticeKind::PayoutSent
-        | NoticeKind::PayoutHeld
-        | NoticeKind::PayoutFailed
-        | NoticeKind::ThresholdChanged => NoticeScope::Address,
-        _ => NoticeScope::Account,
+        NotificationKind::WorkerSilent
+        | NotificationKind::WorkerBack
+        | NotificationKind::LowWork
+        | NotificationKind::Refusals
+        | NotificationKind::BlockFound => NotificationScope::Worker,
+        NotificationKind::PayoutSent
+        | NotificationKind::PayoutHeld
+        | NotificationKind::PayoutFailed
+        | NotificationKind::ThresholdChanged => NotificationScope::Address,
+        _ => NotificationScope::Account,
     }
 }
 
-fn has_limit(kind: NoticeKind) -> bool {
-    matches!(kind, NoticeKind::LowWork | NoticeKind::Refusals)
+fn has_limit(kind: NotificationKind) -> bool {
+    matches!(kind, NotificationKind::LowWork | NotificationKind::Refusals)
 }
 
-impl NoticeSettings {
+impl NotificationSettings {
     pub(super) fn read(view: &LedgerView<'_>, user: &User) -> Result<Self, StateError> {
         let settings = view.notification_settings(user.id)?;
         let is_offered =
-            |kind: &NoticeKind| *kind != NoticeKind::Alarm || user.role() != Role::None;
+            |kind: &NotificationKind| *kind != NotificationKind::Alarm || user.role() != Role::None;
         let kinds = KINDS.into_iter().filter(is_offered).map(|kind| {
             let set = switch(&settings, kind, "", None, None);
-            NoticeSwitch {
+            NotificationSwitch {
                 kind: kind.into(),
                 is_on: set.is_on,
                 is_mandatory: is_mandatory(kind),
@@ -130,7 +130,7 @@ impl NoticeSettings {
                 finest: finest_scope(kind),
             }
         });
-        let rules = settings.rules.iter().map(|rule| NoticeRule {
+        let rules = settings.rules.iter().map(|rule| NotificationRule {
             kind: rule.kind().into(),
             address: Some(rule.miner.clone()).filter(|miner| !miner.is_empty()),
             worker: rule.worker.clone(),
@@ -142,7 +142,7 @@ impl NoticeSettings {
         Ok(Self {
             kinds: kinds.collect(),
             rules: exceptions.collect(),
-            hours: NoticeHours::new(user, settings.quiet_hours),
+            hours: NotificationHours::new(user, settings.quiet_hours),
         })
     }
 }

@@ -1,6 +1,6 @@
 //! An account's notification contacts, settings and delivery history.
 
-use raftpool_ledger::command::{Channel, NoticeKind};
+use raftpool_ledger::command::{Channel, NotificationKind};
 use raftpool_ledger::notifications::{KINDS, kind_name};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -12,7 +12,8 @@ use crate::dto::open_enum::{ApiEnum, OpenEnum};
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 #[allow(missing_docs)]
-pub enum Way {
+#[schema(as = Way)]
+pub enum ContactChannel {
     Mail,
     Sms,
     Webhook,
@@ -22,7 +23,7 @@ pub enum Way {
 }
 
 /// The type of a notification.
-pub type NotificationKindName = OpenEnum<NoticeKind>;
+pub type NotificationKindName = OpenEnum<NotificationKind>;
 
 /// The notification contacts of an account.
 #[derive(Debug, Serialize, ToSchema)]
@@ -32,7 +33,7 @@ pub struct Contacts {
     /// Maximum number of contacts per account.
     pub contacts_max: u64,
     /// The notification channels that the pool offers.
-    pub ways: Vec<Way>,
+    pub ways: Vec<ContactChannel>,
     /// The pool's Telegram bot, which replies to `/start` with the chat ID.
     pub telegram_bot: Option<String>,
 }
@@ -43,7 +44,7 @@ pub struct Contact {
     /// Contact ID, used in endpoint paths.
     pub id: u64,
     /// Notification channel.
-    pub way: Way,
+    pub way: ContactChannel,
     /// Email address, phone number or chat ID. A URL is secret, so only its host and last
     /// characters are shown. Empty until a Telegram link is used. Null if this node lacks the key to
     /// decrypt the value.
@@ -71,7 +72,7 @@ pub enum ContactState {
 #[serde(deny_unknown_fields)]
 pub struct AddContact {
     /// Notification channel.
-    pub way: Way,
+    pub way: ContactChannel,
     /// An email address, a phone number with country code, a chat ID or a URL.
     pub to: String,
     /// Access token for a protected ntfy topic.
@@ -142,19 +143,21 @@ pub struct ChangeContact {
 
 /// The notification settings of an account.
 #[derive(Debug, Serialize, ToSchema)]
-pub struct NoticeSettings {
+#[schema(as = NoticeSettings)]
+pub struct NotificationSettings {
     /// The account-wide setting for each notification type.
-    pub kinds: Vec<NoticeSwitch>,
+    pub kinds: Vec<NotificationSwitch>,
     /// Overrides. A worker rule takes precedence over a group rule, which takes precedence over an
     /// address rule.
-    pub rules: Vec<NoticeRule>,
+    pub rules: Vec<NotificationRule>,
     /// Time zone and quiet hours.
-    pub hours: NoticeHours,
+    pub hours: NotificationHours,
 }
 
 /// The account-wide setting for one notification type.
 #[derive(Debug, Serialize, ToSchema)]
-pub struct NoticeSwitch {
+#[schema(as = NoticeSwitch)]
+pub struct NotificationSwitch {
     /// Notification type.
     pub kind: NotificationKindName,
     /// Whether notifications of this type are sent.
@@ -164,14 +167,15 @@ pub struct NoticeSwitch {
     /// Threshold, in percent; null for a type without a threshold.
     pub percent: Option<u32>,
     /// The narrowest scope for which this type can be configured.
-    pub finest: NoticeScope,
+    pub finest: NotificationScope,
 }
 
 /// Scope of a notification type. Types with worker scope can also be configured per group.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 #[allow(missing_docs)]
-pub enum NoticeScope {
+#[schema(as = NoticeScope)]
+pub enum NotificationScope {
     Account,
     Address,
     Worker,
@@ -181,7 +185,8 @@ pub enum NoticeScope {
 /// is given, the rule applies to the whole account.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-pub struct NoticeRule {
+#[schema(as = NoticeRule)]
+pub struct NotificationRule {
     /// Notification type.
     pub kind: NotificationKindName,
     /// An address of the account.
@@ -200,15 +205,17 @@ pub struct NoticeRule {
 /// Request body for updating notification rules atomically.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-pub struct ChangeNoticeRules {
+#[schema(as = ChangeNoticeRules)]
+pub struct ChangeNotificationRules {
     /// The rules. Each replaces the existing rule with the same type and target.
-    pub rules: Vec<NoticeRule>,
+    pub rules: Vec<NotificationRule>,
 }
 
 /// The time zone and quiet hours of an account.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-pub struct NoticeHours {
+#[schema(as = NoticeHours)]
+pub struct NotificationHours {
     /// An IANA time zone name, such as `Europe/Berlin`.
     pub time_zone: String,
     /// Start of quiet hours, during which notifications are deferred, such as `22:00`; null
@@ -220,7 +227,8 @@ pub struct NoticeHours {
 
 /// A notification sent to one contact.
 #[derive(Debug, Serialize, ToSchema)]
-pub struct Notice {
+#[schema(as = Notice)]
+pub struct Notification {
     /// Notification ID. Used as the pagination cursor.
     pub id: u64,
     /// Notification type.
@@ -228,9 +236,9 @@ pub struct Notice {
     /// ID of the contact, which may have been removed since.
     pub contact: u64,
     /// Notification channel of the contact.
-    pub way: Option<Way>,
+    pub way: Option<ContactChannel>,
     /// The first ten subjects of the notification.
-    pub subjects: Vec<NoticeSubject>,
+    pub subjects: Vec<NotificationSubject>,
     /// Number of additional subjects.
     pub more: u64,
     /// Name of the coin that the subjects and the amount belong to; null for the default coin, and
@@ -239,7 +247,7 @@ pub struct Notice {
     /// Total amount of all subjects; null if the notification does not concern an amount.
     pub amount_atomic: Option<Decimal>,
     /// Delivery state.
-    pub state: NoticeState,
+    pub state: NotificationState,
     /// The reason for the state, quoting the server's response if there was one.
     pub words: Option<String>,
     /// Number of delivery attempts.
@@ -252,7 +260,8 @@ pub struct Notice {
 
 /// One subject of a notification.
 #[derive(Debug, Serialize, ToSchema)]
-pub struct NoticeSubject {
+#[schema(as = NoticeSubject)]
+pub struct NotificationSubject {
     /// The affected address.
     pub address: Option<String>,
     /// The affected worker.
@@ -268,7 +277,8 @@ pub struct NoticeSubject {
 #[derive(Debug, Serialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 #[allow(missing_docs)]
-pub enum NoticeState {
+#[schema(as = NoticeState)]
+pub enum NotificationState {
     Waiting,
     Sent,
     Failed,
@@ -276,7 +286,7 @@ pub enum NoticeState {
     Dropped,
 }
 
-impl Way {
+impl ContactChannel {
     /// Converts from the ledger's channel. Returns `None` for a channel unknown to this version.
     pub fn from_channel(channel: Channel) -> Option<Self> {
         match channel {
@@ -303,7 +313,7 @@ impl Way {
     }
 }
 
-impl ApiEnum for NoticeKind {
+impl ApiEnum for NotificationKind {
     const NAME: &'static str = "NoticeKind";
     const DESCRIPTION: &'static str = "The type of a notification.";
 

@@ -6,11 +6,12 @@ use axum::extract::State;
 use axum::http::HeaderMap;
 use axum::http::request::Parts;
 use axum::response::Response;
-use raftpool_ledger::command::{ChangeByOwner, MakeToken, Scheme, WorkerLabel};
+use raftpool_ledger::command::{ChangeByOwner, CreateToken, Scheme, WorkerLabel};
 
 use super::destination_types::PaymentDestination;
 use super::types::{
-    ChangeSettings, MakeOwnToken, OpenSession, OwnTokenMade, OwnerSettings, SessionOpened, SetLabel,
+    ChangeSettings, CreateOwnToken, OpenSession, OwnTokenCreated, OwnerSettings, SessionOpened,
+    SetLabel,
 };
 use crate::http::app::App;
 use crate::http::common::ApiResult;
@@ -134,14 +135,14 @@ pub(crate) async fn make_token(
     PathParams(address): PathParams<OfMiner>,
     _: QueryParams,
     request: Parts,
-    body: JsonBody<MakeOwnToken>,
+    body: JsonBody<CreateOwnToken>,
 ) -> Result<Response, Problem> {
     let session = owner_of(&app, address, &request).await?;
     let wanted = parse_body(body)?;
     let worker = wanted.worker.filter(|name| !name.trim().is_empty());
     let worker = worker.map(|name| naming::worker(&name)).transpose()?;
     let issued = NewToken::generate(&*app.issuer);
-    let token = MakeToken {
+    let token = CreateToken {
         miner: session.miner.clone(),
         token_hash: issued.hash.to_vec(),
         ending: issued.ending().to_owned(),
@@ -152,7 +153,7 @@ pub(crate) async fn make_token(
     };
     let change = ChangeByOwner { token: Some(Box::new(token)), ..ChangeByOwner::default() };
     let index = owners::change(&app, &session, change).await?;
-    let issued = OwnTokenMade { index, id: issued.id(), token: issued.text };
+    let issued = OwnTokenCreated { index, id: issued.id(), token: issued.text };
     Ok(created(index, &issued))
 }
 

@@ -133,7 +133,8 @@ pub struct SetLabel {
 /// Request body for creating a mining token.
 #[derive(Debug, Default, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-pub struct MakeOwnToken {
+#[schema(as = MakeOwnToken)]
+pub struct CreateOwnToken {
     /// Label that describes the token's purpose: one line of at most 64 bytes.
     #[serde(default)]
     pub label: String,
@@ -148,7 +149,8 @@ pub struct MakeOwnToken {
 /// A newly created mining token.
 // No `Debug`, to keep the token out of logs.
 #[derive(Serialize, ToSchema)]
-pub struct OwnTokenMade {
+#[schema(as = OwnTokenMade)]
+pub struct OwnTokenCreated {
     /// Log index at which it was created.
     pub index: u64,
     /// Token ID: 16 hex digits.

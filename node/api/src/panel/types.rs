@@ -114,7 +114,8 @@ pub struct Runbook {
 
 /// A node's report of its own health. Nodes of different versions read each other's reports.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct Vitals {
+#[schema(as = Vitals)]
+pub struct NodeHealth {
     /// The node's own daemons.
     pub daemons: Vec<Daemon>,
     /// The node's errors and alarms.

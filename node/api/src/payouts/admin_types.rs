@@ -194,7 +194,8 @@ pub struct HistoryEntry {
 
 /// On-chain state of the open payout's nonce, as observed by the leader.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct NonceInsight {
+#[schema(as = NonceInsight)]
+pub struct NonceStatus {
     /// Payout ID.
     pub payout_id: u64,
     /// The nonce that the payout is bound to.

@@ -5,11 +5,11 @@ use axum::extract::{Path, State};
 use axum::http::HeaderValue;
 use axum::response::{IntoResponse, Response};
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{MakeToken, RequireToken, RevokeToken};
+use raftpool_ledger::command::{CreateToken, RequireToken, RevokeToken};
 use raftpool_ledger::tokens::{TOKEN_ID_BYTES, TOKEN_LABEL_BYTES_MAX};
 
 use super::types::{
-    MakeTokenRequest, RequireTokenRequest, RevokeTokenRequest, Token, TokenMade, TokenRule,
+    CreateTokenRequest, RequireTokenRequest, RevokeTokenRequest, Token, TokenCreated, TokenRule,
     TokenRules, Tokens,
 };
 use crate::admin::body::{AdminResult, Authored, body_address, path_address};
@@ -66,8 +66,8 @@ pub(crate) async fn tokens(
 
 pub(crate) async fn create(
     State(admin): State<Admin>,
-    Authored(author, request): Authored<MakeTokenRequest>,
-) -> AdminResult<TokenMade> {
+    Authored(author, request): Authored<CreateTokenRequest>,
+) -> AdminResult<TokenCreated> {
     let address = body_address(&admin, &request.address)?;
     let label = naming::label(&request.label)?;
     if !label.is_empty() {
@@ -75,7 +75,7 @@ pub(crate) async fn create(
     }
     let worker = request.worker.as_deref().map(naming::worker).transpose()?;
     let token = NewToken::generate(&*admin.issuer);
-    let body = Body::MakeToken(MakeToken {
+    let body = Body::CreateToken(CreateToken {
         miner: address.clone(),
         token_hash: token.hash.to_vec(),
         ending: token.ending().to_owned(),
@@ -85,8 +85,8 @@ pub(crate) async fn create(
         reason: request.reason,
     });
     let Changed { index, change, .. } =
-        admin.lock_and_propose(&author, ChangeKind::TokenMade, body).await?;
-    Ok(TokenMade { index, change, address, id: token.id(), token: token.text })
+        admin.lock_and_propose(&author, ChangeKind::TokenCreated, body).await?;
+    Ok(TokenCreated { index, change, address, id: token.id(), token: token.text })
 }
 
 pub(crate) async fn revoke(
@@ -123,7 +123,7 @@ pub(crate) async fn require(
     admin.lock_and_propose(&author, change, body).await
 }
 
-impl IntoResponse for TokenMade {
+impl IntoResponse for TokenCreated {
     fn into_response(self) -> Response {
         let index = HeaderValue::from(self.index);
         ([(INDEX_HEADER, index)], axum::Json(self)).into_response()

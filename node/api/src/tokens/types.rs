@@ -74,7 +74,8 @@ pub struct Token {
 /// Request body for `POST /admin/v1/tokens/make`, which creates a mining token.
 #[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-pub struct MakeTokenRequest {
+#[schema(as = MakeTokenRequest)]
+pub struct CreateTokenRequest {
     /// Author of the change. The panel uses the logged-in account.
     #[serde(default)]
     #[schema(ignore)]
@@ -129,7 +130,8 @@ pub struct RequireTokenRequest {
 /// Response of `POST /admin/v1/tokens/make`.
 // No `Debug`, to keep the token out of logs.
 #[derive(Serialize, Deserialize, ToSchema)]
-pub struct TokenMade {
+#[schema(as = TokenMade)]
+pub struct TokenCreated {
     /// Log index of the change.
     pub index: u64,
     /// Always `token_made`.

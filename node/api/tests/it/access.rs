@@ -6,7 +6,7 @@ use std::sync::Arc;
 use anyhow::{Context, ensure};
 use raftpool_base::time::MINUTE_MS;
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{FinalizeVersion, MakeToken};
+use raftpool_ledger::command::{CreateToken, FinalizeVersion};
 use raftpool_ledger::compose;
 use raftpool_ledger::testing::set_paused;
 use raftpool_testkit::ClusterHooks;
@@ -177,11 +177,11 @@ async fn control_characters_in_names_are_rejected_or_stripped() -> anyhow::Resul
     let body = json!({ "label": " garage \u{2764}\u{fe0f}" });
     let created = send(&pool, Method::POST, &tokens, Some(&session), Some(&body)).await?;
     assert_eq!(created.status(), 201);
-    pool.propose(Body::MakeToken(MakeToken {
+    pool.propose(Body::CreateToken(CreateToken {
         miner: ALICE.into(),
         token_hash: vec![255; 32],
         label: "old\n\u{202e}one".into(),
-        ..MakeToken::default()
+        ..CreateToken::default()
     }))?;
     let settings = miner_path(ALICE, "settings");
     let read = send(&pool, Method::GET, &settings, Some(&session), None).await?;

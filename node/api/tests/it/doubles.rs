@@ -12,8 +12,8 @@ use raftpool_api::dto::cluster::{ClusterStatus, MemberChange};
 use raftpool_api::dto::drain::DrainStatus;
 use raftpool_api::dto::import::PastPayments;
 use raftpool_api::dto::node::Daemon;
-use raftpool_api::dto::payout_rules::{NonceInsight, Simulation};
-use raftpool_api::dto::rejection::RefusedWorker;
+use raftpool_api::dto::payout_rules::{NonceStatus, Simulation};
+use raftpool_api::dto::rejection::RejectedWorker;
 use raftpool_api::dto::worker::Session;
 use raftpool_api::{
     BuildInfo, ClusterControl, Condition, DrainControl, LocalBans, MemberChangeError,
@@ -250,12 +250,12 @@ impl LocalBans for TestBans {
 /// Payout state that is set by a test. Simulations fail until then.
 #[derive(Default)]
 pub struct TestPayouts {
-    nonce: Mutex<Option<NonceInsight>>,
+    nonce: Mutex<Option<NonceStatus>>,
     blockers: Mutex<Option<Vec<String>>>,
 }
 
 impl TestPayouts {
-    pub fn set_nonce(&self, nonce: NonceInsight) {
+    pub fn set_nonce(&self, nonce: NonceStatus) {
         *self.nonce.lock().unwrap_or_else(PoisonError::into_inner) = Some(nonce);
     }
 
@@ -270,7 +270,7 @@ impl TestPayouts {
 pub const WALLET_SURPLUS_ATOMIC: u64 = 1_000_000_000_000;
 
 impl PayoutInspector for TestPayouts {
-    fn nonce(&self) -> Option<NonceInsight> {
+    fn nonce(&self) -> Option<NonceStatus> {
         let nonce = self.nonce.lock().unwrap_or_else(PoisonError::into_inner);
         nonce.clone()
     }
@@ -405,11 +405,11 @@ impl NodeInfoSource for TestNodeInfo {
         }]
     }
 
-    fn rejected_workers(&self, address: &str) -> Vec<RefusedWorker> {
+    fn rejected_workers(&self, address: &str) -> Vec<RejectedWorker> {
         if address != REJECTED_MINER {
             return vec![];
         }
-        vec![RefusedWorker {
+        vec![RejectedWorker {
             name: "rig <1>".into(),
             first_at_ms: NOW_MS - 9_000,
             last_at_ms: NOW_MS - 1_000,

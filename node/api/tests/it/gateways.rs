@@ -15,7 +15,7 @@ use raftpool_ledger::Clock;
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{
-    Account, GatewaySettings, NoteSale, Price, PriceAction, SaleResult, SetPrice, Settings,
+    Account, GatewaySettings, Price, PriceAction, RecordSaleResult, SaleResult, SetPrice, Settings,
 };
 use raftpool_ledger::testing::{
     SAMPLE_COIN, add_coin, attempt_sale, change_settings, confirm_destination, move_miner_funds,
@@ -155,13 +155,13 @@ pub fn attempt_sale_once(pool: &TestPool, sale_id: u64) -> Result<()> {
 /// Records a sale's result. The provider's payment ID looks like a spreadsheet formula, which
 /// exports must escape.
 fn record_sale_result(pool: &TestPool, sale_id: u64, result: SaleResult) -> Result<()> {
-    let body = Body::NoteSale(NoteSale {
+    let body = Body::RecordSaleResult(RecordSaleResult {
         term: 1,
         sale_id,
         result: result.into(),
         provider_id: "=A1".into(),
         provider_fee_minor: 25,
-        ..NoteSale::default()
+        ..RecordSaleResult::default()
     });
     pool.propose(body).map(drop)
 }

@@ -6,9 +6,11 @@ mod settings;
 use std::sync::{Mutex, PoisonError};
 
 use anyhow::{Context, Result};
-use raftpool_api::notifications::{DirectMessage, DirectSender, Recipient, Way};
+use raftpool_api::notifications::{ContactChannel, DirectMessage, DirectSender, Recipient};
 use raftpool_ledger::cluster::BoxFuture;
-use raftpool_ledger::command::{Fact, Finding, NoticeKind, RaiseNotices, command::Body};
+use raftpool_ledger::command::{
+    Finding, NotificationEvent, NotificationKind, RaiseNotifications, command::Body,
+};
 use raftpool_ledger::view::LedgerView;
 use serde_json::{Value, json};
 
@@ -37,8 +39,14 @@ impl TestSender {
 }
 
 impl DirectSender for TestSender {
-    fn transports(&self) -> Vec<Way> {
-        vec![Way::Mail, Way::Sms, Way::Webhook, Way::Telegram, Way::Ntfy]
+    fn transports(&self) -> Vec<ContactChannel> {
+        vec![
+            ContactChannel::Mail,
+            ContactChannel::Sms,
+            ContactChannel::Webhook,
+            ContactChannel::Telegram,
+            ContactChannel::Ntfy,
+        ]
     }
 
     fn telegram_bot(&self) -> Option<String> {
@@ -49,8 +57,8 @@ impl DirectSender for TestSender {
         2
     }
 
-    fn check(&self, transport: Way, input: &str) -> Result<String, String> {
-        match transport == Way::Mail && !input.contains('@') {
+    fn check(&self, transport: ContactChannel, input: &str) -> Result<String, String> {
+        match transport == ContactChannel::Mail && !input.contains('@') {
             true => Err("a mailbox has an @".into()),
             false => Ok(input.into()),
         }
@@ -104,12 +112,12 @@ fn farm_user_id(pool: &TestPool) -> Result<u64> {
 
 /// Proposes the command that a leader proposes when it detects an offline worker.
 fn report_offline(pool: &TestPool, miner: &str, worker: &str, group_id: u64) -> Result<()> {
-    let event = Fact {
-        kind: NoticeKind::WorkerSilent.into(),
+    let event = NotificationEvent {
+        kind: NotificationKind::WorkerSilent.into(),
         miner: miner.into(),
         worker: Some(worker.into()),
         group_id,
-        ..Fact::default()
+        ..NotificationEvent::default()
     };
     let findings = vec![Finding {
         user_id: farm_user_id(pool)?,
@@ -117,7 +125,7 @@ fn report_offline(pool: &TestPool, miner: &str, worker: &str, group_id: u64) -> 
         fact: Some(event),
         ..Finding::default()
     }];
-    propose(pool, Body::RaiseNotices(RaiseNotices { term: 1, findings }))
+    propose(pool, Body::RaiseNotifications(RaiseNotifications { term: 1, findings }))
 }
 
 /// Returns the newest notification about offline workers, or null if there is none.

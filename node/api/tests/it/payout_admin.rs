@@ -1,7 +1,7 @@
 //! Operator actions on payouts over the admin socket, and their public visibility.
 
 use anyhow::Context;
-use raftpool_api::dto::payout_rules::NonceInsight;
+use raftpool_api::dto::payout_rules::NonceStatus;
 use raftpool_ledger::command::Settings;
 use raftpool_ledger::testing::change_settings;
 use raftpool_ledger::view::LedgerView;
@@ -149,7 +149,7 @@ async fn signed_payout_is_abandoned_only_after_leader_sees_nonce_used() -> anyho
         unobserved.contains("has not yet observed the on-chain state of payout 2"),
         "{unobserved}"
     );
-    let nonce_state = |payout_id, is_used_by_another| NonceInsight {
+    let nonce_state = |payout_id, is_used_by_another| NonceStatus {
         payout_id,
         nonce: 12,
         stable_nonce: 12,

@@ -11,8 +11,8 @@ use raftpool_ledger::command::{
     BatchId, CredentialKind, CreditShares, GatewaySettings, SaleResult, Share,
 };
 use raftpool_ledger::testing::{
-    attempt_sale, ban_worker, log_in, note_sale, record_block, reserve_sale, sample_gateway,
-    sample_price, sample_share,
+    attempt_sale, ban_worker, log_in, record_block, record_sale_result, reserve_sale,
+    sample_gateway, sample_price, sample_share,
 };
 use raftpool_ledger::view::LedgerView;
 use raftpool_testkit::assert_up_to_date;
@@ -132,7 +132,9 @@ async fn fill(fixture: &PanelFixture) -> Result<()> {
     choose_paypal(pool, &browser, MINER).await?;
     mine_block(pool, 8, &WORKERS)?;
     pool.settle_block(8, REWARD_ATOMIC)?;
-    for step in [reserve_sale(1, MINER), attempt_sale(1, 1), note_sale(1, SaleResult::Paid)] {
+    for step in
+        [reserve_sale(1, MINER), attempt_sale(1, 1), record_sale_result(1, SaleResult::Paid)]
+    {
         pool.propose(step)?;
     }
     mine_block(pool, 9, &WORKERS)?;

@@ -6,7 +6,7 @@ use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
 use raftpool::system::{now_ms, user_name};
-use raftpool_api::dto::token::{MakeTokenRequest, RequireTokenRequest, RevokeTokenRequest};
+use raftpool_api::dto::token::{CreateTokenRequest, RequireTokenRequest, RevokeTokenRequest};
 use raftpool_api::paths;
 use raftpool_base::time::DAY_MS;
 use raftpool_client::admin_client::encode_path_segment;
@@ -113,7 +113,7 @@ pub(super) async fn execute(
 async fn create(args: &CreateTokenArgs, option: &CoinOption) -> anyhow::Result<()> {
     let client = args.node.coin_client(option, Access::Ordinary).await?;
     let expiry_ms = |days: u32| now_ms().saturating_add(u64::from(days) * DAY_MS);
-    let request = MakeTokenRequest {
+    let request = CreateTokenRequest {
         author: user_name(),
         reason: args.reason.text("token created"),
         address: args.address.clone(),

@@ -12,7 +12,9 @@ use std::ops::Range;
 
 use raftpool_base::time::{DAY_MS, MINUTE_MS};
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{NoteSale, ReconcileGateway, RecordSale, SaleResult, SaleState};
+use raftpool_ledger::command::{
+    ReconcileGateway, RecordSale, RecordSaleResult, SaleResult, SaleState,
+};
 use raftpool_ledger::sales::{
     DIFFERENCES_MAX, Gateway, Sale, fiat_decimals, format_fiat, provider_name, refunded_minor,
     state_name,
@@ -215,7 +217,7 @@ impl Driver {
             self.leader_state.unrecorded_refunds.insert(sale.id);
             return Ok(());
         }
-        let note = NoteSale {
+        let note = RecordSaleResult {
             provider_id: missing_id(sale, payment),
             refunded_minor: total_minor,
             ..self.result(sale, SaleResult::Reversed, "")
@@ -236,7 +238,7 @@ impl Driver {
             tracing::warn!(sale_id = sale.id, listed, recorded, "the provider's fee differs");
             self.pause_for(sale, &reason).await?;
         }
-        let note = NoteSale {
+        let note = RecordSaleResult {
             provider_id: missing_id(sale, payment),
             provider_fee_minor: listed_minor,
             ..self.result(sale, SaleResult::Paid, "")

@@ -8,7 +8,7 @@
 use raftpool_base::backoff::doubled_ms;
 use raftpool_base::time::{DAY_MS, HOUR_MS, MINUTE_MS};
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{AttemptSale, NoteSale, SaleResult};
+use raftpool_ledger::command::{AttemptSale, RecordSaleResult, SaleResult};
 use raftpool_ledger::sales::{Sale, SaleStep, fiat_decimals};
 use raftpool_secrets::Purpose;
 
@@ -110,7 +110,7 @@ impl Driver {
     }
 
     async fn on_accepted(&self, provider: &dyn Provider, sale: &Sale, reference: &str) -> Step {
-        let sent = NoteSale {
+        let sent = RecordSaleResult {
             provider_id: reference.to_owned(),
             ..self.result(sale, SaleResult::Sent, "")
         };
@@ -145,7 +145,8 @@ impl Driver {
         if !is_destination_at_fault {
             self.pause_for(sale, &reason).await?;
         }
-        let note = NoteSale { is_destination_at_fault, ..self.result(sale, result, &reason) };
+        let note =
+            RecordSaleResult { is_destination_at_fault, ..self.result(sale, result, &reason) };
         self.note(note).await
     }
 
@@ -155,7 +156,7 @@ impl Driver {
         if !self.is_finalized()? {
             return Ok(());
         }
-        let note = NoteSale {
+        let note = RecordSaleResult {
             attempt_without_effect: without_effect.unwrap_or(0),
             ..self.result(sale, SaleResult::Retrying, reason)
         };
@@ -211,7 +212,7 @@ impl Driver {
         if needs_operator {
             self.pause_for(sale, &reason).await?;
         }
-        let note = NoteSale {
+        let note = RecordSaleResult {
             provider_id: record.reference.clone(),
             provider_fee_minor: fee_minor(record.fee.as_ref(), &sale.currency),
             is_destination_at_fault: result == SaleResult::Failed
@@ -237,19 +238,19 @@ impl Driver {
         self.pause(format!("sale {}: {reason}", sale.id)).await
     }
 
-    pub(super) fn result(&self, sale: &Sale, result: SaleResult, reason: &str) -> NoteSale {
-        NoteSale {
+    pub(super) fn result(&self, sale: &Sale, result: SaleResult, reason: &str) -> RecordSaleResult {
+        RecordSaleResult {
             term: self.term(),
             sale_id: sale.id,
             result: result.into(),
             reason: reason.to_owned(),
-            ..NoteSale::default()
+            ..RecordSaleResult::default()
         }
     }
 
-    pub(super) async fn note(&self, note: NoteSale) -> Step {
+    pub(super) async fn note(&self, note: RecordSaleResult) -> Step {
         let (sale_id, result) = (note.sale_id, note.result());
-        if self.propose(Body::NoteSale(note)).await? {
+        if self.propose(Body::RecordSaleResult(note)).await? {
             tracing::info!(sale_id, ?result, "sale updated");
         }
         Ok(())

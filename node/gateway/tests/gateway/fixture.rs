@@ -15,8 +15,8 @@ use raftpool_ledger::cluster::Leadership;
 use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{
-    AddressProof, BeginAnew, Command, GatewaySettings, OpenOwnerSession, PauseGateway, Price,
-    PriceAction, Provider as ProviderId, ResolveSale, SaleState, SetDestination, SetPrice,
+    AddressProof, Command, GatewaySettings, OpenOwnerSession, PauseGateway, Price, PriceAction,
+    Provider as ProviderId, RecordRestore, ResolveSale, SaleState, SetDestination, SetPrice,
     Settings,
 };
 use raftpool_ledger::sales::{Gateway, Sale};
@@ -242,7 +242,7 @@ impl GatewayFixture {
 
     pub fn restore(&mut self, backup: MemoryState) {
         self.cluster = Arc::new(MemoryCluster::with_state(backup));
-        self.apply(Body::BeginAnew(BeginAnew {
+        self.apply(Body::RecordRestore(RecordRestore {
             version: COMMAND_VERSION,
             reason: "restored".into(),
         }));

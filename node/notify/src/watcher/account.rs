@@ -4,13 +4,13 @@
 use std::collections::{BTreeMap, HashMap};
 
 use raftpool_base::time::DAY_MS;
-use raftpool_ledger::command::{Fact, Finding, NoticeKind, Role};
+use raftpool_ledger::command::{Finding, NotificationEvent, NotificationKind, Role};
 use raftpool_ledger::notifications::{
     REPORTS_MAX, REPORTS_PER_USER_MAX, Switch, kind_name, switch,
 };
 use raftpool_ledger::shares::WORKERS_PER_MINER_MAX;
 use raftpool_ledger::users::addresses_in;
-use raftpool_ledger::view::{self, LedgerView, NoticeSettings, Report, User, Worker};
+use raftpool_ledger::view::{self, LedgerView, NotificationSettings, Report, User, Worker};
 use raftpool_ledger::worker_state::{LOW_PERCENT, OFFLINE_AFTER_MIN_MS, Presence, low_hashrate};
 
 use super::series::{self, Day};
@@ -18,7 +18,7 @@ use super::{Counts, PollContext};
 use crate::detector::{Evaluation, History, SPAN_MS, Tally, USUAL_SPANS};
 
 /// The kinds that are evaluated from time series, for both groups and workers.
-const SERIES_KINDS: [NoticeKind; 2] = [NoticeKind::LowWork, NoticeKind::Refusals];
+const SERIES_KINDS: [NotificationKind; 2] = [NotificationKind::LowWork, NotificationKind::Refusals];
 /// A worker that has been offline for longer than this without a report is checked only once per
 /// span, and not at all after `OFFLINE_AGE_MAX_MS`.
 const OFFLINE_RECENT_MS: u64 = 3_600_000;
@@ -29,11 +29,11 @@ const REPORT_TTL_MS: u64 = 7 * DAY_MS;
 struct Account<'a> {
     view: &'a LedgerView<'a>,
     user: &'a User,
-    settings: &'a NoticeSettings,
+    settings: &'a NotificationSettings,
     poll: PollContext,
     reports: HashMap<Vec<u8>, Report>,
     /// The groups evaluated in this poll, with the summed tallies of their workers.
-    groups: BTreeMap<u64, (Fact, Box<Day>)>,
+    groups: BTreeMap<u64, (NotificationEvent, Box<Day>)>,
     findings: Vec<Finding>,
     /// Remaining capacity for reports. A report that the ledger drops would be proposed again on
     /// every poll.
@@ -44,7 +44,7 @@ struct Account<'a> {
 pub(super) fn examine(
     view: &LedgerView<'_>,
     user: &User,
-    settings: &NoticeSettings,
+    settings: &NotificationSettings,
     poll: PollContext,
 ) -> view::Result<(Vec<Finding>, Counts)> {
     let reports = view.reports(user.id)?.into_iter();
@@ -64,7 +64,11 @@ pub(super) fn examine(
         account.close_reports_of_retired_workers()?;
     }
     for group in view.groups(user.id)? {
-        let subject = Fact { group_id: group.id, name: group.name, ..Fact::default() };
+        let subject = NotificationEvent {
+            group_id: group.id,
+            name: group.name,
+            ..NotificationEvent::default()
+        };
         if account.needs_series(&subject) {
             let empty_day = Box::new([Tally::default(); USUAL_SPANS]);
             account.groups.insert(group.id, (subject, empty_day));
@@ -76,12 +80,12 @@ pub(super) fn examine(
         let all =
             view.user_workers(user, &address.miner, None, WORKERS_PER_MINER_MAX as usize + 1)?;
         for entry in all.into_iter().filter(|entry| !entry.is_cleared) {
-            let subject = Fact {
+            let subject = NotificationEvent {
                 miner: address.miner.clone(),
                 worker: Some(entry.worker.name.clone()),
                 group_id: entry.group_id.unwrap_or_default(),
                 name: entry.name.unwrap_or_default(),
-                ..Fact::default()
+                ..NotificationEvent::default()
             };
             let presence =
                 view.presence(&address.miner, &entry.worker, poll.now_ms, poll.offline)?;
@@ -113,12 +117,16 @@ impl Account<'_> {
         let Some(since_ms) = self.poll.slump_ms.filter(had_contact) else {
             return;
         };
-        let mut fact = Fact { kind: NoticeKind::PoolOutage.into(), since_ms, ..Fact::default() };
-        if !self.switch(NoticeKind::PoolOutage, &fact).is_on {
+        let mut fact = NotificationEvent {
+            kind: NotificationKind::PoolOutage.into(),
+            since_ms,
+            ..NotificationEvent::default()
+        };
+        if !self.switch(NotificationKind::PoolOutage, &fact).is_on {
             if !is_operator {
                 return;
             }
-            fact.set_kind(NoticeKind::Alarm);
+            fact.set_kind(NotificationKind::Alarm);
             fact.name = "pool hashrate dropped".into();
             fact.text = "shares and work fell by a third or more from their usual level".into();
         }
@@ -129,7 +137,7 @@ impl Account<'_> {
     fn close_reports_of_retired_workers(&mut self) -> view::Result<()> {
         let mut keys = Vec::new();
         for report in self.reports.values() {
-            if let Some(Fact { miner, worker: Some(name), .. }) = &report.fact
+            if let Some(NotificationEvent { miner, worker: Some(name), .. }) = &report.fact
                 && self.view.worker(miner, name)?.is_some_and(|worker| worker.is_retired)
             {
                 keys.push(report.key.clone());
@@ -151,14 +159,19 @@ impl Account<'_> {
         }
     }
 
-    fn worker(&mut self, subject: &Fact, worker: &Worker, presence: &Presence) -> view::Result<()> {
+    fn worker(
+        &mut self,
+        subject: &NotificationEvent,
+        worker: &Worker,
+        presence: &Presence,
+    ) -> view::Result<()> {
         let was_offline = self.check_recovery(subject, worker);
         if !was_offline && self.has_stopped(subject, worker, presence)? {
-            let mut fact = fact_for(subject, NoticeKind::WorkerSilent, worker.last_share_ms);
+            let mut fact = fact_for(subject, NotificationKind::WorkerSilent, worker.last_share_ms);
             if let Presence::Banned(ban) = presence {
                 fact.text.clone_from(&ban.reason);
             }
-            self.open_report(key(NoticeKind::WorkerSilent, subject), Some(fact), 0);
+            self.open_report(key(NotificationKind::WorkerSilent, subject), Some(fact), 0);
         }
         let idle_ms = self.poll.now_ms.saturating_sub(worker.last_share_ms);
         let is_needed = self.needs_series(subject) || self.groups.contains_key(&subject.group_id);
@@ -173,8 +186,8 @@ impl Account<'_> {
             sums.iter_mut().zip(day).for_each(|(sum, span)| *sum = *sum + span);
         }
         let is_offline = was_offline || idle_ms >= OFFLINE_AFTER_MIN_MS;
-        match is_offline && self.switch(NoticeKind::WorkerSilent, subject).is_on {
-            true => self.evaluate(subject, &day, &[NoticeKind::Refusals], is_ok),
+        match is_offline && self.switch(NotificationKind::WorkerSilent, subject).is_on {
+            true => self.evaluate(subject, &day, &[NotificationKind::Refusals], is_ok),
             false => self.evaluate(subject, &day, &SERIES_KINDS, is_ok),
         }
         Ok(())
@@ -182,8 +195,8 @@ impl Account<'_> {
 
     /// Closes the worker's offline report if it has recovered. Returns whether such a report
     /// existed.
-    fn check_recovery(&mut self, subject: &Fact, worker: &Worker) -> bool {
-        let offline_key = key(NoticeKind::WorkerSilent, subject);
+    fn check_recovery(&mut self, subject: &NotificationEvent, worker: &Worker) -> bool {
+        let offline_key = key(NotificationKind::WorkerSilent, subject);
         let Some(report) = self.reports.get(&offline_key) else {
             return false;
         };
@@ -191,11 +204,11 @@ impl Account<'_> {
         if worker.last_share_ms > since_ms {
             self.close_report(
                 offline_key,
-                Some(fact_for(subject, NoticeKind::WorkerBack, since_ms)),
+                Some(fact_for(subject, NotificationKind::WorkerBack, since_ms)),
             );
-            if self.switch(NoticeKind::LowWork, subject).is_on {
+            if self.switch(NotificationKind::LowWork, subject).is_on {
                 // Suppress the low-hashrate notification that the downtime would cause.
-                self.open_report(key(NoticeKind::LowWork, subject), None, DAY_MS / 3);
+                self.open_report(key(NotificationKind::LowWork, subject), None, DAY_MS / 3);
             }
         }
         true
@@ -203,7 +216,7 @@ impl Account<'_> {
 
     fn has_stopped(
         &self,
-        subject: &Fact,
+        subject: &NotificationEvent,
         worker: &Worker,
         presence: &Presence,
     ) -> view::Result<bool> {
@@ -212,7 +225,7 @@ impl Account<'_> {
         };
         let idle_ms = self.poll.now_ms.saturating_sub(worker.last_share_ms);
         let longest_ms = if self.poll.is_new_span { OFFLINE_AGE_MAX_MS } else { OFFLINE_RECENT_MS };
-        let kinds = [NoticeKind::WorkerSilent, NoticeKind::WorkerBack];
+        let kinds = [NotificationKind::WorkerSilent, NotificationKind::WorkerBack];
         if !(OFFLINE_AFTER_MIN_MS..longest_ms).contains(&idle_ms) || !self.wants_any(kinds, subject)
         {
             return Ok(false);
@@ -231,7 +244,13 @@ impl Account<'_> {
 
     /// Evaluates a subject's series. `is_ok` is true for a worker that is online and not shown as
     /// low.
-    fn evaluate(&mut self, subject: &Fact, day: &Day, kinds: &[NoticeKind], is_ok: bool) {
+    fn evaluate(
+        &mut self,
+        subject: &NotificationEvent,
+        day: &Day,
+        kinds: &[NotificationKind],
+        is_ok: bool,
+    ) {
         let PollContext { now_ms, healthy_since_ms, .. } = self.poll;
         let current_span = now_ms / SPAN_MS;
         let eligible_spans = healthy_since_ms
@@ -242,17 +261,21 @@ impl Account<'_> {
             let Switch { is_on, percent } = self.switch(kind, subject);
             let evaluation = match kind {
                 _ if !is_on => continue,
-                NoticeKind::LowWork => history.low_work(percent, eligible_spans as usize),
+                NotificationKind::LowWork => history.low_work(percent, eligible_spans as usize),
                 _ => history.high_rejections(percent, eligible_spans as usize),
             };
             match evaluation {
                 // A worker that is not shown as low is reported only if the account set a stricter
                 // threshold.
                 Evaluation::Bad { .. }
-                    if kind == NoticeKind::LowWork && is_ok && percent <= LOW_PERCENT => {}
+                    if kind == NotificationKind::LowWork && is_ok && percent <= LOW_PERCENT => {}
                 Evaluation::Bad { spans, observed, of } => {
                     let since_ms = (current_span - spans as u64) * SPAN_MS;
-                    let fact = Fact { observed, expected: of, ..fact_for(subject, kind, since_ms) };
+                    let fact = NotificationEvent {
+                        observed,
+                        expected: of,
+                        ..fact_for(subject, kind, since_ms)
+                    };
                     self.open_report(key(kind, subject), Some(fact), REPORT_TTL_MS);
                 }
                 Evaluation::Good => self.close_report(key(kind, subject), None),
@@ -261,20 +284,20 @@ impl Account<'_> {
         }
     }
 
-    fn needs_series(&self, subject: &Fact) -> bool {
+    fn needs_series(&self, subject: &NotificationEvent) -> bool {
         self.poll.is_new_span && self.wants_any(SERIES_KINDS, subject)
     }
 
-    fn wants_any(&self, kinds: [NoticeKind; 2], subject: &Fact) -> bool {
+    fn wants_any(&self, kinds: [NotificationKind; 2], subject: &NotificationEvent) -> bool {
         kinds.into_iter().any(|kind| self.switch(kind, subject).is_on)
     }
 
-    fn switch(&self, kind: NoticeKind, subject: &Fact) -> Switch {
+    fn switch(&self, kind: NotificationKind, subject: &NotificationEvent) -> Switch {
         let group_id = (subject.group_id != 0).then_some(subject.group_id);
         switch(self.settings, kind, &subject.miner, group_id, subject.worker.as_deref())
     }
 
-    fn open_report(&mut self, key: Vec<u8>, fact: Option<Fact>, keep_ms: u64) {
+    fn open_report(&mut self, key: Vec<u8>, fact: Option<NotificationEvent>, keep_ms: u64) {
         if !self.reports.contains_key(&key) && self.report_capacity > 0 {
             self.report_capacity -= 1;
             self.findings.push(Finding {
@@ -287,7 +310,7 @@ impl Account<'_> {
         }
     }
 
-    fn close_report(&mut self, key: Vec<u8>, fact: Option<Fact>) {
+    fn close_report(&mut self, key: Vec<u8>, fact: Option<NotificationEvent>) {
         if self.reports.contains_key(&key) {
             self.findings.push(Finding {
                 user_id: self.user.id,
@@ -300,13 +323,17 @@ impl Account<'_> {
     }
 }
 
-fn fact_for(subject: &Fact, kind: NoticeKind, since_ms: u64) -> Fact {
-    Fact { kind: kind.into(), since_ms, ..subject.clone() }
+fn fact_for(
+    subject: &NotificationEvent,
+    kind: NotificationKind,
+    since_ms: u64,
+) -> NotificationEvent {
+    NotificationEvent { kind: kind.into(), since_ms, ..subject.clone() }
 }
 
 /// Returns a report's key. Keys are persisted, so changing the format would repeat every active
 /// report.
-fn key(kind: NoticeKind, subject: &Fact) -> Vec<u8> {
+fn key(kind: NotificationKind, subject: &NotificationEvent) -> Vec<u8> {
     let key = match &subject.worker {
         Some(worker) => format!("{} {} {worker}", kind_name(kind), subject.miner),
         None => format!("{} {}", kind_name(kind), subject.group_id),

@@ -1,7 +1,7 @@
 //! Tests accounts with addresses in two coins that differ in decimals, share intervals and outages.
 
 use raftpool_ledger::coin::CoinId;
-use raftpool_ledger::command::{NoticeKind, Share};
+use raftpool_ledger::command::{NotificationKind, Share};
 use raftpool_ledger::testing;
 use raftpool_notify::{Alarm, AlarmWatcher, Transport, Watcher};
 use serde_json::Value;
@@ -124,7 +124,7 @@ async fn outage_of_one_coin_does_not_affect_alerts_of_another() {
     // The last account mines only XELIS, so the outage does not concern it.
     add_monero(&pool, 8);
     for user in [1, 9] {
-        pool.switch_on(user, NoticeKind::PoolOutage);
+        pool.switch_on(user, NotificationKind::PoolOutage);
     }
     let mut watcher = Watcher::new(pool.service().into());
     let before = [(XELIS, &users[..]), (MONERO, &users[..8])];

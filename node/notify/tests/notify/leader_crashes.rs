@@ -7,7 +7,7 @@ use std::sync::Arc;
 use raftpool_ledger::command::Command;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::testing::{Fault, MemoryCluster};
-use raftpool_ledger::view::NoticeState;
+use raftpool_ledger::view::NotificationState;
 use raftpool_notify::{Service, Transport};
 use raftpool_testkit::{ClusterHooks, setting};
 use rand::prelude::{IndexedRandom, Rng, SeedableRng, StdRng};
@@ -64,12 +64,12 @@ impl ClusterHooks for PausingCluster {
     }
 
     async fn before_propose(&self, command: &Command) {
-        let is_claim = matches!(command.body, Some(Body::ClaimNotices(_)));
+        let is_claim = matches!(command.body, Some(Body::ClaimNotifications(_)));
         self.pause_at(if is_claim { CrashPoint::BeforeClaim } else { CrashPoint::Sent }).await;
     }
 
     async fn after_propose(&self, command: &Command) {
-        let is_claim = matches!(command.body, Some(Body::ClaimNotices(_)));
+        let is_claim = matches!(command.body, Some(Body::ClaimNotifications(_)));
         self.pause_at(if is_claim { CrashPoint::Claimed } else { CrashPoint::Recorded }).await;
     }
 }
@@ -110,9 +110,9 @@ async fn kill_leaders(
         pool.send().await;
         let at = |point| crashes.iter().filter(|crash| **crash == point).count();
         let expected = match transport {
-            Transport::Sms if at(CrashPoint::Claimed) > 0 => (0, NoticeState::Unknown),
-            Transport::Sms if at(CrashPoint::Sent) > 0 => (1, NoticeState::Unknown),
-            _ => (1 + at(CrashPoint::Sent), NoticeState::Sent),
+            Transport::Sms if at(CrashPoint::Claimed) > 0 => (0, NotificationState::Unknown),
+            Transport::Sms if at(CrashPoint::Sent) > 0 => (1, NotificationState::Unknown),
+            _ => (1 + at(CrashPoint::Sent), NotificationState::Sent),
         };
         let mut copies = arrived().await;
         assert_eq!((copies.len(), pool.newest(1).state()), expected, "{crashes:?}");
@@ -182,7 +182,7 @@ async fn resumed_stale_sender_does_not_duplicate_sms() {
                 node.woken.notify_one();
             };
             tokio::join!(frozen, other);
-            assert_eq!(pool.delivery_outcome(1), (1, NoticeState::Sent), "{point:?}");
+            assert_eq!(pool.delivery_outcome(1), (1, NotificationState::Sent), "{point:?}");
         }
     }
 }
@@ -195,6 +195,6 @@ async fn lost_claim_response_sends_one_sms() {
         pool.raise(1, "rig");
         pool.cluster.fail_next(1, fault);
         pool.send().await;
-        assert_eq!(pool.delivery_outcome(1), (1, NoticeState::Sent));
+        assert_eq!(pool.delivery_outcome(1), (1, NotificationState::Sent));
     }
 }

@@ -7,9 +7,9 @@ use raftpool_base::time::MINUTE_MS;
 use raftpool_ledger::command::QuietHours;
 use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{CredentialKind, NoticeKind, SetBranding};
+use raftpool_ledger::command::{CredentialKind, NotificationKind, SetBranding};
 use raftpool_ledger::testing;
-use raftpool_ledger::view::{ContactState, NoticeState};
+use raftpool_ledger::view::{ContactState, NotificationState};
 use raftpool_notify::{Sender, Service, Transport};
 use serde_json::json;
 use tokio_util::sync::CancellationToken;
@@ -41,7 +41,7 @@ async fn unacknowledged_email_is_resent_with_same_id() {
     pool.advance_minutes(1);
     pool.send().await;
     assert_eq!(relay.one().await["headers"]["message-id"], first["headers"]["message-id"]);
-    assert_eq!(pool.newest(1).state(), NoticeState::Sent);
+    assert_eq!(pool.newest(1).state(), NotificationState::Sent);
     pool.assert_metric(r#"total{result="retry",way="mail"} 1"#);
     pool.assert_metric(r#"total{result="sent",way="mail"} 1"#);
 }
@@ -82,7 +82,7 @@ async fn webhook_retries_back_off_for_a_day_and_stop_on_410() {
         pool.internet.reply(Reply::Header(503, "retry-after", "180"));
         assert_eq!(pool.deliver_webhooks().await.len(), 1);
         let notification = pool.newest(1);
-        if notification.state() != NoticeState::Waiting {
+        if notification.state() != NotificationState::Waiting {
             break;
         }
         pauses.push((notification.due_at_ms - pool.now_ms()) / MINUTE_MS);
@@ -101,9 +101,11 @@ async fn sms_is_retried_only_if_definitely_unsent() {
     let pool = with_notification(Transport::Sms).await;
     pool.internet.reply(Reply::Json(200, json!({ "messages": [{ "status": "1" }] })));
     pool.internet.reply(Reply::Drop);
-    for expected in
-        [(1, NoticeState::Waiting), (1, NoticeState::Unknown), (0, NoticeState::Unknown)]
-    {
+    for expected in [
+        (1, NotificationState::Waiting),
+        (1, NotificationState::Unknown),
+        (0, NotificationState::Unknown),
+    ] {
         pool.send().await;
         assert_eq!(pool.delivery_outcome(1), expected);
         pool.advance_minutes(60);
@@ -119,7 +121,7 @@ async fn sms_beyond_the_pools_budget_are_not_sent() {
     pool.advance_minutes(DAY_MINUTES);
     (1..=5).for_each(|user| pool.raise(user, "rig"));
     pool.send().await;
-    assert_eq!(pool.delivery_outcome(5), (3, NoticeState::Dropped));
+    assert_eq!(pool.delivery_outcome(5), (3, NotificationState::Dropped));
 }
 
 #[tokio::test]
@@ -158,7 +160,7 @@ async fn notification_stays_queued_on_follower_or_without_key() {
     pool.assert_metric("waiting 1");
     pool.advance_minutes(10);
     pool.send().await;
-    assert_eq!(pool.newest(1).state(), NoticeState::Sent);
+    assert_eq!(pool.newest(1).state(), NotificationState::Sent);
 }
 
 #[tokio::test]
@@ -217,7 +219,7 @@ async fn sweep_prunes_old_notifications_and_idle_accounts_when_due() {
 #[tokio::test]
 async fn new_leader_replies_to_chat_and_reports_block() {
     let pool = Pool::with_account(Transport::Webhook).await;
-    pool.switch_on(1, NoticeKind::BlockFound);
+    pool.switch_on(1, NotificationKind::BlockFound);
     let start = json!({ "update_id": 41, "message": { "chat": { "id": -77 }, "text": "/start" } });
     pool.internet.reply(Reply::Json(200, json!({ "ok": true, "result": [start] })));
     pool.elect(2);

@@ -10,9 +10,11 @@ use raftpool_ledger::cluster::{self, BoxFuture, Leadership};
 use raftpool_ledger::coin::{Coin, CoinId};
 use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{Channel, Command, Fact, Finding, NoticeKind, RaiseNotices, Share};
+use raftpool_ledger::command::{
+    Channel, Command, Finding, NotificationEvent, NotificationKind, RaiseNotifications, Share,
+};
 use raftpool_ledger::testing::{self, MemoryCluster};
-use raftpool_ledger::view::{self, LedgerView, Notice, NoticeState};
+use raftpool_ledger::view::{self, LedgerView, Notification, NotificationState};
 use raftpool_ledger::{Clock, Cluster, Outcome, compose};
 use raftpool_notify::{
     Alarm, Config, Contact, Host, Metrics, Sender, Service, Transport, Transports,
@@ -158,23 +160,23 @@ impl Pool {
         self.apply(testing::as_user(&session(user), change));
     }
 
-    pub fn switch_on(&self, user: u64, kind: NoticeKind) {
+    pub fn switch_on(&self, user: u64, kind: NotificationKind) {
         self.apply(testing::set_notifications(&session(user), kind, true));
     }
 
     /// Raises a notification that `worker` has been offline since the current time.
     pub fn raise(&self, user_id: u64, worker: &str) {
-        let fact = Fact {
-            kind: NoticeKind::WorkerSilent.into(),
+        let fact = NotificationEvent {
+            kind: NotificationKind::WorkerSilent.into(),
             miner: address(user_id),
             worker: Some(worker.into()),
             since_ms: self.now_ms(),
-            ..Fact::default()
+            ..NotificationEvent::default()
         };
         let key = self.cluster.proposal_count().to_string().into_bytes();
         let findings = vec![Finding { user_id, key, fact: Some(fact), ..Finding::default() }];
         let term = self.cluster.leadership().term;
-        self.apply(Body::RaiseNotices(RaiseNotices { term, findings }));
+        self.apply(Body::RaiseNotifications(RaiseNotifications { term, findings }));
     }
 
     /// Sends all due notifications with a new sender.
@@ -194,11 +196,11 @@ impl Pool {
 
     /// Returns the number of requests received since the last check, and the state of the account's
     /// newest notification.
-    pub fn delivery_outcome(&self, user: u64) -> (usize, NoticeState) {
+    pub fn delivery_outcome(&self, user: u64) -> (usize, NotificationState) {
         (self.internet.take().len(), self.newest(user).state())
     }
 
-    pub fn newest(&self, user: u64) -> Notice {
+    pub fn newest(&self, user: u64) -> Notification {
         self.read(|view| view.user_notifications(user, None, 1)).remove(0)
     }
 

@@ -4,7 +4,7 @@
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::manage_user::Action;
-use raftpool_ledger::command::{NoticeKind, RejectCount, RejectReason, Role, WorkerReport};
+use raftpool_ledger::command::{NotificationKind, RejectCount, RejectReason, Role, WorkerReport};
 use raftpool_ledger::testing;
 use raftpool_ledger::testing::ban_worker;
 use raftpool_ledger::worker_state::{OfflineAfter, Presence};
@@ -74,8 +74,8 @@ pub fn grant_operator_role(pool: &Pool) {
 #[tokio::test]
 async fn fast_worker_is_reported_offline_before_slow_one_and_once() {
     let mut farm = Farm::with_accounts(1).await;
-    farm.pool.switch_on(1, NoticeKind::WorkerBack);
-    farm.pool.switch_on(1, NoticeKind::LowWork);
+    farm.pool.switch_on(1, NotificationKind::WorkerBack);
+    farm.pool.switch_on(1, NotificationKind::LowWork);
     assert_eq!(farm.run(120, &[(1, "strong", 12), (1, "weak", 1)]).await, NOTHING);
     farm.pool.assert_metric("watched_workers 3");
     let offline_alerts = [
@@ -174,7 +174,7 @@ async fn stopped_farm_sends_one_notification_after_leader_grace() {
 #[tokio::test]
 async fn low_hashrate_is_reported_for_worker_and_group_of_slow_workers() {
     let mut farm = Farm::with_accounts(2).await;
-    (1..=2).for_each(|user| farm.pool.switch_on(user, NoticeKind::LowWork));
+    (1..=2).for_each(|user| farm.pool.switch_on(user, NotificationKind::LowWork));
     farm.pool.apply(testing::create_group(&session(2), 7, "Cellar", &["c"]));
     let rigs = |strong, weak| {
         let cellar = ["c1", "c2", "c3", "c4"].map(|name| (2, name, weak));
@@ -194,7 +194,7 @@ async fn low_hashrate_is_reported_for_worker_and_group_of_slow_workers() {
 #[tokio::test]
 async fn rejections_are_reported_unless_caused_by_pool() {
     let mut farm = Farm::with_accounts(1).await;
-    farm.pool.switch_on(1, NoticeKind::Refusals);
+    farm.pool.switch_on(1, NotificationKind::Refusals);
     let received = "10: Rejected shares: rig | Worker rig (...miner1) has had 40 of 160 shares \
                 rejected since 30 Mar 13:00 UTC.";
     for (reason, expected) in
@@ -215,7 +215,7 @@ async fn ten_minute_pool_outage_sends_one_notification() {
     {
         let mut farm = Farm::with_accounts(8).await;
         grant_operator_role(&farm.pool);
-        (1..=8).for_each(|user| farm.pool.switch_on(user, NoticeKind::LowWork));
+        (1..=8).for_each(|user| farm.pool.switch_on(user, NotificationKind::LowWork));
         let mut received = farm.run(minutes_before, &rigs).await;
         if has_leader {
             received.extend(farm.run(10, &[]).await);

@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
 use std::time::Duration;
 
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{Account, BeginAnew, DifferenceKind};
+use raftpool_ledger::command::{Account, DifferenceKind, RecordRestore};
 use raftpool_ledger::testing::{abandon_payout, finalize_at, move_funds, set_paused};
 use raftpool_ledger::{COMMAND_VERSION, Outcome, WALLET_VERSION};
 use raftpool_payout::testing::{PayoutDriver, queries};
@@ -129,8 +129,8 @@ async fn every_block_of_a_returning_branch_is_credited_and_none_is_a_surplus() {
 async fn branch_that_returns_after_a_restore_is_scanned_for_lost_blocks() {
     let fixture = PayoutFixture::new();
     let mut scanner = fixture.scanner();
-    let restore = BeginAnew { version: COMMAND_VERSION, reason: "test".into() };
-    assert_eq!(fixture.propose(Body::BeginAnew(restore)), Outcome::Done);
+    let restore = RecordRestore { version: COMMAND_VERSION, reason: "test".into() };
+    assert_eq!(fixture.propose(Body::RecordRestore(restore)), Outcome::Done);
     fixture.pause(true);
     let height = fixture.chain.lock().top();
     let (lost, _) = fixture.chain.lock().mine_for_pool(AMOUNT);

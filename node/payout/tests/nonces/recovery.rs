@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use raftpool_chain::{Address, EXTRA_DATA_BYTES_MAX, Network};
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{BeginAnew, Settings};
+use raftpool_ledger::command::{RecordRestore, Settings};
 use raftpool_ledger::testing::abandon_payout;
 use raftpool_ledger::{COMMAND_VERSION, Outcome};
 use raftpool_payout::testing::{PayoutDriver, surplus_atomic};
@@ -282,8 +282,10 @@ async fn lost_first_payout_is_found_after_scanner_passed_it() {
     lost.finish(&mut lost.driver()).await;
     lost.mine(100);
     restored.chain = lost.chain.clone();
-    restored
-        .propose(Body::BeginAnew(BeginAnew { version: COMMAND_VERSION, reason: "test".into() }));
+    restored.propose(Body::RecordRestore(RecordRestore {
+        version: COMMAND_VERSION,
+        reason: "test".into(),
+    }));
     let mut scanner = restored.scanner();
     scanner.run_steps(50).await;
     let queries = raftpool_payout::testing::queries(&restored.driver().control_loop);

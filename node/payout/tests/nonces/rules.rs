@@ -2,7 +2,7 @@
 //! and abandoning a payout.
 
 use raftpool_base::time::DAY_MS;
-use raftpool_chain::SubmitTransactionResponse as Answer;
+use raftpool_chain::SubmitTransactionResponse as Response;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{
     ApprovePayout, HoldAddress, NetworkFeePayer, RejectPayout, SetMinerPreferences, Settings,
@@ -362,7 +362,7 @@ async fn payout_after_forced_abandon_reuses_nonce_and_only_one_executes() {
     assert_eq!(driver.alarms(), []);
     assert_eq!(fixture.confirmed()[0].nonce, old.nonce);
     let response = fixture.chain.lock().submit(&old.encode());
-    assert!(matches!(response, Answer::NonceConflict { .. }), "{response:?}");
+    assert!(matches!(response, Response::NonceConflict { .. }), "{response:?}");
     fixture.mine_to_stability();
     // The ledger and the chain agree on the amounts paid.
     fixture.check_ledger();

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use raftpool_chain::SubmitTransactionResponse as Answer;
+use raftpool_chain::SubmitTransactionResponse as Response;
 use raftpool_payout::testing::PayoutDriver;
 use raftpool_payout::{AlarmKind, PayoutConfig};
 use tokio::time::{Instant, advance};
@@ -107,7 +107,7 @@ async fn repeated_rejection_raises_alarm_with_daemon_message() {
     let mut detail = None;
     while detail.is_none() && start.elapsed() < MINUTE {
         fixture.chain.lock().forced_response =
-            Some(Answer::TryLater { kind: "UNSPECIFIED".into(), message: "not now".into() });
+            Some(Response::TryLater { kind: "UNSPECIFIED".into(), message: "not now".into() });
         detail = alarm_within(&mut driver, Duration::from_secs(5)).await;
     }
     assert!(detail.unwrap().contains("not now"));

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use raftpool_ledger::command::BeginAnew;
+use raftpool_ledger::command::RecordRestore;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::state::MemoryState;
 use raftpool_ledger::testing::{MemoryCluster, import_balance};
@@ -42,7 +42,8 @@ async fn lose_first_payout(fixture: &mut PayoutFixture, backup: MemoryState) {
     fixture.finish(&mut fixture.driver()).await;
     fixture.mine(200);
     fixture.ledger = Arc::new(MemoryCluster::with_state(backup));
-    let begin = Body::BeginAnew(BeginAnew { version: COMMAND_VERSION, reason: "test".into() });
+    let begin =
+        Body::RecordRestore(RecordRestore { version: COMMAND_VERSION, reason: "test".into() });
     assert_eq!(fixture.propose(begin), Outcome::Done);
     fixture.pause(true);
 }

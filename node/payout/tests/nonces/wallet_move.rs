@@ -2,7 +2,7 @@
 
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{
-    BeginAnew, MoveWallet, PublishNetworkSample, ReconcilePayouts, Settings,
+    MoveWallet, PublishNetworkSample, ReconcilePayouts, RecordRestore, Settings,
 };
 use raftpool_ledger::{COMMAND_VERSION, Outcome};
 use raftpool_payout::{AlarmKind, ScanStep};
@@ -70,8 +70,8 @@ async fn move_in_restored_ledger_scans_again_from_the_backup() {
     let mut lost = Vec::new();
     // The second restore is of a backup from the middle of the first recovery.
     for _ in 0..2 {
-        let begin = BeginAnew { version: COMMAND_VERSION, reason: "test".into() };
-        assert_eq!(fixture.propose(Body::BeginAnew(begin)), Outcome::Done);
+        let begin = RecordRestore { version: COMMAND_VERSION, reason: "test".into() };
+        assert_eq!(fixture.propose(Body::RecordRestore(begin)), Outcome::Done);
         lost.insert(0, pass_block(&fixture));
     }
     fixture.mine_to_stability();

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use raftpool_ledger::COMMAND_VERSION;
-use raftpool_ledger::command::BeginAnew;
+use raftpool_ledger::command::RecordRestore;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::state::MemoryState;
 use raftpool_ledger::testing::{MemoryCluster, import_balance};
@@ -37,7 +37,10 @@ fn import(fixture: &PayoutFixture, miner: &str) {
 
 fn restore(fixture: &mut PayoutFixture, backup: MemoryState) {
     fixture.ledger = Arc::new(MemoryCluster::with_state(backup));
-    fixture.apply(Body::BeginAnew(BeginAnew { version: COMMAND_VERSION, reason: "test".into() }));
+    fixture.apply(Body::RecordRestore(RecordRestore {
+        version: COMMAND_VERSION,
+        reason: "test".into(),
+    }));
 }
 
 async fn scan(leader: &Leader) {

@@ -13,7 +13,7 @@ impl<N: Network> Pool<N> {
     }
 
     pub(super) async fn restore_and_reconcile(&mut self) {
-        self.done(Body::BeginAnew(BeginAnew {
+        self.done(Body::RecordRestore(RecordRestore {
             version: COMMAND_VERSION,
             reason: "restored".into(),
         }));

@@ -216,7 +216,7 @@ impl NodeInfoSource for LiveInfo {
         matching.map(session).collect()
     }
 
-    fn rejected_workers(&self, address: &str) -> Vec<rejection::RefusedWorker> {
+    fn rejected_workers(&self, address: &str) -> Vec<rejection::RejectedWorker> {
         let workers = |mining: &Mining| mining.stratum.worker_rejections(address);
         let found = self.coin.serving.inspect_mining(workers).unwrap_or_default();
         found.into_iter().map(rejected_worker).collect()
@@ -237,8 +237,8 @@ fn session(snapshot: SessionSnapshot) -> Session {
     }
 }
 
-fn rejected_worker(worker: WorkerRejections) -> rejection::RefusedWorker {
-    rejection::RefusedWorker {
+fn rejected_worker(worker: WorkerRejections) -> rejection::RejectedWorker {
+    rejection::RejectedWorker {
         name: worker.worker,
         first_at_ms: worker.first_at_ms,
         last_at_ms: worker.last_at_ms,

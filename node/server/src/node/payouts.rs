@@ -5,7 +5,7 @@ use std::sync::Arc;
 use raftpool_api::dto::Decimal;
 use raftpool_api::dto::import::{PastPayments, PastRecipient};
 use raftpool_api::dto::payout::transfers_of;
-use raftpool_api::dto::payout_rules::{LeftOut, NonceInsight, Simulation};
+use raftpool_api::dto::payout_rules::{LeftOut, NonceStatus, Simulation};
 use raftpool_api::{BlockOrigin, PayoutInspector};
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_payout as payout;
@@ -24,13 +24,13 @@ impl NodePayouts {
 }
 
 impl PayoutInspector for NodePayouts {
-    fn nonce(&self) -> Option<NonceInsight> {
+    fn nonce(&self) -> Option<NonceStatus> {
         self.nonce_of(self.queries().ok()?.nonce()?.payout_id)
     }
 
-    fn nonce_of(&self, payout_id: u64) -> Option<NonceInsight> {
+    fn nonce_of(&self, payout_id: u64) -> Option<NonceStatus> {
         let info = self.queries().ok()?.nonce_of(payout_id)?;
-        Some(NonceInsight {
+        Some(NonceStatus {
             payout_id: info.payout_id,
             nonce: info.nonce,
             stable_nonce: info.stable_nonce,

@@ -9,11 +9,11 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use raftpool_adapter::clock::Moment;
 use raftpool_api::dto::open_enum::ApiEnum;
-use raftpool_api::dto::panel::{Fault, Vitals};
+use raftpool_api::dto::panel::{Fault, NodeHealth};
 use raftpool_api::panel::{JOBS_FAULT, TEST_MODE_FAULT};
 use raftpool_base::time::DAY_MS;
 use raftpool_ledger::coin::CoinId;
-use raftpool_proto::node::{DaemonReport, NodeReport, PublicFacts};
+use raftpool_proto::node::{DaemonReport, NodeReport, PublicInfo};
 use raftpool_raft::{PeerStatus, RaftNode, RaftStatus};
 use tokio::time::Instant;
 
@@ -59,7 +59,7 @@ pub(super) struct Reporter {
     /// Updated by the background tasks.
     pub(super) observed: Arc<Observations>,
     /// Public information, excluding the endpoints.
-    public: PublicFacts,
+    public: PublicInfo,
 }
 
 /// A reading of the shares and work accepted since the process started.
@@ -86,7 +86,7 @@ impl Reporter {
             api_address: OnceLock::new(),
             samples: Mutex::default(),
             observed: Arc::default(),
-            public: PublicFacts {
+            public: PublicInfo {
                 name: public.node_name.clone().unwrap_or_default(),
                 region: public.region.clone().unwrap_or_default(),
                 api_url: public.api_url.clone().unwrap_or_default(),
@@ -215,9 +215,9 @@ impl Reporter {
     }
 
     /// Returns the public information: the node's names and, once it is mining, its endpoints.
-    fn public_info(&self, coin: &NodeCoin) -> PublicFacts {
+    fn public_info(&self, coin: &NodeCoin) -> PublicInfo {
         let endpoints = coin.serving.inspect_mining(|mining| mining.endpoints.clone());
-        PublicFacts { endpoints: endpoints.unwrap_or_default(), ..self.public.clone() }
+        PublicInfo { endpoints: endpoints.unwrap_or_default(), ..self.public.clone() }
     }
 
     fn sample(&self) {
@@ -346,7 +346,7 @@ fn fault(kind: &str, detail: &str) -> Fault {
 }
 
 /// Adds the state of a serving node to `report`, and returns its health details for the panel.
-fn add_serving_state(report: &mut NodeReport, serving: &Serving) -> Vitals {
+fn add_serving_state(report: &mut NodeReport, serving: &Serving) -> NodeHealth {
     let mut faults = Vec::new();
     if let Some(mining) = &serving.mining {
         report.connections = mining.stratum.connections() as u64;
@@ -379,7 +379,7 @@ fn add_serving_state(report: &mut NodeReport, serving: &Serving) -> Vitals {
     let alarms = status.alarms.iter();
     faults.extend(alarms.map(|alarm| fault(alarm.kind.as_str(), &alarm.detail)));
     report.payout_status = payout_status(status);
-    Vitals { daemons, faults, ..Vitals::default() }
+    NodeHealth { daemons, faults, ..NodeHealth::default() }
 }
 
 #[cfg(test)]

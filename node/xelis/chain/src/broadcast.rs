@@ -155,17 +155,17 @@ fn select_block_response(
 fn select_transaction_response(
     replies: Vec<Reply<SubmitTransactionResponse>>,
 ) -> Option<Result<SubmitTransactionResponse, ChainError>> {
-    use SubmitTransactionResponse as Answer;
+    use SubmitTransactionResponse as Response;
     const FAILED: u8 = 7;
-    let rank = |reply: &Reply<Answer>| {
+    let rank = |reply: &Reply<Response>| {
         let response_rank = match &reply.response {
-            Ok(Answer::Accepted) => 0,
-            Ok(Answer::AlreadyExecuted) => 1,
-            Ok(Answer::AlreadyPending) => 2,
+            Ok(Response::Accepted) => 0,
+            Ok(Response::AlreadyExecuted) => 1,
+            Ok(Response::AlreadyPending) => 2,
             Err(error) if error.is_ambiguous() => 3,
-            Ok(Answer::TryLater { .. }) => 4,
-            Ok(Answer::NonceConflict { .. }) => 5,
-            Ok(Answer::Rejected { .. }) => 6,
+            Ok(Response::TryLater { .. }) => 4,
+            Ok(Response::NonceConflict { .. }) => 5,
+            Ok(Response::Rejected { .. }) => 6,
             Err(_) => FAILED,
         };
         let is_authoritative = reply.is_trusted && response_rank != FAILED;

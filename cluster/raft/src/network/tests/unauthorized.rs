@@ -62,7 +62,7 @@ async fn call_all(
         call!(thief, peer, read_index, peer::ReadIndexRequest {}),
         call!(thief, peer, admit, peer::AdmitRequest {}),
         call!(thief, peer, change_members, change.clone()),
-        call!(thief, peer, ask, peer::AskRequest::default()),
+        call!(thief, peer, ask, peer::QueryRequest::default()),
         call!(thief, peer, renew, peer::RenewRequest::default()),
     ]
 }

@@ -74,7 +74,8 @@ pub struct ForecastRequest {
 
 /// Response of `POST /admin/v1/settings/forecast`.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
-pub struct ForecastAnswer {
+#[schema(as = ForecastAnswer)]
+pub struct ForecastResponse {
     /// The estimate; null until the node has read all miners. Repeat the same request to continue
     /// the scan.
     pub cost: Option<IncentivesCost>,

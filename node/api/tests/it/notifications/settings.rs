@@ -3,7 +3,9 @@
 use anyhow::{Context, Result};
 use raftpool_base::time::HOUR_MS;
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{ClaimNotices, Delivery, NoteNotices, NoticeResult};
+use raftpool_ledger::command::{
+    ClaimNotifications, Delivery, NotificationResult, RecordDeliveries,
+};
 use serde_json::{Value, json};
 
 use super::{CONTACTS, NOTIFICATIONS, add_confirmed, latest_offline_notification, report_offline};
@@ -122,22 +124,22 @@ async fn history_shows_delivery_state_and_omits_muted_contact() -> Result<()> {
         assert!(waiting["state"] == "waiting" && waiting["way"] == "mail", "{waiting}");
         let id = waiting["id"].as_u64().context("no id")?;
         pool.clock.advance(HOUR_MS);
-        let claim = ClaimNotices {
+        let claim = ClaimNotifications {
             term: 1,
             claim_id: id,
             notice_ids: vec![id],
             lease_ms: 60_000,
-            ..ClaimNotices::default()
+            ..ClaimNotifications::default()
         };
-        propose(&pool, Body::ClaimNotices(claim))?;
-        let results = vec![NoticeResult {
+        propose(&pool, Body::ClaimNotifications(claim))?;
+        let results = vec![NotificationResult {
             notice_id: id,
             claim_id: id,
             delivery: delivery.into(),
             detail: detail.unwrap_or_default().into(),
-            ..NoticeResult::default()
+            ..NotificationResult::default()
         }];
-        propose(&pool, Body::NoteNotices(NoteNotices { results }))?;
+        propose(&pool, Body::RecordDeliveries(RecordDeliveries { results }))?;
         let finished = latest_offline_notification(&farm).await?;
         assert!(finished["state"] == state && finished["words"].as_str() == detail, "{finished}");
     }

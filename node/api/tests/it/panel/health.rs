@@ -4,7 +4,7 @@ use prometheus::{IntGauge, Registry};
 use raftpool_api::ClusterControl;
 use raftpool_api::dto::cluster::{ClusterNode, ClusterStatus, Health, Nodes};
 use raftpool_api::dto::node::Daemon;
-use raftpool_api::dto::panel::{Fault, Gauges, Severity, Vitals};
+use raftpool_api::dto::panel::{Fault, Gauges, NodeHealth, Severity};
 use raftpool_api::panel::{JOBS_FAULT, STALLED_FAULT, evaluate, findings, merge_coin_findings};
 use raftpool_ledger::coin::Coin;
 use raftpool_ledger::testing::SAMPLE_COIN;
@@ -17,9 +17,10 @@ const RULES: &str = include_str!("../../../../../ops/prometheus/raftpool.rules.y
 
 /// Returns the status of three healthy nodes, with the last node's health report replaced by the
 /// given one.
-async fn cluster(report: Vitals) -> ClusterStatus {
+async fn cluster(report: NodeHealth) -> ClusterStatus {
     let mut status = TestControl::default().status().await;
-    let node = |id| ClusterNode { id, vitals: Some(Vitals::default()), ..status.nodes[0].clone() };
+    let node =
+        |id| ClusterNode { id, vitals: Some(NodeHealth::default()), ..status.nodes[0].clone() };
     status.nodes = (1..=3).map(node).collect();
     status.nodes[0].vitals.get_or_insert_default().gauges.backup_at_ms = Some(NOW_MS);
     status.nodes[2].vitals = Some(report);
@@ -33,7 +34,7 @@ fn runbooks(cluster: &ClusterStatus) -> Vec<String> {
 
 #[tokio::test]
 async fn two_commits_of_one_release_are_mixed_versions() {
-    let mut status = cluster(Vitals::default()).await;
+    let mut status = cluster(NodeHealth::default()).await;
     for node in &mut status.nodes {
         node.version = Some("0.3.0".into());
         node.revision = Some("1a2b3c4d5".into());
@@ -52,7 +53,7 @@ async fn public_status_distinguishes_down_node_from_delayed_payouts() {
     };
     let waiting = cluster(with_fault("approval_wanted")).await;
     assert_eq!(shown(waiting), (Health::Healthy, true));
-    let mut down = cluster(Vitals::default()).await;
+    let mut down = cluster(NodeHealth::default()).await;
     down.nodes[2].reachable = false;
     assert_eq!(shown(down), (Health::Degraded, false));
 }
@@ -66,14 +67,14 @@ async fn voter_that_is_not_replicating_is_a_finding_and_adds_nothing_to_the_majo
     assert_eq!(status.health, Health::NoQuorum);
 }
 
-fn with_fault(kind: &str) -> Vitals {
+fn with_fault(kind: &str) -> NodeHealth {
     let fault = Fault { kind: kind.into(), detail: "look".into() };
-    Vitals { faults: vec![fault], ..Vitals::default() }
+    NodeHealth { faults: vec![fault], ..NodeHealth::default() }
 }
 
 #[tokio::test]
 async fn findings_are_sorted_by_severity() {
-    assert_eq!(findings(&cluster(Vitals::default()).await, None, NOW_MS), []);
+    assert_eq!(findings(&cluster(NodeHealth::default()).await, None, NOW_MS), []);
     let daemon = |healthy, height| Daemon {
         name: format!("at {height}"),
         healthy,
@@ -81,7 +82,7 @@ async fn findings_are_sorted_by_severity() {
         problem: None,
     };
     let daemons = vec![daemon(true, 100), daemon(false, 79)];
-    let mut status = cluster(Vitals { daemons, ..with_fault("insolvent") }).await;
+    let mut status = cluster(NodeHealth { daemons, ..with_fault("insolvent") }).await;
     status.nodes[0].version = Some("2.0.0".into());
     status.nodes[0].lag = Some(1_001);
     status.nodes[1].reachable = false;
@@ -131,7 +132,7 @@ async fn stopped_jobs_are_one_critical_finding_that_names_the_coin() {
         Coin { name: "monero".into(), display_name: "Monero".into(), ..Coin::default() };
     other.params.id = SAMPLE_COIN;
     let coins = vec![(Coin::default(), Vec::new()), (other, stopped.findings.clone())];
-    let mut status = cluster(Vitals::default()).await;
+    let mut status = cluster(NodeHealth::default()).await;
     merge_coin_findings(&mut status, coins);
     let [found] = status.findings.as_slice() else {
         panic!("{:?}", status.findings);
@@ -167,7 +168,8 @@ async fn a_metric_beyond_its_threshold_is_a_finding() -> anyhow::Result<()> {
         registry.register(Box::new(gauge.clone()))?;
         for (value, expected) in [(healthy_value, &[][..]), (unhealthy_value, &[runbook][..])] {
             gauge.set(value);
-            let report = Vitals { gauges: Gauges::from_registry(&registry), ..Vitals::default() };
+            let report =
+                NodeHealth { gauges: Gauges::from_registry(&registry), ..NodeHealth::default() };
             assert_eq!(runbooks(&cluster(report).await), expected, "{name} {value}");
         }
     }
@@ -176,7 +178,7 @@ async fn a_metric_beyond_its_threshold_is_a_finding() -> anyhow::Result<()> {
 
 #[tokio::test]
 async fn failed_backup_copies_are_a_finding_until_one_succeeds() {
-    let mut report = Vitals::default();
+    let mut report = NodeHealth::default();
     report.gauges.backup_at_ms = Some(NOW_MS);
     report.gauges.backup_copy_failures = 1;
     assert_eq!(runbooks(&cluster(report.clone()).await), ["BackupNotCopied"]);
@@ -201,7 +203,7 @@ async fn health_shows_pause_runbook_and_errors_of_older_node() -> anyhow::Result
 
 #[tokio::test]
 async fn an_unreachable_node_is_reported_with_its_address_and_cause_once() {
-    let mut status = cluster(Vitals::default()).await;
+    let mut status = cluster(NodeHealth::default()).await;
     let node = &mut status.nodes[2];
     (node.reachable, node.address) = (false, "10.0.0.3:5078".into());
     node.errors = vec![

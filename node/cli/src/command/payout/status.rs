@@ -7,7 +7,7 @@ use raftpool::system::now_ms;
 use raftpool_api::dto::admin::{Approval, MovedFunds, Status};
 use raftpool_api::dto::audit::ChangeByHand;
 use raftpool_api::dto::payout::{PayoutDetail, PayoutSummary, Variant};
-use raftpool_api::dto::payout_rules::NonceInsight;
+use raftpool_api::dto::payout_rules::NonceStatus;
 use raftpool_api::{At, paths};
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_client::pool_coin::PoolCoin;
@@ -141,7 +141,7 @@ fn describe_progress(
 }
 
 /// Describes the leader's observations of transactions that conflict with the payout's own.
-fn describe_nonce(nonce: &NonceInsight, now_ms: u64, coin: &PoolCoin) -> Option<Line> {
+fn describe_nonce(nonce: &NonceStatus, now_ms: u64, coin: &PoolCoin) -> Option<Line> {
     let (abandon, when) = (coin.command("payout abandon"), ago(nonce.at_ms, now_ms));
     if !coin.shows_nonces() {
         let text = format!("permanently superseded by another transaction: see {abandon}");

@@ -7,7 +7,7 @@ use raftpool_ledger::cluster::{Leadership, read};
 use raftpool_ledger::coin::CoinCluster;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{
-    Account, AddCoin, BeginAnew, CoinDefinition, Command, HoldAddress, Scheme, Settings, Share,
+    Account, AddCoin, CoinDefinition, Command, HoldAddress, RecordRestore, Scheme, Settings, Share,
 };
 use raftpool_ledger::testing::{
     MemoryCluster, change_settings, credit_shares, finalize_at, move_miner_funds, record_block,
@@ -70,8 +70,10 @@ impl Ledger {
             memory: Arc::new(MemoryCluster::with_state(self.memory.state())),
             now_ms: self.now_ms().into(),
         };
-        restored
-            .commit(Body::BeginAnew(BeginAnew { version: COMMAND_VERSION, reason: "test".into() }));
+        restored.commit(Body::RecordRestore(RecordRestore {
+            version: COMMAND_VERSION,
+            reason: "test".into(),
+        }));
         Arc::new(restored)
     }
 

@@ -22,7 +22,7 @@ impl NodeDirectSender {
 }
 
 impl DirectSender for NodeDirectSender {
-    fn transports(&self) -> Vec<notifications::Way> {
+    fn transports(&self) -> Vec<notifications::ContactChannel> {
         self.transports.offered().into_iter().map(to_api).collect()
     }
 
@@ -35,7 +35,11 @@ impl DirectSender for NodeDirectSender {
         sms.map_or(0, |sms| sms.daily_max.into())
     }
 
-    fn check(&self, transport: notifications::Way, input: &str) -> Result<String, String> {
+    fn check(
+        &self,
+        transport: notifications::ContactChannel,
+        input: &str,
+    ) -> Result<String, String> {
         let checked = self.transports.check(from_api(transport), input);
         checked.map_err(|error| error.to_string())
     }
@@ -60,24 +64,24 @@ impl DirectSender for NodeDirectSender {
     }
 }
 
-fn from_api(transport: notifications::Way) -> Transport {
+fn from_api(transport: notifications::ContactChannel) -> Transport {
     match transport {
-        notifications::Way::Mail => Transport::Mail,
-        notifications::Way::Sms => Transport::Sms,
-        notifications::Way::Webhook => Transport::Webhook,
-        notifications::Way::Telegram => Transport::Telegram,
-        notifications::Way::Discord => Transport::Discord,
-        notifications::Way::Ntfy => Transport::Ntfy,
+        notifications::ContactChannel::Mail => Transport::Mail,
+        notifications::ContactChannel::Sms => Transport::Sms,
+        notifications::ContactChannel::Webhook => Transport::Webhook,
+        notifications::ContactChannel::Telegram => Transport::Telegram,
+        notifications::ContactChannel::Discord => Transport::Discord,
+        notifications::ContactChannel::Ntfy => Transport::Ntfy,
     }
 }
 
-fn to_api(transport: Transport) -> notifications::Way {
+fn to_api(transport: Transport) -> notifications::ContactChannel {
     match transport {
-        Transport::Mail => notifications::Way::Mail,
-        Transport::Sms => notifications::Way::Sms,
-        Transport::Webhook => notifications::Way::Webhook,
-        Transport::Telegram => notifications::Way::Telegram,
-        Transport::Discord => notifications::Way::Discord,
-        Transport::Ntfy => notifications::Way::Ntfy,
+        Transport::Mail => notifications::ContactChannel::Mail,
+        Transport::Sms => notifications::ContactChannel::Sms,
+        Transport::Webhook => notifications::ContactChannel::Webhook,
+        Transport::Telegram => notifications::ContactChannel::Telegram,
+        Transport::Discord => notifications::ContactChannel::Discord,
+        Transport::Ntfy => notifications::ContactChannel::Ntfy,
     }
 }

@@ -1,11 +1,11 @@
 //! Converts the members' statuses and reports to the API's node descriptions.
 
 use raftpool_api::dto::Decimal;
-use raftpool_api::dto::cluster::{ClusterNode, Endpoint, PublicFacts};
+use raftpool_api::dto::cluster::{ClusterNode, Endpoint, PublicInfo};
 use raftpool_api::dto::enums::{DrainPhaseName, SchemeName};
 use raftpool_api::dto::panel::Fault;
 use raftpool_api::panel::{CUT_OFF_FAULT, STALLED_FAULT};
-use raftpool_proto::node::{MinerEndpoint, NodeReport, PublicFacts as PublicReport};
+use raftpool_proto::node::{MinerEndpoint, NodeReport, PublicInfo as PublicReport};
 use raftpool_raft::{Member, NodeStatus};
 
 use crate::node::report::CUT_OFF_WIRE_FAULT;
@@ -107,7 +107,7 @@ fn add_report(node: &mut ClusterNode, report: NodeReport) {
     node.errors.extend(report.errors);
 }
 
-fn public_info(public: PublicReport) -> PublicFacts {
+fn public_info(public: PublicReport) -> PublicInfo {
     let non_empty = |text: String| Some(text).filter(|text| !text.is_empty());
     let endpoint = |endpoint: MinerEndpoint| {
         Some(Endpoint {
@@ -121,7 +121,7 @@ fn public_info(public: PublicReport) -> PublicFacts {
             default_scheme: non_empty(endpoint.default_scheme).map(SchemeName::from),
         })
     };
-    PublicFacts {
+    PublicInfo {
         name: non_empty(public.name),
         region: non_empty(public.region),
         api_url: non_empty(public.api_url),

@@ -9,8 +9,8 @@ use raftpool_chain::{
 use raftpool_pow::Difficulty;
 use raftpool_proto::node as wire;
 use raftpool_proto::node::{
-    Nothing, Refusal, block_answer, execution_answer, submit_block_answer,
-    submit_transaction_answer,
+    ChainRejection, Nothing, block_reply, execution_reply, submit_block_reply,
+    submit_transaction_reply,
 };
 
 /// Limits text from other nodes, which ends up in logs and statuses. No legitimate text is longer.
@@ -96,20 +96,22 @@ pub(super) fn read_template(template: wire::Template, pool: &Address) -> Result<
     })
 }
 
-pub(super) fn write_submit_block(response: SubmitBlockResponse) -> wire::SubmitBlockAnswer {
-    use submit_block_answer::Result as Wire;
+pub(super) fn write_submit_block(response: SubmitBlockResponse) -> wire::SubmitBlockReply {
+    use submit_block_reply::Result as Wire;
     let result = match response {
         SubmitBlockResponse::Accepted => Wire::Accepted(Nothing {}),
         SubmitBlockResponse::AlreadyInChain => Wire::AlreadyInChain(Nothing {}),
-        SubmitBlockResponse::Rejected { kind, message } => Wire::Refused(Refusal { kind, message }),
+        SubmitBlockResponse::Rejected { kind, message } => {
+            Wire::Refused(ChainRejection { kind, message })
+        }
     };
-    wire::SubmitBlockAnswer { result: Some(result) }
+    wire::SubmitBlockReply { result: Some(result) }
 }
 
 pub(super) fn read_submit_block(
-    response: wire::SubmitBlockAnswer,
+    response: wire::SubmitBlockReply,
 ) -> Result<SubmitBlockResponse, String> {
-    use submit_block_answer::Result as Wire;
+    use submit_block_reply::Result as Wire;
     Ok(match response.result.ok_or_else(empty_response)? {
         Wire::Accepted(_) => SubmitBlockResponse::Accepted,
         Wire::AlreadyInChain(_) => SubmitBlockResponse::AlreadyInChain,
@@ -122,58 +124,60 @@ pub(super) fn read_submit_block(
 
 pub(super) fn write_submit_transaction(
     response: SubmitTransactionResponse,
-) -> wire::SubmitTransactionAnswer {
-    use SubmitTransactionResponse as Answer;
-    use submit_transaction_answer::Result as Wire;
+) -> wire::SubmitTransactionReply {
+    use SubmitTransactionResponse as Reply;
+    use submit_transaction_reply::Result as Wire;
     let result = match response {
-        Answer::Accepted => Wire::Accepted(Nothing {}),
-        Answer::AlreadyPending => Wire::AlreadyPending(Nothing {}),
-        Answer::AlreadyExecuted => Wire::AlreadyExecuted(Nothing {}),
-        Answer::NonceConflict { kind, message } => Wire::NonceConflict(Refusal { kind, message }),
-        Answer::TryLater { kind, message } => Wire::TryLater(Refusal { kind, message }),
-        Answer::Rejected { kind, message } => Wire::Refused(Refusal { kind, message }),
+        Reply::Accepted => Wire::Accepted(Nothing {}),
+        Reply::AlreadyPending => Wire::AlreadyPending(Nothing {}),
+        Reply::AlreadyExecuted => Wire::AlreadyExecuted(Nothing {}),
+        Reply::NonceConflict { kind, message } => {
+            Wire::NonceConflict(ChainRejection { kind, message })
+        }
+        Reply::TryLater { kind, message } => Wire::TryLater(ChainRejection { kind, message }),
+        Reply::Rejected { kind, message } => Wire::Refused(ChainRejection { kind, message }),
     };
-    wire::SubmitTransactionAnswer { result: Some(result) }
+    wire::SubmitTransactionReply { result: Some(result) }
 }
 
 pub(super) fn read_submit_transaction(
-    response: wire::SubmitTransactionAnswer,
+    response: wire::SubmitTransactionReply,
 ) -> Result<SubmitTransactionResponse, String> {
-    use SubmitTransactionResponse as Answer;
-    use submit_transaction_answer::Result as Wire;
+    use SubmitTransactionResponse as Reply;
+    use submit_transaction_reply::Result as Wire;
     Ok(match response.result.ok_or_else(empty_response)? {
-        Wire::Accepted(_) => Answer::Accepted,
-        Wire::AlreadyPending(_) => Answer::AlreadyPending,
-        Wire::AlreadyExecuted(_) => Answer::AlreadyExecuted,
+        Wire::Accepted(_) => Reply::Accepted,
+        Wire::AlreadyPending(_) => Reply::AlreadyPending,
+        Wire::AlreadyExecuted(_) => Reply::AlreadyExecuted,
         Wire::NonceConflict(rejection) => {
             let (kind, message) = sanitize_rejection(rejection);
-            Answer::NonceConflict { kind, message }
+            Reply::NonceConflict { kind, message }
         }
         Wire::TryLater(rejection) => {
             let (kind, message) = sanitize_rejection(rejection);
-            Answer::TryLater { kind, message }
+            Reply::TryLater { kind, message }
         }
         Wire::Refused(rejection) => {
             let (kind, message) = sanitize_rejection(rejection);
-            Answer::Rejected { kind, message }
+            Reply::Rejected { kind, message }
         }
     })
 }
 
-pub(super) fn write_block(block: Option<ChainBlock>) -> wire::BlockAnswer {
-    use block_answer::Result as Wire;
+pub(super) fn write_block(block: Option<ChainBlock>) -> wire::BlockReply {
+    use block_reply::Result as Wire;
     let known = |block: ChainBlock| Wire::Known(write_chain_block(block));
-    wire::BlockAnswer { result: Some(block.map_or(Wire::Unknown(Nothing {}), known)) }
+    wire::BlockReply { result: Some(block.map_or(Wire::Unknown(Nothing {}), known)) }
 }
 
 /// Decodes a block, and checks that it has the `requested` hash.
 pub(super) fn read_block(
-    response: wire::BlockAnswer,
+    response: wire::BlockReply,
     requested: Hash,
 ) -> Result<Option<ChainBlock>, String> {
     let block = match response.result.ok_or_else(empty_response)? {
-        block_answer::Result::Known(block) => block,
-        block_answer::Result::Unknown(_) => return Ok(None),
+        block_reply::Result::Known(block) => block,
+        block_reply::Result::Unknown(_) => return Ok(None),
     };
     let block = read_chain_block(block)?;
     if block.hash != requested {
@@ -235,26 +239,24 @@ fn read_chain_block(block: wire::ChainBlock) -> Result<ChainBlock, String> {
     })
 }
 
-pub(super) fn write_execution(execution: Option<Execution>) -> wire::ExecutionAnswer {
-    use execution_answer::Result as Wire;
+pub(super) fn write_execution(execution: Option<Execution>) -> wire::ExecutionReply {
+    use execution_reply::Result as Wire;
     let executed = |execution: Execution| {
         Wire::Executed(wire::Execution {
             block_hash: execution.block_hash.0.to_vec(),
             topoheight: execution.topoheight,
         })
     };
-    wire::ExecutionAnswer {
-        result: Some(execution.map_or(Wire::NotExecuted(Nothing {}), executed)),
-    }
+    wire::ExecutionReply { result: Some(execution.map_or(Wire::NotExecuted(Nothing {}), executed)) }
 }
 
-pub(super) fn read_execution(response: wire::ExecutionAnswer) -> Result<Option<Execution>, String> {
+pub(super) fn read_execution(response: wire::ExecutionReply) -> Result<Option<Execution>, String> {
     match response.result.ok_or_else(empty_response)? {
-        execution_answer::Result::Executed(execution) => Ok(Some(Execution {
+        execution_reply::Result::Executed(execution) => Ok(Some(Execution {
             block_hash: hash(&execution.block_hash)?,
             topoheight: execution.topoheight,
         })),
-        execution_answer::Result::NotExecuted(_) => Ok(None),
+        execution_reply::Result::NotExecuted(_) => Ok(None),
     }
 }
 
@@ -274,7 +276,7 @@ fn difficulty(bytes: &[u8]) -> Result<Difficulty, String> {
     Difficulty::from_be_bytes(bytes).map_err(|error| error.to_string())
 }
 
-fn sanitize_rejection(rejection: Refusal) -> (String, String) {
+fn sanitize_rejection(rejection: ChainRejection) -> (String, String) {
     (sanitize(&rejection.kind), sanitize(&rejection.message))
 }
 

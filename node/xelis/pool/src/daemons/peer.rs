@@ -11,7 +11,7 @@ use raftpool_chain::{
     SyncStatus, Template,
 };
 use raftpool_proto::node::daemon_request::Call;
-use raftpool_proto::node::daemon_response::Answer;
+use raftpool_proto::node::daemon_response::Reply;
 use raftpool_proto::node::node_request::Request;
 use raftpool_proto::node::node_response::Response;
 use raftpool_proto::node::{DaemonRequest, NodeRequest, NodeResponse, Nothing, TopoheightRange};
@@ -46,7 +46,7 @@ impl PeerDaemon {
     async fn call<T>(
         &self,
         call: Call,
-        read: impl FnOnce(Answer) -> Result<T, String>,
+        read: impl FnOnce(Reply) -> Result<T, String>,
     ) -> Result<T, ChainError> {
         let kind = CallKind::from(&call);
         let result = self.send_and_read(kind, encode(call), read).await;
@@ -62,7 +62,7 @@ impl PeerDaemon {
         &self,
         CallKind { method, timeout, .. }: CallKind,
         request: Bytes,
-        read: impl FnOnce(Answer) -> Result<T, String>,
+        read: impl FnOnce(Reply) -> Result<T, String>,
     ) -> Result<T, ChainError> {
         let response = match self.peers.request(self.node_id, request, timeout).await {
             Ok(response) => response,
@@ -72,7 +72,7 @@ impl PeerDaemon {
             }
         };
         let reply = match decode(response) {
-            Ok(Answer::Error(error)) => {
+            Ok(Reply::Error(error)) => {
                 let problem = codec::sanitize(&error.text);
                 return Err(self.failed(method, problem, error.is_ambiguous));
             }
@@ -100,11 +100,11 @@ fn encode(call: Call) -> Bytes {
     request.encode_to_vec().into()
 }
 
-fn decode(response: Bytes) -> Result<Answer, String> {
+fn decode(response: Bytes) -> Result<Reply, String> {
     let response = NodeResponse::decode(response).map_err(|error| error.to_string())?;
     match response.response {
         Some(Response::Daemon(response)) => {
-            response.answer.ok_or("the response contains no result".into())
+            response.reply.ok_or("the response contains no result".into())
         }
         _ => Err("the response is not a daemon response".into()),
     }
@@ -112,9 +112,9 @@ fn decode(response: Bytes) -> Result<Answer, String> {
 
 /// Extracts the payload of a response, or fails if its kind does not match the request.
 macro_rules! expect_kind {
-    ($answer:expr, $kind:ident) => {
-        match $answer {
-            Answer::$kind(answer) => Ok(answer),
+    ($reply:expr, $kind:ident) => {
+        match $reply {
+            Reply::$kind(reply) => Ok(reply),
             _ => Err("the response does not match the request".to_owned()),
         }
     };

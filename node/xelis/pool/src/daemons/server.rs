@@ -13,7 +13,7 @@ use raftpool_chain::{
     ORDERED_BLOCKS_MAX, PayoutDaemon,
 };
 use raftpool_proto::node::daemon_request::Call;
-use raftpool_proto::node::daemon_response::Answer;
+use raftpool_proto::node::daemon_response::Reply;
 use raftpool_proto::node::{DaemonRequest, DaemonResponse, TopoheightRange};
 use tokio::time;
 
@@ -60,51 +60,51 @@ impl DaemonServer {
         let reply = match executed {
             Ok(Ok(reply)) => reply,
             Ok(Err(CallError::Invalid(problem))) => return Err(problem),
-            Ok(Err(CallError::Daemon(error))) => Answer::Error(codec::write_error(&error)),
+            Ok(Err(CallError::Daemon(error))) => Reply::Error(codec::write_error(&error)),
             // A submission continues in the background and may still succeed.
-            Err(_) => Answer::Error(codec::write_error(&kind.timed_out(&*self.local))),
+            Err(_) => Reply::Error(codec::write_error(&kind.timed_out(&*self.local))),
         };
-        Ok(DaemonResponse { answer: Some(reply) })
+        Ok(DaemonResponse { reply: Some(reply) })
     }
 
-    async fn execute(&self, call: Call) -> Result<Answer, CallError> {
+    async fn execute(&self, call: Call) -> Result<Reply, CallError> {
         let local = &self.local;
         Ok(match call {
-            Call::Info(_) => Answer::Info(codec::write_info(local.info().await?)),
+            Call::Info(_) => Reply::Info(codec::write_info(local.info().await?)),
             Call::SyncStatus(_) => {
-                Answer::SyncStatus(codec::write_sync_status(local.sync_status().await?))
+                Reply::SyncStatus(codec::write_sync_status(local.sync_status().await?))
             }
             Call::Template(pool) => {
                 let template = local.template(&self.address(&pool)?).await?;
-                Answer::Template(codec::write_template(&template))
+                Reply::Template(codec::write_template(&template))
             }
             Call::SubmitBlock(header) => {
                 let header = BlockHeader::decode(&header)
                     .map_err(|error| CallError::Invalid(format!("invalid block: {error}")))?;
-                Answer::SubmitBlock(codec::write_submit_block(local.submit_block(&header).await?))
+                Reply::SubmitBlock(codec::write_submit_block(local.submit_block(&header).await?))
             }
             Call::Block(hash) => {
-                Answer::Block(codec::write_block(local.block(read_hash(&hash)?).await?))
+                Reply::Block(codec::write_block(local.block(read_hash(&hash)?).await?))
             }
-            Call::Nonce(account) => Answer::Nonce(local.nonce(&self.address(&account)?).await?),
+            Call::Nonce(account) => Reply::Nonce(local.nonce(&self.address(&account)?).await?),
             Call::StableNonce(account) => {
-                Answer::StableNonce(local.stable_nonce(&self.address(&account)?).await?)
+                Reply::StableNonce(local.stable_nonce(&self.address(&account)?).await?)
             }
             Call::SubmitTransaction(tx) => {
                 check_transaction(&tx)?;
                 let reply = local.submit_transaction(&tx).await?;
-                Answer::SubmitTransaction(codec::write_submit_transaction(reply))
+                Reply::SubmitTransaction(codec::write_submit_transaction(reply))
             }
             Call::Execution(tx) => {
-                Answer::Execution(codec::write_execution(local.execution(read_hash(&tx)?).await?))
+                Reply::Execution(codec::write_execution(local.execution(read_hash(&tx)?).await?))
             }
             Call::OrderedBlocks(range) => {
                 check_range(&range)?;
                 let (first, last) = (range.first_topoheight, range.last_topoheight);
                 let blocks = local.ordered_blocks(first, last).await?;
-                Answer::OrderedBlocks(codec::write_ordered_blocks(blocks))
+                Reply::OrderedBlocks(codec::write_ordered_blocks(blocks))
             }
-            Call::IsPending(tx) => Answer::IsPending(local.is_pending(read_hash(&tx)?).await?),
+            Call::IsPending(tx) => Reply::IsPending(local.is_pending(read_hash(&tx)?).await?),
         })
     }
 

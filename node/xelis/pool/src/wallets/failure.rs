@@ -4,7 +4,7 @@
 //! reports it like any other rejection.
 
 use raftpool_chain::ChainError;
-use raftpool_proto::node::Refusal;
+use raftpool_proto::node::ChainRejection;
 
 /// The JSON-RPC code of the wallet's rejections.
 const REJECTED: i64 = -32004;
@@ -13,7 +13,7 @@ const UNREACHABLE: &str = "RAFTPOOL_UNREACHABLE";
 
 /// Encodes an error as a rejection. Returns its text as `Err` if the kind is irrelevant to the
 /// other node.
-pub(super) fn encode(error: ChainError) -> Result<Refusal, String> {
+pub(super) fn encode(error: ChainError) -> Result<ChainRejection, String> {
     let text = error.with_causes();
     let (kind, message) = match error {
         ChainError::Rpc { kind, message, .. } => (kind, message),
@@ -23,11 +23,15 @@ pub(super) fn encode(error: ChainError) -> Result<Refusal, String> {
         ChainError::Unreachable { .. } => (UNREACHABLE.to_owned(), text),
         _ => return Err(text),
     };
-    Ok(Refusal { kind, message })
+    Ok(ChainRejection { kind, message })
 }
 
-pub(super) fn decode(endpoint: String, method: &'static str, rejection: Refusal) -> ChainError {
-    let Refusal { kind, message } = rejection;
+pub(super) fn decode(
+    endpoint: String,
+    method: &'static str,
+    rejection: ChainRejection,
+) -> ChainError {
+    let ChainRejection { kind, message } = rejection;
     match kind.as_str() {
         NO_RESPONSE => ChainError::ConnectionLost { endpoint, method, source: message.into() },
         UNREACHABLE => ChainError::Unreachable { endpoint, method, source: message.into() },

@@ -11,7 +11,7 @@ use raftpool_chain::{
 use raftpool_proto::node::node_request::Request;
 use raftpool_proto::node::node_response::Response;
 use raftpool_proto::node::wallet_request::Call;
-use raftpool_proto::node::wallet_response::Answer;
+use raftpool_proto::node::wallet_response::Reply;
 use raftpool_proto::node::{
     NodeRequest, NodeResponse, Nothing, WalletBuild, WalletBuilt, WalletRequest, WalletTransfer,
     WalletTransfers,
@@ -47,7 +47,7 @@ impl PeerWallet {
         &self,
         method: &'static str,
         call: Call,
-        read: fn(Answer) -> Option<T>,
+        read: fn(Reply) -> Option<T>,
     ) -> BoxFuture<'_, Result<T, ChainError>> {
         let timeout = match call {
             Call::Build(_) | Call::Probe(_) | Call::EstimateFee(_) => BUILD_TIMEOUT,
@@ -60,10 +60,10 @@ impl PeerWallet {
             let response = self.peers.request(self.node_id, request, timeout).await;
             let response = response.map_err(|error| self.rpc_error(method, error))?;
             let reply = match NodeResponse::decode(response).map(|decoded| decoded.response) {
-                Ok(Some(Response::Wallet(response))) => response.answer,
+                Ok(Some(Response::Wallet(response))) => response.reply,
                 _ => None,
             };
-            if let Some(Answer::Rejected(rejection)) = reply {
+            if let Some(Reply::Rejected(rejection)) = reply {
                 return Err(failure::decode(self.name(), method, rejection));
             }
             let unreadable = || self.failed(method, "cannot decode the response");
@@ -108,14 +108,14 @@ impl Wallet for PeerWallet {
 
     fn address(&self) -> BoxFuture<'_, Result<String, ChainError>> {
         self.call("get_address", Call::Address(Nothing {}), |reply| match reply {
-            Answer::Address(address) => Some(address),
+            Reply::Address(address) => Some(address),
             _ => None,
         })
     }
 
     fn is_online(&self) -> BoxFuture<'_, Result<bool, ChainError>> {
         self.call("is_online", Call::IsOnline(Nothing {}), |reply| match reply {
-            Answer::IsOnline(is_online) => Some(is_online),
+            Reply::IsOnline(is_online) => Some(is_online),
             _ => None,
         })
     }
@@ -138,7 +138,7 @@ impl Wallet for PeerWallet {
 
     fn rescan(&self, from_topoheight: u64) -> BoxFuture<'_, Result<(), ChainError>> {
         self.call("rescan", Call::Rescan(from_topoheight), |reply| {
-            matches!(reply, Answer::Done(_)).then_some(())
+            matches!(reply, Reply::Done(_)).then_some(())
         })
     }
 
@@ -157,7 +157,7 @@ impl Wallet for PeerWallet {
 
     fn clear_transaction_cache(&self) -> BoxFuture<'_, Result<(), ChainError>> {
         let call = Call::ClearTransactionCache(Nothing {});
-        self.call("clear_tx_cache", call, |reply| matches!(reply, Answer::Done(_)).then_some(()))
+        self.call("clear_tx_cache", call, |reply| matches!(reply, Reply::Done(_)).then_some(()))
     }
 
     fn probe<'a>(
@@ -168,7 +168,7 @@ impl Wallet for PeerWallet {
     ) -> BoxFuture<'a, Result<(), ChainError>> {
         let call =
             Call::Probe(WalletBuild { transfers: write_transfers(transfers), nonce, fee_atomic });
-        self.call("build_transaction", call, |reply| matches!(reply, Answer::Done(_)).then_some(()))
+        self.call("build_transaction", call, |reply| matches!(reply, Reply::Done(_)).then_some(()))
     }
 
     fn build<'a>(
@@ -180,15 +180,15 @@ impl Wallet for PeerWallet {
         let call =
             Call::Build(WalletBuild { transfers: write_transfers(transfers), nonce, fee_atomic });
         self.call("build_transaction", call, |reply| match reply {
-            Answer::Built(built) => read_built(built),
+            Reply::Built(built) => read_built(built),
             _ => None,
         })
     }
 }
 
-fn number(reply: Answer) -> Option<u64> {
+fn number(reply: Reply) -> Option<u64> {
     match reply {
-        Answer::Number(number) => Some(number),
+        Reply::Number(number) => Some(number),
         _ => None,
     }
 }

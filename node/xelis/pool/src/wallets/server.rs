@@ -7,7 +7,7 @@ use raftpool_ledger::Cluster;
 use raftpool_ledger::cluster::read;
 use raftpool_ledger::view::{LedgerView, Payout};
 use raftpool_proto::node::wallet_request::Call;
-use raftpool_proto::node::wallet_response::Answer;
+use raftpool_proto::node::wallet_response::Reply;
 use raftpool_proto::node::{
     Nothing, WalletBuild, WalletBuilt, WalletRequest, WalletResponse, WalletTransfer,
 };
@@ -52,29 +52,29 @@ impl WalletServer {
         }
         let wallet = &self.wallet;
         let reply = match call {
-            Call::Address(_) => wallet.address().await.map(Answer::Address),
-            Call::IsOnline(_) => wallet.is_online().await.map(Answer::IsOnline),
-            Call::Topoheight(_) => wallet.topoheight().await.map(Answer::Number),
-            Call::Nonce(_) => wallet.nonce().await.map(Answer::Number),
+            Call::Address(_) => wallet.address().await.map(Reply::Address),
+            Call::IsOnline(_) => wallet.is_online().await.map(Reply::IsOnline),
+            Call::Topoheight(_) => wallet.topoheight().await.map(Reply::Number),
+            Call::Nonce(_) => wallet.nonce().await.map(Reply::Number),
             Call::Rescan(from_topoheight) => {
                 let begun = wallet.rescan(from_topoheight).await;
-                begun.map(|()| Answer::Done(Nothing {}))
+                begun.map(|()| Reply::Done(Nothing {}))
             }
-            Call::Balance(_) => wallet.balance_atomic().await.map(Answer::Number),
+            Call::Balance(_) => wallet.balance_atomic().await.map(Reply::Number),
             Call::EstimateFee(query) => {
                 let transfers = self.transfers(&query.transfers)?;
                 let estimate = wallet.estimate_fee_atomic(&transfers).await;
-                estimate.map(Answer::Number)
+                estimate.map(Reply::Number)
             }
             Call::ClearTransactionCache(_) => {
                 let cleared = wallet.clear_transaction_cache().await;
-                cleared.map(|()| Answer::Done(Nothing {}))
+                cleared.map(|()| Reply::Done(Nothing {}))
             }
             // The transaction never leaves this node, so it need not match a payout.
             Call::Probe(build) => {
                 let transfers = self.transfers(&build.transfers)?;
                 let probed = wallet.probe(&transfers, build.nonce, build.fee_atomic);
-                probed.await.map(|()| Answer::Done(Nothing {}))
+                probed.await.map(|()| Reply::Done(Nothing {}))
             }
             Call::Build(build) => {
                 self.check_recorded(&build).await?;
@@ -89,9 +89,9 @@ impl WalletServer {
         };
         let reply = match reply {
             Ok(reply) => reply,
-            Err(error) => Answer::Rejected(failure::encode(error)?),
+            Err(error) => Reply::Rejected(failure::encode(error)?),
         };
-        Ok(WalletResponse { answer: Some(reply) })
+        Ok(WalletResponse { reply: Some(reply) })
     }
 
     async fn check_recorded(&self, build: &WalletBuild) -> Result<(), String> {
@@ -131,9 +131,9 @@ fn is_signable(open: &Payout, build: &WalletBuild) -> bool {
         && !open.awaits_approval()
 }
 
-fn write_built(built: BuiltTransaction) -> Answer {
+fn write_built(built: BuiltTransaction) -> Reply {
     let transfers = built.transfers.iter();
-    Answer::Built(WalletBuilt {
+    Reply::Built(WalletBuilt {
         hash: built.hash.0.to_vec(),
         transfers: transfers.map(|(address, amount)| wire_transfer(address, *amount)).collect(),
         tx: built.bytes,

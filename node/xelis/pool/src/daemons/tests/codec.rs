@@ -6,7 +6,7 @@ use raftpool_chain::{
     ChainBlock, ChainError, Hash, SubmitBlockResponse, SubmitTransactionResponse, SyncStatus,
 };
 use raftpool_proto::node as wire;
-use raftpool_proto::node::daemon_response::Answer;
+use raftpool_proto::node::daemon_response::Reply;
 use raftpool_proto::node::{DaemonResponse, daemon_request::Call};
 
 use super::fakes::{block, execution, info, lost, ordered_blocks, pool, template, unreachable};
@@ -14,17 +14,17 @@ use crate::daemons::call_kind::CallKind;
 use crate::daemons::codec;
 
 /// Encodes and decodes a response.
-fn round_trip(reply: Answer) -> Answer {
-    let response = DaemonResponse { answer: Some(reply) };
+fn round_trip(reply: Reply) -> Reply {
+    let response = DaemonResponse { reply: Some(reply) };
     let bytes = response.encode_to_vec();
     let received = DaemonResponse::decode(&*bytes).expect("what was written is readable");
-    received.answer.expect("a response")
+    received.reply.expect("a response")
 }
 
 macro_rules! read {
-    ($answer:expr, $kind:ident) => {
-        match round_trip($answer) {
-            Answer::$kind(answer) => answer,
+    ($reply:expr, $kind:ident) => {
+        match round_trip($reply) {
+            Reply::$kind(reply) => reply,
             other => panic!("another kind: {other:?}"),
         }
     };
@@ -35,20 +35,20 @@ fn chain_data_round_trips() {
     for network in ["mainnet", "testnet", "stagenet", "devnet"] {
         let mut original = info(300);
         original.network = network.parse().expect("a network");
-        let read = read!(Answer::Info(codec::write_info(original.clone())), Info);
+        let read = read!(Reply::Info(codec::write_info(original.clone())), Info);
         assert_eq!(codec::read_info(read), Ok(original));
     }
     for best_topoheight in [None, Some(0), Some(u64::MAX)] {
         let original = SyncStatus { our_topoheight: 0, best_topoheight, peers: 8 };
-        let read = read!(Answer::SyncStatus(codec::write_sync_status(original)), SyncStatus);
+        let read = read!(Reply::SyncStatus(codec::write_sync_status(original)), SyncStatus);
         assert_eq!(codec::read_sync_status(read), original);
     }
     let original = template(301);
-    let read = read!(Answer::Template(codec::write_template(&original)), Template);
+    let read = read!(Reply::Template(codec::write_template(&original)), Template);
     assert_eq!(codec::read_template(read, &pool()), Ok(original));
-    assert_eq!(read!(Answer::Nonce(u64::MAX), Nonce), u64::MAX);
-    assert_eq!(read!(Answer::StableNonce(0), StableNonce), 0);
-    assert!(!read!(Answer::IsPending(false), IsPending));
+    assert_eq!(read!(Reply::Nonce(u64::MAX), Nonce), u64::MAX);
+    assert_eq!(read!(Reply::StableNonce(0), StableNonce), 0);
+    assert!(!read!(Reply::IsPending(false), IsPending));
 }
 
 #[test]
@@ -56,16 +56,16 @@ fn known_and_unknown_blocks_and_executions_round_trip() {
     let requested = Hash([5; 32]);
     let unordered = ChainBlock { ordered: None, ..block(requested) };
     for original in [None, Some(unordered), Some(block(requested))] {
-        let read = read!(Answer::Block(codec::write_block(original.clone())), Block);
+        let read = read!(Reply::Block(codec::write_block(original.clone())), Block);
         assert_eq!(codec::read_block(read, requested), Ok(original));
     }
     let original = ordered_blocks(0, 19);
     let written = codec::write_ordered_blocks(original.clone());
-    let read = read!(Answer::OrderedBlocks(written), OrderedBlocks);
+    let read = read!(Reply::OrderedBlocks(written), OrderedBlocks);
     assert_eq!(codec::read_ordered_blocks(read, 0, 19), Ok(original));
     for original in [None, Some(execution())] {
         let written = codec::write_execution(original.clone());
-        let read = read!(Answer::Execution(written), Execution);
+        let read = read!(Reply::Execution(written), Execution);
         assert_eq!(codec::read_execution(read), Ok(original));
     }
 }
@@ -81,7 +81,7 @@ fn submission_responses_round_trip() {
         SubmitBlockResponse::Rejected { kind, message },
     ] {
         let written = codec::write_submit_block(original.clone());
-        let read = read!(Answer::SubmitBlock(written), SubmitBlock);
+        let read = read!(Reply::SubmitBlock(written), SubmitBlock);
         assert_eq!(codec::read_submit_block(read), Ok(original));
     }
     let with_details = |of: fn(String, String) -> Tx| {
@@ -97,7 +97,7 @@ fn submission_responses_round_trip() {
         with_details(|kind, message| Tx::Rejected { kind, message }),
     ] {
         let written = codec::write_submit_transaction(original.clone());
-        let read = read!(Answer::SubmitTransaction(written), SubmitTransaction);
+        let read = read!(Reply::SubmitTransaction(written), SubmitTransaction);
         assert_eq!(codec::read_submit_transaction(read), Ok(original));
     }
 }
@@ -111,7 +111,7 @@ fn errors_keep_text_and_ambiguity() {
         response: "starting".into(),
     };
     for error in [lost("info"), unreachable(), broken] {
-        let read = read!(Answer::Error(codec::write_error(&error)), Error);
+        let read = read!(Reply::Error(codec::write_error(&error)), Error);
         assert_eq!(read.text, error.to_string());
         assert_eq!(read.is_ambiguous, error.is_ambiguous());
     }
@@ -121,10 +121,10 @@ fn errors_keep_text_and_ambiguity() {
 #[test]
 fn missing_or_invalid_fields_are_errors() {
     let requested = Hash([5; 32]);
-    assert!(codec::read_block(wire::BlockAnswer::default(), requested).is_err());
-    assert!(codec::read_execution(wire::ExecutionAnswer::default()).is_err());
-    assert!(codec::read_submit_block(wire::SubmitBlockAnswer::default()).is_err());
-    assert!(codec::read_submit_transaction(wire::SubmitTransactionAnswer::default()).is_err());
+    assert!(codec::read_block(wire::BlockReply::default(), requested).is_err());
+    assert!(codec::read_execution(wire::ExecutionReply::default()).is_err());
+    assert!(codec::read_submit_block(wire::SubmitBlockReply::default()).is_err());
+    assert!(codec::read_submit_transaction(wire::SubmitTransactionReply::default()).is_err());
     assert!(codec::read_info(wire::ChainInfo::default()).is_err());
 
     let other = codec::write_block(Some(block(Hash([6; 32]))));
@@ -172,9 +172,9 @@ fn template_paying_another_key_is_rejected() {
 
 #[test]
 fn peer_text_is_truncated_to_one_line() {
-    let rejection = wire::Refusal { kind: "A\nB".into(), message: "ä".repeat(100_000) };
-    let reply = wire::SubmitBlockAnswer {
-        result: Some(wire::submit_block_answer::Result::Refused(rejection)),
+    let rejection = wire::ChainRejection { kind: "A\nB".into(), message: "ä".repeat(100_000) };
+    let reply = wire::SubmitBlockReply {
+        result: Some(wire::submit_block_reply::Result::Refused(rejection)),
     };
     match codec::read_submit_block(reply) {
         Ok(SubmitBlockResponse::Rejected { kind, message }) => {

@@ -7,7 +7,7 @@ use raftpool_chain::{
     SubmitTransactionResponse,
 };
 use raftpool_proto::node::daemon_request::Call;
-use raftpool_proto::node::daemon_response::Answer;
+use raftpool_proto::node::daemon_response::Reply;
 use raftpool_proto::node::{DaemonRequest, DaemonResponse, Nothing, TopoheightRange};
 use tokio::task::JoinSet;
 
@@ -118,7 +118,7 @@ async fn mismatched_response_is_rejected() {
     use raftpool_proto::node::node_response::Response;
     let fixture = DaemonFixture::start(2);
     let (peer, _) = peer(&fixture);
-    let response = DaemonResponse { answer: Some(Answer::StableNonce(7)) };
+    let response = DaemonResponse { reply: Some(Reply::StableNonce(7)) };
     let response = NodeResponse { response: Some(Response::Daemon(response)) };
     fixture.link(2, Link::Returns(response.encode_to_vec().into()));
     assert_eq!(peer.stable_nonce(&pool()).await.unwrap(), 7);
@@ -207,8 +207,8 @@ async fn hung_daemon_call_times_out() {
     fixture.daemons[&2].hold(Some("template"));
     let call = Call::Template(pool().as_str().to_owned());
     let reply = with_timeout("the answer", send_call(&fixture, 1, call)).await;
-    match reply.expect("a response").answer {
-        Some(Answer::Error(error)) => {
+    match reply.expect("a response").reply {
+        Some(Reply::Error(error)) => {
             assert!(error.is_ambiguous);
             assert!(error.text.contains("within 2000 ms"), "{}", error.text);
         }
