@@ -80,9 +80,10 @@ impl Regions {
         let pool = ClusterPool::start(ClusterOptions {
             pool: PoolOptions { share_difficulty: 1_000_000, ..PoolOptions::default() },
             heartbeat_ms: timing.heartbeat_ms,
-            election_timeout_ms: match round_trip <= timing.round_trip_max() {
-                true => timing.election_timeout_ms,
-                false => 3 * round_trip_ms,
+            election_timeout_ms: if round_trip <= timing.round_trip_max() {
+                timing.election_timeout_ms
+            } else {
+                3 * round_trip_ms
             },
             snapshot_entries: 100_000,
             log_entries_kept: 50_000,
@@ -140,12 +141,11 @@ impl Regions {
             anyhow::Ok(times)
         });
         let time = median(try_join_all(miners).await?.concat());
-        Ok(match self.round_trip.is_zero() {
-            true => format!("{} ms", time.as_millis()),
-            false => {
-                let round_trips = time.div_duration_f64(self.round_trip);
-                format!("{} ms, {round_trips:.1} round trips", time.as_millis())
-            }
+        Ok(if self.round_trip.is_zero() {
+            format!("{} ms", time.as_millis())
+        } else {
+            let round_trips = time.div_duration_f64(self.round_trip);
+            format!("{} ms, {round_trips:.1} round trips", time.as_millis())
         })
     }
 
@@ -157,9 +157,10 @@ impl Regions {
             let proxy = leader.proxy.as_ref().context("a proxy")?;
             let mut miners = try_join_all(followers.iter().map(|it| connect(it))).await?;
             let started = Instant::now();
-            match is_killed {
-                true => leader.process.kill().await,
-                false => leader.process.freeze().await?,
+            if is_killed {
+                leader.process.kill().await
+            } else {
+                leader.process.freeze().await?
             }
             let refuse = async {
                 // The end of the connections travels one way, and then the probe both ways.
@@ -169,9 +170,10 @@ impl Regions {
             tokio::join!(try_join_all(miners.iter_mut().map(share_accepted)), refuse).0?;
             pauses.push(started.elapsed());
             proxy.set_listening(true);
-            match is_killed {
-                true => leader.process.start(&[]).await?,
-                false => leader.process.thaw().await?,
+            if is_killed {
+                leader.process.start(&[]).await?
+            } else {
+                leader.process.thaw().await?
             }
             connect(&leader).await?;
             // The others reconnect to it within a second.

@@ -97,9 +97,10 @@ pub fn accounts(key_file: &Path) -> String {
 }
 
 fn extra_sections(options: &PoolOptions, password_file: &Path) -> String {
-    match options.has_accounts {
-        true => accounts(&password_file.with_file_name(KEY_FILE)) + &options.sections,
-        false => options.sections.clone(),
+    if options.has_accounts {
+        accounts(&password_file.with_file_name(KEY_FILE)) + &options.sections
+    } else {
+        options.sections.clone()
     }
 }
 
@@ -212,10 +213,7 @@ filter = "info,openraft=warn"
         verification = if options.hashing { "full" } else { "without-hashing" },
         connections = options.connections_max,
         verifiers = options.verifier_threads,
-        tls = match options.has_tls {
-            true => tls(password_file),
-            false => String::new(),
-        },
+        tls = if options.has_tls { tls(password_file) } else { String::new() },
         fee = options.pplns_fee_bps,
         threshold = options.payout_threshold_atomic,
         interval = options.payout_interval_ms,

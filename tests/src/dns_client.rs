@@ -58,9 +58,10 @@ async fn query_once(
     kind: RecordType,
     timeout: Duration,
 ) -> Result<Option<Message>> {
-    let own: SocketAddr = match server.ip().is_loopback() {
-        true => SocketAddr::from(([127, 0, 0, 1], 0)),
-        false => SocketAddr::from(([0, 0, 0, 0], 0)),
+    let own: SocketAddr = if server.ip().is_loopback() {
+        SocketAddr::from(([127, 0, 0, 1], 0))
+    } else {
+        SocketAddr::from(([0, 0, 0, 0], 0))
     };
     let socket = UdpSocket::bind(own).await?;
     socket.send_to(&encode_query(name, kind)?, server).await?;

@@ -162,9 +162,10 @@ impl Site {
             // Half of the sites use a new worker name for each connection, so that a share lost on
             // one connection cannot be masked by a duplicate on another. The others keep their name
             // and thus their worker state.
-            let worker = match self.number % 4 < 2 {
-                true => format!("site{}", self.number),
-                false => format!("site{}-{session}", self.number),
+            let worker = if self.number % 4 < 2 {
+                format!("site{}", self.number)
+            } else {
+                format!("site{}-{session}", self.number)
             };
             if let Some(node) = self.choose_node().await {
                 let password = self.options.password;
@@ -259,9 +260,10 @@ impl Site {
         if !matches!(self.options.selection, NodeSelection::Roaming) {
             return STICKY_TIMEOUT;
         }
-        match self.random.random_bool(0.3) {
-            true => Duration::from_millis(self.random.random_range(300..2_000)),
-            false => DRAIN_TIMEOUT,
+        if self.random.random_bool(0.3) {
+            Duration::from_millis(self.random.random_range(300..2_000))
+        } else {
+            DRAIN_TIMEOUT
         }
     }
 

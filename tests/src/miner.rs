@@ -202,9 +202,10 @@ impl ScriptedMiner {
                 if self.pending.remove(&id).is_none() {
                     bail!("a response without a request: {message}");
                 }
-                match message["result"] == json!(true) {
-                    true => self.accepted += 1,
-                    false => self.rejected.push(message["error"]["message"].to_string()),
+                if message["result"] == json!(true) {
+                    self.accepted += 1
+                } else {
+                    self.rejected.push(message["error"]["message"].to_string())
                 }
             }
             None => self.close_message = format!(": {}", message["error"]["message"]),

@@ -161,9 +161,10 @@ fn shorten_durations(rules: &str) -> Result<String> {
     let mut text = String::new();
     for line in rules.lines() {
         let indent = line.len() - line.trim_start().len();
-        match line.trim_start().starts_with("for: ") {
-            true => text += &format!("{}for: 1s\n", &line[..indent]),
-            false => text += &format!("{line}\n"),
+        if line.trim_start().starts_with("for: ") {
+            text += &format!("{}for: 1s\n", &line[..indent])
+        } else {
+            text += &format!("{line}\n")
         }
     }
     for window in WINDOWS {

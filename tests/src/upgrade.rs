@@ -314,9 +314,8 @@ impl JobWatch {
             let before = *seen.borrow();
             let is_stopped = stopped == Some(*id);
             // Wait for two templates, because the first may already have been in flight.
-            let reached = seen.wait_for(|now| match is_stopped {
-                true => !now.is_connected,
-                false => now.templates >= before.templates + 2,
+            let reached = seen.wait_for(|now| {
+                if is_stopped { !now.is_connected } else { now.templates >= before.templates + 2 }
             });
             let now = *tokio::time::timeout(DEADLINE, reached)
                 .await

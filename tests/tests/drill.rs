@@ -124,10 +124,8 @@ impl Drill {
     async fn busy_leader(&self) -> Result<(u64, NodeMiners)> {
         let leader = self.pool.leader().await?;
         let busiest = (1..=3).max_by_key(|id| self.miners_at(*id).len());
-        let chosen = match self.miners_at(leader).is_empty() {
-            true => busiest.context("a node")?,
-            false => leader,
-        };
+        let chosen =
+            if self.miners_at(leader).is_empty() { busiest.context("a node")? } else { leader };
         let listed_at = Instant::now();
         let numbers = self.miners_at(chosen);
         ensure!(!numbers.is_empty(), "nobody mines at node {chosen}");

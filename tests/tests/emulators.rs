@@ -87,9 +87,10 @@ impl Miner {
         let address: SocketAddr = address.context("no miners are served")?;
         let stream = TcpStream::connect(address).await?;
         stream.set_nodelay(true)?;
-        let connection: Box<dyn Wire> = match is_encrypted {
-            false => Box::new(stream),
-            true => Box::new(tls::handshake(stream, root).await?),
+        let connection: Box<dyn Wire> = if is_encrypted {
+            Box::new(tls::handshake(stream, root).await?)
+        } else {
+            Box::new(stream)
         };
         let worker = transport.worker();
         match transport {

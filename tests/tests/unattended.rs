@@ -42,10 +42,7 @@ fn alert_summary(node: &NodeProcess, alert: &str) -> Result<Option<String>> {
 async fn alert(node: &NodeProcess, alert: &str) -> Result<String> {
     let series = format!("raftpool_health_findings{{alert=\"{alert}\"}}");
     wait::until(alert, DEADLINE, || async {
-        match node.metric(&series).await? > 0.0 {
-            true => alert_summary(node, alert),
-            false => Ok(None),
-        }
+        if node.metric(&series).await? > 0.0 { alert_summary(node, alert) } else { Ok(None) }
     })
     .await
 }

@@ -79,9 +79,10 @@ impl LedgerView<'_> {
             if let Some(Change::Settings(settings)) = audit.change {
                 found = Some(settings);
             }
-            Ok(match found.is_some() || count >= changes_max {
-                true => ControlFlow::Break(()),
-                false => ControlFlow::Continue(()),
+            Ok(if found.is_some() || count >= changes_max {
+                ControlFlow::Break(())
+            } else {
+                ControlFlow::Continue(())
             })
         })?;
         Ok(found)

@@ -97,10 +97,7 @@ fn check_expiry(draft: &Draft<'_>, until_ms: u64) -> Result<(), Rejection> {
 /// Increments the ban count, or rejects the ban if no slot is free.
 fn reserve_slot(draft: &mut Draft<'_>, miner: &str, worker: &str) -> Result<(), CommandError> {
     let is_known = draft.view().worker_row(miner, worker)?.is_some_and(|worker| worker.shares > 0);
-    let limit = match is_known {
-        true => BANS_MAX,
-        false => BANS_MAX - BANS_RESERVED_FOR_KNOWN_WORKERS,
-    };
+    let limit = if is_known { BANS_MAX } else { BANS_MAX - BANS_RESERVED_FOR_KNOWN_WORKERS };
     draft.change(key::bans_head(), |head| {
         if head.count >= limit {
             return Err(Rejection::BansFull { limit }.into());

@@ -258,9 +258,10 @@ fn inner_body(body: &Body) -> Option<&Body> {
 /// Rejects the command unless version 3, which introduced users, is finalized. Older commands have
 /// extra effects when users exist, so there must be none while an older release can be a member.
 fn require_v3<'b, 'a>(draft: &'b mut Draft<'a>) -> Result<&'b mut Draft<'a>, CommandError> {
-    match version::is_finalized(draft, 3)? {
-        true => Ok(draft),
-        false => Err(UserRejection::NotFinalized.into()),
+    if version::is_finalized(draft, 3)? {
+        Ok(draft)
+    } else {
+        Err(UserRejection::NotFinalized.into())
     }
 }
 

@@ -120,8 +120,9 @@ fn check_group(user: &User, groups: &[Group], group: &Group) -> Result<(), Comma
 }
 
 fn save(draft: &mut Draft<'_>, user_id: u64, groups: Vec<Group>) {
-    match groups.is_empty() {
-        true => draft.delete(key::groups(user_id)),
-        false => draft.put(key::groups(user_id), &row::Groups { groups }),
+    if groups.is_empty() {
+        draft.delete(key::groups(user_id))
+    } else {
+        draft.put(key::groups(user_id), &row::Groups { groups })
     }
 }

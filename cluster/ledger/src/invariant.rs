@@ -147,9 +147,10 @@ pub(crate) fn check_totals(state: &dyn StateRead, coin: &CoinParams) -> Result<(
 
 /// Checks L5 for sales. The sales head is not read if the ledger has never had a sale.
 fn check_sales(state: &dyn StateRead, accounts: &row::Accounts) -> Result<(), ApplyError> {
-    let open = match accounts.amounts.contains_key(&i32::from(Account::Selling)) {
-        true => load(state, &key::sales_head())?.unwrap_or_default().open_atomic,
-        false => 0,
+    let open = if accounts.amounts.contains_key(&i32::from(Account::Selling)) {
+        load(state, &key::sales_head())?.unwrap_or_default().open_atomic
+    } else {
+        0
     };
     let [selling, sold, exchanged] =
         [Account::Selling, Account::Sold, Account::Exchanged].map(|it| amount(accounts, it));

@@ -106,8 +106,5 @@ pub(crate) fn load_intact(
 
 /// Returns the threshold that a miner's record must hold.
 pub(crate) fn payable_from(preferences: &row::MinerPreferences, is_held: bool) -> u64 {
-    match is_held {
-        true => NEVER,
-        false => preferences.payout_threshold_atomic,
-    }
+    if is_held { NEVER } else { preferences.payout_threshold_atomic }
 }

@@ -118,9 +118,10 @@ fn is_next_sample(
                 let published_at_ms = sample.published_at_ms;
                 *sample == row::NetworkSample { published_at_ms, ..known }
             });
-            match is_same {
-                true => Ok(false),
-                false => Err(Rejection::NetworkSampleOverlap { provided, expected }.into()),
+            if is_same {
+                Ok(false)
+            } else {
+                Err(Rejection::NetworkSampleOverlap { provided, expected }.into())
             }
         }
     }

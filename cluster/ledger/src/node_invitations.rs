@@ -121,10 +121,7 @@ pub fn find_redeemable(
     if invitation.is_cancelled {
         return reject("cancelled".into());
     }
-    match now_ms < invitation.expires_at_ms {
-        true => Ok(position),
-        false => reject("expired".into()),
-    }
+    if now_ms < invitation.expires_at_ms { Ok(position) } else { reject("expired".into()) }
 }
 
 /// Drops all invitations after a restore, which could otherwise make a used one valid again.

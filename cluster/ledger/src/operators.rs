@@ -129,9 +129,10 @@ impl LedgerView<'_> {
     /// `settings` are those of this view's coin, but only the default coin's settings hold the
     /// rule.
     pub fn operators_need_second_factor(&self, settings: &Settings) -> ViewResult<bool> {
-        let rule = match self.coin_id().is_default() {
-            true => settings.operator_second_factor(),
-            false => self.pool_settings()?.operator_second_factor(),
+        let rule = if self.coin_id().is_default() {
+            settings.operator_second_factor()
+        } else {
+            self.pool_settings()?.operator_second_factor()
         };
         Ok(match rule {
             SecondFactorRule::Auto => self.load(key::created_with())?.is_some(),

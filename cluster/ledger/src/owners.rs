@@ -68,9 +68,10 @@ pub(crate) fn open(
     let same = |known: &&row::OwnerSession| known.challenge == command.challenge;
     if let Some(known) = owner.sessions.iter().find(same) {
         // The same session is a retry after a lost response. Anything else reuses the challenge.
-        return match known.hash == command.session_hash && !known.is_closed {
-            true => Ok(Outcome::Done),
-            false => Err(Rejection::ChallengeUsed.into()),
+        return if known.hash == command.session_hash && !known.is_closed {
+            Ok(Outcome::Done)
+        } else {
+            Err(Rejection::ChallengeUsed.into())
         };
     }
     let is_in_time = command.expires_at_ms > now_ms
@@ -97,12 +98,11 @@ fn check_session_limit(owner: &row::Owner, counts_open: bool) -> Result<(), Reje
         owner.sessions.iter().filter(|known| !known.is_closed).count() as u64,
     );
     let full = |sessions_max| Err(Rejection::TooManyOwnerSessions { sessions_max });
-    match counts_open {
-        true if kept >= SESSIONS_KEPT_MAX => full(SESSIONS_KEPT_MAX),
-        true if open >= SESSIONS_MAX => full(SESSIONS_MAX),
-        false if kept >= SESSIONS_MAX => full(SESSIONS_MAX),
-        _ => Ok(()),
+    if counts_open && kept >= SESSIONS_KEPT_MAX {
+        return full(SESSIONS_KEPT_MAX);
     }
+    let counted = if counts_open { open } else { kept };
+    if counted >= SESSIONS_MAX { full(SESSIONS_MAX) } else { Ok(()) }
 }
 
 /// Closes all open sessions and returns whether there were any.

@@ -77,10 +77,7 @@ pub(crate) fn keys<R>(
     }
     each_key(state, range, Direction::Ascending, |key| {
         keys.push(Key::from_bytes(key.to_vec()));
-        match keys.len() < limit {
-            true => ControlFlow::Continue(()),
-            false => ControlFlow::Break(()),
-        }
+        if keys.len() < limit { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
     })?;
     Ok(keys)
 }

@@ -113,10 +113,7 @@ pub fn duration(duration_ms: u64) -> String {
     let parts = parts.into_iter().skip_while(|(count, _)| *count == 0);
     let parts = parts.take(2).filter(|(count, _)| *count > 0);
     let parts: Vec<_> = parts.map(|(count, unit)| pluralize(count, unit)).collect();
-    match parts.is_empty() {
-        true => "0 seconds".into(),
-        false => parts.join(" "),
-    }
+    if parts.is_empty() { "0 seconds".into() } else { parts.join(" ") }
 }
 
 /// Formats the age of a timestamp. Ages of a minute or more are rounded down to whole minutes.

@@ -155,9 +155,10 @@ impl LedgerView<'_> {
         for id in self.abandoned_payout_ids()? {
             let payout = self.load(key::payout(id))?.unwrap_or_default();
             let keeps_nonce = matches!(&payout.end, Some(End::Abandoned(end)) if end.keeps_nonce);
-            let is_executable = match payout.inputs.is_empty() {
-                true => keeps_nonce && payout.nonce >= head.nonce_floor,
-                false => head.executable_abandoned_ids.contains(&id),
+            let is_executable = if payout.inputs.is_empty() {
+                keeps_nonce && payout.nonce >= head.nonce_floor
+            } else {
+                head.executable_abandoned_ids.contains(&id)
             };
             ids.extend(is_executable.then_some(id));
         }

@@ -78,10 +78,7 @@ impl LedgerView<'_> {
         let is_online = offline.is_active(worker.last_share_ms, now_ms)
             && (idle_ms < offline.min_ms
                 || idle_ms < self.offline_alert_after_ms(address, worker, offline)?);
-        Ok(match is_online {
-            true => Presence::Online,
-            false => Presence::Offline,
-        })
+        Ok(if is_online { Presence::Online } else { Presence::Offline })
     }
 
     /// Returns the time without a share that bad luck cannot explain.

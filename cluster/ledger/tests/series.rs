@@ -150,12 +150,11 @@ fn every_span_equals_the_sum_of_its_recorded_work() {
             pool.time_ms += pause_ms(&mut random);
             let miner = MINERS[random.random_range(0..2)];
             let worker = WORKERS[random.random_range(0..3)];
-            match random.random_bool(0.7) {
-                true => pool.work(miner, worker, random.random_range(1..1_000)),
-                false => {
-                    let reason = random.random_range(1..9);
-                    pool.reject(miner, worker, reason, random.random_range(1..5));
-                }
+            if random.random_bool(0.7) {
+                pool.work(miner, worker, random.random_range(1..1_000))
+            } else {
+                let reason = random.random_range(1..9);
+                pool.reject(miner, worker, reason, random.random_range(1..5));
             }
             if random.random_bool(0.05) {
                 pool.check(0, u64::MAX);

@@ -108,11 +108,12 @@ impl RaftNode {
         let confirmed = self.read_index_here().await?;
         let index = confirmed.max(self.members_index());
         let deadline = Instant::now() + CHANGE_TIMEOUT;
-        match self.wait_applied(index, deadline).await {
-            true => Ok(()),
-            false => Err(ChangeError::NotLeader(format!(
+        if self.wait_applied(index, deadline).await {
+            Ok(())
+        } else {
+            Err(ChangeError::NotLeader(format!(
                 "the previous change is not committed: entry {index} is not applied yet"
-            ))),
+            )))
         }
     }
 
@@ -143,9 +144,10 @@ impl RaftNode {
         let stored = self.stored_membership();
         let members = self.members_here();
         if let Some(known) = members.iter().find(|member| member.node_id == node_id) {
-            return match is_invited && known.address == address {
-                true => Ok(()),
-                false => self.add_existing(known, &address).await,
+            return if is_invited && known.address == address {
+                Ok(())
+            } else {
+                self.add_existing(known, &address).await
             };
         }
         if let Some(other) = members.iter().find(|it| it.holds_address(&address, replaces_node_id))
@@ -226,18 +228,17 @@ impl RaftNode {
             return Ok(());
         };
         let ids = BTreeSet::from([node_id]);
-        let change = match member.is_voter {
-            true => {
-                let mut voters = voters(&members);
-                voters.remove(&node_id);
-                if voters.is_empty() {
-                    return rejected(format!("node {node_id} is the only voter"));
-                }
-                check_not_two_voters(&voters, is_forced)?;
-                check_majority(&members, &voters)?;
-                ChangeMembers::RemoveVoters(ids)
+        let change = if member.is_voter {
+            let mut voters = voters(&members);
+            voters.remove(&node_id);
+            if voters.is_empty() {
+                return rejected(format!("node {node_id} is the only voter"));
             }
-            false => ChangeMembers::RemoveNodes(ids),
+            check_not_two_voters(&voters, is_forced)?;
+            check_majority(&members, &voters)?;
+            ChangeMembers::RemoveVoters(ids)
+        } else {
+            ChangeMembers::RemoveNodes(ids)
         };
         self.hand_over_before_leaving(node_id).await?;
         self.preserve_max_id(node_id).await?;
@@ -253,9 +254,10 @@ impl RaftNode {
             return rejected(format!("node {new} is not a member: add it first"));
         };
         let Some(leaving) = find(old) else {
-            return match replacement.is_voter {
-                true => Ok(()),
-                false => rejected(format!("node {old} is not a member")),
+            return if replacement.is_voter {
+                Ok(())
+            } else {
+                rejected(format!("node {old} is not a member"))
             };
         };
         if !leaving.is_voter {

@@ -60,10 +60,7 @@ pub(crate) async fn run_discovery(node: Weak<RaftNode>) {
         if node.stop_reason().is_some() {
             return;
         }
-        searches = match node.has_lost_contact() {
-            true => searches.wrapping_add(1),
-            false => 0,
-        };
+        searches = if node.has_lost_contact() { searches.wrapping_add(1) } else { 0 };
         if searches > 0 && is_due(searches) {
             node.discover_members().await;
         }
@@ -101,13 +98,12 @@ impl RaftNode {
     /// Returns whether a member that this node needs is unresponsive.
     fn has_lost_contact(&self) -> bool {
         let own_id = self.config.identity.node_id;
-        match self.is_leader() {
-            true => {
-                let members = self.members_here();
-                let mut others = members.iter().filter(|member| member.node_id != own_id);
-                others.any(|member| !member.is_responsive())
-            }
-            false => self.time_since_leader_contact() > NO_CONTACT_MAX,
+        if self.is_leader() {
+            let members = self.members_here();
+            let mut others = members.iter().filter(|member| member.node_id != own_id);
+            others.any(|member| !member.is_responsive())
+        } else {
+            self.time_since_leader_contact() > NO_CONTACT_MAX
         }
     }
 
@@ -143,9 +139,10 @@ impl RaftNode {
     async fn lost_members(&self) -> Vec<u64> {
         let members = self.members_here().into_iter();
         let others = members.filter(|member| member.node_id != self.config.identity.node_id);
-        let missed: Vec<_> = match self.is_leader() {
-            true => others.filter(|member| !member.is_responsive()).collect(),
-            false => others.collect(),
+        let missed: Vec<_> = if self.is_leader() {
+            others.filter(|member| !member.is_responsive()).collect()
+        } else {
+            others.collect()
         };
         let request = missed.iter().map(|member| async move {
             let (node_id, address) = (member.node_id, &member.address);
@@ -183,9 +180,10 @@ impl RaftNode {
         }
         let address = self.address.clone();
         let change = Change::Move(peer::Move { node_id, address });
-        let report = match self.is_leader() {
-            true => self.change_for_peer(change, Route::begin(node_id)).await,
-            false => self.report_via_peers(&change).await,
+        let report = if self.is_leader() {
+            self.change_for_peer(change, Route::begin(node_id)).await
+        } else {
+            self.report_via_peers(&change).await
         };
         let report = match report {
             Ok(()) => Ok(()),

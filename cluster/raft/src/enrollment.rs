@@ -175,9 +175,10 @@ pub(crate) async fn accept<S: AsyncRead + AsyncWrite + Unpin>(
     let is_joining =
         start.client_hello().alpn().is_some_and(|mut all| all.any(|it| it == PROTOCOL));
     let material = certificates.current();
-    Ok(match is_joining {
-        true => Accepted::Joining(start.into_stream(material.enrollment.clone()).await?),
-        false => Accepted::Peer(start.into_stream(material.server.clone()).await?),
+    Ok(if is_joining {
+        Accepted::Joining(start.into_stream(material.enrollment.clone()).await?)
+    } else {
+        Accepted::Peer(start.into_stream(material.server.clone()).await?)
     })
 }
 

@@ -67,15 +67,16 @@ pub enum RaftNodeError {
 }
 
 fn id_in_use(node_id: u64, is_member: bool, reported_by: u64, next_node_id: u64) -> String {
-    let (state, command) = match is_member {
-        true => (
+    let (state, command) = if is_member {
+        (
             "is a cluster member, so it has lost its data, including its vote and log",
             format!("raftpool cluster replace CONFIG {node_id} {next_node_id} ADDRESS"),
-        ),
-        false => (
+        )
+    } else {
+        (
             "is a former cluster member, and IDs are never reused",
             format!("raftpool cluster add CONFIG {next_node_id} ADDRESS"),
-        ),
+        )
     };
     format!(
         "the data directory is empty, but node {reported_by} reports that node {node_id} {state}: give \

@@ -50,10 +50,11 @@ impl RaftNode {
         if is_initialized && !(is_sole_voter && self.may_campaign()) {
             return Ok(());
         }
-        match is_initialized {
+        if is_initialized {
             // A sole voter is the only possible leader, so skip the election timeout.
-            true => self.raft.trigger().elect(false).await,
-            false => self.initialize().await,
+            self.raft.trigger().elect(false).await
+        } else {
+            self.initialize().await
         }
         .map_err(|fatal| self.consensus_error(fatal.to_string()))?;
         self.wait_recovered().await?;

@@ -67,10 +67,7 @@ impl RaftNode {
     /// Returns the leader if it is a member and there was recent contact. It may be this node.
     pub(crate) fn known_leader(&self) -> Option<u64> {
         let own_id = self.config.identity.node_id;
-        let leader = match self.is_leader() {
-            true => own_id,
-            false => self.leader_contact.last.lock().0?,
-        };
+        let leader = if self.is_leader() { own_id } else { self.leader_contact.last.lock().0? };
         let is_recent =
             self.time_since_leader_contact() <= self.config.timing.leader_loss_timeout();
         let is_member = self.registry.status(leader) == MemberStatus::Member;

@@ -107,10 +107,12 @@ impl MemberRegistry {
     pub(crate) fn status(&self, node_id: u64) -> MemberStatus {
         let known = self.known.read();
         let (effective, committed) = (&known.effective, &known.committed);
-        match effective.nodes.contains_key(&node_id) || committed.nodes.contains_key(&node_id) {
-            true => MemberStatus::Member,
-            false if committed.ids_up_to >= node_id => MemberStatus::Removed,
-            false => MemberStatus::Unknown,
+        if effective.nodes.contains_key(&node_id) || committed.nodes.contains_key(&node_id) {
+            MemberStatus::Member
+        } else if committed.ids_up_to >= node_id {
+            MemberStatus::Removed
+        } else {
+            MemberStatus::Unknown
         }
     }
 

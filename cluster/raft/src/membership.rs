@@ -146,16 +146,15 @@ impl RaftNode {
             let matched = metrics.replication.as_ref().and_then(|all| *all.get(node_id)?);
             let last_contact = metrics.heartbeat.as_ref().and_then(|all| *all.get(node_id)?);
             let is_leading_self = *node_id == own_id && metrics.replication.is_some();
-            let matched_index = match is_leading_self {
-                true => last,
-                false => matched.map(|matched| matched.index()),
-            };
-            let since_contact_ms = match is_leading_self {
-                true => Some(0),
-                false => last_contact.map(|last_contact| {
+            let matched_index =
+                if is_leading_self { last } else { matched.map(|matched| matched.index()) };
+            let since_contact_ms = if is_leading_self {
+                Some(0)
+            } else {
+                last_contact.map(|last_contact| {
                     let elapsed = last_contact.elapsed();
                     u64::try_from(elapsed.as_millis()).unwrap_or(u64::MAX)
-                }),
+                })
             };
             let next = |index: Option<u64>| index.map_or(0, |index| index + 1);
             let is_leading = metrics.replication.is_some();

@@ -197,14 +197,13 @@ impl RaftNode {
             ));
         };
         self.require_version(REVOKING_VERSION)?;
-        let certificates_from_ms = match node_id == self.config.identity.node_id {
-            true => self.status_message().certificate_from_ms,
-            false => {
-                let address = self.registry.dial_address(node_id, &node.peer_address);
-                let status = self.query_status((node_id, &address)).await;
-                let status = status.map_err(|error| ChangeError::Rejected(error.to_string()))?;
-                status.certificate_from_ms
-            }
+        let certificates_from_ms = if node_id == self.config.identity.node_id {
+            self.status_message().certificate_from_ms
+        } else {
+            let address = self.registry.dial_address(node_id, &node.peer_address);
+            let status = self.query_status((node_id, &address)).await;
+            let status = status.map_err(|error| ChangeError::Rejected(error.to_string()))?;
+            status.certificate_from_ms
         };
         if certificates_from_ms <= node.certificates_from_ms {
             return Ok(());

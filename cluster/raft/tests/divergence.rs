@@ -22,10 +22,7 @@ struct CorruptState;
 
 impl Fault for CorruptState {
     fn after_apply(&self, index: u64, state: &mut Overlay<'_>) -> Result<(), StateError> {
-        match index == CORRUPT_INDEX {
-            true => corrupt_digest(state),
-            false => Ok(()),
-        }
+        if index == CORRUPT_INDEX { corrupt_digest(state) } else { Ok(()) }
     }
 }
 

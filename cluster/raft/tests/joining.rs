@@ -91,9 +91,10 @@ impl PeerService for Echo {
         request: Bytes,
     ) -> BoxFuture<'_, Result<Bytes, String>> {
         Box::pin(async move {
-            match request.is_empty() {
-                true => Err("nothing was asked".to_owned()),
-                false => Ok([&[from_node as u8], &request[..]].concat().into()),
+            if request.is_empty() {
+                Err("nothing was asked".to_owned())
+            } else {
+                Ok([&[from_node as u8], &request[..]].concat().into())
             }
         })
     }

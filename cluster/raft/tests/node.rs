@@ -159,16 +159,18 @@ impl Fault for FaultyDisk {
         while self.hangs.load(Ordering::SeqCst) {
             std::thread::yield_now();
         }
-        match self.fails.load(Ordering::SeqCst) {
-            true => Err(io::Error::other("input/output error")),
-            false => Ok(()),
+        if self.fails.load(Ordering::SeqCst) {
+            Err(io::Error::other("input/output error"))
+        } else {
+            Ok(())
         }
     }
 
     fn before_state_write(&self) -> io::Result<()> {
-        match self.state_fails.load(Ordering::SeqCst) {
-            true => Err(io::Error::other("input/output error")),
-            false => Ok(()),
+        if self.state_fails.load(Ordering::SeqCst) {
+            Err(io::Error::other("input/output error"))
+        } else {
+            Ok(())
         }
     }
 }

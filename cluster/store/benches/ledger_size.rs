@@ -269,10 +269,7 @@ fn size(directory: &Path) -> u64 {
     for entry in std::fs::read_dir(directory).unwrap() {
         let entry = entry.unwrap();
         let metadata = entry.metadata().unwrap();
-        sum += match metadata.is_dir() {
-            true => size(&entry.path()),
-            false => metadata.len(),
-        };
+        sum += if metadata.is_dir() { size(&entry.path()) } else { metadata.len() };
     }
     sum
 }

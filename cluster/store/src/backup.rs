@@ -161,9 +161,10 @@ fn create(
     let (digest, ledger_time_ms, recorded) =
         read_checkpoint(snapshot.path(), peek_checkpoint, |state| {
             let view = LedgerView::new(state);
-            let recorded = match attachments.iter().any(|it| it.name == ARCHIVE_ATTACHMENT) {
-                true => recorded_files(state)?,
-                false => BTreeMap::new(),
+            let recorded = if attachments.iter().any(|it| it.name == ARCHIVE_ATTACHMENT) {
+                recorded_files(state)?
+            } else {
+                BTreeMap::new()
             };
             Ok((view.digest()?, view.time_ms()?, recorded))
         })?;
@@ -184,9 +185,10 @@ fn create(
     let attachments_blake3 = write_attached(&staging, &attached)?;
     let attached_bytes: u64 = attached.iter().map(|it| it.size_bytes).sum();
     let info = BackupInfo {
-        version: match attached.is_empty() && missing.is_empty() {
-            true => PLAIN_VERSION,
-            false => BACKUP_VERSION,
+        version: if attached.is_empty() && missing.is_empty() {
+            PLAIN_VERSION
+        } else {
+            BACKUP_VERSION
         },
         cluster: hex::encode(identity.cluster_id),
         node: identity.node_id,

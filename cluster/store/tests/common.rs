@@ -138,10 +138,7 @@ pub fn copy_directory(from: &Path, to: &Path) {
 fn sizes_in(directory: &Path) -> Vec<(PathBuf, Option<u64>)> {
     let sizes = paths_in(directory).into_iter().flat_map(|path| {
         let size = fs::metadata(&path).ok().map(|metadata| metadata.len());
-        match path.is_dir() {
-            true => sizes_in(&path),
-            false => vec![(path, size)],
-        }
+        if path.is_dir() { sizes_in(&path) } else { vec![(path, size)] }
     });
     sizes.collect()
 }
@@ -150,13 +147,14 @@ fn copy_files(from: &Path, to: &Path) {
     fs::create_dir_all(to).unwrap();
     for path in paths_in(from) {
         let to = to.join(path.file_name().unwrap());
-        match path.is_dir() {
-            true => copy_files(&path, &to),
-            false => match fs::copy(path, to) {
+        if path.is_dir() {
+            copy_files(&path, &to)
+        } else {
+            match fs::copy(path, to) {
                 // RocksDB deletes obsolete files in the background.
                 Err(error) if error.kind() == io::ErrorKind::NotFound => {}
                 copied => drop(copied.unwrap()),
-            },
+            }
         }
     }
 }

@@ -31,9 +31,10 @@ impl FaultyDisk {
     }
 
     fn fail(switch: &AtomicBool) -> io::Result<()> {
-        match switch.load(Ordering::SeqCst) {
-            true => Err(io::Error::other("no space left on device")),
-            false => Ok(()),
+        if switch.load(Ordering::SeqCst) {
+            Err(io::Error::other("no space left on device"))
+        } else {
+            Ok(())
         }
     }
 }

@@ -265,10 +265,7 @@ struct CorruptAt(u64);
 
 impl Fault for CorruptAt {
     fn after_apply(&self, index: u64, state: &mut Overlay<'_>) -> Result<(), StateError> {
-        match index == self.0 {
-            true => corrupt_digest(state),
-            false => Ok(()),
-        }
+        if index == self.0 { corrupt_digest(state) } else { Ok(()) }
     }
 }
 

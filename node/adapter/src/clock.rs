@@ -44,10 +44,7 @@ impl Moment {
     /// Milliseconds since the Unix epoch.
     pub fn ms(self) -> u64 {
         let derived_ms = (self.now_ms)().saturating_sub(self.age_ms());
-        match agree(derived_ms, self.read_ms) {
-            true => self.read_ms,
-            false => derived_ms,
-        }
+        if agree(derived_ms, self.read_ms) { self.read_ms } else { derived_ms }
     }
 }
 

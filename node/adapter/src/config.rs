@@ -173,10 +173,7 @@ impl WalletSection {
 /// Returns the full name of a key, such as `coins.NAME.daemon.urls` for `daemon.urls`.
 pub fn full_key(kind: &dyn CoinKind, key: &str) -> String {
     let coin = kind.coin();
-    match coin.params.id.is_default() {
-        true => key.to_owned(),
-        false => format!("coins.{}.{key}", coin.name),
-    }
+    if coin.params.id.is_default() { key.to_owned() } else { format!("coins.{}.{key}", coin.name) }
 }
 
 /// Prefixes the key of an error with the coin's section.

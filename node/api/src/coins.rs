@@ -38,9 +38,12 @@ impl Coins {
         default: &Coin,
         ids: impl IntoIterator<Item = CoinId>,
     ) -> Arc<Self> {
-        let slot = |id: CoinId| match id.is_default() {
-            true => (id, OnceLock::from(default.clone())),
-            false => (id, OnceLock::new()),
+        let slot = |id: CoinId| {
+            if id.is_default() {
+                (id, OnceLock::from(default.clone()))
+            } else {
+                (id, OnceLock::new())
+            }
         };
         Arc::new(Self {
             reader: reader.lane(READS_MAX),

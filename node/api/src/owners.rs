@@ -85,12 +85,13 @@ pub(crate) async fn create_challenge(
     let mut nonce = [0; challenge::NONCE_BYTES];
     nonce.copy_from_slice(&app.issuer.random()[..challenge::NONCE_BYTES]);
     let created_at_ms = current_time_ms(app, pool.ledger_time_ms);
-    let audience = match pool.value.names_sites {
-        true => ChallengeAudience::Site {
+    let audience = if pool.value.names_sites {
+        ChallengeAudience::Site {
             cluster: challenge::scope(&cluster_id(app).await?, app.coin()?),
             site: site::site_for(headers, &site::sites_of(app)),
-        },
-        false => ChallengeAudience::Pool { address: pool.value.address.clone() },
+        }
+    } else {
+        ChallengeAudience::Pool { address: pool.value.address.clone() }
     };
     let challenge = Challenge { miner: miner.to_owned(), audience, created_at_ms, nonce };
     Ok(pool.map(|_| OwnerChallenge {

@@ -119,9 +119,10 @@ impl Site {
             return unknown_path(uri).await.into_response();
         }
         if let Some(file) = self.files.get(path).filter(|_| path != "/index.html") {
-            let lifetime = match path.starts_with(HASHED_PREFIX) {
-                true => "public, max-age=31536000, immutable",
-                false => "no-cache",
+            let lifetime = if path.starts_with(HASHED_PREFIX) {
+                "public, max-age=31536000, immutable"
+            } else {
+                "no-cache"
             };
             return file.respond(headers, HeaderValue::from_static(lifetime));
         }
@@ -175,10 +176,7 @@ pub(crate) async fn show(
     OriginalUri(uri): OriginalUri,
     headers: HeaderMap,
 ) -> Response {
-    let stored = match is_page(&uri) {
-        true => app.branding_if_readable().await,
-        false => None,
-    };
+    let stored = if is_page(&uri) { app.branding_if_readable().await } else { None };
     let name = split_page(uri.path()).map(|(name, _)| name);
     let coin = name.map_or(Some(CoinId::DEFAULT), |name| app.coins.cached_id(name));
     let branding = stored.map(|stored| {
@@ -223,9 +221,10 @@ impl Asset {
     fn new(path: &str, bytes: Bytes) -> Self {
         let content_type = content_type_of(path);
         let is_text = !content_type.starts_with("image/") || content_type.starts_with("image/svg");
-        let gzipped = match is_text && bytes.len() >= COMPRESSED_BYTES_MIN {
-            true => OnceLock::new(),
-            false => OnceLock::from(None),
+        let gzipped = if is_text && bytes.len() >= COMPRESSED_BYTES_MIN {
+            OnceLock::new()
+        } else {
+            OnceLock::from(None)
         };
         Self {
             etag: OnceLock::new(),

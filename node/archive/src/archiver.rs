@@ -165,10 +165,7 @@ impl Archiver {
         let files = segments.iter().flat_map(|segment| &segment.files);
         report.size_bytes = files.map(|file| file.size_bytes).sum();
         let held = self.maintain_files(&segments, report).await?;
-        match is_leader {
-            true => self.lead(&segments, &held, step, report).await,
-            false => Ok(()),
-        }
+        if is_leader { self.lead(&segments, &held, step, report).await } else { Ok(()) }
     }
 
     fn run_step_hook(&self, step: Step) {

@@ -64,10 +64,7 @@ impl ArchiveDirectory {
     /// The content is hashed only if the file has changed since it was last read.
     pub fn probe(&self, file: &ArchiveFile) -> Result<(), ArchiverError> {
         let is_known = self.hashes.lock().contains_key(&file.name);
-        match is_known {
-            true => self.open_verified(file).map(drop),
-            false => self.open(file).map(drop),
-        }
+        if is_known { self.open_verified(file).map(drop) } else { self.open(file).map(drop) }
     }
 
     /// Reads the whole file and compares its hash with the one in the ledger.
@@ -98,9 +95,10 @@ impl ArchiveDirectory {
     }
 
     pub(crate) fn path(&self, name: &str) -> Result<PathBuf, ArchiverError> {
-        match is_key(name) {
-            true => Ok(self.root.join(name)),
-            false => Err(ArchiverError::damaged(name, "its name is invalid")),
+        if is_key(name) {
+            Ok(self.root.join(name))
+        } else {
+            Err(ArchiverError::damaged(name, "its name is invalid"))
         }
     }
 
@@ -145,9 +143,10 @@ impl ArchiveDirectory {
             _ => ArchiverError::file("open", &path)(error),
         })?;
         let metadata = opened.metadata().map_err(ArchiverError::file("inspect", &path))?;
-        match metadata.len() == file.size_bytes {
-            true => Ok((opened, stamp_of(&metadata))),
-            false => Err(ArchiverError::damaged(&file.name, WRONG_SIZE)),
+        if metadata.len() == file.size_bytes {
+            Ok((opened, stamp_of(&metadata)))
+        } else {
+            Err(ArchiverError::damaged(&file.name, WRONG_SIZE))
         }
     }
 

@@ -34,10 +34,8 @@ pub(crate) fn write_table(
     let (number, month) = (range.number, month_name(range));
     let stem = format!("{coin_name}/{}/{number:04}-{month}", table.name());
     let finalized = read(cluster, |state| LedgerView::new(state).finalized_version())?;
-    let layout = match finalized.version < PAGED_FILES_VERSION {
-        true => Layout::Grouped,
-        false => Layout::Paged,
-    };
+    let layout =
+        if finalized.version < PAGED_FILES_VERSION { Layout::Grouped } else { Layout::Paged };
     write_rows(directory, &stem, (table, layout), |sink| each_row(cluster, range, table, sink))
 }
 

@@ -114,10 +114,7 @@ pub(crate) fn name(input: &str) -> Result<String, String> {
 }
 
 fn non_empty(text: String) -> Result<String, String> {
-    match text.is_empty() {
-        true => Err("the value must not be empty".into()),
-        false => Ok(text),
-    }
+    if text.is_empty() { Err("the value must not be empty".into()) } else { Ok(text) }
 }
 
 #[cfg(test)]

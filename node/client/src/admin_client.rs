@@ -380,9 +380,8 @@ pub fn url<T>(server: &str, endpoint: &Get<T>) -> anyhow::Result<Url> {
 /// Percent-encodes user input as a single path segment.
 pub fn encode_path_segment(input: &str) -> String {
     let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || byte == b':';
-    let escaped = |byte: u8| match is_plain(byte) {
-        true => char::from(byte).to_string(),
-        false => format!("%{byte:02X}"),
+    let escaped = |byte: u8| {
+        if is_plain(byte) { char::from(byte).to_string() } else { format!("%{byte:02X}") }
     };
     input.trim().bytes().map(escaped).collect()
 }

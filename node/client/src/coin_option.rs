@@ -25,10 +25,7 @@ pub enum Access {
 impl Access {
     /// Returns the access level for a financial command that can also run as a preview.
     pub fn financial_if(applies: bool) -> Self {
-        match applies {
-            true => Self::Financial,
-            false => Self::Ordinary,
-        }
+        if applies { Self::Financial } else { Self::Ordinary }
     }
 }
 

@@ -70,25 +70,20 @@ impl PoolCoin {
     /// Returns an endpoint's path for this coin. The default coin has no prefix, because older
     /// nodes do not serve prefixed paths.
     pub fn path(&self, path: &str) -> String {
-        match self.is_default {
-            true => path.to_owned(),
-            false => paths::for_coin(path, &self.name),
-        }
+        if self.is_default { path.to_owned() } else { paths::for_coin(path, &self.name) }
     }
 
     /// Returns the full name of a configuration key for this coin.
     pub fn key(&self, key: &str) -> String {
-        match self.is_default {
-            true => key.to_owned(),
-            false => format!("coins.{}.{key}", self.name),
-        }
+        if self.is_default { key.to_owned() } else { format!("coins.{}.{key}", self.name) }
     }
 
     /// Formats a suggested command for this coin, in backticks.
     pub fn command(&self, arguments: &str) -> String {
-        match self.is_one_of_several {
-            true => format!("`raftpool {arguments} --coin {}`", self.name),
-            false => format!("`raftpool {arguments}`"),
+        if self.is_one_of_several {
+            format!("`raftpool {arguments} --coin {}`", self.name)
+        } else {
+            format!("`raftpool {arguments}`")
         }
     }
 
@@ -101,9 +96,10 @@ impl PoolCoin {
         {
             let is_about_coin = COIN_COMMANDS.iter().any(|start| arguments.starts_with(start));
             text += before;
-            text += &match is_about_coin && !arguments.contains("--coin") {
-                true => self.command(arguments),
-                false => format!("`raftpool {arguments}`"),
+            text += &if is_about_coin && !arguments.contains("--coin") {
+                self.command(arguments)
+            } else {
+                format!("`raftpool {arguments}`")
             };
             rest = after;
         }
@@ -134,9 +130,12 @@ impl PoolCoin {
     /// Formats the commands that approve or reject a payout, with its ID if several payouts are
     /// open.
     pub fn approve_or_reject(&self, payout_id: u64, open_payouts: usize) -> String {
-        let [approve, reject] = ["approve", "reject"].map(|verb| match open_payouts > 1 {
-            true => self.command(&format!("payout {verb} CONFIG {payout_id}")),
-            false => self.command(&format!("payout {verb}")),
+        let [approve, reject] = ["approve", "reject"].map(|verb| {
+            if open_payouts > 1 {
+                self.command(&format!("payout {verb} CONFIG {payout_id}"))
+            } else {
+                self.command(&format!("payout {verb}"))
+            }
         });
         format!("{approve} or {reject}")
     }
@@ -152,18 +151,12 @@ impl PoolCoin {
 
     /// Returns the first line of a text report, which is empty unless the pool has several coins.
     pub fn heading(&self) -> String {
-        match self.is_one_of_several {
-            true => format!("coin: {}\n", self.name),
-            false => String::new(),
-        }
+        if self.is_one_of_several { format!("coin: {}\n", self.name) } else { String::new() }
     }
 
     /// Returns this coin's term for a block's position in the chain.
     pub fn height_name(&self) -> &'static str {
-        match self.shows_nonces() {
-            true => "topoheight",
-            false => "height",
-        }
+        if self.shows_nonces() { "topoheight" } else { "height" }
     }
 
     /// Returns a non-default coin with 12 decimals, for tests.

@@ -280,8 +280,5 @@ fn host_of(text: &str) -> &str {
 }
 
 fn with_scheme(text: &str) -> String {
-    match text.contains("://") {
-        true => text.to_owned(),
-        false => format!("http://{text}"),
-    }
+    if text.contains("://") { text.to_owned() } else { format!("http://{text}") }
 }

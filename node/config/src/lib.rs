@@ -62,8 +62,5 @@ impl ConfigError {
 
 /// Returns an error for `key` unless `condition` is true.
 pub fn require(condition: bool, key: &str, problem: String) -> Result<(), ConfigError> {
-    match condition {
-        true => Ok(()),
-        false => Err(ConfigError::value(key, problem)),
-    }
+    if condition { Ok(()) } else { Err(ConfigError::value(key, problem)) }
 }

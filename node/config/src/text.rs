@@ -75,10 +75,7 @@ fn utf_16(bytes: &[u8]) -> Option<fn([u8; 2]) -> u16> {
 /// Strips the BOM and converts CR-only line endings to LF.
 fn normalize(text: &str) -> String {
     let text = text.strip_prefix('\u{feff}').unwrap_or(text);
-    match text.contains('\n') {
-        true => text.to_owned(),
-        false => text.replace('\r', "\n"),
-    }
+    if text.contains('\n') { text.to_owned() } else { text.replace('\r', "\n") }
 }
 
 #[cfg(test)]

@@ -190,12 +190,13 @@ async fn configuration(args: &LoadgenArgs) -> anyhow::Result<LoadConfig> {
         pools.push(resolve(&address).await?);
         first_host.get_or_insert_with(|| address.host().to_owned());
     }
-    let tls = match args.tls {
-        true => Some(LoadTls {
+    let tls = if args.tls {
+        Some(LoadTls {
             trust: trust(args)?,
             server_name: args.tls_name.clone().or(first_host).unwrap_or_default(),
-        }),
-        false => None,
+        })
+    } else {
+        None
     };
     let seconds = |option: &str, value: f64| {
         ensure!(

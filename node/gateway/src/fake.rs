@@ -268,9 +268,10 @@ impl Shared {
     fn execute(&self, request: FakeRequest, fault: Option<Fault>) -> FakeResponse {
         let mut state = self.state.lock();
         state.now_ms = self.clock.now_ms();
-        let response = match state.is_down {
-            true => (503, Value::Null),
-            false => (self.handler)(&mut state, &request, fault),
+        let response = if state.is_down {
+            (503, Value::Null)
+        } else {
+            (self.handler)(&mut state, &request, fault)
         };
         if state.exchanges.len() == EXCHANGES_MAX {
             state.exchanges.pop_front();

@@ -196,9 +196,10 @@ fn decimals(currency: &str) -> u32 {
 fn message(sender: &str) -> (String, String) {
     let printable = sender.chars().filter(|it| !it.is_control());
     let name: String = printable.take(SENDER_CHARS_MAX).collect();
-    let subject = match name.is_ascii() {
-        true => format!("Payment from {name}"),
-        false => "Payment from your mining pool".to_owned(),
+    let subject = if name.is_ascii() {
+        format!("Payment from {name}")
+    } else {
+        "Payment from your mining pool".to_owned()
     };
     (subject, format!("{name} has bought your mining balance."))
 }

@@ -314,19 +314,17 @@ fn parse_transfer(transfer: &Value) -> Option<(Payment, Status)> {
         amount: Money::from_minor(currency, transfer["amount"].as_u64()?, decimals(currency))?,
         sender: String::new(),
     };
-    let status = match transfer["reversed"].as_bool()? {
-        true => Status::Reversed,
-        false => Status::Paid,
-    };
+    let status = if transfer["reversed"].as_bool()? { Status::Reversed } else { Status::Paid };
     Some((payment, status))
 }
 
 fn parse_listed(transfer: &Value) -> Option<ListedPayment> {
     let (Payment { amount, .. }, status) = parse_transfer(transfer)?;
     let (currency, reversed) = (&amount.currency, transfer["amount_reversed"].as_u64()?);
-    let partial_reversal = match status == Status::Paid && reversed > 0 {
-        true => Some(Money::from_minor(currency, reversed, decimals(currency))?),
-        false => None,
+    let partial_reversal = if status == Status::Paid && reversed > 0 {
+        Some(Money::from_minor(currency, reversed, decimals(currency))?)
+    } else {
+        None
     };
     Some(ListedPayment {
         key: identifier(&transfer["transfer_group"]).ok()?,

@@ -101,9 +101,10 @@ pub(crate) fn is_identifier(text: &str) -> bool {
 
 /// Returns the path of an object in a collection, after validating the ID.
 pub(crate) fn path_of(collection: &str, id: &str) -> Result<String, ProviderError> {
-    match is_identifier(id) {
-        true => Ok(format!("{collection}/{id}")),
-        false => Err(ProviderError::Rejected("invalid ID".into())),
+    if is_identifier(id) {
+        Ok(format!("{collection}/{id}"))
+    } else {
+        Err(ProviderError::Rejected("invalid ID".into()))
     }
 }
 

@@ -154,9 +154,10 @@ pub(crate) fn normalize_phone(input: &str, countries: &[String]) -> Result<Strin
     let invalid =
         ContactError::InvalidFormat("a phone number with a country code, such as +44 7700 900123");
     let number = number.ok_or(invalid)?;
-    match countries.iter().any(|country| number.starts_with(country)) {
-        true => Ok(number),
-        false => Err(ContactError::UnsupportedCountry(countries.join(", "))),
+    if countries.iter().any(|country| number.starts_with(country)) {
+        Ok(number)
+    } else {
+        Err(ContactError::UnsupportedCountry(countries.join(", ")))
     }
 }
 

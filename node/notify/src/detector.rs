@@ -114,11 +114,11 @@ impl History {
         }
         let unit = before.difficulty().max(recent.difficulty());
         let fraction = spans as f64 / known as f64;
-        match observed < usual * limit
-            && is_significant(recent.work / unit, all.work / unit, fraction)
+        if observed < usual * limit && is_significant(recent.work / unit, all.work / unit, fraction)
         {
-            true => Evaluation::Bad { spans, observed: observed as u64, of: usual as u64 },
-            false => Evaluation::Inconclusive,
+            Evaluation::Bad { spans, observed: observed as u64, of: usual as u64 }
+        } else {
+            Evaluation::Inconclusive
         }
     }
 

@@ -35,18 +35,22 @@ fn workers_path(notification: &Notification) -> String {
     let (address, name) = (&first.miner, first.worker());
     // Browsers resolve dot segments even when they are percent-encoded.
     let has_page = is_plain(name) && !name.trim_matches('.').is_empty();
-    match has_page && facts.iter().all(|fact| fact.worker == first.worker) {
-        true => format!("/miner/{address}/{}", escaped(name)),
-        false => format!("/miner/{address}"),
+    if has_page && facts.iter().all(|fact| fact.worker == first.worker) {
+        format!("/miner/{address}/{}", escaped(name))
+    } else {
+        format!("/miner/{address}")
     }
 }
 
 /// Percent-encodes a worker name. The name is untrusted, so it must not terminate the link or look
 /// like a host name.
 fn escaped(name: &str) -> String {
-    let escape = |byte: u8| match byte.is_ascii_alphanumeric() || byte == b'-' {
-        true => char::from(byte).to_string(),
-        false => format!("%{byte:02X}"),
+    let escape = |byte: u8| {
+        if byte.is_ascii_alphanumeric() || byte == b'-' {
+            char::from(byte).to_string()
+        } else {
+            format!("%{byte:02X}")
+        }
     };
     name.bytes().map(escape).collect()
 }

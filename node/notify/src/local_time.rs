@@ -31,9 +31,10 @@ impl Zone {
         let is_quiet = |time_ms: u64| {
             let local = self.0.to_datetime(to_timestamp(time_ms));
             let minute = local.hour() as u32 * 60 + local.minute() as u32;
-            match from <= until {
-                true => (from..until).contains(&minute),
-                false => !(until..from).contains(&minute),
+            if from <= until {
+                (from..until).contains(&minute)
+            } else {
+                !(until..from).contains(&minute)
             }
         };
         (0..2 * DAY_MINUTES)

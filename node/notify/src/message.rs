@@ -65,9 +65,10 @@ impl Message {
 
     /// Returns the title prefixed with the pool name, unless it already contains it.
     pub(crate) fn headline(&self, pool: &str) -> String {
-        match self.title.contains(pool) {
-            true => self.title.clone(),
-            false => format!("{pool}: {}", self.title),
+        if self.title.contains(pool) {
+            self.title.clone()
+        } else {
+            format!("{pool}: {}", self.title)
         }
     }
 

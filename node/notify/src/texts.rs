@@ -349,14 +349,11 @@ fn is_ban(fact: &NotificationEvent) -> bool {
 }
 
 fn offline_line(fact: &NotificationEvent, subject: &str, since: &str) -> String {
-    match is_ban(fact) {
-        true => {
-            let reason = defang(&fact.text);
-            format!(
-                "{subject} is banned and has had no accepted share since {since}. Reason: {reason}"
-            )
-        }
-        false => format!("{subject} has not submitted a share since {since}."),
+    if is_ban(fact) {
+        let reason = defang(&fact.text);
+        format!("{subject} is banned and has had no accepted share since {since}. Reason: {reason}")
+    } else {
+        format!("{subject} has not submitted a share since {since}.")
     }
 }
 

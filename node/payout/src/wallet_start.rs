@@ -85,9 +85,10 @@ pub(crate) async fn find(ctx: &Context) -> Result<WalletStart, WaitReason> {
 /// Stores the start and the funding if the ledger lacks them and the finalized version allows it.
 pub(crate) async fn record_missing(ctx: &Context) -> Result<(), WaitReason> {
     let evidence = ctx.read(StartEvidence::read)?;
-    match evidence.is_finalized && !evidence.is_complete(&ctx.chain) {
-        true => record(ctx).await,
-        false => Ok(()),
+    if evidence.is_finalized && !evidence.is_complete(&ctx.chain) {
+        record(ctx).await
+    } else {
+        Ok(())
     }
 }
 
@@ -96,9 +97,10 @@ pub(crate) async fn record_missing(ctx: &Context) -> Result<(), WaitReason> {
 pub(crate) async fn refresh(ctx: &Context) -> Result<(), WaitReason> {
     let evidence = ctx.read(StartEvidence::read)?;
     let may_change = evidence.first_payout.is_none() && ctx.chain.has_outputs();
-    match evidence.is_finalized && (may_change || !evidence.is_complete(&ctx.chain)) {
-        true => record(ctx).await,
-        false => Ok(()),
+    if evidence.is_finalized && (may_change || !evidence.is_complete(&ctx.chain)) {
+        record(ctx).await
+    } else {
+        Ok(())
     }
 }
 
@@ -111,9 +113,10 @@ async fn record(ctx: &Context) -> Result<(), WaitReason> {
             Some(_) => None,
             None => Some(find(ctx).await?),
         },
-        funding: match ctx.chain.has_outputs() {
-            true => new_funding(ctx, stored.funding).await?,
-            false => None,
+        funding: if ctx.chain.has_outputs() {
+            new_funding(ctx, stored.funding).await?
+        } else {
+            None
         },
         rescanned_topoheight: 0,
     };
@@ -181,9 +184,10 @@ async fn first_block_since(chain: &Chain, tip: &Tip, time_ms: u64) -> Result<u64
     let (mut low, mut high) = (lowest, tip.topoheight.saturating_add(1));
     while low < high {
         let middle = low + (high - low) / 2;
-        match blocks(middle, middle).await?.iter().all(is_since) {
-            true => high = middle,
-            false => low = middle + 1,
+        if blocks(middle, middle).await?.iter().all(is_since) {
+            high = middle
+        } else {
+            low = middle + 1
         }
     }
     let first = low.saturating_sub(UNORDERED_BLOCKS).max(lowest);

@@ -42,10 +42,7 @@ impl ClockGuard {
     pub fn now_ms(&self, wall_ms: u64) -> u64 {
         let trusted_ms = self.base_ms.load(Relaxed).saturating_add(self.elapsed_ms());
         let trusted_ms = u64::try_from(trusted_ms).unwrap_or(0);
-        match agree(wall_ms, trusted_ms) {
-            true => wall_ms,
-            false => trusted_ms,
-        }
+        if agree(wall_ms, trusted_ms) { wall_ms } else { trusted_ms }
     }
 
     /// Returns the time for validating certificates.
@@ -53,9 +50,10 @@ impl ClockGuard {
     /// Until a time is confirmed, either the host's or the trusted time may be wrong, and the peers
     /// that could decide are reachable only with the correct one. The two therefore alternate.
     pub(crate) fn for_certificates(&self, wall_ms: u64) -> u64 {
-        match self.is_confirmed.load(Relaxed) || self.elapsed_ms() / 2_000 % 2 == 1 {
-            true => self.now_ms(wall_ms),
-            false => wall_ms,
+        if self.is_confirmed.load(Relaxed) || self.elapsed_ms() / 2_000 % 2 == 1 {
+            self.now_ms(wall_ms)
+        } else {
+            wall_ms
         }
     }
 

@@ -96,9 +96,10 @@ impl AtomicFile {
             Self::Staged { file, target, may_replace } => {
                 let file = file.into_inner().map_err(io::IntoInnerError::into_error)?;
                 file.as_file().sync_all()?;
-                match may_replace {
-                    true => file.persist(&target)?,
-                    false => file.persist_noclobber(&target)?,
+                if may_replace {
+                    file.persist(&target)?
+                } else {
+                    file.persist_noclobber(&target)?
                 };
                 Ok(durable::sync_parent_if_readable(&target)?)
             }

@@ -53,10 +53,7 @@ impl Owner {
         let mut candidates = std::iter::once(header.as_path()).chain(directory.ancestors());
         let found = candidates.find_map(|path| {
             // The last ancestor of a relative path is empty, and means the current directory.
-            let path = match path.as_os_str().is_empty() {
-                true => Path::new("."),
-                false => path,
-            };
+            let path = if path.as_os_str().is_empty() { Path::new(".") } else { path };
             Some((path, fs::metadata(path).ok()?))
         });
         let (path, found) =
@@ -116,10 +113,7 @@ pub fn ensure_owner(directory: &Path) -> anyhow::Result<()> {
     let user = geteuid();
     // A volume that is shared through a group may have an arbitrary owner.
     let may_write = !user.is_root() && access(&owner.path, Access::WRITE_OK).is_ok();
-    match user.as_raw() == owner.user || may_write {
-        true => Ok(()),
-        false => Err(owner.not_owner().into()),
-    }
+    if user.as_raw() == owner.user || may_write { Ok(()) } else { Err(owner.not_owner().into()) }
 }
 
 /// Ensures that the command runs as the owner of `directory`. Under root, re-executes it as that

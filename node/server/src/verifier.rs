@@ -56,9 +56,10 @@ impl NodeVerifier {
     fn problems(&self, segment: &Segment, is_full: bool) -> Vec<String> {
         let mut problems = Vec::new();
         for (table, file) in Table::ALL.into_iter().zip(&segment.files) {
-            let checked = match is_full {
-                true => self.directory.check_rows(file, table),
-                false => self.directory.probe(file),
+            let checked = if is_full {
+                self.directory.check_rows(file, table)
+            } else {
+                self.directory.probe(file)
             };
             problems.extend(checked.err().map(|failure| failure.describe()));
         }

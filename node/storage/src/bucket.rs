@@ -218,9 +218,10 @@ impl fmt::Debug for BucketClient {
 
 /// Returns the URL for the library, which does not add the bucket to a host name itself.
 fn endpoint(bucket: &Bucket) -> String {
-    match bucket.is_virtual_hosted {
-        true => bucket.url.replacen("://", &format!("://{}.", bucket.name), 1),
-        false => bucket.url.clone(),
+    if bucket.is_virtual_hosted {
+        bucket.url.replacen("://", &format!("://{}.", bucket.name), 1)
+    } else {
+        bucket.url.clone()
     }
 }
 
@@ -254,8 +255,9 @@ fn to_object(key: &str, found: &ObjectMeta) -> Object {
 fn storage_error(object: String, error: &object_store::Error) -> StorageError {
     let cause = raftpool_base::error::causes(error).last().unwrap_or(error);
     let source = cause.to_string().into();
-    match cause.is::<Denial>() {
-        true => StorageError::Denied { object, source },
-        false => StorageError::Unreachable { object, source },
+    if cause.is::<Denial>() {
+        StorageError::Denied { object, source }
+    } else {
+        StorageError::Unreachable { object, source }
     }
 }

@@ -253,8 +253,9 @@ impl fmt::Display for Storage {
 
 /// Joins two parts of a key, either of which may be empty.
 fn joined(prefix: &str, rest: &str) -> String {
-    match prefix.is_empty() || rest.is_empty() {
-        true => format!("{prefix}{rest}"),
-        false => format!("{prefix}/{rest}"),
+    if prefix.is_empty() || rest.is_empty() {
+        format!("{prefix}{rest}")
+    } else {
+        format!("{prefix}/{rest}")
     }
 }

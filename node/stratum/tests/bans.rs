@@ -211,9 +211,10 @@ async fn duplicates_of_unverified_share_do_not_count_towards_ban() {
     let mut accepted = 0;
     for _ in 0..30 {
         let response = impatient.line().await;
-        match is_accepted(&response) {
-            true => accepted += 1,
-            false => assert_eq!(rejection(&response).0, 22, "{response}"),
+        if is_accepted(&response) {
+            accepted += 1
+        } else {
+            assert_eq!(rejection(&response).0, 22, "{response}")
         }
     }
     assert_eq!(accepted, 1);

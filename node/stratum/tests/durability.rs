@@ -126,9 +126,10 @@ async fn accepted_shares_are_credited_once_under_random_faults() {
             }
             for _ in 0..SHARES {
                 let response = client.line().await;
-                match is_accepted(&response) {
-                    true => accepted += 1,
-                    false => assert!([20, 22].contains(&rejection(&response).0), "{response}"),
+                if is_accepted(&response) {
+                    accepted += 1
+                } else {
+                    assert!([20, 22].contains(&rejection(&response).0), "{response}")
                 }
             }
             println!("{accepted} accepted after round {round}");

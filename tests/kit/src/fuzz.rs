@@ -47,12 +47,11 @@ fn fuzz_for(
         let outcome = attempt(name, &input, &mut target);
         executions += 1;
         if outcomes.len() < 8 * KEPT_MAX && outcomes.insert(outcome) {
-            match pool.len() < corpus_size + KEPT_MAX {
-                true => pool.push(input),
-                false => {
-                    let index = random.random_range(corpus_size..pool.len());
-                    pool[index] = input;
-                }
+            if pool.len() < corpus_size + KEPT_MAX {
+                pool.push(input)
+            } else {
+                let index = random.random_range(corpus_size..pool.len());
+                pool[index] = input;
             }
         }
     }
@@ -83,10 +82,7 @@ fn shrink(mut input: Vec<u8>, mut fails: impl FnMut(&[u8]) -> bool) -> Vec<u8> {
             let mut shorter = input.clone();
             shorter.drain(start..(start + size).min(input.len()));
             tries += 1;
-            match fails(&shorter) {
-                true => input = shorter,
-                false => start += size,
-            }
+            if fails(&shorter) { input = shorter } else { start += size }
         }
         size /= 2;
     }

@@ -88,9 +88,10 @@ pub fn start_monitor(world: &World, process: &Process, chain: Arc<dyn Chain>) ->
             let started = Instant::now();
             tasks.spawn(async move {
                 let check_commit = || async {
-                    match started.elapsed() < Duration::from_secs(5) {
-                        true => Ok(()),
-                        false => raft.check_commit().await,
+                    if started.elapsed() < Duration::from_secs(5) {
+                        Ok(())
+                    } else {
+                        raft.check_commit().await
                     }
                 };
                 availability.monitor(check_commit, || Ok(())).await;

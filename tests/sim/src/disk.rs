@@ -29,9 +29,10 @@ pub struct Disk {
 
 impl Disk {
     fn check(&self) -> io::Result<()> {
-        match self.killed.is_cancelled() || *self.state.borrow() == DiskState::Full {
-            true => Err(ErrorKind::StorageFull.into()),
-            false => Ok(()),
+        if self.killed.is_cancelled() || *self.state.borrow() == DiskState::Full {
+            Err(ErrorKind::StorageFull.into())
+        } else {
+            Ok(())
         }
     }
 }
@@ -90,9 +91,10 @@ pub fn copy_directory(from: &Path, to: &Path) -> io::Result<()> {
     fs::create_dir_all(to)?;
     for entry in sorted_entries(from)? {
         let target = to.join(entry.file_name());
-        match entry.file_type()?.is_dir() {
-            true => copy_directory(&entry.path(), &target)?,
-            false => fs::copy(entry.path(), target).map(drop)?,
+        if entry.file_type()?.is_dir() {
+            copy_directory(&entry.path(), &target)?
+        } else {
+            fs::copy(entry.path(), target).map(drop)?
         }
     }
     Ok(())

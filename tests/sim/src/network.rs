@@ -141,10 +141,12 @@ impl Network {
     }
 
     fn latency(&self, route: Route) -> Duration {
-        let latency_ms = match self.slow.lock().iter().any(|rule| rule(route)) {
-            true => LATENCY_MAX_MS,
-            false if route.is_between_nodes() => self.latency_ms,
-            false => MINER_LATENCY_MS,
+        let latency_ms = if self.slow.lock().iter().any(|rule| rule(route)) {
+            LATENCY_MAX_MS
+        } else if route.is_between_nodes() {
+            self.latency_ms
+        } else {
+            MINER_LATENCY_MS
         };
         Duration::from_millis(latency_ms - rand::random_range(0..=latency_ms / 8))
     }

@@ -157,9 +157,10 @@ impl Machine {
             let ledger_ms = read(&*raft, |state| LedgerView::new(state).time_ms())?;
             clock.guard.get_or_init(|| ClockGuard::new(ledger_ms, clock.host_ms()));
         }
-        let availability = match self.world.has_bug(Bug::KeepsMiners) {
-            true => Availability::always(),
-            false => Availability::new(),
+        let availability = if self.world.has_bug(Bug::KeepsMiners) {
+            Availability::always()
+        } else {
+            Availability::new()
         };
         let process = Arc::new(Process {
             raft,

@@ -48,10 +48,8 @@ impl Member {
     ) -> Result<Self> {
         let directory = root.join(format!("node-{id}"));
         std::fs::create_dir_all(directory.join("disk")).context("make a node's directory")?;
-        let disk = match has_limited_disk {
-            true => LimitedDisk::mount(&directory.join("disk"))?,
-            false => None,
-        };
+        let disk =
+            if has_limited_disk { LimitedDisk::mount(&directory.join("disk"))? } else { None };
         let mut environment = Vec::new();
         if !options.is_plain {
             let fault_file = directory.join("faults").display().to_string();
@@ -76,12 +74,11 @@ impl Member {
             std::fs::copy(program, &copy).context("copy the program")?;
             process = process.with_program(copy);
         }
-        let proxy = match options.is_plain {
-            true => None,
-            false => {
-                let backend = backend(process.addresses_file());
-                Some(NodeProxy::open(links.clone(), id, backend).await?)
-            }
+        let proxy = if options.is_plain {
+            None
+        } else {
+            let backend = backend(process.addresses_file());
+            Some(NodeProxy::open(links.clone(), id, backend).await?)
         };
         let process = Self {
             id,

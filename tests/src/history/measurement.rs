@@ -157,10 +157,7 @@ fn exported_lines(view: &LedgerView<'_>, miner: Option<&str>) -> Result<u64, Sta
     let mut lines = 0;
     export(view, &selection, &mut |row| {
         lines += u64::from(matches!(row, ExportRow::Line { .. }));
-        match lines < EXPORTED_LINES_MAX {
-            true => ControlFlow::Continue(()),
-            false => ControlFlow::Break(()),
-        }
+        if lines < EXPORTED_LINES_MAX { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
     })?;
     Ok(lines)
 }

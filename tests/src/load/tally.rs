@@ -21,10 +21,7 @@ impl Tally {
     /// Counts an error response to a share.
     pub fn count_error(&mut self, message: &str) {
         // The pool sends this error when it times out, but the share may still be stored.
-        match message.contains("no quorum") {
-            true => self.unknown += 1,
-            false => self.rejected += 1,
-        }
+        if message.contains("no quorum") { self.unknown += 1 } else { self.rejected += 1 }
     }
 
     fn add(&mut self, other: Self) {

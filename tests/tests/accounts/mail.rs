@@ -72,10 +72,7 @@ password_file = "{directory}/password"
     /// If relaying is not permitted, the server rejects every recipient, as Exim does.
     pub fn permit_relaying(&self, is_permitted: bool) -> Result<()> {
         let flag = self.directory.path().join("mail.crt.closed");
-        match is_permitted {
-            true => Ok(std::fs::remove_file(flag)?),
-            false => Ok(std::fs::write(flag, "")?),
-        }
+        if is_permitted { Ok(std::fs::remove_file(flag)?) } else { Ok(std::fs::write(flag, "")?) }
     }
 
     /// Waits for a mail to `to` that contains `expected` anywhere.

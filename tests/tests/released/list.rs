@@ -61,9 +61,10 @@ pub fn add(current: Surface) -> Result<()> {
     let mut text = String::new();
     for (subject, items) in all {
         let items: Vec<_> = items.into_iter().collect();
-        match items.is_empty() {
-            true => writeln!(text, "{subject}")?,
-            false => writeln!(text, "{subject}: {}", items.join(" "))?,
+        if items.is_empty() {
+            writeln!(text, "{subject}")?
+        } else {
+            writeln!(text, "{subject}: {}", items.join(" "))?
         }
     }
     // Readers take no lock, and must never see a partial file.

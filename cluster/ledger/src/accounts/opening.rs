@@ -38,9 +38,10 @@ pub(crate) fn import(
         row::BalancesImported { is_undone: command.is_undo, ..row::BalancesImported::default() };
     for balance in &command.balances {
         check_address(ledger, "miner", &balance.miner)?;
-        let changed_atomic = match command.is_undo {
-            true => undo(ledger, &balance.miner)?,
-            false => credit(ledger, settings, balance)?,
+        let changed_atomic = if command.is_undo {
+            undo(ledger, &balance.miner)?
+        } else {
+            credit(ledger, settings, balance)?
         };
         if let Some(amount_atomic) = changed_atomic {
             summary.miners += 1;

@@ -59,10 +59,7 @@ pub(crate) fn check_recipients(settings: &Settings) -> Result<(), Rejection> {
 
 fn check_payable(settings: &Settings, field: &'static str, address: &str) -> Result<(), Rejection> {
     let problem = "must not be the pool's own address, which cannot be paid";
-    match address == settings.pool_address {
-        true => Err(invalid(field, problem)),
-        false => Ok(()),
-    }
+    if address == settings.pool_address { Err(invalid(field, problem)) } else { Ok(()) }
 }
 
 /// Shares are rounded down; the remainder stays in the fee accounts for the next day.
@@ -199,9 +196,10 @@ impl LedgerView<'_> {
             self.page_rev(recent, RETAINED_PAYOUTS, |_, payout| Ok(payout.pool_fee_budget_atomic))?;
         let sum_atomic = budgets.into_iter().fold(0, u64::saturating_add);
         // One whole coin, the minimum for XELIS, can be months of fees in a more valuable coin.
-        let min_atomic = match self.coin_params()?.is_some_and(|it| it.is_implicit()) {
-            true => self.currency()?.one_atomic(),
-            false => settings.payout_threshold_atomic,
+        let min_atomic = if self.coin_params()?.is_some_and(|it| it.is_implicit()) {
+            self.currency()?.one_atomic()
+        } else {
+            settings.payout_threshold_atomic
         };
         Ok(sum_atomic.max(min_atomic))
     }

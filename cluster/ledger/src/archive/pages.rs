@@ -94,9 +94,10 @@ impl Page<'_> {
     }
 
     fn flow(&self) -> ControlFlow<()> {
-        match self.rows.len() < self.limit && self.bytes < PAGE_BYTES_MAX {
-            true => Continue(()),
-            false => Break(()),
+        if self.rows.len() < self.limit && self.bytes < PAGE_BYTES_MAX {
+            Continue(())
+        } else {
+            Break(())
         }
     }
 }
@@ -131,10 +132,7 @@ impl Source<'_> {
     /// has a different prefix.
     fn resume_after(&self, prefix: &[u64]) -> u64 {
         let is_same = |(column, number): (usize, &u64)| number_at(self.after, column) == *number;
-        match prefix.iter().enumerate().all(is_same) {
-            true => number_at(self.after, prefix.len()),
-            false => 0,
-        }
+        if prefix.iter().enumerate().all(is_same) { number_at(self.after, prefix.len()) } else { 0 }
     }
 
     fn entry_range(&self) -> Range<row::JournalEntry> {

@@ -155,10 +155,7 @@ impl LedgerView<'_> {
         let old = ids.iter().filter(|(index, _)| *index < end_index);
         let mut old: BTreeMap<JournalEntryId, Option<row::JournalEntry>> =
             old.map(|id| (*id, None)).collect();
-        let segments = match old.is_empty() {
-            true => Vec::new(),
-            false => self.archived_segments()?,
-        };
+        let segments = if old.is_empty() { Vec::new() } else { self.archived_segments()? };
         for segment in segments {
             let indexes = segment.range.first_index..segment.range.end_index;
             let wanted = Vec::from_iter(old.keys().copied().filter(|it| indexes.contains(&it.0)));
@@ -366,8 +363,5 @@ pub(super) fn entry_times() -> Projection {
 }
 
 pub(super) fn flow(continues: bool) -> ControlFlow<()> {
-    match continues {
-        true => Continue(()),
-        false => Break(()),
-    }
+    if continues { Continue(()) } else { Break(()) }
 }

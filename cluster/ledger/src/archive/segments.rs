@@ -17,9 +17,10 @@ const NODES_MAX: usize = 64;
 pub(crate) fn seal(draft: &mut Draft<'_>, command: &SealSegment) -> Result<Outcome, CommandError> {
     let number = command.range.unwrap_or_default().number;
     if let Some(known) = draft.get(&key::segment(number))? {
-        return match known.hash == chain_hash(&known.previous_hash, command) {
-            true => Ok(Outcome::Done),
-            false => Err(invalid("files", format!("differ from those of segment {number}")).into()),
+        return if known.hash == chain_hash(&known.previous_hash, command) {
+            Ok(Outcome::Done)
+        } else {
+            Err(invalid("files", format!("differ from those of segment {number}")).into())
         };
     }
     if command.range.is_none() || command.range != draft.view().next_segment()? {

@@ -96,9 +96,10 @@ impl LedgerView<'_> {
         mut visit: impl FnMut(JournalEntryId, row::JournalLine) -> Result<ControlFlow<()>>,
     ) -> Result<()> {
         let end_index = self.boundary()?.end_index;
-        let segments = match indexes.start < end_index {
-            true => self.segments_of(miner, |it| it.lines)?,
-            false => Vec::new(),
+        let segments = if indexes.start < end_index {
+            self.segments_of(miner, |it| it.lines)?
+        } else {
+            Vec::new()
         };
         let start = [miner, indexes.start].map(Unsigned);
         for segment in segments.iter().rev() {

@@ -184,8 +184,5 @@ pub(super) fn expire_weights_if_old(
     newest: u64,
 ) -> Result<(), CommandError> {
     let is_old = block.number.saturating_add(BLOCKS_KEPT) <= newest;
-    match is_old && is_done(block) {
-        true => weights::expire(draft, block),
-        false => Ok(()),
-    }
+    if is_old && is_done(block) { weights::expire(draft, block) } else { Ok(()) }
 }

@@ -155,10 +155,7 @@ fn check_weights(scan: &mut Scan<'_>, block: &row::Block, newest: u64) -> Result
     };
     let is_old = is_done(block) && block.number + BLOCKS_KEPT <= newest;
     let is_gone = block.weights_segment > 0 || (is_old && !block.awaits_archive);
-    let expected = match weights_dropped || is_gone {
-        true => 0,
-        false => weights::total(block)?,
-    };
+    let expected = if weights_dropped || is_gone { 0 } else { weights::total(block)? };
     scan.check_equal("L9", || format!("weights of block {}", block.number), expected, found);
     Ok(())
 }

@@ -143,9 +143,10 @@ pub struct FrozenWeights {
 
 impl FrozenWeights {
     fn read(row: row::Weights) -> Result<Self, StateError> {
-        match row.scores.len() == row.miners.len() * SCORE_BYTES && row.miners.is_sorted() {
-            true => Ok(Self { miners: row.miners, scores: row.scores }),
-            false => Err(damaged("weights")),
+        if row.scores.len() == row.miners.len() * SCORE_BYTES && row.miners.is_sorted() {
+            Ok(Self { miners: row.miners, scores: row.scores })
+        } else {
+            Err(damaged("weights"))
         }
     }
 

@@ -50,9 +50,10 @@ fn check_line(field: &'static str, text: &str, chars_max: usize) -> Result<(), R
     if text.chars().count() > chars_max {
         return Err(invalid(field, format!("must be at most {chars_max} characters long")));
     }
-    match is_plain(text) {
-        true => Ok(()),
-        false => Err(invalid(field, "must not contain control or invisible characters")),
+    if is_plain(text) {
+        Ok(())
+    } else {
+        Err(invalid(field, "must not contain control or invisible characters"))
     }
 }
 

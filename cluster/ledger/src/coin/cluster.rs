@@ -19,10 +19,7 @@ impl CoinCluster {
     /// Returns the handle for `coin`. `cluster` must be the unscoped handle, which addresses the
     /// default coin.
     pub fn wrap(cluster: Arc<dyn Cluster>, coin: CoinId) -> Arc<dyn Cluster> {
-        match coin.is_default() {
-            true => cluster,
-            false => Arc::new(Self { cluster, coin }),
-        }
+        if coin.is_default() { cluster } else { Arc::new(Self { cluster, coin }) }
     }
 }
 

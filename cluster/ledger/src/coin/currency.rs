@@ -81,9 +81,10 @@ impl Amount {
     /// Formats the amount without trailing zeros or the symbol: "0.4343".
     pub fn number(self) -> String {
         let fixed = self.fixed();
-        match fixed.contains('.') {
-            true => fixed.trim_end_matches('0').trim_end_matches('.').to_owned(),
-            false => fixed,
+        if fixed.contains('.') {
+            fixed.trim_end_matches('0').trim_end_matches('.').to_owned()
+        } else {
+            fixed
         }
     }
 }

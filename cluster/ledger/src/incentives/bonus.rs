@@ -144,9 +144,10 @@ pub(super) fn pay_some(
         bonus.paid_atomic = add(bonus.paid_atomic, amount, "bonus allocations")?;
         run.last_miner = *number;
     }
-    match parts.len() < limit {
-        true => draft.put(key::bonus(day), &bonus),
-        false => run.bonus = Some(bonus),
+    if parts.len() < limit {
+        draft.put(key::bonus(day), &bonus)
+    } else {
+        run.bonus = Some(bonus)
     }
     Ok(run.bonus.is_none())
 }

@@ -52,10 +52,11 @@ pub(crate) fn set(
         let until_ms = Subject::Payee.effective_at_ms(draft, user)?;
         let until_ms = until_ms.filter(|_| !has_waited);
         referrer.awaits_consent = needs_consent(draft, user.id, payee)?;
-        let from_ms = match referrer.awaits_consent {
-            true => until_ms.or(Some(draft.time_ms)),
+        let from_ms = if referrer.awaits_consent {
+            until_ms.or(Some(draft.time_ms))
+        } else {
             // A code that was never used in this coin has no commissions to divert.
-            false => until_ms.filter(|_| !is_first),
+            until_ms.filter(|_| !is_first)
         };
         if let Some(from_ms) = from_ms {
             referrer.next_payee.clone_from(payee);

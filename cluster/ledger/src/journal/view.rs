@@ -207,9 +207,10 @@ impl LedgerView<'_> {
         if limit > 0 {
             self.each_entry(index, after, |entry| {
                 entries.push(read_entry(entry)?);
-                Ok(match entries.len() < limit {
-                    true => ControlFlow::Continue(()),
-                    false => ControlFlow::Break(()),
+                Ok(if entries.len() < limit {
+                    ControlFlow::Continue(())
+                } else {
+                    ControlFlow::Break(())
                 })
             })?;
         }

@@ -141,9 +141,10 @@ impl LedgerView<'_> {
                 }
                 Err(error) => failure = Some(error),
             }
-            match failure.is_none() && read_balance_index.len() < limit {
-                true => ControlFlow::Continue(()),
-                false => ControlFlow::Break(()),
+            if failure.is_none() && read_balance_index.len() < limit {
+                ControlFlow::Continue(())
+            } else {
+                ControlFlow::Break(())
             }
         })?;
         failure.map_or(Ok(read_balance_index), Err)

@@ -144,9 +144,10 @@ pub(crate) fn change(
         }
         Ok(is_disabled)
     })?;
-    match is_disabled {
-        true => report(draft, user, SecurityEvent::ContactDisabled, command.contact_id),
-        false => Ok(()),
+    if is_disabled {
+        report(draft, user, SecurityEvent::ContactDisabled, command.contact_id)
+    } else {
+        Ok(())
     }
 }
 
@@ -171,10 +172,7 @@ pub(crate) fn remove(draft: &mut Draft<'_>, user: &User, id: u64) -> Result<(), 
         }
         Ok(was_confirmed)
     })?;
-    match was_confirmed {
-        true => report(draft, user, SecurityEvent::ContactRemoved, id),
-        false => Ok(()),
-    }
+    if was_confirmed { report(draft, user, SecurityEvent::ContactRemoved, id) } else { Ok(()) }
 }
 
 fn report(
@@ -274,9 +272,10 @@ fn count_reset(
     }
     let period = (draft.time_ms / RESET_PERIOD_MS).to_be_bytes();
     let quota_key = [fingerprint, &user_id.to_be_bytes(), &period].concat();
-    match quota::RESETS_PER_PERIOD.try_take(draft, &quota_key)? {
-        true => quota::RESETS.try_take(draft, fingerprint).map(drop),
-        false => quota::RESETS.take(draft, fingerprint),
+    if quota::RESETS_PER_PERIOD.try_take(draft, &quota_key)? {
+        quota::RESETS.try_take(draft, fingerprint).map(drop)
+    } else {
+        quota::RESETS.take(draft, fingerprint)
     }
 }
 

@@ -92,9 +92,10 @@ fn drop_reason(
         let settings = draft.view().notification_settings(notification.user_id)?;
         let is_ours = |contact: &&Contact| contact.id == notification.contact_id;
         let is_wanted =
-            match notification.kind() == NotificationKind::Security && has_security_rules(draft)? {
-                true => all_contacts(&settings).find(is_ours).is_some_and(is_reachable),
-                false => settings.contacts.iter().find(is_ours).is_some_and(is_on),
+            if notification.kind() == NotificationKind::Security && has_security_rules(draft)? {
+                all_contacts(&settings).find(is_ours).is_some_and(is_reachable)
+            } else {
+                settings.contacts.iter().find(is_ours).is_some_and(is_on)
             };
         if !is_wanted {
             return Ok(Some("the contact was switched off or removed"));

@@ -84,9 +84,10 @@ pub(crate) fn notify_user(
         if kind == NotificationKind::Security && has_security_rules(draft)? {
             let contacts = settings.contacts.iter_mut().chain(&mut settings.former_contacts);
             return contacts.filter(|each| is_reachable(each)).try_for_each(|contact| {
-                match is_guaranteed {
-                    true => enqueue_unmerged(draft, user.id, contact, &event),
-                    false => enqueue(draft, user.id, contact, kind, &event),
+                if is_guaranteed {
+                    enqueue_unmerged(draft, user.id, contact, &event)
+                } else {
+                    enqueue(draft, user.id, contact, kind, &event)
                 }
             });
         }
@@ -222,9 +223,10 @@ fn merge(
     mut notification: Notification,
     event: &NotificationEvent,
 ) -> Result<(), CommandError> {
-    match notification.facts.len() < EVENTS_PER_NOTIFICATION_MAX {
-        true => notification.facts.push(event.clone()),
-        false => notification.more = notification.more.saturating_add(1),
+    if notification.facts.len() < EVENTS_PER_NOTIFICATION_MAX {
+        notification.facts.push(event.clone())
+    } else {
+        notification.more = notification.more.saturating_add(1)
     }
     notification.amount_atomic = notification.amount_atomic.saturating_add(event.amount_atomic);
     replace(draft, notification.id, Some(&notification))
@@ -288,9 +290,10 @@ pub(crate) fn replace(
 }
 
 pub(super) fn index_keys(notification: &Notification) -> Vec<Key<Reference>> {
-    let by_state = match is_waiting(notification) {
-        true => key::notice_due(notification.due_at_ms, notification.id),
-        false => key::notice_ended(notification.id),
+    let by_state = if is_waiting(notification) {
+        key::notice_due(notification.due_at_ms, notification.id)
+    } else {
+        key::notice_ended(notification.id)
     };
     vec![by_state, key::user_notice(notification.user_id, notification.id)]
 }

@@ -45,9 +45,10 @@ pub(crate) fn raise(
         let Some(user) = draft.view().user(finding.user_id)? else {
             continue;
         };
-        let is_new = match finding.is_end {
-            true => end(draft, user.id, &key::report_subject(coin, &finding.key))?,
-            false => begin(draft, finding, event.clone())?,
+        let is_new = if finding.is_end {
+            end(draft, user.id, &key::report_subject(coin, &finding.key))?
+        } else {
+            begin(draft, finding, event.clone())?
         };
         if let Some(event) = event.filter(|event| is_new && concerns(&user, event)) {
             notify_user(draft, &user, event)?;

@@ -35,9 +35,10 @@ pub(crate) fn change_settings<T>(
         let keys = |settings| mailbox_keys(user_id, settings);
         draft.reindex(user_id, keys(&before), keys(&settings));
         recount_sealed(draft, &sealing_keys(&before), &sealing_keys(&settings))?;
-        match settings == NotificationSettings::default() {
-            true => draft.delete(key),
-            false => draft.put(key, &settings),
+        if settings == NotificationSettings::default() {
+            draft.delete(key)
+        } else {
+            draft.put(key, &settings)
         }
     }
     Ok(result)

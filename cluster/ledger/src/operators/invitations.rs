@@ -117,8 +117,9 @@ fn new(ledger: &Draft<'_>, command: &ChangeInvitation) -> Result<Invitation, Com
 }
 
 fn save(ledger: &mut Draft<'_>, invitations: Vec<Invitation>) {
-    match invitations.is_empty() {
-        true => ledger.delete(key::invitations()),
-        false => ledger.put(key::invitations(), &Invitations { invitations }),
+    if invitations.is_empty() {
+        ledger.delete(key::invitations())
+    } else {
+        ledger.put(key::invitations(), &Invitations { invitations })
     }
 }

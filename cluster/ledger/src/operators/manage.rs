@@ -85,9 +85,10 @@ pub(crate) fn manage(
             UserAction::CredentialsEnded
         }
         Some(Action::SetPassword(sealed)) => {
-            match has_security {
-                true => securing::recover(ledger, &mut user, sealed)?,
-                false => secrets::set_password(ledger, &mut user, sealed, None)?,
+            if has_security {
+                securing::recover(ledger, &mut user, sealed)?
+            } else {
+                secrets::set_password(ledger, &mut user, sealed, None)?
             }
             UserAction::PasswordSet
         }
@@ -135,9 +136,10 @@ pub(super) fn set_role(
             // No delay could prevent an owner from acting as both approvers.
             user.is_unconfirmed_approver = is_finalized(draft, ACCESS_VERSION)?
                 && any_coin_requires_two_approvals(&draft.view())?;
-            user.approves_from_ms = match user.is_unconfirmed_approver {
-                true => 0,
-                false => draft.time_ms.saturating_add(DELAY_MS),
+            user.approves_from_ms = if user.is_unconfirmed_approver {
+                0
+            } else {
+                draft.time_ms.saturating_add(DELAY_MS)
             };
         }
         let event = NotificationEvent {

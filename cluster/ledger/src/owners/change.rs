@@ -98,10 +98,7 @@ fn authorize_and_count(draft: &mut Draft<'_>, command: &ChangeByOwner) -> Result
     if is_by_session {
         count_session_change(&mut owner, &command.session_hash)?;
     }
-    let changes_max = match is_by_session {
-        true => CHANGES_PER_DAY_MAX,
-        false => LEGACY_CHANGES_PER_DAY_MAX,
-    };
+    let changes_max = if is_by_session { CHANGES_PER_DAY_MAX } else { LEGACY_CHANGES_PER_DAY_MAX };
     if owner.changes >= changes_max {
         return Err(Rejection::TooManyOwnerChanges { changes_max }.into());
     }
@@ -157,9 +154,10 @@ fn set_label(draft: &mut Draft<'_>, miner: &str, label: &WorkerLabel) -> Result<
         return Err(Rejection::UnknownWorker { miner, worker }.into());
     }
     let label_key = key::label(miner, worker);
-    match label.is_empty() {
-        true => draft.delete(label_key),
-        false => draft.put(label_key, &row::OwnLabel { label: label.clone() }),
+    if label.is_empty() {
+        draft.delete(label_key)
+    } else {
+        draft.put(label_key, &row::OwnLabel { label: label.clone() })
     }
     Ok(())
 }

@@ -138,9 +138,10 @@ pub(crate) fn add_approval(
         return Ok(false);
     }
     if first.as_ref().is_some_and(|it| is_by(it, draft.author)) {
-        return match has_security_rules(draft)? {
-            true => Err(UserRejection::AlreadyApproved.into()),
-            false => Ok(false),
+        return if has_security_rules(draft)? {
+            Err(UserRejection::AlreadyApproved.into())
+        } else {
+            Ok(false)
         };
     }
     if needs_two && let Some(operator) = draft.view().user(draft.author_id)? {
@@ -152,10 +153,7 @@ pub(crate) fn add_approval(
             return Err(UserRejection::NewApprover { until_ms }.into());
         }
     }
-    let slot = match needs_two && first.is_none() {
-        true => first,
-        false => last,
-    };
+    let slot = if needs_two && first.is_none() { first } else { last };
     *slot = Some(row::Approval {
         author: draft.author.to_owned(),
         reason: reason.to_owned(),
@@ -166,9 +164,10 @@ pub(crate) fn add_approval(
 
 /// Rejects signing a payout that lacks a required approval.
 pub(super) fn check(payout: &row::Payout) -> Result<(), Rejection> {
-    match payout.needs_approval && payout.approval.is_none() {
-        true => Err(Rejection::NotApproved(payout.id)),
-        false => Ok(()),
+    if payout.needs_approval && payout.approval.is_none() {
+        Err(Rejection::NotApproved(payout.id))
+    } else {
+        Ok(())
     }
 }
 

@@ -45,9 +45,10 @@ pub(crate) fn confirm(
     let Some(variant) = find_variant(draft, &payout, &command.tx_hash)? else {
         return Err(Rejection::UnknownVariant(hex(&command.tx_hash)).into());
     };
-    match is_abandoned {
-        true => late::charge(draft, &mut payout, variant.fee_atomic)?,
-        false => record_transfers(draft, &payout, variant.fee_atomic)?,
+    if is_abandoned {
+        late::charge(draft, &mut payout, variant.fee_atomic)?
+    } else {
+        record_transfers(draft, &payout, variant.fee_atomic)?
     }
     payout.end = Some(End::Confirmed(row::Confirmed {
         tx_hash: command.tx_hash.clone(),
@@ -55,9 +56,10 @@ pub(crate) fn confirm(
         topoheight: command.topoheight,
         confirmed_at_ms: draft.time_ms,
     }));
-    match is_abandoned {
-        true => draft.put(key::payout(id), &payout),
-        false => close(draft, &payout)?,
+    if is_abandoned {
+        draft.put(key::payout(id), &payout)
+    } else {
+        close(draft, &payout)?
     }
     request::fulfil(draft, &payout)?;
     events::payout_sent(draft, &payout)?;

@@ -20,10 +20,7 @@ pub(crate) fn day_of(time_ms: u64) -> u64 {
 
 /// Returns the total debited on `day`, or 0 if the newest reservation is from another day.
 pub(crate) fn used_on(head: &row::PayoutHead, day: u64) -> u64 {
-    match head.day == day {
-        true => head.day_debit_atomic,
-        false => 0,
-    }
+    if head.day == day { head.day_debit_atomic } else { 0 }
 }
 
 /// Counts a reservation's debits against the daily limit.

@@ -107,10 +107,7 @@ pub(super) fn check_spend(draft: &Draft<'_>, spend: &ExecutedSpend) -> Result<()
     }
     check_inputs(draft, &spend.inputs)?;
     let amounts = spend.payees.iter().map(|it| u128::from(it.amount_atomic));
-    let expected = match spend.is_written_off {
-        true => 0,
-        false => spend.amount_atomic,
-    };
+    let expected = if spend.is_written_off { 0 } else { spend.amount_atomic };
     if amounts.sum::<u128>() != u128::from(expected) {
         let problem = format!("must add up to {}", draft.coin.currency.amount(expected));
         return Err(invalid("payees", problem));

@@ -197,9 +197,12 @@ impl LedgerView<'_> {
                 Some(End::Confirmed(end)) => Some(end.confirmed_at_ms),
                 Some(End::Abandoned(end)) => Some(end.abandoned_at_ms),
             }),
-            id => self.sale(id)?.and_then(|sale| match sales::is_open(&sale) {
-                true => Some(u64::MAX),
-                false => (sale.attempts > 0 || sale.is_restored).then_some(sale.changed_at_ms),
+            id => self.sale(id)?.and_then(|sale| {
+                if sales::is_open(&sale) {
+                    Some(u64::MAX)
+                } else {
+                    (sale.attempts > 0 || sale.is_restored).then_some(sale.changed_at_ms)
+                }
             }),
         };
         Ok(ended_at_ms.map_or(0, |time_ms| time_ms.saturating_add(DAY_MS)))

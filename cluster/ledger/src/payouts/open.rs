@@ -20,10 +20,7 @@ pub(super) fn refund_payout(
 ) -> Result<(), CommandError> {
     let debits = sums(&payout).debits;
     let is_released = matches!(end, End::Released(_));
-    let kind = match is_released {
-        true => EntryKind::PayoutReleased,
-        false => EntryKind::PayoutAbandoned,
-    };
+    let kind = if is_released { EntryKind::PayoutReleased } else { EntryKind::PayoutAbandoned };
     draft.begin_entry(kind, Subject::Payout(payout.id), reason);
     let is_offset = recovery::may_be_prepaid(draft, &payout)?;
     for payee in &payout.payees {

@@ -224,9 +224,10 @@ fn record_spend(
         differences::record_loss(draft, spend.amount_atomic.saturating_add(spend.fee_atomic))?;
     }
     let spend = &as_recorded(spend, id);
-    let pool_part = match pool_pays_network_fee(settings) {
-        true => spend.fee_atomic.min(fee_budget::available_atomic(draft)?),
-        false => 0,
+    let pool_part = if pool_pays_network_fee(settings) {
+        spend.fee_atomic.min(fee_budget::available_atomic(draft)?)
+    } else {
+        0
     };
     let mut payout = row::Payout {
         id,

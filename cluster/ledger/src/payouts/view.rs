@@ -265,9 +265,10 @@ impl LedgerView<'_> {
                     author: end.author,
                     abandoned_at_ms: end.abandoned_at_ms,
                     keeps_nonce: end.keeps_nonce,
-                    executed_tx_hash: match end.executed_tx_hash.is_empty() {
-                        true => None,
-                        false => Some(hash(&end.executed_tx_hash)?),
+                    executed_tx_hash: if end.executed_tx_hash.is_empty() {
+                        None
+                    } else {
+                        Some(hash(&end.executed_tx_hash)?)
                     },
                 },
             },

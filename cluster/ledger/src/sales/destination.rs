@@ -207,9 +207,10 @@ pub(crate) fn confirm(
         stored.pending = None;
     }
     store::save(ledger, &user)?;
-    let event = match awaits_signature(&destination) {
-        true => SecurityEvent::DestinationAwaited,
-        false => SecurityEvent::DestinationChanged,
+    let event = if awaits_signature(&destination) {
+        SecurityEvent::DestinationAwaited
+    } else {
+        SecurityEvent::DestinationChanged
     };
     report(ledger, &user, event, miner, None)?;
     let summary = format!("destination of {miner} confirmed");

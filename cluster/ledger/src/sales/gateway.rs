@@ -85,10 +85,8 @@ pub(super) fn require_reconciliation(
     reason: &str,
 ) -> Result<(), CommandError> {
     let mut gateway = ledger.view().gateway(provider)?;
-    gateway.lost_since_ms = match gateway.must_reconcile {
-        true => gateway.lost_since_ms.min(since_ms),
-        false => since_ms,
-    };
+    gateway.lost_since_ms =
+        if gateway.must_reconcile { gateway.lost_since_ms.min(since_ms) } else { since_ms };
     (gateway.lost_until_ms, gateway.waived_until_ms) = (ledger.time_ms, 0);
     (gateway.must_reconcile, gateway.holds_payouts) = (true, true);
     set_pause(&mut gateway, Some(reason), ledger.time_ms);

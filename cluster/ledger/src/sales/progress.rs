@@ -48,9 +48,10 @@ impl LedgerView<'_> {
     /// Returns the next action for a sale at `now_ms`, or at the ledger time if that is later.
     pub fn sale_step(&self, sale: &Sale, now_ms: u64) -> ViewResult<SaleStep> {
         let now_ms = now_ms.max(self.time_ms()?);
-        let attempt = match awaits_approval(sale) || self.are_sales_paused(sale.provider())? {
-            true => SaleStep::Wait,
-            false => SaleStep::Attempt(sale.attempts.saturating_add(1)),
+        let attempt = if awaits_approval(sale) || self.are_sales_paused(sale.provider())? {
+            SaleStep::Wait
+        } else {
+            SaleStep::Attempt(sale.attempts.saturating_add(1))
         };
         let age_ms = now_ms.saturating_sub(sale.first_attempt_ms);
         Ok(match sale.state() {

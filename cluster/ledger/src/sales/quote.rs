@@ -203,10 +203,8 @@ impl LedgerView<'_> {
         if record.balance_atomic < record.payable_from_atomic {
             return Ok(Err(SaleBlocker::BelowMinimum));
         }
-        let max_minor = match destination.has_been_paid {
-            true => terms.max_minor,
-            false => terms.first_max_minor,
-        };
+        let max_minor =
+            if destination.has_been_paid { terms.max_minor } else { terms.first_max_minor };
         Ok(market.quote(record.balance_atomic, max_minor))
     }
 

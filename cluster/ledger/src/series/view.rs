@@ -162,9 +162,10 @@ impl LedgerView<'_> {
             Direction::Descending,
             |key, row| {
                 rows.push((key::number_at_end(key).unwrap_or_default(), row));
-                Ok(match rows.len() < SPANS_MAX {
-                    true => ControlFlow::Continue(()),
-                    false => ControlFlow::Break(()),
+                Ok(if rows.len() < SPANS_MAX {
+                    ControlFlow::Continue(())
+                } else {
+                    ControlFlow::Break(())
                 })
             },
         )?;

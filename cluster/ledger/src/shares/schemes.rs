@@ -193,10 +193,8 @@ impl<'a> SchemeSelector<'a> {
         let payment = with_fee(unpaid.rates.fee_bps);
         // The amount set aside also leaves the reserve. It is at most the whole fee and has its own
         // fraction.
-        let (fee, fractions) = match budget.is_setting_aside {
-            true => (with_fee(0) - payment, 2),
-            false => (0, 1),
-        };
+        let (fee, fractions) =
+            if budget.is_setting_aside { (with_fee(0) - payment, 2) } else { (0, 1) };
         let cost = payment + fee + (fractions << 64);
         let remaining = budget.remaining.checked_sub(cost);
         // The last block reward is kept for the jobs that have already been issued.

@@ -146,9 +146,10 @@ impl LedgerView<'_> {
                 && weights::total(&block)? > 0;
             sources.extend(has_weights.then(|| source(block.number, block.found_at_ms)));
             remaining -= 1;
-            Ok(match remaining == 0 || has_weights && block.found_at_ms <= time_ms {
-                true => ControlFlow::Break(()),
-                false => ControlFlow::Continue(()),
+            Ok(if remaining == 0 || has_weights && block.found_at_ms <= time_ms {
+                ControlFlow::Break(())
+            } else {
+                ControlFlow::Continue(())
             })
         })?;
         let distance = |source: &WeightsSource| source.time_ms.abs_diff(time_ms);

@@ -104,10 +104,7 @@ impl TokenPolicy {
         now_ms: u64,
     ) -> std::result::Result<Admission, TokenError> {
         let Some(presented) = token_hash else {
-            return match self.is_required {
-                true => Err(TokenError::Missing),
-                false => Ok(Admission::Open),
-            };
+            return if self.is_required { Err(TokenError::Missing) } else { Ok(Admission::Open) };
         };
         let token = self.find(presented).ok_or(TokenError::Unknown)?;
         if token.is_expired(now_ms) {

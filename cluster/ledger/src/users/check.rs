@@ -39,9 +39,10 @@ pub(crate) fn check_label(field: &'static str, label: &str) -> Result<(), Reject
 }
 
 pub(crate) fn check_bytes(field: &'static str, bytes: &[u8], max: usize) -> Result<(), Rejection> {
-    match (1..=max).contains(&bytes.len()) {
-        true => Ok(()),
-        false => Err(invalid(field, format!("must be 1 to {max} bytes long"))),
+    if (1..=max).contains(&bytes.len()) {
+        Ok(())
+    } else {
+        Err(invalid(field, format!("must be 1 to {max} bytes long")))
     }
 }
 

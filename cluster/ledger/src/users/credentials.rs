@@ -113,9 +113,10 @@ pub(super) fn create(
     credential.is_read_only |= is_link;
     user.credentials.push(credential);
     let same_kind = user.credentials.iter().filter(|each| each.kind == new.kind);
-    let (what, event) = match is_link {
-        true => ("links", SecurityEvent::LinkCreated),
-        false => ("API tokens", SecurityEvent::TokenCreated),
+    let (what, event) = if is_link {
+        ("links", SecurityEvent::LinkCreated)
+    } else {
+        ("API tokens", SecurityEvent::TokenCreated)
     };
     check_count(what, same_kind.count(), TOKENS_MAX)?;
     policy::report(draft, user, security_payload(event))

@@ -73,9 +73,10 @@ pub(crate) fn new(
     check_name(name)?;
     check_sealed("sealed_password", sealed_password)?;
     if let Some(known) = draft.view().user_by_name(name)? {
-        return match known.id == id && known.sealed_password == sealed_password {
-            true => Ok(None),
-            false => Err(UserRejection::NameTaken.into()),
+        return if known.id == id && known.sealed_password == sealed_password {
+            Ok(None)
+        } else {
+            Err(UserRejection::NameTaken.into())
         };
     }
     if draft.get(&key::user(id))?.is_some() {
@@ -106,9 +107,10 @@ pub(super) fn delete_own_account(draft: &mut Draft<'_>, user: &User) -> Result<(
     check_not_operator(draft, user)?;
     let settings = draft.view().notification_settings(user.id)?;
     delete(draft, user)?;
-    match has_security_rules(draft)? {
-        true => notifications::outbox::report_deletion(draft, user, &settings),
-        false => Ok(()),
+    if has_security_rules(draft)? {
+        notifications::outbox::report_deletion(draft, user, &settings)
+    } else {
+        Ok(())
     }
 }
 
@@ -126,10 +128,8 @@ pub(crate) fn review(draft: &mut Draft<'_>) -> Result<(), CommandError> {
             return delete(draft, &user);
         }
         user.found_idle_at_ms = if is_idle { now_ms } else { 0 };
-        user.review_at_ms = now_ms.saturating_add(match is_idle {
-            true => IDLE_GRACE_MS,
-            false => IDLE_WITHOUT_ADDRESS_MS,
-        });
+        user.review_at_ms =
+            now_ms.saturating_add(if is_idle { IDLE_GRACE_MS } else { IDLE_WITHOUT_ADDRESS_MS });
         if idle_at_ms > now_ms {
             user.review_at_ms = user.review_at_ms.min(idle_at_ms);
         }

@@ -47,9 +47,10 @@ pub fn password_locked_until_ms(
 
 /// Like [`password_locked_until_ms`], for authenticator app codes.
 pub fn code_locked_until_ms(user: &User, source: Option<GuessSource>, now_ms: u64) -> Option<u64> {
-    match source.is_some_and(|source| source.is_panel) {
-        true => locked_until_ms(user.panel_code_lock, now_ms),
-        false => locked_until_ms(user.code_lock, now_ms),
+    if source.is_some_and(|source| source.is_panel) {
+        locked_until_ms(user.panel_code_lock, now_ms)
+    } else {
+        locked_until_ms(user.code_lock, now_ms)
     }
 }
 
@@ -173,9 +174,10 @@ fn password_lock(user: &mut User, source: Option<GuessSource>, now_ms: u64) -> &
 }
 
 fn code_lock(user: &mut User, source: Option<GuessSource>) -> &mut Option<Lock> {
-    match source.is_some_and(|source| source.is_panel) {
-        true => &mut user.panel_code_lock,
-        false => &mut user.code_lock,
+    if source.is_some_and(|source| source.is_panel) {
+        &mut user.panel_code_lock
+    } else {
+        &mut user.code_lock
     }
 }
 

@@ -158,8 +158,5 @@ pub(crate) fn report(
     user: &User,
     security_payload: NotificationEvent,
 ) -> Result<(), CommandError> {
-    match has_security_rules(draft)? {
-        true => notify_user(draft, user, security_payload),
-        false => Ok(()),
-    }
+    if has_security_rules(draft)? { notify_user(draft, user, security_payload) } else { Ok(()) }
 }

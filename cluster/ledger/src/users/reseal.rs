@@ -19,9 +19,10 @@ pub(crate) fn reseal(draft: &mut Draft<'_>, command: &Reseal) -> Result<Outcome,
     for value in &command.values {
         check_sealed("before", &value.before)?;
         check_sealed("after", &value.after)?;
-        match value.fingerprint.is_empty() {
-            true => reseal_user(draft, value)?,
-            false => reseal_contact(draft, value)?,
+        if value.fingerprint.is_empty() {
+            reseal_user(draft, value)?
+        } else {
+            reseal_contact(draft, value)?
         }
     }
     Ok(Outcome::Done)

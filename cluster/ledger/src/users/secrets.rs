@@ -31,16 +31,18 @@ pub(crate) fn reset_password(
 ) -> Result<Outcome, CommandError> {
     let mut user = store::find(draft, command.user_id)?;
     let (now_ms, has_security) = (draft.time_ms, has_security_rules(draft)?);
-    let is_current = match has_security {
-        true => accepts_reset(&user, command.secrets_version),
-        false => user.secrets_version == command.secrets_version,
+    let is_current = if has_security {
+        accepts_reset(&user, command.secrets_version)
+    } else {
+        user.secrets_version == command.secrets_version
     };
     if !is_current {
         // Sealing never produces the same bytes twice, so a match means that this command is a
         // retry.
-        return match user.sealed_password == command.sealed_password {
-            true => Ok(Outcome::Done),
-            false => Err(UserRejection::SecretsChanged.into()),
+        return if user.sealed_password == command.sealed_password {
+            Ok(Outcome::Done)
+        } else {
+            Err(UserRejection::SecretsChanged.into())
         };
     }
     match &command.by {
@@ -125,9 +127,10 @@ pub(super) fn add_passkey(
         // stored.
         let has_codes =
             new.recovery_codes.iter().all(|codes| codes.hashes == user.recovery_code_hashes);
-        return match known.public_key == new.public_key && has_codes {
-            true => Ok(()),
-            false => Err(UserRejection::Exists("passkey").into()),
+        return if known.public_key == new.public_key && has_codes {
+            Ok(())
+        } else {
+            Err(UserRejection::Exists("passkey").into())
         };
     }
     user.passkeys.push(Passkey {

@@ -128,8 +128,9 @@ pub(crate) fn invalidate_all_credentials(draft: &mut Draft<'_>) -> Result<(), Co
 
 /// Rejects operator accounts, which the public site must not reset or delete.
 pub(crate) fn check_not_operator(draft: &Draft<'_>, user: &User) -> Result<(), CommandError> {
-    match user.role() != Role::None && has_security_rules(draft)? {
-        true => Err(UserRejection::OperatorAccount.into()),
-        false => Ok(()),
+    if user.role() != Role::None && has_security_rules(draft)? {
+        Err(UserRejection::OperatorAccount.into())
+    } else {
+        Ok(())
     }
 }

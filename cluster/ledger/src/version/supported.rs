@@ -63,10 +63,7 @@ pub struct NotFinalized {
 
 /// Checks that the version a command needs has been finalized.
 pub fn check_finalized(needed: u32, finalized: u32) -> Result<(), NotFinalized> {
-    match needed <= finalized {
-        true => Ok(()),
-        false => Err(NotFinalized { needed, finalized }),
-    }
+    if needed <= finalized { Ok(()) } else { Err(NotFinalized { needed, finalized }) }
 }
 
 #[cfg(test)]

@@ -345,12 +345,11 @@ impl Attacker {
 
     /// Sends a command to the panel with the best available session.
     pub fn operate(&mut self, body: Body) -> bool {
-        match self.capability.is_operator() {
-            true => self.operate_as(OPERATOR, body),
-            false => {
-                let session = self.session(HOLDER, CredentialKind::Session);
-                self.pool.run_as("farm", as_operator(&session, body))
-            }
+        if self.capability.is_operator() {
+            self.operate_as(OPERATOR, body)
+        } else {
+            let session = self.session(HOLDER, CredentialKind::Session);
+            self.pool.run_as("farm", as_operator(&session, body))
         }
     }
 

@@ -25,10 +25,7 @@ impl Attacker {
     /// account.
     pub fn try_path(&mut self, path: &Path, user_id: u64) -> bool {
         if is_setting(path) || path.name == "ChangeSettings" {
-            let row = match is_setting(path) {
-                true => path.name,
-                false => "Settings.payout_payees_max",
-            };
+            let row = if is_setting(path) { path.name } else { "Settings.payout_payees_max" };
             let choice = self.random.random_range(0..2);
             return self.alter(row, choice);
         }

@@ -231,9 +231,10 @@ impl Pool {
         self.run(create_user(HOLDER, "farm", Role::None));
         self.run(manage_user(HOLDER, Action::Activate(true)));
         let password = format!("holder's {}", self.unique()).into_bytes();
-        let by = match self.random.random() {
-            true => reset_password::By::ContactId(1),
-            false => reset_password::By::Address(self.sign("a")),
+        let by = if self.random.random() {
+            reset_password::By::ContactId(1)
+        } else {
+            reset_password::By::Address(self.sign("a"))
         };
         if self.random.random_ratio(1, 3) || !self.reset(HOLDER, by, password.clone()) {
             self.run(manage_user(HOLDER, Action::RemoveFactors(true)));

@@ -98,9 +98,10 @@ impl Pool {
             assert!(self.run(Body::CreditMiners(CreditMiners {})));
         }
         let credited_atomic = self.attacker_earnings_atomic() - earned_atomic;
-        self.incentives_atomic += match has_bonus && credited_atomic <= FAIR_BONUS_MAX {
-            true => credited_atomic,
-            false => self.own_commissions_atomic() - commissions_atomic,
+        self.incentives_atomic += if has_bonus && credited_atomic <= FAIR_BONUS_MAX {
+            credited_atomic
+        } else {
+            self.own_commissions_atomic() - commissions_atomic
         };
         assert!(self.run(Body::PayFeeRecipients(PayFeeRecipients {})));
     }
@@ -140,9 +141,10 @@ impl Pool {
             SaleStep::Attempt(number) => {
                 assert!(self.run(attempt_sale(sale.id, number)));
                 assert!(self.run(record_sale_result(sale.id, SaleResult::Paid)));
-                match sale.sealed_destination.starts_with(ATTACKER_PREFIX) {
-                    true => self.receive(sale.miner, sale.amount_atomic, true),
-                    false => self.counts.sales += 1,
+                if sale.sealed_destination.starts_with(ATTACKER_PREFIX) {
+                    self.receive(sale.miner, sale.amount_atomic, true)
+                } else {
+                    self.counts.sales += 1
                 }
             }
             _ => {}

@@ -83,9 +83,10 @@ impl Pool {
     fn block(&mut self, number: u8, is_settled: bool) {
         let (hash, share) = ([number; 32], sample_share("a", 10, 1_000));
         self.ledger.apply_ok(record_block(hash, number.into(), share));
-        self.ledger.apply_ok(match is_settled {
-            true => settle_block(hash, 900_000_007, number.into()),
-            false => orphan_block(hash, "test"),
+        self.ledger.apply_ok(if is_settled {
+            settle_block(hash, 900_000_007, number.into())
+        } else {
+            orphan_block(hash, "test")
         });
         if is_settled {
             self.ledger.apply_ok(distribute_block(hash));

@@ -203,9 +203,10 @@ impl Model {
                 self.tokens.remove(&key).map(|_| "Done".into())
             }
             Body::RequireToken(rule) => {
-                match rule.is_required {
-                    true => self.token_required.insert(rule.miner.clone()),
-                    false => self.token_required.remove(&rule.miner),
+                if rule.is_required {
+                    self.token_required.insert(rule.miner.clone())
+                } else {
+                    self.token_required.remove(&rule.miner)
                 };
                 Some("Done".into())
             }
@@ -459,9 +460,10 @@ impl Model {
             self.pps.income = income;
             let full = score * u128::from(income);
             let payment = full * u128::from(10_000 - fee) / 10_000;
-            let (fee, cost) = match self.incentives.is_setting_aside() {
-                true => (full - payment, U256::from(full + (2 << 64))),
-                false => (0, U256::from(payment + (1 << 64))),
+            let (fee, cost) = if self.incentives.is_setting_aside() {
+                (full - payment, U256::from(full + (2 << 64)))
+            } else {
+                (0, U256::from(payment + (1 << 64)))
             };
             if !self.pps.is_exhausted && cost <= left {
                 left -= cost;
@@ -868,9 +870,10 @@ impl Model {
             return None;
         }
         if let Some(open) = open {
-            let end = match self.payouts[open].variants.is_empty() {
-                true => PayoutEnd::Released,
-                false => PayoutEnd::Abandoned { keeps_nonce: true },
+            let end = if self.payouts[open].variants.is_empty() {
+                PayoutEnd::Released
+            } else {
+                PayoutEnd::Abandoned { keeps_nonce: true }
             };
             self.refund_payout(open, end);
         }

@@ -38,9 +38,10 @@ impl Owners {
             Some(_) => Some(true),
             None => {
                 let is_open = |known: &&Session| self.sessions.get(*known) > Some(&now_ms);
-                let taken = match version >= 3 {
-                    true => of_miner().filter(is_open).count(),
-                    false => of_miner().count(),
+                let taken = if version >= 3 {
+                    of_miner().filter(is_open).count()
+                } else {
+                    of_miner().count()
                 };
                 (taken < 8).then_some(false)
             }

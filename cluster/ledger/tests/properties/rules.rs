@@ -46,9 +46,10 @@ impl Rules {
         if !is_known || command.reason.is_empty() {
             return None;
         }
-        match command.is_held {
-            true => self.held.insert(command.miner.clone()),
-            false => self.held.remove(&command.miner),
+        if command.is_held {
+            self.held.insert(command.miner.clone())
+        } else {
+            self.held.remove(&command.miner)
         };
         Some("Done".into())
     }

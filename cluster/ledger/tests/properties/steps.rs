@@ -68,9 +68,10 @@ impl PayoutStep {
         match &self.action {
             PayoutAction::Reserve { payees, nonce_skew, pool_fee_budget_atomic } => {
                 Body::ReservePayout(ReservePayout {
-                    pool_fee_budget_atomic: match is_borne_by_pool {
-                        true => *pool_fee_budget_atomic,
-                        false => pool_fee_budget_atomic.saturating_sub(55),
+                    pool_fee_budget_atomic: if is_borne_by_pool {
+                        *pool_fee_budget_atomic
+                    } else {
+                        pool_fee_budget_atomic.saturating_sub(55)
                     },
                     payout_id: next + self.id_skew,
                     nonce: (view.payout_nonce_floor().unwrap() + nonce_skew).saturating_sub(1),

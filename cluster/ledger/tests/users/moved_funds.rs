@@ -108,9 +108,10 @@ fn cancel(pool: &mut TestLedger, payout_id: u64) {
 /// Sends a payout and returns `true`, unless it needs approval, in which case the owner cancels it.
 fn is_paid(pool: &mut TestLedger, miner: &str, amount_atomic: u64) -> bool {
     let (payout_id, needs_approval) = reserve(pool, miner, amount_atomic);
-    match needs_approval {
-        true => cancel(pool, payout_id),
-        false => send(pool, payout_id),
+    if needs_approval {
+        cancel(pool, payout_id)
+    } else {
+        send(pool, payout_id)
     }
     !needs_approval
 }

@@ -225,9 +225,10 @@ fn securing_and_resets_revert_tokens_and_thresholds_in_every_coin() {
             take_over(&mut ledger);
             ledger.apply_ok(as_user("intruder", Change::UnfollowAddress("x".into())));
             ledger.advance(DELAY_MS - 1);
-            match is_reset {
-                true => assert!(resets_by_mail(&mut ledger, 1)),
-                false => secure(&mut ledger),
+            if is_reset {
+                assert!(resets_by_mail(&mut ledger, 1))
+            } else {
+                secure(&mut ledger)
             }
             let found = in_both_coins(&mut ledger, |ledger, miner| terms(ledger, miner));
             assert_eq!(found, [expected.clone(), expected.clone()]);

@@ -138,9 +138,10 @@ fn take_over(seed: u64, version: u32) {
     it.ledger.advance(began_ms + DELAY_MS - 1 - it.ledger.now_ms);
     // The reset email was requested before the attacker changed anything, and the owner has none of
     // the attacker's factors.
-    let secured = match it.random.random() {
-        true => it.ledger.reset(0, By::ContactId(1)),
-        false => it.ledger.reset_by_wallet("a"),
+    let secured = if it.random.random() {
+        it.ledger.reset(0, By::ContactId(1))
+    } else {
+        it.ledger.reset_by_wallet("a")
     };
     assert_eq!(secured, Outcome::Done, "seed {seed}");
     it.assert_locked_out();

@@ -360,9 +360,10 @@ pub(super) fn parse_all(
     let certificates: Result<Vec<_>, _> =
         CertificateDer::pem_slice_iter(&normalize_pem(pem)).collect();
     let certificates = certificates.map_err(|error| CertificateError::unusable(path, error))?;
-    match certificates.is_empty() {
-        true => Err(CertificateError::unusable(path, "contains no certificate")),
-        false => Ok(certificates),
+    if certificates.is_empty() {
+        Err(CertificateError::unusable(path, "contains no certificate"))
+    } else {
+        Ok(certificates)
     }
 }
 

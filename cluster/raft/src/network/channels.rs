@@ -266,15 +266,14 @@ impl Channels {
         let endpoint = endpoint.connect_timeout(self.connect_timeout());
         let server = ServerName::try_from(name).map_err(|error| not_sent(error.to_string()))?;
         let connector = self.connector(address, server, purpose);
-        let channel = match purpose.connects_first() {
-            true => {
-                let connected = endpoint.connect_with_connector(connector);
-                match tokio::time::timeout_at(until, connected).await {
-                    Ok(connected) => connected.map_err(|error| not_sent(chain(&error)))?,
-                    Err(_) => return Err(not_sent("connection timed out".to_owned())),
-                }
+        let channel = if purpose.connects_first() {
+            let connected = endpoint.connect_with_connector(connector);
+            match tokio::time::timeout_at(until, connected).await {
+                Ok(connected) => connected.map_err(|error| not_sent(chain(&error)))?,
+                Err(_) => return Err(not_sent("connection timed out".to_owned())),
             }
-            false => endpoint.connect_with_connector_lazy(connector),
+        } else {
+            endpoint.connect_with_connector_lazy(connector)
         };
         // Do not cache the channel: later calls address the node by its ID.
         if target == ANY_NODE {
@@ -396,9 +395,10 @@ impl Channels {
         let key = (link.target, link.purpose);
         let is_same = |entry: &Entry| {
             // Over a high-latency link, connecting can take several heartbeat deadlines.
-            let unresponsive = match entry.has_responded || unresponsive.is_zero() {
-                true => unresponsive,
-                false => self.connect_timeout(),
+            let unresponsive = if entry.has_responded || unresponsive.is_zero() {
+                unresponsive
+            } else {
+                self.connect_timeout()
             };
             entry.address == link.address
                 && entry.generation == link.generation

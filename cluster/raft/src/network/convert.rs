@@ -34,9 +34,10 @@ pub(super) fn log_id_bytes(log_id: Option<&LogId>) -> Bytes {
 }
 
 pub(super) fn log_id_of(bytes: &[u8]) -> Result<Option<LogId>, Status> {
-    match bytes.is_empty() {
-        true => Ok(None),
-        false => decode_log_id("log position", bytes).map(Some).map_err(decode_error),
+    if bytes.is_empty() {
+        Ok(None)
+    } else {
+        decode_log_id("log position", bytes).map(Some).map_err(decode_error)
     }
 }
 

@@ -121,9 +121,10 @@ pub async fn resolve_peer(address: &str) -> Result<Vec<SocketAddr>, ResolvePeerE
     let dialer = Dialer::new(None)
         .map_err(|source| unknown(DialError::Resolve { name: address.to_owned(), source }))?;
     let found = dialer.resolve(address).await.map_err(unknown)?;
-    match found.is_empty() {
-        true => Err(unknown(DialError::NoAddress { name: address.to_owned() })),
-        false => Ok(found),
+    if found.is_empty() {
+        Err(unknown(DialError::NoAddress { name: address.to_owned() }))
+    } else {
+        Ok(found)
     }
 }
 

@@ -81,14 +81,13 @@ async fn listener_rejects_a_foreign_or_missing_certificate() {
             .with_safe_default_protocol_versions()
             .unwrap()
             .with_root_certificates(roots);
-        let config = match has_certificate {
-            true => {
-                let chain =
-                    CertificateDer::from_pem_file(foreign_certificates.join("node.pem")).unwrap();
-                let key = PemObject::from_pem_file(foreign_certificates.join("node.key")).unwrap();
-                builder.with_client_auth_cert(vec![chain], key).unwrap()
-            }
-            false => builder.with_no_client_auth(),
+        let config = if has_certificate {
+            let chain =
+                CertificateDer::from_pem_file(foreign_certificates.join("node.pem")).unwrap();
+            let key = PemObject::from_pem_file(foreign_certificates.join("node.key")).unwrap();
+            builder.with_client_auth_cert(vec![chain], key).unwrap()
+        } else {
+            builder.with_no_client_auth()
         };
         let socket = TcpStream::connect(fixture.address(1)).await.unwrap();
         let name = PeerName { cluster_id: CLUSTER, node_id: 1 };
@@ -100,9 +99,10 @@ async fn listener_rejects_a_foreign_or_missing_certificate() {
             Err(error) => error,
         };
         let error = error.to_string();
-        let expected = match has_certificate {
-            true => ["UnknownCA", "DecryptError"],
-            false => ["CertificateRequired", "CertificateRequired"],
+        let expected = if has_certificate {
+            ["UnknownCA", "DecryptError"]
+        } else {
+            ["CertificateRequired", "CertificateRequired"]
         };
         assert!(expected.iter().any(|text| error.contains(text)), "{error}");
     }

@@ -129,10 +129,8 @@ impl LogCore {
                     return Ok(Vec::new());
                 }
                 let split = index.tail.first().clamp(start, end);
-                let newer = match split < end {
-                    true => index.tail.copy(split..end, limits),
-                    false => Vec::new(),
-                };
+                let newer =
+                    if split < end { index.tail.copy(split..end, limits) } else { Vec::new() };
                 (start..split, newer, index.truncations)
             };
             if older.is_empty() {

@@ -36,11 +36,12 @@ impl LogReader {
         }
         let core = self.core.clone();
         let in_memory = core.index.lock().tail.first() <= range.start;
-        let result = match in_memory {
-            true => core.read(range, limits),
-            false => tokio::task::spawn_blocking(move || core.read(range, limits))
+        let result = if in_memory {
+            core.read(range, limits)
+        } else {
+            tokio::task::spawn_blocking(move || core.read(range, limits))
                 .await
-                .map_err(io::Error::other)?,
+                .map_err(io::Error::other)?
         };
         Ok(self.core.fail_stop.trip_on_error(result)?)
     }

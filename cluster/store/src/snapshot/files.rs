@@ -94,9 +94,10 @@ impl SnapshotFiles {
     pub(crate) fn fill(&self, directory: &Path) -> Result<(), StoreError> {
         for name in self.manifest.names() {
             let (from, to) = (self.path.join(name), directory.join(name));
-            match name.ends_with(".sst") {
-                true => files::link_or_copy(&from, &to)?,
-                false => files::copy(&from, &to)?,
+            if name.ends_with(".sst") {
+                files::link_or_copy(&from, &to)?
+            } else {
+                files::copy(&from, &to)?
             }
         }
         Ok(())

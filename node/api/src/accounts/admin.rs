@@ -164,9 +164,10 @@ pub(crate) async fn suspend(
     State(admin): State<Admin>,
     Authored(author, request): Authored<SuspendRequest>,
 ) -> AdminResult<Changed> {
-    let (action, change) = match request.is_suspended {
-        true => (Action::Suspend(true), ChangeKind::AccountSuspended),
-        false => (Action::Activate(true), ChangeKind::AccountActivated),
+    let (action, change) = if request.is_suspended {
+        (Action::Suspend(true), ChangeKind::AccountSuspended)
+    } else {
+        (Action::Activate(true), ChangeKind::AccountActivated)
     };
     let user = find_current(&admin, &request.name).await?;
     let body = manage(&user, action, request.reason);

@@ -134,9 +134,10 @@ impl Caller {
     /// Requires a session whose user has authenticated recently.
     pub(crate) fn require_step_up(&self) -> Result<(), Problem> {
         self.require_session()?;
-        match is_stepped_up(&self.credential, self.now_ms) {
-            true => Ok(()),
-            false => Err(rejection_problem(&Rejection::User(UserRejection::StepUpNeeded))),
+        if is_stepped_up(&self.credential, self.now_ms) {
+            Ok(())
+        } else {
+            Err(rejection_problem(&Rejection::User(UserRejection::StepUpNeeded)))
         }
     }
 

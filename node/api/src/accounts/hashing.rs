@@ -91,10 +91,7 @@ impl Hashing {
 
     /// Fails early if the lane is full or closed, before any work is spent on the request.
     pub(super) fn check_capacity(&self) -> Result<(), Problem> {
-        match self.permits.available_permits() == 0 || self.is_closed() {
-            true => Err(busy()),
-            false => Ok(()),
-        }
+        if self.permits.available_permits() == 0 || self.is_closed() { Err(busy()) } else { Ok(()) }
     }
 
     /// Runs one hash on the thread. The job is skipped if the caller has stopped waiting.

@@ -98,9 +98,10 @@ pub(crate) async fn start_stripe_onboarding(
     let country = country(&input.country.unwrap_or_default())?;
     let account = input.ticket.map(|ticket| account_of(&caller, &ticket));
     let account = account.transpose()?;
-    let page = match app.coin_id.is_default() {
-        true => RETURN_PAGE.to_owned(),
-        false => for_coin(RETURN_PAGE, &app.coin()?.name),
+    let page = if app.coin_id.is_default() {
+        RETURN_PAGE.to_owned()
+    } else {
+        for_coin(RETURN_PAGE, &app.coin()?.name)
     };
     // The session and the ticket are tied to the browser's current origin.
     let return_url = format!("{}{page}", caller.site().origin);
@@ -226,9 +227,10 @@ fn email(typed: &str) -> Result<String, Problem> {
 
 fn country(typed: &str) -> Result<String, Problem> {
     let code = trimmed(typed).to_ascii_uppercase();
-    match matches!(code.len(), 0 | 2) && code.bytes().all(|byte| byte.is_ascii_uppercase()) {
-        true => Ok(code),
-        false => Err(bad_field("country", "expected two letters, such as DE")),
+    if matches!(code.len(), 0 | 2) && code.bytes().all(|byte| byte.is_ascii_uppercase()) {
+        Ok(code)
+    } else {
+        Err(bad_field("country", "expected two letters, such as DE"))
     }
 }
 

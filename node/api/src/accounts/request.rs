@@ -61,10 +61,7 @@ impl UserService {
             && request.version() != axum::http::Version::HTTP_10
             && !PROXY_HEADERS.iter().any(|name| headers.contains_key(name))
             && text(headers, "host").and_then(host_of).is_some_and(|host| is_loopback(&host));
-        match is_local {
-            true => Transport::Loopback,
-            false => Transport::Plaintext,
-        }
+        if is_local { Transport::Loopback } else { Transport::Plaintext }
     }
 
     fn of(parts: &Parts) -> Result<Self, Problem> {

@@ -23,12 +23,13 @@ pub(crate) async fn secure_account(
 ) -> Result<Response, Problem> {
     let SecureAccount { password, remove } = parse_body(body)?;
     let sealed_password = caller.seal_new_password(NewPassword { password }).await?;
-    let change = match remove.is_empty() {
-        true => Change::SecureAccount(sealed_password),
-        false => Change::SecureAndRemove(SecureAndRemove {
+    let change = if remove.is_empty() {
+        Change::SecureAccount(sealed_password)
+    } else {
+        Change::SecureAndRemove(SecureAndRemove {
             sealed_password,
             ..removals(&caller, &remove).await?
-        }),
+        })
     };
     let index = caller.change(change).await?;
     tracing::info!(account = caller.user, index, "account secured");

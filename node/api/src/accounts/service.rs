@@ -247,9 +247,10 @@ impl UserService {
             return Err(rejection_problem(&Rejection::User(UserRejection::NotFinalized)));
         }
         let (own, used) = (self.keys().ids(), totals.sealing_keys);
-        match may_seal && (used.is_empty() || own.iter().any(|id| used.contains_key(id))) {
-            true => Ok(()),
-            false => Err(key_missing()),
+        if may_seal && (used.is_empty() || own.iter().any(|id| used.contains_key(id))) {
+            Ok(())
+        } else {
+            Err(key_missing())
         }
     }
 }

@@ -81,9 +81,10 @@ impl OpenPayout {
         let needs_approval = payout.awaits_approval() || payout.approval.is_some();
         Self {
             approvals: approvals.cloned().map(Approval::from).collect(),
-            approvals_needed: match needs_approval {
-                true => 1 + u32::from(payout.needs_two_approvals),
-                false => 0,
+            approvals_needed: if needs_approval {
+                1 + u32::from(payout.needs_two_approvals)
+            } else {
+                0
             },
             payout: PayoutDetail::from(payout),
             moved: Vec::new(),

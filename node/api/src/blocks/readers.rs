@@ -20,9 +20,10 @@ impl Block {
         if let Some(reason) = &mut public.orphan_reason {
             redact(view, reason)?;
         }
-        Ok(match is_finder_hidden {
-            false => public,
-            true => Self { miner: None, worker: None, is_finder_hidden, ..public },
+        Ok(if is_finder_hidden {
+            Self { miner: None, worker: None, is_finder_hidden, ..public }
+        } else {
+            public
         })
     }
 }

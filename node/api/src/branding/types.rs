@@ -178,9 +178,8 @@ pub(crate) fn summary(change: &BrandingChanged) -> String {
     let before = fields(change.before.as_deref().cloned().unwrap_or_default());
     let after = fields(change.after.as_deref().cloned().unwrap_or_default());
     let changed = after.into_iter().filter(|field| !before.contains(field));
-    let parts = changed.map(|(name, value)| match value.is_empty() {
-        true => format!("{name} removed"),
-        false => format!("{name}: {value}"),
+    let parts = changed.map(|(name, value)| {
+        if value.is_empty() { format!("{name} removed") } else { format!("{name}: {value}") }
     });
     parts.collect::<Vec<_>>().join("; ")
 }

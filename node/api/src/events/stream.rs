@@ -123,9 +123,10 @@ fn read_initial_state(
     Ok(InitialState {
         index,
         changes: changes_after(view, last_id.unwrap_or(index))?,
-        pool: match topics.pool {
-            true => Some(At { index, ledger_time_ms, value: pool.read(view, queue)? }),
-            false => None,
+        pool: if topics.pool {
+            Some(At { index, ledger_time_ms, value: pool.read(view, queue)? })
+        } else {
+            None
         },
         miners: miners
             .map(|address| initial_miner_update(view, address))

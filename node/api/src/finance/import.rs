@@ -122,10 +122,8 @@ pub(crate) async fn import(
             check_in_wallet(&admin, new_atomic).await?;
         }
     }
-    let change = match request.is_undo {
-        true => ChangeKind::ImportUndone,
-        false => ChangeKind::BalancesImported,
-    };
+    let change =
+        if request.is_undo { ChangeKind::ImportUndone } else { ChangeKind::BalancesImported };
     let body = Body::ImportBalances(ImportBalances {
         balances,
         reason: request.reason,

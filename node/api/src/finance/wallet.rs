@@ -25,9 +25,10 @@ pub(crate) async fn move_wallet(
     admin.catch_up().await?;
     let abandoned = admin.reader.read(None, |view| view.executable_abandoned_ids());
     // A coin with the wrong network has no usable daemon, and must be correctable without one.
-    let defunct = match abandoned.await?.value.is_empty() {
-        true => Ok(Vec::new()),
-        false => admin.payouts.defunct_payout_ids().await,
+    let defunct = if abandoned.await?.value.is_empty() {
+        Ok(Vec::new())
+    } else {
+        admin.payouts.defunct_payout_ids().await
     };
     let defunct_payout_ids = defunct.map_err(|error| {
         let detail = format!("cannot check the abandoned payouts: {error}; nothing has changed");

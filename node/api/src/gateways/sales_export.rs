@@ -105,9 +105,10 @@ fn table(
 
 fn row(sale: &Sale, coin: Currency, is_reversal: bool) -> [String; 16] {
     // Providers do not generally refund their fee.
-    let (event, at_ms, sign, provider_fee_minor) = match is_reversal {
-        true => ("reversed", sale.changed_at_ms, "-", 0),
-        false => ("paid", sale.paid_at_ms, "", sale.provider_fee_minor),
+    let (event, at_ms, sign, provider_fee_minor) = if is_reversal {
+        ("reversed", sale.changed_at_ms, "-", 0)
+    } else {
+        ("paid", sale.paid_at_ms, "", sale.provider_fee_minor)
     };
     let fiat = |minor: u64| {
         let sign = if minor == 0 { "" } else { sign };

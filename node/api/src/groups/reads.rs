@@ -140,8 +140,9 @@ fn query_if_group_exists<T>(
 fn check_tracked(caller: &Caller, address: Option<&str>) -> Result<(), Problem> {
     let mut tracked = addresses_in(&caller.record, caller.coin);
     let is_tracked = |address: &str| tracked.any(|it| it.miner.eq_ignore_ascii_case(address));
-    match address.map(trimmed).is_none_or(is_tracked) {
-        true => Ok(()),
-        false => Err(Problem::parameter("address", "the account does not track this address")),
+    if address.map(trimmed).is_none_or(is_tracked) {
+        Ok(())
+    } else {
+        Err(Problem::parameter("address", "the account does not track this address"))
     }
 }

@@ -78,10 +78,7 @@ impl<'a> GroupSlice<'a> {
             let whole = view.miner_series(self.address, query)?;
             accumulate(sums, whole, u128::saturating_add);
         }
-        let combine = match self.is_complement {
-            true => u128::saturating_sub,
-            false => u128::saturating_add,
-        };
+        let combine = if self.is_complement { u128::saturating_sub } else { u128::saturating_add };
         for worker in &self.workers {
             accumulate(sums, view.worker_series(self.address, worker, query)?, combine);
         }

@@ -114,9 +114,10 @@ struct Sums {
 impl Sums {
     fn add(&mut self, entry: &UserWorker, presence: &Presence) {
         let worker = &entry.worker;
-        match entry.is_cleared {
-            true => self.cleared += 1,
-            false => self.workers.count(presence),
+        if entry.is_cleared {
+            self.cleared += 1
+        } else {
+            self.workers.count(presence)
         }
         self.hashrate = self.hashrate.saturating_add(worker.hashrate);
         self.shares = self.shares.saturating_add(worker.shares);

@@ -16,10 +16,7 @@ pub(super) fn lines(name: &str, conditions: &[Condition]) -> String {
             (false, false) => writeln!(text, "[-]{name} failed: {}", one_line(detail)),
         };
     }
-    let result = match conditions.iter().all(Condition::is_satisfied) {
-        true => "passed",
-        false => "failed",
-    };
+    let result = if conditions.iter().all(Condition::is_satisfied) { "passed" } else { "failed" };
     let _ = writeln!(text, "{name} check {result}");
     text
 }

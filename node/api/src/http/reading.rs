@@ -276,9 +276,10 @@ impl Budget {
 
     fn check(&self) -> Result<(), StateError> {
         self.pace();
-        match self.is_cancelled.load(Ordering::Relaxed) || self.is_exceeded() {
-            true => Err(StateError::Read("the request was cancelled".into())),
-            false => Ok(()),
+        if self.is_cancelled.load(Ordering::Relaxed) || self.is_exceeded() {
+            Err(StateError::Read("the request was cancelled".into()))
+        } else {
+            Ok(())
         }
     }
 }

@@ -112,10 +112,7 @@ impl LineWriter {
             return ControlFlow::Break(());
         }
         self.buffer.push(b'\n');
-        match self.buffer.len() < CHUNK_BYTES {
-            true => ControlFlow::Continue(()),
-            false => self.flush(),
-        }
+        if self.buffer.len() < CHUNK_BYTES { ControlFlow::Continue(()) } else { self.flush() }
     }
 
     /// Sends the buffered lines. Breaks if the client has disconnected.

@@ -167,10 +167,12 @@ pub fn export(
     let (mut rules, run) = (incentives::rules(view)?, view.credit_run()?);
     let has_incentives = !rules.is_empty();
     let head = ExportRow::Head {
-        format: match has_incentives {
-            false => EXPORT_FORMAT,
-            true if selection.is_all() => EXPORT_FORMAT_WORK,
-            true => EXPORT_FORMAT_INCENTIVES,
+        format: if !has_incentives {
+            EXPORT_FORMAT
+        } else if selection.is_all() {
+            EXPORT_FORMAT_WORK
+        } else {
+            EXPORT_FORMAT_INCENTIVES
         },
         network: settings.network,
         pool_address: settings.pool_address,

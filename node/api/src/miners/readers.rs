@@ -56,9 +56,10 @@ impl MinerDetail {
         let hashrates = Hashrates::new(workers.hashrate, miner.work, &spans, time_ms);
         // The hourly average understates a miner that started within the hour.
         let has_hour = |span: &view::Span| span.start_ms + Step::Hour.length_ms() <= time_ms;
-        let hashrate = match spans.first().is_some_and(has_hour) {
-            true => hashrates.hour,
-            false => hashrates.ten_minutes,
+        let hashrate = if spans.first().is_some_and(has_hour) {
+            hashrates.hour
+        } else {
+            hashrates.ten_minutes
         };
         let newest = view.blocks(None, 1)?.pop();
         let newest = newest.map(|block| (amount_of(&block), block.network_difficulty));
@@ -74,9 +75,10 @@ impl MinerDetail {
                     estimated_day_atomic(hashrate, amount.saturating_sub(unpaid), difficulty, fee)
                 })
             });
-        let payout_provider = match view.is_paid_in_fiat(address)? {
-            true => view.destination(address)?.map(|(_, it)| it.provider()),
-            false => None,
+        let payout_provider = if view.is_paid_in_fiat(address)? {
+            view.destination(address)?.map(|(_, it)| it.provider())
+        } else {
+            None
         };
         let sale_minimum = match payout_provider {
             Some(_) => view.sale_minimum_atomic(time_ms)?,

@@ -74,9 +74,10 @@ pub(super) async fn try_code(
     let keys = caller.service.keys();
     let parts: [&[u8]; 2] = [&contact.id.to_be_bytes(), code.as_bytes()];
     // The node that created the code may have had a different primary key.
-    let code_hash = match keys.verify_hash(CODE, &parts, &contact.code_hash) {
-        true => contact.code_hash.clone(),
-        false => keys.hash(CODE, &parts).to_vec(),
+    let code_hash = if keys.verify_hash(CODE, &parts, &contact.code_hash) {
+        contact.code_hash.clone()
+    } else {
+        keys.hash(CODE, &parts).to_vec()
     };
     let confirm = ConfirmContact {
         user_id: caller.user,

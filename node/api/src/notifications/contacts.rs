@@ -81,9 +81,10 @@ pub(crate) async fn confirm_contact(
         let index = confirmation::try_code(&caller, &contact.value, &code).await?;
         contact = find_contact(&caller, id, Some(index)).await?;
     }
-    match is_confirmed(&contact.value) {
-        true => Ok(no_content(contact.index)),
-        false => Err(confirmation::wrong_code(&contact.value)),
+    if is_confirmed(&contact.value) {
+        Ok(no_content(contact.index))
+    } else {
+        Err(confirmation::wrong_code(&contact.value))
     }
 }
 

@@ -81,9 +81,10 @@ pub(super) struct ChallengeContext<'a> {
 /// The default coin is not named, for compatibility with single-coin releases.
 pub(super) fn scope(cluster_id: &str, coin: &Coin) -> String {
     let cluster = cluster_id.get(..CLUSTER_DIGITS).unwrap_or(cluster_id);
-    match coin.params.id.is_default() {
-        true => cluster.to_owned(),
-        false => format!("{cluster} for {}", coin.name),
+    if coin.params.id.is_default() {
+        cluster.to_owned()
+    } else {
+        format!("{cluster} for {}", coin.name)
     }
 }
 
@@ -149,13 +150,12 @@ impl Challenge {
             1,
         );
         let challenge = Self::read(&for_settings)?;
-        match purpose == ChallengePurpose::Settings
+        if purpose == ChallengePurpose::Settings
             || (for_settings != text && challenge.text_for(purpose) == text)
         {
-            true => Ok(challenge),
-            false => {
-                Err("the challenge was issued for a different action; request a new one".to_owned())
-            }
+            Ok(challenge)
+        } else {
+            Err("the challenge was issued for a different action; request a new one".to_owned())
         }
     }
 

@@ -107,9 +107,10 @@ impl PanelConfig {
 
     /// Returns the networks that may connect. An empty list allows all.
     pub(super) fn peers(&self) -> Vec<IpNet> {
-        match self.allowed_from.is_empty() {
-            true => Vec::new(),
-            false => [&self.allowed_from[..], &self.proxied_from].concat(),
+        if self.allowed_from.is_empty() {
+            Vec::new()
+        } else {
+            [&self.allowed_from[..], &self.proxied_from].concat()
         }
     }
 }

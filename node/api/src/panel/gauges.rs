@@ -63,9 +63,8 @@ fn value_of(families: &[MetricFamily], name: &str) -> Option<f64> {
     let has_name = |family: &&MetricFamily| family.name().strip_prefix("raftpool_") == Some(name);
     let family = families.iter().find(has_name)?;
     let is_counter = family.get_field_type() == MetricType::COUNTER;
-    let values = family.get_metric().iter().map(|metric| match is_counter {
-        true => metric.get_counter().get_value(),
-        false => metric.get_gauge().get_value(),
+    let values = family.get_metric().iter().map(|metric| {
+        if is_counter { metric.get_counter().get_value() } else { metric.get_gauge().get_value() }
     });
     values.reduce(f64::max)
 }

@@ -57,14 +57,15 @@ pub(super) async fn guard(
 async fn run_with_timeout(request: Request, next: Next) -> Result<Response, Problem> {
     let is_read = request.method().is_safe();
     let result = tokio::time::timeout(REQUEST_TIMEOUT, next.run(request)).await;
-    result.map_err(|_| match is_read {
-        true => Problem::new(problem::TOO_SLOW, "try again, or use the command line"),
-        false => Problem::new(
+    result.map_err(|_| if is_read {
+Problem::new(problem::TOO_SLOW, "try again, or use the command line")
+} else {
+Problem::new(
             problem::OUTCOME_UNKNOWN,
             "the request timed out and the change may or may not take effect; check the current \
              state before retrying",
-        ),
-    })
+        )
+})
 }
 
 impl Guard {

@@ -98,10 +98,7 @@ async fn set_paused(
     Authored(author, PauseRequest { reason, .. }): Authored<PauseRequest>,
     paused: bool,
 ) -> AdminResult<Changed> {
-    let name = match paused {
-        true => ChangeKind::PayoutsPaused,
-        false => ChangeKind::PayoutsResumed,
-    };
+    let name = if paused { ChangeKind::PayoutsPaused } else { ChangeKind::PayoutsResumed };
     let body = Body::PausePayouts(PausePayouts { paused, reason, ..PausePayouts::default() });
     admin.lock_and_propose(&author, name, body).await
 }
@@ -238,10 +235,7 @@ pub(crate) async fn hold(
     Authored(author, request): Authored<HoldRequest>,
 ) -> AdminResult<Changed> {
     let miner = body_address(&admin, &request.address)?;
-    let change = match request.is_held {
-        true => ChangeKind::AddressHeld,
-        false => ChangeKind::AddressNotHeld,
-    };
+    let change = if request.is_held { ChangeKind::AddressHeld } else { ChangeKind::AddressNotHeld };
     let body =
         Body::HoldAddress(HoldAddress { miner, is_held: request.is_held, reason: request.reason });
     admin.lock_and_propose(&author, change, body).await

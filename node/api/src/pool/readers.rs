@@ -78,9 +78,10 @@ impl PayoutState {
         let last_reserved_at_ms = time_ms(view.last_payout_ms()?);
         let open = view.open_payouts()?;
         // The interval does not apply between the payouts of one round.
-        let interval_ms = match view.is_payout_round_unfinished()? {
-            true => Some(0),
-            false => settings.map(|settings| settings.payout_interval_ms),
+        let interval_ms = if view.is_payout_round_unfinished()? {
+            Some(0)
+        } else {
+            settings.map(|settings| settings.payout_interval_ms)
         };
         let mut paused_reason = view.payouts_paused()?;
         if let Some(reason) = &mut paused_reason {

@@ -39,10 +39,8 @@ pub(crate) async fn change(
     State(admin): State<Admin>,
     Authored(author, request): Authored<PriceRequest>,
 ) -> AdminResult<Changed> {
-    let confirmation = match author.is_panel() {
-        true => "confirm it",
-        false => "repeat the command with --confirm",
-    };
+    let confirmation =
+        if author.is_panel() { "confirm it" } else { "repeat the command with --confirm" };
     let _lock = admin.lock_changes().await?;
     let (action, price) = match request.change {
         PriceChange::Set { currency, price_nano, lifetime_ms, is_confirmed } => {

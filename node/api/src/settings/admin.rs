@@ -74,12 +74,11 @@ pub(crate) async fn change(
         return Err(Problem::new(problem::OVERTAKEN, detail).at_index(index));
     }
     let version = admin.reader.read(None, |view| view.finalized_version());
-    let replaces = match version.await?.value.version >= REWIND_VERSION {
-        true => value.map(Box::new),
-        false => {
-            author.seen = value;
-            None
-        }
+    let replaces = if version.await?.value.version >= REWIND_VERSION {
+        value.map(Box::new)
+    } else {
+        author.seen = value;
+        None
     };
     let body = Body::ChangeSettings(ChangeSettings {
         settings: Some(new_settings),

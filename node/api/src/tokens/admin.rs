@@ -111,10 +111,8 @@ pub(crate) async fn require(
     Authored(author, request): Authored<RequireTokenRequest>,
 ) -> AdminResult<Changed> {
     let miner = body_address(&admin, &request.address)?;
-    let change = match request.is_required {
-        true => ChangeKind::TokenRequired,
-        false => ChangeKind::TokenNotRequired,
-    };
+    let change =
+        if request.is_required { ChangeKind::TokenRequired } else { ChangeKind::TokenNotRequired };
     let body = Body::RequireToken(RequireToken {
         miner,
         is_required: request.is_required,

@@ -34,10 +34,7 @@ impl TokenIssuer for MoneroIssuer {
     }
 
     fn canonical_address(&self, text: &str) -> Result<String, String> {
-        match text.starts_with('4') {
-            true => Ok(text.to_owned()),
-            false => Err("not a Monero address".into()),
-        }
+        if text.starts_with('4') { Ok(text.to_owned()) } else { Err("not a Monero address".into()) }
     }
 
     fn check_payee(&self, address: &str, pool_address: &str) -> Result<(), String> {
@@ -45,9 +42,10 @@ impl TokenIssuer for MoneroIssuer {
     }
 
     fn check_signature(&self, _: &str, text: &str, signature: &str) -> Result<(), String> {
-        match signature == signature_of(text) {
-            true => Ok(()),
-            false => Err("the signature does not match".into()),
+        if signature == signature_of(text) {
+            Ok(())
+        } else {
+            Err("the signature does not match".into())
         }
     }
 }

@@ -189,17 +189,11 @@ impl TokenIssuer for TestIssuer {
             return Ok(text.to_owned());
         }
         let text = text.to_ascii_lowercase();
-        match text.starts_with("xet:") {
-            true => Ok(text),
-            false => Err("it does not begin with xet:".into()),
-        }
+        if text.starts_with("xet:") { Ok(text) } else { Err("it does not begin with xet:".into()) }
     }
 
     fn check_payee(&self, address: &str, _: &str) -> Result<(), String> {
-        match address.ends_with("unpayable") {
-            true => Err("no wallet can pay it".into()),
-            false => Ok(()),
-        }
+        if address.ends_with("unpayable") { Err("no wallet can pay it".into()) } else { Ok(()) }
     }
 
     /// A signature is valid if its bytes equal the end of the text.
@@ -211,9 +205,10 @@ impl TokenIssuer for TestIssuer {
     fn check_signature(&self, _: &str, text: &str, signature: &str) -> Result<(), String> {
         let mut bytes = [0; 64];
         hex::decode_to_slice(signature, &mut bytes).map_err(|_| "expected 128 hex digits")?;
-        match text.as_bytes().ends_with(&bytes) {
-            true => Ok(()),
-            false => Err("it is of another text, or of another wallet".into()),
+        if text.as_bytes().ends_with(&bytes) {
+            Ok(())
+        } else {
+            Err("it is of another text, or of another wallet".into())
         }
     }
 }

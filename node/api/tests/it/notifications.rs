@@ -58,9 +58,10 @@ impl DirectSender for TestSender {
     }
 
     fn check(&self, transport: ContactChannel, input: &str) -> Result<String, String> {
-        match transport == ContactChannel::Mail && !input.contains('@') {
-            true => Err("a mailbox has an @".into()),
-            false => Ok(input.into()),
+        if transport == ContactChannel::Mail && !input.contains('@') {
+            Err("a mailbox has an @".into())
+        } else {
+            Ok(input.into())
         }
     }
 
@@ -69,9 +70,10 @@ impl DirectSender for TestSender {
         receiver: Recipient,
         message: DirectMessage,
     ) -> BoxFuture<'_, Result<(), String>> {
-        let result = match receiver.to.contains("full") {
-            true => Err("552 5.2.2 mailbox\nfull".into()),
-            false => Ok(()),
+        let result = if receiver.to.contains("full") {
+            Err("552 5.2.2 mailbox\nfull".into())
+        } else {
+            Ok(())
         };
         let mut sent = self.sent.lock().unwrap_or_else(PoisonError::into_inner);
         sent.push((receiver, message));

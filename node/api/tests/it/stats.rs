@@ -96,9 +96,10 @@ async fn miner_rewards_sum_to_earned_and_immature_amounts() -> anyhow::Result<()
         let (mut settled, mut expected) = (0, 0);
         for reward in items {
             let amount = decimal(&reward["amount_atomic"])?;
-            match reward["is_expected"] == true {
-                true => expected += amount,
-                false => settled += amount,
+            if reward["is_expected"] == true {
+                expected += amount
+            } else {
+                settled += amount
             }
             assert_ne!(reward["status"], "orphaned");
         }

@@ -45,9 +45,10 @@ impl SegmentReplicas {
         let holders = self.holders(segment);
         let copies = holders.iter().filter(|id| self.voters.contains(id)).count();
         let (number, voters) = (segment.range.number, self.voters.len());
-        match copies > voters / 2 {
-            true => Ok(()),
-            false => Err(ArchiverError::TooFewCopies { number, copies, voters }),
+        if copies > voters / 2 {
+            Ok(())
+        } else {
+            Err(ArchiverError::TooFewCopies { number, copies, voters })
         }
     }
 }

@@ -80,10 +80,8 @@ impl Archiver {
         let (files, inspected) = (segment.files.clone(), directory.clone());
         let unusable = blocking(move || {
             let inspect = |file: ArchiveFile| {
-                let checked = match is_scrubbed {
-                    true => inspected.check(&file),
-                    false => inspected.probe(&file),
-                };
+                let checked =
+                    if is_scrubbed { inspected.check(&file) } else { inspected.probe(&file) };
                 checked.err().map(|failure| (file, failure.describe()))
             };
             Ok(Vec::from_iter(files.into_iter().filter_map(inspect)))

@@ -211,10 +211,8 @@ async fn verify(args: &VerifyArgs) -> anyhow::Result<ExitCode> {
     let damage = Vec::from_iter(source.damage.iter().map(error_chain));
     ensure!(damage.is_empty(), "{}", damage.join("; "));
     let recorded = Checks::of_backup(&source.path, now_ms());
-    let mut checks = match args.full {
-        true => Checks::default(),
-        false => Checks::of_backup(&source.path, now_ms()),
-    };
+    let mut checks =
+        if args.full { Checks::default() } else { Checks::of_backup(&source.path, now_ms()) };
     let progress = Progress::bytes("verifying", 0);
     let report = |done: u64, total: u64| progress.set(done, total);
     let verified = verify_backup_with(&source.path, &mut checks, &report, |state| {
@@ -298,10 +296,8 @@ fn restore_files(
     drop(progress);
     // Balances do not depend on the archive, and the node can fetch the files later.
     for file in skipped {
-        let outcome = match file.is_present {
-            true => "the node's intact copy was kept",
-            false => "it was not restored",
-        };
+        let outcome =
+            if file.is_present { "the node's intact copy was kept" } else { "it was not restored" };
         let name = file.name;
         println!("{name} is missing from the backup or damaged: {outcome}");
     }

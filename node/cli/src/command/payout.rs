@@ -138,8 +138,5 @@ pub(super) async fn execute(
 /// Formats the prefix of a payout's line, which is the same in all payout listings.
 fn headline(payout: &PayoutSummary, coin: &PoolCoin) -> String {
     let text = format!("payout {}, {}", payout.id, payout.status);
-    match coin.shows_nonces() {
-        true => format!("{text}, nonce {}", payout.nonce),
-        false => text,
-    }
+    if coin.shows_nonces() { format!("{text}, nonce {}", payout.nonce) } else { text }
 }

@@ -142,9 +142,10 @@ fn parse_price(input: &str) -> Result<u64, String> {
 
 fn parse_currency(input: &str) -> Result<String, String> {
     let code = trimmed(input).to_ascii_uppercase();
-    match is_currency(&code) {
-        true => Ok(code),
-        false => Err("expected a three-letter code, such as USD".into()),
+    if is_currency(&code) {
+        Ok(code)
+    } else {
+        Err("expected a three-letter code, such as USD".into())
     }
 }
 

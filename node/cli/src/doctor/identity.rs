@@ -16,9 +16,10 @@ pub(super) async fn examine(
 ) -> Vec<Finding> {
     let mut findings = Vec::new();
     for coin in config.coins() {
-        let stored = match is_running {
-            true => settings_of_node(client, &coin).await,
-            false => settings_on_disk(config, &coin),
+        let stored = if is_running {
+            settings_of_node(client, &coin).await
+        } else {
+            settings_on_disk(config, &coin)
         };
         let mismatch = stored.as_ref().and_then(|it| coin.identity_mismatch(it));
         if let Some((key, configured, stored)) = mismatch {

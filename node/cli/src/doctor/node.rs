@@ -160,9 +160,10 @@ fn latency_finding(status: &ClusterStatus) -> Option<Finding> {
     );
     let advice = "raise `cluster.election_timeout_ms` on every node to three times the longest \
                   round-trip time";
-    Some(match slowest_ms > limit_ms {
-        true => Finding::warning("latency", message, advice),
-        false => Finding::fine("latency", message),
+    Some(if slowest_ms > limit_ms {
+        Finding::warning("latency", message, advice)
+    } else {
+        Finding::fine("latency", message)
     })
 }
 

@@ -86,11 +86,10 @@ impl EventLog {
             let (id, is_reachable) = (node.id, node.role != Role::Unreachable);
             let is_known = self.last_status.contains_key(&format!("node {id}"));
             if self.record_status("node", id, &is_reachable.to_string()) && is_known {
-                self.report(match is_reachable {
-                    true => format!("node {id} is back online and catching up"),
-                    false => {
-                        format!("node {id} is unreachable; its miners fail over to the other nodes")
-                    }
+                self.report(if is_reachable {
+                    format!("node {id} is back online and catching up")
+                } else {
+                    format!("node {id} is unreachable; its miners fail over to the other nodes")
                 });
             }
         }

@@ -196,9 +196,10 @@ impl Layout {
     /// Creates the CA and the node certificates, unless they exist.
     pub(super) fn create_certificates(&self) -> anyhow::Result<()> {
         let directory = self.directory.join("authority");
-        let authority = match directory.exists() {
-            true => CertificateAuthority::load(&directory),
-            false => CertificateAuthority::create(&directory, rand::random(), now_ms()),
+        let authority = if directory.exists() {
+            CertificateAuthority::load(&directory)
+        } else {
+            CertificateAuthority::create(&directory, rand::random(), now_ms())
         }?;
         for node in NODES {
             let certificates = self.node(node).join("certificates");

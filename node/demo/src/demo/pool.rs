@@ -84,10 +84,8 @@ impl DemoPool {
         let mailbox = Mailbox::start().await.context("cannot listen for email")?;
         let emails = mailbox.subscribe();
         let mailbox = (!mailbox::is_overridden(&environment()?)).then_some(mailbox);
-        let monero = match has_monero {
-            true => Some(DemoMonero::start(&args.directory).await?),
-            false => None,
-        };
+        let monero =
+            if has_monero { Some(DemoMonero::start(&args.directory).await?) } else { None };
         let difficulty = difficulty.unwrap_or(NETWORK_DIFFICULTY);
         let arguments = layout.network_arguments(args.dialect, difficulty);
         let log = layout.log("network");

@@ -67,9 +67,10 @@ impl Screen {
         } else {
             status.insert(0, node_indicators(&snapshot.nodes, pending_restarts));
             let frame = frame(&self.access, status, event_log.lines(), Size::from_terminal());
-            match self.has_colour {
-                true => format!("{CLEAR}{frame}"),
-                false => format!("{CLEAR}{}", without_styles(&frame)),
+            if self.has_colour {
+                format!("{CLEAR}{frame}")
+            } else {
+                format!("{CLEAR}{}", without_styles(&frame))
             }
         };
         let mut output = Output;
@@ -116,9 +117,10 @@ impl AccessInfo {
             Vec::from_iter(addresses.iter().map(ToString::to_string)).join(", ")
         };
         let BalancerPorts { site, panel } = self.ports;
-        let note = match self.has_history {
-            true => "The first week of history and the price are sample data.",
-            false => "The network is simulated.",
+        let note = if self.has_history {
+            "The first week of history and the price are sample data."
+        } else {
+            "The network is simulated."
         };
         let account = self.account.as_ref();
         let account = account.map_or_else(|| "register to track an address".into(), login);

@@ -60,12 +60,15 @@ impl Driver {
                 state => state == SaleState::Unknown,
             }
         };
-        let paused = gateway.is_paused.then(|| match gateway.holds_payouts {
-            true => format!(
-                "paused, and on-chain payouts wait for its reconciliation: {}",
-                gateway.reason
-            ),
-            false => format!("paused: {}", gateway.reason),
+        let paused = gateway.is_paused.then(|| {
+            if gateway.holds_payouts {
+                format!(
+                    "paused, and on-chain payouts wait for its reconciliation: {}",
+                    gateway.reason
+                )
+            } else {
+                format!("paused: {}", gateway.reason)
+            }
         });
         let blocker = self.blocker(open).filter(|_| snapshot.is_needed());
         let unknown = open.iter().filter(|sale| is_unresolved(sale));

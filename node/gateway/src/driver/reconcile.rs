@@ -205,9 +205,10 @@ impl Driver {
     /// coins move until an operator has checked the refund.
     async fn compare_refunds(&mut self, sale: &Sale, payment: &ListedPayment) -> Step {
         let part = payment.partial_reversal.as_ref();
-        let total_minor = match is_live(payment) {
-            true => part.and_then(|it| it.minor(fiat_decimals(&sale.currency))),
-            false => Some(sale.net_minor),
+        let total_minor = if is_live(payment) {
+            part.and_then(|it| it.minor(fiat_decimals(&sale.currency)))
+        } else {
+            Some(sale.net_minor)
         };
         let Some(total_minor) = total_minor.filter(|it| *it > refunded_minor(sale)) else {
             return Ok(());
@@ -321,10 +322,7 @@ fn unlisted(
 /// Returns the payment's ID if the sale has none, as after an operator resolved it without one.
 /// Otherwise returns an empty string, which keeps the sale's ID.
 fn missing_id(sale: &Sale, payment: &ListedPayment) -> String {
-    match sale.provider_id.is_empty() {
-        true => payment.reference.clone(),
-        false => String::new(),
-    }
+    if sale.provider_id.is_empty() { payment.reference.clone() } else { String::new() }
 }
 
 /// Returns whether the recipient has the money or may still receive it.
@@ -354,8 +352,9 @@ fn period_start(gateway: &Gateway, now_ms: u64) -> u64 {
         Some(latest) => latest.until_ms,
         None => now_ms.saturating_sub(HISTORY_MS),
     };
-    match gateway.must_reconcile {
-        true => start_ms.min(gateway.lost_since_ms.saturating_sub(MARGIN_MS)),
-        false => start_ms,
+    if gateway.must_reconcile {
+        start_ms.min(gateway.lost_since_ms.saturating_sub(MARGIN_MS))
+    } else {
+        start_ms
     }
 }

@@ -126,10 +126,7 @@ fn parse(request: &Value, now_ms: u64) -> Option<FakePayment> {
         destination: receiver.to_owned(),
         currency: currency.to_owned(),
         amount: value.to_owned(),
-        status: match receiver.starts_with("unclaimed@") {
-            true => Status::Unclaimed,
-            false => Status::Paid,
-        },
+        status: if receiver.starts_with("unclaimed@") { Status::Unclaimed } else { Status::Paid },
         created_ms: now_ms,
     })
 }
@@ -139,10 +136,7 @@ fn has_cents(currency: &str) -> bool {
 }
 
 fn fee(payment: &FakePayment) -> &'static str {
-    match has_cents(&payment.currency) {
-        true => "0.25",
-        false => "25",
-    }
+    if has_cents(&payment.currency) { "0.25" } else { "25" }
 }
 
 fn header(state: &State, position: usize, status: &str) -> Value {

@@ -66,9 +66,10 @@ async fn respond(
 
 /// Executes a request with the next queued fault. Returns `None` to close the connection.
 async fn with_faults(shared: &Shared, request: FakeRequest) -> Option<FakeResponse> {
-    let fault = match request.method == "POST" && request.path == shared.payment_path {
-        true => shared.state.lock().faults.pop_front(),
-        false => None,
+    let fault = if request.method == "POST" && request.path == shared.payment_path {
+        shared.state.lock().faults.pop_front()
+    } else {
+        None
     };
     match fault {
         Some(Fault::DropBefore) => None,

@@ -139,9 +139,10 @@ fn transfer(state: &State, position: usize) -> Value {
     let amount: u64 = payment.amount.parse().unwrap_or_default();
     let is_reversed = payment.status != Status::Paid;
     let parts = state.reversals.iter().rev().filter(|part| part.0 == position);
-    let parts: Vec<(u64, u64)> = match is_reversed {
-        true => vec![(amount, payment.created_ms)],
-        false => parts.map(|part| (part.1, part.2)).collect(),
+    let parts: Vec<(u64, u64)> = if is_reversed {
+        vec![(amount, payment.created_ms)]
+    } else {
+        parts.map(|part| (part.1, part.2)).collect()
     };
     let amount_reversed: u64 = parts.iter().map(|part| part.0).sum();
     let reversals: Vec<Value> = parts
@@ -190,10 +191,8 @@ fn create_account(state: &mut State, request: &FakeRequest) -> FakeResponse {
              acct_platform in the Dashboard.",
         );
     }
-    let is_offered = match is_recipient {
-        true => country != COUNTRY,
-        false => !UNSUPPORTED_COUNTRIES.contains(&country),
-    };
+    let is_offered =
+        if is_recipient { country != COUNTRY } else { !UNSUPPORTED_COUNTRIES.contains(&country) };
     if !is_offered {
         return error(400, INVALID, "country_unsupported");
     }

@@ -180,9 +180,10 @@ impl Rows {
         }
         let earlier = payout.partial_reversal.take().map_or(0, |it| it.thousandths);
         amount.thousandths = amount.thousandths.saturating_add(earlier);
-        match amount.thousandths < payout.amount.thousandths {
-            true => payout.partial_reversal = Some(amount),
-            false => payout.status = Status::Reversed,
+        if amount.thousandths < payout.amount.thousandths {
+            payout.partial_reversal = Some(amount)
+        } else {
+            payout.status = Status::Reversed
         }
         Ok(())
     }

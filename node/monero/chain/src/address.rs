@@ -121,10 +121,7 @@ fn decode(text: &str) -> Result<Vec<u8>, AddressError> {
     // Only a mistyped character can overflow a block of base58.
     let bytes = base58_monero::decode(text).map_err(|_| AddressError::Checksum)?;
     let (content, checksum) = bytes.split_at(bytes.len() - CHECKSUM_BYTES);
-    match keccak(&[content]).starts_with(checksum) {
-        true => Ok(bytes),
-        false => Err(AddressError::Checksum),
-    }
+    if keccak(&[content]).starts_with(checksum) { Ok(bytes) } else { Err(AddressError::Checksum) }
 }
 
 fn other_coin(text: &str) -> Option<&'static str> {

@@ -25,12 +25,13 @@ impl Rpc {
         method: &'static str,
         params: Value,
     ) -> Result<Value, ChainError> {
-        let (path, body) = match method.starts_with('/') {
-            true => (method, params),
-            false => (
+        let (path, body) = if method.starts_with('/') {
+            (method, params)
+        } else {
+            (
                 JSON_RPC_PATH,
                 json!({"jsonrpc": "2.0", "id": "0", "method": method, "params": params}),
-            ),
+            )
         };
         let response = self.transport.post(path, body.to_string().into()).await;
         let response = response.map_err(|error| self.error(method, Failure::Transport(error)))?;

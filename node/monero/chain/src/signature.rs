@@ -47,12 +47,13 @@ pub fn verify_signature(
         _ => return Err(SignatureError::Malformed),
     };
     let bytes = base58_monero::decode(encoded).map_err(|_| SignatureError::Malformed)?;
-    let digest = |mode: u8| match is_v2 {
-        true => {
+    let digest = |mode: u8| {
+        if is_v2 {
             let (spend, view) = (&address.spend_key, &address.view_key);
             keccak(&[DOMAIN, spend, view, &[mode], &varint(message.len()), message])
+        } else {
+            keccak(&[message])
         }
-        false => keccak(&[message]),
     };
     if is_signed(&digest(0), &address.spend_key, &bytes) {
         Ok(())

@@ -37,9 +37,10 @@ impl Algorithm {
     /// Returns the algorithm for a block major version, or [`TemplateError::UnsupportedFork`]
     /// outside [`SUPPORTED`].
     pub fn for_version(major_version: u8) -> Result<Self, TemplateError> {
-        match SUPPORTED.contains(&major_version) {
-            true => Ok(Self::RandomX),
-            false => Err(TemplateError::UnsupportedFork { major_version }),
+        if SUPPORTED.contains(&major_version) {
+            Ok(Self::RandomX)
+        } else {
+            Err(TemplateError::UnsupportedFork { major_version })
         }
     }
 
@@ -152,9 +153,10 @@ impl BlockTemplate {
             branch: branch(block.tx_hashes.iter().map(|hash| hash.0)),
         };
         let ours = hex::encode(template.work(&ExtraNonce::default()).blob());
-        match ours.eq_ignore_ascii_case(&raw.blockhashing_blob) {
-            true => Ok(template),
-            false => Err(UnknownLayout("the daemon's hashing blob differs")),
+        if ours.eq_ignore_ascii_case(&raw.blockhashing_blob) {
+            Ok(template)
+        } else {
+            Err(UnknownLayout("the daemon's hashing blob differs"))
         }
     }
 

@@ -175,9 +175,10 @@ impl Miner {
             "result": solution.result.map(hex::encode),
             "algo": "rx/0",
         });
-        match self.call("submit", params).await?["status"] == "OK" {
-            true => Ok(()),
-            false => Err(MinerError::Protocol("the status is not OK")),
+        if self.call("submit", params).await?["status"] == "OK" {
+            Ok(())
+        } else {
+            Err(MinerError::Protocol("the status is not OK"))
         }
     }
 

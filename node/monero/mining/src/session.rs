@@ -63,9 +63,10 @@ impl LineSession<Monero> for Session {
             Ok(request) => self.request(request, context, out),
             Err(problem) => {
                 self.reject_line(RejectionKind::Malformed, problem, context, out);
-                match self.malformed_lines.note(context.malformed_lines_max()) {
-                    true => Next::Close(DisconnectReason::Malformed),
-                    false => Next::Continue,
+                if self.malformed_lines.note(context.malformed_lines_max()) {
+                    Next::Close(DisconnectReason::Malformed)
+                } else {
+                    Next::Continue
                 }
             }
         }
@@ -197,11 +198,10 @@ impl Session {
                 context.note_rejected_login(remote, &rejection);
                 messages::write_error(out, &id, &rejection.message);
                 // XMRig logs in only once per connection and would hang if this one stayed open.
-                match was_authorized {
-                    true => Next::Continue,
-                    false => {
-                        Next::Close(rejection.closes.unwrap_or(DisconnectReason::Unauthorized))
-                    }
+                if was_authorized {
+                    Next::Continue
+                } else {
+                    Next::Close(rejection.closes.unwrap_or(DisconnectReason::Unauthorized))
                 }
             }
         }

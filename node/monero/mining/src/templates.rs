@@ -93,9 +93,10 @@ impl TemplateFetcher {
             }
             _ => self.board.publish(template, base_reward_atomic),
         };
-        match can_verify {
-            true => Ok(self.refresh.saturating_sub(job.published.elapsed())),
-            false => Err(FeedStatus::HasherUnavailable),
+        if can_verify {
+            Ok(self.refresh.saturating_sub(job.published.elapsed()))
+        } else {
+            Err(FeedStatus::HasherUnavailable)
         }
     }
 

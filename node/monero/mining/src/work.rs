@@ -51,9 +51,10 @@ impl Work {
             hashed => hashed,
         };
         let hash = hashed.map_err(|_| HashError::Unavailable(NO_HASHER))?;
-        match self.result.is_none_or(|result| result == hash) {
-            true => Ok(hash),
-            false => Err(HashError::Invalid(WRONG_RESULT)),
+        if self.result.is_none_or(|result| result == hash) {
+            Ok(hash)
+        } else {
+            Err(HashError::Invalid(WRONG_RESULT))
         }
     }
 }

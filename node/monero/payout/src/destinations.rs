@@ -27,9 +27,10 @@ pub(crate) fn sent_to_others(
             others.push(SpentTo { address: address.to_string(), data: None, amount_atomic });
         }
     }
-    match [all_atomic, others_atomic].contains(&transfer.amount_atomic) {
-        true => (others_atomic, others),
-        false => unknown,
+    if [all_atomic, others_atomic].contains(&transfer.amount_atomic) {
+        (others_atomic, others)
+    } else {
+        unknown
     }
 }
 

@@ -145,14 +145,15 @@ async fn check_wallet(
     );
     let scanned = client.tip_height().await?;
     let behind = tip.map_or(0, |tip| tip.saturating_sub(scanned));
-    Ok(match behind > BEHIND_MAX {
-        true => Finding::warning(
+    Ok(if behind > BEHIND_MAX {
+        Finding::warning(
             "wallet",
             format!("{summary}, as of {behind} blocks ago"),
             "wait for the wallet to sync, or check its --daemon-address; until then it sends no \
              payouts",
-        ),
-        false => Finding::fine("wallet", summary),
+        )
+    } else {
+        Finding::fine("wallet", summary)
     })
 }
 

@@ -153,9 +153,10 @@ impl Account<'_> {
     /// An account without addresses counts as a user of the default coin.
     fn uses_coin(&self) -> bool {
         let coin = self.view.coin_id();
-        match self.user.addresses.is_empty() {
-            true => coin.is_default(),
-            false => addresses_in(self.user, coin).next().is_some(),
+        if self.user.addresses.is_empty() {
+            coin.is_default()
+        } else {
+            addresses_in(self.user, coin).next().is_some()
         }
     }
 
@@ -186,9 +187,10 @@ impl Account<'_> {
             sums.iter_mut().zip(day).for_each(|(sum, span)| *sum = *sum + span);
         }
         let is_offline = was_offline || idle_ms >= OFFLINE_AFTER_MIN_MS;
-        match is_offline && self.switch(NotificationKind::WorkerSilent, subject).is_on {
-            true => self.evaluate(subject, &day, &[NotificationKind::Refusals], is_ok),
-            false => self.evaluate(subject, &day, &SERIES_KINDS, is_ok),
+        if is_offline && self.switch(NotificationKind::WorkerSilent, subject).is_on {
+            self.evaluate(subject, &day, &[NotificationKind::Refusals], is_ok)
+        } else {
+            self.evaluate(subject, &day, &SERIES_KINDS, is_ok)
         }
         Ok(())
     }

@@ -17,10 +17,7 @@ const SHARES_PER_MINUTE: usize = 12;
 const NOTHING: [&str; 0] = [];
 
 fn address_in(coin: CoinId, user: u64) -> String {
-    match coin.is_default() {
-        true => address(user),
-        false => format!("4Baddr{user:02}"),
-    }
+    if coin.is_default() { address(user) } else { format!("4Baddr{user:02}") }
 }
 
 fn share_in(coin: CoinId, user: u64, worker: &str) -> Share {

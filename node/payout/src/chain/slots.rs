@@ -146,10 +146,7 @@ impl Nonces {
     ///
     /// Fails while an execution is unstable, because a reorganization may free its slot again.
     pub(crate) fn free_slot(self) -> Result<u64, WaitReason> {
-        match self.top == self.stable {
-            true => Ok(self.top),
-            false => Err(self.unsettled()),
-        }
+        if self.top == self.stable { Ok(self.top) } else { Err(self.unsettled()) }
     }
 
     /// Returns the wait reason for a slot whose state differs between the tip and the stable chain.

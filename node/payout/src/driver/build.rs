@@ -249,9 +249,10 @@ impl PayoutDriver {
             reason,
             "payout step"
         );
-        let advice = match is_unsigned {
-            true => ". If a payee is the cause, `raftpool payout hold` excludes it",
-            false => "",
+        let advice = if is_unsigned {
+            ". If a payee is the cause, `raftpool payout hold` excludes it"
+        } else {
+            ""
         };
         self.report_build_failure(format!(
             "payout {}: the wallet cannot build the transaction: {reason}{advice}",

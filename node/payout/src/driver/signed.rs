@@ -163,9 +163,10 @@ impl PayoutDriver {
         let before = self.ctx.synced_tip(&self.alarms).await?;
         let reading = chain.slot_of(payout, &before).await?;
         let executions = chain.executions(payout).await?;
-        let mempools = match executions.iter().any(Option::is_some) {
-            true => Mempools::empty(payout),
-            false => chain.mempools(payout).await?,
+        let mempools = if executions.iter().any(Option::is_some) {
+            Mempools::empty(payout)
+        } else {
+            chain.mempools(payout).await?
         };
         let missing_variant = mempools.missing_variant();
         // If the daemon list failed over in between, use the lower stable topoheight.

@@ -101,9 +101,10 @@ impl Reconciliation {
                 let amounts = own.drain(..).map(|transfer| transfer.entry.amount_atomic);
                 spend.amount_atomic = amounts.fold(0, u64::saturating_add);
             }
-            let stated = match own.is_empty() {
-                true => apply_stated_payees(spend, statements),
-                false => name_transfers(&spend.tx_hash, &mut own, coin, statements),
+            let stated = if own.is_empty() {
+                apply_stated_payees(spend, statements)
+            } else {
+                name_transfers(&spend.tx_hash, &mut own, coin, statements)
             };
             self.payee_problems.extend(stated.err());
             transfers.append(&mut own);

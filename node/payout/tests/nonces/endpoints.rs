@@ -83,10 +83,7 @@ impl ChainReader for FakeDaemon {
 
     fn info(&self) -> BoxFuture<'_, Result<ChainInfo, ChainError>> {
         self.call("info", |chain| ChainInfo {
-            network: match chain.is_mainnet {
-                true => Network::Mainnet,
-                false => Network::Devnet,
-            },
+            network: if chain.is_mainnet { Network::Mainnet } else { Network::Devnet },
             height: chain.top(),
             topoheight: chain.top(),
             stable_height: chain.stable(),

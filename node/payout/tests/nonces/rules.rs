@@ -73,13 +73,12 @@ pub(super) fn set_threshold(fixture: &PayoutFixture, number: u64, payout_thresho
 async fn run_until_idle(fixture: &PayoutFixture, driver: &mut Node<PayoutDriver>) {
     let mut idle_steps = 0;
     while idle_steps < 60 {
-        match driver.step().await.acted() {
-            true => idle_steps = 0,
-            false => {
-                idle_steps += 1;
-                fixture.mine(1);
-                fixture.clock.advance(100);
-            }
+        if driver.step().await.acted() {
+            idle_steps = 0
+        } else {
+            idle_steps += 1;
+            fixture.mine(1);
+            fixture.clock.advance(100);
         }
     }
 }

@@ -63,9 +63,8 @@ async fn stall_cause_is_reported_within_a_minute() {
     for (steps, method, expected) in cases {
         let fixture = with_unpaid_miner();
         let mut driver = after_steps(&fixture, steps).await;
-        fixture.set_faults(move |called| match called == method {
-            true => CallOutcome::Fails,
-            false => CallOutcome::Succeeds,
+        fixture.set_faults(move |called| {
+            if called == method { CallOutcome::Fails } else { CallOutcome::Succeeds }
         });
         let alarm = alarm_within(&mut driver, MINUTE).await;
         let alarm =

@@ -208,9 +208,8 @@ async fn unusable_second_daemon_does_not_delay_settlement() {
         match fault {
             "far behind" => second.lock().view_limit = Some(height + 1),
             "pruned" => second.lock().pruned = Some(height + 1),
-            method => fixture.set_faults(move |called| match called == method {
-                true => CallOutcome::Fails,
-                false => CallOutcome::Succeeds,
+            method => fixture.set_faults(move |called| {
+                if called == method { CallOutcome::Fails } else { CallOutcome::Succeeds }
             }),
         }
         let mut settler = fixture.settler();

@@ -88,9 +88,10 @@ async fn healthy_payees_are_paid_once_despite_faulty_ones() {
             let received = transfers.filter(|it| it.0 == miner.address);
             let received = Vec::from_iter(received.map(|it| it.1));
             let is_named = alarms.contains(&format!("{} (", miner.address));
-            let expected = match faults.contains_key(&miner.address) {
-                true => (vec![], true, true),
-                false => (vec![miner.paid_atomic], false, false),
+            let expected = if faults.contains_key(&miner.address) {
+                (vec![], true, true)
+            } else {
+                (vec![miner.paid_atomic], false, false)
             };
             let found = (received, miner.balance_atomic == REWARD, is_named);
             assert_eq!(found, expected, "{} in {case}", miner.address);

@@ -57,14 +57,15 @@ pub async fn find_lost_ledger(config: &Config) -> anyhow::Result<Option<LostLedg
     let counts = |backup: &FoundBackup| {
         member.is_none_or(|member| backup.info.as_ref().is_ok_and(|info| info.is_of(member)))
     };
-    let location = match local.iter().any(counts) {
-        true => Some(section.directory.display().to_string()),
+    let location = if local.iter().any(counts) {
+        Some(section.directory.display().to_string())
+    } else {
         // An outage of the provider must not keep a new node from starting.
-        false => find_remote(config, member).await.unwrap_or_else(|error| {
+        find_remote(config, member).await.unwrap_or_else(|error| {
             let error = error_chain(&error);
             tracing::warn!(error, "cannot check backup.remote for backups of an earlier ledger");
             None
-        }),
+        })
     };
     let data_directory = data_directory.display().to_string();
     Ok(location.map(|location| LostLedger { data_directory, location }))

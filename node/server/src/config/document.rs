@@ -100,10 +100,8 @@ fn apply_override<'t>(
         };
         table = inner;
     }
-    let mut value = match as_string {
-        true => DeValue::String(entry.value.as_str().into()),
-        false => entry.typed_value(),
-    };
+    let mut value =
+        if as_string { DeValue::String(entry.value.as_str().into()) } else { entry.typed_value() };
     if let DeValue::Table(inner) = &mut value {
         let section = aliases::dotted(&sections.join("."), key);
         aliases::rename(inner, &section).map_err(|conflict| entry.error(conflict.message))?;

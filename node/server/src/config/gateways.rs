@@ -136,10 +136,7 @@ impl RawConfig {
             return Ok(None);
         };
         let secret = self.gateway_secret(PAYPAL_SECRET, &section.secret_file)?;
-        let official = match section.sandbox {
-            true => PayPal::SANDBOX_URL,
-            false => PayPal::LIVE_URL,
-        };
+        let official = if section.sandbox { PayPal::SANDBOX_URL } else { PayPal::LIVE_URL };
         let transport = transport(section.url.as_deref().unwrap_or(official))?;
         let client_id = trimmed(&section.client_id);
         Ok(Some(PayPal::new(transport, client_id, &secret, Arc::new(SystemClock))))
@@ -153,9 +150,10 @@ impl RawConfig {
 
 fn transport(url: &str) -> Result<Transport, ConfigError> {
     let base_url = trimmed(url).trim_end_matches('/').to_owned();
-    let client = match base_url.starts_with("http://") {
-        true => Ok(Client::without_ca_certs()),
-        false => Client::new(TrustRoots::System),
+    let client = if base_url.starts_with("http://") {
+        Ok(Client::without_ca_certs())
+    } else {
+        Client::new(TrustRoots::System)
     };
     Ok(Transport {
         client: client.map_err(|error| ConfigError::value("gateways", error))?,

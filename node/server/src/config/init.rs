@@ -112,9 +112,10 @@ impl NewNode {
             ];
             text += &section("cluster", "", keys);
         }
-        let urls = match self.daemons.is_empty() {
-            true => vec![kind.local_daemon_url().to_owned()],
-            false => self.daemons.clone(),
+        let urls = if self.daemons.is_empty() {
+            vec![kind.local_daemon_url().to_owned()]
+        } else {
+            self.daemons.clone()
         };
         text += &section("daemon", "", [("urls", urls.into())]);
         if let Some(wallet) = &self.wallet {

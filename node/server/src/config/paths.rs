@@ -110,14 +110,13 @@ fn resolved(config: &Path, key: &str, path: &Path) -> Result<PathBuf, ConfigErro
     let text = path.to_string_lossy();
     let needs_expansion = text.starts_with(['~', '$', '%']);
     let is_plain = !needs_expansion && !text.is_empty() && trimmed(&text) == text;
-    let problem = match needs_expansion {
-        true => format!(
+    let problem = if needs_expansion {
+        format!(
             "invalid path `{text}`: `~` and environment variables are not expanded; use the full \
              path"
-        ),
-        false => format!(
-            "invalid path `{text}`: must not be empty or have leading or trailing whitespace"
-        ),
+        )
+    } else {
+        format!("invalid path `{text}`: must not be empty or have leading or trailing whitespace")
     };
     require(is_plain || (!text.is_empty() && resolved.exists()), key, problem)?;
     Ok(resolved)

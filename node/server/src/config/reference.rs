@@ -139,14 +139,8 @@ impl<'a> Schema<'a> {
     /// Writes a section, followed by its subsections.
     fn write_section(&self, text: &mut String, name: &str, section: Field<'a>, is_list: bool) {
         let table = self.resolve(section.schema);
-        let heading = match is_list {
-            true => format!("[[{name}]]"),
-            false => format!("[{name}]"),
-        };
-        let presence = match section.is_required {
-            true => " Required.",
-            false => "",
-        };
+        let heading = if is_list { format!("[[{name}]]") } else { format!("[{name}]") };
+        let presence = if section.is_required { " Required." } else { "" };
         let about = description(section.schema);
         let (parent, own) = name.rsplit_once('.').unwrap_or(("", name));
         let alias = alias_note(parent, own);

@@ -47,10 +47,7 @@ impl CoinConfig {
 
     /// Returns the effective verification mode.
     pub(crate) fn verification(&self) -> Verification {
-        match self.is_mainnet() {
-            true => Verification::Full,
-            false => self.sections.stratum.verification,
-        }
+        if self.is_mainnet() { Verification::Full } else { self.sections.stratum.verification }
     }
 
     /// Returns the configured verification mode as a test setting, if the node overrides it.

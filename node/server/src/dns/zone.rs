@@ -243,9 +243,10 @@ impl Zone {
 
     /// Returns the nodes that `name` resolves to, if it is the pool's domain or a coin's name.
     fn members_at<'a>(&self, name: &Name, member_list: &'a Members) -> Option<&'a Members> {
-        match *name == self.apex {
-            true => Some(member_list),
-            false => member_list.for_coin(&self.label_of(name)?),
+        if *name == self.apex {
+            Some(member_list)
+        } else {
+            member_list.for_coin(&self.label_of(name)?)
         }
     }
 
@@ -297,9 +298,10 @@ fn address_rdata(address: IpAddr) -> RData {
 fn name(text: &str) -> Result<Name, ZoneError> {
     let mut name = Name::from_ascii(text).map_err(|error| zone_error(text, &error))?;
     name.set_fqdn(true);
-    match name.is_root() {
-        true => Err(zone_error(text, &"the zone cannot be the DNS root")),
-        false => Ok(name),
+    if name.is_root() {
+        Err(zone_error(text, &"the zone cannot be the DNS root"))
+    } else {
+        Ok(name)
     }
 }
 

@@ -180,16 +180,13 @@ pub(super) fn check_identity(
         key,
         configured: configured.to_owned(),
         stored: stored_value.to_owned(),
-        advice: match config.kind.coin().params.id.is_default() {
-            true => {
-                "correct the configuration, or use a different data_directory for a different \
+        advice: if config.kind.coin().params.id.is_default() {
+            "correct the configuration, or use a different data_directory for a different \
                  pool; to change the ledger's value, run `raftpool pool move-wallet` while a node \
                  runs with that value"
-            }
-            false => {
-                "correct the configuration, or change the ledger's value with `raftpool pool \
+        } else {
+            "correct the configuration, or change the ledger's value with `raftpool pool \
                  move-wallet`; then restart the node"
-            }
         },
     }))
 }
@@ -227,17 +224,14 @@ async fn propose_initial_settings(
     let settings = config.raw.ledger_settings()?;
     let node_id = config.raw.node.id;
     let (coin, reason) = (config.raw.default_kind().coin(), "cluster bootstrap".into());
-    let body = match coin.params.is_implicit() {
-        true => Body::ChangeSettings(ChangeSettings {
-            replaces: None,
-            settings: Some(settings),
-            reason,
-        }),
-        false => Body::AddCoin(AddCoin {
+    let body = if coin.params.is_implicit() {
+        Body::ChangeSettings(ChangeSettings { replaces: None, settings: Some(settings), reason })
+    } else {
+        Body::AddCoin(AddCoin {
             coin: Some(coin.to_definition()),
             settings: Some(Box::new(settings)),
             reason,
-        }),
+        })
     };
     let command = compose(format!("node {node_id}"), now_ms, body);
     let proposed = cluster.propose(command).await;

@@ -109,10 +109,7 @@ impl NodeCoin {
             config: own,
             constants: kind.constants(&network),
             cluster: CoinCluster::wrap(raft.clone(), id),
-            registry: match id.is_default() {
-                true => registry.clone(),
-                false => Registry::new(),
-            },
+            registry: if id.is_default() { registry.clone() } else { Registry::new() },
             serving: ServingCell::default(),
             gauges: Mutex::default(),
             price_faults: Mutex::default(),
@@ -198,10 +195,7 @@ impl NodeCoin {
     /// Returns the providers through which this node must not sell the coin. Final once the coin is
     /// added.
     pub(super) fn disabled_gateways(&self) -> Vec<Provider> {
-        match self.is_mainnet.load(Ordering::SeqCst) {
-            true => self.sandboxes.clone(),
-            false => Vec::new(),
-        }
+        if self.is_mainnet.load(Ordering::SeqCst) { self.sandboxes.clone() } else { Vec::new() }
     }
 
     /// Returns the test settings that this node overrides for the coin.

@@ -202,10 +202,7 @@ impl DrainControl for Drainer {
             let Some(_guard) = self.state.begin() else {
                 return Ok(self.current_status());
             };
-            let blocker = match is_forced {
-                true => None,
-                false => self.blocker().await,
-            };
+            let blocker = if is_forced { None } else { self.blocker().await };
             if let Some(blocker) = blocker {
                 return Err(format!("{blocker}; use --force to drain this node anyway"));
             }

@@ -123,10 +123,7 @@ impl LiveInfo {
     fn payout_condition(serving: &Serving) -> Condition {
         let status = serving.payouts.status();
         let alarms = payout_alarms(&status);
-        let detail = match alarms.is_empty() {
-            true => payout_status(status),
-            false => alarms.join("; "),
-        };
+        let detail = if alarms.is_empty() { payout_status(status) } else { alarms.join("; ") };
         Condition::hint("payouts", alarms.is_empty(), detail)
     }
 
@@ -269,14 +266,13 @@ pub(super) fn payout_alarms(status: &ServiceStatus) -> Vec<String> {
 
 /// Returns the reason why the node is not serving yet.
 pub(super) fn wait_reason(raft: &RaftNode) -> String {
-    match raft.status().joined {
-        true => "waiting for the pool's settings".into(),
-        false => {
-            "waiting to be added to a cluster, which is automatic after `raftpool cluster join`; \
+    if raft.status().joined {
+        "waiting for the pool's settings".into()
+    } else {
+        "waiting to be added to a cluster, which is automatic after `raftpool cluster join`; \
              otherwise run `raftpool cluster add` on a member, or `raftpool cluster init` here if \
              no cluster exists yet"
-                .into()
-        }
+            .into()
     }
 }
 

@@ -127,9 +127,10 @@ impl HealthSampler {
         }
         let node = Gauges::from_registry(&self.coins[0].registry);
         for coin in self.coins.iter() {
-            let gauges = match coin.id.is_default() {
-                true => node.clone(),
-                false => with_node_gauges(Gauges::from_registry(&coin.registry), node.clone()),
+            let gauges = if coin.id.is_default() {
+                node.clone()
+            } else {
+                with_node_gauges(Gauges::from_registry(&coin.registry), node.clone())
             };
             *coin.gauges.lock() = gauges;
         }

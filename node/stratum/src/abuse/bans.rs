@@ -155,9 +155,10 @@ impl Bans {
             .into(),
             since_ms: now_ms,
             until_ms: now_ms.saturating_add(self.config.duration_ms),
-            scope: match self.may_be_impersonated(reputation, counts) {
-                true => Scope::WorkerAtSource,
-                false => Scope::Worker,
+            scope: if self.may_be_impersonated(reputation, counts) {
+                Scope::WorkerAtSource
+            } else {
+                Scope::Worker
             },
             stored_at: None,
         };

@@ -135,9 +135,10 @@ impl ConnectionsByRank {
     /// connections are evicted last while there are fewer than `unauthorized_reserve` of them.
     pub(crate) fn evict(&mut self, unauthorized_reserve: usize) -> Option<(Rank, Arc<Ticket>)> {
         let is_crowded = self.count(Rank::Unauthorized) >= unauthorized_reserve;
-        let ranks = match is_crowded {
-            true => [Rank::Unauthorized, Rank::New, Rank::Known],
-            false => [Rank::New, Rank::Known, Rank::Unauthorized],
+        let ranks = if is_crowded {
+            [Rank::Unauthorized, Rank::New, Rank::Known]
+        } else {
+            [Rank::New, Rank::Known, Rank::Unauthorized]
         };
         let evicted = ranks.into_iter().find_map(|rank| {
             let (_, ticket) = self.by_rank[rank as usize].pop_first()?;

@@ -103,9 +103,10 @@ impl Regulator {
         if needed_s > self.interval_s * RISE {
             self.interval_s = needed_s;
         } else if needed_s < self.interval_s * FALL {
-            match slack_s < FALL_AFTER_S {
-                true => self.slack = (slack_s, longest_s),
-                false => self.interval_s = longest_s,
+            if slack_s < FALL_AFTER_S {
+                self.slack = (slack_s, longest_s)
+            } else {
+                self.interval_s = longest_s
             }
         }
         Duration::from_secs_f64(self.interval_s)

@@ -154,10 +154,8 @@ impl Vardiff {
     /// Returns the difficulty at which shares are at least `shortest` apart on average, and
     /// `shortest` in target intervals.
     fn under_load(&self, shortest: Duration) -> (u64, f64) {
-        let interval_factor = match self.is_load_test() {
-            true => 0.0,
-            false => shortest.as_secs_f64() / self.interval_s(),
-        };
+        let interval_factor =
+            if self.is_load_test() { 0.0 } else { shortest.as_secs_f64() / self.interval_s() };
         let floor = ((self.difficulty as f64 * interval_factor) as u64).min(self.target.maximum);
         (self.difficulty().max(floor), interval_factor)
     }

@@ -135,9 +135,10 @@ fn decode_line(line: &[u8]) -> Result<String, ReadError> {
         line.trim_ascii_start().starts_with(b"{") || line.windows(2).any(|pair| pair == b"~{");
     let is_whole = is_message && line.trim_ascii_end().ends_with(b"}");
     let is_control = |byte: &u8| byte.is_ascii_control() && *byte != b'\t';
-    match is_whole && !line.iter().any(is_control) {
-        true => Ok(line.iter().copied().map(char::from).collect()),
-        false => Err(ReadError::Binary),
+    if is_whole && !line.iter().any(is_control) {
+        Ok(line.iter().copied().map(char::from).collect())
+    } else {
+        Err(ReadError::Binary)
     }
 }
 

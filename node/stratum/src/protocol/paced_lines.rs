@@ -75,10 +75,8 @@ impl PacedLines {
     /// line.
     pub(crate) fn job(&mut self, difficulty: u64, mut lines: BytesMut) {
         let job = lines.split_off(first_line_len(&lines));
-        let (announced, job) = match job.is_empty() {
-            true => (None, lines),
-            false => (Some(self.pad(lines)), job),
-        };
+        let (announced, job) =
+            if job.is_empty() { (None, lines) } else { (Some(self.pad(lines)), job) };
         self.job = Some(PendingJob {
             difficulty,
             is_announced_first: announced.is_some() && difficulty > self.announced,
@@ -92,10 +90,7 @@ impl PacedLines {
         while !lines.is_empty() {
             let line = lines.split_to(first_line_len(&lines));
             // Login responses are not padded.
-            self.others.push_back(match self.has_job {
-                true => self.pad(line),
-                false => line.freeze(),
-            });
+            self.others.push_back(if self.has_job { self.pad(line) } else { line.freeze() });
         }
     }
 
@@ -126,9 +121,10 @@ impl PacedLines {
             return Some(self.others.drain(..).flatten().collect());
         }
         // Login responses precede the first job.
-        match self.is_others_turn || !self.has_job {
-            true => self.next_other().or_else(|| self.next_job_line()),
-            false => self.next_job_line().or_else(|| self.next_other()),
+        if self.is_others_turn || !self.has_job {
+            self.next_other().or_else(|| self.next_job_line())
+        } else {
+            self.next_job_line().or_else(|| self.next_other())
         }
     }
 

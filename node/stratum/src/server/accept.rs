@@ -68,9 +68,10 @@ impl Acceptor {
     fn admit(&self, stream: TcpStream, remote: SocketAddr) {
         let limits = &self.shared.limits;
         // A proxy carries many miners. Each is counted once its own address is known.
-        let admitted = match self.port.listener.is_proxy(remote.ip()) {
-            true => limits.admit(),
-            false => limits.admit_from(remote.ip()),
+        let admitted = if self.port.listener.is_proxy(remote.ip()) {
+            limits.admit()
+        } else {
+            limits.admit_from(remote.ip())
         };
         match admitted {
             Ok(permit) => {

@@ -284,9 +284,10 @@ impl<C: Coin, D: ProtocolSocket<C>> Connection<C, D> {
 
     pub(super) fn next_timer(&self) -> Instant {
         let idle = self.last_input + self.idle_max();
-        let next = match self.dialect.is_ready() {
-            true => idle.min(self.next_ping).min(self.next_vardiff),
-            false => idle.min(self.hello_until),
+        let next = if self.dialect.is_ready() {
+            idle.min(self.next_ping).min(self.next_vardiff)
+        } else {
+            idle.min(self.hello_until)
         };
         self.dialect.due().map_or(next, |due| due.min(next))
     }

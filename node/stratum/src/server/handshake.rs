@@ -143,9 +143,10 @@ impl Port {
         stream: &mut TcpStream,
         socket: SocketAddr,
     ) -> Result<(SocketAddr, bool), HandshakeError> {
-        let remote = match self.listener.is_proxy(socket.ip()) {
-            true => proxy_header::read(stream).await.map_err(proxy_failure)?,
-            false => None,
+        let remote = if self.listener.is_proxy(socket.ip()) {
+            proxy_header::read(stream).await.map_err(proxy_failure)?
+        } else {
+            None
         };
         let is_encrypted = match self.listener.encryption {
             Encryption::Plain => false,
@@ -154,9 +155,10 @@ impl Port {
             }
         };
         if self.listener.encryption == Encryption::Tls && !is_encrypted {
-            return Err(match begins_with_proxy_header(stream).await {
-                true => HandshakeError::new(UNLISTED.reason, UNLISTED.to_miner),
-                false => HandshakeError::new(DisconnectReason::PlainOnTls, TLS_REQUIRED),
+            return Err(if begins_with_proxy_header(stream).await {
+                HandshakeError::new(UNLISTED.reason, UNLISTED.to_miner)
+            } else {
+                HandshakeError::new(DisconnectReason::PlainOnTls, TLS_REQUIRED)
             });
         }
         Ok((remote.unwrap_or(socket), is_encrypted))

@@ -159,9 +159,10 @@ pub(crate) struct PortOptions {
 impl PortOptions {
     /// Splits off the starting difficulty after a dot, if this listener supports that syntax.
     pub(crate) fn split_difficulty<'a>(&self, user: &'a str) -> (&'a str, Option<u64>) {
-        match self.difficulty_after_dot {
-            true => crate::login::username::split_dot_difficulty(user),
-            false => (user, None),
+        if self.difficulty_after_dot {
+            crate::login::username::split_dot_difficulty(user)
+        } else {
+            (user, None)
         }
     }
 }

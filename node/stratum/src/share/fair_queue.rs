@@ -138,9 +138,10 @@ impl<T> FairQueue<T> {
         }
         self.urgent_in_a_row = 0;
         let is_untrusted_turn = self.in_a_row >= TRUSTED_IN_A_ROW;
-        let queued = match is_untrusted_turn || self.trusted.items == 0 {
-            true => self.untrusted.pop().map(|queued| (queued, 0)),
-            false => None,
+        let queued = if is_untrusted_turn || self.trusted.items == 0 {
+            self.untrusted.pop().map(|queued| (queued, 0))
+        } else {
+            None
         };
         let in_a_row = self.in_a_row.saturating_add(1);
         let queued = queued.or_else(|| self.trusted.pop().map(|queued| (queued, in_a_row)));
@@ -156,12 +157,11 @@ impl<T> FairQueue<T> {
 
     /// Evicts an item to make room for one from `lane`, if fairness allows it.
     fn evict_for(&mut self, lane: Lane) -> Option<T> {
-        let victim = match lane.is_trusted && self.untrusted.items > 0 {
-            true => self.untrusted.pop_newest_of_longest(),
-            false => {
-                let (tier, group) = self.tier_and_group(lane);
-                tier.pop_newest_unless_longest(group, lane.connection)
-            }
+        let victim = if lane.is_trusted && self.untrusted.items > 0 {
+            self.untrusted.pop_newest_of_longest()
+        } else {
+            let (tier, group) = self.tier_and_group(lane);
+            tier.pop_newest_unless_longest(group, lane.connection)
         };
         victim.map(|queued| self.release(queued))
     }

@@ -53,10 +53,7 @@ impl Address {
     /// Fails like [`Address::parse_payee`], and for an integrated address.
     pub fn parse(text: &str, network: Network) -> Result<Self, AddressError> {
         let address = Self::parse_payee(text, network)?;
-        match address.is_integrated() {
-            true => Err(AddressError::Integrated),
-            false => Ok(address),
-        }
+        if address.is_integrated() { Err(AddressError::Integrated) } else { Ok(address) }
     }
 
     /// Parses a plain or integrated address of `network`.
@@ -111,9 +108,10 @@ impl Address {
             return Err(AddressError::DataTooLong);
         }
         if !data.is_empty() && data::to_json(&data).is_none() {
-            return Err(match data::has_u128(&data) {
-                true => AddressError::U128Data,
-                false => AddressError::UnsupportedData,
+            return Err(if data::has_u128(&data) {
+                AddressError::U128Data
+            } else {
+                AddressError::UnsupportedData
             });
         }
         let kind = if data.is_empty() { NORMAL } else { INTEGRATED };
@@ -146,10 +144,7 @@ impl Address {
     ///
     /// Fails if the data contains the 128-bit type, on which the wallet panics.
     pub fn check_payable(&self) -> Result<(), AddressError> {
-        match data::has_u128(&self.data) {
-            true => Err(AddressError::U128Data),
-            false => Ok(()),
-        }
+        if data::has_u128(&self.data) { Err(AddressError::U128Data) } else { Ok(()) }
     }
 
     /// Returns whether the address carries data for the receiver, such as an exchange's deposit ID.

@@ -128,9 +128,10 @@ impl DaemonClient {
                 let is_known = kind == "ALREADY_IN_CHAIN"
                     || kind == UNSPECIFIED
                         && matches!(self.read_block(header.block_hash()).await, Ok(Some(_)));
-                Ok(match is_known {
-                    true => SubmitBlockResponse::AlreadyInChain,
-                    false => SubmitBlockResponse::Rejected { kind, message },
+                Ok(if is_known {
+                    SubmitBlockResponse::AlreadyInChain
+                } else {
+                    SubmitBlockResponse::Rejected { kind, message }
                 })
             }
             Err(error) => Err(error),

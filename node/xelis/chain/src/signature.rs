@@ -52,9 +52,10 @@ pub fn verify_text(
     // An address always holds a valid point other than the identity.
     let key = compressed.decompress().ok_or(SignatureError::Malformed)?;
     let commitment = *BASE * s - key * e;
-    match e == challenge(&compressed, &message, &commitment) {
-        true => Ok(()),
-        false => Err(SignatureError::Mismatch),
+    if e == challenge(&compressed, &message, &commitment) {
+        Ok(())
+    } else {
+        Err(SignatureError::Mismatch)
     }
 }
 

@@ -300,9 +300,8 @@ impl Wallet for WalletClient {
 
     fn rescan(&self, from_topoheight: u64) -> BoxFuture<'_, Result<(), ChainError>> {
         let params = json!({"until_topoheight": from_topoheight, "auto_reconnect": true});
-        let read = |has_begun: bool| match has_begun {
-            true => Ok(()),
-            false => Err("the rescan did not begin".to_owned()),
+        let read = |has_begun: bool| {
+            if has_begun { Ok(()) } else { Err("the rescan did not begin".to_owned()) }
         };
         Box::pin(self.rpc.read("rescan", params, read))
     }

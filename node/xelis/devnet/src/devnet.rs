@@ -129,9 +129,10 @@ impl Devnet {
         let control = Control::new(Arc::clone(&network));
         let address =
             SocketAddr::new(network.config.listen.host, network.config.listen.control_port);
-        let control_server = match network.config.is_in_process {
-            true => None,
-            false => Some(listen(address, control::router(control)).await?),
+        let control_server = if network.config.is_in_process {
+            None
+        } else {
+            Some(listen(address, control::router(control)).await?)
         };
         let control_address = control_server.as_ref().map_or(address, Server::address);
         let state_error = Arc::new(Mutex::new(None));

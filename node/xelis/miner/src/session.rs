@@ -137,9 +137,10 @@ impl<'a> Session<'a> {
         let is_overdue = |sent: &Instant| sent.elapsed() >= timeout;
         let is_wasted = self.unaccepted_since.as_ref().is_some_and(is_overdue)
             && (self.rejections > REJECTIONS_MAX || self.in_flight.values().any(is_overdue));
-        match is_wasted && config.pools.len() > 1 {
-            true => Err(ConnectionError::NotAccepting(timeout)),
-            false => Ok(()),
+        if is_wasted && config.pools.len() > 1 {
+            Err(ConnectionError::NotAccepting(timeout))
+        } else {
+            Ok(())
         }
     }
 

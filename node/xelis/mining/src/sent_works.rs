@@ -97,9 +97,10 @@ impl SentWorks {
         let oldest = self.known.front().map_or(u64::MAX, |sent| sent.extra_nonce);
         let is_evicted = is_ours && (self.first.unwrap_or(u64::MAX)..oldest).contains(&number);
         let Some(newest) = candidates.peek() else {
-            return Err(match is_evicted {
-                true => InvalidWork::Expired(self.evicted_height),
-                false => InvalidWork::JobNotFound,
+            return Err(if is_evicted {
+                InvalidWork::Expired(self.evicted_height)
+            } else {
+                InvalidWork::JobNotFound
             });
         };
         if work.miner_key != newest.job.miner_key {
@@ -108,11 +109,13 @@ impl SentWorks {
         if !is_ours {
             return Err(InvalidWork::WrongExtraNonce);
         }
-        let sent = candidates.find(|sent| sent.extra_nonce == number).ok_or(match is_evicted {
-            true => InvalidWork::Expired(self.evicted_height),
+        let sent = candidates.find(|sent| sent.extra_nonce == number).ok_or(if is_evicted {
+            InvalidWork::Expired(self.evicted_height)
+        } else if number < oldest {
             // The work belongs to an earlier connection.
-            false if number < oldest => InvalidWork::JobNotFound,
-            false => InvalidWork::WrongExtraNonce,
+            InvalidWork::JobNotFound
+        } else {
+            InvalidWork::WrongExtraNonce
         })?;
         check_timestamp(&sent.job, work.timestamp_ms)?;
         Ok((sent.job.clone(), sent.terms))

@@ -17,14 +17,13 @@ fn generated_commands_select_chosen_address_worker_and_scheme() {
     assert!(rows.iter().any(|row| row["expected"]["referral"].is_string()));
     for row in rows {
         let (user, worker) = (row["user"].as_str().unwrap(), row["worker"].as_str());
-        let login = match row["protocol"] == "getwork" {
-            true => {
-                let uri: axum::http::Uri = format!("/{}", worker.unwrap()).parse().unwrap();
-                let Query(query) = Query::<Vec<(String, String)>>::try_from_uri(&uri).unwrap();
-                let (worker, password) = login_of_request(&uri.path()[1..], &query);
-                parse(user, Some(worker), Some(&password))
-            }
-            false => parse(user, worker, row["password"].as_str()),
+        let login = if row["protocol"] == "getwork" {
+            let uri: axum::http::Uri = format!("/{}", worker.unwrap()).parse().unwrap();
+            let Query(query) = Query::<Vec<(String, String)>>::try_from_uri(&uri).unwrap();
+            let (worker, password) = login_of_request(&uri.path()[1..], &query);
+            parse(user, Some(worker), Some(&password))
+        } else {
+            parse(user, worker, row["password"].as_str())
         };
         let login = login.unwrap();
         let scheme = login.scheme.map(scheme_name);

@@ -194,14 +194,15 @@ async fn check_wallet(
     let summary = format!("{url}: {balance} {}", currency.symbol());
     let scanned = client.topoheight().await?;
     let behind = newest.map_or(0, |tip| tip.topoheight.saturating_sub(scanned));
-    Ok(match behind > BEHIND_MAX {
-        true => Finding::warning(
+    Ok(if behind > BEHIND_MAX {
+        Finding::warning(
             "wallet",
             format!("{summary}, as of {behind} blocks ago"),
             "wait for the wallet to sync; until then it sends no payouts and its balance is out \
              of date",
-        ),
-        false => Finding::fine("wallet", summary),
+        )
+    } else {
+        Finding::fine("wallet", summary)
     })
 }
 

@@ -255,9 +255,10 @@ impl HonestMiner {
             let line = self.next_line().await?;
             self.update_job(&line);
             if line.starts_with(&response_prefix) {
-                return match line.contains("\"result\":true") {
-                    true => Ok(started.elapsed()),
-                    false => Err(line),
+                return if line.contains("\"result\":true") {
+                    Ok(started.elapsed())
+                } else {
+                    Err(line)
                 };
             }
         }

@@ -90,9 +90,10 @@ impl Injection<'_> {
             for _ in 0..3 {
                 let (depth, keeps_transactions) = (rand::random_range(1..=2), rand::random());
                 control.return_to_mempool(keeps_transactions);
-                let (change, result) = match rand::random() {
-                    true => ("reordered", control.reorder(depth).map(drop)),
-                    false => ("removed", control.rewind(depth, keeps_transactions)),
+                let (change, result) = if rand::random() {
+                    ("reordered", control.reorder(depth).map(drop))
+                } else {
+                    ("removed", control.rewind(depth, keeps_transactions))
                 };
                 note(format_args!("{depth} blocks are {change}: {result:?}"));
                 sleep(Duration::from_secs(3)).await;

@@ -114,9 +114,10 @@ impl Recorder {
             let schema = schema.clone();
             async move {
                 // One at a time, so that the recorded order is the order of processing.
-                let _guard = match CONSENSUS.contains(&call.method.as_str()) {
-                    true => Some(consensus.lock().await),
-                    false => None,
+                let _guard = if CONSENSUS.contains(&call.method.as_str()) {
+                    Some(consensus.lock().await)
+                } else {
+                    None
                 };
                 let reply = certificates.send(node, &call).await;
                 let response = reply.unwrap_or_else(unavailable)?;

@@ -26,9 +26,10 @@ pub struct Schema(DescriptorPool);
 
 impl Schema {
     pub fn of(release: Release) -> Result<Self> {
-        let bytes = match release.needs_recording(FIXTURE) {
-            true => record(release)?,
-            false => release.read_fixture(FIXTURE)?,
+        let bytes = if release.needs_recording(FIXTURE) {
+            record(release)?
+        } else {
+            release.read_fixture(FIXTURE)?
         };
         Ok(Self(DescriptorPool::decode(bytes.as_slice())?))
     }

@@ -112,9 +112,10 @@ fn current_sample(
     let recent = Chart::recent(now_ms);
     let mut rates = Map::new();
     for worker in workers.iter().filter(|worker| offline.is_active(worker.last_share_ms, now_ms)) {
-        let spans = match rates.len() < CHARTED_WORKERS_MAX {
-            true => view.worker_series(&miner.address, &worker.name, recent.query())?,
-            false => None,
+        let spans = if rates.len() < CHARTED_WORKERS_MAX {
+            view.worker_series(&miner.address, &worker.name, recent.query())?
+        } else {
+            None
         };
         let estimate = match worker.difficulty {
             0 => 0.0,

@@ -58,9 +58,10 @@ pub(super) async fn performance(Routed(app, request): Routed) -> Reply {
             let end_ms = sample.start_ms + step.length_ms();
             let known = difficulties.range(..end_ms).next_back().or(difficulties.first_key_value());
             let difficulty = known.map_or(0.0, |(_, difficulty)| *difficulty);
-            let active = match end_ms > now_ms {
-                true => Some(&overview.miner_stats.active),
-                false => activity.get(&sample.start_ms).filter(|_| step == Step::Hour),
+            let active = if end_ms > now_ms {
+                Some(&overview.miner_stats.active)
+            } else {
+                activity.get(&sample.start_ms).filter(|_| step == Step::Hour)
             };
             json!({
                 "poolHashrate": sample.hashrate,

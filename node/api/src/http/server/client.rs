@@ -46,9 +46,10 @@ impl Gate {
     }
 
     fn permit(&self, peer: SocketAddr, is_proxy: bool) -> Option<Permit> {
-        match is_proxy {
-            true => self.connections.admit_proxy(peer.ip()),
-            false => self.connections.admit(peer.ip()),
+        if is_proxy {
+            self.connections.admit_proxy(peer.ip())
+        } else {
+            self.connections.admit(peer.ip())
         }
     }
 }

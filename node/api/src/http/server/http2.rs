@@ -145,10 +145,7 @@ async fn expiry(
         () = tokio::time::sleep(timeouts.connection_age_max) => {}
         () = open.idle_for(timeouts.header_timeout) => {}
     }
-    Some(match streaming.is_set() {
-        true => CLOSE_TIMEOUT_LONG,
-        false => CLOSE_TIMEOUT,
-    })
+    Some(if streaming.is_set() { CLOSE_TIMEOUT_LONG } else { CLOSE_TIMEOUT })
 }
 
 /// Counts a connection's open requests, including those whose response is still being sent.

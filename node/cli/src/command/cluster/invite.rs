@@ -133,9 +133,10 @@ fn create_certificates(
 ) -> anyhow::Result<CertificateAuthority> {
     let directory = config.file.with_file_name(CERTIFICATES_DIRECTORY);
     NodeUser::of(&config.raw.node.data_directory)?.create_directory(&directory)?;
-    let authority = match directory.join(AUTHORITY_KEY).exists() {
-        true => CertificateAuthority::load(&directory)?,
-        false => CertificateAuthority::create(&directory, identity.cluster_id, now_ms())?,
+    let authority = if directory.join(AUTHORITY_KEY).exists() {
+        CertificateAuthority::load(&directory)?
+    } else {
+        CertificateAuthority::create(&directory, identity.cluster_id, now_ms())?
     };
     ensure!(
         authority.cluster_id() == identity.cluster_id,

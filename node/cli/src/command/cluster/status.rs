@@ -185,9 +185,10 @@ fn upgrade_status(status: &ClusterStatus) -> Option<String> {
     let is_outdated = |node: &&ClusterNode| node.command_version.is_none_or(|known| known < newest);
     let older: Vec<_> = status.nodes.iter().filter(is_outdated).collect();
     let older: Vec<_> = older.iter().map(|node| node.id.to_string()).collect();
-    let wait = match older.is_empty() {
-        true => "all nodes support it; run `raftpool cluster finalize` to enable it".to_owned(),
-        false => format!("node {} must be upgraded first", older.join(", ")),
+    let wait = if older.is_empty() {
+        "all nodes support it; run `raftpool cluster finalize` to enable it".to_owned()
+    } else {
+        format!("node {} must be upgraded first", older.join(", "))
     };
     Some(format!(
         "command version {finalized} is in use; version {newest} is not finalized: {wait}"

@@ -145,9 +145,10 @@ pub(super) async fn approve(args: &SaleArgs, option: &CoinOption) -> anyhow::Res
     let status = status
         .context("your approval was recorded, but it is unknown whether another one is needed")?;
     let mut open = status.value.open_sales.iter();
-    match open.any(|sale| sale.receipt.id == id && sale.awaits_approval) {
-        true => println!("recorded your approval; sale {id} is waiting for a second operator's"),
-        false => println!("sale {id} is approved"),
+    if open.any(|sale| sale.receipt.id == id && sale.awaits_approval) {
+        println!("recorded your approval; sale {id} is waiting for a second operator's")
+    } else {
+        println!("sale {id} is approved")
     }
     Ok(())
 }
@@ -234,9 +235,10 @@ pub(super) async fn reconcile(
     let state = state.with_context(|| format!("the pool does not use {provider}"))?;
     print!("{}", reconciliation(state, now_ms()));
     let is_current = state.reconciled_at_ms.is_some() && !state.must_reconcile;
-    Ok(match is_current && state.differences.is_empty() {
-        true => ExitCode::SUCCESS,
-        false => ExitCode::FAILURE,
+    Ok(if is_current && state.differences.is_empty() {
+        ExitCode::SUCCESS
+    } else {
+        ExitCode::FAILURE
     })
 }
 

@@ -129,9 +129,10 @@ fn status_text(status: &GatewayStatus, coin: &PoolCoin, now_ms: u64) -> String {
         let details = reconciliation(state, now_ms);
         text.extend(details.lines().map(|line| format!("  {line}\n")));
     }
-    match status.open_sales.is_empty() {
-        true => text.push_str("no open sales\n"),
-        false => text.push_str(&sales_table(&status.open_sales, coin, now_ms)),
+    if status.open_sales.is_empty() {
+        text.push_str("no open sales\n")
+    } else {
+        text.push_str(&sales_table(&status.open_sales, coin, now_ms))
     }
     for receipt in status.open_sales.iter().map(|sale| &sale.receipt) {
         if !receipt.reason.is_empty() {
@@ -187,9 +188,10 @@ fn sales_table(sales: &[SaleDetail], coin: &PoolCoin, now_ms: u64) -> String {
         let (received, needed) = (sale.approvals.len(), sale.approvals_needed);
         rows.push([
             receipt.id.to_string(),
-            match sale.awaits_approval {
-                true => format!("{received} of {needed} approvals"),
-                false => receipt.status.to_string(),
+            if sale.awaits_approval {
+                format!("{received} of {needed} approvals")
+            } else {
+                receipt.status.to_string()
             },
             ago(receipt.changed_at_ms, now_ms),
             receipt.provider.to_string(),

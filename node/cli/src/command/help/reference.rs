@@ -72,9 +72,10 @@ fn write_examples(text: &mut String, examples: &str) {
 
 fn write_argument(text: &mut String, argument: &Arg) {
     let names = argument.get_value_names().unwrap_or_default();
-    let values: Vec<_> = match argument.get_action().takes_values() {
-        true => names.iter().map(ToString::to_string).collect(),
-        false => Vec::new(),
+    let values: Vec<_> = if argument.get_action().takes_values() {
+        names.iter().map(ToString::to_string).collect()
+    } else {
+        Vec::new()
     };
     let values = values.join(" ");
     let form = match (argument.get_long(), values.is_empty()) {
@@ -85,9 +86,10 @@ fn write_argument(text: &mut String, argument: &Arg) {
     };
     let help = argument.get_help().map(ToString::to_string);
     let help = help.unwrap_or_default().replace('\n', " ").replace('|', "\\|");
-    let choices: Vec<_> = match argument.get_action().takes_values() {
-        true => argument.get_possible_values(),
-        false => Vec::new(),
+    let choices: Vec<_> = if argument.get_action().takes_values() {
+        argument.get_possible_values()
+    } else {
+        Vec::new()
     };
     let choices: Vec<_> = choices.iter().map(|choice| format!("`{}`", choice.get_name())).collect();
     let mut about = vec![help];

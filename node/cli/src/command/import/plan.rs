@@ -120,9 +120,10 @@ impl Plan {
         let mut line = |name: &str, value: String| {
             let _ = writeln!(text, "{name:<24}{value}");
         };
-        let (changed, unchanged) = match self.is_undo {
-            true => ("Addresses to take back", "Not imported"),
-            false => ("Addresses to import", "Already imported"),
+        let (changed, unchanged) = if self.is_undo {
+            ("Addresses to take back", "Not imported")
+        } else {
+            ("Addresses to import", "Already imported")
         };
         line(changed, self.new.len().to_string());
         line(unchanged, self.unchanged.to_string());

@@ -173,9 +173,10 @@ impl Header {
         let later_lines = record.iter().flat_map(|cell| cell.lines().skip(1));
         let is_separator = |c: char| !c.is_ascii_alphanumeric() && c != ':';
         let mut tokens = later_lines.flat_map(|line| line.split(is_separator));
-        match tokens.any(is_address) {
-            true => Err("a cell includes the following rows; close its quotation mark".to_owned()),
-            false => Ok(()),
+        if tokens.any(is_address) {
+            Err("a cell includes the following rows; close its quotation mark".to_owned())
+        } else {
+            Ok(())
         }
     }
 }

@@ -146,9 +146,10 @@ async fn explain_interruption(client: &AdminClient, error: anyhow::Error) -> any
     let segments = status.map(|status| status.value.segments).unwrap_or_default();
     let own = segments.into_iter().filter(|segment| segment.coin == client.coin().name);
     let problems = Vec::from_iter(own.flat_map(|segment| segment.problems));
-    match problems.is_empty() {
-        true => anyhow!("cannot complete the export: {}; check the node's log", error.root_cause()),
-        false => anyhow!("cannot complete the export: {}", sanitize(&problems.join("; "))),
+    if problems.is_empty() {
+        anyhow!("cannot complete the export: {}; check the node's log", error.root_cause())
+    } else {
+        anyhow!("cannot complete the export: {}", sanitize(&problems.join("; ")))
     }
 }
 
@@ -176,10 +177,7 @@ fn export_stopped(
         view.in_coin(coin, |view| {
             export(view, selection, &mut |row| {
                 written = writer.write(&row);
-                match written.is_ok() {
-                    true => ControlFlow::Continue(()),
-                    false => ControlFlow::Break(()),
-                }
+                if written.is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
             })
         })
     })?;

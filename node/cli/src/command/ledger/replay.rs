@@ -30,12 +30,11 @@ pub(super) fn execute(file: Option<&Path>) -> anyhow::Result<ExitCode> {
     for problem in &problems {
         println!("{problem}");
     }
-    match problems.is_empty() {
-        true => {
-            println!("every balance is the sum of its entries");
-            Ok(ExitCode::SUCCESS)
-        }
-        false => Ok(ExitCode::FAILURE),
+    if problems.is_empty() {
+        println!("every balance is the sum of its entries");
+        Ok(ExitCode::SUCCESS)
+    } else {
+        Ok(ExitCode::FAILURE)
     }
 }
 
@@ -98,11 +97,10 @@ impl Replay {
                 self.has_header = true;
                 self.coin = PoolCoin::of_export(coin.as_ref())?;
                 self.incentives.coin = self.coin.clone();
-                match self.coin.is_default {
-                    true => println!("ledger at log index {index}"),
-                    false => {
-                        println!("ledger of {} at log index {index}", sanitize(&self.coin.name))
-                    }
+                if self.coin.is_default {
+                    println!("ledger at log index {index}")
+                } else {
+                    println!("ledger of {} at log index {index}", sanitize(&self.coin.name))
                 }
             }
             ExportRow::Entry { index, kind, amounts, .. } => {

@@ -52,10 +52,7 @@ async fn verify_running(
     is_full: bool,
     bar: &Progress,
 ) -> anyhow::Result<At<Verified>> {
-    let request = match is_full {
-        true => paths::VERIFY.with("full", true),
-        false => paths::VERIFY,
-    };
+    let request = if is_full { paths::VERIFY.with("full", true) } else { paths::VERIFY };
     let watching = async {
         loop {
             tokio::time::sleep(PROGRESS_INTERVAL).await;
@@ -87,9 +84,10 @@ pub(super) async fn archive(config_file: &Path, output: OutputFormat) -> anyhow:
         OutputFormat::Text => print!("{}", described(&status, &config.archive_directory())),
         OutputFormat::Json => println!("{}", serde_json::to_string_pretty(&status)?),
     }
-    match status.segments.iter().all(|it| it.problems.is_empty()) {
-        true => Ok(ExitCode::SUCCESS),
-        false => Ok(ExitCode::FAILURE),
+    if status.segments.iter().all(|it| it.problems.is_empty()) {
+        Ok(ExitCode::SUCCESS)
+    } else {
+        Ok(ExitCode::FAILURE)
     }
 }
 

@@ -100,14 +100,13 @@ pub(super) async fn approve(args: &DecideArgs, option: &CoinOption) -> anyhow::R
     let status = status
         .context("your approval was recorded, but it is unknown whether another one is needed")?;
     let open = open_payout(&status.value, Some(payout_id))?;
-    match open.is_some_and(|open| open.awaits_approval) {
-        true => {
-            println!(
-                "recorded your approval; payout {payout_id} is waiting for a second operator's \
+    if open.is_some_and(|open| open.awaits_approval) {
+        println!(
+            "recorded your approval; payout {payout_id} is waiting for a second operator's \
                  approval"
-            )
-        }
-        false => println!("payout {payout_id} is approved and will be signed and sent"),
+        )
+    } else {
+        println!("payout {payout_id} is approved and will be signed and sent")
     }
     Ok(())
 }

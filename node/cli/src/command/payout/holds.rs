@@ -35,9 +35,10 @@ pub(super) async fn hold(
         is_held,
     };
     client.post(paths::HOLD, &request).await?;
-    match is_held {
-        true => println!("payouts to {} are on hold; the address continues to earn", args.address),
-        false => println!("removed the hold on {}", args.address),
+    if is_held {
+        println!("payouts to {} are on hold; the address continues to earn", args.address)
+    } else {
+        println!("removed the hold on {}", args.address)
     }
     Ok(())
 }

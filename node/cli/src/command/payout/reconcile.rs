@@ -158,9 +158,10 @@ fn print_findings(findings: &Reconciliation, coin: &PoolCoin) {
         println!("no executed transaction is missing from the ledger");
     }
     for spend in &findings.spends {
-        let nonce = match coin.shows_nonces() {
-            true => format!(" with nonce {}", spend.nonce),
-            false => String::new(),
+        let nonce = if coin.shows_nonces() {
+            format!(" with nonce {}", spend.nonce)
+        } else {
+            String::new()
         };
         println!(
             "not in the ledger: {}{nonce}, at {} {}, fee {}",

@@ -73,9 +73,10 @@ fn describe_open(status: &Status, now_ms: u64, coin: &PoolCoin) -> Vec<Line> {
     let Some(first) = &status.open_payout else {
         return vec![("open", "no payout".into())];
     };
-    let approvals = match status.approvals.is_empty() {
-        true => status.approval.as_slice(),
-        false => status.approvals.as_slice(),
+    let approvals = if status.approvals.is_empty() {
+        status.approval.as_slice()
+    } else {
+        status.approvals.as_slice()
     };
     let later = status.open_payouts.iter().skip(1);
     let later = later.map(|it| (&it.payout, it.approvals.as_slice(), it.approvals_needed));
@@ -147,9 +148,10 @@ fn describe_nonce(nonce: &NonceStatus, now_ms: u64, coin: &PoolCoin) -> Option<L
         let text = format!("permanently superseded by another transaction: see {abandon}");
         return nonce.is_used_by_another.then_some(("  chain", text));
     }
-    let usage = match nonce.is_used_by_another {
-        true => format!("permanently used by another transaction: see {abandon}"),
-        false => "not known to be used by another transaction".to_owned(),
+    let usage = if nonce.is_used_by_another {
+        format!("permanently used by another transaction: see {abandon}")
+    } else {
+        "not known to be used by another transaction".to_owned()
     };
     let (top, stable) = (nonce.top_nonce, nonce.stable_nonce);
     let text = format!("{usage} (next {top}, stable {stable}, seen {when})");
@@ -158,17 +160,19 @@ fn describe_nonce(nonce: &NonceStatus, now_ms: u64, coin: &PoolCoin) -> Option<L
 
 fn describe_variant(variant: &Variant, coin: &PoolCoin) -> String {
     let text = format!("{}, fee {}", variant.tx_hash, coin.amount(variant.fee_atomic));
-    match coin.shows_nonces() {
-        true => format!("{text}, reference topoheight {}", variant.reference_topoheight),
-        false => text,
+    if coin.shows_nonces() {
+        format!("{text}, reference topoheight {}", variant.reference_topoheight)
+    } else {
+        text
     }
 }
 
 fn describe_source(response: &At<Status>) -> String {
     let source = &response.value.source;
-    let certainty = match source.is_current {
-        true => "confirmed by the leader",
-        false => "NOT confirmed by a leader: the data may be stale, and changes are not possible",
+    let certainty = if source.is_current {
+        "confirmed by the leader"
+    } else {
+        "NOT confirmed by a leader: the data may be stale, and changes are not possible"
     };
     let (index, node) = (response.index, source.node_id);
     format!("log index {index} on node {node}, {certainty}")

@@ -200,9 +200,12 @@ fn flatten(name: String, value: Value) -> Vec<(String, Value)> {
     };
     let is_bare = |key: &str| key.chars().all(|c| c.is_ascii_alphanumeric() || c == '_');
     let set_values = table.into_iter().filter(|(_, value)| !value.is_null());
-    let inner = set_values.flat_map(|(key, value)| match is_bare(&key) {
-        true => flatten(format!("{name}.{key}"), value),
-        false => flatten(format!("{name}.{}", json!(key)), value),
+    let inner = set_values.flat_map(|(key, value)| {
+        if is_bare(&key) {
+            flatten(format!("{name}.{key}"), value)
+        } else {
+            flatten(format!("{name}.{}", json!(key)), value)
+        }
     });
     inner.collect()
 }

@@ -96,9 +96,10 @@ async fn all_restored(client: &AdminClient) -> anyhow::Result<Vec<At<Tokens>>> {
 /// Formats the tokens of an address for display.
 fn token_list(tokens: &Tokens, now_ms: u64) -> String {
     let address = sanitize(&tokens.address);
-    let mut text = match tokens.is_required {
-        true => format!("{address} requires a token\n"),
-        false => format!("{address} requires no token\n"),
+    let mut text = if tokens.is_required {
+        format!("{address} requires a token\n")
+    } else {
+        format!("{address} requires no token\n")
     };
     for token in &tokens.items {
         // Writing to a string cannot fail.
@@ -114,10 +115,7 @@ fn token_list(tokens: &Tokens, now_ms: u64) -> String {
             expiry(token, now_ms),
             sanitize(&token.author),
             ago(token.made_at_ms, now_ms),
-            match token.is_restored {
-                true => ", restored from a backup",
-                false => "",
-            },
+            if token.is_restored { ", restored from a backup" } else { "" },
             match token.label.as_str() {
                 "" => "no label".to_owned(),
                 label => sanitize(label),
@@ -147,10 +145,7 @@ fn rule_list(rules: &[TokenRule]) -> String {
         return "no address has tokens or requires one\n".to_owned();
     }
     let line = |rule: &TokenRule| {
-        let requires = match rule.is_required {
-            true => "requires a token",
-            false => "requires no token",
-        };
+        let requires = if rule.is_required { "requires a token" } else { "requires no token" };
         let address = sanitize(&rule.address);
         format!("{address}  {requires}, has {}\n", pluralize(rule.tokens, "token"))
     };

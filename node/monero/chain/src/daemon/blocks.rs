@@ -169,9 +169,10 @@ impl Daemon {
         let params = json!({"start_height": heights.start(), "end_height": heights.end()});
         let Response { headers } = self.call(METHOD, params).await?;
         let is_chain = headers.windows(2).all(|pair| pair[1].prev_hash == pair[0].hash);
-        match is_chain && headers.iter().map(|header| header.height).eq(heights) {
-            true => Ok(headers),
-            false => Err(self.rpc.invalid(METHOD, "the headers are not the requested chain")),
+        if is_chain && headers.iter().map(|header| header.height).eq(heights) {
+            Ok(headers)
+        } else {
+            Err(self.rpc.invalid(METHOD, "the headers are not the requested chain"))
         }
     }
 
@@ -194,9 +195,10 @@ impl Daemon {
             block_header: BlockHeader,
         }
         let Response { block_header } = self.call(method, params).await?;
-        match is_expected(&block_header) {
-            true => Ok(block_header),
-            false => Err(self.rpc.invalid(method, "it describes another block")),
+        if is_expected(&block_header) {
+            Ok(block_header)
+        } else {
+            Err(self.rpc.invalid(method, "it describes another block"))
         }
     }
 }

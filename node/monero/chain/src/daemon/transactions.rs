@@ -138,16 +138,14 @@ impl Daemon {
         let is_set = |flag: &str| response[flag] == true;
         if response["status"] == "Failed" {
             let flags = FLAGS.iter().filter(|(name, _)| is_set(name));
-            return Ok(match is_set("double_spend") {
-                true => SendOutcome::DoubleSpend,
-                false => SendOutcome::Rejected(flags.map(|(_, flag)| *flag).collect()),
+            return Ok(if is_set("double_spend") {
+                SendOutcome::DoubleSpend
+            } else {
+                SendOutcome::Rejected(flags.map(|(_, flag)| *flag).collect())
             });
         }
         self.check_status(METHOD, &response)?;
-        Ok(match is_set("not_relayed") {
-            true => SendOutcome::AlreadyKnown,
-            false => SendOutcome::Accepted,
-        })
+        Ok(if is_set("not_relayed") { SendOutcome::AlreadyKnown } else { SendOutcome::Accepted })
     }
 
     /// Removes a transaction from the mempool, if present, so that it is validated again when

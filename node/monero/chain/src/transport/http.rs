@@ -68,9 +68,10 @@ impl HttpTransport {
         timeout: Duration,
     ) -> Result<Self, InvalidEndpoint> {
         let endpoint = Endpoint::parse(url, login)?;
-        let client = match endpoint.has_tls {
-            true => Client::with_system_ca_certs(),
-            false => Client::without_ca_certs(),
+        let client = if endpoint.has_tls {
+            Client::with_system_ca_certs()
+        } else {
+            Client::without_ca_certs()
         };
         Ok(Self {
             name: format!("{}{}", endpoint.authority, endpoint.base_path),

@@ -174,9 +174,10 @@ async fn validation_errors(order: &mut Order) -> String {
         let errors = state.challenges.iter().filter_map(|one| one.error.as_ref());
         validation_errors.extend(errors.map(|error| format!("{}: {error}", state.identifier())));
     }
-    match validation_errors.is_empty() {
-        true => "the CA gave no reason".to_owned(),
-        false => validation_errors.join("; "),
+    if validation_errors.is_empty() {
+        "the CA gave no reason".to_owned()
+    } else {
+        validation_errors.join("; ")
     }
 }
 

@@ -127,12 +127,13 @@ impl BackupUploader {
                 Some(backup) => self.copy(destination, backup).await,
                 None => true,
             };
-            let changed = match is_copied {
-                true => newest.changed().await,
-                false => match tokio::time::timeout(RETRY_INTERVAL, newest.changed()).await {
+            let changed = if is_copied {
+                newest.changed().await
+            } else {
+                match tokio::time::timeout(RETRY_INTERVAL, newest.changed()).await {
                     Ok(changed) => changed,
                     Err(_) => continue,
-                },
+                }
             };
             if changed.is_err() {
                 return;

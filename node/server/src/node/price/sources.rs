@@ -115,9 +115,10 @@ impl Sources {
             let (nano, unchanged_ms) = (result.clone()?, history.unchanged_ms(now_ms));
             // A live source agrees with itself.
             let is_contradicted = !live.is_empty() && !live.iter().any(|it| agree(*it, nano));
-            match is_contradicted || unchanged_ms >= FROZEN_MS {
-                true => Err(format!("frozen at {}", format_nano(nano))),
-                false => Ok(nano),
+            if is_contradicted || unchanged_ms >= FROZEN_MS {
+                Err(format!("frozen at {}", format_nano(nano)))
+            } else {
+                Ok(nano)
             }
         };
         all().map(check).collect()

@@ -123,9 +123,10 @@ impl DaemonClient {
         else {
             return Ok(TransactionStatus::Absent);
         };
-        Ok(match self.pending_of(source.as_str()).await?.is_empty() {
-            true => TransactionStatus::Absent,
-            false => TransactionStatus::AnotherPending,
+        Ok(if self.pending_of(source.as_str()).await?.is_empty() {
+            TransactionStatus::Absent
+        } else {
+            TransactionStatus::AnotherPending
         })
     }
 }

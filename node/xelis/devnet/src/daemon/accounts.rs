@@ -52,9 +52,10 @@ impl Daemon {
             }
             "extract_key_from_address" => {
                 let ExtractKeyParams { address, as_hex } = params.read()?;
-                match as_hex {
-                    true => json!({ "hex": hex::encode(key(&address)?) }),
-                    false => json!({ "bytes": key(&address)? }),
+                if as_hex {
+                    json!({ "hex": hex::encode(key(&address)?) })
+                } else {
+                    json!({ "bytes": key(&address)? })
                 }
             }
             "get_nonce" => {
@@ -73,9 +74,10 @@ impl Daemon {
             }
             "is_account_registered" => {
                 let params: RegisteredParams = params.read()?;
-                let at = match params.in_stable_height {
-                    true => chain.stable_topoheight(),
-                    false => chain.topoheight(),
+                let at = if params.in_stable_height {
+                    chain.stable_topoheight()
+                } else {
+                    chain.topoheight()
                 };
                 json!(accounts.is_registered_at(&key(&params.address)?, at))
             }

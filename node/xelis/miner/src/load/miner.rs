@@ -122,9 +122,10 @@ impl EmulatedMiner {
             .unwrap_or_else(|_| Err(DisconnectReason::new("timed out waiting for the first job")));
         let link = opened.map_err(|lost| session.reason(lost))?;
         let took = permit.due.elapsed();
-        match std::mem::replace(&mut self.was_connected, true) {
-            true => shared.tally(self.number).reconnects.record(took),
-            false => shared.tally(self.number).connects.record(took),
+        if std::mem::replace(&mut self.was_connected, true) {
+            shared.tally(self.number).reconnects.record(took)
+        } else {
+            shared.tally(self.number).connects.record(took)
         }
         Ok((link, session))
     }
@@ -139,9 +140,10 @@ impl EmulatedMiner {
         // addresses.
         let address = &config.addresses[self.number % config.addresses.len()];
         let worker = format!("load{}", self.number / config.addresses.len() % config.workers);
-        let difficulty = match self.number < config.low_miners() {
-            true => config.low_difficulty,
-            false => config.difficulty,
+        let difficulty = if self.number < config.low_miners() {
+            config.low_difficulty
+        } else {
+            config.difficulty
         };
         match config.protocol {
             LoadProtocol::Stratum => {
@@ -244,9 +246,10 @@ impl Link {
 
     /// Responds to pings.
     async fn reply(&mut self, session: &mut Session) -> Result<(), DisconnectReason> {
-        match session.replies.is_empty() {
-            true => Ok(()),
-            false => self.send(vec![std::mem::take(&mut session.replies)]).await,
+        if session.replies.is_empty() {
+            Ok(())
+        } else {
+            self.send(vec![std::mem::take(&mut session.replies)]).await
         }
     }
 }

@@ -91,10 +91,8 @@ impl Tally {
         if self.work.len() <= second {
             self.work.resize(second + 1, WorkReport::default());
         }
-        let sum = match is_accepted {
-            true => &mut self.work[second].accepted,
-            false => &mut self.work[second].lost,
-        };
+        let sum =
+            if is_accepted { &mut self.work[second].accepted } else { &mut self.work[second].lost };
         *sum = sum.saturating_add(work);
     }
 

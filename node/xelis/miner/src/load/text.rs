@@ -8,10 +8,10 @@ pub(super) fn mask_numbers(text: &str) -> String {
     let mut masked = String::new();
     let mut was_digit = false;
     for c in sanitize(text).chars() {
-        match c.is_ascii_digit() {
-            true if was_digit => {}
-            true => masked.push('#'),
-            false => masked.push(c),
+        if !c.is_ascii_digit() {
+            masked.push(c);
+        } else if !was_digit {
+            masked.push('#');
         }
         was_digit = c.is_ascii_digit();
     }

@@ -68,9 +68,10 @@ fn read_roots(pem: &[u8]) -> Result<RootCertStore, Error> {
         let certificate = certificate.map_err(|error| Error::Other(OtherError(Arc::new(error))))?;
         roots.add(certificate)?;
     }
-    match roots.is_empty() {
-        true => Err(Error::General("no certificate in the PEM text".into())),
-        false => Ok(roots),
+    if roots.is_empty() {
+        Err(Error::General("no certificate in the PEM text".into()))
+    } else {
+        Ok(roots)
     }
 }
 

@@ -133,9 +133,6 @@ impl HttpPort {
             // No HTTP response can be sent before a request has arrived.
             reason = pending.peer.disconnect_requested(), if !pending.is_taken() => return Err(reason),
         }
-        match pending.is_taken() {
-            true => Ok(()),
-            false => Err(DisconnectReason::NoWebSocket),
-        }
+        if pending.is_taken() { Ok(()) } else { Err(DisconnectReason::NoWebSocket) }
     }
 }

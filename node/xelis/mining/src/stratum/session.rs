@@ -57,9 +57,10 @@ impl LineSession<Xelis> for Session {
 
     /// A Xatum line starts with a message type and a tilde, a stratum line with a brace.
     fn detect(&self, first_line: &str) -> Option<Box<dyn LineSession<Xelis>>> {
-        match xatum::is_message(first_line) {
-            true => Some(Box::new(xatum::Session::new(self.client.clone()))),
-            false => None,
+        if xatum::is_message(first_line) {
+            Some(Box::new(xatum::Session::new(self.client.clone())))
+        } else {
+            None
         }
     }
 

@@ -241,12 +241,11 @@ impl Emulator {
     fn search(&mut self, line: &str) -> Event {
         if line.contains(r#""id":4"#) {
             let is_rejected = line.contains("\"error\":{");
-            return Event::Response(match is_rejected {
-                true => ShareResponse::Rejected(line.to_owned()),
-                false => {
-                    assert_eq!(line, r#"{"id":4,"result":true}"#);
-                    ShareResponse::Accepted
-                }
+            return Event::Response(if is_rejected {
+                ShareResponse::Rejected(line.to_owned())
+            } else {
+                assert_eq!(line, r#"{"id":4,"result":true}"#);
+                ShareResponse::Accepted
             });
         }
         let message: Value = serde_json::from_str(line).expect("a line is JSON");
