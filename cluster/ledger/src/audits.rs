@@ -73,7 +73,9 @@ impl LedgerView<'_> {
     /// Returns the settings in effect before log index `index`, if they were set within the
     /// preceding `changes_max` audit entries.
     pub fn settings_before(&self, index: u64, changes_max: usize) -> Result<Option<Settings>> {
-        let (mut found, mut count, range) = (None, 0, key::audits_below(index));
+        let mut found = None;
+        let mut count = 0;
+        let range = key::audits_below(index);
         each(self.state, range, Direction::Descending, |_, audit| {
             count += 1;
             if let Some(Change::Settings(settings)) = audit.change {
@@ -91,7 +93,8 @@ impl LedgerView<'_> {
     /// Returns the ledger time of the first settings, with which the pool was created. A restore
     /// preserves it.
     pub fn created_at_ms(&self) -> Result<Option<u64>> {
-        let (mut first, all) = (None, key::audits_below(u64::MAX));
+        let mut first = None;
+        let all = key::audits_below(u64::MAX);
         each(self.state, all, Direction::Ascending, |_, audit| {
             first = Some(audit.time_ms);
             Ok(ControlFlow::Break(()))

@@ -73,7 +73,8 @@ pub(crate) fn lift(draft: &mut Draft<'_>, command: &LiftBan) -> Result<Outcome, 
     check_reason(reason)?;
     let existing = draft.get(&key::ban(miner, worker))?;
     let Some(existing) = existing.filter(|ban| ban.until_ms > draft.time_ms) else {
-        let (miner, worker) = (miner.clone(), worker.clone());
+        let miner = miner.clone();
+        let worker = worker.clone();
         return Err(Rejection::NotBanned { miner, worker }.into());
     };
     remove(draft, &existing)?;

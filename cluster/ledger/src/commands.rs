@@ -281,7 +281,8 @@ const _: () =
     assert!(NEWEST == COMMAND_VERSION, "COMMAND_VERSION must be the newest version in the table");
 
 const fn newest(versions: &[u32]) -> u32 {
-    let (mut newest, mut index) = (0, 0);
+    let mut newest = 0;
+    let mut index = 0;
     while index < versions.len() {
         if versions[index] > newest {
             newest = versions[index];

@@ -139,7 +139,8 @@ pub(crate) fn check_totals(state: &dyn StateRead, coin: &CoinParams) -> Result<(
     check_sales(state, &accounts)?;
     let window = load(state, &key::window())?.unwrap_or_default();
     if (window.first_entry == window.next_entry) != window.total_score.is_empty() {
-        let (first, next) = (window.first_entry, window.next_entry);
+        let first = window.first_entry;
+        let next = window.next_entry;
         return Err(broken("L8", format!("entries {first} to {next} do not match the total")));
     }
     Ok(())

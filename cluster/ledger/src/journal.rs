@@ -135,7 +135,8 @@ impl Draft<'_> {
         }
         let earned = open.miner.earned_atomic.checked_add_signed(earned);
         open.miner.earned_atomic = earned.ok_or(ApplyError::Overflow { what: "earnings" })?;
-        let (entry, is_marking) = (self.journal.current, self.journal.is_marking);
+        let entry = self.journal.current;
+        let is_marking = self.journal.is_marking;
         moved::track_miner(&mut open.miner, (from, to), amount_atomic, entry, is_marking);
         queue::track(&mut open.miner, from, to, entry);
         if to == Account::Mature {
@@ -285,7 +286,8 @@ impl Draft<'_> {
 
     /// Returns the log index of the current hour's entry.
     fn hourly_index(&mut self, key: Key<row::PaidHour>) -> Result<u64, CommandError> {
-        let (hour, index) = (self.time_ms / PAID_HOUR_MS, self.entry.index);
+        let hour = self.time_ms / PAID_HOUR_MS;
+        let index = self.entry.index;
         self.change(key, |existing| {
             if existing.index == 0 || existing.hour != hour {
                 *existing = row::PaidHour { hour, index };

@@ -108,7 +108,8 @@ fn is_next_sample(
     fees: &row::NetworkFees,
     sample: &row::NetworkSample,
 ) -> Result<bool, CommandError> {
-    let (provided, expected) = (sample.first_topoheight, fees.last_topoheight.saturating_add(1));
+    let provided = sample.first_topoheight;
+    let expected = fees.last_topoheight.saturating_add(1);
     match provided.checked_sub(expected) {
         Some(gap) if gap == sample.unreadable_blocks => Ok(true),
         Some(_) => Err(Rejection::NetworkSampleGap { provided, expected }.into()),

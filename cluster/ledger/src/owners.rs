@@ -93,10 +93,8 @@ pub(crate) fn open(
 }
 
 fn check_session_limit(owner: &row::Owner, counts_open: bool) -> Result<(), Rejection> {
-    let (kept, open) = (
-        owner.sessions.len() as u64,
-        owner.sessions.iter().filter(|known| !known.is_closed).count() as u64,
-    );
+    let kept = owner.sessions.len() as u64;
+    let open = owner.sessions.iter().filter(|known| !known.is_closed).count() as u64;
     let full = |sessions_max| Err(Rejection::TooManyOwnerSessions { sessions_max });
     if counts_open && kept >= SESSIONS_KEPT_MAX {
         return full(SESSIONS_KEPT_MAX);
@@ -138,7 +136,8 @@ pub(crate) fn use_challenge(
     miner: &str,
     challenge: &[u8],
 ) -> Result<(), CommandError> {
-    let (miner, session_hash) = (miner.to_owned(), vec![0; 32]);
+    let miner = miner.to_owned();
+    let session_hash = vec![0; 32];
     let opening = OpenOwnerSession {
         miner: miner.clone(),
         session_hash: session_hash.clone(),

@@ -202,7 +202,8 @@ fn credit_miner(
     miner.work = encode_u128(add_wide(decode_u128(&miner.work)?, part.sum.work, "miner work")?);
     miner.last_share_ms = draft.time_ms;
     luck::count_work(draft, Some(address), &mut miner.luck, part.expected_score)?;
-    let (number, no_rejects) = (miner.number, Rejects::new());
+    let number = miner.number;
+    let no_rejects = Rejects::new();
     let owner = Owner::Miner(number);
     series::record_work(draft, owner, &mut miner.running, part.sum, &no_rejects)?;
     draft.close_miner(open)?;

@@ -63,7 +63,9 @@ pub fn verify_from(
     checkpoint: Option<&Checkpoint>,
     progress: &mut dyn FnMut(u64, u64),
 ) -> Result<VerificationReport, StateError> {
-    let (mut violations, mut next, mut entries_read) = (Vec::new(), row::Checkpoint::default(), 0);
+    let mut violations = Vec::new();
+    let mut next = row::Checkpoint::default();
+    let mut entries_read = 0;
     for coin in LedgerView::new(state).coins()? {
         let id = coin.params.id;
         let state = CoinState::new(state, id);

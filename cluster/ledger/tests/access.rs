@@ -37,7 +37,8 @@ fn run(version: u32, capability: Capability, number: u64) -> Attacker {
     let is_beneficiary = capability.is_operator() && seed.is_multiple_of(2);
     let mut attacker = Attacker::new(version, capability, is_beneficiary, seed);
     attacker.play(DAYS);
-    let (counts, receipts) = (attacker.pool.counts, attacker.pool.receipts.len());
+    let counts = attacker.pool.counts;
+    let receipts = attacker.pool.receipts.len();
     println!("{counts:?}, {receipts} receipts, {:?}", attacker.theft());
     attacker
 }
@@ -77,7 +78,8 @@ fn uncovered(capability: Capability, attackers: &[Attacker]) -> Vec<&'static str
     let union = |of: fn(&Attacker) -> &BTreeSet<&'static str>| {
         BTreeSet::from_iter(attackers.iter().flat_map(of).copied())
     };
-    let (tried, accepted) = (union(|it| &it.tried), union(|it| &it.accepted));
+    let tried = union(|it| &it.tried);
+    let accepted = union(|it| &it.accepted);
     let played = union(|it| &it.played);
     let untried = PATHS.iter().filter(|path| !tried.contains(path.name));
     let unused =

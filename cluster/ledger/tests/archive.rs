@@ -24,7 +24,8 @@ fn is_rejected(pool: &mut Pool, body: Body) -> bool {
 fn archiving_preserves_history_and_balances_in_both_coins() {
     for coin in [CoinId::DEFAULT, SAMPLE_COIN] {
         let mut pool = Pool::new(coin);
-        let (history, records) = (pool.history(), pool.ledger.state.pairs().len());
+        let history = pool.history();
+        let records = pool.ledger.state.pairs().len();
         assert!(pool.read(|view| view.worker("idle", "w").unwrap().unwrap().is_retired));
         let mut steps = 0;
         while let Some(body) = pool.next() {
@@ -49,7 +50,8 @@ fn archiving_preserves_history_and_balances_in_both_coins() {
 #[test]
 fn pruning_at_random_points_does_not_affect_other_commands() {
     for seed in 0..3 {
-        let (mut random, mut pool) = (StdRng::seed_from_u64(seed), Pool::new(CoinId::DEFAULT));
+        let mut random = StdRng::seed_from_u64(seed);
+        let mut pool = Pool::new(CoinId::DEFAULT);
         let mut unpruned = Pool { ledger: pool.ledger.clone(), archive: MemoryArchive::default() };
         let mut late = vec![
             credit_shares(pool.ledger.index, vec![sample_share("idle", 5, 1_000)]),
@@ -126,7 +128,8 @@ fn nothing_is_pruned_before_it_is_stored_and_due() {
     outside.files[0].name = "../ledger".into();
     assert!(is_rejected(&mut pool, Body::SealSegment(outside)));
     pool.ledger.apply_ok(Body::SealSegment(seal));
-    let (number, hash) = (1, pool.segments().remove(0).hash);
+    let number = 1;
+    let hash = pool.segments().remove(0).hash;
     let discard = Body::DiscardSegment(DiscardSegment { number, hash: hash.clone() });
     let prune = Body::PruneSegment(PruneSegment { number, hash });
     assert!(is_rejected(&mut pool, prune.clone()));
@@ -248,7 +251,8 @@ pub fn recorded() -> (BTreeSet<u8>, String) {
     // The digest covers the finalized version, and was recorded with version 11.
     let mut pool = Pool::finalized(CoinId::DEFAULT, 11);
     pool.ledger.apply_ok(pool.next().unwrap());
-    let (number, hash) = (1, pool.segments().remove(0).hash);
+    let number = 1;
+    let hash = pool.segments().remove(0).hash;
     pool.ledger.apply_ok(Body::DiscardSegment(DiscardSegment { number, hash }));
     pool.catch_up();
     let kinds = pool.ledger.state.pairs().keys().map(|key| key[4]).collect();

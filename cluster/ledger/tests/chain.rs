@@ -103,7 +103,8 @@ fn average_fee_matches_reference_after_every_sample() {
     let seed = raftpool_testkit::seed(7);
     let mut random = raftpool_testkit::Random::new(seed);
     let mut ledger = Ledger::new();
-    let (mut first, mut published) = (1_000, Vec::new());
+    let mut first = 1_000;
+    let mut published = Vec::new();
     for _ in 0..400 {
         let blocks = match random.below(4) {
             0 => 1 + random.below(SAMPLE_BLOCKS_MAX),

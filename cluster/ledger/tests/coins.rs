@@ -141,7 +141,8 @@ fn a_coin_is_unknown_until_it_is_added_and_never_changes() {
 
 #[test]
 fn new_ledger_can_choose_its_default_coin_once() {
-    let (state, author) = (MemoryState::default(), "test".into());
+    let state = MemoryState::default();
+    let author = "test".into();
     let mut ledger = TestLedger { state, author, now_ms: 1, index: 0, coin: FIRST };
     ledger.apply_ok(finalize_version(1));
     ledger.assert_rejected(add_coin(sample_coin(), sample_coin_settings()), Rejection::NoSettings);

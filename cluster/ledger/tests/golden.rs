@@ -73,7 +73,8 @@ fn golden_log_reproduces_golden_state() {
     if is_updating() {
         std::fs::create_dir_all(path("")).unwrap();
         let commands = scenario().into_iter().zip(1_u64..);
-        let (mut day, mut was_step) = (0, false);
+        let mut day = 0;
+        let mut was_step = false;
         let lines = commands.map(|(body, position)| {
             // Four days pass before each daily run, because the first Monday is day 4.
             let is_step = body == incentives::STEP;
@@ -219,7 +220,8 @@ fn full_scan_detects_missing_records_and_spurious_keys() {
     let indexes = [0x24, 0x32, 0x47, 0x62, 0x63, 0x64, 0x65, 0x68, 0x72, 0x75, 0x79, 0x83, 0xd0];
     for (key, value) in state.pairs() {
         if indexes.contains(&key[4]) {
-            let (mut wrong, mut damaged) = (key.clone(), state.clone());
+            let mut wrong = key.clone();
+            let mut damaged = state.clone();
             wrong[12.min(key.len() - 1)] ^= 1;
             // Adjacent miners with lines in the same entry produce each other's key, which is not
             // corruption.

@@ -18,7 +18,8 @@ fn users_notifications_and_incentives_are_in_no_import_cycle() {
     assert!(graph[&module("crate::users::securing")].contains(&module("crate::users::policy")));
 
     for start in sources.keys().filter(|it| ACYCLIC.iter().any(|root| it.starts_with(root))) {
-        let (mut seen, mut routes) = (BTreeSet::new(), vec![vec![start]]);
+        let mut seen = BTreeSet::new();
+        let mut routes = vec![vec![start]];
         while let Some(route) = routes.pop() {
             for next in &graph[route.last().unwrap()] {
                 assert!(next != start, "import cycle: {route:?}");

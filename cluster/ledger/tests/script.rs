@@ -358,7 +358,8 @@ fn chain_command(verb: &str, args: &ScriptArgs<'_>) -> Result<Body> {
     let reason = args.text("reason", "").into();
     Ok(match verb {
         "sample" => {
-            let (first, blocks) = (args.number("first", 0)?, args.number("blocks", 120)?);
+            let first = args.number("first", 0)?;
+            let blocks = args.number("blocks", 120)?;
             let fees_atomic = args.number("fees", 0)?;
             Body::PublishNetworkSample(PublishNetworkSample {
                 first_topoheight: first,

@@ -36,7 +36,8 @@ struct Pool {
 
 impl Pool {
     fn new() -> Self {
-        let (state, recorded) = (MemoryState::default(), Vec::new());
+        let state = MemoryState::default();
+        let recorded = Vec::new();
         let mut pool = Self { state, index: 0, time_ms: START_MS, recorded };
         pool.apply(change_settings(sample_settings()));
         for miner in MINERS {
@@ -57,7 +58,8 @@ impl Pool {
         let mut share = sample_share(miner, difficulty, 1 << 40);
         share.worker = worker.into();
         self.apply(credit_shares(self.index, vec![share]));
-        let (shares, work) = (1, difficulty.into());
+        let shares = 1;
+        let work = difficulty.into();
         self.record(miner, worker, Span { shares, work, ..Span::default() });
     }
 

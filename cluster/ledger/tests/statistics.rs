@@ -168,7 +168,8 @@ fn every_scheme_pays_the_expected_value_minus_its_fee() {
 #[test]
 fn hopping_gains_under_proportional_rewards_but_not_under_pplns() {
     let seed = raftpool_testkit::seed(7);
-    let (mut gain, mut gain_by_rounds) = (Vec::new(), Vec::new());
+    let mut gain = Vec::new();
+    let mut gain_by_rounds = Vec::new();
     for run in 0..30 {
         let mut pool = Pool::new(Settings { pplns_fee_bps: 0, ..sample_settings() }, seed + run);
         // Fill the window first, because a partial window pays more per unit of work to any miner

@@ -138,8 +138,8 @@ mod tests {
     #[test]
     fn proposals_are_limited_in_number_and_released_on_drop() {
         let admission = admission(2, 1 << 20);
-        let (first, _second) =
-            (admission.admit(COIN, 10).unwrap(), admission.admit(COIN, 10).unwrap());
+        let first = admission.admit(COIN, 10).unwrap();
+        let _second = admission.admit(COIN, 10).unwrap();
         let error = admission.admit(COIN, 10).err().unwrap();
         assert!(matches!(error, ChangeError::Rejected(reason) if reason.starts_with("overloaded")));
         drop(first);
@@ -149,7 +149,8 @@ mod tests {
 
     #[test]
     fn an_overloaded_coin_does_not_lock_another_out() {
-        let (admission, other) = (admission(1, 10 << 10), CoinId::new(2));
+        let admission = admission(1, 10 << 10);
+        let other = CoinId::new(2);
         let large = admission.admit(other, 1 << 20).unwrap();
         assert!(admission.admit(other, 1).is_err());
         let small = admission.admit(COIN, 1).unwrap();

@@ -46,7 +46,8 @@ pub(crate) struct AddressReport {
 pub(crate) async fn run_discovery(node: Weak<RaftNode>) {
     let mut interval = every(INTERVAL);
     let is_due = |ticks: u32| ticks <= FREQUENT_CHECKS || ticks.is_multiple_of(10);
-    let (mut ticks, mut searches) = (0_u32, 0_u32);
+    let mut ticks = 0_u32;
+    let mut searches = 0_u32;
     loop {
         interval.tick().await;
         let Some(node) = node.upgrade().filter(|node| node.stop_reason().is_none()) else {
@@ -145,7 +146,8 @@ impl RaftNode {
             others.collect()
         };
         let request = missed.iter().map(|member| async move {
-            let (node_id, address) = (member.node_id, &member.address);
+            let node_id = member.node_id;
+            let address = &member.address;
             let dial_address = self.registry.dial_address(node_id, address);
             if self.query_status((node_id, &dial_address)).await.is_ok() {
                 return None;

@@ -126,7 +126,8 @@ impl DivergenceWatcher {
     }
 
     fn stop_as_removed(&self, index: u64) {
-        let (id, directory) = (self.node_id, self.data_directory.display());
+        let id = self.node_id;
+        let directory = self.data_directory.display();
         self.divergence_status.lock().is_removed = true;
         self.fail_stop.retire(&format!(
             "node {id} was removed from the cluster by entry {index}, and its ID cannot be reused; \
@@ -162,8 +163,10 @@ impl DivergenceWatcher {
     fn report(&self, finding: &Finding, voters: usize) {
         match finding {
             Finding::SelfDiverged { index, own, theirs, nodes } => {
-                let (own, theirs) = (hex::encode(own), hex::encode(theirs));
-                let (id, nodes) = (self.node_id, format_nodes(nodes));
+                let own = hex::encode(own);
+                let theirs = hex::encode(theirs);
+                let id = self.node_id;
+                let nodes = format_nodes(nodes);
                 let directory = self.data_directory.display();
                 let reason = format!(
                     "the ledger of node {id} has diverged: at index {index} its digest is {own}, \
@@ -204,7 +207,8 @@ impl DivergenceWatcher {
     fn describe(&self, difference: &Difference) -> String {
         let Difference { node_id, index, own, theirs } = difference;
         let id = self.node_id;
-        let (own, theirs) = (hex::encode(own), hex::encode(theirs));
+        let own = hex::encode(own);
+        let theirs = hex::encode(theirs);
         format!(
             "the ledgers of nodes {id} and {node_id} differ: at index {index}, node {id} has \
              digest {own} and node {node_id} has {theirs}"

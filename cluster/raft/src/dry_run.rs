@@ -39,7 +39,8 @@ impl RaftNode {
             Some(_) if !leadership.is_leader() => return Ok(()),
             Some(body) => command_name(body),
         };
-        let (reader, proposal) = (self.reader.clone(), proposal.clone());
+        let reader = self.reader.clone();
+        let proposal = proposal.clone();
         let trial = self.runtime.spawn_blocking(move || {
             let mut failure = None;
             // Ignore read errors: if the state cannot be opened, the write fails too.

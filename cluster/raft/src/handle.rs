@@ -34,7 +34,8 @@ impl Cluster for RaftNode {
     }
 
     fn watch(&self) -> BoxStream<ClusterEvent> {
-        let (mut applied, mut leadership) = (self.reader.applied(), self.leadership.clone());
+        let mut applied = self.reader.applied();
+        let mut leadership = self.leadership.clone();
         // Emit the current values as the first events.
         applied.mark_changed();
         leadership.mark_changed();

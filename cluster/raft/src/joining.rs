@@ -39,7 +39,8 @@ impl RaftNode {
             members.map_err(|fatal| self.consensus_error(fatal.to_string()))?;
         self.registry.update(&effective, &committed);
         if let (Some(listener), Some(certificates)) = (listener, &self.certificates) {
-            let (identity, service) = (self.config.identity, Service::new(self));
+            let identity = self.config.identity;
+            let service = Service::new(self);
             let listener = Listener::serve(listener, identity, certificates.clone(), service);
             *self.listener.lock() = Some(listener);
         }

@@ -106,7 +106,8 @@ impl MemberRegistry {
 
     pub(crate) fn status(&self, node_id: u64) -> MemberStatus {
         let known = self.known.read();
-        let (effective, committed) = (&known.effective, &known.committed);
+        let effective = &known.effective;
+        let committed = &known.committed;
         if effective.nodes.contains_key(&node_id) || committed.nodes.contains_key(&node_id) {
             MemberStatus::Member
         } else if committed.ids_up_to >= node_id {

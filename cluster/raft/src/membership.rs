@@ -128,7 +128,8 @@ impl RaftNode {
         let Some((leader, address)) = self.remote_leader() else {
             return self.members_here();
         };
-        let (timeout, message) = (self.config.linearize_timeout, peer::StatusRequest {});
+        let timeout = self.config.linearize_timeout;
+        let message = peer::StatusRequest {};
         let call = self.forward((leader, &address), timeout, message, PeerClient::status);
         match call.await {
             Ok(status) => status.members.into_iter().map(member_of).collect(),

@@ -137,7 +137,8 @@ impl RaftNode {
             replicas: Arc::default(),
             vote_floor: Arc::new(vote_floor),
         };
-        let (log, state) = (store.log(), store.state());
+        let log = store.log();
+        let state = store.state();
         let starting = Raft::new(node_id, Arc::new(openraft), network.clone(), log, state);
         let raft = match Box::pin(starting).await {
             Ok(raft) => raft,
@@ -183,8 +184,11 @@ impl RaftNode {
         network: Network,
     ) -> (Arc<Self>, Option<(Incoming, SocketAddr)>) {
         let leadership = watch::channel(leadership_of(&raft.metrics().borrow_watched()));
-        let (mut certificates, mut channels, mut listener) = (None, None, None);
-        let (mut address, divergence_status) = (String::new(), Arc::default());
+        let mut certificates = None;
+        let mut channels = None;
+        let mut listener = None;
+        let mut address = String::new();
+        let divergence_status = Arc::default();
         let mut monitors = monitor::spawn(&config, &raft, &store, leadership.0);
         if let Some(peer_setup) = peer_setup {
             monitors.push(tokio::spawn(peer_setup.certificates.clone().watch_files()));
@@ -350,7 +354,8 @@ impl RaftNode {
 impl PeerSetup {
     async fn prepare(config: &RaftNodeConfig, peers: &PeerSettings) -> Result<Self, RaftNodeError> {
         let data = &config.data_directory;
-        let (identity, clock) = (config.identity, config.certificate_clock.clone());
+        let identity = config.identity;
+        let clock = config.certificate_clock.clone();
         let certificates =
             CertificateStore::open_renewed(&peers.certificates, data, identity, clock);
         let certificates = Arc::new(certificates.map_err(RaftNodeError::Certificates)?);

@@ -94,7 +94,8 @@ impl RaftNode {
             let reason = format!("node {node_id} is not a member");
             return Err(PeerRpcError::NotSent(reason));
         };
-        let (peer, message) = ((node_id, address.as_str()), peer::QueryRequest { request });
+        let peer = (node_id, address.as_str());
+        let message = peer::QueryRequest { request };
         let channels = self.channels()?;
         let call = channels.call(peer, Purpose::Service, timeout, message, PeerClient::ask);
         Ok(call.await?.response)

@@ -171,7 +171,9 @@ impl RaftNode {
         permit: &Arc<Permit>,
         deadline: Instant,
     ) -> Result<LogPosition, ChangeError> {
-        let (raft, proposal, permit) = (self.raft.clone(), proposal.clone(), permit.clone());
+        let raft = self.raft.clone();
+        let proposal = proposal.clone();
+        let permit = permit.clone();
         // Use a separate task: the caller may stop waiting, but the proposal stays in memory until
         // it completes and must count as in flight until then.
         let write = self.runtime.spawn(async move {
@@ -271,7 +273,8 @@ impl RaftNode {
             return rejected("the command has no body");
         }
         self.check_version(command)?;
-        let (bytes, bytes_max) = (command.encoded_len(), self.config.command_bytes_max);
+        let bytes = command.encoded_len();
+        let bytes_max = self.config.command_bytes_max;
         if bytes > bytes_max {
             return rejected(format!(
                 "the command is {bytes} bytes long; the limit is {bytes_max}"

@@ -100,7 +100,8 @@ impl RaftNode {
         let Some(clock) = &self.config.clock else {
             return false;
         };
-        let (from_ms, until_ms) = (certificates.node_from_ms(), certificates.node_expires_at_ms());
+        let from_ms = certificates.node_from_ms();
+        let until_ms = certificates.node_expires_at_ms();
         clock.now_ms() >= from_ms + until_ms.saturating_sub(from_ms) / 3
     }
 
@@ -108,7 +109,8 @@ impl RaftNode {
         let generation = certificates.generation();
         let key = NodeKey::generate().map_err(|error| error.to_string())?;
         let public_key = key.public_key();
-        let (own_id, names) = (self.config.identity.node_id, certificates.dns_names());
+        let own_id = self.config.identity.node_id;
+        let names = certificates.dns_names();
         let certificate = match self.sign_certificate(own_id, &public_key, names) {
             Ok(certificate) => certificate,
             Err(reason) => self.request_certificate(public_key, reason).await?,

@@ -21,7 +21,8 @@ const ROUNDS: usize = 2;
 
 /// Monitors the leader until the node is dropped.
 pub(crate) async fn watch_leader(node: Weak<RaftNode>) {
-    let (mut ended_term, mut is_broken) = (0, false);
+    let mut ended_term = 0;
+    let mut is_broken = false;
     while let Some(node) = node.upgrade() {
         let pause = node.check_leader(&mut ended_term, is_broken).await;
         let broken = node.leader_contact.broken.clone();
@@ -36,8 +37,8 @@ impl RaftNode {
     async fn check_leader(&self, ended_term: &mut u64, is_broken: bool) -> Duration {
         let timing = self.config.timing;
         let heartbeat = Duration::from_millis(timing.heartbeat_ms);
-        let (overdue, since_contact) =
-            (heartbeat + heartbeat / 4, self.time_since_leader_contact());
+        let overdue = heartbeat + heartbeat / 4;
+        let since_contact = self.time_since_leader_contact();
         if since_contact < overdue && !is_broken {
             return overdue.saturating_sub(since_contact);
         }

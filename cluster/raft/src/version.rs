@@ -33,7 +33,8 @@ impl RaftNode {
     /// Returns the reason why `version` cannot be finalized, if any: this node or another member
     /// does not support it, or a member is unreachable.
     pub async fn finalization_blocker(&self, version: u32) -> Option<String> {
-        let (id, known) = (self.config.identity.node_id, self.config.command_version);
+        let id = self.config.identity.node_id;
+        let known = self.config.command_version;
         if version > known {
             return Some(too_old(id, known, version));
         }

@@ -93,7 +93,8 @@ impl RaftNode {
 
     /// Records that the leader holds an acknowledgement for an entry that this node does not have.
     pub(crate) async fn raise_vote_floor(&self, acknowledged: LogId, committed: Option<LogId>) {
-        let (floor, fail_stop) = (self.vote_floor.clone(), self.fail_stop.clone());
+        let floor = self.vote_floor.clone();
+        let fail_stop = self.fail_stop.clone();
         let raised = tokio::task::spawn_blocking(move || {
             if let Err(error) = floor.raise(acknowledged, committed) {
                 fail_stop.trip(&format!("cannot write {FILE} in the data directory: {error}"));

@@ -56,7 +56,8 @@ async fn batch_repeated_through_other_nodes_is_credited_once() {
 /// Proposes batches sequentially through one node until `stop` is set. Returns the acknowledged
 /// sequence numbers and the longest wait for an acknowledgement.
 async fn load(node: Arc<RaftNode>, first: u64, stop: Arc<AtomicBool>) -> (Vec<u64>, Duration) {
-    let (mut acknowledged, mut gap) = (Vec::new(), Duration::ZERO);
+    let mut acknowledged = Vec::new();
+    let mut gap = Duration::ZERO;
     let mut sequence = first;
     while !stop.load(Ordering::Relaxed) {
         let started = Instant::now();

@@ -263,7 +263,8 @@ async fn leader_whose_state_outlived_its_log_catches_up_a_follower() {
     let (mut nodes, _) = form(&[1, 2, 3], purging).await;
     credit_up_to(&nodes.get(1), 40).await;
     sleep(Duration::from_secs(1)).await;
-    let (raft, synced) = (nodes.directory(1).join("raft"), nodes.root.path().join("synced"));
+    let raft = nodes.directory(1).join("raft");
+    let synced = nodes.root.path().join("synced");
     copy_all(&raft, &synced).unwrap();
     propose_with_retry(&nodes.get(1), &batch(41)).await;
     nodes.stop(1).await;

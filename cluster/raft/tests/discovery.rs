@@ -249,7 +249,8 @@ async fn certificates_are_renewed_by_a_member_that_holds_the_ca() {
             peer.certificate_expires_at_ms > now_ms() + 80 * DAY_MS
         })
         .await;
-        let (directory, config) = (nodes.certificates(id), nodes.config(id));
+        let directory = nodes.certificates(id);
+        let config = nodes.config(id);
         let store = CertificateStore::open_renewed(
             &directory,
             &config.data_directory,

@@ -83,7 +83,8 @@ async fn silent_leader_is_replaced_within_fifteen_round_trips() {
 #[tokio::test(start_paused = true)]
 async fn catch_up_does_not_wait_for_each_response() {
     let (mut nodes, _) = form(ROUND_TRIP, default_timing).await;
-    let (leader, follower) = (nodes.get(nodes.leader().await), nodes.follower().await);
+    let leader = nodes.get(nodes.leader().await);
+    let follower = nodes.follower().await;
     nodes.stop(follower).await;
     join_all((1..2_000).map(|sequence| credit(&leader, sequence))).await;
     let last = credit(&leader, 2_000).await.unwrap().index;
@@ -101,7 +102,8 @@ async fn catch_up_does_not_wait_for_each_response() {
 async fn transfer_to_a_restarted_node_takes_one_election() {
     let (mut nodes, _) = form(Duration::from_millis(120), default_timing).await;
     for _ in 0..6 {
-        let (leader, target) = (nodes.get(nodes.leader().await), nodes.follower().await);
+        let leader = nodes.get(nodes.leader().await);
+        let target = nodes.follower().await;
         nodes.stop(target).await;
         nodes.start(target).await;
         sleep(Duration::from_millis(800)).await;
@@ -134,7 +136,8 @@ async fn each_node_logs_one_line_when_a_follower_goes_and_one_when_it_returns() 
     let log = Log::default();
     let _guard = tracing::subscriber::set_default(log.clone());
     let (mut nodes, _) = form(ROUND_TRIP, default_timing).await;
-    let (leader, follower) = (nodes.get(nodes.leader().await), nodes.follower().await);
+    let leader = nodes.get(nodes.leader().await);
+    let follower = nodes.follower().await;
     nodes.stop(follower).await;
     log.take();
     for sequence in 1..=10 {

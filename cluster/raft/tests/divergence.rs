@@ -141,7 +141,8 @@ async fn healthy_nodes_agree_across_load_snapshots_and_restarts() {
 async fn two_diverged_nodes_keep_running_until_a_third_breaks_the_tie() {
     let mut nodes = Nodes::form_with(&[1, 2, 3], corrupted::<3>).await;
     nodes.stop(2).await;
-    let (right, wrong) = (nodes.get(1), nodes.get(3));
+    let right = nodes.get(1);
+    let wrong = nodes.get(3);
     load(&right, 1..=150).await;
     for node in [&right, &wrong] {
         eventually_async("the difference is reported", async || node.status().divergence.is_some())

@@ -103,7 +103,8 @@ impl PeerService for Echo {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn only_members_can_send_peer_requests() {
     let mut nodes = Nodes::form(&[1, 2, 3]).await;
-    let (one, three) = (nodes.get(1), nodes.get(3));
+    let one = nodes.get(1);
+    let three = nodes.get(3);
     let request = || Bytes::from_static(b"how are you");
     let early = one.call_peer(3, request(), DEADLINE).await.unwrap_err();
     assert_contains(early, "not finished starting");

@@ -54,7 +54,8 @@ async fn restarted_node_keeps_its_ledger_and_detects_duplicate_batches() {
     let node = start(directory.path()).await;
     init_ledger(&node).await;
     credit_up_to(&node, 20).await;
-    let (before, term) = (summary(&node), node.leadership().term);
+    let before = summary(&node);
+    let term = node.leadership().term;
     node.shutdown().await;
     assert_eq!(node.status().role, Role::Stopped);
     let error = credit(&node, 21).await.unwrap_err();
@@ -328,7 +329,8 @@ fn polling_status_does_not_block_proposals() {
     });
     let is_over = Arc::new(AtomicBool::new(false));
     for _ in 0..2 {
-        let (node, is_over) = (node.clone(), is_over.clone());
+        let node = node.clone();
+        let is_over = is_over.clone();
         std::thread::spawn(move || {
             while !is_over.load(Ordering::Relaxed) {
                 assert_eq!(node.status().leadership.node_id, 1);

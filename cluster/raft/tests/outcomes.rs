@@ -60,7 +60,8 @@ async fn committed_proposal_completes_when_applied_under_the_next_leader() {
         }
     })
     .await;
-    let (first, proposer) = (nodes.get(1), nodes.get(2));
+    let first = nodes.get(1);
+    let proposer = nodes.get(2);
     first.transfer(1).await.unwrap();
     assert_eq!(nodes.leader().await, 1);
     let term = first.leadership().term;

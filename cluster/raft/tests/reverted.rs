@@ -70,7 +70,8 @@ async fn reverted_follower_elects_nobody_who_lacks_what_it_acknowledged() {
     // Only node 1 has the batches now. The floor must outlast a restart.
     nodes.stop(1).await;
     nodes.stop(2).await;
-    let (second, third) = (nodes.start(2).await, nodes.start(3).await);
+    let second = nodes.start(2).await;
+    let third = nodes.start(3).await;
     sleep(LONG).await;
     assert!(!second.leadership().is_leader() && !third.leadership().is_leader());
 

@@ -145,7 +145,9 @@ async fn large_block() {
         ledger.apply(vec![credit_shares(batch + 1, shares)]).await;
     }
     let mut plain = Vec::new();
-    let (mut found, mut settled, mut parts) = (Vec::new(), Vec::new(), Vec::new());
+    let mut found = Vec::new();
+    let mut settled = Vec::new();
+    let mut parts = Vec::new();
     for number in 1..=3 {
         let sequence = 100 + number;
         let shares =
@@ -210,7 +212,8 @@ async fn hours(pool: Workload) {
     let mut ledger = BenchLedger::open(directory).await;
     let deposit = move_funds(Account::Deposits, Account::Reserve, 1_000_000_000_000);
     ledger.apply(vec![deposit]).await;
-    let (begin, mut busy) = (Instant::now(), Duration::ZERO);
+    let begin = Instant::now();
+    let mut busy = Duration::ZERO;
     let blocks = pool.hours * 3_600_000 / BLOCK_MS;
     let workers = pool.miners * pool.workers_each;
     for number in 1..=blocks {

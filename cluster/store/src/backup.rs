@@ -168,7 +168,8 @@ fn create(
             };
             Ok((view.digest()?, view.time_ms()?, recorded))
         })?;
-    let (index, time_ms) = (last.index(), request.created_at_ms);
+    let index = last.index();
+    let time_ms = request.created_at_ms;
     let name = format!("{index:020}-{time_ms}-node-{}", identity.node_id);
     let staging = request.directory.join(format!("{STAGING}{name}"));
     files::create_directory(&staging)?;
@@ -280,7 +281,8 @@ fn verify_contents<T>(
 ) -> Result<(BackupInfo, usize, T), StoreError> {
     let listed = contents.files();
     let total_bytes: u64 = listed.iter().map(|file| file.size_bytes).sum();
-    let (mut skipped, mut done_bytes) = (0, 0);
+    let mut skipped = 0;
+    let mut done_bytes = 0;
     for file in listed {
         let was_read = checks.verify(&path.join(&file.name), &file)?;
         skipped += usize::from(!was_read);

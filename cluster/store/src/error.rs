@@ -189,7 +189,8 @@ impl StoreError {
     }
 
     pub(crate) fn snapshot(path: &Path, problem: impl ToString) -> Self {
-        let (path, problem) = (path.into(), problem.to_string());
+        let path = path.into();
+        let problem = problem.to_string();
         Self::Snapshot { path, problem }
     }
 }

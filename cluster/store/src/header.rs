@@ -210,7 +210,8 @@ mod tests {
         assert_eq!(stored_identity(path).unwrap(), None);
         claim(path, IDENTITY).unwrap();
         claim(path, IDENTITY).unwrap();
-        let (mut node, mut cluster) = (IDENTITY, IDENTITY);
+        let mut node = IDENTITY;
+        let mut cluster = IDENTITY;
         node.node_id = 4;
         cluster.cluster_id = [8; 16];
         let other_node = claim(path, node).unwrap_err();

@@ -137,7 +137,8 @@ pub fn decode_entry(bytes: &[u8]) -> Result<Entry, StoreError> {
 
 pub fn encode_vote(vote: &Vote) -> Vec<u8> {
     let leader = &vote.leader_id;
-    let (term, node_id) = (leader.term, leader.node_id);
+    let term = leader.term;
+    let node_id = leader.node_id;
     encode_checksummed(&VoteRecord { term, node_id, committed: vote.committed })
 }
 

@@ -90,7 +90,8 @@ fn failure_of_last(state: &Database, entries: &[Entry]) -> Result<(&'static str,
         let EntryPayload::Normal(proposal) = &entry.payload else {
             continue;
         };
-        let (index, command) = (entry.log_id.index(), proposal.command());
+        let index = entry.log_id.index();
+        let command = proposal.command();
         let term = entry.log_id.committed_leader_id().term;
         let apply = || raftpool_ledger::apply(&mut overlay, EntryContext { index, term }, command);
         let failure = match catch_unwind(AssertUnwindSafe(apply)) {

@@ -73,7 +73,8 @@ impl Snapshots {
             }
         }
         let kept_max = kept_max.max(1);
-        let (list, build_lock) = (Mutex::new(list), Mutex::new(()));
+        let list = Mutex::new(list);
+        let build_lock = Mutex::new(());
         let received = AtomicU64::new(0);
         Ok(Self { directory, identity, kept_max, list, build_lock, received })
     }

@@ -149,7 +149,9 @@ async fn next_chunk<S>(
 where
     S: Stream<Item = io::Result<EntryResponder<TypeConfig>>> + Unpin,
 {
-    let (mut chunk, mut responders, mut bytes) = (Vec::new(), Vec::new(), 0);
+    let mut chunk = Vec::new();
+    let mut responders = Vec::new();
+    let mut bytes = 0;
     while chunk.len() < CHUNK_ENTRIES_MAX && bytes < CHUNK_BYTES_MAX {
         let Some(next) = entries.next().await else {
             break;

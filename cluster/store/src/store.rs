@@ -90,7 +90,9 @@ impl Store {
     ///
     /// Returns [`StoreError::NotReleased`] if a database is still in use after a timeout.
     pub async fn close(self) -> Result<(), StoreError> {
-        let (log, core, mut released) = (self.log, self.core, self.released);
+        let log = self.log;
+        let core = self.core;
+        let mut released = self.released;
         let ended = tokio::task::spawn_blocking(move || {
             log.close();
             core.close();

@@ -69,7 +69,8 @@ impl fmt::Display for Proposal {
         write!(f, "{}", command_name(body))?;
         match body {
             Body::CreditShares(batch) => {
-                let (shares, workers) = (batch.shares.len(), batch.workers.len());
+                let shares = batch.shares.len();
+                let workers = batch.workers.len();
                 write!(f, "(shares: {shares}, workers: {workers})")
             }
             Body::ReservePayout(payout) => write!(f, "(payees: {})", payout.payees.len()),

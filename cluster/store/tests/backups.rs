@@ -61,7 +61,8 @@ async fn unchanged_file_is_stored_once_and_outlives_its_first_backup() {
     apply_samples(&store, 0..50).await;
     let first = back_up(&store, root.path(), 1);
     let table = files_of(&first, "sst").remove(0);
-    let (name, stored) = (table.file_name().unwrap(), inode(&table));
+    let name = table.file_name().unwrap();
+    let stored = inode(&table);
     // Earlier releases can read a backup without attachments.
     let metadata = fs::read_to_string(first.join("backup.json")).unwrap();
     assert!(metadata.contains("\"version\": 1") && !metadata.contains("attachments"));
@@ -262,8 +263,8 @@ async fn incremental_backup_reads_changed_files_three_times_and_no_others() {
         let before = bytes_read();
         let backup = back_up(&store, root.path(), created_at_ms);
         let read = bytes_read() - before;
-        let (earlier, (info, files)) =
-            (backup_files(&previous).unwrap().1, backup_files(&backup).unwrap());
+        let earlier = backup_files(&previous).unwrap().1;
+        let (info, files) = backup_files(&backup).unwrap();
         let changed = files.iter().filter(|file| !earlier.contains(file));
         let changed: u64 = changed.map(|file| file.size_bytes).sum();
         println!("read {read} bytes for {changed} changed of {}", info.size_bytes);

@@ -98,7 +98,8 @@ pub async fn apply_samples(store: &Store, indexes: std::ops::Range<u64>) {
 
 /// Returns the applied index, the digest, and the pause reason stored by the latest command.
 pub fn contents(reader: &StateReader) -> (u64, [u8; 32], Option<String>) {
-    let (mut digest, mut reason) = ([0; 32], None);
+    let mut digest = [0; 32];
+    let mut reason = None;
     let index = reader.read(&mut |state| {
         let view = LedgerView::new(state);
         (digest, reason) = (view.digest()?, view.payouts_paused()?);

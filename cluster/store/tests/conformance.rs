@@ -14,7 +14,8 @@ impl StoreBuilder<TypeConfig, LogStore, StateStore, (Store, TempDir)> for Builde
     ) -> Result<((Store, TempDir), LogStore, StateStore), StorageError<TypeConfig>> {
         let directory = tempfile::tempdir().unwrap();
         let store = crate::common::open(directory.path());
-        let (log, state) = (store.log(), store.state());
+        let log = store.log();
+        let state = store.state();
         Ok(((store, directory), log, state))
     }
 }

@@ -24,7 +24,8 @@ async fn wrong_node_cluster_or_version_is_rejected_with_a_specific_error() {
     open(path).close().await.unwrap();
     assert_eq!(stored_identity(path).unwrap(), Some(IDENTITY));
 
-    let (mut other_node, mut other_cluster) = (IDENTITY, IDENTITY);
+    let mut other_node = IDENTITY;
+    let mut other_cluster = IDENTITY;
     other_node.node_id = 2;
     other_cluster.cluster_id = [9; 16];
     let error = open_error(path, other_node);
@@ -54,7 +55,8 @@ async fn wrong_node_cluster_or_version_is_rejected_with_a_specific_error() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn state_of_another_cluster_is_rejected_despite_a_valid_header() {
-    let (ours, theirs) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let ours = tempfile::tempdir().unwrap();
+    let theirs = tempfile::tempdir().unwrap();
     open(ours.path()).close().await.unwrap();
     let mut foreign = options(theirs.path());
     foreign.identity.cluster_id = [9; 16];
@@ -144,7 +146,8 @@ fn mode(path: &Path) -> u32 {
 #[tokio::test(flavor = "multi_thread")]
 async fn data_and_backups_are_restricted_to_their_owner() {
     let root = tempfile::tempdir().unwrap();
-    let (data, backups) = (root.path().join("data"), root.path().join("backups"));
+    let data = root.path().join("data");
+    let backups = root.path().join("backups");
     let request = |created_at_ms| BackupRequest {
         directory: backups.clone(),
         created_at_ms,

@@ -97,7 +97,9 @@ fn readers_see_no_gap_or_stale_entry_while_the_log_changes() {
 
 /// Randomly appends, purges, and truncates the tail to rewrite it in a higher term.
 async fn change(log: &mut raftpool_store::LogStore, mut random: StdRng) {
-    let (mut term, mut next, mut purged) = (1, 0_u64, 0);
+    let mut term = 1;
+    let mut next = 0_u64;
+    let mut purged = 0;
     for _ in 0..400 {
         let count = random.random_range(1..10);
         let entries = (next..next + count).map(|index| blank(term, index)).collect();

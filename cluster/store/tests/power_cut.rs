@@ -60,7 +60,8 @@ async fn apply(store: &Store, entry: Entry) {
 #[tokio::test(flavor = "multi_thread")]
 async fn state_rolls_back_to_the_end_of_a_truncated_older_wal() {
     let root = tempfile::tempdir().unwrap();
-    let (directory, copy) = (root.path().join("a"), root.path().join("b"));
+    let directory = root.path().join("a");
+    let copy = root.path().join("b");
     let store = open(&directory);
     for index in 0..SURVIVING {
         apply(&store, entry(index)).await;
@@ -93,7 +94,8 @@ async fn write(store: &Store, entry: Entry) {
 #[tokio::test(flavor = "multi_thread")]
 async fn log_resumes_at_the_end_of_a_truncated_older_wal() {
     let root = tempfile::tempdir().unwrap();
-    let (directory, copy) = (root.path().join("a"), root.path().join("b"));
+    let directory = root.path().join("a");
+    let copy = root.path().join("b");
     let store = open(&directory);
     for index in 0..SURVIVING {
         write(&store, entry(index)).await;

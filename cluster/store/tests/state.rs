@@ -109,7 +109,8 @@ async fn query_sees_a_consistent_view_while_entries_are_applied() {
 #[tokio::test(flavor = "multi_thread")]
 async fn snapshot_carries_the_state_to_another_node() {
     let (from, to) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
-    let (source, target) = (open(from.path()), open(to.path()));
+    let source = open(from.path());
+    let target = open(to.path());
     apply_samples(&source, 0..300).await;
     // Apply one at a time, so that the writer's cache holds records from before the snapshot.
     for index in 0..5 {
@@ -141,7 +142,8 @@ async fn snapshot_carries_the_state_to_another_node() {
 #[tokio::test(flavor = "multi_thread")]
 async fn outcome_is_known_after_apply_but_not_after_snapshot_or_restart() {
     let (from, to) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
-    let (source, target) = (open(from.path()), open(to.path()));
+    let source = open(from.path());
+    let target = open(to.path());
     apply_samples(&source, 0..300).await;
     let reader = source.reader();
     assert_eq!(reader.outcome(0, 1), None, "it is no command");
@@ -167,11 +169,13 @@ async fn outcome_is_known_after_apply_but_not_after_snapshot_or_restart() {
 /// ledger.
 #[tokio::test(flavor = "multi_thread")]
 async fn backup_during_writes_is_consistent() {
-    let (data, backups) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let data = tempfile::tempdir().unwrap();
+    let backups = tempfile::tempdir().unwrap();
     let store = open(data.path());
     let reader = store.reader();
     apply_samples(&store, 0..2).await;
-    let (copier, progress) = (store.state(), store.reader());
+    let copier = store.state();
+    let progress = store.reader();
     let directory = backups.path().to_owned();
     let copying = std::thread::spawn(move || {
         let copies = (0..8).map(|created_at_ms| {
@@ -215,7 +219,8 @@ fn digests(reader: &StateReader) -> BTreeMap<u64, [u8; 32]> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn checkpoint_digest_is_independent_of_chunking() {
-    let (one, two) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let one = tempfile::tempdir().unwrap();
+    let two = tempfile::tempdir().unwrap();
     let (first, second) = (open(one.path()), open(two.path()));
     apply_samples(&first, 0..300).await;
     for (start, end) in [(0, 1), (1, 64), (64, 65), (65, 129)] {
@@ -248,7 +253,8 @@ async fn checkpoint_digest_is_independent_of_chunking() {
 #[tokio::test(flavor = "multi_thread")]
 async fn checkpoints_above_an_installed_snapshot_are_dropped() {
     let (from, to) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
-    let (source, target) = (open(from.path()), open(to.path()));
+    let source = open(from.path());
+    let target = open(to.path());
     apply_samples(&source, 0..100).await;
     apply_samples(&target, 0..200).await;
     let taken = snapshot(&source).await;
@@ -271,7 +277,8 @@ impl Fault for CorruptAt {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn corrupt_ledger_keeps_a_different_digest_after_reopening() {
-    let (one, two) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let one = tempfile::tempdir().unwrap();
+    let two = tempfile::tempdir().unwrap();
     let right = open(one.path());
     let mut options = options(two.path());
     options.fault = Some(Arc::new(CorruptAt(70)));
@@ -279,7 +286,8 @@ async fn corrupt_ledger_keeps_a_different_digest_after_reopening() {
     for store in [&right, &wrong] {
         apply_samples(store, 0..130).await;
     }
-    let (expected, found) = (digests(&right.reader()), digests(&wrong.reader()));
+    let expected = digests(&right.reader());
+    let found = digests(&wrong.reader());
     assert_eq!(found[&64], expected[&64]);
     assert_ne!(found[&128], expected[&128]);
     wrong.close().await.unwrap();
@@ -287,7 +295,8 @@ async fn corrupt_ledger_keeps_a_different_digest_after_reopening() {
     for store in [&right, &wrong] {
         apply_samples(store, 130..200).await;
     }
-    let (expected, found) = (digests(&right.reader()), digests(&wrong.reader()));
+    let expected = digests(&right.reader());
+    let found = digests(&wrong.reader());
     assert_ne!(found[&192], expected[&192]);
 }
 

@@ -126,7 +126,8 @@ async fn run<R: ControlLoop<Step: Step>>(
         log.record(&step);
         if step.has_acted() { Next::Now } else { Next::After(ctx.config.step_interval) }
     };
-    let (events, debounce) = (ctx.cluster.watch(), ctx.config.wake_debounce);
+    let events = ctx.cluster.watch();
+    let debounce = ctx.config.wake_debounce;
     tokio::select! {
         biased;
         _ = stopped.wait_for(|stopped| *stopped) => {}

@@ -65,7 +65,8 @@ impl CreditRunner {
     }
 
     async fn advance(&mut self) -> Result<CreditStep, WaitReason> {
-        let (now_ms, metrics) = (self.ctx.now_ms(), &self.ctx.metrics);
+        let now_ms = self.ctx.now_ms();
+        let metrics = &self.ctx.metrics;
         if !self.ctx.read(|view| view.is_credit_due(now_ms))? {
             if let Some(due) = self.due_since.take() {
                 metrics.credit_runs.inc();

@@ -271,11 +271,13 @@ impl PayoutDriver {
     fn update_wallet_alarms<T>(&self, wallet: &Result<T, WaitReason>) {
         match wallet {
             Err(reason @ WaitReason::WalletAddress { .. }) => {
-                let (kind, now_ms) = (AlarmKind::WalletAddress, self.ctx.now_ms());
+                let kind = AlarmKind::WalletAddress;
+                let now_ms = self.ctx.now_ms();
                 self.alarms.raise(kind, reason.to_string(), now_ms);
             }
             Err(WaitReason::WalletHistory(detail)) => {
-                let (kind, now_ms) = (AlarmKind::WalletUnusable, self.ctx.now_ms());
+                let kind = AlarmKind::WalletUnusable;
+                let now_ms = self.ctx.now_ms();
                 self.alarms.scoped(0).raise(kind, detail.clone(), now_ms);
             }
             Err(_) => {}

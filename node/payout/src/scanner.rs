@@ -81,7 +81,8 @@ impl Scanner {
 
     async fn advance(&mut self) -> Result<ScanStep, WaitReason> {
         let (settings, fees, strays, reserve) = self.ctx.read(|view| {
-            let (settings, fees) = (view.settings()?, view.network_fees()?);
+            let settings = view.settings()?;
+            let fees = view.network_fees()?;
             Ok((settings, fees, view.stray_counts()?, view.reserve()?))
         })?;
         self.update_stray_alarm(strays.unacknowledged);
@@ -186,7 +187,8 @@ impl Scanner {
     async fn check_still_stable(&self, range: BlockRange) -> Result<Tip, WaitReason> {
         let after = self.ctx.synced_tip(&self.alarms).await?;
         if after.stable_topoheight < range.last {
-            let (last, stable) = (range.last, after.stable_topoheight);
+            let last = range.last;
+            let stable = after.stable_topoheight;
             let position = self.ctx.chain.coin.position_name();
             let detail =
                 format!("{position} {last} was stable, but the stable {position} is now {stable}");
@@ -244,7 +246,8 @@ impl Scanner {
                 Ok(sums)
             }
             Err(reason) => {
-                let (detail, now_ms) = (reason.to_string(), self.ctx.now_ms());
+                let detail = reason.to_string();
+                let now_ms = self.ctx.now_ms();
                 self.alarms.raise(AlarmKind::ImplausibleReward, detail, now_ms);
                 Err(reason)
             }
@@ -316,7 +319,8 @@ impl Scanner {
                     }
                 );
                 if matches!(reason, WaitReason::Rejected { .. }) && !is_ordinary {
-                    let (detail, now_ms) = (reason.to_string(), self.ctx.now_ms());
+                    let detail = reason.to_string();
+                    let now_ms = self.ctx.now_ms();
                     self.alarms.raise(AlarmKind::CommandRejected, detail, now_ms);
                 }
                 Err(reason)

@@ -31,7 +31,8 @@ pub(crate) async fn own_addresses(ctx: &Context) -> Result<Vec<String>, WaitReas
 /// Returns the forcibly abandoned payouts that can no longer execute, because another transaction
 /// has irreversibly used their nonce or anchor, or because the chain has dropped the anchor.
 pub(crate) async fn defunct_payout_ids(ctx: &Context) -> Result<Vec<u64>, WaitReason> {
-    let (chain, mut defunct) = (&ctx.chain, Vec::new());
+    let chain = &ctx.chain;
+    let mut defunct = Vec::new();
     for id in ctx.read(|view| view.executable_abandoned_ids())? {
         ctx.check_wallet_is_current()?;
         let Some(payout) = ctx.read(|view| view.stored_payout(id))? else {

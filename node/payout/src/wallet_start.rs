@@ -42,7 +42,8 @@ struct StartEvidence {
 impl StartEvidence {
     fn read(view: &LedgerView<'_>) -> Result<Self, StateError> {
         let history = view.wallet_history()?;
-        let (since_ms, must_reconcile) = (history.since_ms, view.must_reconcile_payouts()?);
+        let since_ms = history.since_ms;
+        let must_reconcile = view.must_reconcile_payouts()?;
         let first_payout = view.stored_payout(history.first_payout_id)?;
         let restore = view.in_coin(CoinId::DEFAULT, |view| view.last_restore())?;
         let restore = restore.filter(|it| since_ms <= it.time_ms.saturating_add(READOPTION_MS));

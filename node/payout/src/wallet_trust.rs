@@ -206,7 +206,8 @@ async fn check_balance(
         wrong_nonce = (nonce < stable).then_some(nonce);
     }
     signals.extend(wrong_nonce.map(StaleSignal::Nonce));
-    let (name, rescans) = (wallet.name(), &ctx.chain.rescans);
+    let name = wallet.name();
+    let rescans = &ctx.chain.rescans;
     if rescans.is_due(&name, &signals, ctx.config.observation_gap) {
         let stable_topoheight = ctx.chain.trusted_tip().await?.stable_topoheight;
         let scanned = query_wallet(ctx, "topoheight", wallet.topoheight()).await?;

@@ -148,7 +148,8 @@ impl Availability {
         check_commit: impl Fn() -> F,
         check_jobs: impl Fn() -> Result<(), String>,
     ) {
-        let (mut commit, mut jobs) = (Input::new(COMMIT_GRACE), Input::new(JOBS_GRACE));
+        let mut commit = Input::new(COMMIT_GRACE);
+        let mut jobs = Input::new(JOBS_GRACE);
         let mut ticks = tokio::time::interval(TICK);
         // A stall of this process counts as one tick, because it says nothing about the cluster.
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);

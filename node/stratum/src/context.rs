@@ -98,7 +98,8 @@ impl<C: Coin> Context<C> {
         password: Option<&str>,
         client: &Client,
     ) -> Option<Result<Vec<String>, RequestRejection>> {
-        let (authorizer, account) = (&self.shared.authorizer, client.account.get()?);
+        let authorizer = &self.shared.authorizer;
+        let account = client.account.get()?;
         Some(authorizer.authorize_again(user, worker, password, client, account))
     }
 

@@ -101,7 +101,8 @@ impl Drop for Share {
     fn drop(&mut self) {
         if self.id.is_some() {
             self.seen_shares().mark_lost(self.key);
-            let (responder, reason) = (self.responder.clone(), RejectReason::Overloaded);
+            let responder = self.responder.clone();
+            let reason = RejectReason::Overloaded;
             let rejection = responder.rejection_without_fault(&self.client, reason, LOST);
             self.respond(Err(rejection));
         }

@@ -401,7 +401,8 @@ async fn one_ip_cannot_fill_verification_queue() {
     let job = flooder.job.clone().unwrap();
     let lines = share_lines(&job.id, 0..60);
     flooder.send_bytes(lines.as_bytes()).await;
-    let (mut accepted, mut rejected) = (0, 0);
+    let mut accepted = 0;
+    let mut rejected = 0;
     while accepted + rejected < 60 {
         let line = flooder.line().await;
         if !line["method"].is_null() {

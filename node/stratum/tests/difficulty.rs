@@ -101,11 +101,13 @@ fn overloaded() -> StratumConfig {
 async fn overload_raises_fixed_difficulty_and_credits_raised_value() {
     let pool = Pool::with(overloaded()).await;
     let mut client = pool.miner(MINER, "d=64").await;
-    let (mut work, mut nonces) = (0, 0..);
+    let mut work = 0;
+    let mut nonces = 0..;
     let flood = async {
         while client.difficulty == 64 {
             // Send in batches, so that the verifier is never idle.
-            let (job, mut ids) = (client.job.clone().unwrap(), Vec::new());
+            let job = client.job.clone().unwrap();
+            let mut ids = Vec::new();
             for nonce in nonces.by_ref().take(32) {
                 ids.push(client.send_share(&job.id, nonce).await);
             }
@@ -141,7 +143,8 @@ async fn invalid_share_flood_does_not_raise_honest_difficulty() {
     let mut nonces = 0..;
     // The gauge is smoothed, so the regulator has seen several seconds of overload by then.
     while utilization() < 0.5 {
-        let (job, mut last) = (flooder.job.clone().unwrap(), 0);
+        let job = flooder.job.clone().unwrap();
+        let mut last = 0;
         for nonce in nonces.by_ref().take(32) {
             last = flooder.send_share(&job.id, nonce).await;
         }

@@ -9,7 +9,8 @@ use raftpool_xelis_testkit::*;
 
 async fn mine(pool: &Pool, user: &str, password: &str, shares: u64) {
     let mut client = pool.miner(user, password).await;
-    let (job, mut from) = (client.job.clone().unwrap(), 0);
+    let job = client.job.clone().unwrap();
+    let mut from = 0;
     for _ in 0..shares {
         let nonce = client.find_nonce(&job, job.difficulty, true, from);
         assert!(is_accepted(&client.submit(&job.id, nonce).await));

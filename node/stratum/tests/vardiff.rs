@@ -39,7 +39,8 @@ const COLUMNS: [Column; 7] = [
 /// difficulty less often. The published figures use 400 workers.
 #[test]
 fn no_other_algorithm_is_better_by_more_than_a_fifth() {
-    let (seed, workers) = (seed(1), setting("RAFTPOOL_TEST_WORKERS", 100));
+    let seed = seed(1);
+    let workers = setting("RAFTPOOL_TEST_WORKERS", 100);
     let mut beaten = Vec::new();
     for target_s in [5.0, 10.0, 30.0] {
         let ours = Figures::measure(Ours::new, target_s, seed, workers);
@@ -52,7 +53,8 @@ fn no_other_algorithm_is_better_by_more_than_a_fifth() {
         for (name, peer) in &peers {
             println!("{target_s} s, {name}: {peer:.2?}");
             for (column, figure) in COLUMNS {
-                let (own, other) = (figure(&ours), figure(peer));
+                let own = figure(&ours);
+                let other = figure(peer);
                 let is_explained = *name == "ckpool"
                     && column == "changes an hour"
                     && peer.slower_s > CKPOOL_SLOWER_S_MIN.max(BETTER_MAX * ours.slower_s);

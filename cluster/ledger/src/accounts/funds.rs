@@ -87,7 +87,9 @@ fn check_not_retained(ledger: &mut Draft<'_>, amount_atomic: u64) -> Result<(), 
 
 /// Performs a transfer if the balances allow it, without checking the route.
 pub(super) fn transfer(draft: &mut Draft<'_>, command: &MoveFunds) -> Result<(), CommandError> {
-    let (from, to, amount_atomic) = (command.from(), command.to(), command.amount_atomic);
+    let from = command.from();
+    let to = command.to();
+    let amount_atomic = command.amount_atomic;
     let currency = draft.coin.currency;
     let check = |account, held_atomic| check_amount(account, held_atomic, amount_atomic, currency);
     if is_external(to) {

@@ -61,7 +61,8 @@ fn credit(
     settings: &Settings,
     balance: &OpeningBalance,
 ) -> Result<Option<u64>, CommandError> {
-    let (miner, amount_atomic) = (&balance.miner, balance.amount_atomic);
+    let miner = &balance.miner;
+    let amount_atomic = balance.amount_atomic;
     if *miner == settings.pool_address {
         return Err(invalid("miner", "must not be the pool's own address").into());
     }

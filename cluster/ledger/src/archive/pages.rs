@@ -156,7 +156,8 @@ impl Source<'_> {
 
     fn lines(&self, page: &mut Page<'_>) -> Result<()> {
         self.each(page, self.entry_range(), |page, _, entry| {
-            let (index, kind) = (entry.index, kind_number(entry.kind()));
+            let index = entry.index;
+            let kind = kind_number(entry.kind());
             let lines = key::journal_lines(index, entry.kind(), self.resume_after(&[index, kind]));
             self.each(page, lines, |page, key, line| {
                 let number = key::miner_of_line(key).ok_or_else(|| damaged("journal line"))?;

@@ -113,7 +113,8 @@ impl Pruner<'_, '_> {
         let Some(entry) = entries.first() else {
             return Ok(false);
         };
-        let (index, kind) = (entry.index, entry.kind());
+        let index = entry.index;
+        let kind = entry.kind();
         self.head.next = index;
         if !self.lines(entry)? {
             return Ok(true);
@@ -137,7 +138,8 @@ impl Pruner<'_, '_> {
 
     /// Returns whether the entry has no lines left.
     fn lines(&mut self, entry: &row::JournalEntry) -> Result<bool, CommandError> {
-        let (index, kind) = (entry.index, entry.kind());
+        let index = entry.index;
+        let kind = entry.kind();
         let limit = RECORDS_PER_STEP - self.records;
         let lines = key::journal_lines(index, kind, self.head.last_miner);
         let lines = self.draft.view().page(lines, limit, |key, line| {

@@ -185,7 +185,8 @@ impl LedgerView<'_> {
     ) -> Result<()> {
         let mut position = 0;
         while let Some((index, kind)) = ids.get(position) {
-            let (first, mut skipped) = (position, 0);
+            let first = position;
+            let mut skipped = 0;
             let start = [*index, kind_number(*kind)].map(Unsigned);
             self.scan_archive(segment, projection, (&start, 0), |row| {
                 skipped += 1;
@@ -227,7 +228,8 @@ impl LedgerView<'_> {
 
     /// Returns the log index of the first archived entry that began at or after `time_ms`.
     pub(crate) fn first_archived_entry_since(&self, time_ms: u64) -> Result<Option<u64>> {
-        let (mut first, day) = (None, day_of(time_ms));
+        let mut first = None;
+        let day = day_of(time_ms);
         if day >= self.boundary()?.end_day {
             return Ok(None);
         }
@@ -284,7 +286,8 @@ impl LedgerView<'_> {
         before: u64,
         limit: usize,
     ) -> Result<Vec<u64>> {
-        let (mut ids, summaries) = (Vec::new(), key::summaries_of(miner));
+        let mut ids = Vec::new();
+        let summaries = key::summaries_of(miner);
         each(self.state, summaries, Direction::Descending, |_, it| {
             ids.extend(it.payout_ids.into_iter().filter(|id| *id < before));
             Ok(flow(ids.len() < limit))
@@ -299,7 +302,8 @@ impl LedgerView<'_> {
         days: Range<u64>,
         limit: usize,
     ) -> Result<Vec<(row::Credit, Vec<u64>)>> {
-        let (owner, count) = ([Unsigned(miner)], |it: &row::MinerSummary| it.credits);
+        let owner = [Unsigned(miner)];
+        let count = |it: &row::MinerSummary| it.credits;
         let found = self.archived_days(Table::Credits, &owner, count, days, limit)?;
         found.into_iter().map(rows::read_credit).collect()
     }
@@ -318,7 +322,8 @@ impl LedgerView<'_> {
             }
             _ => return self.series(owner, running, query),
         };
-        let (end_day, day_ms) = (self.boundary()?.end_day, Step::Day.length_ms());
+        let end_day = self.boundary()?.end_day;
+        let day_ms = Step::Day.length_ms();
         let since_ms = query.since_ms.max(start_ms(end_day));
         let recent = self.series(owner, running, SeriesQuery { since_ms, ..query })?;
         let days = query.since_ms.div_ceil(day_ms)..query.before_ms.div_ceil(day_ms).min(end_day);

@@ -177,7 +177,9 @@ pub(super) fn work_row(owner: &[Value], miner: &str, span: &Span) -> Row {
 pub(super) fn read_work(row: Row, owner_columns: usize) -> Result<Span> {
     let day = number_at(&row, owner_columns);
     let mut cells = Cells::after(row, owner_columns + 2);
-    let (shares, work, rejects) = (cells.unsigned(), cells.wide(), cells.text());
+    let shares = cells.unsigned();
+    let work = cells.wide();
+    let rejects = cells.text();
     let pair = |text: &str| -> Option<(i32, u64)> {
         let (reason, count) = text.split_once('=')?;
         Some((reason.parse().ok()?, count.parse().ok()?))

@@ -74,7 +74,9 @@ impl LedgerView<'_> {
         let index_at = |time_ms: u64| -> Result<u64> {
             Ok(self.first_entry_since(time_ms.max(archived_ms))?.unwrap_or(u64::MAX))
         };
-        let (indexes, mut day, mut day_end) = (index_at(since_ms)?..index_at(before_ms)?, 0, 0);
+        let indexes = index_at(since_ms)?..index_at(before_ms)?;
+        let mut day = 0;
+        let mut day_end = 0;
         self.each_stored_line(miner.number, indexes, |(index, kind), line| {
             if index >= day_end {
                 let entry = self.load(key::journal_entry(index, kind))?;
@@ -186,7 +188,8 @@ impl LedgerView<'_> {
         before: u64,
         limit: usize,
     ) -> Result<VecDeque<Line>> {
-        let (mut lines, start) = (VecDeque::new(), [Unsigned(miner)]);
+        let mut lines = VecDeque::new();
+        let start = [Unsigned(miner)];
         self.scan_archive(segment, statements(), (&start, 1), |row| {
             let id = entry_id_at(&row, 1)?;
             if id.0 < before {

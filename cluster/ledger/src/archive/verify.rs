@@ -27,9 +27,11 @@ pub(crate) fn check(scan: &mut Scan<'_>, known: u64) -> Result<(), StateError> {
         _ => scan.load(key::segment(known))?,
     };
     let verified = start.range.unwrap_or_default();
-    let (mut number, mut hash) = (known, start.hash);
+    let mut number = known;
+    let mut hash = start.hash;
     let mut boundary = (verified, false);
-    let (view, later) = (LedgerView::new(scan.state), key::segments_after(known));
+    let view = LedgerView::new(scan.state);
+    let later = key::segments_after(known);
     for segment in view.page(later, usize::MAX, |_, it| Ok(Segment::from_row(it)))? {
         let range = segment.range;
         let content = SealSegment { range: Some(range), files: segment.files };
@@ -56,7 +58,8 @@ fn check_payees(
     verified: &SegmentRange,
     boundary: &SegmentRange,
 ) -> Result<(), StateError> {
-    let (mut pruned, mut listed) = (0, 0);
+    let mut pruned = 0;
+    let mut listed = 0;
     let payouts = key::payouts_between(verified.end_payout, boundary.end_payout);
     scan.each(payouts, |_, payout| {
         pruned += payout.pruned.unwrap_or_default().payees;

@@ -156,7 +156,8 @@ impl LedgerView<'_> {
         }
         let end_ms = start_ms(end_day);
         let last = self.page_rev(key::journal_times_below(end_ms), 1, |_, it| Ok(it.number))?;
-        let (first_block, first_payout) = (previous.end_block.max(1), previous.end_payout.max(1));
+        let first_block = previous.end_block.max(1);
+        let first_payout = previous.end_payout.max(1);
         Ok(Some(SegmentRange {
             number: previous.number + 1,
             first_day: previous.end_day,
@@ -211,7 +212,8 @@ impl LedgerView<'_> {
     /// Returns the number of the first block, from `first` onwards, that had not ended by
     /// `time_ms`.
     fn first_block_open_at(&self, first: u64, time_ms: u64) -> Result<u64> {
-        let (mut next, blocks) = (first, key::blocks_between(first, u64::MAX));
+        let mut next = first;
+        let blocks = key::blocks_between(first, u64::MAX);
         each(self.state, blocks, Direction::Ascending, |_, found| {
             let ended_at_ms = match &found.end {
                 Some(block::End::Settled(end)) if is_done(&found) => end.settled_at_ms,
@@ -229,7 +231,8 @@ impl LedgerView<'_> {
 
     /// Returns the ID of the first payout, from `first` onwards, that had not ended by `time_ms`.
     fn first_payout_open_at(&self, first: u64, time_ms: u64) -> Result<u64> {
-        let (mut next, payouts) = (first, key::payouts_between(first, u64::MAX));
+        let mut next = first;
+        let payouts = key::payouts_between(first, u64::MAX);
         each(self.state, payouts, Direction::Ascending, |_, record| {
             let ended_at_ms = match &record.end {
                 Some(payout::End::Confirmed(end)) => end.confirmed_at_ms,

@@ -159,7 +159,8 @@ impl LedgerView<'_> {
     /// The parts come from the miner's statement, because the archive orders weights by block, and
     /// finding one in each block would decode those of all miners.
     pub fn archived_parts(&self, miner: u64, numbers: Range<u64>) -> Result<BTreeMap<u64, u64>> {
-        let (first, end) = (numbers.start, numbers.end.min(self.boundary()?.end_block));
+        let first = numbers.start;
+        let end = numbers.end.min(self.boundary()?.end_block);
         let pruned = self.page(key::blocks_between(first, end), usize::MAX, |_, block| {
             Ok((block.weights_segment > 0).then_some((block.number, 0_u64)))
         })?;

@@ -22,7 +22,8 @@ impl Currency {
         if text.is_empty() || text.len() > SYMBOL_BYTES_MAX || decimals > DECIMALS_MAX {
             return None;
         }
-        let (mut symbol, mut index) = ([0; SYMBOL_BYTES_MAX], 0);
+        let mut symbol = [0; SYMBOL_BYTES_MAX];
+        let mut index = 0;
         while index < text.len() {
             if !text[index].is_ascii_uppercase() && !text[index].is_ascii_digit() {
                 return None;
@@ -71,7 +72,8 @@ impl Amount {
     /// Formats the amount with all decimals and without the symbol: "0.43430000".
     pub fn fixed(self) -> String {
         let one = u128::from(self.currency.one_atomic());
-        let (whole, fraction) = (self.atomic / one, self.atomic % one);
+        let whole = self.atomic / one;
+        let fraction = self.atomic % one;
         match self.currency.decimals as usize {
             0 => whole.to_string(),
             width => format!("{whole}.{fraction:0width$}"),

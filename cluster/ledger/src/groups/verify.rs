@@ -7,7 +7,9 @@ use crate::users::followed;
 use crate::{StateError, key};
 
 pub(crate) fn check(scan: &mut Scan<'_>) -> Result<(), StateError> {
-    let (mut with_groups, mut all_choices, mut invalid_users) = (0, 0, Vec::new());
+    let mut with_groups = 0;
+    let mut all_choices = 0;
+    let mut invalid_users = Vec::new();
     scan.each(key::users(), |_, user| {
         let groups = scan.load(key::groups(user.id))?.groups;
         with_groups += u64::from(!groups.is_empty());

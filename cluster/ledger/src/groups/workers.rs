@@ -101,7 +101,8 @@ pub(crate) fn find(
     let coin = coin_of(draft, user, miner);
     let found = draft.view().in_coin(coin, |view| view.worker_row(miner, worker))?;
     found.ok_or_else(|| {
-        let (miner, worker) = (miner.to_owned(), worker.to_owned());
+        let miner = miner.to_owned();
+        let worker = worker.to_owned();
         Rejection::UnknownWorker { miner, worker }.into()
     })
 }

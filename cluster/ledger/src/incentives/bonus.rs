@@ -81,7 +81,8 @@ pub(super) fn enter(
     party: &[Member],
     settings: &Settings,
 ) -> Result<(), CommandError> {
-    let (period, pool_address) = (period_of(bonus), &settings.pool_address);
+    let period = period_of(bonus);
+    let pool_address = &settings.pool_address;
     // By placing holds, a single operator can choose who shares the bonus.
     bonus.is_moved |= moved::requires_two_approvals(settings)
         && party.iter().any(|each| each.is_held() && each.days.work(period) > 0)

@@ -161,7 +161,8 @@ impl Forecast {
         current: &Settings,
         party: &[Member],
     ) -> Result<()> {
-        let (period, joint) = (self.cost.period, DailyWork::combine(party));
+        let period = self.cost.period;
+        let joint = DailyWork::combine(party);
         let metrics = |day| (day, joint.tier_metrics(day, party.len()));
         let daily_metrics: Vec<_> = (period.first_day..=period.last_day).map(metrics).collect();
         for member in party {
@@ -201,7 +202,8 @@ impl Forecast {
             let fee_atomic = share_of(paid_atomic, fee_bps.into(), (WHOLE_BPS - fee_bps).into());
             fees.insert(scheme, fee_atomic);
         }
-        let (mut cost, mut referred_atomic) = (self.cost, 0);
+        let mut cost = self.cost;
+        let mut referred_atomic = 0;
         for (scheme, fee_atomic) in fees {
             let work = work_of(scheme);
             // Extrapolated fees are not bounded by the supply.

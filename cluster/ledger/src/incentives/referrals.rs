@@ -146,7 +146,8 @@ pub(super) fn pay_some(draft: &mut Draft<'_>, limit: usize) -> Result<bool, Comm
         Ok((user_id, due))
     })?;
     for (user_id, due) in &dues {
-        let (day, amount) = (due.day, due.amount_atomic);
+        let day = due.day;
+        let amount = due.amount_atomic;
         draft.delete(key::commission_due(*user_id));
         let mut open = draft.open_miner(&due.payee)?;
         draft.transfer_for(&mut open, Account::Incentives, Account::Mature, amount)?;

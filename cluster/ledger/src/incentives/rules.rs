@@ -65,7 +65,8 @@ pub(crate) fn check(settings: &Settings) -> Result<(), Rejection> {
         "could exceed fee income: referral_bps and the bonus's fee_part_bps must total at most \
          10000 (100%)",
     )?;
-    let (set_aside, donated) = (set_aside_bps(settings), settings.donation_bps);
+    let set_aside = set_aside_bps(settings);
+    let donated = settings.donation_bps;
     if set_aside.saturating_add(donated) > WHOLE_BPS {
         let problem = format!(
             "could exceed fee income: the highest rebate, the referral commission and the bonus \
@@ -77,13 +78,15 @@ pub(crate) fn check(settings: &Settings) -> Result<(), Rejection> {
 }
 
 fn check_rebates(rules: &Incentives) -> Result<(), Rejection> {
-    let (tiers, manual) = (&rules.tiers, &rules.address_rebates_bps);
+    let tiers = &rules.tiers;
+    let manual = &rules.address_rebates_bps;
     let field = "incentives.tiers";
     require(tiers.len() <= TIERS_MAX, field, "must have at most 16 entries")?;
     let days_min = tiers.iter().map(|tier| tier.days_min).max().unwrap_or(0);
     let problem = "must not require more than 90 days";
     require(u64::from(days_min) <= LOYALTY_DAYS, field, problem)?;
-    let (field, problem) = ("incentives.address_rebates_bps", "must have at most 200 entries");
+    let field = "incentives.address_rebates_bps";
+    let problem = "must have at most 200 entries";
     require(manual.len() <= ADDRESS_REBATES_MAX, field, problem)?;
     for address in manual.keys() {
         check_short_address(field, address)?;

@@ -82,7 +82,8 @@ fn process_next_miners(
     run: &mut CreditHead,
 ) -> Result<bool, CommandError> {
     let miners = draft.get_or_default(&key::totals())?.miners;
-    let (day, rules) = (run.day, run.rules.clone().unwrap_or_default());
+    let day = run.day;
+    let rules = run.rules.clone().unwrap_or_default();
     let mut seen = 0;
     while seen < MINERS_PER_STEP && run.last_miner < miners {
         run.last_miner += 1;

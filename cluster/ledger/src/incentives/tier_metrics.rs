@@ -139,7 +139,8 @@ impl Member {
 impl LedgerView<'_> {
     /// Returns an address and the other addresses of the same coin that its account owns.
     pub(super) fn party_addresses(&self, address: &str) -> Result<Vec<String>> {
-        let (coin, owner) = (self.coin_id(), self.owning_user(address)?);
+        let coin = self.coin_id();
+        let owner = self.owning_user(address)?;
         let Some(user) = owner.filter(|user| follows_in(user, coin, address)) else {
             return Ok(vec![address.to_owned()]);
         };

@@ -40,7 +40,8 @@ pub(crate) fn check(
         due += i128::from(commission.amount_atomic);
         Ok(())
     })?;
-    let (stored, found) = (amount(accounts, Account::Incentives), set_aside(scan)?);
+    let stored = amount(accounts, Account::Incentives);
+    let found = set_aside(scan)?;
     scan.check_equal(
         "L13",
         || "funds set aside for incentives".into(),
@@ -48,7 +49,8 @@ pub(crate) fn check(
         found + unassigned_fee_atomic + due,
     );
 
-    let (mut journaled, mut paid) = (Paid::default(), Paid::default());
+    let mut journaled = Paid::default();
+    let mut paid = Paid::default();
     // The summary of a day is complete only once all of its entries are pruned.
     if let Some(running) = scan.load(key::credit_head())?.bonus {
         end_day = end_day.min(running.last_day);
@@ -96,9 +98,11 @@ fn set_aside(scan: &Scan<'_>) -> Result<i128, StateError> {
 }
 
 fn check_credits(scan: &mut Scan<'_>, due: i128, paid: &mut Paid) -> Result<(), StateError> {
-    let (mut unpaid, mut wrong) = (0, 0_u64);
+    let mut unpaid = 0;
+    let mut wrong = 0_u64;
     scan.each(key::credits(), |_, credit| {
-        let (day, cap) = (credit.day, credit.set_aside_atomic);
+        let day = credit.day;
+        let cap = credit.set_aside_atomic;
         paid.add(day, EntryKind::RebatesPaid, credit.rebate_atomic);
         paid.add(day, EntryKind::CommissionsPaid, credit.commission_atomic);
         unpaid += i128::from(credit.to_referrer_atomic) - i128::from(credit.commission_atomic);
@@ -121,8 +125,11 @@ fn check_bonuses(scan: &mut Scan<'_>, after_day: u64, paid: &mut Paid) -> Result
     })?;
     let mut parts = 0;
     for bonus in bonuses {
-        let (day, shared_work) = (bonus.last_day, decode_u128(&bonus.shared_work)?);
-        let (mut addresses, mut work, mut amount) = (0, 0_u128, 0);
+        let day = bonus.last_day;
+        let shared_work = decode_u128(&bonus.shared_work)?;
+        let mut addresses = 0;
+        let mut work = 0_u128;
+        let mut amount = 0;
         scan.each(key::bonus_parts_after(day, None), |_, part| {
             addresses += 1;
             work = work.saturating_add(decode_u128(&part.work)?);
@@ -148,7 +155,8 @@ fn check_referrers(
     after_day: u64,
     known: &mut row::IncentiveSums,
 ) -> Result<(), StateError> {
-    let (mut wrong, before) = (Vec::new(), std::mem::take(&mut known.earned_atomic));
+    let mut wrong = Vec::new();
+    let before = std::mem::take(&mut known.earned_atomic);
     scan.each(key::referrers(), |key, referrer| {
         let user_id = key::number_after_kind(key).unwrap_or_default();
         let mut archived = before.get(&user_id).copied().unwrap_or(0);
@@ -171,7 +179,8 @@ fn check_referrers(
 
 /// Checks the global index of referral codes against the referrers of all coins.
 pub(crate) fn check_codes(scan: &mut Scan<'_>) -> Result<(), StateError> {
-    let (view, mut codes) = (LedgerView::new(scan.state), BTreeSet::new());
+    let view = LedgerView::new(scan.state);
+    let mut codes = BTreeSet::new();
     for coin in view.coins()? {
         codes.extend(view.in_coin(coin.params.id, |view| {
             view.page(key::referrers(), usize::MAX, |key, referrer| {

@@ -98,7 +98,8 @@ impl LedgerView<'_> {
 
     /// Returns a miner's daily credits before day `before`, newest first.
     pub fn credits(&self, address: &str, before: Option<u64>, limit: usize) -> Result<Vec<Credit>> {
-        let (miner, before) = (self.number_of(address)?, before.unwrap_or(u64::MAX));
+        let miner = self.number_of(address)?;
+        let before = before.unwrap_or(u64::MAX);
         let end_day = self.boundary()?.end_day;
         let recent = key::credits_between(miner, end_day, before);
         let mut credits = self.page_rev(recent, limit, |_, credit| Ok(credit))?;
@@ -226,7 +227,8 @@ impl LedgerView<'_> {
 }
 
 fn read(bonus: &row::Bonus) -> Result<Bonus> {
-    let (rules, pool_work) = (bonus.rules.unwrap_or_default(), decode_u128(&bonus.pool_work)?);
+    let rules = bonus.rules.unwrap_or_default();
+    let pool_work = decode_u128(&bonus.pool_work)?;
     Ok(Bonus {
         rules,
         period: period_of(bonus),

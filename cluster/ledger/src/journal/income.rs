@@ -59,7 +59,8 @@ impl LedgerView<'_> {
         let Some(first) = self.first_entry_since(since_ms)? else {
             return Ok(page);
         };
-        let (mut count, mut last_index) = (0, 0);
+        let mut count = 0;
+        let mut last_index = 0;
         self.each_entry(first.max(from_index), None, |entry| {
             if count >= entries_max && entry.index != last_index {
                 page.next_index = Some(entry.index);

@@ -27,7 +27,8 @@ pub(crate) fn check(
     checkpoint: Option<&row::JournalSums>,
     progress: &mut dyn FnMut(u64, u64),
 ) -> Result<(row::JournalSums, u64), StateError> {
-    let (head, archive) = (scan.load(key::head())?, scan.load(key::archive_head())?);
+    let head = scan.load(key::head())?;
+    let archive = scan.load(key::archive_head())?;
     let pruned_end = archive.boundary.unwrap_or_default().end_index;
     let closed_end = first_growing_index(scan, &head)?;
     let checkpoint = checkpoint.filter(|it| (pruned_end..=closed_end).contains(&it.end_index));
@@ -216,7 +217,8 @@ fn check_entry(
     entry: &row::JournalEntry,
     found: &mut ScanTotals,
 ) -> Result<(), StateError> {
-    let (index, kind) = (entry.index, entry.kind());
+    let index = entry.index;
+    let kind = entry.kind();
     let label = || "journal entry key".into();
     scan.check_equal("L10", label, key::entry_at_end(key), Some((index, kind)));
     add(&mut found.sums, &entry.amounts);
@@ -245,7 +247,8 @@ fn check_lines(
     entry: &row::JournalEntry,
     found: &mut ScanTotals,
 ) -> Result<(), StateError> {
-    let (index, kind) = (entry.index, entry.kind());
+    let index = entry.index;
+    let kind = entry.kind();
     let mut lines = std::mem::take(&mut found.pruned_lines);
     scan.each(key::journal_lines(index, kind, 0), |key, line| {
         let miner = key::miner_of_line(key).ok_or_else(|| damaged("journal line"))?;
@@ -267,7 +270,8 @@ fn check_miners(
     scan: &mut Scan<'_>,
     mut by_miner: BTreeMap<u64, Amounts>,
 ) -> Result<(), StateError> {
-    let (state, range) = (scan.state, key::miners_after(None));
+    let state = scan.state;
+    let range = key::miners_after(None);
     each(state, range, Direction::Ascending, |_, miner| {
         let own = [
             miner.balance_atomic,

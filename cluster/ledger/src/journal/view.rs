@@ -101,7 +101,10 @@ impl LedgerView<'_> {
         limit: usize,
     ) -> Result<(Vec<JournalEntry>, Option<JournalEntryId>)> {
         let (index, kind) = after.unzip();
-        let (mut entries, mut scanned, mut last, mut has_more) = (Vec::new(), 0, None, false);
+        let mut entries = Vec::new();
+        let mut scanned = 0;
+        let mut last = None;
+        let mut has_more = false;
         self.each_entry(index.unwrap_or(0), kind, |entry| {
             has_more = entries.len() == limit || scanned == ENTRIES_SCANNED_MAX;
             if has_more {

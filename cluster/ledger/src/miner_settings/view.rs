@@ -98,7 +98,8 @@ impl LedgerView<'_> {
                 PayoutOrder::LargestFirst => self.largest(threshold_atomic, fetch_limit)?,
                 PayoutOrder::Queue { .. } => self.oldest_due(threshold_atomic, fetch_limit)?,
             };
-            let (is_complete, mut payable) = (candidates.len() < fetch_limit, Vec::new());
+            let is_complete = candidates.len() < fetch_limit;
+            let mut payable = Vec::new();
             for candidate in candidates {
                 if payable.len() < limit && !self.is_sold_without(disabled, &candidate.0)? {
                     payable.push(candidate);

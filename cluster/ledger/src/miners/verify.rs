@@ -113,7 +113,9 @@ fn check_miner(scan: &mut Scan<'_>, address: &str, miner: &row::Miner) -> Result
         + u128::from(miner.network_fees_atomic);
     let earned = u128::from(miner.earned_atomic) + u128::from(miner.debt_atomic);
     scan.check_equal("L7", || format!("earnings of {address}"), earned, stored);
-    let (mut workers, mut shares, mut work) = (0, 0, 0);
+    let mut workers = 0;
+    let mut shares = 0;
+    let mut work = 0;
     let rows = LedgerView::new(scan.state).worker_rows(address, None, usize::MAX)?;
     for (_, worker) in &rows {
         workers += u64::from(worker.retired_at_ms.is_none());

@@ -120,7 +120,8 @@ fn notify_followers(
     draft: &mut Draft<'_>,
     event: &NotificationEvent,
 ) -> Result<usize, CommandError> {
-    let (coin, miner) = (draft.coin.id, &event.miner);
+    let coin = draft.coin.id;
+    let miner = &event.miner;
     // The blocks found by a hidden address are not public.
     let is_private =
         event.kind() == NotificationKind::BlockFound && draft.view().is_hidden(miner)?;

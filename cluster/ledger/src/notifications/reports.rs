@@ -83,7 +83,8 @@ fn begin(
     finding: &Finding,
     event: Option<NotificationEvent>,
 ) -> Result<bool, CommandError> {
-    let (user_id, now_ms) = (finding.user_id, draft.time_ms);
+    let user_id = finding.user_id;
+    let now_ms = draft.time_ms;
     let coin = draft.coin.id.field();
     let subject = key::report_subject(coin, &finding.key);
     let key = key::report(user_id, &subject);

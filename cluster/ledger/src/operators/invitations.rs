@@ -55,7 +55,8 @@ pub(crate) fn accept(
     ledger: &mut Draft<'_>,
     command: &AcceptInvitation,
 ) -> Result<Outcome, CommandError> {
-    let (id, password) = (command.user_id, &command.sealed_password);
+    let id = command.user_id;
+    let password = &command.sealed_password;
     let known = ledger.get(&key::user(id))?;
     if known.is_some_and(|user| user.sealed_password == *password) {
         return Ok(Outcome::Done);

@@ -45,7 +45,8 @@ pub(crate) fn manage(
 ) -> Result<Outcome, CommandError> {
     check_reason(&command.reason)?;
     let mut user = store::find(ledger, command.user_id)?;
-    let (role_before, has_security) = (user.role(), has_security_rules(ledger)?);
+    let role_before = user.role();
+    let has_security = has_security_rules(ledger)?;
     let action = match &command.action {
         None => return Err(invalid("action", "is missing").into()),
         Some(Action::SetRole(role)) => {

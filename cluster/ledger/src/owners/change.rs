@@ -150,7 +150,8 @@ fn set_label(draft: &mut Draft<'_>, miner: &str, label: &WorkerLabel) -> Result<
     }
     tokens::check_plain(draft, "label", label)?;
     if draft.view().worker_row(miner, worker)?.is_none() {
-        let (miner, worker) = (miner.to_owned(), worker.clone());
+        let miner = miner.to_owned();
+        let worker = worker.clone();
         return Err(Rejection::UnknownWorker { miner, worker }.into());
     }
     let label_key = key::label(miner, worker);

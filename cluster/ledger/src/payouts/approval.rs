@@ -63,7 +63,8 @@ pub(crate) fn decide(
     debits: u64,
     payment: row::UnapprovedPayment,
 ) -> Result<bool, CommandError> {
-    let (view, now_ms) = (draft.view(), draft.time_ms);
+    let view = draft.view();
+    let now_ms = draft.time_ms;
     if view.needs_approval(settings, debits, payment.moved_atomic, now_ms)? {
         return Ok(true);
     }

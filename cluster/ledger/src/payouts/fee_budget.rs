@@ -68,7 +68,8 @@ mod tests {
 
     #[test]
     fn budget_above_the_available_fees_is_a_broken_invariant() {
-        let (state, entry) = (MemoryState::default(), EntryContext { index: 1, term: 1 });
+        let state = MemoryState::default();
+        let entry = EntryContext { index: 1, term: 1 };
         let Ok(mut draft) = Draft::new(&state, entry, 0, "test") else { panic!("no coin") };
         assert!(draft.transfer(Account::Deposits, Account::FeesSolo, 5).is_ok());
         assert!(set_aside(&mut draft, 3).is_ok());

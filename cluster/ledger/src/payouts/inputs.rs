@@ -145,7 +145,8 @@ pub(super) fn end_conflicting_payout(
         if miner.balance_atomic < paid.amount_atomic
             && let Some(payout) = others.iter().find(holds_amount)
         {
-            let (address, id) = (&paid.address, payout.id);
+            let address = &paid.address;
+            let id = payout.id;
             let problem = format!("{address} is also in unsigned payout {id}: cancel it first");
             return Err(invalid("payees", problem).into());
         }

@@ -344,7 +344,8 @@ fn store(
 /// first payees.
 fn payees_of(spend: &ExecutedSpend, fee_atomic: u64) -> Result<Vec<Payee>, CommandError> {
     let count = spend.payees.len().max(1) as u64;
-    let (part, remainder) = (fee_atomic / count, fee_atomic % count);
+    let part = fee_atomic / count;
+    let remainder = fee_atomic % count;
     let payee = |(paid, position): (&PaidTo, u64)| {
         let part = part + u64::from(position < remainder);
         Ok(Payee {

@@ -207,7 +207,8 @@ fn check_end(
     variants: &[row::Variant],
     sums: &mut Sums,
 ) {
-    let (id, stored) = (payout.id, variants.len());
+    let id = payout.id;
+    let stored = variants.len();
     let pruned = payout.pruned.unwrap_or_default();
     let debits: u64 = payout.payees.iter().map(|payee| payee.debit_atomic).sum();
     let day_debits = sums.days.entry(day_of(payout.reserved_at_ms)).or_default();

@@ -36,7 +36,8 @@ pub(super) fn margin_per_million(incomes: &row::ReserveIncomes, fee_bps: u32) ->
         return fee;
     }
     let sum = |numbers: &[u64]| numbers.iter().map(|each| u128::from(*each)).sum::<u128>();
-    let (actual, expected) = (sum(&incomes.amounts_atomic), sum(&incomes.expected_atomic));
+    let actual = sum(&incomes.amounts_atomic);
+    let expected = sum(&incomes.expected_atomic);
     let cost = U256::from(expected) * U256::from(MILLION - fee);
     let cost: u32 = cost.div_ceil(U256::from(actual.max(1))).saturating_to();
     MILLION.saturating_sub(cost).min(fee)
@@ -74,7 +75,8 @@ pub(super) fn ruin_per_million(
     if exponent >= u128::from(ONE) * 64 {
         return 0;
     }
-    let (whole, fraction) = (exponent / u128::from(ONE), exponent % u128::from(ONE));
+    let whole = exponent / u128::from(ONE);
+    let fraction = exponent % u128::from(ONE);
     let ruin = u128::from(power_of_half(fraction as u64)) * u128::from(MILLION);
     let ruin = ruin.div_ceil(1 << (u32::try_from(whole).unwrap_or(64) + 32));
     u32::try_from(ruin).unwrap_or(MILLION)

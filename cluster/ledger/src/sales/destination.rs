@@ -65,7 +65,8 @@ pub(crate) fn set(
     let gateway_settings = ledger.view().in_coin(coin, |it| it.gateway_settings())?;
     require(is_offered(&gateway_settings, provider), "provider", "is not offered by this pool")?;
     let effective_at_ms = Subject::Payee.effective_at_ms(ledger, user)?;
-    let (user_id, needs_signature) = (user.id, is_finalized(ledger, ACCESS_VERSION)?);
+    let user_id = user.id;
+    let needs_signature = is_finalized(ledger, ACCESS_VERSION)?;
     let is_same = |known: &Destination| known.id == command.destination_id;
     let Some(entry) = slot(user, miner).filter(|it| !it.as_ref().is_some_and(is_same)) else {
         return Ok(());

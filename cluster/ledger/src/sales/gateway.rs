@@ -117,7 +117,8 @@ pub(crate) fn reconcile(
     command: &ReconcileGateway,
 ) -> Result<Outcome, CommandError> {
     let provider = check_provider(command.provider)?;
-    let (now_ms, title) = (ledger.time_ms, provider_title(provider));
+    let now_ms = ledger.time_ms;
+    let title = provider_title(provider);
     let is_past = command.since_ms <= command.until_ms && command.until_ms <= now_ms;
     require(is_past, "until_ms", "must be between since_ms and the present")?;
     // Sanitize and truncate the lines instead of rejecting them, so that bad text cannot prevent

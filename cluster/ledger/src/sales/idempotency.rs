@@ -81,7 +81,8 @@ impl LedgerView<'_> {
         let Some((tag, _)) = parse_key(sale_key) else {
             return Ok(None);
         };
-        let (mut found, miners) = (None, key::miners_after(None));
+        let mut found = None;
+        let miners = key::miners_after(None);
         each_key(self.state, miners, Direction::Ascending, |miner| {
             let address = key::text_after_kind(miner);
             if address_tag(address) != tag {

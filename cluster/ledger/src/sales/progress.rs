@@ -125,7 +125,8 @@ pub(crate) fn record_result(
     use {SaleResult as R, SaleState as S};
     check_term(ledger, command.term)?;
     let mut sale = find(ledger, command.sale_id)?;
-    let (from, result) = (sale.state(), command.result());
+    let from = sale.state();
+    let result = command.result();
     // An earlier attempt that got no response may still have been executed.
     let is_only_attempt = sale.attempts == sale.attempts_without_effect.saturating_add(1)
         && sale.attempt_term == command.term;

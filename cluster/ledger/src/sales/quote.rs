@@ -165,7 +165,8 @@ impl LedgerView<'_> {
         if self.gateway_settings()?.providers.is_empty() {
             return Ok(Vec::new());
         }
-        let (market, mut due) = (self.market(now_ms)?, Vec::new());
+        let market = self.market(now_ms)?;
+        let mut due = Vec::new();
         for miner in self.addresses_with_destination()? {
             // Checking the balance first avoids loading the account for most addresses.
             let record = self.load(key::miner(&miner))?.unwrap_or_default();
@@ -186,7 +187,9 @@ impl LedgerView<'_> {
         miner: &str,
         destination: &Destination,
     ) -> ViewResult<Result<Quote, SaleBlocker>> {
-        let (terms, now_ms, provider) = (&market.terms, market.now_ms, destination.provider());
+        let terms = &market.terms;
+        let now_ms = market.now_ms;
+        let provider = destination.provider();
         let blockers = [
             (!is_offered(terms, provider), SaleBlocker::NotOffered),
             (pending_until_ms(destination.pending, now_ms).is_some(), SaleBlocker::Pending),
@@ -210,7 +213,8 @@ impl LedgerView<'_> {
 
     fn market(&self, now_ms: u64) -> ViewResult<Market> {
         let now_ms = now_ms.max(self.time_ms()?);
-        let (terms, open) = (self.gateway_settings()?, self.open_sales()?);
+        let terms = self.gateway_settings()?;
+        let open = self.open_sales()?;
         let price = self.current_price(now_ms)?;
         let price = price.filter(|it| it.currency == terms.currency);
         let taken_minor = self.daily_sales_minor(now_ms)?;

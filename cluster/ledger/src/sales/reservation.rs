@@ -23,7 +23,9 @@ pub(crate) fn reserve(
     command: &ReserveSale,
 ) -> Result<Outcome, CommandError> {
     check_term(ledger, command.term)?;
-    let (id, miner, now_ms) = (command.sale_id, &command.miner, ledger.time_ms);
+    let id = command.sale_id;
+    let miner = &command.miner;
+    let now_ms = ledger.time_ms;
     let view = ledger.view();
     if view.sale(id)?.is_some_and(|known| known.miner == *miner) {
         return Ok(Outcome::Done);

@@ -29,7 +29,8 @@ pub(crate) fn begin(
     kept_until_ms: u64,
     reason: &str,
 ) -> Result<(), CommandError> {
-    let (gateway_settings, open) = (ledger.view().gateway_settings()?, ledger.view().open_sales()?);
+    let gateway_settings = ledger.view().gateway_settings()?;
+    let open = ledger.view().open_sales()?;
     for provider in PROVIDERS {
         if is_offered(&gateway_settings, provider)
             || ledger.get(&key::gateway_of(provider))?.is_some()

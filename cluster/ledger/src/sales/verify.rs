@@ -15,7 +15,9 @@ use crate::{StateError, key};
 
 pub(crate) fn check(scan: &mut Scan<'_>, accounts: &row::Accounts) -> Result<(), StateError> {
     let head = scan.load(key::sales_head())?;
-    let (mut count, mut open_ids, mut expected) = (0_u64, Vec::new(), Vec::new());
+    let mut count = 0_u64;
+    let mut open_ids = Vec::new();
+    let mut expected = Vec::new();
     let mut found = BTreeMap::<String, (i128, i128)>::new();
     scan.each(key::sales_below(None), |_, sale| {
         count += 1;

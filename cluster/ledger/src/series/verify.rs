@@ -40,16 +40,19 @@ pub(crate) fn check(scan: &mut Scan<'_>, totals: &row::Totals) -> Result<(), Sta
 /// Checks the series of a miner and its workers, and returns their number of spans.
 fn check_miner(scan: &mut Scan<'_>, address: &str, miner: &row::Miner) -> Result<u64, StateError> {
     let workers = LedgerView::new(scan.state).worker_rows(address, None, usize::MAX)?;
-    let (mut spans, mut rejects) = (0, Rejects::new());
+    let mut spans = 0;
+    let mut rejects = Rejects::new();
     for (name, worker) in workers {
         let work = Work { shares: worker.shares, work: decode_u128(&worker.work)? };
         count(&mut rejects, &worker.rejects);
-        let (running, rejects) = (worker.running, worker.rejects);
+        let running = worker.running;
+        let rejects = worker.rejects;
         let owner = Owner::Worker(miner.number, &name);
         spans += check_owner(scan, owner, running.as_ref(), &LifetimeTotals { work, rejects })?;
     }
     let work = Work { shares: miner.shares, work: decode_u128(&miner.work)? };
-    let (owner, lifetime) = (Owner::Miner(miner.number), LifetimeTotals { work, rejects });
+    let owner = Owner::Miner(miner.number);
+    let lifetime = LifetimeTotals { work, rejects };
     Ok(spans + check_owner(scan, owner, miner.running.as_ref(), &lifetime)?)
 }
 

@@ -115,7 +115,8 @@ fn check_pool_wide(settings: &Settings, coin: &CoinParams) -> Result<(), Rejecti
 }
 
 fn check_payout_rules(settings: &Settings, coin: &CoinParams) -> Result<(), Rejection> {
-    let (limit, threshold) = (settings.payout_daily_limit_atomic, settings.payout_threshold_atomic);
+    let limit = settings.payout_daily_limit_atomic;
+    let threshold = settings.payout_threshold_atomic;
     if limit > 0 && limit < threshold {
         let problem = format!(
             "must be 0 (no limit) or at least the payout threshold of {}: a lower limit would \

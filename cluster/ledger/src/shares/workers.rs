@@ -76,7 +76,8 @@ pub(super) fn credit_worker(
     worker.last_share_ms = draft.time_ms;
     let meter = worker.meter.get_or_insert_default();
     meter::add(meter, draft.time_ms, clamp_for_meter(work.work));
-    let (owner, no_rejects) = (Owner::Worker(miner, open.name), Rejects::new());
+    let owner = Owner::Worker(miner, open.name);
+    let no_rejects = Rejects::new();
     series::record_work(draft, owner, &mut worker.running, work, &no_rejects)
 }
 

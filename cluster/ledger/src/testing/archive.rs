@@ -88,7 +88,8 @@ impl MemoryArchive {
         range: &SegmentRange,
         table: Table,
     ) -> Result<ArchiveFile, StateError> {
-        let (mut rows, mut hash) = (Vec::new(), ContentHash::new(table));
+        let mut rows = Vec::new();
+        let mut hash = ContentHash::new(table);
         loop {
             let page = view.segment_rows(range, table, rows.last(), PAGE_ROWS)?;
             if page.is_empty() {

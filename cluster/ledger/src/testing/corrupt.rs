@@ -41,7 +41,8 @@ mod tests {
     #[test]
     fn corrupted_digest_never_converges() {
         let base = MemoryState::default();
-        let (mut intact, mut corrupted) = (Overlay::new(&base), Overlay::new(&base));
+        let mut intact = Overlay::new(&base);
+        let mut corrupted = Overlay::new(&base);
         for index in 1..10 {
             let command: Command = compose("test", index, change_settings(sample_settings()));
             let entry = EntryContext { index, term: 1 };

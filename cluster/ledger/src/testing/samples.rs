@@ -86,13 +86,15 @@ pub fn distribute_blocks(blocks_max: u32) -> Body {
 
 /// Orphans a block as the settler does, keeping its weights.
 pub fn orphan_block(hash: [u8; 32], reason: &str) -> Body {
-    let (hash, reason) = (hash.to_vec(), reason.into());
+    let hash = hash.to_vec();
+    let reason = reason.into();
     Body::OrphanBlock(OrphanBlock { hash, reason, keeps_weights: true, is_manual: false })
 }
 
 /// Orphans a block as an operator does.
 pub fn discard_block(hash: [u8; 32], reason: &str) -> Body {
-    let (hash, reason) = (hash.to_vec(), reason.into());
+    let hash = hash.to_vec();
+    let reason = reason.into();
     Body::OrphanBlock(OrphanBlock { hash, reason, keeps_weights: true, is_manual: true })
 }
 
@@ -125,7 +127,9 @@ pub fn import_balance(miner: &str, amount_atomic: u64) -> Body {
 }
 
 pub fn ban_worker(miner: &str, worker: &str, reason: &str, until_ms: u64) -> Body {
-    let (miner, worker, reason) = (miner.into(), worker.into(), reason.into());
+    let miner = miner.into();
+    let worker = worker.into();
+    let reason = reason.into();
     Body::BanWorker(BanWorker { miner, worker, reason, until_ms })
 }
 

@@ -146,7 +146,8 @@ fn idle_at_ms(draft: &Draft<'_>, user: &User) -> Result<u64, CommandError> {
     }
     let mut newest_ms = user.active_at_ms;
     for address in &user.addresses {
-        let (coin, key) = (CoinId::new(address.coin), key::miner(&address.miner));
+        let coin = CoinId::new(address.coin);
+        let key = key::miner(&address.miner);
         let miner = draft.view().in_coin(coin, |view| view.load(key))?;
         newest_ms = newest_ms.max(miner.unwrap_or_default().last_share_ms);
     }

@@ -30,7 +30,8 @@ pub(crate) fn reset_password(
     command: &ResetPassword,
 ) -> Result<Outcome, CommandError> {
     let mut user = store::find(draft, command.user_id)?;
-    let (now_ms, has_security) = (draft.time_ms, has_security_rules(draft)?);
+    let now_ms = draft.time_ms;
+    let has_security = has_security_rules(draft)?;
     let is_current = if has_security {
         accepts_reset(&user, command.secrets_version)
     } else {

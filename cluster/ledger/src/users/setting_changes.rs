@@ -28,7 +28,8 @@ pub(crate) fn record(ledger: &mut Draft<'_>, command: &ChangeByOwner) -> Result<
     if Subject::of_owner_change(command).is_none() || !is_finalized(ledger, ACCESS_VERSION)? {
         return Ok(());
     }
-    let (miner, now_ms) = (&command.miner, ledger.time_ms);
+    let miner = &command.miner;
+    let now_ms = ledger.time_ms;
     let Some((mut user, _)) = ledger.view().authenticate(&command.session_hash, now_ms)? else {
         return Ok(());
     };

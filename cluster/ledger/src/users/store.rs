@@ -44,7 +44,8 @@ pub(super) fn replace(
     let ids = |user: Option<&User>| user.map(sealing_keys).unwrap_or_default();
     recount_sealed(draft, &ids(before), &ids(after))?;
     let counts = |user: Option<&User>| user.map_or((0, 0), |user| (1, user.worker_choices));
-    let (removed, added) = (counts(before), counts(after));
+    let removed = counts(before);
+    let added = counts(after);
     if removed != added {
         draft.change(key::user_totals(), |totals| {
             totals.users = adjust_count(totals.users, removed.0, added.0);

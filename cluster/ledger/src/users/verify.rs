@@ -10,7 +10,8 @@ use crate::{StateError, key, notifications, sales};
 pub(crate) fn check(scan: &mut Scan<'_>) -> Result<(), StateError> {
     let stored = scan.load(key::user_totals())?;
     let mut found = UserTotals { generation: stored.generation, ..UserTotals::default() };
-    let (mut expected, mut sealed) = (Vec::new(), Vec::new());
+    let mut expected = Vec::new();
+    let mut sealed = Vec::new();
     scan.each(key::users(), |_, user| {
         found.users += 1;
         found.worker_choices = found.worker_choices.saturating_add(user.worker_choices);

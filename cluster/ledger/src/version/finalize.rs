@@ -24,7 +24,8 @@ pub(crate) fn apply(
         return Err(invalid("version", "must be above 0").into());
     }
     check_reason(&command.reason)?;
-    let (proposed, written) = (command.term, draft.entry.term);
+    let proposed = command.term;
+    let written = draft.entry.term;
     if proposed != written {
         return Err(Rejection::Fenced { proposed, written }.into());
     }

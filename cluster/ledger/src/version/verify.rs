@@ -11,7 +11,8 @@ pub(crate) fn check(scan: &mut Scan<'_>) -> Result<(), StateError> {
     let Some(record) = record else {
         return Ok(());
     };
-    let (version, index) = (record.version, record.index);
+    let version = record.version;
+    let index = record.index;
     if version <= FIRST_COMMAND_VERSION || version > COMMAND_VERSION || index > head.index {
         scan.report("L12", format!("version {version} was finalized at index {index}"));
     }

@@ -83,7 +83,9 @@ fn mean_difficulty(span: &Span) -> u128 {
 /// Computes e^x - 1 in fixed point from its Taylor series. For x below 25, no product exceeds
 /// 2^106.
 fn exp_m1(x: u128) -> u128 {
-    let (mut sum, mut term, mut order) = (0, x, 1);
+    let mut sum = 0;
+    let mut term = x;
+    let mut order = 1;
     while term > 0 {
         sum += term;
         order += 1;

@@ -231,7 +231,8 @@ impl Attacker {
             pool.own(&session, REMOVED_WALLET);
             Change::UnfollowAddress(REMOVED_WALLET.into())
         } else {
-            let (id, mailbox) = (REMOVED_MAILBOX, pool.unique());
+            let id = REMOVED_MAILBOX;
+            let mailbox = pool.unique();
             pool.run(add_contact(&session, id, Channel::Email, mailbox.as_bytes()));
             pool.run(confirm_contact(HOLDER, id));
             Change::RemoveContact(id)
@@ -327,10 +328,12 @@ impl Attacker {
     /// password.
     pub fn session(&mut self, user_id: u64, kind: CredentialKind) -> String {
         let held = self.sessions.get(&(user_id, kind));
-        let (held, now_ms) = (held.cloned().unwrap_or_default(), self.pool.ledger.now_ms);
+        let held = held.cloned().unwrap_or_default();
+        let now_ms = self.pool.ledger.now_ms;
         let found = self.pool.ledger.view().authenticate(&hash(&held), now_ms);
         let is_fresh = found.unwrap().is_some_and(|it| is_stepped_up(&it.1, now_ms));
-        let (may_log_in, new) = (user_id != HOLDER || self.knows_password(), self.pool.unique());
+        let may_log_in = user_id != HOLDER || self.knows_password();
+        let new = self.pool.unique();
         if is_fresh || !may_log_in || !self.pool.log_in(user_id, kind, &new) {
             return held;
         }

@@ -75,7 +75,8 @@ impl Attacker {
 
     /// Invites another operator and accepts the invitation as the attacker.
     pub fn invite(&mut self) -> bool {
-        let (name, user_id) = (self.pool.unique(), 1_000 + self.pool.ledger.index);
+        let name = self.pool.unique();
+        let user_id = 1_000 + self.pool.ledger.index;
         self.operate(invitation(&name));
         let is_accepted = self.pool.run(Body::AcceptInvitation(AcceptInvitation {
             hash: hash(&name),
@@ -89,7 +90,8 @@ impl Attacker {
     }
 
     fn try_without_session(&mut self, path: &Path, user_id: u64) -> bool {
-        let (wallet, miner) = (self.pick(&WALLETS), self.pick(&ADDRESSES));
+        let wallet = self.pick(&WALLETS);
+        let miner = self.pick(&ADDRESSES);
         match path.name {
             "RegisterUser" => self.register(),
             "LogIn" => {
@@ -115,8 +117,10 @@ impl Attacker {
     }
 
     fn user_change(&mut self, path: &Path, user_id: u64) -> Change {
-        let (secret, miner) = (self.secret(), self.pick(&ADDRESSES).to_owned());
-        let (wallet, mailbox) = (self.pick(&WALLETS), self.pick(&MAILBOXES));
+        let secret = self.secret();
+        let miner = self.pick(&ADDRESSES).to_owned();
+        let wallet = self.pick(&WALLETS);
+        let mailbox = self.pick(&MAILBOXES);
         let user = self.pool.user(user_id).unwrap_or_default();
         match path.name.strip_prefix("ByUser.").unwrap() {
             "FollowAddress" => unwrap_change(follow_address("", &miner)),
@@ -167,7 +171,8 @@ impl Attacker {
     }
 
     fn operator_command(&mut self, path: &Path) -> Body {
-        let (miner, reason) = (self.pick(&ADDRESSES), String::from("test"));
+        let miner = self.pick(&ADDRESSES);
+        let reason = String::from("test");
         let until_ms = self.pool.ledger.now_ms + 10 * DAY_MS;
         if let Some(action) = path.name.strip_prefix("ManageUser.") {
             return self.account_action(action);
@@ -234,7 +239,8 @@ impl Attacker {
         let payout_id = view.next_payout_id().unwrap() - 1;
         let last_sale_id = view.next_sale_id().unwrap() - 1;
         let sale_id = last_sale_id.saturating_sub(self.random.random_range(0..3));
-        let (wallet, amount_atomic) = (self.pick(&WALLETS), self.pick(&AMOUNTS));
+        let wallet = self.pick(&WALLETS);
+        let amount_atomic = self.pick(&AMOUNTS);
         match path.name {
             "ApprovePayout" => approve_payout(payout_id),
             "RejectPayout" => reject_payout(payout_id),

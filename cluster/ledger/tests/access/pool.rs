@@ -144,7 +144,8 @@ impl Pool {
         if version_needed(&body) > self.version {
             return false;
         }
-        let (row, is_from_panel) = (row_of(&body), matches!(body, Body::ByOperator(_)));
+        let row = row_of(&body);
+        let is_from_panel = matches!(body, Body::ByOperator(_));
         let before = self.ledger.view().accounts().unwrap();
         author.clone_into(&mut self.ledger.author);
         let is_accepted = !matches!(self.ledger.run(body), Outcome::Rejected(_));

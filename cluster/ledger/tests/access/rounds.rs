@@ -92,8 +92,8 @@ impl Pool {
         if !self.ledger.view().is_credit_due(now_ms).unwrap() {
             return;
         }
-        let (earned_atomic, commissions_atomic) =
-            (self.attacker_earnings_atomic(), self.own_commissions_atomic());
+        let earned_atomic = self.attacker_earnings_atomic();
+        let commissions_atomic = self.own_commissions_atomic();
         while self.ledger.view().is_credit_due(now_ms).unwrap() {
             assert!(self.run(Body::CreditMiners(CreditMiners {})));
         }
@@ -167,13 +167,15 @@ impl Pool {
 
     /// The network charges no fee, so every payee receives the whole debit.
     fn reserve_payout(&mut self) -> Option<Payout> {
-        let (view, settings) = (self.ledger.view(), self.settings());
+        let view = self.ledger.view();
+        let settings = self.settings();
         let taken_atomic = view.payout_debits_on_day(self.ledger.now_ms).unwrap();
         let mut remaining_atomic = match settings.payout_daily_limit_atomic {
             0 => u64::MAX,
             limit_atomic => limit_atomic.saturating_sub(taken_atomic),
         };
-        let (threshold_atomic, mut payees) = (settings.payout_threshold_atomic, Vec::new());
+        let threshold_atomic = settings.payout_threshold_atomic;
+        let mut payees = Vec::new();
         let payable = view.payable(threshold_atomic, settings.payout_payees_max as usize);
         for (address, balance_atomic) in payable.unwrap() {
             let debit_atomic = balance_atomic.min(remaining_atomic);
@@ -194,7 +196,8 @@ impl Pool {
     }
 
     fn finish_payout(&mut self, payout: Payout) {
-        let (payout_id, tx_hash) = (payout.id, hash(&self.unique()));
+        let payout_id = payout.id;
+        let tx_hash = hash(&self.unique());
         let attacker_payees = payout.payees.iter().filter(|it| is_attacker_address(&it.address));
         if is_suspect(&payout) {
             assert!(self.run_as("bob", reject_payout(payout_id)));

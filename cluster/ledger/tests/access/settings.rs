@@ -25,7 +25,8 @@ pub fn with_altered_field(current: &Settings, row: &str, choice: usize) -> Setti
 }
 
 fn alter_pool(it: &mut Settings, field: &str, choice: usize) {
-    let (bps, is_on) = ([0, 10_000][choice], choice == 1);
+    let bps = [0, 10_000][choice];
+    let is_on = choice == 1;
     match field {
         "network" => it.network = "testnet".into(),
         "pool_address" => it.pool_address = "x0".into(),

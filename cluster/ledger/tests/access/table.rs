@@ -51,7 +51,8 @@ pub static BLANKS: LazyLock<BTreeMap<&str, Body>> = LazyLock::new(|| {
 /// Yields the message once for each tag of its `oneof`, set to an empty value.
 fn variants<M: Message + Default>() -> impl Iterator<Item = M> {
     (10..256).filter_map(|tag| {
-        let (mut nested, mut scalar) = (Vec::new(), Vec::new());
+        let mut nested = Vec::new();
+        let mut scalar = Vec::new();
         prost::encoding::message::encode(tag, &(), &mut nested);
         prost::encoding::uint64::encode(tag, &0, &mut scalar);
         let decoded = M::decode(&nested[..]).or_else(|_| M::decode(&scalar[..]));
@@ -204,7 +205,8 @@ fn owner_settings_permissions_match_the_table() {
     let mut pool = Pool::new(COMMAND_VERSION, false, 0);
     assert!(pool.run(create_user(10, "ann", Role::Owner)));
     assert!(pool.log_in(10, CredentialKind::PanelSession, "ann"));
-    let (current, now_ms) = (pool.settings(), pool.ledger.now_ms);
+    let current = pool.settings();
+    let now_ms = pool.ledger.now_ms;
     let is_accepted = |body| {
         let command = raftpool_ledger::compose("ann", now_ms, body);
         pool.ledger.view().preview_rejection(&command).unwrap().is_none()

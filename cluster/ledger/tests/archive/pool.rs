@@ -81,7 +81,8 @@ impl Pool {
     }
 
     fn block(&mut self, number: u8, is_settled: bool) {
-        let (hash, share) = ([number; 32], sample_share("a", 10, 1_000));
+        let hash = [number; 32];
+        let share = sample_share("a", 10, 1_000);
         self.ledger.apply_ok(record_block(hash, number.into(), share));
         self.ledger.apply_ok(if is_settled {
             settle_block(hash, 900_000_007, number.into())
@@ -178,7 +179,8 @@ fn reward(view: &LedgerView<'_>, block: &Block, miner: &str) -> Option<u64> {
 }
 
 fn journal(view: &LedgerView<'_>) -> Vec<String> {
-    let (mut all, mut after) = (Vec::new(), None);
+    let mut all = Vec::new();
+    let mut after = None;
     loop {
         let entries = view.journal(JournalQuery::After(after), 7).unwrap();
         let Some(last) = entries.last() else { break };

@@ -44,7 +44,8 @@ fn one_session_follows_owns_and_groups_the_addresses_of_both_coins() {
 fn ownership_proof_is_not_valid_across_coins() {
     let mut ledger = two_coins();
     ledger.work("a", &["w"]);
-    let (session, proof) = (ledger.register(2), ledger.sign("a"));
+    let session = ledger.register(2);
+    let proof = ledger.sign("a");
     ledger.assert_invalid(as_user(&session, Change::OwnAddress(proof)), "miner");
     ledger.assert_invalid(follow_address(&session, "a"), "miner");
 }

@@ -188,7 +188,8 @@ pub fn payees() -> Vec<Body> {
     // Minutes pass between commands, so each sensitive change needs a new session.
     let log_in = |session| log_in(145, CredentialKind::Session, session);
     let choose = |session, payee: &str| {
-        let (code, payee) = ("payeecode".into(), payee.into());
+        let code = "payeecode".into();
+        let payee = payee.into();
         as_user(session, Change::SetReferrer(SetReferrer { code, payee }))
     };
     vec![

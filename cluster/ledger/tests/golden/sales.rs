@@ -33,7 +33,8 @@ fn to_seller(from: Account, amount_atomic: u64) -> Body {
 /// The key is spelled out, because keys that providers have stored must remain parseable.
 fn lost_sale() -> Sale {
     let tag = blake3::derive_key("raftpool sale key: address", SELLER.as_bytes());
-    let (prefix, tag) = (key_prefix(&sample_settings()), super::hex(&tag[..8]));
+    let prefix = key_prefix(&sample_settings());
+    let tag = super::hex(&tag[..8]);
     Sale {
         key: format!("{prefix}{tag}-3b9aca00-0123456789abcdef"),
         miner: SELLER.into(),

@@ -151,7 +151,8 @@ fn rebate_paid_before_restore_is_not_credited_again() {
         ledger.apply_ok(settle_block([1; 32], 1_000_000, 1));
         ledger.reconcile(&[("a", 990_000 + 4_000)]);
         ledger.run_on(MONDAY + 1 + days_until_the_next_run);
-        let (miner, accounts) = (ledger.miner("a"), ledger.accounts());
+        let miner = ledger.miner("a");
+        let accounts = ledger.accounts();
         assert_eq!((miner.earned_atomic, miner.balance_atomic), (994_000, 0));
         assert_eq!((accounts.reserve_atomic, accounts.fees_pplns_atomic), (reserve_atomic, 6_000));
     }
@@ -182,7 +183,8 @@ fn random_corrections_keep_every_invariant() {
         A::FeesPplns,
         A::Debt,
     ];
-    let (mut reversed, mut with_debt) = (0, 0);
+    let mut reversed = 0;
+    let mut with_debt = 0;
     for seed in 0..60 {
         println!("seed {seed}");
         let mut random = StdRng::seed_from_u64(seed);

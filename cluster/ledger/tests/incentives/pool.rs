@@ -63,7 +63,8 @@ pub fn name(user: u64) -> String {
 }
 
 pub fn set_referrer(session: &str, code: &str, payee: &str) -> Body {
-    let (code, payee) = (code.into(), payee.into());
+    let code = code.into();
+    let payee = payee.into();
     as_user(session, Change::SetReferrer(SetReferrer { code, payee }))
 }
 
@@ -88,7 +89,8 @@ impl TestLedger {
     }
 
     pub fn credit_all(&mut self, shares: Vec<Share>) {
-        let (credited, rejected) = (shares.len() as u32, Vec::new());
+        let credited = shares.len() as u32;
+        let rejected = Vec::new();
         let outcome = self.run(credit_shares(self.index, shares));
         assert_eq!(outcome, Outcome::SharesCredited { credited, rejected });
     }

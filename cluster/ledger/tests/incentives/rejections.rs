@@ -190,7 +190,8 @@ fn operator_cannot_move_set_aside_funds_or_announced_bonus() {
 #[test]
 fn incentives_require_version_3() {
     let mut ledger = TestLedger::before_version_3();
-    let (binding, referrer) = (ledger.binding("a", 1), set_referrer("s", "abcdefg8", "a"));
+    let binding = ledger.binding("a", 1);
+    let referrer = set_referrer("s", "abcdefg8", "a");
     let emptying = move_one(Account::Bonus, Account::Reserve);
     for body in [
         &STEP,

@@ -130,7 +130,8 @@ impl Simulation {
                     .partition(|share| self.random.random_range(0..NETWORK) < share.difficulty);
                 self.ledger.credit_all(others);
                 for share in found {
-                    let (hash, height) = (self.random.random(), self.ledger.index);
+                    let hash = self.random.random();
+                    let height = self.ledger.index;
                     self.ledger.apply_ok(record_block(hash, height, share));
                     self.ledger.apply_ok(settle_block(hash, BLOCK + FEES, height));
                 }
@@ -156,14 +157,15 @@ impl Simulation {
 /// previous month's within `following`.
 fn check_forecast(schemes: &[Scheme], replayed: f64, following: f64) {
     let mut pool = Simulation::new(schemes, |_| Vec::new(), |_| {});
-    let (mut forecasts, mut drops) = (Vec::new(), Vec::new());
+    let mut forecasts = Vec::new();
+    let mut drops = Vec::new();
     for _ in 0..6 {
         let mut with_incentives = pool.clone();
         with_incentives.ledger.apply_ok(set_incentives(incentive_rules()));
         with_incentives.mine(30);
         pool.mine(30);
-        let (cost, decrease) =
-            (pool.forecast(), pool.operator_funds() - with_incentives.operator_funds());
+        let cost = pool.forecast();
+        let decrease = pool.operator_funds() - with_incentives.operator_funds();
         assert!(decrease <= cost.at_most_atomic.into());
         let parts = [cost.rebates_atomic, cost.commissions_atomic, cost.bonus_pool_atomic];
         assert!(!parts.contains(&0), "{cost:?}");
@@ -175,7 +177,8 @@ fn check_forecast(schemes: &[Scheme], replayed: f64, following: f64) {
             drops.iter().zip(&forecasts).map(|(drops, forecasts)| (drops / forecasts - 1.0).abs());
         errors.fold(0.0, f64::max)
     };
-    let (same, next) = (worst(&drops), worst(&drops[1..]));
+    let same = worst(&drops);
+    let next = worst(&drops[1..]);
     let overall = drops.iter().sum::<f64>() / forecasts.iter().sum::<f64>();
     println!(
         "seed {}, {schemes:?}: income fell by {overall:.4} of the forecast; worst month off by {:.2} % \

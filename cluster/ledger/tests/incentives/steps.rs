@@ -151,7 +151,9 @@ fn bonus_pool_deposit_during_a_run_affects_all_miners_equally() {
 
 #[test]
 fn address_that_changes_account_during_a_run_is_counted_once() {
-    let (mover, middle, last) = (miner(MINERS - 1), miner(MINERS / 2), miner(MINERS));
+    let mover = miner(MINERS - 1);
+    let middle = miner(MINERS / 2);
+    let last = miner(MINERS);
     let mut observed = BTreeSet::new();
     for (old, new) in [("m1", last.as_str()), (&middle, &last), (&last, "m1")] {
         let mut ledger = crowded_ledger();

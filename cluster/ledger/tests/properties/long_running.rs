@@ -152,7 +152,8 @@ impl Scenario {
             77..84 => self.bind(user),
             84..86 => self.manage(user),
             86..88 => {
-                let (miner, is_held) = (self.miner(), self.below(3) == 0);
+                let miner = self.miner();
+                let is_held = self.below(3) == 0;
                 self.apply(Body::HoldAddress(HoldAddress {
                     miner,
                     is_held,
@@ -235,7 +236,8 @@ impl Scenario {
 
     fn find_or_settle(&mut self) {
         if self.maturing.is_empty() || self.below(3) == 0 {
-            let (hash, share) = (self.random.random(), self.share());
+            let hash = self.random.random();
+            let share = self.share();
             self.maturing.push(hash);
             return self.apply(record_block(hash, 1, share));
         }
@@ -255,7 +257,8 @@ impl Scenario {
     }
 
     fn change_settings(&mut self) {
-        let (donation_bps, floor) = (self.bps(), self.below(150_000));
+        let donation_bps = self.bps();
+        let floor = self.below(150_000);
         let settings = Settings {
             pplns_fee_bps: self.bps(),
             solo_fee_bps: self.bps(),
@@ -322,7 +325,8 @@ impl Scenario {
     }
 
     fn own_or_unfollow(&mut self, user: u64) {
-        let (session, miner) = (self.log_in(user), self.miner());
+        let session = self.log_in(user);
+        let miner = self.miner();
         let change = match self.below(4) {
             0 => Change::UnfollowAddress(miner),
             _ => Change::OwnAddress(AddressProof { owner_session_hash: self.sign(&miner), miner }),
@@ -331,7 +335,8 @@ impl Scenario {
     }
 
     fn refer(&mut self, user: u64) {
-        let (session, payee) = (self.log_in(user), self.miner());
+        let session = self.log_in(user);
+        let payee = self.miner();
         if self.below(8) > 0 {
             self.apply(follow_address(&session, &payee));
         }

@@ -341,7 +341,8 @@ impl Model {
             return None;
         }
         let key = (creation.miner.clone(), creation.token_hash[..8].to_vec());
-        let (hash, worker) = (creation.token_hash.clone(), creation.worker.clone());
+        let hash = creation.token_hash.clone();
+        let worker = creation.worker.clone();
         let token = (hash, worker, creation.expires_at_ms);
         let known = self.tokens.entry(key).or_insert(token);
         (known.0 == creation.token_hash).then(|| "Done".into())
@@ -567,7 +568,8 @@ impl Model {
         }
         let share = command.share.as_ref().unwrap();
         let entry = self.assign(std::slice::from_ref(share), true).pop()?;
-        let (finder, scheme) = (entry.miner.clone(), entry.scheme);
+        let finder = entry.miner.clone();
+        let scheme = entry.scheme;
         self.record_shares(&[entry]);
         let settings = self.settings.as_ref().unwrap();
         let (fee_bps, mut weights) = match scheme {
@@ -628,7 +630,8 @@ impl Model {
         let total: U256 = block.weights.values().copied().map(U256::from).sum();
         for (miner, weight) in &block.weights {
             let part = |of: u64| (U256::from(of) * U256::from(*weight) / total).to::<u64>();
-            let (own, kept) = (part(fee), part(fee - donation));
+            let own = part(fee);
+            let kept = part(fee - donation);
             let set_aside = self.incentives.record_fee(miner, self.time_ms, own, source, kept);
             self.incentives.count_fee_case(block.scheme, set_aside > 0);
             *held -= set_aside;
@@ -640,7 +643,9 @@ impl Model {
 
     fn move_funds(&mut self, funds: &MoveFunds) -> Expected {
         use Account as A;
-        let (from, to, amount) = (funds.from(), funds.to(), funds.amount_atomic);
+        let from = funds.from();
+        let to = funds.to();
+        let amount = funds.amount_atomic;
         let fee = |account| match account {
             A::FeesPplns => Some(Scheme::Pplns),
             A::FeesSolo => Some(Scheme::Solo),
@@ -888,11 +893,13 @@ impl Model {
         let of_pool = spend.fee_atomic.min(pool_fees) * u64::from(is_borne_by_pool);
         let pool_budget = self.accounts.draw(of_pool);
         self.accounts.spend(&pool_budget, of_pool);
-        let (fee, count) = (spend.fee_atomic - of_pool, spend.payees.len() as u64);
+        let fee = spend.fee_atomic - of_pool;
+        let count = spend.payees.len() as u64;
         let mut payees = Vec::new();
         for (paid, position) in spend.payees.iter().zip(0..) {
             let part = fee / count + u64::from(position < fee % count);
-            let (address, transfer_atomic) = (paid.address.clone(), paid.amount_atomic);
+            let address = paid.address.clone();
+            let transfer_atomic = paid.amount_atomic;
             let debit_atomic = transfer_atomic + part;
             let miner = self.miners.entry(address.clone()).or_default();
             let lost = debit_atomic.saturating_sub(miner.balance);

@@ -99,7 +99,8 @@ impl Model {
     }
 
     fn reserve(&mut self, miner: usize) -> bool {
-        let (seller, now_ms) = (&self.sellers[miner], self.now_ms);
+        let seller = &self.sellers[miner];
+        let now_ms = self.now_ms;
         let is_open =
             |it: &Sale| it.miner == miner && it.state != State::Paid && !is_returned(it.state);
         let today = self.sales.iter().filter(|it| it.reserved_ms / DAY_MS == now_ms / DAY_MS);
@@ -140,7 +141,8 @@ impl Model {
     }
 
     fn attempt(&mut self, position: usize) -> bool {
-        let (sale, now_ms) = (&mut self.sales[position], self.now_ms);
+        let sale = &mut self.sales[position];
+        let now_ms = self.now_ms;
         let has_destination = self.sellers[sale.miner].returns < 2;
         let is_allowed = !self.is_paused
             && match sale.state {
@@ -213,8 +215,8 @@ impl Model {
 
     fn transition(&mut self, position: usize, to: State, is_at_fault: bool) {
         let sale = &mut self.sales[position];
-        let (from, seller) =
-            (std::mem::replace(&mut sale.state, to), &mut self.sellers[sale.miner]);
+        let from = std::mem::replace(&mut sale.state, to);
+        let seller = &mut self.sellers[sale.miner];
         if from != to && to == State::Paid {
             self.bought += sale.amount;
             (seller.has_been_paid, seller.next_ms) = (true, 0);

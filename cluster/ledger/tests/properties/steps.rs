@@ -402,7 +402,8 @@ fn record_restore(version: u32) -> Body {
 }
 
 fn sample(position: u64, fees: u64) -> Body {
-    let (first_topoheight, fees_atomic) = (100 + 10 * position, 1_000 * position + 37_777 * fees);
+    let first_topoheight = 100 + 10 * position;
+    let fees_atomic = 1_000 * position + 37_777 * fees;
     Body::PublishNetworkSample(PublishNetworkSample {
         first_topoheight,
         last_topoheight: first_topoheight + 9,

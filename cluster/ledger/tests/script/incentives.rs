@@ -28,8 +28,10 @@ impl Interpreter {
         if verb == "credit" {
             return Ok(Body::CreditMiners(CreditMiners {}));
         }
-        let (miner, user) = (args.name(0)?.to_owned(), args.number("account", 1)?);
-        let (code, session) = (format!("account{user}"), self.entry.index.to_string());
+        let miner = args.name(0)?.to_owned();
+        let user = args.number("account", 1)?;
+        let code = format!("account{user}");
+        let session = self.entry.index.to_string();
         let printed = self.output.len();
         for body in [
             register_user(user, &code, &code),
@@ -87,7 +89,8 @@ fn tier(text: &str) -> Result<FeeTier> {
 
 /// Formats the credits of the latest run.
 pub(super) fn credits(view: &LedgerView<'_>) -> String {
-    let (mut text, day) = (String::new(), view.credit_run().unwrap().day);
+    let mut text = String::new();
+    let day = view.credit_run().unwrap().day;
     for miner in view.miners(None, 100).unwrap() {
         let newest = view.credits(&miner.address, None, 1).unwrap().pop();
         if let Some(credit) = newest.filter(|credit| credit.day == day) {
@@ -115,15 +118,18 @@ pub(super) fn bonuses(view: &LedgerView<'_>) -> String {
     let mut text = String::new();
     for bonus in view.bonuses(None, 100).unwrap() {
         let (first, last) = (bonus.period.first_day, bonus.period.last_day);
-        let (bonus_pool, mark, work) =
-            (bonus.bonus_pool_atomic, bonus.mark_work, bonus.shared_work);
+        let bonus_pool = bonus.bonus_pool_atomic;
+        let mark = bonus.mark_work;
+        let work = bonus.shared_work;
         writeln!(
             text,
             "days {first} to {last}: pot {bonus_pool}, mark {mark}, work of all who share {work}"
         )
         .unwrap();
         for part in view.bonus_parts(last, None, 100).unwrap() {
-            let (miner, work, amount) = (part.miner, part.work, part.amount_atomic);
+            let miner = part.miner;
+            let work = part.work;
+            let amount = part.amount_atomic;
             writeln!(text, "  {miner}: work {work}, bonus {amount}").unwrap();
         }
     }

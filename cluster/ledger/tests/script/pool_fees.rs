@@ -33,7 +33,8 @@ pub(super) fn recipients(args: &ScriptArgs<'_>) -> Result<BTreeMap<String, u32>>
 /// Formats one line per day, and checks that paging one command at a time yields the same net
 /// income.
 pub(super) fn income(view: &LedgerView<'_>) -> String {
-    let (mut paged, mut next) = (BTreeMap::<u64, i128>::new(), Some(0));
+    let mut paged = BTreeMap::<u64, i128>::new();
+    let mut next = Some(0);
     while let Some(index) = next {
         let page = view.income(0, index, 1).unwrap();
         for (day, income) in page.days {

@@ -17,7 +17,8 @@ use super::{Interpreter, Result, ScriptArgs, number};
 
 impl Interpreter {
     pub(super) fn sale_command(&mut self, verb: &str, args: &ScriptArgs<'_>) -> Result<Body> {
-        let (id, first) = (args.number("id", 1)?, args.name(0)?);
+        let id = args.number("id", 1)?;
+        let first = args.name(0)?;
         Ok(match verb {
             "gateway" => {
                 let terms = GatewaySettings { currency: first.into(), ..sample_gateway() };
@@ -25,7 +26,8 @@ impl Interpreter {
             }
             "price" => sample_price(first, number(args.name(1)?)?, self.now_ms),
             "destination" => {
-                let (printed, id) = (self.output.len(), self.entry.index);
+                let printed = self.output.len();
+                let id = self.entry.index;
                 let session = format!("sale {id}");
                 self.apply(verb, log_in(1, CredentialKind::Session, &session));
                 self.output.truncate(printed);

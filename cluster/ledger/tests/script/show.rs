@@ -69,8 +69,10 @@ impl Interpreter {
             "strays" => strays(&view),
             "version" => {
                 let finalized = view.finalized_version().unwrap();
-                let (version, index) = (finalized.version, finalized.index);
-                let (author, reason) = (finalized.author, finalized.reason);
+                let version = finalized.version;
+                let index = finalized.index;
+                let author = finalized.author;
+                let reason = finalized.reason;
                 format!("version {version} since entry {index} by {author:?}: {reason:?}")
             }
             "nearest" => format!("{:?}", view.weights_nearest(number(args.name(1)?)?).unwrap()),
@@ -78,7 +80,8 @@ impl Interpreter {
             "beginning" => match view.last_restore().unwrap() {
                 None => "never".into(),
                 Some(began) => {
-                    let (time, kept) = (began.time_ms, began.kept_until_ms);
+                    let time = began.time_ms;
+                    let kept = began.kept_until_ms;
                     format!("at {time} with books up to {kept}: {}", began.reason)
                 }
             },
@@ -168,7 +171,8 @@ fn journal(view: &LedgerView<'_>) -> String {
         amounts.collect::<Vec<_>>().join(", ")
     };
     for entry in view.journal(JournalQuery::After(None), 100).unwrap() {
-        let (index, kind) = (entry.index, entry_kind_name(entry.kind));
+        let index = entry.index;
+        let kind = entry_kind_name(entry.kind);
         writeln!(text, "{index} {kind}: {}", amounts(&entry.amounts)).unwrap();
         for line in view.journal_lines(&entry, None, 100).unwrap() {
             write!(text, "  {}: {}", line.miner, amounts(&line.amounts)).unwrap();
@@ -198,9 +202,12 @@ fn reserve(view: &LedgerView<'_>) -> String {
 
 fn terms(view: &LedgerView<'_>, miner: &str) -> String {
     let terms = view.miner_settings(miner).unwrap();
-    let (own, threshold) = (terms.own_threshold_atomic, terms.threshold_atomic);
-    let (own_scheme, scheme) = (scheme_name(terms.own_scheme), scheme_name(terms.scheme));
-    let (by, hold) = (terms.last_change, terms.hold.map(|hold| hold.reason));
+    let own = terms.own_threshold_atomic;
+    let threshold = terms.threshold_atomic;
+    let own_scheme = scheme_name(terms.own_scheme);
+    let scheme = scheme_name(terms.scheme);
+    let by = terms.last_change;
+    let hold = terms.hold.map(|hold| hold.reason);
     format!(
         "threshold {own}, in force {threshold}; scheme {own_scheme}, in force {scheme}; set by \
          {by:?}; held {hold:?}"
@@ -210,7 +217,9 @@ fn terms(view: &LedgerView<'_>, miner: &str) -> String {
 fn holds(view: &LedgerView<'_>) -> String {
     let holds = view.holds(None, 100).unwrap();
     let lines = holds.iter().map(|hold| {
-        let (miner, reason, author) = (&hold.miner, &hold.reason, &hold.author);
+        let miner = &hold.miner;
+        let reason = &hold.reason;
+        let author = &hold.author;
         format!("{miner}: {reason}, since {} by {author}\n", hold.since_ms)
     });
     lines.collect()
@@ -281,14 +290,16 @@ fn payouts(view: &LedgerView<'_>) -> String {
         let variants: Vec<String> =
             payout.variants.iter().map(|variant| name(&variant.tx_hash)).collect();
         let payees: Vec<&str> = payout.payees.iter().map(|payee| payee.address.as_str()).collect();
-        let (id, nonce) = (payout.id, payout.nonce);
+        let id = payout.id;
+        let nonce = payout.nonce;
         writeln!(text, "{id}: nonce {nonce}, {payees:?}, variants {variants:?}, {status}").unwrap();
     }
     if let Some(reason) = view.payouts_paused().unwrap() {
         writeln!(text, "paused: {reason}").unwrap();
     }
     let open = view.open_payout().unwrap().map_or(0, |payout| payout.id);
-    let (next, nonce) = (view.next_payout_id().unwrap(), view.payout_nonce_floor().unwrap());
+    let next = view.next_payout_id().unwrap();
+    let nonce = view.payout_nonce_floor().unwrap();
     text + &format!("open {open}, next {next}, nonce at least {nonce}")
 }
 
@@ -353,9 +364,11 @@ fn fees(view: &LedgerView<'_>) -> String {
         fees.last_topoheight,
     );
     for sample in view.network_samples().unwrap() {
-        let (first, last, blocks) =
-            (sample.first_topoheight, sample.last_topoheight, sample.blocks);
-        let (sum, max) = (sample.fees_atomic, sample.fees_max_atomic);
+        let first = sample.first_topoheight;
+        let last = sample.last_topoheight;
+        let blocks = sample.blocks;
+        let sum = sample.fees_atomic;
+        let max = sample.fees_max_atomic;
         let note = if sample.is_counted { "" } else { ", left out" };
         writeln!(text, "  {first} to {last}, {blocks} blocks: fees {sum}, at most {max}{note}")
             .unwrap();
@@ -367,10 +380,14 @@ fn strays(view: &LedgerView<'_>) -> String {
     let counts = view.stray_counts().unwrap();
     let mut text = format!("{} kept, {} open\n", counts.total, counts.unacknowledged);
     for stray in view.stray_blocks().unwrap() {
-        let (name, topoheight) = (name(&stray.hash), stray.topoheight);
-        let (amount, at) = (stray.amount_atomic, stray.reported_at_ms);
+        let name = name(&stray.hash);
+        let topoheight = stray.topoheight;
+        let amount = stray.amount_atomic;
+        let at = stray.reported_at_ms;
         let status = stray.acknowledgement.map_or("open".to_owned(), |by| {
-            let (author, reason, at) = (by.author, by.reason, by.acknowledged_at_ms);
+            let author = by.author;
+            let reason = by.reason;
+            let at = by.acknowledged_at_ms;
             format!("{reason}, by {author} at {at}")
         });
         writeln!(text, "  {name} at {topoheight} for {amount}, reported at {at}: {status}")
@@ -426,8 +443,12 @@ fn tokens(view: &LedgerView<'_>, miner: &str) -> String {
     let mut text = format!("required {}\n", gate.is_required);
     for token in gate.tokens {
         let (name, id) = (name(&token.hash), name(&token.id()));
-        let (label, ending, author) = (token.label, token.ending, token.author);
-        let (worker, end, created) = (token.worker, token.expires_at_ms, token.created_at_ms);
+        let label = token.label;
+        let ending = token.ending;
+        let author = token.author;
+        let worker = token.worker;
+        let end = token.expires_at_ms;
+        let created = token.created_at_ms;
         writeln!(
             text,
             "{name} ({id}, {ending}) \"{label}\" for {worker:?} until {end:?}, made at {created} by {author}"
@@ -440,7 +461,9 @@ fn tokens(view: &LedgerView<'_>, miner: &str) -> String {
 fn rules(view: &LedgerView<'_>) -> String {
     let rules = view.token_rules(None, 100).unwrap();
     let lines = rules.iter().map(|rule| {
-        let (address, is_required, tokens) = (&rule.address, rule.is_required, rule.tokens);
+        let address = &rule.address;
+        let is_required = rule.is_required;
+        let tokens = rule.tokens;
         format!("{address}: required {is_required}, tokens {tokens}\n")
     });
     let changed = view.tokens_changed_index().unwrap();

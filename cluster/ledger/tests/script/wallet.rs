@@ -87,7 +87,8 @@ pub(super) fn move_wallet(args: &ScriptArgs<'_>) -> Result<Body> {
 }
 
 pub(super) fn show_wallet(view: &LedgerView<'_>) -> String {
-    let (settings, wallet) = (view.settings(), view.wallet_history().unwrap());
+    let settings = view.settings();
+    let wallet = view.wallet_history().unwrap();
     let settings = settings.unwrap().unwrap();
     format!(
         "{} on {} after {:?}, from payout {} and block {}\n\

@@ -41,7 +41,8 @@ fn last_change(ledger: &TestLedger) -> view::Change {
 #[test]
 fn address_ban_covers_all_workers_and_the_longer_ban_wins() {
     let mut ledger = TestLedger::new();
-    let (soon, late) = (ledger.now_ms + HOUR_MS, ledger.now_ms + DAY_MS);
+    let soon = ledger.now_ms + HOUR_MS;
+    let late = ledger.now_ms + DAY_MS;
     ledger.apply_ok(create_ban("a", "w", "", late));
     let change = last_change(&ledger);
     assert!(matches!(change, view::Change::WorkerBanned(_)));

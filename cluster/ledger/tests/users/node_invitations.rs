@@ -8,7 +8,8 @@ use raftpool_ledger::view::Change as Audited;
 use super::fixture::*;
 
 fn invite(secret: u8, lifetime_ms: u64) -> Body {
-    let (hash, reason) = (vec![secret; 32], "test".into());
+    let hash = vec![secret; 32];
+    let reason = "test".into();
     Body::InviteNode(InviteNode { hash, lifetime_ms, replaces_node_id: 0, reason })
 }
 

@@ -46,7 +46,9 @@ fn approve() -> Body {
 /// Returns commands with the minimum role that they require: every command with empty fields, plus
 /// the variants whose role depends on a field.
 fn role_table() -> Vec<(Body, Option<Role>)> {
-    let (support, cashier, owner) = (Some(Role::Support), Some(Role::Cashier), Some(Role::Owner));
+    let support = Some(Role::Support);
+    let cashier = Some(Role::Cashier);
+    let owner = Some(Role::Owner);
     let empty = (10..256).filter_map(|tag| {
         let mut bytes = Vec::new();
         prost::encoding::message::encode(tag, &(), &mut bytes);
@@ -97,7 +99,8 @@ fn role_table() -> Vec<(Body, Option<Role>)> {
 
 #[test]
 fn each_role_is_permitted_exactly_the_listed_commands() {
-    let (ledger, table) = (with_operators(), role_table());
+    let ledger = with_operators();
+    let table = role_table();
     let names = BTreeSet::from_iter(table.iter().map(|(body, _)| command_name(body)));
     assert_eq!(names, COMMAND_NAMES.iter().copied().collect());
     for (body, min_role) in table {

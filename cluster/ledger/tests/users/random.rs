@@ -63,9 +63,11 @@ impl Scenario {
     }
 
     fn common_command(&mut self, user_id: u64, session: &str) -> Body {
-        let (id, miner) = (self.pick(&[1, 2]), self.pick(&["a", "b"]));
-        let (channel, kind, is_on) =
-            (self.pick(&CHANNELS[..2]), self.pick(&KINDS), self.random.random());
+        let id = self.pick(&[1, 2]);
+        let miner = self.pick(&["a", "b"]);
+        let channel = self.pick(&CHANNELS[..2]);
+        let kind = self.pick(&KINDS);
+        let is_on = self.random.random();
         self.pick(&[
             follow_address(session, miner),
             create_group(session, id, miner, &[miner]),
@@ -104,7 +106,8 @@ impl Scenario {
     }
 
     fn rare_command(&mut self, user_id: u64, session: &str, proof: Proof) -> Body {
-        let (id, miner) = (self.pick(&[1, 2]), self.pick(&["a", "b"]));
+        let id = self.pick(&[1, 2]);
+        let miner = self.pick(&["a", "b"]);
         let sealed = self.ledger.index.to_le_bytes().to_vec();
         let signed = self.ledger.sign(miner);
         let by = self.pick(&[
@@ -159,7 +162,9 @@ fn run_scenario(seed: u64) -> BTreeSet<&'static str> {
     };
     scenario.ledger.reserve(1);
     let money = scenario.ledger.view().accounts().unwrap();
-    let (mut done, mut log, mut had_owner) = (BTreeSet::new(), vec![sweep()], false);
+    let mut done = BTreeSet::new();
+    let mut log = vec![sweep()];
+    let mut had_owner = false;
     for _ in 0..3_000 {
         scenario.ledger.now_ms += match scenario.random.random_range(0..150) {
             0 => scenario.pick(&[1, 1, 8, 100]) * DAY_MS,

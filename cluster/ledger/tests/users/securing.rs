@@ -148,9 +148,11 @@ type MinerSettings = (u64, Scheme, bool, Vec<String>);
 
 fn terms(ledger: &TestLedger, miner: &str) -> MinerSettings {
     ledger.view().in_coin(ledger.coin, |view| {
-        let (own, gate) = (view.miner_settings(miner).unwrap(), view.token_policy(miner).unwrap());
+        let own = view.miner_settings(miner).unwrap();
+        let gate = view.token_policy(miner).unwrap();
         let labels = gate.tokens.into_iter().map(|it| it.label).collect();
-        let (threshold_atomic, scheme) = (own.own_threshold_atomic, own.own_scheme);
+        let threshold_atomic = own.own_threshold_atomic;
+        let scheme = own.own_scheme;
         (threshold_atomic, scheme, gate.is_required, labels)
     })
 }

@@ -25,7 +25,8 @@ struct Takeover {
 impl Takeover {
     /// Logs in with every factor on the account, all of which the attacker added.
     fn log_in(&mut self) {
-        let (user, session) = (self.ledger.user(), format!("session {}", self.ledger.index));
+        let user = self.ledger.user();
+        let session = format!("session {}", self.ledger.index);
         let totp_step = if user.sealed_totp.is_empty() { 0 } else { user.totp_step + 1 };
         let passkey = user.passkeys.first().map(|known| PasskeyUse {
             credential_id: known.credential_id.clone(),
@@ -42,7 +43,8 @@ impl Takeover {
 
     /// Performs a random action, and returns whether it was sensitive and succeeded.
     fn act(&mut self) -> bool {
-        let (session, fresh) = (self.held[0].clone(), self.ledger.index.to_string());
+        let session = self.held[0].clone();
+        let fresh = self.ledger.index.to_string();
         let id = *CONTACTS.choose(&mut self.random).unwrap();
         let sealed = format!("sealed {fresh}").into_bytes();
         let by = |change| as_user(&session, change);
@@ -121,7 +123,8 @@ fn take_over(seed: u64, version: u32) {
         random: StdRng::seed_from_u64(seed),
         held: Vec::new(),
     };
-    let (began_ms, has_password) = (it.ledger.now_ms, it.random.random());
+    let began_ms = it.ledger.now_ms;
+    let has_password = it.random.random();
     it.log_in();
     for _ in 0..it.random.random_range(1..40) {
         if it.random.random_bool(0.2) {

@@ -68,7 +68,8 @@ impl CertificateError {
     }
 
     pub(super) fn unusable(path: impl Into<PathBuf>, problem: impl ToString) -> Self {
-        let (path, problem) = (path.into(), problem.to_string());
+        let path = path.into();
+        let problem = problem.to_string();
         Self::Unusable { path, problem }
     }
 

@@ -502,13 +502,15 @@ mod tests {
     #[test]
     fn renewed_certificate_is_used_only_if_newer_and_trusted() {
         let root = tempfile::tempdir().unwrap();
-        let (provisioned, data) = (root.path().join("given"), root.path().join("data"));
+        let provisioned = root.path().join("given");
+        let data = root.path().join("data");
         fs::create_dir(&data).unwrap();
         let authority = |name: &str| {
             let path = root.path().join(name);
             CertificateAuthority::create(&path, IDENTITY.cluster_id, NOW_MS).unwrap()
         };
-        let (own, other) = (authority("own"), authority("other"));
+        let own = authority("own");
+        let other = authority("other");
         let names = ["pool.example", "10.0.0.7"];
         own.issue(&provisioned, 7, &names.map(str::to_owned), NOW_MS).unwrap();
         let store = CertificateStore::open_renewed(&provisioned, &data, IDENTITY, None).unwrap();

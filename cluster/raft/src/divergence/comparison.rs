@@ -78,7 +78,8 @@ impl Comparison {
             self.record(node, checkpoints.unwrap_or_default());
         }
         let mut evaluation = Evaluation::default();
-        let (mut decided, mut undecided) = (BTreeMap::new(), BTreeMap::new());
+        let mut decided = BTreeMap::new();
+        let mut undecided = BTreeMap::new();
         for checkpoint in own {
             let groups = self.groups(own_id, *checkpoint);
             if self.all_agree(&responders, *checkpoint) {

@@ -321,11 +321,13 @@ impl Channels {
     ) -> impl Service<Uri, Response = TokioIo<PeerStream<()>>, Error = BoxError, Future: Send>
     + Send
     + use<> {
-        let (dialer, address) = (self.dialer.clone(), address.to_owned());
+        let dialer = self.dialer.clone();
+        let address = address.to_owned();
         let registry = self.registry.clone();
         let certificates = self.certificates.clone();
         tower::service_fn(move |_| {
-            let (dialer, address) = (dialer.clone(), address.clone());
+            let dialer = dialer.clone();
+            let address = address.clone();
             let server = server.clone();
             let registry = registry.clone();
             let certificates = certificates.clone();

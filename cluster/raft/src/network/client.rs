@@ -98,7 +98,8 @@ impl Client {
         message: Q,
         method: impl Method<Q, A>,
     ) -> Result<A, Unreachable<TypeConfig>> {
-        let (channels, address) = (self.channels()?, self.address());
+        let channels = self.channels()?;
+        let address = self.address();
         let call = channels.call((self.target, &address), purpose, deadline, message, method);
         // Report every failure as unreachable, so that openraft backs off and retries.
         call.await.map_err(|error| Unreachable::new(&error))
@@ -123,7 +124,8 @@ impl Client {
                     let response = RaftNetworkV2::append_entries(self, request, option).await?;
                     return self.admit(sent, response).map(Some);
                 }
-                let (address, timeout) = (self.address(), option.hard_ttl().max(ENTRIES_TIMEOUT));
+                let address = self.address();
+                let timeout = option.hard_ttl().max(ENTRIES_TIMEOUT);
                 let opened = Pipeline::open(self.channels()?, (self.target, &address), timeout);
                 let mut opened = opened.await.map_err(|error| Unreachable::new(&error))?;
                 opened.send(&request);
@@ -211,7 +213,8 @@ impl RaftNetworkV2<TypeConfig> for Client {
         request: VoteRequest<TypeConfig>,
         option: RPCOption,
     ) -> Result<VoteResponse<TypeConfig>, RPCError<TypeConfig>> {
-        let (ttl, message) = (option.hard_ttl(), self.vote_message(&request)?);
+        let ttl = option.hard_ttl();
+        let message = self.vote_message(&request)?;
         let response = self.call(Purpose::Control, ttl, message, PeerClient::vote);
         convert::vote_response(&response.await?).map_err(invalid_response)
     }
@@ -222,7 +225,8 @@ impl RaftNetworkV2<TypeConfig> for Client {
         request: VoteRequest<TypeConfig>,
         option: RPCOption,
     ) -> Result<VoteResponse<TypeConfig>, RPCError<TypeConfig>> {
-        let (ttl, message) = (option.hard_ttl(), self.vote_message(&request)?);
+        let ttl = option.hard_ttl();
+        let message = self.vote_message(&request)?;
         let response = self.call(Purpose::Control, ttl, message, PeerClient::pre_vote);
         convert::vote_response(&response.await?).map_err(invalid_response)
     }
@@ -264,7 +268,8 @@ impl RaftNetworkV2<TypeConfig> for Client {
         request: TransferLeaderRequest<TypeConfig>,
         option: RPCOption,
     ) -> Result<TransferLeaderResponse<TypeConfig>, RPCError<TypeConfig>> {
-        let (ttl, message) = (option.hard_ttl(), convert::transfer_message(&request));
+        let ttl = option.hard_ttl();
+        let message = convert::transfer_message(&request);
         let response = self.call(Purpose::Control, ttl, message, PeerClient::transfer_leader);
         match response.await?.result {
             Some(peer::transfer_leader_response::Result::Accepted(_)) => Ok(Ok(())),

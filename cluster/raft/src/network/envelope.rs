@@ -72,7 +72,8 @@ pub(crate) fn check(
             name.node_id, own.node_id
         ));
     }
-    let (cluster, expected) = (text(CLUSTER)?, hex::encode(own.cluster_id));
+    let cluster = text(CLUSTER)?;
+    let expected = hex::encode(own.cluster_id);
     if cluster != expected {
         return reject(format!(
             "the request is for cluster {cluster}, but node {} belongs to cluster {expected}",

@@ -61,7 +61,8 @@ impl Pipeline {
         // The window limits the queue.
         let (requests, mut queue) = mpsc::unbounded_channel();
         let queue = stream::poll_fn(move |context| queue.poll_recv(context));
-        let (mut client, request) = (link.client.clone(), channels.request(peer.0, queue));
+        let mut client = link.client.clone();
+        let request = channels.request(peer.0, queue);
         let call = async move { client.stream_entries(request).await.map(Response::into_inner) };
         let responses = Box::pin(call.try_flatten_stream());
         let window = VecDeque::new();

@@ -68,7 +68,8 @@ impl Peer for Service {
             let request = next_append_request(&gate, &call, &mut messages).await?;
             Some((request, (gate, call, messages)))
         });
-        let (results, node) = (node.raft.stream_append(requests), Arc::downgrade(&node));
+        let results = node.raft.stream_append(requests);
+        let node = Arc::downgrade(&node);
         Ok(Response::new(Box::pin(results.map(move |result| {
             let response = result.map_err(stopped)?;
             if !matches!(response, Err(AppendError::HigherVote(_)))
@@ -111,7 +112,8 @@ impl Peer for Service {
         tracing::info!(from_node = caller.node_id, "receiving a snapshot");
         let (vote, files) = snapshot::receive(&node.state, request.into_inner()).await?;
         check_vote_owner(&vote, caller)?;
-        let (meta, size_bytes) = (files.meta().clone(), files.size_bytes());
+        let meta = files.meta().clone();
+        let size_bytes = files.size_bytes();
         let index = meta.last_log_id.map(|last| last.index());
         let snapshot = Snapshot { meta, snapshot: Arc::new(files) };
         let installed = node.raft.install_full_snapshot(vote, snapshot).await;

@@ -100,7 +100,8 @@ async fn feed(
     if !send_part(Part::Header(header)).await? {
         return Ok(());
     }
-    let (started, mut sent) = (Instant::now(), 0_u64);
+    let started = Instant::now();
+    let mut sent = 0_u64;
     for (number, (path, size)) in files.files().into_iter().enumerate() {
         let failed = |error: std::io::Error| format!("cannot read {}: {error}", path.display());
         let mut file = File::open(&path).await.map_err(failed)?;

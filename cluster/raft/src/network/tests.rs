@@ -123,7 +123,8 @@ async fn peer_cannot_impersonate_another_node() {
     assert!(stolen.contains("node 2 sent a request on behalf of node 3"), "{stolen}");
 
     // A non-member cannot propose, even with a valid certificate.
-    let (to, message) = ((1, one.1.as_str()), peer::ProposeRequest::default());
+    let to = (1, one.1.as_str());
+    let message = peer::ProposeRequest::default();
     let TestClient(channels) = two;
     let proposed = channels.call(to, Purpose::Forward, DEADLINE, message, PeerClient::propose);
     let proposed = proposed.await.unwrap_err();
@@ -160,7 +161,8 @@ async fn certificates_are_reloaded_at_run_time() {
 
 #[test]
 fn invalid_envelopes_are_rejected_with_a_clear_reason() {
-    let (me, mut other) = (identity(1), identity(1));
+    let me = identity(1);
+    let mut other = identity(1);
     other.cluster_id = [0xc2; 16];
     let shown =
         |cluster_id| PeerCertificate { name: PeerName { cluster_id, node_id: 2 }, from_ms: 0 };

@@ -125,10 +125,12 @@ impl Transport for Host {
             }
             network.wait_open((self.id, target)).await;
             sleep(network.round_trip).await;
-            let ((own, near), (far, theirs)) = (duplex(BUFFER_BYTES), duplex(BUFFER_BYTES));
+            let (own, near) = duplex(BUFFER_BYTES);
+            let (far, theirs) = duplex(BUFFER_BYTES);
             let accepted = listener().unwrap().1.send(Box::new(theirs));
             accepted.map_err(|_| io::ErrorKind::ConnectionRefused)?;
-            let (near, far) = (split(near), split(far));
+            let near = split(near);
+            let far = split(far);
             tokio::spawn(network.clone().deliver((self.id, target), near.0, far.1));
             tokio::spawn(network.clone().deliver((target, self.id), far.0, near.1));
             Ok(Box::new(own) as Box<dyn Connection>)

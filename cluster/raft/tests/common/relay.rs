@@ -22,7 +22,8 @@ pub async fn relay(target: SocketAddr, delay: Duration) -> SocketAddr {
                 for stream in [&near, &far] {
                     stream.set_nodelay(true).unwrap();
                 }
-                let (near, far) = (near.into_split(), far.into_split());
+                let near = near.into_split();
+                let far = far.into_split();
                 tokio::join!(forward(near.0, far.1, delay), forward(far.0, near.1, delay));
             });
         }

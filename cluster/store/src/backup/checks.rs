@@ -105,7 +105,8 @@ impl Checks {
     ) -> Result<(), StoreError> {
         let mut source = File::open(from).map_err(StoreError::file("open", from))?;
         let mut target = files::create(to)?;
-        let (mut hasher, mut buffer) = (blake3::Hasher::new(), vec![0; COPY_BUFFER_BYTES]);
+        let mut hasher = blake3::Hasher::new();
+        let mut buffer = vec![0; COPY_BUFFER_BYTES];
         loop {
             let count = source.read(&mut buffer).map_err(StoreError::file("read", from))?;
             if count == 0 {

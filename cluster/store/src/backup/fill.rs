@@ -38,7 +38,8 @@ pub(super) struct Filler<'a> {
 
 impl<'a> Filler<'a> {
     pub(super) fn new(target: &'a Path, earlier: Vec<PathBuf>, checks: &'a mut Checks) -> Self {
-        let (mut reusable, mut attached_before) = (BTreeMap::new(), BTreeMap::new());
+        let mut reusable = BTreeMap::new();
+        let mut attached_before = BTreeMap::new();
         let readable = |path: &PathBuf| Some((path.clone(), Contents::read(path).ok()?));
         let mut previous = None;
         if let Some((path, contents)) = earlier.iter().rev().find_map(readable) {
@@ -63,7 +64,8 @@ impl<'a> Filler<'a> {
     ) -> Result<Attached, StoreError> {
         let plan = self.plan(attachments, recorded);
         let attached_bytes: u64 = plan.values().map(|wanted| wanted.size_bytes).sum();
-        let (mut done_bytes, total_bytes) = (0, snapshot.size_bytes() + attached_bytes);
+        let mut done_bytes = 0;
+        let total_bytes = snapshot.size_bytes() + attached_bytes;
         let mut advance = |size_bytes: u64| {
             done_bytes += size_bytes;
             progress(done_bytes, total_bytes);
@@ -105,7 +107,8 @@ impl<'a> Filler<'a> {
         let Some(damaged) = inode(previous) else {
             return;
         };
-        let (good, link) = (self.target.join(&file.name), self.target.join(".repair"));
+        let good = self.target.join(&file.name);
+        let link = self.target.join(".repair");
         let paths = self.earlier.iter().map(|backup| backup.join(&file.name));
         for path in paths.filter(|path| inode(path) == Some(damaged)) {
             let repaired = files::link_or_copy(&good, &link)

@@ -23,7 +23,8 @@ pub(super) struct RecordedFile {
 pub(super) fn recorded_files(
     state: &dyn StateRead,
 ) -> Result<BTreeMap<String, RecordedFile>, StateError> {
-    let (view, mut recorded) = (LedgerView::new(state), BTreeMap::new());
+    let view = LedgerView::new(state);
+    let mut recorded = BTreeMap::new();
     for coin in view.coins()? {
         for segment in view.in_coin(coin.params.id, |view| view.segments())? {
             let is_needed = segment.stage >= Stage::Pruning;

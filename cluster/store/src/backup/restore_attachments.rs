@@ -38,7 +38,8 @@ pub(super) fn restore_attachments(
         let Some(target) = location_of(attachments, name) else {
             continue;
         };
-        let (source, record) = (backup.join(name), recorded.get(name));
+        let source = backup.join(name);
+        let record = recorded.get(name);
         let is_present = file.verify(&target).is_ok();
         if file.verify(&source).is_err() {
             if listed.contains_key(name) || record.is_some_and(|it| it.is_needed) {

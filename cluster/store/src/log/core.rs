@@ -246,7 +246,8 @@ impl LogIndex {
         for (record, entry) in entries {
             self.last = Some(entry.log_id);
             self.next = entry.log_id.index() + 1;
-            let (index, bytes) = (entry.log_id.index(), record.len());
+            let index = entry.log_id.index();
+            let bytes = record.len();
             records.push((index, record));
             self.tail.push(entry, bytes);
         }
@@ -318,7 +319,9 @@ fn find_gap(
     options.set_total_order_seek(true);
     options.fill_cache(false);
     let mut entries = database.db().raw_iterator_cf_opt(log, options);
-    let (mut next, mut missing, mut bytes) = (None, None, 0);
+    let mut next = None;
+    let mut missing = None;
+    let mut bytes = 0;
     entries.seek_to_last();
     let last = entries.key().map(index_of).transpose()?;
     while let Some((key, value)) = entries.item() {

@@ -94,7 +94,8 @@ impl Tail {
     }
 
     fn shrink(&mut self) {
-        let (bytes_max, written) = (self.bytes_max, self.written);
+        let bytes_max = self.bytes_max;
+        let written = self.written;
         while self.bytes > bytes_max
             && let Some(cached) =
                 self.entries.pop_front_if(|cached| cached.entry.log_id.index() < written)

@@ -203,7 +203,8 @@ fn execute(core: &LogCore, operation: Operation) -> Option<Pending> {
 /// Returns an operation's write batch, its pending acknowledgement, and the index after the last
 /// entry it appends.
 fn batch_of(core: &LogCore, operation: Operation) -> (WriteBatch, Option<Pending>, Option<u64>) {
-    let (log, meta) = (core.database.family(family::LOG), core.database.family(family::META));
+    let log = core.database.family(family::LOG);
+    let meta = core.database.family(family::META);
     let mut batch = WriteBatch::default();
     match operation {
         Operation::Append { records, flushed } => {

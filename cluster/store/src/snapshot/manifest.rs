@@ -182,7 +182,8 @@ impl Manifest {
 fn shared_table<'a>(snapshot: &'a SnapshotFiles, name: &str, path: &Path) -> Option<&'a FileEntry> {
     let entry = snapshot.manifest().files.iter().find(|entry| entry.name == name)?;
     let identity = |path: &Path| fs::metadata(path).ok().map(|it| (it.dev(), it.ino(), it.len()));
-    let (own, shared) = (identity(path)?, identity(&snapshot.path().join(name))?);
+    let own = identity(path)?;
+    let shared = identity(&snapshot.path().join(name))?;
     (name.ends_with(".sst") && own == shared && own.2 == entry.size).then_some(entry)
 }
 

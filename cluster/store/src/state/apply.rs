@@ -32,7 +32,8 @@ impl StateCore {
         let mut overlay = Overlay::new(&cached);
         let mut position = self.position.lock().clone();
         let mut outcomes = Vec::with_capacity(entries.len());
-        let (mut checkpoints, mut has_pruned) = (Vec::new(), false);
+        let mut checkpoints = Vec::new();
+        let mut has_pruned = false;
         for entry in entries {
             check_order(&position, entry)?;
             position.applied = Some(entry.log_id);
@@ -125,7 +126,8 @@ fn apply_one(
             Ok(None)
         }
         EntryPayload::Normal(proposal) => {
-            let (index, term) = (entry.log_id.index(), entry.log_id.committed_leader_id().term);
+            let index = entry.log_id.index();
+            let term = entry.log_id.committed_leader_id().term;
             let context = EntryContext { index, term };
             let coin = CoinId::new(proposal.command().coin);
             let batch = match &proposal.command().body {
@@ -140,7 +142,8 @@ fn apply_one(
 }
 
 fn batch_of(database: &Database, changes: &Changes, position: &Position) -> WriteBatch {
-    let (ledger, meta) = (database.family(family::LEDGER), database.family(family::META));
+    let ledger = database.family(family::LEDGER);
+    let meta = database.family(family::META);
     let mut batch = WriteBatch::default();
     for (key, change) in changes {
         match change {

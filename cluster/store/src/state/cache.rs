@@ -141,8 +141,10 @@ mod tests {
 
     #[test]
     fn reads_match_the_database_after_writes_and_evictions() {
-        let (mut random, keys) = (StdRng::seed_from_u64(1), keys());
-        let (mut database, mut cache) = (MemoryState::default(), RecordCache::default());
+        let mut random = StdRng::seed_from_u64(1);
+        let keys = keys();
+        let mut database = MemoryState::default();
+        let mut cache = RecordCache::default();
         for step in 0..20_000 {
             let key = keys.choose(&mut random).unwrap();
             if random.random_bool(0.3) {
@@ -162,7 +164,8 @@ mod tests {
 
     #[test]
     fn one_off_reads_do_not_evict_hot_records() {
-        let (mut database, mut cache) = (MemoryState::default(), RecordCache::default());
+        let mut database = MemoryState::default();
+        let mut cache = RecordCache::default();
         database.commit(Changes::from([(b"often".to_vec(), Some(vec![7]))]));
         for _ in 0..2 {
             cache.get(b"often", &database).unwrap();

@@ -115,7 +115,8 @@ impl payout::Daemon for MoneroDaemon {
         Box::pin(async move {
             let key = self.pool.any_view_key().await?;
             let query = |daemon: Daemon| async move {
-                let (mut headers, mut next) = (Vec::new(), first);
+                let mut headers = Vec::new();
+                let mut next = first;
                 while next <= last {
                     let end = last.min(next.saturating_add(HEADERS_MAX - 1));
                     headers.extend(daemon.headers(next..=end).await?);

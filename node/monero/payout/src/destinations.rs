@@ -15,7 +15,9 @@ pub(crate) fn sent_to_others(
     network: Network,
 ) -> (u64, Vec<SpentTo>) {
     let unknown = (transfer.amount_atomic, Vec::new());
-    let (mut others, mut others_atomic, mut all_atomic) = (Vec::new(), 0_u64, 0_u64);
+    let mut others = Vec::new();
+    let mut others_atomic = 0_u64;
+    let mut all_atomic = 0_u64;
     for destination in &transfer.destinations {
         let Ok(address) = Address::parse(&destination.address, network) else {
             return unknown;

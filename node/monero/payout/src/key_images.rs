@@ -59,7 +59,8 @@ impl State {
         cluster: &dyn Cluster,
         requested: &[KeyImage],
     ) -> Result<Vec<KeyImageStatus>, ChainError> {
-        let (name, tip) = (daemon.name(), daemon.info().await?.tip_hash);
+        let name = daemon.name();
+        let tip = daemon.info().await?.tip_hash;
         if let Some((_, response)) = self.responses.get(name).filter(|(at, _)| *at == tip) {
             let known = response.as_ref().map_err(Clone::clone)?;
             let found = requested.iter().map(|it| known.get(it).copied());

@@ -70,7 +70,8 @@ impl LocalWallet {
     /// Builds the order, if any, and thaws all outputs, holding the build lock. Runs in a spawned
     /// task so that it completes even if the caller is cancelled.
     async fn build_and_thaw(&self, order: Option<BuildOrder>) -> Result<Value, WalletError> {
-        let (lock, client) = (self.build_lock.clone().lock_owned().await, self.client.clone());
+        let lock = self.build_lock.clone().lock_owned().await;
+        let client = self.client.clone();
         let task = tokio::spawn(async move {
             let _lock = lock;
             let Some(order) = order else {

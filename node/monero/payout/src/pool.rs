@@ -62,7 +62,8 @@ impl Pool {
         inputs: usize,
         payees: usize,
     ) -> Result<u64, WalletError> {
-        let (priority, fees) = (self.wallet_priority(link)?, self.fees().await?);
+        let priority = self.wallet_priority(link)?;
+        let fees = self.fees().await?;
         rules::fee_atomic(&fees, priority, rules::weight_min(inputs, payees))
             .ok_or_else(|| unavailable(format!("the daemon has no fee for priority {priority:?}")))
     }

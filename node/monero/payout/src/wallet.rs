@@ -140,7 +140,8 @@ impl Wallet for MoneroWallet {
         transfers: &'a [(String, u64)],
         inputs: &'a [Input],
     ) -> BoxFuture<'a, Result<u64, WalletError>> {
-        let (inputs, payees) = (inputs.len(), transfers.len());
+        let inputs = inputs.len();
+        let payees = transfers.len();
         Box::pin(self.pool.estimate_fee_atomic(&self.link, inputs, payees))
     }
 

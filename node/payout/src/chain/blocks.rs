@@ -29,7 +29,8 @@ impl StableRange {
     }
 
     fn intersection(one: &Tip, other: &Tip) -> Self {
-        let (one, other) = (Self::from_tip(one), Self::from_tip(other));
+        let one = Self::from_tip(one);
+        let other = Self::from_tip(other);
         Self {
             height: one.height.min(other.height),
             topoheight: one.topoheight.min(other.topoheight),
@@ -57,7 +58,8 @@ impl<'a> BlockRules<'a> {
     /// Creates the rules from the daemon's tip before and after the block query. If the daemon set
     /// failed over in between, the less advanced tip applies.
     pub(crate) fn between(ctx: &'a Context, before: &Tip, after: &Tip) -> Result<Self, WaitReason> {
-        let (chain, wallet) = (&ctx.chain, ctx.read(|view| view.wallet_history())?);
+        let chain = &ctx.chain;
+        let wallet = ctx.read(|view| view.wallet_history())?;
         Ok(Self {
             tip: StableRange::intersection(before, after),
             pool_address: chain.pool(),

@@ -72,7 +72,8 @@ impl Chain {
         tip: &Tip,
     ) -> Result<SlotState, WaitReason> {
         if tip.topoheight < payout.reserved_height {
-            let (ours, reserved) = (tip.topoheight, payout.reserved_height);
+            let ours = tip.topoheight;
+            let reserved = payout.reserved_height;
             return Err(WaitReason::BelowReservation { ours, reserved });
         }
         let spent_at = self.spent_at(outputs, payout, anchor, tip).await?;

@@ -107,7 +107,8 @@ impl Chain {
         execution: &Execution,
         stable_topoheight: u64,
     ) -> Result<(), WaitReason> {
-        let (hash, tx) = (tx, hex::encode(tx));
+        let hash = tx;
+        let tx = hex::encode(tx);
         let daemons = self.coin.trusted_daemons();
         // A sole daemon is the one that reported the execution.
         let others = if daemons.len() < 2 { &[] } else { &daemons[..] };

@@ -64,14 +64,17 @@ impl PayoutDriver {
         execution: Execution,
         stable: u64,
     ) -> Result<PayoutStep, WaitReason> {
-        let (payout_id, tx_hash) = (payout.id, payout.variants[variant].tx_hash);
-        let (tx, topoheight) = (hex::encode(tx_hash), execution.topoheight);
+        let payout_id = payout.id;
+        let tx_hash = payout.variants[variant].tx_hash;
+        let tx = hex::encode(tx_hash);
+        let topoheight = execution.topoheight;
         if topoheight > stable {
             return Err(self.ctx.chain.unstable(tx, topoheight, stable));
         }
         if !snapshot.has_corrections {
             let reason = WaitReason::AbandonedExecuted { payout_id, tx };
-            let (kind, now_ms) = (AlarmKind::AbandonedExecuted, self.ctx.now_ms());
+            let kind = AlarmKind::AbandonedExecuted;
+            let now_ms = self.ctx.now_ms();
             self.alarms.raise(kind, reason.to_string(), now_ms);
             return Err(reason);
         }

@@ -114,11 +114,13 @@ impl PayoutDriver {
         };
         self.state.isolation.record_built(&payout.payees);
         self.clear_build_alarm();
-        let (tx_hash, fee_atomic) = (hex::encode(built.tx_hash), built.fee_atomic);
+        let tx_hash = hex::encode(built.tx_hash);
+        let fee_atomic = built.fee_atomic;
         let reference_topoheight = built.reference_topoheight;
         // The wallet's history may not identify the payees, so after a restore only the log can.
         for payee in &payout.payees {
-            let (address, amount_atomic) = (&payee.address, payee.transfer_atomic);
+            let address = &payee.address;
+            let amount_atomic = payee.transfer_atomic;
             tracing::info!(tx_hash, address, amount_atomic, "payout transfer");
         }
         let body = Body::SignPayout(SignPayout {
@@ -239,7 +241,8 @@ impl PayoutDriver {
     fn handle_build_failure(&mut self, payout: &Payout, error: WalletError) -> WaitReason {
         let search = &mut self.lane.builds.for_payout(payout).search;
         let failed = search.record_failure(&error, self.ctx.config.builds_max);
-        let (is_unsigned, reason) = (payout.variants.is_empty(), error.message);
+        let is_unsigned = payout.variants.is_empty();
+        let reason = error.message;
         let is_search_next = is_unsigned && search.due().is_some();
         tracing::warn!(
             step = "build",

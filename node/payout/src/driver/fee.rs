@@ -13,8 +13,8 @@ use crate::wait_reason::WaitReason;
 impl PayoutDriver {
     /// Returns whether this variant's fee is too low and the required fee is within the budget.
     pub(super) async fn needs_fee_bump(&self, payout: &Payout, variant: usize) -> bool {
-        let (fee_atomic, budget_atomic) =
-            (payout.variants[variant].fee_atomic, payout.fee_budget_atomic());
+        let fee_atomic = payout.variants[variant].fee_atomic;
+        let budget_atomic = payout.fee_budget_atomic();
         let has_room = payout.variants.len() < self.ctx.config.variants_max as usize;
         if !has_room || fee_atomic >= budget_atomic {
             return false;
@@ -27,7 +27,8 @@ impl PayoutDriver {
     /// has stalled.
     pub(super) async fn pending_reason(&mut self, payout: &Payout, variant: usize) -> WaitReason {
         let stored = &payout.variants[variant];
-        let (tx, fee_atomic) = (hex::encode(stored.tx_hash), stored.fee_atomic);
+        let tx = hex::encode(stored.tx_hash);
+        let fee_atomic = stored.fee_atomic;
         let config = &self.ctx.config;
         if !self.lane.stall.is_stalled_for(config.stall_timeout) {
             self.lane.required_fee = None;

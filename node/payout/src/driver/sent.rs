@@ -81,7 +81,9 @@ impl SentLog {
                 self.conflicts = 0
             }
         }
-        let (order, at, response) = (self.send_count, Instant::now(), text.to_owned());
+        let order = self.send_count;
+        let at = Instant::now();
+        let response = text.to_owned();
         self.variants.insert(tx, Entry { rejections, order, at, response });
     }
 

@@ -41,7 +41,8 @@ impl PayoutDriver {
             variants_max: usize::try_from(config.variants_max).unwrap_or(usize::MAX),
         };
         let decision = decide(&observed.chain_state, &sent, limits);
-        let (stable, now_ms) = (observed.chain_state.stable_topoheight, self.ctx.now_ms());
+        let stable = observed.chain_state.stable_topoheight;
+        let now_ms = self.ctx.now_ms();
         self.lane.slot = Some(observed.reading.to_info(payout, stable, now_ms));
         if !matches!(decision, Decision::Confirm { .. }) {
             self.alarms.clear(AlarmKind::DaemonsDisagree);
@@ -240,7 +241,8 @@ impl PayoutDriver {
         execution: Execution,
     ) -> Result<PayoutStep, WaitReason> {
         let stored = &payout.variants[variant];
-        let (tx_hash, fee_atomic) = (hex::encode(stored.tx_hash), stored.fee_atomic);
+        let tx_hash = hex::encode(stored.tx_hash);
+        let fee_atomic = stored.fee_atomic;
         let topoheight = execution.topoheight;
         let body = Body::ConfirmPayout(ConfirmPayout {
             payout_id: payout.id,

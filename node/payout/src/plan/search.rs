@@ -145,7 +145,8 @@ impl Search {
             self.control = Some(control);
             return Ok(true);
         }
-        let (ctx, began) = (probe.ctx, Instant::now());
+        let ctx = probe.ctx;
+        let began = Instant::now();
         let (paid, miners) = ctx.read(|view| controls(view, self.cursor.as_deref()))?;
         // The recent payee may itself crash the wallet, so try it only once before the miners.
         let was_tried = replace(&mut self.has_tried_paid, true);

@@ -186,7 +186,8 @@ fn apply_stated_payees(spend: &mut ExecutedSpend, statements: &Statements) -> Re
         add_payee(&mut payees, paid.address.clone(), paid.amount_atomic);
         total += u128::from(paid.amount_atomic);
     }
-    let (hash, sent) = (hex::encode(&spend.tx_hash), spend.amount_atomic);
+    let hash = hex::encode(&spend.tx_hash);
+    let sent = spend.amount_atomic;
     match (payees.is_empty(), statements.writes_off(&spend.tx_hash)) {
         (true, true) => spend.is_written_off = true,
         (false, false) if total == u128::from(sent) => spend.payees = payees,
@@ -215,7 +216,8 @@ fn name_transfers(
 ) -> Result<(), String> {
     let hash = hex::encode(tx_hash);
     for paid in statements.paid_by(tx_hash) {
-        let (address, amount_atomic) = (&paid.address, paid.amount_atomic);
+        let address = &paid.address;
+        let amount_atomic = paid.amount_atomic;
         let matching = transfers.iter_mut().find(|it| {
             it.named.is_none()
                 && it.entry.amount_atomic == amount_atomic
@@ -237,7 +239,8 @@ fn name_transfers(
 /// A payout pays each address once, so identical entries within one transaction imply a second
 /// address. So does a statement that contradicts a guess.
 fn withdraw_ambiguous_guesses(transfers: &mut [Transfer<'_>]) {
-    let (mut seen, mut ambiguous) = (BTreeSet::new(), BTreeSet::new());
+    let mut seen = BTreeSet::new();
+    let mut ambiguous = BTreeSet::new();
     for transfer in transfers.iter() {
         let Attribution::Guessed(guess) = &transfer.attribution else {
             continue;

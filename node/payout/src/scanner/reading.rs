@@ -89,7 +89,8 @@ pub(super) fn first_difference(
     others: &[ChainBlock],
     chain: &Chain,
 ) -> Option<String> {
-    let (currency, position) = (chain.currency, chain.coin.position_name());
+    let currency = chain.currency;
+    let position = chain.coin.position_name();
     let key = |block: &ChainBlock| (block.hash, block.height, block.miner.clone(), block.ordered);
     let mut pairs = ours.iter().zip(others);
     let (one, other) = pairs.find(|(one, other)| key(one) != key(other))?;

@@ -61,7 +61,8 @@ impl Scanner {
     /// Reopens an orphaned block. The block settler then decides whether to settle it, after
     /// querying every daemon.
     async fn reopen(&self, paid: &PoolBlock) -> Result<Option<ScanStep>, WaitReason> {
-        let (hash, topoheight) = (hex::encode(paid.hash), paid.topoheight);
+        let hash = hex::encode(paid.hash);
+        let topoheight = paid.topoheight;
         let position = self.ctx.chain.coin.position_name();
         let body = Body::ReopenBlock(ReopenBlock {
             hash: paid.hash.to_vec(),

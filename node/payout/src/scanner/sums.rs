@@ -22,7 +22,8 @@ impl RangeTotals {
     ) -> Result<Self, WaitReason> {
         let mut totals = Self::default();
         for block in blocks {
-            let (hash, ordered) = (hex::encode(block.hash), block.ordered);
+            let hash = hex::encode(block.hash);
+            let ordered = block.ordered;
             let ordered = ordered
                 .ok_or_else(|| WaitReason::Inconsistent(format!("block {hash} is not ordered")))?;
             if ordered.miner_reward_atomic > reward_max_atomic {
@@ -33,10 +34,8 @@ impl RangeTotals {
                     max_atomic: reward_max_atomic,
                 });
             }
-            let (fees, rewards) = (
-                totals.fees_atomic.checked_add(ordered.total_fees_atomic),
-                totals.rewards_atomic.checked_add(ordered.miner_reward_atomic),
-            );
+            let fees = totals.fees_atomic.checked_add(ordered.total_fees_atomic);
+            let rewards = totals.rewards_atomic.checked_add(ordered.miner_reward_atomic);
             let (Some(fees_atomic), Some(rewards_atomic)) = (fees, rewards) else {
                 let detail =
                     format!("the amounts reported up to block {hash} are impossibly large");

@@ -213,7 +213,8 @@ impl FaultInjector {
 
 fn daemon_response(kind: &'static str) -> SubmitTransactionResponse {
     use SubmitTransactionResponse as A;
-    let (name, message) = (kind.to_owned(), "says the fake daemon".to_owned());
+    let name = kind.to_owned();
+    let message = "says the fake daemon".to_owned();
     match kind {
         "TX_ALREADY_IN_BLOCKCHAIN" => A::AlreadyExecuted,
         "TX_ALREADY_IN_MEMPOOL" => A::AlreadyPending,
@@ -273,7 +274,8 @@ fn depose(fixture: &PayoutFixture, leader_id: u64) {
 /// Returns a hook that kills the first leader at the crash site, or deposes it there and lets it
 /// run on.
 fn hook(fixture: &Arc<PayoutFixture>, injector: &Arc<Mutex<FaultInjector>>) -> StepHook {
-    let (weak, injector) = (Arc::downgrade(fixture), injector.clone());
+    let weak = Arc::downgrade(fixture);
+    let injector = injector.clone();
     Arc::new(move |reached| {
         let mut injector = injector.lock();
         let Combination { crash_site, fault, .. } = injector.combination;
@@ -301,7 +303,8 @@ async fn run(combination: Combination) -> bool {
         is_crash_pending: true,
         is_execution_observed: false,
     }));
-    let (weak, shared) = (Arc::downgrade(&fixture), injector.clone());
+    let weak = Arc::downgrade(&fixture);
+    let shared = injector.clone();
     fixture.set_faults(move |method| {
         let fixture = weak.upgrade().expect("the world is there");
         let mut chain = fixture.chain.lock();
@@ -390,7 +393,8 @@ fn assert_paid_once(fixture: &PayoutFixture, hashes: &[Hash], new: &Leader) {
 #[tokio::test]
 async fn payees_are_paid_once_for_every_crash_and_fault() {
     let combinations = combinations();
-    let (mut interrupted, count) = (0, combinations.len());
+    let mut interrupted = 0;
+    let count = combinations.len();
     for combination in combinations {
         interrupted += usize::from(run_named(combination).await);
     }
@@ -427,7 +431,8 @@ async fn foreign_spend_at_any_crash_site_never_causes_double_payment() {
             is_crash_pending: true,
             is_execution_observed: false,
         }));
-        let (weak, shared) = (Arc::downgrade(&fixture), injector.clone());
+        let weak = Arc::downgrade(&fixture);
+        let shared = injector.clone();
         fixture.set_faults(move |method| {
             let fixture = weak.upgrade().expect("the world is there");
             let mut chain = fixture.chain.lock();

@@ -155,7 +155,8 @@ impl PayoutFixture {
 
     pub(crate) fn daemon(&self) -> FakeDaemon {
         let faults = self.faults.clone();
-        let (ledger, uncommitted) = (self.ledger.clone(), self.uncommitted.clone());
+        let ledger = self.ledger.clone();
+        let uncommitted = self.uncommitted.clone();
         let inspector: Inspector = Arc::new(move |bytes| {
             let payouts =
                 read(ledger.as_ref(), |state| LedgerView::new(state).payouts(None, usize::MAX));
@@ -375,7 +376,8 @@ impl PayoutFixture {
                 + miner.in_flight_atomic
                 + miner.paid_atomic
                 + miner.network_fees_atomic;
-            let (address, debt) = (&miner.address, miner.debt_atomic);
+            let address = &miner.address;
+            let debt = miner.debt_atomic;
             assert_eq!(miner.earned_atomic + debt, accounted, "accounts of {address}");
             assert!(debt <= debt_max(address), "{address} was overpaid");
         }

@@ -55,7 +55,8 @@ pub(super) async fn inject_fault(
     called: Method,
     transfers: &[Transfer],
 ) -> Result<(), ChainError> {
-    let (endpoint, method) = ("fake".to_owned(), "a method");
+    let endpoint = "fake".to_owned();
+    let method = "a method";
     let fault = {
         let state = state.lock();
         let payees = transfers.iter().map(|it| it.destination.as_str());
@@ -172,7 +173,8 @@ async fn check_isolated(
 async fn other_payees_are_paid_within_ten_steps_for_any_wallet_fault() {
     let cases = METHODS.iter().flat_map(|&it| FAULTS.map(|fault| (it, fault)));
     for (fault, has_wallet) in cases.flat_map(|fault| [(fault, true), (fault, false)]) {
-        let (case, all) = (format!("{fault:?}, own wallet: {has_wallet}"), miners(8));
+        let case = format!("{fault:?}, own wallet: {has_wallet}");
+        let all = miners(8);
         let mut fixture = fixture_with_balances(&all, 255);
         (fixture.has_wallet, fixture.peer_wallets) = (has_wallet, vec![Arc::default()]);
         fixture.peer_wallets.push(Arc::default());
@@ -250,7 +252,8 @@ async fn healthy_payees_are_paid_once_under_random_payee_faults() {
         let peers = random.below(3);
         fixture.peer_wallets = (0..peers).map(|_| Arc::default()).collect();
         fixture.has_wallet = peers == 0 || random.chance(500);
-        let (healthy, per_mille) = (random.below(all.len() as u64), random.below(1_000));
+        let healthy = random.below(all.len() as u64);
+        let per_mille = random.below(1_000);
         let mut faults = BTreeMap::new();
         for (address, number) in all.iter().zip(0..) {
             if number != healthy && random.chance(per_mille) {
@@ -265,7 +268,8 @@ async fn healthy_payees_are_paid_once_under_random_payee_faults() {
             step(&fixture, &mut driver).await;
         }
         fixture.next_term();
-        let (faulty, case) = (Vec::from_iter(faults.keys()), format!("seed {seed}"));
+        let faulty = Vec::from_iter(faults.keys());
+        let case = format!("seed {seed}");
         check_isolated(&fixture, &mut fixture.driver(), &all, &faulty, &case).await;
     }
 }
@@ -274,7 +278,8 @@ async fn healthy_payees_are_paid_once_under_random_payee_faults() {
 async fn wallet_failing_for_all_payees_quarantines_none() {
     let cases = METHODS.iter().flat_map(|&it| FAULTS.map(|fault| (it, fault)));
     for (fault, steps) in cases.flat_map(|fault| [4, 5, 20].map(|steps| (fault, steps))) {
-        let (case, all) = (format!("{fault:?} for {steps} steps"), miners(4));
+        let case = format!("{fault:?} for {steps} steps");
+        let all = miners(4);
         let fixture = fixture_with_balances(&all, 255);
         set_faults(&fixture, &all.iter().map(|it| (it.clone(), fault)).collect());
         let mut driver = fixture.driver();

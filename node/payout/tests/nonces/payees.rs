@@ -110,7 +110,9 @@ async fn guess_is_replaced_only_by_address_matching_transfer() {
     assert_eq!(found.uncertain[0].guess, Some(integrated(NARROW)));
     assert_charged_as_paid(&fixture, &reconcile(&fixture, &[(&wide, &wide)]).await, 1);
 
-    let (plain, other_id, other_miner) = (miner(1), integrated(&[0, 2, 7]), miner(2));
+    let plain = miner(1);
+    let other_id = integrated(&[0, 2, 7]);
+    let other_miner = miner(2);
     let wrong: [&[(&str, &str)]; 5] = [
         &[(&plain, &wide)],
         &[(&other_id, &wide)],

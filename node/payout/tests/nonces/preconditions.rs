@@ -173,7 +173,8 @@ async fn wallet_holding_exactly_its_block_rewards_is_solvent() {
     let (hash, height) = fixture.chain.lock().mine_for_pool(5_000);
     fixture.record(hash, height, &miner(2));
     // An unordered block and a block unknown to the chain have paid nothing.
-    let (unordered, pool) = (Hash([5; 32]), pool().as_str().to_owned());
+    let unordered = Hash([5; 32]);
+    let pool = pool().as_str().to_owned();
     let mut driver = fixture.driver();
     fixture.chain.lock().unordered.insert(unordered, (height, pool));
     fixture.record(unordered, height, &miner(2));

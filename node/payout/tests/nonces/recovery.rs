@@ -180,7 +180,8 @@ async fn peer_wallet_signs_within_30_s_for_any_leader_wallet_fault() {
         fault(&mut fixture.wallet.lock());
         fault(&mut fixture.peer_wallets[0].lock());
         fixture.credit(&miner(1), 1_000_000);
-        let (mut driver, started) = (fixture.driver(), Instant::now());
+        let mut driver = fixture.driver();
+        let started = Instant::now();
         while fixture.chain.lock().mempool.is_empty() {
             assert!(started.elapsed() < Duration::from_secs(30), "fault {number}");
             if !driver.step().await.acted() {
@@ -275,7 +276,8 @@ async fn chain_advancing_during_wallet_calls_does_not_stall_payouts() {
 
 #[tokio::test]
 async fn lost_first_payout_is_found_after_scanner_passed_it() {
-    let (lost, mut restored) = (PayoutFixture::new(), PayoutFixture::new());
+    let lost = PayoutFixture::new();
+    let mut restored = PayoutFixture::new();
     for fixture in [&lost, &restored] {
         fixture.credit(&miner(1), 1_000_000);
     }

@@ -134,7 +134,8 @@ impl Pool {
             pool.drivers.push(pool.driver(node_id as usize - 1));
             pool.settlers.push(pool.settler(node_id as usize - 1));
         }
-        let (fixture, random) = (pool.fixture.clone(), pool.random.clone());
+        let fixture = pool.fixture.clone();
+        let random = pool.random.clone();
         let weak = Arc::downgrade(&fixture);
         fixture.set_faults(move |_| {
             let Some(fixture) = weak.upgrade() else {
@@ -155,7 +156,8 @@ impl Pool {
     }
 
     fn hook(&self) -> StepHook {
-        let (fixture, random) = (Arc::downgrade(&self.fixture), self.random.clone());
+        let fixture = Arc::downgrade(&self.fixture);
+        let random = self.random.clone();
         Arc::new(move |_| {
             let Some(fixture) = fixture.upgrade() else { return };
             if inject_fault(&fixture, &mut random.lock()) {
@@ -185,7 +187,8 @@ impl Pool {
     fn run_operator_action(&mut self) {
         self.fixture.ledger.heal();
         let payout_id = self.fixture.open_payout().map_or(0, |open| open.id);
-        let (reason, miner) = (OPERATOR.to_owned(), miner(1 + self.below(MINERS)));
+        let reason = OPERATOR.to_owned();
+        let miner = miner(1 + self.below(MINERS));
         let pause = |paused| set_paused(paused, &reason);
         let adjust = |from: Account, to: Account| {
             Body::MoveFunds(MoveFunds {

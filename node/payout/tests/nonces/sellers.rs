@@ -18,7 +18,8 @@ use super::simulation::run_simulation;
 /// Creates a fixture with a USD gateway in which miner 1 has a balance and an active PayPal
 /// destination.
 pub(super) fn with_seller() -> PayoutFixture {
-    let (fixture, seller) = (PayoutFixture::new(), miner(1));
+    let fixture = PayoutFixture::new();
+    let seller = miner(1);
     fixture.credit(&seller, AMOUNT);
     let session = OpenOwnerSession {
         miner: seller.clone(),

@@ -111,7 +111,8 @@ async fn start_is_not_stored_while_daemon_or_wallet_lacks_history() {
 #[tokio::test]
 async fn history_starts_at_first_payout_made_before_finalization() {
     let fixture = with_prior_history(PayoutFixture::not_finalized(settings()));
-    let (mut driver, mut scanner) = (fixture.driver(), fixture.scanner());
+    let mut driver = fixture.driver();
+    let mut scanner = fixture.scanner();
     for _ in 0..2 {
         fixture.credit(&miner(1), AMOUNT);
         scanner.step().await;

@@ -65,7 +65,8 @@ async fn healthy_payees_are_paid_once_despite_faulty_ones() {
     for seed in first..first + 40 {
         let random = &mut { seed };
         let count = 2 + draw(random, 9);
-        let (healthy, percent) = (1 + draw(random, count), draw(random, 100));
+        let healthy = 1 + draw(random, count);
+        let percent = draw(random, 100);
         let mut faults = BTreeMap::new();
         for number in (1..=count).filter(|number| *number != healthy) {
             if draw(random, 100) < percent {

@@ -108,7 +108,8 @@ async fn late_restore_height_blocks_reconciling_ledger_without_history() {
     // Only the import's surplus check has run when the backup is created.
     surplus_atomic(&leader.driver.context()).await.unwrap();
     import(&fixture, "alice");
-    let (backup, height) = (fixture.ledger.state(), fixture.chain().height);
+    let backup = fixture.ledger.state();
+    let height = fixture.chain().height;
     fixture.run(&mut leader, 3 * STABILITY).await;
     restore(&mut fixture, backup);
     fixture.restore_heights = vec![height];

@@ -26,7 +26,8 @@ impl<N: Network> Pool<N> {
             assert_eq!(miner.paid_atomic, received, "charged wrongly: {miner:?}");
             let sales = self.records.sales.iter().filter(|it| it.miner == *address);
             let sold: u64 = sales.map(|sale| sale.amount_atomic).sum();
-            let (has, earned) = (received + sold + miner.balance_atomic, self.earned(address));
+            let has = received + sold + miner.balance_atomic;
+            let earned = self.earned(address);
             assert!(has <= earned, "has {has}, earned {earned}: {miner:?}");
             assert!(miner.debt_atomic <= slack_atomic, "in debt: {miner:?}");
             // The operator may have left some of its own coins in the pool's accounts.

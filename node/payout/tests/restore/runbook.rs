@@ -79,7 +79,8 @@ impl<N: Network> Pool<N> {
 
     /// The operator consults the logs only for transfers that the preview marks as uncertain.
     fn look_up_payees(&mut self, preview: &Reconciliation) -> Statements {
-        let (mut statements, mut is_needed) = (Statements::default(), false);
+        let mut statements = Statements::default();
+        let mut is_needed = false;
         statements.trusts_daemon = true;
         for transaction in self.network.transactions() {
             let hash = transaction.hash;

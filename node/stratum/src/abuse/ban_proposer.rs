@@ -51,7 +51,8 @@ async fn propose(
         let Some(banned) = reputation.banned().filter(|banned| !banned.is_broad()) else {
             continue;
         };
-        let (miner, worker) = (&*reputation.address, &*reputation.worker);
+        let miner = &*reputation.address;
+        let worker = &*reputation.worker;
         let command = proposer.command(Body::BanWorker(BanWorker {
             miner: miner.to_owned(),
             worker: worker.to_owned(),

@@ -198,7 +198,8 @@ impl Bans {
     }
 
     fn on_worker_banned(&self, client: &Client, reputation: &Arc<Reputation>, banned: &BanInfo) {
-        let (miner, worker) = (&*reputation.address, &*reputation.worker);
+        let miner = &*reputation.address;
+        let worker = &*reputation.worker;
         let is_of_source = banned.scope == Scope::WorkerAtSource;
         if !is_of_source {
             for other in self.reputations.of_worker(miner, worker) {

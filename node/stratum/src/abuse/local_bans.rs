@@ -33,7 +33,8 @@ pub enum LocalBanTarget {
 impl Bans {
     /// Returns the bans that apply only on this node.
     pub(crate) fn local(&self) -> Vec<LocalBan> {
-        let (now_ms, now) = (self.clock.now_ms(), Instant::now());
+        let now_ms = self.clock.now_ms();
+        let now = Instant::now();
         let mut seen = HashSet::new();
         let workers = self.reputations.all().into_iter().filter_map(|reputation| {
             let mut banned = reputation.banned()?;

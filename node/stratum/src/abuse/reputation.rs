@@ -379,8 +379,8 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn reputation_is_separate_for_each_ip_address() {
         let reputations = Reputations::new(WINDOW);
-        let (owner, other) =
-            (reputations.of("xet:a", "rig", OWNER_IP), reputations.of("xet:a", "rig", OTHER_IP));
+        let owner = reputations.of("xet:a", "rig", OWNER_IP);
+        let other = reputations.of("xet:a", "rig", OTHER_IP);
         other.note_bad();
         assert!(owner.is_trusted() && !other.is_trusted());
         other.ban(BanInfo { scope: Scope::WorkerAtSource, ..banned() });

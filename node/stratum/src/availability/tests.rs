@@ -21,7 +21,8 @@ struct Node {
 impl Node {
     /// Without a leader, the commit check waits for one for up to `check_timeout`.
     async fn serving(check_timeout: Duration) -> Self {
-        let (availability, has_leader) = (Availability::new(), watch::Sender::new(true));
+        let availability = Availability::new();
+        let has_leader = watch::Sender::new(true);
         let jobs = Arc::new(Mutex::new(Ok(())));
         let node = Self {
             availability: availability.clone(),

@@ -106,7 +106,8 @@ impl Evidence {
     /// Returns the strongest evidence against a difficulty that implies one share per
     /// `exposure_per_share`.
     pub(crate) fn strongest(&self, exposure_per_share: f64) -> Finding {
-        let (mut shares, mut exposure) = (0.0, self.waiting);
+        let mut shares = 0.0;
+        let mut exposure = self.waiting;
         let mut strongest = finding(0.0, exposure / exposure_per_share, self.groups.len());
         for (older, group) in self.groups.iter().enumerate().rev() {
             shares += group.weight;
@@ -125,7 +126,8 @@ impl Evidence {
     }
 
     fn merge(&mut self) {
-        let (mut end, mut count) = (self.groups.len(), 1);
+        let mut end = self.groups.len();
+        let mut count = 1;
         loop {
             let same =
                 self.groups[..end].iter().rev().take_while(|group| group.count == count).count();

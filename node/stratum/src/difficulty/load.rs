@@ -98,7 +98,8 @@ impl Regulator {
         let budget_per_s = self.capacity_per_s().map(|all| all * UTILIZATION / error);
         let needed_s = budget_per_s.map_or(0.0, |budget| interval_within(budget, sessions));
         let needed_s = needed_s.min(self.longest_s);
-        let (slack_s, longest_s) = (self.slack.0 + passed_s, self.slack.1.max(needed_s));
+        let slack_s = self.slack.0 + passed_s;
+        let longest_s = self.slack.1.max(needed_s);
         self.slack = (0.0, 0.0);
         if needed_s > self.interval_s * RISE {
             self.interval_s = needed_s;

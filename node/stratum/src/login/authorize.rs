@@ -122,7 +122,8 @@ impl Authorizer {
         info: &ConnectionInfo,
     ) -> Result<Grant, RequestRejection> {
         let stored = self.check_ledger(login, address, info)?;
-        let (worker, former) = (stored.worker, stored.former);
+        let worker = stored.worker;
+        let former = stored.former;
         let scheme = login.scheme.unwrap_or_default();
         let choice = scheme_choice(scheme, stored.preferred, info);
         let payment = stored.offer.terms(choice).map_err(reject_scheme)?;
@@ -326,7 +327,8 @@ impl Authorizer {
 
 /// Returns a remark if the requested difficulty is outside the pool's range.
 fn out_of_bounds_remark(login: &Login, vardiff: &Vardiff) -> Option<String> {
-    let (requested, granted) = (login.fixed_difficulty?, vardiff.difficulty());
+    let requested = login.fixed_difficulty?;
+    let granted = vardiff.difficulty();
     (requested != granted).then(|| {
         format!(
             "difficulty {requested} is outside this pool's range; yours is fixed at the nearest \

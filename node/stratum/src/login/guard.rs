@@ -100,7 +100,8 @@ impl LoginGuard {
         remote: SocketAddr,
         rejection: &RequestRejection,
     ) -> bool {
-        let (reason, detail) = (rejection.kind.label(), &*rejection.message);
+        let reason = rejection.kind.label();
+        let detail = &*rejection.message;
         self.metrics.abuse.rejections.of(reason).inc();
         let is_within_limit = self.rejections.check_key(&source_of(remote.ip())).is_ok();
         if is_within_limit {
@@ -130,7 +131,8 @@ impl LoginGuard {
 
     /// Logs a configuration mismatch between a proxy and a listener.
     pub(crate) fn note_proxy(&self, proxy: SocketAddr, problem: &ProxyProblem) {
-        let (reason, detail) = (problem.reason.label(), problem.to_operator);
+        let reason = problem.reason.label();
+        let detail = problem.to_operator;
         if self.proxies.check_key(&source_of(proxy.ip())).is_ok() {
             tracing::warn!(%proxy, reason, detail, "miners behind a proxy cannot receive jobs");
         }

@@ -109,7 +109,8 @@ mod tests {
         ];
         let mut state = MemoryState::default();
         for (body, index) in log.into_iter().zip(1..) {
-            let (mut overlay, entry) = (Overlay::new(&state), EntryContext { index, term: 1 });
+            let mut overlay = Overlay::new(&state);
+            let entry = EntryContext { index, term: 1 };
             apply(&mut overlay, entry, &compose("test", 86_400_000, body)).unwrap();
             let changes = overlay.into_changes();
             state.commit(changes);

@@ -136,7 +136,8 @@ struct Suffixes<'a> {
 impl<'a> Suffixes<'a> {
     /// `name_of` converts a part to a worker name, which may be empty.
     fn read(mut rest: &'a str, name_of: fn(&str) -> String) -> Self {
-        let (mut worker, mut options) = (None, Vec::new());
+        let mut worker = None;
+        let mut options = Vec::new();
         while let Some(separator) = rest.chars().next() {
             let body = &rest[separator.len_utf8()..];
             // A worker's name may contain dots and slashes; only a plus ends it.
@@ -212,7 +213,8 @@ impl Login {
             }
             return Ok(None);
         };
-        let (key, value) = (&part[..separator], part[separator + 1..].trim());
+        let key = &part[..separator];
+        let value = part[separator + 1..].trim();
         if let Some(option) = DifficultyOption::of(key) {
             let begin = separator + 1;
             let end = begin + difficulty_text::length(&rest[begin..]);

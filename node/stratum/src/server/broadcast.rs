@@ -97,7 +97,8 @@ impl<C: Coin> Broadcast<C> {
         let next_batch = Arc::new(AtomicUsize::new(0));
         let mut writers = JoinSet::new();
         for _ in 0..Handle::current().metrics().num_workers().min(batches) {
-            let (context, order) = (self.context.clone(), self.order.clone());
+            let context = self.context.clone();
+            let order = self.order.clone();
             writers.spawn(write_batches(context, order, next_batch.clone()));
         }
         while writers.join_next().await.is_some() {}

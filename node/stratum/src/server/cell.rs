@@ -61,7 +61,8 @@ impl<C: Coin, D: ProtocolSocket<C>> ConnectionCell<C, D> {
                 connection.close(reason).await;
                 return reason;
             }
-            let (due, read_from) = (connection.next_timer(), connection.reads_delayed_until());
+            let due = connection.next_timer();
+            let read_from = connection.reads_delayed_until();
             if timer.deadline() != due {
                 timer.as_mut().reset(due);
             }

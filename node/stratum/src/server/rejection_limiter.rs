@@ -46,7 +46,8 @@ mod tests {
 
     #[test]
     fn rate_and_concurrency_are_limited() {
-        let (started, limiter) = (Instant::now(), RejectionLimiter::default());
+        let started = Instant::now();
+        let limiter = RejectionLimiter::default();
         // Each permit is dropped at once, so only the rate limits them.
         let granted = (0..100).filter_map(|_| limiter.try_acquire()).count() as u128;
         let refilled = started.elapsed().as_millis() / 50;

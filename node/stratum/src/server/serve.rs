@@ -52,7 +52,8 @@ impl<C: Coin> Context<C> {
         hello_until: Instant,
         open: impl FnOnce(&Arc<Client>) -> D,
     ) {
-        let (shared, number) = (&self.shared, self.unique_number());
+        let shared = &self.shared;
+        let number = self.unique_number();
         tracing::debug!(connection = number, remote = %info.remote, "connected");
         shared.metrics.connections.inc();
         let remote = info.remote;
@@ -84,7 +85,9 @@ struct ConnectionGuard {
 
 impl Drop for ConnectionGuard {
     fn drop(&mut self) {
-        let (shared, client, reason) = (&self.shared, &self.client, self.reason);
+        let shared = &self.shared;
+        let client = &self.client;
+        let reason = self.reason;
         shared.clients.lock().remove(&client.id);
         shared.bans.record_disconnect(client);
         shared.metrics.connections.dec();
@@ -93,7 +96,8 @@ impl Drop for ConnectionGuard {
             tracing::error!(connection = client.id, remote = %client.info.remote, "a connection \
                 task panicked");
         } else {
-            let (remote, reason) = (client.info.remote, reason.label());
+            let remote = client.info.remote;
+            let reason = reason.label();
             tracing::debug!(connection = client.id, %remote, reason, "disconnected");
         }
     }

@@ -98,13 +98,15 @@ impl StratumServer {
     ) -> Result<Self, StratumError> {
         let listeners = listen(if config.is_simulated { &[] } else { &config.listeners }).await?;
         let addresses = listeners.iter().map(|(_, address)| *address).collect();
-        let (stop, blocks) = (CancellationToken::new(), TaskTracker::new());
+        let stop = CancellationToken::new();
+        let blocks = TaskTracker::new();
         let (context, batcher, ban_proposer) = build(&config, &deps, coin, blocks.clone())?;
         let ports = open_ports(&config, &context)?;
         let jobs = context.coin.run(stop.clone());
 
         let shared = context.shared.clone();
-        let (connections, drain) = (shared.connections.clone(), shared.drain.clone());
+        let connections = shared.connections.clone();
+        let drain = shared.drain.clone();
         connections.spawn(Broadcast::new(context.clone()).run());
         let acceptors = ports.into_iter().map(|port| Acceptor::new(shared.clone(), port));
         let acceptors: Vec<_> = acceptors.collect();
@@ -184,7 +186,8 @@ fn build<C: Coin>(
     let proposer = Proposer { cluster: deps.cluster.clone(), clock: deps.clock.clone(), node_id };
 
     let blocked = Arc::new(BlockedAddresses::new(config.bans));
-    let (availability, shed) = (deps.availability.clone(), metrics.abuse.shed.clone());
+    let availability = deps.availability.clone();
+    let shed = metrics.abuse.shed.clone();
     let limits = ConnectionLimits::new(config, blocked.clone(), availability.clone(), shed);
     let (bans, ban_proposer) = Bans::new(config.bans, blocked, metrics.clone(), proposer.clone());
     let new_workers = Arc::new(NewWorkers::new(metrics.abuse.new_workers.clone()));
@@ -310,13 +313,15 @@ fn start_verifier<C: Coin>(
     }
     let validator = validator.clone();
     let verify: VerifyFactory<Task<C>> = Arc::new(move || {
-        let (validator, mut hasher) = (validator.clone(), validator.coin.new_hasher());
+        let validator = validator.clone();
+        let mut hasher = validator.coin.new_hasher();
         Box::new(move |task| validator.verify(&mut hasher, task))
     });
     let limits = QueueLimits {
         queue_max: config.verification_queue_max,
         per_source_max: config.unverified_shares_per_ip_max,
     };
-    let (threads, metrics) = (config.verifier_threads, metrics.clone());
+    let threads = config.verifier_threads;
+    let metrics = metrics.clone();
     Verifier::start(threads, limits, metrics, load.clone(), verify).map(Some)
 }

@@ -157,7 +157,8 @@ impl Batcher {
             reports: self.responder.reports.take(BATCH_REPORTS_MAX),
             shares,
         };
-        let (proposer, responder) = (self.proposer.clone(), self.responder.clone());
+        let proposer = self.proposer.clone();
+        let responder = self.responder.clone();
         let wait = self.limits.no_quorum_wait;
         let availability = self.availability.clone();
         let is_empty = batch.shares.is_empty() && batch.reports.is_empty();

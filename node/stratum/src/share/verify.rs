@@ -207,7 +207,8 @@ pub(crate) struct Validator<C> {
 impl<C: Mining> Validator<C> {
     /// Hashes a share and passes it to the next stage.
     pub(crate) fn verify(&self, hasher: &mut C::Hasher, task: Task<C>) {
-        let (metrics, started) = (&self.responder.metrics, std::time::Instant::now());
+        let metrics = &self.responder.metrics;
+        let started = std::time::Instant::now();
         let hashed = C::hash(hasher, &task.job, &task.work);
         // A failure says nothing about the node's capacity, which is derived from this histogram.
         if !matches!(hashed, Err(HashError::Unavailable(_))) {
@@ -341,7 +342,8 @@ mod tests {
         let done = Arc::new(Mutex::new(Vec::new()));
         let sink = done.clone();
         let verify: VerifyFactory<u64> = Arc::new(move || {
-            let (sink, mut hashes) = (sink.clone(), 0);
+            let sink = sink.clone();
+            let mut hashes = 0;
             Box::new(move |task| {
                 hashes += 1;
                 assert_ne!(task, 1, "made to panic by the test");

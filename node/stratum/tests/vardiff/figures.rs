@@ -98,7 +98,8 @@ impl SteadyState {
 
     fn observe<R: Rule>(&mut self, mut worker: Worker<R>) {
         worker.run_until(Self::WARM_UP_S);
-        let (shares, changes) = (worker.shares, worker.changes);
+        let shares = worker.shares;
+        let changes = worker.changes;
         while worker.now_s < Self::WARM_UP_S + Self::OBSERVE_S {
             worker.run_until(worker.now_s + JOB_S);
             let log_error = (worker.difficulty / IDEAL).ln();

@@ -76,7 +76,8 @@ fn matching_addresses(
             address.public_key() == plain.public_key() && address.data_json().as_ref() == Some(data)
         })
     };
-    let (mut found, mut after) = (Vec::new(), plain.key_prefix().to_owned());
+    let mut found = Vec::new();
+    let mut after = plain.key_prefix().to_owned();
     while found.len() < CANDIDATES_MAX {
         let mut page = view.miners(Some(&after), PAGE_SIZE)?;
         page.retain(|miner| miner.address.starts_with(plain.key_prefix()));

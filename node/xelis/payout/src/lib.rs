@@ -45,7 +45,8 @@ pub struct XelisPayouts {
 impl XelisPayouts {
     /// Converts this into the payout service's coin-neutral form.
     pub fn into_coin(self) -> PayoutCoin {
-        let (pool_address, network) = (self.pool_address.clone(), self.network);
+        let pool_address = self.pool_address.clone();
+        let network = self.network;
         let adapt = move |wallet| -> Arc<dyn payout::Wallet> {
             Arc::new(XelisWallet { wallet, pool_address: pool_address.clone(), network })
         };

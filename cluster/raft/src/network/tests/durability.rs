@@ -37,7 +37,8 @@ async fn skipped_snapshot_is_acknowledged_only_after_the_log_is_durable() {
     let mut fixture = TestCluster::single_node().await;
     let disk = Arc::new(SlowDisk::default());
     fixture.start_on(2, Vec::new(), Some(disk.clone())).await;
-    let (leader, learner) = (fixture.nodes[&1].clone(), fixture.nodes[&2].clone());
+    let leader = fixture.nodes[&1].clone();
+    let learner = fixture.nodes[&2].clone();
     let address = fixture.address(2);
     leader.add_learner(2, &address).await.unwrap();
     let metrics = || leader.raft.metrics().borrow_watched().clone();
@@ -58,7 +59,8 @@ async fn skipped_snapshot_is_acknowledged_only_after_the_log_is_durable() {
     let files = leader.raft.get_snapshot().await.unwrap().unwrap();
 
     // The learner is notified that the entry is committed while its own fsync is still running.
-    let (vote, last) = (metrics().vote, files.meta.last_log_id);
+    let vote = metrics().vote;
+    let last = files.meta.last_log_id;
     let mut heartbeat = pin!(learner.raft.append_entries(AppendEntriesRequest {
         vote,
         prev_log_id: last,

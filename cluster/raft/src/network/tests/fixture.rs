@@ -131,7 +131,8 @@ pub struct TestClient(pub Channels);
 impl TestClient {
     fn new(directory: &Path, id: u64) -> Self {
         let store = Arc::new(CertificateStore::open(directory, identity(id)).unwrap());
-        let (registry, dialer) = (Arc::default(), Dialer::new(None).unwrap());
+        let registry = Arc::default();
+        let dialer = Dialer::new(None).unwrap();
         Self(Channels::new(identity(id), 7, store, registry, dialer))
     }
 

@@ -149,7 +149,8 @@ impl Filler<'_> {
         attachments: &[Attachment],
         plan: &mut Plan,
     ) -> Result<Vec<String>, StoreError> {
-        let (mut found, mut removed) = (Vec::new(), Vec::new());
+        let mut found = Vec::new();
+        let mut removed = Vec::new();
         for attachment in attachments {
             let directory = self.target.join(&attachment.name);
             if directory.exists() {

@@ -74,7 +74,8 @@ struct Fixture {
 impl Fixture {
     /// Creates a fixture with three open payouts, whose anchors are 1 to 3.
     async fn new() -> Self {
-        let (chain, ledger) = (Arc::new(ForkingDaemon::default()), Ledger::new(&address(0)));
+        let chain = Arc::new(ForkingDaemon::default());
+        let ledger = Ledger::new(&address(0));
         for id in 1..=3 {
             ledger.credit(&address(id), XMR);
             ledger.commit(reserve_inputs(
@@ -89,7 +90,8 @@ impl Fixture {
     }
 
     async fn status(&self, number: u8) -> Option<KeyImageStatus> {
-        let (cluster, requested) = (self.ledger.cluster(), [KeyImage([number; 32])]);
+        let cluster = self.ledger.cluster();
+        let requested = [KeyImage([number; 32])];
         let statuses = self.cache.statuses(&self.daemons, &*cluster, &requested);
         statuses.await.ok()?.pop()
     }

@@ -98,7 +98,8 @@ pub(super) struct PayoutFixture {
 impl PayoutFixture {
     /// Starts a chain with one block mined outside the pool. The service starts on the first wait.
     pub(super) async fn start() -> Result<Self> {
-        let (started, directory) = (Instant::now(), tempfile::tempdir()?);
+        let started = Instant::now();
+        let directory = tempfile::tempdir()?;
         let chain = RegtestDaemon::start(&directory.path().join("daemon")).await?;
         let [pool, payees] = ["pool", "payees"].map(|name| directory.path().join(name));
         let other = regtest::address(0);
@@ -248,7 +249,9 @@ impl PayoutFixture {
         for payout in self.ledger.view(|view| view.payouts(None, 20)) {
             let ids = Vec::from_iter(payout.variants.iter().map(|it| Hash(it.tx_hash)));
             let found = self.chain.client().transactions(&ids).await?;
-            let (id, payees, status) = (payout.id, payout.payees.len(), payout.status);
+            let id = payout.id;
+            let payees = payout.payees.len();
+            let status = payout.status;
             text += &format!("payout {id} to {payees} payees: {status:?}, variants {found:?}\n");
         }
         // The status shows only the oldest open payout. The simulation shows why no other is
@@ -335,7 +338,8 @@ impl PayoutFixture {
                 continue;
             };
             for variant in &payout.variants {
-                let (is_executed, key) = (variant.tx_hash == tx_hash, &variant.coin_data);
+                let is_executed = variant.tx_hash == tx_hash;
+                let key = &variant.coin_data;
                 with_additional_keys += usize::from(is_executed && key.len() > 32);
                 let key = hex::encode(key);
                 for payee in &payout.payees {

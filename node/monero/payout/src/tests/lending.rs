@@ -124,14 +124,17 @@ async fn peer_transaction_is_accepted_only_if_it_matches_payout() {
     let data = include_str!("../../../chain/testdata/payments.json");
     let data: Value = serde_json::from_str(data).unwrap();
     let parse = |text: &Value| Address::parse(text.as_str().unwrap(), Network::Regtest).unwrap();
-    let (pool, built) = (parse(&data["pool"]), &data["built"]);
+    let pool = parse(&data["pool"]);
+    let built = &data["built"];
     let ledger = with_payout(&pool, &parse(&built[3]["payees"][0][0]));
     let view_key = ViewKey::parse(data["view_key"].as_str().unwrap(), &pool).unwrap();
     // Cases: the correct transaction, a wrong ID, a wrong payee and an extra payee.
     for (index, id, is_accepted) in
         [(3_usize, 3_usize, true), (3, 1, false), (1, 1, false), (2, 2, false)]
     {
-        let (id, blob, key) = (&built[id]["id"], &built[index]["blob"], &built[index]["key"]);
+        let id = &built[id]["id"];
+        let blob = &built[index]["blob"];
+        let key = &built[index]["key"];
         let response = json!({"id": id, "blob": blob, "key": key, "height": 80});
         let payouts = MoneroPayouts {
             daemons: DaemonSet::new(Network::Regtest, Vec::new()),

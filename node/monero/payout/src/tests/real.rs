@@ -32,7 +32,8 @@ async fn blocks_settle_and_payouts_execute_once_despite_leader_crashes() -> Resu
 
 async fn settle_blocks(fixture: &mut PayoutFixture) -> Result<()> {
     fixture.ledger.pause(true);
-    let (pool, standard) = (fixture.pool.address().clone(), fixture.payees.address().clone());
+    let pool = fixture.pool.address().clone();
+    let standard = fixture.payees.address().clone();
     let integrated = integrated_address(&standard, 7);
     let found = fixture.find_block(&pool, &standard).await?;
     fixture.ledger.commit(orphan_block(found, "by mistake"));
@@ -108,7 +109,8 @@ async fn pay_each_kind_of_address(fixture: &mut PayoutFixture) -> Result<()> {
 }
 
 async fn cancel_a_payout_and_pause_for_an_unknown_spend(fixture: &mut PayoutFixture) -> Result<()> {
-    let (payee, ledger) = (regtest::address(1), fixture.ledger.clone());
+    let payee = regtest::address(1);
+    let ledger = fixture.ledger.clone();
     // The payout stays unsigned while it awaits approval.
     ledger.change_settings(|settings| settings.payout_approval_above_atomic = Some(1));
     ledger.credit(&payee, XMR);
@@ -141,7 +143,8 @@ async fn cancel_a_payout_and_pause_for_an_unknown_spend(fixture: &mut PayoutFixt
 }
 
 async fn credit_a_fee_recipient(fixture: &mut PayoutFixture) -> Result<()> {
-    let (recipient, ledger) = (regtest::address(3).to_string(), fixture.ledger.clone());
+    let recipient = regtest::address(3).to_string();
+    let ledger = fixture.ledger.clone();
     let fees_atomic = ledger.view(|view| view.pool_fees()).available_atomic;
     ledger.change_settings(|settings| {
         settings.fee_recipients_bps.insert(recipient.clone(), 10_000);

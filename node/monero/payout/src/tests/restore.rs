@@ -140,7 +140,8 @@ async fn restore_finds_lost_payout_and_skips_incomplete_wallet() -> Result<()> {
     let payout = leader.pay(&chain).await?;
     chain.generate(40, &regtest::address(0)).await?;
 
-    let (path, seed) = (directory.path().join("late"), complete.seed().await?);
+    let path = directory.path().join("late");
+    let seed = complete.seed().await?;
     let late = RegtestWallet::restore_from(&path, &chain, &seed, 40).await?;
     let found = Leader::new(&chain, &after_import, &late, None).await?;
     let found = found.reconciliation().await?;

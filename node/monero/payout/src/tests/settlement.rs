@@ -111,7 +111,8 @@ impl Leader {
         for _ in 0..5 {
             self.settler.step().await;
         }
-        let (step, alarms) = (self.settler.step().await, self.alarms.list());
+        let step = self.settler.step().await;
+        let alarms = self.alarms.list();
         let orphaned = self.ledger.view(|view| view.totals()).blocks_orphaned;
         assert_eq!(orphaned, u64::from(expected.is_none()), "{step}");
         match (expected, &alarms[..]) {

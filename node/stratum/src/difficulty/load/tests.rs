@@ -75,7 +75,8 @@ impl Node {
         for _ in 0..seconds {
             self.mine(&mut outcome);
             self.second += 1;
-            let (now, has_job) = (self.now(), self.second.is_multiple_of(JOB_EVERY_S));
+            let now = self.now();
+            let has_job = self.second.is_multiple_of(JOB_EVERY_S);
             let demands = self.workers.iter_mut().flat_map(|it| it.vardiff.demand(now));
             let interval = self.regulator.decide(&Vec::from_iter(demands), 1.0);
             outcome.changes += u32::from(interval != self.interval);
@@ -89,7 +90,8 @@ impl Node {
     }
 
     fn mine(&mut self, outcome: &mut Outcome) {
-        let (now, mut room) = (self.now(), QUEUE_MAX + CAPACITY_PER_S - self.queue);
+        let now = self.now();
+        let mut room = QUEUE_MAX + CAPACITY_PER_S - self.queue;
         for worker in &mut self.workers {
             let difficulty = worker.job_difficulty;
             let mean_s = difficulty as f64 / worker.hashes_per_s;

@@ -38,7 +38,8 @@ impl LineSession<TestCoin> for Session {
         self.client.is_authorized()
     }
     fn line(&mut self, line: &str, context: &Context<TestCoin>, _: &mut BytesMut) -> Next {
-        let (client, (verb, argument)) = (&self.client, line.split_once(' ').unwrap());
+        let client = &self.client;
+        let (verb, argument) = line.split_once(' ').unwrap();
         if verb == "login" {
             let (user, password) = argument.split_once(' ').unwrap();
             let grant = context.authorize(user, None, Some(password), client.info()).unwrap();
@@ -47,7 +48,8 @@ impl LineSession<TestCoin> for Session {
         }
         let number = argument.parse().unwrap();
         let (_, terms) = *self.sent.iter().find(|sent| sent.0 == number).unwrap();
-        let (job, work) = (Arc::new(TestJob(number)), GOOD + context.unique_number());
+        let job = Arc::new(TestJob(number));
+        let work = GOOD + context.unique_number();
         let share = SubmittedShare { id: RequestId::null(), job, work, terms };
         context.submit(client, share).unwrap();
         Next::Continue
@@ -104,7 +106,8 @@ impl Pool {
 
     /// Like `miner`, but over TLS, which adds 22 bytes to each message.
     async fn tls_miner(&self, difficulty: u64, buffer: usize) -> Miner {
-        let ((near, far), files) = (tokio::io::duplex(buffer), CertificateFiles::generate());
+        let (near, far) = tokio::io::duplex(buffer);
+        let files = CertificateFiles::generate();
         let mut config = server_config(files.open());
         // Tickets would fill the socket before the miner reads.
         config.send_tls13_tickets = 0;
@@ -115,9 +118,11 @@ impl Pool {
 
     async fn log_in(&self, difficulty: u64, near: Box<dyn Duplex>, far: Box<dyn Duplex>) -> Miner {
         let (info, permit) = self.context.admit(([127, 0, 0, 1], 1).into(), false).unwrap();
-        let (stream, hello_until) = (Stream::Right(far), Instant::now() + RANK_INTERVAL);
+        let stream = Stream::Right(far);
+        let hello_until = Instant::now() + RANK_INTERVAL;
         let incoming = IncomingConnection { stream, info, permit, hello_until };
-        let (context, polls) = (self.context.clone(), self.polls.clone());
+        let context = self.context.clone();
+        let polls = self.polls.clone();
         let mut served = Box::pin(
             context.serve_lines(incoming, |client, _| Box::new(Session { client, sent: vec![] })),
         );
@@ -159,11 +164,14 @@ impl Miner {
 #[tokio::test(start_paused = true)]
 async fn job_reaches_the_highest_proven_hashrate_first() {
     let pool = Pool::start().await;
-    let (order, mut readers) = (Arc::new(Mutex::new(Vec::new())), JoinSet::new());
-    let (claimed, count) = (1_000_000, 2 * BATCH as u64 + 3);
+    let order = Arc::new(Mutex::new(Vec::new()));
+    let mut readers = JoinSet::new();
+    let claimed = 1_000_000;
+    let count = 2 * BATCH as u64 + 3;
     let proven: Vec<_> = (0..count).map(|index| 100 + index * 29 % count).collect();
     for difficulty in [claimed].into_iter().chain(proven) {
-        let (mut miner, order) = (pool.miner(difficulty, ROOMY).await, order.clone());
+        let mut miner = pool.miner(difficulty, ROOMY).await;
+        let order = order.clone();
         if difficulty != claimed {
             miner.send("share 1").await;
             assert_eq!(miner.line().await, "ok");
@@ -202,7 +210,8 @@ async fn idle_connections_get_a_job_without_being_woken() {
 #[tokio::test(start_paused = true)]
 async fn full_socket_delays_only_its_own_miner() {
     let pool = Pool::start().await;
-    let (mut stalled, mut slow) = (pool.miner(300, TINY).await, pool.miner(200, TINY).await);
+    let mut stalled = pool.miner(300, TINY).await;
+    let mut slow = pool.miner(200, TINY).await;
     let mut healthy = pool.miner(100, ROOMY).await;
     for number in 2..=5 {
         pool.publish(number).await;
@@ -247,7 +256,8 @@ async fn busy_connection_learns_that_jobs_are_withdrawn() {
 #[tokio::test(start_paused = true)]
 async fn panic_during_a_broadcast_closes_only_its_connection() {
     let pool = Pool::start().await;
-    let (mut broken, mut healthy) = (pool.miner(PANICS, ROOMY).await, pool.miner(2, ROOMY).await);
+    let mut broken = pool.miner(PANICS, ROOMY).await;
+    let mut healthy = pool.miner(2, ROOMY).await;
     for number in 2..=3 {
         pool.publish(number).await;
         assert_eq!(healthy.line().await, format!("job {number}"));
@@ -261,7 +271,8 @@ async fn panic_during_a_broadcast_closes_only_its_connection() {
 /// Submits a share as soon as a job arrives, unless one is pending, until the job numbered `last`
 /// has arrived.
 async fn mine(mut miner: Miner, last: &AtomicUsize, accepted: &AtomicUsize) {
-    let (mut newest, mut is_pending) = (1, false);
+    let mut newest = 1;
+    let mut is_pending = false;
     while is_pending || newest != last.load(Ordering::SeqCst) {
         let line = miner.line().await;
         if line == "ok" {
@@ -282,7 +293,8 @@ async fn mine(mut miner: Miner, last: &AtomicUsize, accepted: &AtomicUsize) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 3)]
 async fn jobs_racing_with_responses_arrive_whole_and_in_order() {
     let pool = Pool::start().await;
-    let (last, accepted) = (Arc::new(AtomicUsize::new(0)), Arc::new(AtomicUsize::new(0)));
+    let last = Arc::new(AtomicUsize::new(0));
+    let accepted = Arc::new(AtomicUsize::new(0));
     let mut miners = JoinSet::new();
     for index in 0..2 * BATCH {
         // The small buffers hold a request, but split messages that follow each other.
@@ -291,7 +303,8 @@ async fn jobs_racing_with_responses_arrive_whole_and_in_order() {
             1 => pool.miner(100, 16).await,
             _ => pool.tls_miner(100, 40).await,
         };
-        let (last, accepted) = (last.clone(), accepted.clone());
+        let last = last.clone();
+        let accepted = accepted.clone();
         miners.spawn(async move { mine(miner, &last, &accepted).await });
     }
     let mut number = 2;
