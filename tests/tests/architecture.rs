@@ -65,6 +65,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     (
         "raftpool-api",
         &[
+            "raftpool-coin",
             "raftpool-config",
             "raftpool-net",
             "raftpool-ledger",
@@ -77,7 +78,6 @@ const ALLOWED: &[(&str, &[&str])] = &[
     (
         "raftpool-adapter",
         &[
-            "raftpool-api",
             "raftpool-coin",
             "raftpool-config",
             "raftpool-ledger",
@@ -91,7 +91,6 @@ const ALLOWED: &[(&str, &[&str])] = &[
         "raftpool-xelis-pool",
         &[
             "raftpool-adapter",
-            "raftpool-api",
             "raftpool-coin",
             "raftpool-config",
             "raftpool-ledger",
@@ -108,7 +107,6 @@ const ALLOWED: &[(&str, &[&str])] = &[
         "raftpool-monero-pool",
         &[
             "raftpool-adapter",
-            "raftpool-api",
             "raftpool-coin",
             "raftpool-config",
             "raftpool-ledger",

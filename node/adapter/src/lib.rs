@@ -25,9 +25,7 @@ use std::fmt::Debug;
 use std::sync::Arc;
 
 use prometheus::Registry;
-use raftpool_api::dto::node::Daemon;
-use raftpool_api::{ChainWarnings, Condition, TemplateInfo};
-use raftpool_coin::Addresses;
+use raftpool_coin::{Addresses, ChainWarnings, Condition, DaemonState, TemplateInfo};
 use raftpool_config::ConfigError;
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_ledger::coin::{Coin, CoinParams};
@@ -127,7 +125,7 @@ pub trait Chain: Send + Sync + 'static {
     fn start_payouts(&self, deps: PayoutStartDeps) -> anyhow::Result<PayoutService>;
 
     /// Returns the cached state of this node's own daemons.
-    fn daemons(&self) -> Vec<Daemon>;
+    fn daemons(&self) -> Vec<DaemonState>;
 
     /// Returns the cached warnings about the network, which do not stop mining.
     fn warnings(&self) -> ChainWarnings;

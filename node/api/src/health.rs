@@ -13,8 +13,8 @@ use axum::Json;
 use axum::extract::State;
 use axum::http::{StatusCode, Uri};
 use axum::response::{IntoResponse, Response};
+use raftpool_coin::Condition;
 
-use crate::cluster::node_info::Condition;
 use crate::cluster::node_types::Readiness;
 use crate::http::parameters::RawParams;
 use crate::http::problem::Problem;

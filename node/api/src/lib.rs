@@ -93,10 +93,7 @@ pub use bans::LocalBans;
 pub use cluster::control;
 pub use cluster::control::{ClusterControl, MemberChangeError, MemberChangeStatus};
 pub use cluster::drain::DrainControl;
-pub use cluster::node_info::{
-    BuildInfo, ChainWarnings, Condition, NodeInfo, NodeInfoSource, PayoutInfo, PoolMetadata,
-    TemplateInfo,
-};
+pub use cluster::node_info::{BuildInfo, NodeInfo, NodeInfoSource, PayoutInfo, PoolMetadata};
 pub use gateways::{GatewayAccess, Onboarding, OnboardingError};
 pub use health::{HealthCoinDeps, HealthDeps, HealthError, HealthServer};
 pub use http::openapi::openapi_json;

@@ -8,6 +8,8 @@
 mod address;
 mod mining;
 pub mod payout;
+mod status;
 
 pub use address::Addresses;
 pub use mining::{CountSubmission, FoundBlock, HashError, Job, Mining, Payees};
+pub use status::{ChainWarnings, Condition, DaemonState, TemplateInfo};

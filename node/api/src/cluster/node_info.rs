@@ -1,8 +1,6 @@
 //! Runtime state of the node process, which the node provides to the API.
 
-use std::time::Duration;
-
-use serde::Serialize;
+use raftpool_coin::{ChainWarnings, Condition, TemplateInfo};
 
 use super::node_types::Daemon;
 use crate::miners::rejection_types::RejectedWorker;
@@ -61,36 +59,6 @@ pub struct PoolMetadata {
     pub difficulty_range: Option<(u64, u64)>,
 }
 
-/// The result of a health check, as `/livez` and `/readyz` return it.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-pub struct Condition {
-    /// Short name in snake case, stable across nodes and releases.
-    pub name: &'static str,
-    pub met: bool,
-    /// The observed state, with figures, for the operator.
-    pub detail: String,
-    /// Whether the condition is advisory. It needs an operator's attention but does not affect
-    /// readiness, because sending miners elsewhere would not help.
-    pub is_hint: bool,
-}
-
-impl Condition {
-    /// Creates a condition that is required for readiness.
-    pub fn new(name: &'static str, met: bool, detail: impl Into<String>) -> Self {
-        Self { name, met, detail: detail.into(), is_hint: false }
-    }
-
-    /// Creates an advisory condition.
-    pub fn hint(name: &'static str, met: bool, detail: impl Into<String>) -> Self {
-        Self { is_hint: true, ..Self::new(name, met, detail) }
-    }
-
-    /// Returns whether this condition allows the node to receive traffic.
-    pub(crate) fn is_satisfied(&self) -> bool {
-        self.met || self.is_hint
-    }
-}
-
 /// The current state of a node.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NodeInfo {
@@ -108,54 +76,12 @@ pub struct NodeInfo {
     pub payout: PayoutInfo,
 }
 
-/// Conditions of a coin's network that need an operator's attention, but do not stop mining.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct ChainWarnings {
-    /// The age of the newest block, while the whole network appears to find none.
-    pub stalled_for: Option<Duration>,
-    /// A description of a scheduled hard fork that this release does not support.
-    pub fork: Option<String>,
-}
-
-impl ChainWarnings {
-    /// Returns each kind of warning, with its description if it is active.
-    pub fn by_kind(&self) -> [(&'static str, Option<String>); 2] {
-        let stall = self.stalled_for.map(|age| {
-            format!(
-                "the network has found no block for {} minutes; mining continues until \
-                 daemon.stall_timeout_ms",
-                age.as_secs() / 60
-            )
-        });
-        [("network_stalled", stall), ("fork_ahead", self.fork.clone())]
-    }
-}
-
 /// Version of the running binary.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct BuildInfo {
     pub version: String,
     /// Source revision, if it was known at build time.
     pub revision: Option<String>,
-}
-
-/// The latest block template.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct TemplateInfo {
-    /// Height of the block being mined.
-    pub height: u64,
-    /// Topoheight of the chain when the template was created.
-    pub topoheight: u64,
-    /// Network difficulty in expected hashes. A decimal string, because it may exceed 128 bits.
-    pub network_difficulty: String,
-    /// Difficulty divided by the target block time, in hashes per second, as a decimal string.
-    pub network_hashrate: String,
-    /// Miner reward of the block, excluding fees; `None` if unknown.
-    pub miner_reward_atomic: Option<u64>,
-    /// Name of the proof-of-work algorithm.
-    pub algorithm: String,
-    /// Time at which this node received the template, in milliseconds since the Unix epoch.
-    pub received_at_ms: u64,
 }
 
 /// State of the payout task on this node.

@@ -1,10 +1,11 @@
 //! Local state and readiness of the responding node.
 
+use raftpool_coin::{Condition, DaemonState};
 use raftpool_ledger::cluster::Leadership;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::node_info::{Condition, NodeInfo};
+use super::node_info::NodeInfo;
 use crate::dto::number::age_ms;
 
 /// Local state of the responding node. It is not part of the ledger.
@@ -49,6 +50,12 @@ pub struct Daemon {
     pub height: Option<u64>,
     /// The reason that the daemon is not in use.
     pub problem: Option<String>,
+}
+
+impl From<DaemonState> for Daemon {
+    fn from(DaemonState { name, healthy, height, problem }: DaemonState) -> Self {
+        Self { name, healthy, height, problem }
+    }
 }
 
 /// The latest block template.

@@ -1,12 +1,12 @@
 //! Pool and miner statistics that the compatibility APIs report.
 
+use raftpool_coin::TemplateInfo;
 use raftpool_ledger::StateError;
 use raftpool_ledger::coin::Currency;
 use raftpool_ledger::view::{self, LedgerView};
 use serde_json::Value;
 
 use super::values::{Reply, coins, number, respond};
-use crate::cluster::node_info::TemplateInfo;
 use crate::cluster::types::{ClusterStatus, Endpoint};
 use crate::dto::enums::Protocol;
 use crate::http::app::App;

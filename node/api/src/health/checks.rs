@@ -3,11 +3,12 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use raftpool_coin::Condition;
 use raftpool_ledger::Cluster;
 use tokio::sync::Mutex;
 use tokio::time::Instant;
 
-use crate::cluster::node_info::{Condition, NodeInfoSource};
+use crate::cluster::node_info::NodeInfoSource;
 use crate::dto::open_enum::ApiEnum;
 use crate::http::reading::Reader;
 use crate::miners::privacy::redact;

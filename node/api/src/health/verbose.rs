@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-use crate::cluster::node_info::Condition;
+use raftpool_coin::Condition;
 
 /// Returns one line per condition, followed by the overall result.
 pub(super) fn lines(name: &str, conditions: &[Condition]) -> String {

@@ -1,5 +1,6 @@
 //! Reads miner details and rankings.
 
+use raftpool_coin::TemplateInfo;
 use raftpool_ledger::StateError;
 use raftpool_ledger::command::Scheme;
 use raftpool_ledger::series::Step;
@@ -10,7 +11,6 @@ use super::scheme::SchemesInEffect;
 use super::stats::MinerStats;
 use super::types::{Miner, MinerDetail, TopMiner, TopMiners, WorkerSums};
 use crate::blocks::types::amount_of;
-use crate::cluster::node_info::TemplateInfo;
 use crate::dto::Decimal;
 use crate::dto::enums::Ranking;
 use crate::dto::number::blocks_of_work;

@@ -8,9 +8,8 @@ use std::sync::Arc;
 
 use anyhow::{Context, Result};
 use prometheus::{IntGauge, Registry};
-use raftpool_api::{
-    AdminDeps, CoinDeps, Condition, HealthCoinDeps, HealthDeps, HealthServer, PoolMetadata,
-};
+use raftpool_api::{AdminDeps, CoinDeps, HealthCoinDeps, HealthDeps, HealthServer, PoolMetadata};
+use raftpool_coin::Condition;
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::command::{CoinDefinition, Settings};
 use raftpool_ledger::testing::{SAMPLE_COIN, add_coin, sample_coin, sample_coin_settings};

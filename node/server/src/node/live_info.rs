@@ -9,7 +9,8 @@ use raftpool_api::dto::open_enum::ApiEnum;
 use raftpool_api::dto::rejection;
 use raftpool_api::dto::rejects_by_name;
 use raftpool_api::dto::worker::Session;
-use raftpool_api::{BuildInfo, ChainWarnings, Condition, NodeInfo, NodeInfoSource, PayoutInfo};
+use raftpool_api::{BuildInfo, NodeInfo, NodeInfoSource, PayoutInfo};
+use raftpool_coin::{ChainWarnings, Condition};
 use raftpool_payout::{Alarm, ServiceStatus};
 use raftpool_raft::RaftNode;
 use raftpool_stratum::{SessionSnapshot, WorkerRejections};
@@ -183,7 +184,7 @@ impl NodeInfoSource for LiveInfo {
                 build: build_info(),
                 started_at_ms: self.started.ms(),
                 miner_connections: mining.map_or(0, |it| it.stratum.connections() as u64),
-                daemons: serving.chain.daemons(),
+                daemons: serving.chain.daemons().into_iter().map(Into::into).collect(),
                 warnings: serving.chain.warnings(),
                 template: serving.chain.template(),
                 stability_heights,

@@ -379,6 +379,7 @@ fn add_serving_state(report: &mut NodeReport, serving: &Serving) -> NodeHealth {
     let alarms = status.alarms.iter();
     faults.extend(alarms.map(|alarm| fault(alarm.kind.as_str(), &alarm.detail)));
     report.payout_status = payout_status(status);
+    let daemons = daemons.into_iter().map(Into::into).collect();
     NodeHealth { daemons, faults, ..NodeHealth::default() }
 }
 

@@ -9,12 +9,11 @@ use raftpool_adapter::clock::Moment;
 use raftpool_adapter::config::{ChainConfig, WalletSection};
 use raftpool_adapter::forks::{ForkSchedule, ForkWatch};
 use raftpool_adapter::{Chain, ChainDeps, CoinPeers, MiningDeps, PayoutStartDeps};
-use raftpool_api::dto::node::Daemon;
-use raftpool_api::{ChainWarnings, Condition, TemplateInfo};
 use raftpool_chain::{
     Address, BLOCK_TIME_MS, DaemonSet, HealthSettings, Network, RpcTransport, STALL_TIMEOUT,
     Template, TemplateFeed, Wallet, WalletClient,
 };
+use raftpool_coin::{ChainWarnings, Condition, DaemonState, TemplateInfo};
 use raftpool_ledger::Clock;
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_ledger::text::duration;
@@ -167,9 +166,9 @@ impl Chain for XelisChain {
         Ok(PayoutService::start(config, service_deps)?)
     }
 
-    fn daemons(&self) -> Vec<Daemon> {
+    fn daemons(&self) -> Vec<DaemonState> {
         let daemons = self.local.health().into_iter();
-        let daemons = daemons.map(|daemon| Daemon {
+        let daemons = daemons.map(|daemon| DaemonState {
             name: daemon.name,
             healthy: daemon.healthy,
             height: daemon.height,
