@@ -13,11 +13,11 @@
 use std::time::{Duration, Instant};
 
 use anyhow::{Result, ensure};
-use raftpool::open_files::OTHER_FILES;
-use raftpool_miner::load::LoadReport;
+use raftpool_server::open_files::OTHER_FILES;
 use raftpool_tests::environment::number;
 use raftpool_tests::loadgen::Loadgen;
 use raftpool_tests::processes::{MINERS, Pool, PoolOptions};
+use raftpool_xelis_miner::load::LoadReport;
 use serde_json::json;
 
 /// Number of jobs over which the fan-out medians are taken.
@@ -152,15 +152,16 @@ fn median(mut values: Vec<f64>) -> f64 {
 fn count(variable: &str, default: u64) -> Result<usize> {
     let wanted = number(variable, default)?;
     // Child processes inherit the limit. The node needs a tenth more slots than it has miners.
-    let count = match raftpool::system::raise_open_file_limit(wanted + wanted / 10 + OTHER_FILES) {
-        Ok(()) => wanted,
-        Err(allowed) => {
-            let possible = allowed.saturating_sub(OTHER_FILES) * 10 / 11;
-            println!(
-                "{possible} instead of {wanted} miners: the system allows {allowed} open files"
-            );
-            possible
-        }
-    };
+    let count =
+        match raftpool_server::system::raise_open_file_limit(wanted + wanted / 10 + OTHER_FILES) {
+            Ok(()) => wanted,
+            Err(allowed) => {
+                let possible = allowed.saturating_sub(OTHER_FILES) * 10 / 11;
+                println!(
+                    "{possible} instead of {wanted} miners: the system allows {allowed} open files"
+                );
+                possible
+            }
+        };
     Ok(usize::try_from(count)?)
 }

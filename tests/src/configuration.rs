@@ -3,7 +3,7 @@
 use std::net::{IpAddr, SocketAddr};
 use std::path::Path;
 
-use raftpool::process::DevnetAddresses;
+use raftpool_server::process::DevnetAddresses;
 
 use crate::account::KEY_FILE;
 use crate::hosts::Hosts;

@@ -5,7 +5,6 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use anyhow::{Result, ensure};
-use raftpool_chain::{Address, DaemonSet, Network, PeersNeeded};
 use raftpool_ledger::cluster::read;
 use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::command::command::Body;
@@ -22,6 +21,7 @@ use raftpool_ledger::testing::{
 use raftpool_ledger::view::LedgerView;
 use raftpool_ledger::{Clock, Cluster, Outcome, StateError, compose};
 use raftpool_payout::PayoutDeps;
+use raftpool_xelis_chain::{Address, DaemonSet, Network, PeersNeeded};
 use raftpool_xelis_payout::XelisPayouts;
 
 use crate::processes::MINERS;

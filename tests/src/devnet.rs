@@ -4,8 +4,8 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, bail};
-use raftpool::process::{DevnetAddresses, Process};
-use raftpool::system::now_ms;
+use raftpool_server::process::{DevnetAddresses, Process};
+use raftpool_server::system::now_ms;
 use serde_json::{Value, json};
 
 use crate::node::NodeProcess;

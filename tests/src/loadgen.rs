@@ -5,7 +5,7 @@ use std::process::Stdio;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
-use raftpool_miner::load::LoadReport;
+use raftpool_xelis_miner::load::LoadReport;
 use tokio::process::{Child, ChildStdin, Command};
 
 use crate::processes::{DEADLINE, executable};

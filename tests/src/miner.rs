@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
-use raftpool_pow::{Algorithm, Difficulty, Hasher, WORK_SIZE};
+use raftpool_xelis_pow::{Algorithm, Difficulty, Hasher, WORK_SIZE};
 use serde_json::{Value, json};
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::net::TcpStream;

@@ -3,8 +3,8 @@
 use std::net::SocketAddr;
 
 use anyhow::{Context, Result, ensure};
-use raftpool_chain::signature::SigningKey;
-use raftpool_chain::{Address, Network};
+use raftpool_xelis_chain::signature::SigningKey;
+use raftpool_xelis_chain::{Address, Network};
 use serde_json::{Value, json};
 
 use crate::account::TestBrowser;

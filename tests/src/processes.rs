@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
-use raftpool_devnet::Dialect;
-use raftpool_pow::Algorithm;
+use raftpool_xelis_devnet::Dialect;
+use raftpool_xelis_pow::Algorithm;
 use serde_json::Value;
 use tempfile::TempDir;
 

@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 use std::process::Stdio;
 
 use anyhow::{Context, Result};
-use raftpool_storage::{Bucket, Storage};
+use raftpool_object_storage::{Bucket, Storage};
 use raftpool_testkit::free_address;
 use tempfile::TempDir;
 use tokio::process::{Child, Command};

@@ -18,11 +18,11 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use anyhow::{Context, bail};
-use raftpool::node::TestHooks;
 use raftpool_ledger::StateError;
 use raftpool_ledger::state::Overlay;
 use raftpool_ledger::testing::{corrupt_digest, corrupt_miner};
 use raftpool_payout::{CrashPoint, StepHook};
+use raftpool_server::node::TestHooks;
 use raftpool_store::Fault;
 
 use crate::processes::MINERS;
@@ -141,7 +141,7 @@ pub const CLOCK_FILE_VARIABLE: &str = "RAFTPOOL_TEST_CLOCK_FILE";
 /// Applies the clock files to this whole process, if the variable is set.
 pub fn shift_clock() {
     if std::env::var_os(CLOCK_FILE_VARIABLE).is_some() {
-        raftpool::system::shift_clock(|now_ms| match offset_ms() {
+        raftpool_server::system::shift_clock(|now_ms| match offset_ms() {
             Ok(offset_ms) => now_ms.saturating_add_signed(offset_ms),
             // Abort, because a panic would only end the task that read the clock.
             Err(error) => {

@@ -101,7 +101,7 @@ fn every_path_mentioned_in_a_page_exists() -> Result<()> {
 #[test]
 fn help_lists_and_wraps_every_page_and_runbook() -> Result<()> {
     let index = run_cli(&["help"])?;
-    let embedded = raftpool_embedded::embedded();
+    let embedded = raftpool_bin::embedded();
     for page in embedded.manual.iter().chain(&embedded.runbooks) {
         let topic = page.topic;
         ensure!(index.split([' ', ',', '\n']).any(|word| word == topic), "{topic}: {index}");
@@ -148,7 +148,7 @@ fn every_page_is_two_links_from_the_readme() -> Result<()> {
 
 #[test]
 fn every_guide_and_runbook_is_a_help_topic() -> Result<()> {
-    let embedded = raftpool_embedded::embedded();
+    let embedded = raftpool_bin::embedded();
     for page in pages_in(&["concepts.md", "mining/", "setup/", "operations/", "features/"])? {
         let text = read(&format!("docs/{page}"))?;
         let is_embedded = embedded.manual.iter().any(|topic| topic.text == text);

@@ -13,10 +13,10 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail, ensure};
 use futures_util::future::try_join_all;
-use raftpool_pow::Algorithm;
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool, Member};
 use raftpool_tests::processes::{DEADLINE, MINERS, PoolOptions};
 use raftpool_tests::{tls, wait};
+use raftpool_xelis_pow::Algorithm;
 use raftpool_xelis_testkit::Wire;
 use raftpool_xelis_testkit::emulators::{
     Disconnected, Emulator, GetworkEmulator, GetworkKind, Kind, ShareResponse, XatumEmulator,

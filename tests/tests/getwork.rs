@@ -2,10 +2,10 @@
 
 use anyhow::{Context, Result, bail, ensure};
 use futures_util::{SinkExt, StreamExt};
-use raftpool_chain::MinerWork;
-use raftpool_pow::{Algorithm, Difficulty, Hasher};
 use raftpool_tests::processes::{DEADLINE, MINERS, Pool};
 use raftpool_tests::scenario::hashing_options;
+use raftpool_xelis_chain::MinerWork;
+use raftpool_xelis_pow::{Algorithm, Difficulty, Hasher};
 use serde_json::{Value, json};
 use tokio::net::TcpStream;
 use tokio_tungstenite::tungstenite::{self, Message};

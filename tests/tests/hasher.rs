@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use prometheus::{Registry, TextEncoder};
-use raftpool_randomx::{
+use raftpool_monero_randomx::{
     Algorithm, BLOB_BYTES_MAX, Hash, HashError, HasherPool, Launcher, Mode, Seed, Settings, Status,
 };
 use raftpool_tests::processes::{DEADLINE, executable};

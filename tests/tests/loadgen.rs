@@ -5,13 +5,13 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail, ensure};
-use raftpool_miner::load::{LoadReport, ShareKind};
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool};
 use raftpool_tests::command::run;
 use raftpool_tests::loadgen::Loadgen;
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::{DEADLINE, MINERS, Pool, PoolOptions};
 use raftpool_tests::{tls, wait};
+use raftpool_xelis_miner::load::{LoadReport, ShareKind};
 use serde_json::json;
 
 /// Longer than any test. Each test stops its load explicitly.

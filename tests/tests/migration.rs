@@ -11,13 +11,13 @@ use std::process::{Command, Stdio};
 use std::time::Instant;
 
 use anyhow::{Context, Result, ensure};
-use raftpool_chain::{Address, Network};
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool};
 use raftpool_tests::command::{ensure_contains, run};
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::{DEADLINE, MINERS, Pool, PoolOptions};
 use raftpool_tests::scenario::{atomic, hashing_options, mine_until, mine_until_paid};
 use raftpool_tests::{environment, wait};
+use raftpool_xelis_chain::{Address, Network};
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 

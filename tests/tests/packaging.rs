@@ -6,7 +6,7 @@ use std::path::Path;
 use std::process::{Child, Command, Stdio};
 
 use anyhow::{Context, Result, ensure};
-use raftpool::hasher::{SOCKET_VARIABLE, TUNABLES};
+use raftpool_server::hasher::{SOCKET_VARIABLE, TUNABLES};
 use raftpool_testkit::free_address;
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool};
 use raftpool_tests::command::{ensure_contains, run_cli};

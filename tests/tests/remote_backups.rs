@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use anyhow::{Context, Result, ensure};
-use raftpool_storage::{Bucket, Storage, StorageError};
+use raftpool_object_storage::{Bucket, Storage, StorageError};
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool};
 use raftpool_tests::command::{ensure_contains, run};
 use raftpool_tests::node::NodeProcess;

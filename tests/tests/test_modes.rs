@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use anyhow::{Context, Result, ensure};
-use raftpool::system::SystemClock;
 use raftpool_gateway::fake::{CLIENT_ID, Fake, SECRET};
+use raftpool_server::system::SystemClock;
 use raftpool_testkit::free_address;
 use raftpool_tests::command::{ensure_contains, run};
 use raftpool_tests::node::NodeProcess;

@@ -25,7 +25,7 @@ use std::fmt::Debug;
 use std::sync::Arc;
 
 use prometheus::Registry;
-use raftpool_coin::{Addresses, ChainWarnings, Condition, DaemonState, TemplateInfo};
+use raftpool_coin_traits::{Addresses, ChainWarnings, Condition, DaemonState, TemplateInfo};
 use raftpool_config::ConfigError;
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_ledger::coin::{Coin, CoinParams};

@@ -13,7 +13,7 @@ use axum::Json;
 use axum::extract::State;
 use axum::http::{StatusCode, Uri};
 use axum::response::{IntoResponse, Response};
-use raftpool_coin::Condition;
+use raftpool_coin_traits::Condition;
 
 use crate::cluster::node_types::Readiness;
 use crate::http::parameters::RawParams;

@@ -18,7 +18,7 @@ use raftpool_ledger::cluster::read;
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::view::LedgerView;
 use raftpool_ledger::{Clock, Cluster, StateError};
-use raftpool_storage::Storage;
+use raftpool_object_storage::Storage;
 use tokio::time::Instant;
 
 use crate::error::{ArchiverError, blocking};

@@ -16,7 +16,7 @@ use raftpool_ledger::archive::{
     Archive, ArchiveError, ContentHash, Projection, ReserveRows, Row, Table, Value,
 };
 use raftpool_ledger::command::ArchiveFile;
-use raftpool_storage::is_key;
+use raftpool_object_storage::is_key;
 
 use crate::cache::Cache;
 use crate::checked::{CheckedFile, Digest};

@@ -7,7 +7,7 @@ use raftpool_base::durable::FailedStep;
 use raftpool_ledger::Rejection;
 use raftpool_ledger::archive::ArchiveError;
 use raftpool_ledger::cluster::{ProposeError, ReadError};
-use raftpool_storage::StorageError;
+use raftpool_object_storage::StorageError;
 
 /// An error from an archive operation.
 #[derive(Debug, thiserror::Error)]

@@ -9,7 +9,7 @@
 mod manual;
 
 use include_dir::{Dir, include_dir};
-use raftpool::embedded::{Embedded, SiteFile};
+use raftpool_server::embedded::{Embedded, SiteFile};
 
 /// The output of `make dashboard`, as staged by the build script. Empty if the dashboard was not
 /// built.

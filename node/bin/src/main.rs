@@ -7,8 +7,8 @@ mod cpu;
 
 use std::process::ExitCode;
 
-use raftpool::node::TestHooks;
+use raftpool_server::node::TestHooks;
 
 fn main() -> ExitCode {
-    raftpool_cli::command::main(raftpool_embedded::embedded(), TestHooks::none)
+    raftpool_cli::command::main(raftpool_bin::embedded(), TestHooks::none)
 }

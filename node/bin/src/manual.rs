@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use include_dir::{Dir, include_dir};
-use raftpool::embedded::ManualPage;
+use raftpool_server::embedded::ManualPage;
 
 static RUNBOOKS: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../../ops/runbooks");
 

@@ -34,15 +34,15 @@ mod token;
 
 use std::process::ExitCode;
 
-use raftpool::config::ConfigError;
-use raftpool::embedded::{self, Embedded};
-use raftpool::formatting::error_chain;
-use raftpool::node::{BootstrapError, TestHooks};
-use raftpool::output;
-use raftpool::owner::NotOwner;
-use raftpool::system::runtime;
 use raftpool_client::coin_option::CoinOption;
 use raftpool_demo::{demo, devnet, loadgen};
+use raftpool_server::config::ConfigError;
+use raftpool_server::embedded::{self, Embedded};
+use raftpool_server::formatting::error_chain;
+use raftpool_server::node::{BootstrapError, TestHooks};
+use raftpool_server::output;
+use raftpool_server::owner::NotOwner;
+use raftpool_server::system::runtime;
 
 use anyhow::{Context, ensure};
 use clap::{Parser, Subcommand};
@@ -154,7 +154,7 @@ pub fn main(embedded: Embedded, load_hooks: TestHooksLoader) -> ExitCode {
             exit_code(&error)
         }
     };
-    raftpool::log_queue::flush();
+    raftpool_server::log_queue::flush();
     code
 }
 
@@ -209,7 +209,7 @@ fn exit_code(error: &anyhow::Error) -> ExitCode {
             error.downcast_ref(),
             Some(BootstrapError::LostLedger(_) | BootstrapError::WrongNetwork { .. })
         );
-    if is_usage && !(can_heal && raftpool::service::is_this_process()) {
+    if is_usage && !(can_heal && raftpool_server::service::is_this_process()) {
         return ExitCode::from(EXIT_USAGE);
     }
     ExitCode::FAILURE

@@ -18,9 +18,9 @@ mod storage;
 
 use std::path::Path;
 
-use raftpool::config::{CoinConfig, Config};
-use raftpool::finding::Finding;
 use raftpool_client::admin_client::AdminClient;
+use raftpool_server::config::{CoinConfig, Config};
+use raftpool_server::finding::Finding;
 
 /// Runs all checks and returns the findings, most severe first.
 ///

@@ -15,7 +15,7 @@
 
 // Replaces the standard printing macros, which panic on a closed pipe.
 #[macro_use]
-extern crate raftpool;
+extern crate raftpool_server;
 
 mod amount;
 mod arguments;

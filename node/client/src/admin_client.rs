@@ -9,9 +9,6 @@ use std::time::Duration;
 
 use anyhow::Context;
 use clap::ValueEnum;
-use raftpool::config::{Config, environment};
-use raftpool::node::LastStop;
-use raftpool::system::user_name;
 use raftpool_api::ProblemBody;
 use raftpool_api::dto::cluster::{MemberChange, MemberRequest};
 use raftpool_api::dto::coin::CoinSummary;
@@ -20,6 +17,9 @@ use raftpool_api::paths::{self, Get, Post};
 use raftpool_base::error::causes;
 use raftpool_ledger::coin::Coin;
 use raftpool_ledger::command::Settings;
+use raftpool_server::config::{Config, environment};
+use raftpool_server::node::LastStop;
+use raftpool_server::system::user_name;
 use reqwest::{RequestBuilder, Response, Url};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -324,7 +324,7 @@ impl AdminClient {
             Some(last) => format!("it does not participate in the cluster because {}", last.reason),
             None => format!(
                 "start it with `{}`, or correct node.data_directory",
-                raftpool::service::start_command(&self.config_file)
+                raftpool_server::service::start_command(&self.config_file)
             ),
         }
     }
@@ -396,9 +396,9 @@ fn connect_failure(error: &reqwest::Error) -> Option<ErrorKind> {
 
 #[cfg(test)]
 mod tests {
-    use raftpool::formatting::error_chain;
     use raftpool_api::At;
     use raftpool_api::dto::admin::Verified;
+    use raftpool_server::formatting::error_chain;
     use serde_json::json;
     use tokio::io::{AsyncReadExt, AsyncWriteExt};
 

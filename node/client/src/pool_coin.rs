@@ -123,7 +123,7 @@ impl PoolCoin {
 
     /// Returns the maximum number of payees per payout, given the pool's setting.
     pub fn payees_max(&self, setting: u32) -> u32 {
-        let kind = raftpool::coins::find(&self.name);
+        let kind = raftpool_server::coins::find(&self.name);
         kind.map_or(setting, |kind| setting.min(kind.payout_payees_max()))
     }
 

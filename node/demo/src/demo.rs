@@ -30,8 +30,8 @@ use std::time::Duration;
 
 use anyhow::{Context, bail};
 use clap::{Args, Subcommand, ValueEnum};
-use raftpool::process::DevnetAddresses;
-use raftpool_devnet::Dialect;
+use raftpool_server::process::DevnetAddresses;
+use raftpool_xelis_devnet::Dialect;
 use rustix::process::{Pid, Signal, kill_process};
 use tokio::time::MissedTickBehavior;
 
@@ -218,7 +218,7 @@ async fn switch_wallet(args: &WalletArgs, is_on: bool) -> anyhow::Result<()> {
     let no_demo = || format!("no demo is running in {}", args.directory.display());
     let text = std::fs::read(Layout::network_file_in(&args.directory)).with_context(no_demo)?;
     let network: DevnetAddresses = serde_json::from_slice(&text).with_context(no_demo)?;
-    let request = raftpool::system::local_http_client()
+    let request = raftpool_server::system::local_http_client()
         .build()?
         .post(format!("{}/control/wallet", network.control))
         .json(&serde_json::json!({"wallet": args.node - 1, "on": is_on}));
@@ -253,7 +253,7 @@ async fn show(args: &DemoRunArgs, pool: &mut DemoPool, access: AccessInfo) -> an
             event_log.add(line);
         }
         let drawn = screen.draw(&snapshot, &mut event_log, &pool.pending_restarts());
-        if raftpool::output::is_closed() {
+        if raftpool_server::output::is_closed() {
             return Ok(());
         }
         drawn?;

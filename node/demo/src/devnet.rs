@@ -7,13 +7,13 @@ use std::sync::Arc;
 use anyhow::Context;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Args, ValueEnum};
-use raftpool::process::{DevnetAddresses, write_addresses};
-use raftpool::shutdown;
-use raftpool::system::now_ms;
-use raftpool_devnet::{
+use raftpool_server::process::{DevnetAddresses, write_addresses};
+use raftpool_server::shutdown;
+use raftpool_server::system::now_ms;
+use raftpool_xelis_devnet::{
     DEFAULT_WALLET_SEED, Devnet, DevnetConfig, Dialect, DifficultyRule, ListenConfig,
 };
-use raftpool_pow::Algorithm;
+use raftpool_xelis_pow::Algorithm;
 
 /// Like the real network, the simulated one rejects a block whose timestamp is further ahead.
 const MAX_CLOCK_AHEAD_MS: u64 = 2_000;
@@ -115,7 +115,7 @@ pub(crate) fn dialect() -> impl TypedValueParser<Value = Dialect> {
 }
 
 pub async fn execute(args: &DevnetArgs) -> anyhow::Result<ExitCode> {
-    raftpool::system::log_to_stderr("info");
+    raftpool_server::system::log_to_stderr("info");
     let devnet =
         Devnet::start(configuration(args)?).await.context("cannot start the simulated network")?;
     devnet.control().set_traffic(0, args.traffic_bytes);

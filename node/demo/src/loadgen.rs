@@ -7,10 +7,10 @@ use std::time::Duration;
 
 use anyhow::{Context, bail, ensure};
 use clap::{Args, ValueEnum};
-use raftpool::shutdown;
 use raftpool_client::admin_client::OutputFormat;
-use raftpool_miner::PoolAddress;
-use raftpool_miner::load::{
+use raftpool_server::shutdown;
+use raftpool_xelis_miner::PoolAddress;
+use raftpool_xelis_miner::load::{
     LoadConfig, LoadProtocol, LoadTest, LoadTls, Mix, Rate, STALE_AGE_JOBS, Trust,
 };
 
@@ -146,7 +146,7 @@ pub(crate) enum ProtocolName {
 }
 
 pub fn execute(args: &LoadgenArgs) -> anyhow::Result<ExitCode> {
-    let runtime = raftpool::system::runtime()?;
+    let runtime = raftpool_server::system::runtime()?;
     let result = runtime.block_on(run(args));
     // Do not wait for the remaining tasks: a blocking read of standard input may never return.
     runtime.shutdown_background();
@@ -154,10 +154,10 @@ pub fn execute(args: &LoadgenArgs) -> anyhow::Result<ExitCode> {
 }
 
 async fn run(args: &LoadgenArgs) -> anyhow::Result<ExitCode> {
-    raftpool::system::log_to_stderr("warn");
+    raftpool_server::system::log_to_stderr("warn");
     let config = configuration(args).await?;
     let files = config.connections as u64 + OTHER_FILES;
-    if let Err(allowed) = raftpool::system::raise_open_file_limit(files) {
+    if let Err(allowed) = raftpool_server::system::raise_open_file_limit(files) {
         bail!(
             "the open file limit is {allowed}, but {files} are needed: raise the limit with \
              `ulimit -n`, or use several processes"

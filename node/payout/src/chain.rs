@@ -11,7 +11,7 @@ pub(crate) mod wallet_watch;
 use std::sync::Arc;
 
 use raftpool_base::error;
-use raftpool_coin::payout::{
+use raftpool_coin_traits::payout::{
     ChainBlock, Daemon, PayoutChain, PayoutCoin, PeerWallets, Slots, Wallet,
 };
 use raftpool_ledger::coin::Currency;
@@ -21,7 +21,7 @@ use crate::wait_reason::WaitReason;
 use crate::wallet_trust::Rescans;
 
 use outputs::Anchors;
-pub(crate) use raftpool_coin::payout::{SignedTransaction, Tip};
+pub(crate) use raftpool_coin_traits::payout::{SignedTransaction, Tip};
 pub(crate) use wallet::{BuildError, PoolWallet, WalletBalance};
 use wallet_choice::WalletFailures;
 

@@ -5,7 +5,7 @@
 //! number of times and further variants with the same slot are harmless. Only an execution at or
 //! below the stable topoheight completes a payout.
 
-pub(crate) use raftpool_coin::payout::Execution;
+pub(crate) use raftpool_coin_traits::payout::Execution;
 
 /// The state of a slot at one position in the chain.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

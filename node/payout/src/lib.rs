@@ -1,6 +1,6 @@
 //! The leader's financial duties: settling found blocks, and executing each payout exactly once.
 //!
-//! The service knows a coin only through the traits of [`raftpool_coin::payout`].
+//! The service knows a coin only through the traits of [`raftpool_coin_traits::payout`].
 //! It holds no keys: the wallet builds and signs, and the daemons broadcast.
 //!
 //! # Control loops

@@ -18,7 +18,7 @@ pub(crate) mod simulation;
 
 use std::mem::take;
 
-use raftpool_coin::payout::{Input, InputRequest, Selection, WalletErrorKind};
+use raftpool_coin_traits::payout::{Input, InputRequest, Selection, WalletErrorKind};
 use raftpool_ledger::coin::{CoinParams, Currency};
 use raftpool_ledger::command::{Payee, Settings};
 use raftpool_ledger::settings::pool_pays_network_fee;

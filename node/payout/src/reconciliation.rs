@@ -13,7 +13,7 @@ mod repair;
 
 use std::collections::BTreeMap;
 
-use raftpool_coin::payout::{Slots, Tip, Wallet, WalletSpend};
+use raftpool_coin_traits::payout::{Slots, Tip, Wallet, WalletSpend};
 use raftpool_ledger::command::{Difference, ExecutedSpend};
 
 use crate::audit::finality::Finality;

@@ -15,7 +15,7 @@ mod sums;
 
 use std::sync::Arc;
 
-use raftpool_coin::payout::ChainBlock;
+use raftpool_coin_traits::payout::ChainBlock;
 use raftpool_leader::{ControlLoop, leading_term};
 use raftpool_ledger::Rejection;
 use raftpool_ledger::command::{PublishNetworkSample, command::Body};

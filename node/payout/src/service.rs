@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 use prometheus::Registry;
-use raftpool_coin::payout::PayoutCoin;
+use raftpool_coin_traits::payout::PayoutCoin;
 use raftpool_ledger::{Clock, Cluster};
 use tokio::sync::watch;
 

@@ -7,7 +7,7 @@
 
 use std::collections::BTreeMap;
 
-use raftpool_coin::payout::{ChainBlock, Slots};
+use raftpool_coin_traits::payout::{ChainBlock, Slots};
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::command::{RecordWalletHistory, command::Body};
 use raftpool_ledger::view::{LedgerView, WalletFunding, WalletHistory, WalletStart};

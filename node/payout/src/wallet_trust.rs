@@ -12,7 +12,7 @@ use std::collections::HashMap;
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use raftpool_coin::payout::{
+use raftpool_coin_traits::payout::{
     ChainBlock, EntryKind, HistoryEntry, NonceSource, Slots, Wallet, WalletError,
 };
 use raftpool_ledger::view::{Block, BlockStatus, LedgerView, PayoutStatus};

@@ -16,7 +16,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use raftpool_base::time::HOUR_MS;
-use raftpool_coin::payout::PayoutCoin;
+use raftpool_coin_traits::payout::PayoutCoin;
 use raftpool_ledger::cluster::read;
 use raftpool_ledger::coin::{Coin, CoinCluster, CoinParams};
 use raftpool_ledger::command::by_user::Change;

@@ -16,7 +16,7 @@ use std::path::Path;
 use anyhow::{Context, ensure};
 use raftpool_ledger::archive::Segment;
 use raftpool_ledger::command::ArchiveFile;
-use raftpool_storage::{Object, Storage, is_key};
+use raftpool_object_storage::{Object, Storage, is_key};
 use raftpool_store::{ARCHIVE_ATTACHMENT, Attachment, BackupFile, BackupInfo, Checks, Identity};
 use serde::{Deserialize, Serialize};
 

@@ -5,7 +5,7 @@ use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use raftpool_randomx::Launcher;
+use raftpool_monero_randomx::Launcher;
 
 /// Environment variable with the hasher service's socket path. Set by
 /// `ops/systemd/raftpool.service`.

@@ -19,7 +19,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use parking_lot::MutexGuard;
-use raftpool_coin::Job;
+use raftpool_coin_traits::Job;
 use raftpool_ledger::command::{RejectReason, Scheme, Share as ShareCommand};
 use raftpool_ledger::terms::PaymentTerms;
 use tokio::time::Instant;

@@ -9,13 +9,13 @@ mod rig;
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use raftpool_chain::MinerWork;
 use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Account, AddressProof, Incentives, Scheme, SetReferrer};
 use raftpool_ledger::testing::*;
 use raftpool_ledger::{Clock, Outcome, TERMS_VERSION};
 use raftpool_testkit::{Random, seed, setting};
+use raftpool_xelis_chain::MinerWork;
 use raftpool_xelis_testkit::*;
 
 use rig::{Login, Protocol, Rig, meets};

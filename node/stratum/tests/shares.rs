@@ -123,7 +123,7 @@ async fn new_job_at_same_height_does_not_make_old_job_stale() {
     let mut client = pool.miner(MINER, "x").await;
     let old = client.job.clone().unwrap();
     let mut changed = template(100);
-    changed.header.transactions = vec![raftpool_chain::Hash([5; 32])];
+    changed.header.transactions = vec![raftpool_xelis_chain::Hash([5; 32])];
     changed.work_hash = changed.header.work_hash();
     pool.new_template(changed.clone());
     assert_eq!(client.next_job().await.work_hash, changed.work_hash.0);

@@ -37,7 +37,7 @@ struct Delays {
 }
 
 pub async fn run() -> Result<()> {
-    let _ = raftpool::system::raise_open_file_limit(4 * MINER_COUNT as u64);
+    let _ = raftpool_server::system::raise_open_file_limit(4 * MINER_COUNT as u64);
     let pool =
         Pool::start(PoolOptions { connections_max: 2 * MINER_COUNT, ..PoolOptions::default() })
             .await?;

@@ -14,8 +14,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use raftpool_miner::load::LoadReport;
-use raftpool_pow::Algorithm;
 use raftpool_tests::account::TestBrowser;
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool};
 use raftpool_tests::environment::number;
@@ -24,6 +22,8 @@ use raftpool_tests::logins::{NAME, logins_during_flood};
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::{DEADLINE, MINERS, Pool, PoolOptions};
 use raftpool_tests::wait;
+use raftpool_xelis_miner::load::LoadReport;
+use raftpool_xelis_pow::Algorithm;
 use serde_json::json;
 use tokio::time::{Instant, sleep, sleep_until};
 
@@ -89,7 +89,7 @@ async fn start_cluster(pool: PoolOptions) -> Result<Arc<ClusterPool>> {
 
 fn hash() {
     for algorithm in [Algorithm::V2, Algorithm::V3] {
-        let result = raftpool_pow::bench::measure(algorithm, 1, Duration::from_secs(4));
+        let result = raftpool_xelis_pow::bench::measure(algorithm, 1, Duration::from_secs(4));
         println!(
             "| {algorithm} on one core, over the portable code | {:.2} ({:.0} hashes per second) |",
             result.ratio, result.fast_hashes_per_second
@@ -168,7 +168,7 @@ async fn cost() -> Result<()> {
     const SHARES: f64 = 160.0;
     const SPAN: Duration = Duration::from_secs(20);
     let pool = Pool::start(options(1_000, 0)).await?;
-    let bare = || raftpool_pow::bench::measure(Algorithm::V3, 1, Duration::from_secs(3));
+    let bare = || raftpool_xelis_pow::bench::measure(Algorithm::V3, 1, Duration::from_secs(3));
     let before = bare();
     let arguments = ["--connections=800", "--shares-per-second=160", "--duration=3600"];
     let load = Loadgen::start(&[pool.stratum()], MINERS[0], &arguments)?;

@@ -65,7 +65,7 @@ impl Plan {
 fn main() -> Result<()> {
     if std::env::args().any(|argument| argument == SINGLE_RUN) {
         let plan = Plan::from_environment()?;
-        let figures = raftpool::system::runtime()?.block_on(run::measure(&plan))?;
+        let figures = raftpool_server::system::runtime()?.block_on(run::measure(&plan))?;
         println!("{}", serde_json::to_string(&figures)?);
         return Ok(());
     }

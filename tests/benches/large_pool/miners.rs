@@ -10,8 +10,8 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use futures_util::{StreamExt, TryStreamExt, stream};
-use raftpool_chain::{Address, Network};
 use raftpool_tests::wait;
+use raftpool_xelis_chain::{Address, Network};
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
 use serde_json::Value;
@@ -73,7 +73,7 @@ impl Responses {
 pub fn generate(count: u64) -> Result<Vec<Miner>> {
     let mut random = StdRng::seed_from_u64(1);
     let miner = |number| {
-        let key = raftpool_devnet::wallet_key(&format!("miner {number}"));
+        let key = raftpool_xelis_devnet::wallet_key(&format!("miner {number}"));
         let size = if number < LARGE_MINERS { count.div_ceil(2 * LARGE_MINERS) } else { 1 };
         Ok(Miner {
             address: Address::from_key(key, Network::Devnet)?.as_str().to_owned(),

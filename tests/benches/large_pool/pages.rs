@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 use futures_util::future::join_all;
-use raftpool::system::local_http_client;
+use raftpool_server::system::local_http_client;
 use raftpool_tests::cluster::{ClusterPool, Member};
 use reqwest::header::ACCEPT_ENCODING;
 use tokio::sync::Notify;

@@ -37,7 +37,7 @@ struct Settlement {
 
 pub async fn measure(plan: &Plan) -> Result<Figures> {
     let files = plan.connections + 4 * plan.pages + 1_000;
-    raftpool::system::raise_open_file_limit(files)
+    raftpool_server::system::raise_open_file_limit(files)
         .ok()
         .context("the open file limit is too low")?;
     let miners = miners::generate(plan.addresses)?;

@@ -6,14 +6,14 @@ use std::sync::Arc;
 
 use anyhow::{Context, Result};
 use futures_util::future::{join_all, try_join_all};
-use raftpool::system::local_http_client;
 use raftpool_ledger::state::Direction;
-use raftpool_pow::Algorithm;
 use raftpool_raft::{LogPolicy, Timing};
+use raftpool_server::system::local_http_client;
 use raftpool_store::OfflineLedger;
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool, Member};
 use raftpool_tests::processes::{DEADLINE, PoolOptions};
 use raftpool_tests::wait;
+use raftpool_xelis_pow::Algorithm;
 use serde_json::json;
 
 use crate::Plan;

@@ -6,9 +6,6 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use prost::Message;
-use raftpool::coins::{Chain, PeerRpc};
-use raftpool::simulation;
-use raftpool_chain::RpcTransport;
 use raftpool_ledger::cluster::{
     BoxFuture, BoxStream, ClusterEvent, Committed, Leadership, ProposeError, Query, ReadError,
 };
@@ -18,6 +15,9 @@ use raftpool_ledger::{Cluster, Outcome, compose};
 use raftpool_proto::node::NodeRequest;
 use raftpool_proto::node::node_request::Request;
 use raftpool_raft::{PeerRpcError, RaftNode};
+use raftpool_server::coins::{Chain, PeerRpc};
+use raftpool_server::simulation;
+use raftpool_xelis_chain::RpcTransport;
 use serde_json::json;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};

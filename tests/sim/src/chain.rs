@@ -8,8 +8,8 @@ use std::sync::Arc;
 use anyhow::Context;
 use parking_lot::Mutex;
 use raftpool_base::time::HOUR_MS;
-use raftpool_chain::{BlockHeader, BoxFuture, Hash, RpcTransport};
-use raftpool_devnet::{Control, Devnet, DevnetConfig, Dialect, DifficultyRule, Endpoint};
+use raftpool_xelis_chain::{BlockHeader, BoxFuture, Hash, RpcTransport};
+use raftpool_xelis_devnet::{Control, Devnet, DevnetConfig, Dialect, DifficultyRule, Endpoint};
 use serde_json::{Value, json};
 use tokio_util::sync::CancellationToken;
 
@@ -41,7 +41,7 @@ pub enum Wallet {
 impl Wallet {
     fn seed(self) -> &'static str {
         match self {
-            Self::First => raftpool_devnet::DEFAULT_WALLET_SEED,
+            Self::First => raftpool_xelis_devnet::DEFAULT_WALLET_SEED,
             Self::Second => "second wallet",
         }
     }

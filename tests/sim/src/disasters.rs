@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use raftpool_devnet::Branch;
+use raftpool_xelis_devnet::Branch;
 use rand::seq::SliceRandom;
 
 use crate::chain::STABLE_DEPTH;

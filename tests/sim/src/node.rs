@@ -12,9 +12,6 @@ use bytes::Bytes;
 use parking_lot::Mutex;
 use prometheus::Registry;
 use prost::Message;
-use raftpool::coins::{Chain, ChainDeps, CoinPeers, MiningDeps, PayoutStartDeps};
-use raftpool::config::Config;
-use raftpool::simulation::{self, ClockGuard, XelisChain};
 use raftpool_ledger::cluster::{BoxFuture, read};
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::view::{self, LedgerView};
@@ -22,6 +19,9 @@ use raftpool_ledger::{Clock, Cluster};
 use raftpool_payout::{CrashPoint, PayoutService};
 use raftpool_proto::node::{NodeRequest, NodeResponse};
 use raftpool_raft::{CertificateAuthority, PeerService, RaftNode};
+use raftpool_server::coins::{Chain, ChainDeps, CoinPeers, MiningDeps, PayoutStartDeps};
+use raftpool_server::config::Config;
+use raftpool_server::simulation::{self, ClockGuard, XelisChain};
 use raftpool_stratum::{Availability, StratumConfig, StratumServer};
 use tokio::sync::watch;
 use tokio::task::{JoinHandle, JoinSet};
@@ -278,7 +278,7 @@ impl Machine {
             peers: Arc::new(CoinPeers::new(bugs::wrap_peers(world, raft.clone()), CoinId::DEFAULT)),
         };
         let chain: Arc<dyn Chain> =
-            Arc::new(XelisChain::connect(deps, raftpool::system::now_ms, Some(transport))?);
+            Arc::new(XelisChain::connect(deps, raftpool_server::system::now_ms, Some(transport))?);
         raft.serve_peers(Arc::new(PeerHandler(Arc::downgrade(&chain))));
         let mut identity =
             simulation::identity(&*cluster, &self.config.raw.node, process.clock.now_ms())?;

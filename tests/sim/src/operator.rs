@@ -6,11 +6,11 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use anyhow::Context;
-use raftpool::simulation;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{PausePayouts, ReleasePayout};
 use raftpool_ledger::{Cluster, Outcome, compose};
 use raftpool_raft::{CertificateAuthority, Identity, RaftNode};
+use raftpool_server::simulation;
 use raftpool_store::{BackupRequest, StoreOptions, restore_backup};
 
 use crate::chain::Wallet;

@@ -27,7 +27,7 @@ pub fn run(
 ) -> ! {
     host::prepare(seed);
     std::panic::set_hook(Box::new(|panic| fail(panic)));
-    raftpool::system::shift_clock(|_| now_ms());
+    raftpool_server::system::shift_clock(|_| now_ms());
     if let Some(filter) = log {
         let time: fn(&mut Writer<'_>) -> std::fmt::Result = |out| write!(out, "{:8.3}", seconds());
         tracing_subscriber::fmt().with_env_filter(filter).with_timer(time).with_ansi(false).init();

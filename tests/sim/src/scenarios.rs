@@ -8,8 +8,8 @@ use anyhow::{Context, ensure};
 use clap::ValueEnum;
 use futures_util::future::{join, try_join_all};
 use raftpool_base::time::DAY_MS;
-use raftpool_devnet::Dialect;
 use raftpool_raft::Timing;
+use raftpool_xelis_devnet::Dialect;
 use tokio::time::{Instant, sleep};
 
 use crate::Options;

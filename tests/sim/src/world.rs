@@ -6,10 +6,10 @@ use std::sync::atomic::AtomicU64;
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use raftpool_devnet::Dialect;
 use raftpool_ledger::Cluster;
 use raftpool_ledger::view::{self, LedgerView};
 use raftpool_raft::Timing;
+use raftpool_xelis_devnet::Dialect;
 use tokio::time::{Instant, sleep};
 
 use crate::bugs::Bug;

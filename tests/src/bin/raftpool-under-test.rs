@@ -8,6 +8,6 @@ use std::process::ExitCode;
 fn main() -> ExitCode {
     raftpool_tests::switches::shift_clock();
     raftpool_tests::switches::register_simcoin();
-    let embedded = raftpool_embedded::embedded();
+    let embedded = raftpool_bin::embedded();
     raftpool_cli::command::main(embedded, raftpool_tests::switches::read)
 }

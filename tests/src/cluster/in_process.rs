@@ -4,9 +4,9 @@
 use std::sync::Arc;
 
 use anyhow::{Context, Result, ensure};
-use raftpool::config::Config;
 use raftpool_ledger::Cluster;
 use raftpool_raft::{PeerSettings, RaftNode, RaftNodeConfig};
+use raftpool_server::config::Config;
 use raftpool_store::stored_identity;
 
 use super::Member;

@@ -41,5 +41,5 @@ pub fn register_simcoin() {
             ..CoinParams::DEFAULT
         },
     };
-    raftpool::coins::register_simulated(coin, DEFAULTS);
+    raftpool_server::coins::register_simulated(coin, DEFAULTS);
 }

@@ -4,8 +4,8 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 
 use anyhow::{Context, Result};
-use raftpool::system::now_ms;
 use raftpool_secrets::totp;
+use raftpool_server::system::now_ms;
 use raftpool_tests::account::TestBrowser;
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool};
 use raftpool_tests::node::NodeProcess;

@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 
 use anyhow::{Context, Result, ensure};
-use raftpool::system::now_ms;
 use raftpool_ledger::command::BonusPeriod;
 use raftpool_ledger::incentives::{Period, day_of};
 use raftpool_ledger::view::LedgerView;
+use raftpool_server::system::now_ms;
 use raftpool_store::OfflineLedger;
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool, HEALING_DEADLINE, Member};
 use raftpool_tests::command::{ensure_contains, run_cli};

@@ -2,13 +2,13 @@
 //! credits, computed independently of the ledger.
 
 use anyhow::{Context, Result, ensure};
-use raftpool_chain::signature::SigningKey;
-use raftpool_chain::{Address, Network};
 use raftpool_ledger::command::Settings;
 use raftpool_ledger::incentives::MINERS_PER_STEP;
 use raftpool_ledger::testing::set_paused;
 use raftpool_ledger::view::{JournalQuery, LedgerView, entry_kind_name};
 use raftpool_tests::credits::{BONUS_POOL_ATOMIC, SHARE_ATOMIC, Writer, pps_share};
+use raftpool_xelis_chain::signature::SigningKey;
+use raftpool_xelis_chain::{Address, Network};
 
 /// The journal entries that the run writes, one per step.
 pub const STEPS: [&str; 6] = [

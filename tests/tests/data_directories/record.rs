@@ -10,12 +10,12 @@ use std::process::Command;
 use std::sync::Arc;
 
 use anyhow::{Context, Result, ensure};
-use raftpool::system::now_ms;
 use raftpool_gateway::fake::{CLIENT_ID, Fake, SECRET};
 use raftpool_ledger::Clock;
 use raftpool_monero_chain::COINBASE_LOCK_BLOCKS;
 use raftpool_monero_chain::regtest::{self, RegtestDaemon, RegtestWallet};
 use raftpool_monero_mining::miner::Miner;
+use raftpool_server::system::now_ms;
 use raftpool_tests::account::TestBrowser;
 use raftpool_tests::credits::noon_ms;
 use raftpool_tests::devnet::SimulatedNetwork;

@@ -4,10 +4,10 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
-use raftpool::system::now_ms;
 use raftpool_monero_chain::regtest::{self, RegtestDaemon, RegtestWallet};
 use raftpool_monero_chain::{Address, COINBASE_LOCK_BLOCKS, Hash};
 use raftpool_monero_payout::PAYOUT_STABILITY_BLOCKS;
+use raftpool_server::system::now_ms;
 use raftpool_tests::command::ensure_contains;
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::tail;

@@ -8,7 +8,7 @@ use anyhow::{Context, Result, bail, ensure};
 use prometheus::Registry;
 use raftpool_monero_mining::Hasher;
 use raftpool_monero_mining::miner::{Miner, MinerError};
-use raftpool_randomx::{HasherPool, Launcher, Mode, Settings};
+use raftpool_monero_randomx::{HasherPool, Launcher, Mode, Settings};
 use raftpool_tests::command::ensure_contains;
 use raftpool_tests::processes::{DEADLINE, MINERS, executable};
 use raftpool_tests::{tls, wait};

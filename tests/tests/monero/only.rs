@@ -5,11 +5,11 @@
 use std::path::Path;
 
 use anyhow::{Context, Result, ensure};
-use raftpool::config::Config;
 use raftpool_monero_chain::COINBASE_LOCK_BLOCKS;
 use raftpool_monero_chain::regtest::{self, RegtestDaemon, RegtestWallet};
 use raftpool_monero_mining::miner::Miner;
 use raftpool_monero_payout::PAYOUT_STABILITY_BLOCKS;
+use raftpool_server::config::Config;
 use raftpool_testkit::free_address;
 use raftpool_tests::command::{ensure_contains, run, run_cli};
 use raftpool_tests::devnet::SimulatedNetwork;

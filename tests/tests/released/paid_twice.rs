@@ -5,7 +5,7 @@
 use std::path::Path;
 
 use anyhow::{Result, ensure};
-use raftpool::process::Process;
+use raftpool_server::process::Process;
 use raftpool_tests::configuration;
 use raftpool_tests::devnet::SimulatedNetwork;
 use raftpool_tests::node::NodeProcess;

@@ -1,9 +1,9 @@
 //! Payouts that do not keep up with the balances that become due.
 
 use anyhow::{Result, ensure};
-use raftpool::system::now_ms;
 use raftpool_base::time::HOUR_MS;
 use raftpool_payout::AlarmKind;
+use raftpool_server::system::now_ms;
 use raftpool_tests::command::{ensure_contains, run};
 use raftpool_tests::processes::{MINERS, PoolOptions};
 use raftpool_tests::scenario::{hashing_options, mine_until, wait_for_current_template};

@@ -2,12 +2,12 @@
 //! be paid (guarantee P9), and a wallet whose balance reflects an orphaned branch.
 
 use anyhow::{Context, Result, ensure};
-use raftpool_chain::{Address, Network};
 use raftpool_payout::AlarmKind;
 use raftpool_tests::command::{ensure_contains, run_cli};
 use raftpool_tests::processes::{DEADLINE, MINERS, Pool, PoolOptions};
 use raftpool_tests::scenario::{atomic, find_block, hashing_options, mine_until, mine_until_paid};
 use raftpool_tests::wait;
+use raftpool_xelis_chain::{Address, Network};
 use serde_json::json;
 
 use super::{alarm, check_paid_exactly, follow_runbook, mine_block, send_coins, start};

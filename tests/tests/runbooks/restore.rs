@@ -1,11 +1,11 @@
 //! Restoring a backup that predates payouts to integrated addresses, under PPS.
 
 use anyhow::{Context, Result, ensure};
-use raftpool_chain::{Address, Network};
 use raftpool_payout::AlarmKind;
 use raftpool_tests::files::read;
 use raftpool_tests::processes::{MINERS, Pool};
 use raftpool_tests::scenario::{PoolView, atomic, find_block, hashing_options, mine_until_paid};
+use raftpool_xelis_chain::{Address, Network};
 use serde_json::json;
 
 use super::{

@@ -5,8 +5,8 @@ use std::os::unix::fs::{MetadataExt, PermissionsExt, chown};
 use std::process::Command;
 
 use anyhow::{Result, ensure};
-use raftpool::system::now_ms;
 use raftpool_base::time::DAY_MS;
+use raftpool_server::system::now_ms;
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool, HEALING_DEADLINE, Member};
 use raftpool_tests::command::ensure_contains;
 use raftpool_tests::processes::executable;

@@ -2,8 +2,8 @@
 //! under a wrong clock.
 
 use anyhow::{Context, Result, ensure};
-use raftpool::system::now_ms;
 use raftpool_base::time::DAY_MS;
+use raftpool_server::system::now_ms;
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool};
 use raftpool_tests::command::ensure_contains;
 use raftpool_tests::processes::{Pool, PoolOptions};
@@ -136,7 +136,7 @@ async fn member_that_restarts_a_year_ahead_serves_with_the_time_of_its_peers() -
     member.process.start(&[]).await?;
     super::wait_until_serving(&member.process).await?;
     let node_ms = member.process.api("/api/v1/pool").await?["node"]["now_ms"].as_u64();
-    let error_ms = node_ms.context("now_ms")?.abs_diff(raftpool::system::now_ms());
+    let error_ms = node_ms.context("now_ms")?.abs_diff(raftpool_server::system::now_ms());
     ensure!(error_ms < DAY_MS, "the node's time is off by {error_ms} ms");
     Ok(())
 }

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use anyhow::{Result, ensure};
-use raftpool::recovery::identity_of;
+use raftpool_server::recovery::identity_of;
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool, HEALING_DEADLINE};
 use raftpool_tests::command::ensure_contains;
 use raftpool_tests::node::NodeProcess;

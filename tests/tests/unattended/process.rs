@@ -52,7 +52,7 @@ async fn a_node_serves_despite_an_unread_log_a_low_file_limit_and_sighup() -> Re
     miner.submit_and_wait(1).await?;
 
     kill_process(pid, Signal::HUP)?;
-    let _ = raftpool::system::raise_open_file_limit(2 * FILES as u64);
+    let _ = raftpool_server::system::raise_open_file_limit(2 * FILES as u64);
     let mut crowd = Vec::new();
     for _ in 0..FILES {
         crowd.push(TcpStream::connect(pool.stratum()).await?);

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use anyhow::{Context, Result, ensure};
-use raftpool::system::SystemClock;
 use raftpool_gateway::fake::{Fake, SECRET};
+use raftpool_server::system::SystemClock;
 use raftpool_tests::account::TestBrowser;
 use raftpool_tests::command::ensure_contains;
 use raftpool_tests::owner::Owner;

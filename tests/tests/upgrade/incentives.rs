@@ -1,11 +1,11 @@
 //! Rebates and bonuses in a pool that was bootstrapped and run by release 0.1.0.
 
 use anyhow::{Context, Result, ensure};
-use raftpool::system::now_ms;
 use raftpool_ledger::cluster::ProposeError;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{BonusPeriod, CreditMiners};
 use raftpool_ledger::incentives::{Period, day_of};
+use raftpool_server::system::now_ms;
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool, Member};
 use raftpool_tests::command::ensure_contains;
 use raftpool_tests::credits::{Writer, noon_ms};

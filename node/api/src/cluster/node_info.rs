@@ -1,6 +1,6 @@
 //! Runtime state of the node process, which the node provides to the API.
 
-use raftpool_coin::{ChainWarnings, Condition, TemplateInfo};
+use raftpool_coin_traits::{ChainWarnings, Condition, TemplateInfo};
 
 use super::node_types::Daemon;
 use crate::miners::rejection_types::RejectedWorker;

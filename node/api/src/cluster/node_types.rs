@@ -1,6 +1,6 @@
 //! Local state and readiness of the responding node.
 
-use raftpool_coin::{Condition, DaemonState};
+use raftpool_coin_traits::{Condition, DaemonState};
 use raftpool_ledger::cluster::Leadership;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;

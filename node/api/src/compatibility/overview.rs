@@ -1,6 +1,6 @@
 //! Pool and miner statistics that the compatibility APIs report.
 
-use raftpool_coin::TemplateInfo;
+use raftpool_coin_traits::TemplateInfo;
 use raftpool_ledger::StateError;
 use raftpool_ledger::coin::Currency;
 use raftpool_ledger::view::{self, LedgerView};

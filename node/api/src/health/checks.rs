@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use raftpool_coin::Condition;
+use raftpool_coin_traits::Condition;
 use raftpool_ledger::Cluster;
 use tokio::sync::Mutex;
 use tokio::time::Instant;

@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-use raftpool_coin::Condition;
+use raftpool_coin_traits::Condition;
 
 /// Returns one line per condition, followed by the overall result.
 pub(super) fn lines(name: &str, conditions: &[Condition]) -> String {

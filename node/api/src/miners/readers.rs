@@ -1,6 +1,6 @@
 //! Reads miner details and rankings.
 
-use raftpool_coin::TemplateInfo;
+use raftpool_coin_traits::TemplateInfo;
 use raftpool_ledger::StateError;
 use raftpool_ledger::command::Scheme;
 use raftpool_ledger::series::Step;

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use anyhow::{Context, Result};
 use prometheus::{IntGauge, Registry};
 use raftpool_api::{AdminDeps, CoinDeps, HealthCoinDeps, HealthDeps, HealthServer, PoolMetadata};
-use raftpool_coin::Condition;
+use raftpool_coin_traits::Condition;
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::command::{CoinDefinition, Settings};
 use raftpool_ledger::testing::{SAMPLE_COIN, add_coin, sample_coin, sample_coin_settings};

@@ -19,7 +19,7 @@ use raftpool_api::{
     BuildInfo, ClusterControl, DrainControl, LocalBans, MemberChangeError, MemberChangeStatus,
     NodeInfo, NodeInfoSource, PayoutInfo, PayoutInspector, TokenIssuer,
 };
-use raftpool_coin::{Condition, TemplateInfo};
+use raftpool_coin_traits::{Condition, TemplateInfo};
 use raftpool_ledger::cluster::{BoxFuture, ReadError};
 use raftpool_ledger::testing::MemoryCluster;
 use raftpool_payout::{Payment, Reconciliation, Statements};
@@ -360,7 +360,7 @@ impl NodeInfoSource for TestNodeInfo {
             return node.clone();
         }
         NodeInfo {
-            warnings: raftpool_coin::ChainWarnings::default(),
+            warnings: raftpool_coin_traits::ChainWarnings::default(),
             build: BuildInfo { version: "1.2.3".into(), revision: Some("1a2b3c4d5".into()) },
             started_at_ms: NOW_MS - 60_000,
             miner_connections: 7,

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use raftpool_coin::Condition;
+use raftpool_coin_traits::Condition;
 use raftpool_ledger::cluster::Leadership;
 use serde_json::Value;
 use tokio::time::Instant;

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use anyhow::ensure;
 use raftpool_api::{HealthCoinDeps, HealthDeps, HealthServer};
-use raftpool_coin::Condition;
+use raftpool_coin_traits::Condition;
 use raftpool_ledger::cluster::Leadership;
 use raftpool_ledger::coin::CoinId;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};

@@ -4,9 +4,9 @@ use std::path::PathBuf;
 
 use raftpool_ledger::archive::{Segment, Stage};
 use raftpool_ledger::command::ArchiveFile;
+use raftpool_object_storage::Storage;
 use raftpool_proto::node::archive_request::Request;
 use raftpool_proto::node::{ArchiveRead, ArchiveRequest};
-use raftpool_storage::Storage;
 use tokio::io::AsyncWriteExt;
 use tokio::time::Instant;
 

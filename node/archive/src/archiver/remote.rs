@@ -2,7 +2,7 @@
 
 use raftpool_ledger::archive::{Segment, Stage};
 use raftpool_ledger::command::ArchiveFile;
-use raftpool_storage::Storage;
+use raftpool_object_storage::Storage;
 use tokio::time::Instant;
 
 use super::{Archiver, Step};

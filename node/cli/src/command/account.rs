@@ -7,13 +7,13 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
-use raftpool::config::read_secret;
-use raftpool::system::user_name;
 use raftpool_api::dto::incentive::PayeeConfirmation;
 use raftpool_api::dto::panel::{
     CreateUserRequest, PasswordRequest, RoleRequest, SuspendRequest, UserRequest,
 };
 use raftpool_api::paths;
+use raftpool_server::config::read_secret;
+use raftpool_server::system::user_name;
 
 use super::examples;
 use crate::arguments::{ConfigArgs, OptionalReason};

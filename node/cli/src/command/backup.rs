@@ -8,22 +8,22 @@ use std::process::ExitCode;
 
 use anyhow::{Context, bail, ensure};
 use clap::{Args, Subcommand};
-use raftpool::backup::{attachments, list_remote, missing_archive_files};
-use raftpool::config::{BackupSection, Config, environment};
-use raftpool::formatting::{duration, error_chain, pluralize};
-use raftpool::progress::Progress;
-use raftpool::recovery::{
-    bootstrap, identity_mismatch, identity_of, new_identity, print_next_steps, restore_as_owner,
-    store_options, write_as_owner,
-};
-use raftpool::system::now_ms;
-use raftpool::verifier::pruned_segments;
 use raftpool_api::dto::admin::Verified;
 use raftpool_api::{CreatedBackup, paths};
 use raftpool_client::admin_client::{AdminClient, is_not_running};
 use raftpool_ledger::archive::Segment;
 use raftpool_ledger::view::LedgerView;
-use raftpool_storage::StorageError;
+use raftpool_object_storage::StorageError;
+use raftpool_server::backup::{attachments, list_remote, missing_archive_files};
+use raftpool_server::config::{BackupSection, Config, environment};
+use raftpool_server::formatting::{duration, error_chain, pluralize};
+use raftpool_server::progress::Progress;
+use raftpool_server::recovery::{
+    bootstrap, identity_mismatch, identity_of, new_identity, print_next_steps, restore_as_owner,
+    store_options, write_as_owner,
+};
+use raftpool_server::system::now_ms;
+use raftpool_server::verifier::pruned_segments;
 use raftpool_store::{
     BackupInfo, BackupRequest, Bootstrap, Checks, Store, StoreOptions, backup_files, list_backups,
     restore_backup, verify_backup_ledger, verify_backup_with,

@@ -6,13 +6,13 @@ use std::fmt::Write;
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
-use raftpool::formatting::{ago, pluralize, sanitize};
-use raftpool::system::{now_ms, user_name};
 use raftpool_api::dto::journal::BlockProof;
 use raftpool_api::dto::stray::{AcknowledgeRequest, ConfirmRequest, StrayBlock, StrayBlocks};
 use raftpool_api::{At, paths};
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_client::pool_coin::PoolCoin;
+use raftpool_server::formatting::{ago, pluralize, sanitize};
+use raftpool_server::system::{now_ms, user_name};
 
 use crate::amount::AmountInput;
 use crate::arguments::{ConfigArgs, QueryArgs};

@@ -144,7 +144,7 @@ pub(super) fn execute(
     command: &ClusterCommand,
     load_hooks: TestHooksLoader,
 ) -> anyhow::Result<ExitCode> {
-    let runtime = raftpool::system::runtime()?;
+    let runtime = raftpool_server::system::runtime()?;
     match command {
         ClusterCommand::Invite(args) => runtime.block_on(invite::execute(args))?,
         ClusterCommand::Join(args) => return join::execute(args, &runtime, load_hooks),

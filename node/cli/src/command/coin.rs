@@ -3,8 +3,8 @@
 use std::process::ExitCode;
 
 use clap::Subcommand;
-use raftpool::formatting::table;
 use raftpool_api::dto::coin::{CoinList, CoinSummary};
+use raftpool_server::formatting::table;
 use serde_json::json;
 
 use super::examples;

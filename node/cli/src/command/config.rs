@@ -5,12 +5,12 @@ use std::process::ExitCode;
 
 use anyhow::{Context, bail};
 use clap::{Args, Subcommand, ValueEnum};
-use raftpool::config::{
+use raftpool_server::config::{
     CERTIFICATES_DIRECTORY, Config, EXAMPLE, Membership, NewNode, NewWallet, environment, example,
     reference,
 };
-use raftpool::owner::NodeUser;
-use raftpool::service;
+use raftpool_server::owner::NodeUser;
+use raftpool_server::service;
 
 use super::examples;
 
@@ -190,7 +190,7 @@ fn init(arguments: &InitArgs) -> anyhow::Result<()> {
         service::create_directory(&data_directory)?;
         NodeUser::of(&data_directory)?.replace_config(file, &text)?;
     } else {
-        raftpool::files::write_new(file, text.as_bytes()).with_context(|| {
+        raftpool_server::files::write_new(file, text.as_bytes()).with_context(|| {
             let shown = file.display();
             format!("cannot write {shown} (an existing file is never overwritten)")
         })?;

@@ -3,8 +3,8 @@
 use std::process::ExitCode;
 
 use clap::Args;
-use raftpool::config::{Config, environment};
-use raftpool::finding::{Severity, format_findings};
+use raftpool_server::config::{Config, environment};
+use raftpool_server::finding::{Severity, format_findings};
 
 use super::examples;
 use crate::arguments::{OutputFormat, QueryArgs};

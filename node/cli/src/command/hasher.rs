@@ -8,8 +8,8 @@ use std::time::Duration;
 
 use anyhow::Context;
 use clap::{Args, Subcommand, ValueEnum, value_parser};
-use raftpool::hasher::{TUNABLES, launcher, this_binary};
-use raftpool_randomx::{Launcher, THREADS_MAX, bench};
+use raftpool_monero_randomx::{Launcher, THREADS_MAX, bench};
+use raftpool_server::hasher::{TUNABLES, launcher, this_binary};
 use sd_notify::NotifyState;
 
 /// Compute RandomX hashes for a node
@@ -61,7 +61,7 @@ fn serve() -> anyhow::Result<()> {
         "invalid standard input: expected a Unix socket, because only a node starts the hasher; \
          to measure its speed, run `raftpool hasher bench`",
     )?;
-    raftpool_randomx::serve(&socket, || {
+    raftpool_monero_randomx::serve(&socket, || {
         // This does nothing outside systemd.
         let _ = sd_notify::notify(&[NotifyState::Watchdog]);
     })?;

@@ -10,7 +10,7 @@ use std::process::ExitCode;
 
 use anyhow::Context;
 use clap::{Args, Command, CommandFactory};
-use raftpool::embedded::{self, Embedded};
+use raftpool_server::embedded::{self, Embedded};
 
 use super::Cli;
 
@@ -106,7 +106,7 @@ mod tests {
     use std::path::Path;
 
     use clap::Parser;
-    use raftpool::embedded::ManualPage;
+    use raftpool_server::embedded::ManualPage;
 
     use super::*;
 

@@ -16,14 +16,14 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, bail, ensure};
 use clap::{Args, ValueEnum};
-use raftpool::config::{Config, environment};
-use raftpool::system::user_name;
 use raftpool_api::dto::import::{ImportLookup, ImportRequest, ImportedBalance};
 use raftpool_api::paths::{self, Post};
 use raftpool_client::admin_client::{AdminClient, is_transient};
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_client::pool_coin::PoolCoin;
 use raftpool_ledger::IMPORTED_MAX;
+use raftpool_server::config::{Config, environment};
+use raftpool_server::system::user_name;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 

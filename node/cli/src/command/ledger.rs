@@ -9,13 +9,13 @@ use std::process::ExitCode;
 
 use anyhow::{Context, bail};
 use clap::Subcommand;
-use raftpool::config::{Config, environment};
-use raftpool::recovery;
 use raftpool_archive::ArchiveDirectory;
 use raftpool_client::coin_option::CoinOption;
 use raftpool_ledger::StateError;
 use raftpool_ledger::archive::ArchivedState;
 use raftpool_ledger::view::LedgerView;
+use raftpool_server::config::{Config, environment};
+use raftpool_server::recovery;
 use raftpool_store::{OfflineLedger, skip_entry};
 
 use super::examples;

@@ -9,9 +9,9 @@ use std::time::Duration;
 
 use anyhow::Context;
 use clap::{Args, Subcommand};
-use raftpool::shutdown;
 use raftpool_client::coin_option::CoinOption;
-use raftpool_miner::{Miner, MinerConfig, PoolAddress, Timing, status_line};
+use raftpool_server::shutdown;
+use raftpool_xelis_miner::{Miner, MinerConfig, PoolAddress, Timing, status_line};
 
 use super::examples;
 use settings::{SetMinerArgs, ShowMinerArgs};
@@ -110,7 +110,7 @@ pub(super) async fn execute(
 }
 
 async fn mine(args: &MinerArgs) -> anyhow::Result<ExitCode> {
-    raftpool::system::log_to_stderr("info");
+    raftpool_server::system::log_to_stderr("info");
     let miner = Miner::start(configuration(args)?).context("cannot start the miner")?;
     let mut events = miner.events();
     let mut ticks = tokio::time::interval(STATUS_INTERVAL);

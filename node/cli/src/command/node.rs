@@ -5,13 +5,13 @@ use std::time::Duration;
 
 use anyhow::{Context, bail};
 use clap::{Args, Subcommand};
-use raftpool::formatting::pluralize;
-use raftpool::system::user_name;
 use raftpool_api::dto::drain::{DrainRequest, DrainStatus, UndrainRequest};
 use raftpool_api::dto::enums::DrainPhase;
 use raftpool_api::dto::open_enum::OpenEnum;
 use raftpool_api::paths;
 use raftpool_client::admin_client::AdminClient;
+use raftpool_server::formatting::pluralize;
+use raftpool_server::system::user_name;
 
 use super::examples;
 use crate::arguments::{ConfigArgs, NodeArgs, OutputFormat, QueryArgs};

@@ -6,10 +6,10 @@ use std::process::ExitCode;
 use anyhow::{Context, anyhow, ensure};
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Args, Subcommand};
-use raftpool::config::{Config, environment, read_secret};
-use raftpool::formatting::sanitize;
 use raftpool_api::input::trimmed;
 use raftpool_notify::{Contact, Message, Transport};
+use raftpool_server::config::{Config, environment, read_secret};
+use raftpool_server::formatting::sanitize;
 use reqwest::Url;
 
 use super::examples;

@@ -13,15 +13,15 @@ use std::process::ExitCode;
 
 use anyhow::{Context, ensure};
 use clap::{Args, Subcommand};
-use raftpool::coins;
-use raftpool::config::{Config, environment};
-use raftpool::system::user_name;
 use raftpool_api::dto::Decimal;
 use raftpool_api::dto::admin::MoveWalletRequest;
 use raftpool_api::dto::finance::WithdrawRequest;
 use raftpool_api::paths;
 use raftpool_client::admin_client::AdminClient;
 use raftpool_client::coin_option::{Access, CoinOption};
+use raftpool_server::coins;
+use raftpool_server::config::{Config, environment};
+use raftpool_server::system::user_name;
 
 use super::examples;
 use crate::amount::AmountInput;

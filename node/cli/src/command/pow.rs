@@ -6,8 +6,8 @@ use std::time::Duration;
 use anyhow::{Context, bail};
 use clap::Subcommand;
 use raftpool_demo::devnet::AlgorithmName;
-use raftpool_pow::bench::measure;
-use raftpool_pow::{Algorithm, Hasher, WORK_SIZE};
+use raftpool_xelis_pow::bench::measure;
+use raftpool_xelis_pow::{Algorithm, Hasher, WORK_SIZE};
 
 /// Compute and benchmark the proof of work
 #[derive(Debug, Subcommand)]

@@ -5,15 +5,15 @@ use std::time::Duration;
 
 use anyhow::Context;
 use clap::{Args, Subcommand};
-use raftpool::config::{Config, PriceSection, environment};
-use raftpool::formatting::{ago, duration};
-use raftpool::system::{now_ms, user_name};
 use raftpool_api::dto::price::{Price, PriceChange, PriceRequest, PriceStatus};
 use raftpool_api::input::{number, trimmed};
 use raftpool_api::{At, paths};
 use raftpool_client::admin_client::AdminClient;
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_ledger::price::{format_nano, format_price, is_currency, parse_nano};
+use raftpool_server::config::{Config, PriceSection, environment};
+use raftpool_server::formatting::{ago, duration};
+use raftpool_server::system::{now_ms, user_name};
 
 use crate::arguments::{ChangeArgs, ConfigArgs, OptionalReason, QueryArgs};
 

@@ -8,14 +8,14 @@ use std::process::ExitCode;
 
 use anyhow::Context;
 use clap::Args;
-use raftpool::config::{Config, ConfigError, environment};
-use raftpool::node::{LastStop, Node};
-use raftpool::open_files::OpenFiles;
-use raftpool::owner::{NotOwner, ensure_owner};
-use raftpool::process::write_addresses;
-use raftpool::service;
-use raftpool::shutdown::{ShutdownRequest, ShutdownSignal, ignore_hangups};
-use raftpool::system::log_as_configured;
+use raftpool_server::config::{Config, ConfigError, environment};
+use raftpool_server::node::{LastStop, Node};
+use raftpool_server::open_files::OpenFiles;
+use raftpool_server::owner::{NotOwner, ensure_owner};
+use raftpool_server::process::write_addresses;
+use raftpool_server::service;
+use raftpool_server::shutdown::{ShutdownRequest, ShutdownSignal, ignore_hangups};
+use raftpool_server::system::log_as_configured;
 use rustix::process::{DumpableBehavior, set_dumpable_behavior};
 
 use super::TestHooksLoader;
@@ -53,16 +53,16 @@ impl RunArgs {
 
 pub(super) fn execute(args: &RunArgs, load_hooks: TestHooksLoader) -> anyhow::Result<ExitCode> {
     let mut config = Config::load(&args.config, environment()?)?;
-    raftpool::log_queue::install().context("cannot start the log thread")?;
+    raftpool_server::log_queue::install().context("cannot start the log thread")?;
     log_as_configured(&config.raw.log)
         .map_err(|problem| ConfigError::Value { key: "log.filter".into(), problem })?;
     for warning in config.warnings() {
         tracing::warn!(target: LOG_TARGET, doubt = warning, "possible configuration mistake");
     }
     check_user(&config)?;
-    raftpool::files::restrict_umask();
+    raftpool_server::files::restrict_umask();
     OpenFiles::raise(&config.raw).fit(&mut config.raw);
-    let runtime = raftpool::system::runtime()?;
+    let runtime = raftpool_server::system::runtime()?;
     let last = LastStop::read(&config.raw.node.data_directory);
     let served = runtime.block_on(async {
         ignore_hangups()?;
@@ -144,7 +144,7 @@ async fn wait_for_shutdown(node: &Node, stop: &mut ShutdownSignal) {
 /// while they are still active.
 fn abort_process(reason: &str) -> ! {
     eprintln!("raftpool: the node has stopped: {reason}");
-    raftpool::log_queue::flush();
+    raftpool_server::log_queue::flush();
     // Disable core dumps, which would contain certificate and wallet keys. Otherwise this would
     // depend on the system's settings.
     let _ = set_dumpable_behavior(DumpableBehavior::NotDumpable);

@@ -6,8 +6,8 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::Subcommand;
-use raftpool::config::{Config, environment};
-use raftpool::service::Sandbox;
+use raftpool_server::config::{Config, environment};
+use raftpool_server::service::Sandbox;
 
 /// Prepare and test the sandbox of the systemd service
 #[derive(Debug, Subcommand)]

@@ -5,12 +5,12 @@ mod list;
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
-use raftpool::system::{now_ms, user_name};
 use raftpool_api::dto::token::{CreateTokenRequest, RequireTokenRequest, RevokeTokenRequest};
 use raftpool_api::paths;
 use raftpool_base::time::DAY_MS;
 use raftpool_client::admin_client::encode_path_segment;
 use raftpool_client::coin_option::{Access, CoinOption};
+use raftpool_server::system::{now_ms, user_name};
 use serde_json::json;
 
 use super::examples;

@@ -1,7 +1,7 @@
 //! Checks the key and credential files for accounts and notifications. Sends nothing.
 
-use raftpool::config::RawConfig;
-use raftpool::finding::{Finding, error_chain};
+use raftpool_server::config::RawConfig;
+use raftpool_server::finding::{Finding, error_chain};
 
 pub(super) fn examine(config: &RawConfig) -> Vec<Finding> {
     let advice = "run `raftpool config reference` for a description of every key";

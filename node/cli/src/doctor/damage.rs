@@ -2,9 +2,9 @@
 
 use std::path::Path;
 
-use raftpool::config::Config;
-use raftpool::finding::{Finding, error_chain};
-use raftpool::recovery::store_options;
+use raftpool_server::config::Config;
+use raftpool_server::finding::{Finding, error_chain};
+use raftpool_server::recovery::store_options;
 use raftpool_store::{Damage, StoreError, stored_identity};
 
 const SUBJECT: &str = "stored data";

@@ -2,13 +2,13 @@
 
 use std::path::PathBuf;
 
-use raftpool::config::Config;
-use raftpool::finding::{Finding, error_chain};
-use raftpool::owner::{NodeUser, Permission};
-use raftpool::service;
 use raftpool_raft::certificates::{
     AUTHORITY_CERTIFICATE, AUTHORITY_KEY, NODE_CERTIFICATE, NODE_KEY,
 };
+use raftpool_server::config::Config;
+use raftpool_server::finding::{Finding, error_chain};
+use raftpool_server::owner::{NodeUser, Permission};
+use raftpool_server::service;
 
 pub(super) fn examine(config: &Config) -> Vec<Finding> {
     check(config).unwrap_or_else(|error| {

@@ -1,10 +1,10 @@
 //! Checks that the payment providers accept this node's credentials. Makes no payment.
 
-use raftpool::config::RawConfig;
-use raftpool::finding::{Finding, error_chain};
 use raftpool_gateway::ProviderError;
 use raftpool_ledger::command::Provider as ProviderId;
 use raftpool_ledger::sales::{PROVIDERS, provider_name};
+use raftpool_server::config::RawConfig;
+use raftpool_server::finding::{Finding, error_chain};
 
 pub(crate) async fn examine(config: &RawConfig) -> Vec<Finding> {
     let mut findings = Vec::new();
@@ -48,10 +48,10 @@ mod tests {
     use std::path::Path;
     use std::sync::Arc;
 
-    use raftpool::config::Config;
-    use raftpool::finding::Severity;
-    use raftpool::system::SystemClock;
     use raftpool_gateway::fake::{CLIENT_ID, Fake, SECRET};
+    use raftpool_server::config::Config;
+    use raftpool_server::finding::Severity;
+    use raftpool_server::system::SystemClock;
 
     use super::*;
 

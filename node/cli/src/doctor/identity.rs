@@ -1,10 +1,10 @@
 //! Compares each coin's configured network, address and settings with the ledger's.
 
-use raftpool::config::{CoinConfig, Config};
-use raftpool::finding::Finding;
 use raftpool_client::admin_client::AdminClient;
 use raftpool_ledger::command::Settings;
 use raftpool_ledger::view::LedgerView;
+use raftpool_server::config::{CoinConfig, Config};
+use raftpool_server::finding::Finding;
 use raftpool_store::OfflineLedger;
 
 /// Reports mismatches. An unreadable ledger, or one that does not have the coin yet, is not a

@@ -1,9 +1,5 @@
 //! Checks the status that a running node reports for itself, its cluster and its payouts.
 
-use raftpool::disk::forecast_text;
-use raftpool::finding::{Finding, error_chain};
-use raftpool::formatting::pluralize;
-use raftpool::node::KEY_FAULT;
 use raftpool_api::dto::admin::Status;
 use raftpool_api::dto::cluster::{ClusterStatus, Health};
 use raftpool_api::dto::enums::DifferenceKind;
@@ -12,6 +8,10 @@ use raftpool_api::dto::panel::{HealthFinding, Severity};
 use raftpool_api::{At, paths};
 use raftpool_client::admin_client::{AdminClient, is_invalid_response, is_not_running};
 use raftpool_client::pool_coin::PoolCoin;
+use raftpool_server::disk::forecast_text;
+use raftpool_server::finding::{Finding, error_chain};
+use raftpool_server::formatting::pluralize;
+use raftpool_server::node::KEY_FAULT;
 
 /// The result of examining the local node.
 pub(super) struct NodeDiagnosis {

@@ -1,10 +1,10 @@
 //! Checks that each coin's price sources work and quote the currency that its gateways need.
 
-use raftpool::config::{CoinConfig, PriceSection};
-use raftpool::finding::{Finding, error_chain};
-use raftpool::node::PricePoller;
-use raftpool::system::now_ms;
 use raftpool_ledger::price::{Prices, format_nano};
+use raftpool_server::config::{CoinConfig, PriceSection};
+use raftpool_server::finding::{Finding, error_chain};
+use raftpool_server::node::PricePoller;
+use raftpool_server::system::now_ms;
 
 pub(super) async fn examine(coin: &CoinConfig) -> Vec<Finding> {
     let subject = coin.key("price");

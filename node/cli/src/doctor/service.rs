@@ -2,10 +2,10 @@
 
 use std::path::Path;
 
-use raftpool::config::Config;
-use raftpool::finding::{Finding, error_chain};
-use raftpool::owner::{NodeUser, Permission};
-use raftpool::service::{self, Sandbox};
+use raftpool_server::config::Config;
+use raftpool_server::finding::{Finding, error_chain};
+use raftpool_server::owner::{NodeUser, Permission};
+use raftpool_server::service::{self, Sandbox};
 
 use super::host::nearest_existing;
 

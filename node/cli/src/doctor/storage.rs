@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use raftpool::config::{Config, ConfigError};
-use raftpool::finding::{Finding, error_chain};
-use raftpool_storage::{Storage, StorageError};
+use raftpool_object_storage::{Storage, StorageError};
+use raftpool_server::config::{Config, ConfigError};
+use raftpool_server::finding::{Finding, error_chain};
 
 const TIMEOUT: Duration = Duration::from_secs(30);
 

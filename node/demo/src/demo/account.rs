@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::Context;
-use raftpool::files::AtomicFile;
+use raftpool_server::files::AtomicFile;
 use reqwest::header::{COOKIE, HeaderValue, SET_COOKIE};
 use reqwest::{Method, StatusCode};
 use serde::{Deserialize, Serialize};
@@ -81,7 +81,7 @@ impl SampleAccount {
             return Ok(None);
         }
         let mut client = Client {
-            http: raftpool::system::local_http_client().timeout(STEP_TIMEOUT).build()?,
+            http: raftpool_server::system::local_http_client().timeout(STEP_TIMEOUT).build()?,
             site: format!("http://127.0.0.1:{site_port}"),
             cookie: None,
         };

@@ -3,13 +3,13 @@
 use std::collections::HashMap;
 use std::fmt::Display;
 
-use raftpool::formatting::pluralize;
 use raftpool_api::dto::block::Block;
 use raftpool_api::dto::cluster::Nodes;
 use raftpool_api::dto::enums::{BlockState, PayoutStage, Role};
 use raftpool_api::dto::open_enum::OpenEnum;
 use raftpool_api::dto::payout::PayoutSummary;
 use raftpool_ledger::coin::Currency;
+use raftpool_server::formatting::pluralize;
 
 use super::frame::EVENT_ROWS_MAX;
 use super::miners::NAMED_MINERS;

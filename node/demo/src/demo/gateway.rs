@@ -4,11 +4,11 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use anyhow::Context;
-use raftpool::system::{SystemClock, user_name};
 use raftpool_api::dto::admin::SettingsRequest;
 use raftpool_api::paths;
 use raftpool_client::admin_client::AdminClient;
 use raftpool_gateway::fake::{CLIENT_ID, Fake, SECRET};
+use raftpool_server::system::{SystemClock, user_name};
 use serde_json::json;
 
 use super::DemoRunArgs;

@@ -12,11 +12,11 @@ use std::path::Path;
 use std::sync::Arc;
 
 use anyhow::Context;
-use raftpool::config::{Config, environment};
-use raftpool::process::DevnetAddresses;
-use raftpool::system::now_ms;
-use raftpool_devnet::{Devnet, DevnetConfig, DifficultyRule};
 use raftpool_raft::RaftNode;
+use raftpool_server::config::{Config, environment};
+use raftpool_server::process::DevnetAddresses;
+use raftpool_server::system::now_ms;
+use raftpool_xelis_devnet::{Devnet, DevnetConfig, DifficultyRule};
 
 use super::miners::Speed;
 use super::network::{Layout, NODES, NodePorts, SharedConfig, write};
@@ -72,7 +72,7 @@ pub(super) async fn create(
     layout.configure(&shared, ports)?;
     let config = Config::load(&layout.config(NODES[0]), environment()?)?;
     // After a fatal error, the next proposal fails with the reason.
-    let mut raft = raftpool::node::raft_config(&config, Arc::new(|_| {}))?;
+    let mut raft = raftpool_server::node::raft_config(&config, Arc::new(|_| {}))?;
     raft.clock = Some(clock.clone());
     let raft = RaftNode::start(raft).await?;
     let recorded = async {

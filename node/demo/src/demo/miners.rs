@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use raftpool_pow::{Algorithm, Hasher, WORK_SIZE};
+use raftpool_xelis_pow::{Algorithm, Hasher, WORK_SIZE};
 
 const ALICE: &str = "xet:qrazsuyu44la5vfn3pwy35z8ke6yzuwjc9605rndvu6q0d5wcqtsqzu9wca";
 const BOB: &str = "xet:gpw20kcesg7dfpxwvwtrmj7ygumysq92xv3wl4fpr7327yhcaywqqjdh97c";
@@ -106,8 +106,8 @@ impl Speed {
 mod tests {
     use std::collections::BTreeSet;
 
-    use raftpool_chain::{Address, Network};
-    use raftpool_devnet::{DEFAULT_WALLET_SEED, wallet_key};
+    use raftpool_xelis_chain::{Address, Network};
+    use raftpool_xelis_devnet::{DEFAULT_WALLET_SEED, wallet_key};
 
     use super::*;
 

@@ -4,12 +4,12 @@ use std::io::Write;
 use std::path::Path;
 
 use anyhow::Context;
-use raftpool::files::AtomicFile;
-use raftpool::system::user_name;
 use raftpool_api::dto::cluster::MemberChange;
 use raftpool_api::dto::panel::CreateUserRequest;
 use raftpool_api::paths;
 use raftpool_client::admin_client::AdminClient;
+use raftpool_server::files::AtomicFile;
+use raftpool_server::system::user_name;
 use serde::{Deserialize, Serialize};
 
 use super::new_password;

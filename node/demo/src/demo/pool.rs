@@ -7,12 +7,12 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, bail};
 use futures_util::future::join_all;
-use raftpool::config::{Config, environment};
-use raftpool::formatting::error_chain;
-use raftpool::process::{DevnetAddresses, NodeAddresses, Process, ProcessError};
 use raftpool_api::dto::cluster::MemberChange;
 use raftpool_api::paths;
 use raftpool_client::admin_client::{AdminClient, AdminClientError};
+use raftpool_server::config::{Config, environment};
+use raftpool_server::formatting::error_chain;
+use raftpool_server::process::{DevnetAddresses, NodeAddresses, Process, ProcessError};
 use serde_json::json;
 use tokio::sync::broadcast::Receiver;
 use tokio::sync::broadcast::error::TryRecvError;

@@ -3,11 +3,11 @@
 use std::time::{Duration, Instant};
 
 use anyhow::Context;
-use raftpool::system::user_name;
 use raftpool_api::dto::price::{PriceChange, PriceRequest};
 use raftpool_api::paths;
 use raftpool_client::admin_client::AdminClient;
 use raftpool_ledger::price::LIFETIME_MS_MAX;
+use raftpool_server::system::user_name;
 
 /// 2.40 USD, so that a miner's share of a block is worth a few cents.
 const PRICE_NANO: u64 = 2_400_000_000;

@@ -4,10 +4,10 @@ use std::io::{self, IsTerminal, Write};
 use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
-use raftpool::formatting::pluralize;
-use raftpool::output::Output;
 use raftpool_api::dto::cluster::Nodes;
 use raftpool_api::dto::enums::Role;
+use raftpool_server::formatting::pluralize;
+use raftpool_server::output::Output;
 
 use super::event_log::EventLog;
 use super::frame::{Size, Style, fit, without_styles};

@@ -36,7 +36,7 @@ pub(super) struct CoinSnapshot {
 
 /// Creates the client for [`Snapshot::read`].
 pub(super) fn http_client() -> anyhow::Result<reqwest::Client> {
-    let builder = raftpool::system::local_http_client().local_address(SOURCE_ADDRESS);
+    let builder = raftpool_server::system::local_http_client().local_address(SOURCE_ADDRESS);
     let client = builder.timeout(REQUEST_TIMEOUT).build();
     client.context("cannot create the HTTP client")
 }

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use curve25519_dalek::{EdwardsPoint, edwards::CompressedEdwardsY, traits::IsIdentity};
-use raftpool_coin::Addresses;
+use raftpool_coin_traits::Addresses;
 
 use crate::{Network, hash::keccak, verify_signature};
 

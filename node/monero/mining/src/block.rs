@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use raftpool_base::backoff::Backoff;
-use raftpool_coin::CountSubmission;
+use raftpool_coin_traits::CountSubmission;
 use raftpool_monero_chain::daemon::BlockOutcome;
 use raftpool_monero_chain::{Block, DaemonSet};
 use tokio::time::Instant;

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use bytes::BytesMut;
 use futures_util::future::BoxFuture;
-use raftpool_coin::{Addresses, CountSubmission, FoundBlock, HashError, Mining, Payees};
+use raftpool_coin_traits::{Addresses, CountSubmission, FoundBlock, HashError, Mining, Payees};
 use raftpool_monero_chain::{Address, DaemonSet, Difficulty, MoneroAddresses, Network};
 use raftpool_stratum::{
     Coin, Handler, IncomingConnection, NodeIdentity, Protocol, RequestId, StratumConfig,

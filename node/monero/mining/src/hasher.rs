@@ -1,6 +1,6 @@
 //! Abstraction over the RandomX hasher.
 
-use raftpool_randomx::{Algorithm, Hash, HashError, HasherPool, Seed};
+use raftpool_monero_randomx::{Algorithm, Hash, HashError, HasherPool, Seed};
 
 /// Computes RandomX hashes. The methods mirror those of [`HasherPool`], and only [`Hasher::hash`]
 /// blocks.

@@ -33,7 +33,7 @@ pub(crate) struct Job {
     pub(crate) published: Instant,
 }
 
-impl raftpool_coin::Job for Job {
+impl raftpool_coin_traits::Job for Job {
     fn number(&self) -> u64 {
         self.number
     }

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use futures_util::{FutureExt, SinkExt, StreamExt};
 use raftpool_monero_chain::template::NONCE_BYTES;
-use raftpool_randomx::{Algorithm, HashError};
+use raftpool_monero_randomx::{Algorithm, HashError};
 use serde_json::{Value, json};
 use tokio::net::TcpStream;
 use tokio::time::{sleep, timeout};

@@ -4,7 +4,7 @@
 //! therefore valid for only one connection, job and difficulty, and the server detects duplicates
 //! without querying the cluster (guarantee P2).
 
-use raftpool_coin::HashError;
+use raftpool_coin_traits::HashError;
 use raftpool_monero_chain::template::{ExtraNonce, Nonce};
 use raftpool_monero_chain::{Algorithm, BlockTemplate, Difficulty};
 use raftpool_stratum::NodeIdentity;
@@ -41,13 +41,13 @@ impl Work {
         template: &BlockTemplate,
     ) -> Result<[u8; 32], HashError> {
         let algorithm = match template.algorithm {
-            Algorithm::RandomX => raftpool_randomx::Algorithm::RandomXV1,
+            Algorithm::RandomX => raftpool_monero_randomx::Algorithm::RandomXV1,
         };
         let blob = template.work(&self.extra_nonce).hashing_blob(self.nonce);
         let attempt = || hasher.hash(algorithm, &template.seed_hash.0, &blob);
         let hashed = match attempt() {
             // The second attempt waits for the restarted hasher.
-            Err(raftpool_randomx::HashError::ChildFailed) => attempt(),
+            Err(raftpool_monero_randomx::HashError::ChildFailed) => attempt(),
             hashed => hashed,
         };
         let hash = hashed.map_err(|_| HashError::Unavailable(NO_HASHER))?;

@@ -8,7 +8,7 @@ use parking_lot::{Condvar, Mutex};
 use raftpool_monero_chain::transport::{BoxFuture, Bytes};
 use raftpool_monero_chain::{Transport, TransportError};
 use raftpool_monero_mining::Hasher;
-use raftpool_randomx::{Algorithm, Hash, HashError, Seed};
+use raftpool_monero_randomx::{Algorithm, Hash, HashError, Seed};
 use serde_json::{Value, json};
 
 /// The reward of the recorded template, which has no transactions.

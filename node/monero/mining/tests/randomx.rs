@@ -8,7 +8,7 @@ use std::time::Duration;
 use raftpool_monero_chain::Difficulty;
 use raftpool_monero_mining::Hasher;
 use raftpool_monero_mining::miner::Miner;
-use raftpool_randomx::{Algorithm, HasherPool, Launcher, Mode, Settings};
+use raftpool_monero_randomx::{Algorithm, HasherPool, Launcher, Mode, Settings};
 
 use crate::harness::{CONVERSATIONS, MINER, Pool, assert_rejected, decode_hex, parse_conversation};
 
@@ -16,7 +16,9 @@ use crate::harness::{CONVERSATIONS, MINER, Pool, assert_rejected, decode_hex, pa
 fn hasher(directory: &std::path::Path) -> Arc<dyn Hasher> {
     let path = directory.join("hasher");
     let listener = UnixListener::bind(&path).unwrap();
-    std::thread::spawn(move || raftpool_randomx::serve(&listener.accept().unwrap().0, || {}));
+    std::thread::spawn(move || {
+        raftpool_monero_randomx::serve(&listener.accept().unwrap().0, || {})
+    });
     let launcher = Launcher { socket: Some(path), command: Command::new("false") };
     let settings = Settings { mode: Mode::Light, threads: 1, timeout: Duration::from_secs(60) };
     Arc::new(HasherPool::start(launcher, settings, &prometheus::Registry::new()).unwrap())

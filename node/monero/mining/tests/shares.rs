@@ -6,7 +6,7 @@ use raftpool_ledger::command::Scheme;
 use raftpool_ledger::compose;
 use raftpool_ledger::testing::{Fault, prefer_scheme};
 use raftpool_monero_mining::miner::{Miner, Solution};
-use raftpool_randomx::HashError;
+use raftpool_monero_randomx::HashError;
 use raftpool_testkit::{hide_stalls, with_timeout};
 
 use crate::fakes::{BASE_REWARD, FakeHasher};

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use raftpool_coin::payout::{
+use raftpool_coin_traits::payout::{
     self, DaemonError, Input, OutputSource, PayoutChain, Slots, SubmitStatus, SyncStatus,
 };
 use raftpool_ledger::cluster::BoxFuture;

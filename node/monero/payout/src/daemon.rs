@@ -2,7 +2,9 @@
 
 use std::sync::Arc;
 
-use raftpool_coin::payout::{self, ChainBlock, ChainInfo, DaemonError, Execution, OrderedBlock};
+use raftpool_coin_traits::payout::{
+    self, ChainBlock, ChainInfo, DaemonError, Execution, OrderedBlock,
+};
 use raftpool_ledger::cluster::{BoxFuture, read};
 use raftpool_ledger::view::LedgerView;
 use raftpool_monero_chain::daemon::{BlockHeader, BlockStatus, HEADERS_MAX, TransactionStatus};

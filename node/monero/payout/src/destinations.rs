@@ -1,6 +1,6 @@
 //! Extracts the recipients of an outgoing transaction from the wallet's records.
 
-use raftpool_coin::payout::SpentTo;
+use raftpool_coin_traits::payout::SpentTo;
 use raftpool_monero_chain::wallet::Transfer;
 use raftpool_monero_chain::{Address, Network};
 

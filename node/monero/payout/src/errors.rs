@@ -1,6 +1,6 @@
 //! Maps chain errors to the payout service's wallet and daemon errors.
 
-use raftpool_coin::payout::{DaemonError, WalletError, WalletErrorKind};
+use raftpool_coin_traits::payout::{DaemonError, WalletError, WalletErrorKind};
 use raftpool_monero_chain::{ChainError, Failure, TransportError, wallet::code};
 
 pub(crate) fn wallet_error(error: ChainError) -> WalletError {

@@ -1,4 +1,4 @@
-//! Monero support for the payout service: implements the traits of [`raftpool_coin::payout`] over
+//! Monero support for the payout service: implements the traits of [`raftpool_coin_traits::payout`] over
 //! Monero daemons and wallets. Start reading at [`MoneroPayouts`].
 //!
 //! A slot is a wallet output. A wallet, whether local or on a peer, only lists outputs and signs.
@@ -41,7 +41,7 @@ mod tests;
 
 use std::sync::{Arc, OnceLock};
 
-use raftpool_coin::payout::{PayoutCoin, Wallet};
+use raftpool_coin_traits::payout::{PayoutCoin, Wallet};
 use raftpool_ledger::Cluster;
 use raftpool_monero_chain::{Address, DaemonSet, Network};
 

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use raftpool_coin::payout::{WalletError, WalletErrorKind};
+use raftpool_coin_traits::payout::{WalletError, WalletErrorKind};
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_ledger::view::Payout;
 use raftpool_monero_chain::wallet::{Payee, Priority};

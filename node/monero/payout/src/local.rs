@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use raftpool_coin::payout::WalletError;
+use raftpool_coin_traits::payout::WalletError;
 use raftpool_monero_chain::wallet::{Output, Payee, SignedTransaction, TransferKind, code};
 use raftpool_monero_chain::{ChainError, Wallet};
 use serde_json::{Value, json};

@@ -2,7 +2,7 @@
 
 use std::sync::{Arc, OnceLock};
 
-use raftpool_coin::payout::{DaemonError, WalletError};
+use raftpool_coin_traits::payout::{DaemonError, WalletError};
 use raftpool_ledger::cluster::read;
 use raftpool_ledger::view::LedgerView;
 use raftpool_ledger::{Cluster, WALLET_VERSION};

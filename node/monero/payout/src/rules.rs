@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use raftpool_coin::payout::{Capacity, Input, InputRequest, Selection, Tip};
+use raftpool_coin_traits::payout::{Capacity, Input, InputRequest, Selection, Tip};
 use raftpool_monero_chain::daemon::FeeEstimate;
 use raftpool_monero_chain::wallet::{Output, Priority};
 use raftpool_monero_chain::{COINBASE_LOCK_BLOCKS, Network, PAYEES_MAX};

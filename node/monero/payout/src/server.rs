@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use raftpool_coin::payout::WalletError;
+use raftpool_coin_traits::payout::WalletError;
 use raftpool_ledger::Cluster;
 use raftpool_ledger::cluster::read;
 use raftpool_ledger::view::LedgerView;

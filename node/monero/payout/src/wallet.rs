@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use raftpool_coin::payout::{
+use raftpool_coin_traits::payout::{
     Capacity, EntryKind, HistoryEntry, Input, InputRequest, Selection, SignedTransaction, Wallet,
     WalletError, WalletSpend,
 };

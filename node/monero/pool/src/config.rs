@@ -10,7 +10,7 @@ use raftpool_config::forms::case_insensitive;
 use raftpool_config::text::read_secret;
 use raftpool_monero_chain::{Address, AddressKind, Daemon, HttpTransport, Login, Network, Wallet};
 use raftpool_monero_payout::Priority;
-use raftpool_randomx::Mode;
+use raftpool_monero_randomx::Mode;
 use raftpool_stratum::Protocol;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

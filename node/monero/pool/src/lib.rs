@@ -25,13 +25,13 @@ use raftpool_adapter::clock::ChainClock;
 use raftpool_adapter::config::ChainConfig;
 use raftpool_adapter::finding::Finding;
 use raftpool_adapter::{Chain, ChainConstants, ChainDeps, CoinKind};
-use raftpool_coin::Addresses;
+use raftpool_coin_traits::Addresses;
 use raftpool_config::ConfigError;
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_ledger::coin::Coin;
 use raftpool_monero_chain::{MoneroAddresses, TARGET_BLOCK_TIME};
 use raftpool_monero_payout::{BLOCK_STABILITY_BLOCKS, PAYEES_PER_TRANSACTION};
-use raftpool_randomx::Launcher;
+use raftpool_monero_randomx::Launcher;
 use schemars::schema_for;
 
 use chain::MoneroChain;

@@ -6,7 +6,7 @@
 
 use std::collections::BTreeSet;
 
-use raftpool_coin::payout::{Daemon, Slots};
+use raftpool_coin_traits::payout::{Daemon, Slots};
 use raftpool_ledger::command::{Difference, DifferenceKind};
 use raftpool_ledger::differences::FinalEntry;
 use raftpool_ledger::view::PayoutStatus;

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use raftpool_coin::payout::{NonceSource, Slots, WalletSpend};
+use raftpool_coin_traits::payout::{NonceSource, Slots, WalletSpend};
 use raftpool_ledger::command::{Difference, DifferenceKind};
 
 use super::difference;

@@ -3,7 +3,7 @@
 
 mod cross_check;
 
-use raftpool_coin::payout::{ChainBlock, OrderedBlock};
+use raftpool_coin_traits::payout::{ChainBlock, OrderedBlock};
 use raftpool_ledger::view::Block;
 
 use super::Tip;

@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 
 use parking_lot::Mutex;
-use raftpool_coin::payout::{Input, OutputSource};
+use raftpool_coin_traits::payout::{Input, OutputSource};
 use raftpool_ledger::view::Payout;
 
 use super::{Chain, Tip};

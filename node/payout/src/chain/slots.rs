@@ -5,7 +5,7 @@
 use std::cmp::Ordering;
 use std::fmt;
 
-use raftpool_coin::payout::{Input, NonceSource, Slots};
+use raftpool_coin_traits::payout::{Input, NonceSource, Slots};
 use raftpool_ledger::view::Payout;
 
 use super::{Chain, Tip};

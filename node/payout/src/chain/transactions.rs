@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use raftpool_base::error;
-use raftpool_coin::payout::{Daemon, Execution, SubmitStatus};
+use raftpool_coin_traits::payout::{Daemon, Execution, SubmitStatus};
 use raftpool_ledger::view::Payout;
 
 use super::Chain;

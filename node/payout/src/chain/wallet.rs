@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use raftpool_coin::payout::{
+use raftpool_coin_traits::payout::{
     Capacity, Input, InputRequest, Selection, SignedTransaction, Wallet, WalletError,
     WalletErrorKind, WalletSpend,
 };

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use raftpool_coin::payout::Wallet;
+use raftpool_coin_traits::payout::Wallet;
 use tokio::time::Instant;
 
 use super::{Chain, PoolWallet};

@@ -8,7 +8,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use raftpool_coin::payout::{Wallet, WalletError, WalletErrorKind};
+use raftpool_coin_traits::payout::{Wallet, WalletError, WalletErrorKind};
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use tokio::time::Instant;

@@ -1,6 +1,6 @@
 //! Builds a payout's transaction with the wallet and stores the signed bytes. Nothing is sent here.
 
-use raftpool_coin::payout::{WalletError, WalletErrorKind};
+use raftpool_coin_traits::payout::{WalletError, WalletErrorKind};
 use raftpool_ledger::command::{SignPayout, command::Body};
 use raftpool_ledger::view::Payout;
 

@@ -1,6 +1,6 @@
 //! Keeps unpayable payees from delaying the others, and reports them (guarantee P9).
 
-use raftpool_coin::payout::{WalletError, WalletErrorKind};
+use raftpool_coin_traits::payout::{WalletError, WalletErrorKind};
 use raftpool_ledger::view::Payout;
 
 use super::PayoutDriver;

@@ -4,7 +4,7 @@
 use std::collections::HashMap;
 use std::time::Duration;
 
-use raftpool_coin::payout::SubmitStatus;
+use raftpool_coin_traits::payout::SubmitStatus;
 use raftpool_ledger::view::{Payout, Variant};
 use tokio::time::Instant;
 

@@ -1,6 +1,6 @@
 //! Drives a payout with stored signed bytes according to the decision table.
 
-use raftpool_coin::payout::SubmitStatus;
+use raftpool_coin_traits::payout::SubmitStatus;
 use raftpool_ledger::command::{ConfirmPayout, command::Body};
 use raftpool_ledger::view::Payout;
 

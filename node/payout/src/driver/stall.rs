@@ -6,7 +6,7 @@
 use std::mem::{Discriminant, discriminant};
 use std::time::Duration;
 
-use raftpool_coin::payout::Slots;
+use raftpool_coin_traits::payout::Slots;
 use tokio::time::Instant;
 
 use super::PayoutDriver;

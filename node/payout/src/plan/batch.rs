@@ -1,6 +1,6 @@
 //! Selects the payees that share a transaction.
 
-use raftpool_coin::payout::PayoutChain;
+use raftpool_coin_traits::payout::PayoutChain;
 
 /// Maximum number of candidates skipped for one payout. Each skip costs a check of the whole batch.
 pub(super) const SKIPPED_MAX: usize = 32;

@@ -10,7 +10,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
-use raftpool_coin::payout::Capacity;
+use raftpool_coin_traits::payout::Capacity;
 use raftpool_ledger::StateError;
 use raftpool_ledger::view::LedgerView;
 

@@ -6,7 +6,7 @@
 
 use std::collections::BTreeSet;
 
-use raftpool_coin::payout::Input;
+use raftpool_coin_traits::payout::Input;
 use raftpool_ledger::view::Payout;
 
 use crate::driver::snapshot::LedgerSnapshot;

@@ -10,7 +10,7 @@ use std::mem::replace;
 use std::slice;
 use std::time::Duration;
 
-use raftpool_coin::payout::{WalletError, WalletErrorKind};
+use raftpool_coin_traits::payout::{WalletError, WalletErrorKind};
 use raftpool_ledger::StateError;
 use raftpool_ledger::view::{LedgerView, Payout};
 use tokio::time::Instant;

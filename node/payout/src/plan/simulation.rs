@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use raftpool_coin::payout::PayoutChain;
+use raftpool_coin_traits::payout::PayoutChain;
 use raftpool_ledger::StateError;
 use raftpool_ledger::command::{Payee, Provider, Settings};
 use raftpool_ledger::view::{LedgerView, Miner};

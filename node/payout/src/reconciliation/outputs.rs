@@ -5,7 +5,7 @@
 //! total. Any other transaction is reported without payees, and the operator must name them or
 //! write it off.
 
-use raftpool_coin::payout::{Input, WalletSpend};
+use raftpool_coin_traits::payout::{Input, WalletSpend};
 use raftpool_ledger::command::ExecutedSpend;
 use raftpool_ledger::view::{Payout, PayoutStatus};
 

@@ -7,7 +7,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use raftpool_coin::payout::{Attribution, PayoutChain, SpentTo};
+use raftpool_coin_traits::payout::{Attribution, PayoutChain, SpentTo};
 use raftpool_ledger::StateError;
 use raftpool_ledger::command::{ExecutedSpend, PaidTo};
 use raftpool_ledger::view::{LedgerView, Payout};

@@ -1,6 +1,6 @@
 //! Reads ranges of blocks in chain order.
 
-use raftpool_coin::payout::{ChainBlock, Daemon, DaemonError};
+use raftpool_coin_traits::payout::{ChainBlock, Daemon, DaemonError};
 
 use crate::chain::{Chain, Tip};
 use crate::wait_reason::WaitReason;

@@ -1,7 +1,7 @@
 //! Handles blocks that pay the pool but are missing from the ledger or marked as orphaned. They are
 //! reopened, or reported as stray if the ledger cannot attribute them to miners.
 
-use raftpool_coin::payout::ChainBlock;
+use raftpool_coin_traits::payout::ChainBlock;
 use raftpool_ledger::command::{ReopenBlock, ReportBlock, command::Body};
 use raftpool_ledger::view::{BlockStatus, LedgerView};
 use raftpool_ledger::{Rejection, StateError};

@@ -1,6 +1,6 @@
 //! Reward and fee totals for a block range.
 
-use raftpool_coin::payout::ChainBlock;
+use raftpool_coin_traits::payout::ChainBlock;
 use raftpool_ledger::coin::Currency;
 
 use crate::wait_reason::WaitReason;

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::LazyLock;
 
-use raftpool_chain::{Address, Hash, SubmitTransactionResponse};
+use raftpool_xelis_chain::{Address, Hash, SubmitTransactionResponse};
 
 use super::fixtures::address;
 

@@ -12,10 +12,10 @@ use std::sync::Arc;
 
 use futures_util::FutureExt;
 use parking_lot::Mutex;
-use raftpool_chain::{Hash, SubmitTransactionResponse};
 use raftpool_ledger::Cluster;
 use raftpool_ledger::cluster::Leadership;
 use raftpool_testkit::ClusterHooks;
+use raftpool_xelis_chain::{Hash, SubmitTransactionResponse};
 
 use super::chain::FakeChain;
 use super::endpoints::CallOutcome;

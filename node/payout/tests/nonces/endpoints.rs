@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use raftpool_chain::{
+use raftpool_xelis_chain::{
     Address, BlockHeader, BoxFuture, BuiltTransaction, ChainBlock, ChainError, ChainInfo,
     ChainReader, Execution, Hash, MiningDaemon, Network, OrderedBlock, PayoutDaemon, SpentTransfer,
     SubmitBlockResponse, SubmitTransactionResponse, SyncStatus, Template, Transfer, Wallet,

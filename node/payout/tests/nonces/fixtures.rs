@@ -3,8 +3,8 @@
 use std::str::FromStr;
 use std::time::Duration;
 
-use raftpool_chain::{Address, Network};
 use raftpool_ledger::command::{Scheme, Settings};
+use raftpool_xelis_chain::{Address, Network};
 
 use raftpool_payout::PayoutConfig;
 

@@ -7,7 +7,6 @@ use std::sync::Arc;
 use futures_util::FutureExt;
 use parking_lot::Mutex;
 use prometheus::Registry;
-use raftpool_chain::{Hash, Network, PeersNeeded, Wallet};
 use raftpool_ledger::cluster::{Leadership, read};
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{ChangeSettings, RecordBlock, Scheme, Settings, Share};
@@ -21,6 +20,7 @@ use raftpool_payout::{
     AlarmKind, BackedUp, CrashPoint, PayoutConfig, PayoutDeps, PayoutStep, StepHook,
 };
 use raftpool_testkit::TestClock;
+use raftpool_xelis_chain::{Hash, Network, PeersNeeded, Wallet};
 use raftpool_xelis_payout::XelisPayouts;
 use tokio::sync::watch;
 

@@ -5,13 +5,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use raftpool_chain::{Address, ChainError, Network, Transfer};
 use raftpool_ledger::Outcome;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Account, MoveFunds, Payee, ReservePayout, Settings};
 use raftpool_payout::testing::PayoutDriver;
 use raftpool_payout::{AlarmKind, PayoutConfig};
 use raftpool_testkit::Random;
+use raftpool_xelis_chain::{Address, ChainError, Network, Transfer};
 use tokio::time::{advance, sleep};
 
 use super::endpoints::WalletState;

@@ -113,7 +113,7 @@ async fn block_is_settled_or_orphaned_once_despite_kill() {
         let fixture = PayoutFixture::new();
         let (hash, height) = fixture.chain.lock().mine_for_pool(1_000);
         fixture.record(hash, height, &miner(1));
-        fixture.record(raftpool_chain::Hash([5; 32]), height, &miner(2));
+        fixture.record(raftpool_xelis_chain::Hash([5; 32]), height, &miner(2));
         fixture.mine(60);
         let hook: StepHook = std::sync::Arc::new(move |reached| {
             if reached == point {

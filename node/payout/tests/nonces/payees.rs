@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-use raftpool_chain::{Address, Network};
-use raftpool_coin::payout::{Attribution, SpentTo};
+use raftpool_coin_traits::payout::{Attribution, SpentTo};
 use raftpool_ledger::command::PaidTo;
 use raftpool_ledger::testing::MemoryCluster;
 use raftpool_payout::testing::queries;
 use raftpool_payout::{Reconciliation, Statements};
+use raftpool_xelis_chain::{Address, Network};
 
 use super::fixtures::{address, miner};
 use super::harness::PayoutFixture;

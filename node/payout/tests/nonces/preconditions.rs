@@ -1,9 +1,9 @@
 //! Preconditions for reserving and signing a payout, and payee selection.
 
-use raftpool_chain::{BuiltTransaction, Hash, PeersNeeded};
 use raftpool_ledger::view::PayoutStatus;
 use raftpool_payout::testing::ControlLoop;
 use raftpool_payout::{AlarmKind, PayoutStep};
+use raftpool_xelis_chain::{BuiltTransaction, Hash, PeersNeeded};
 
 use super::fixtures::{THRESHOLD, miner, pool, settings};
 use super::harness::{PayoutFixture, assert_waiting};

@@ -4,13 +4,13 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use raftpool_chain::{Address, EXTRA_DATA_BYTES_MAX, Network};
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{RecordRestore, Settings};
 use raftpool_ledger::testing::abandon_payout;
 use raftpool_ledger::{COMMAND_VERSION, Outcome};
 use raftpool_payout::testing::{PayoutDriver, surplus_atomic};
 use raftpool_payout::{AlarmKind, PayoutConfig, PayoutService};
+use raftpool_xelis_chain::{Address, EXTRA_DATA_BYTES_MAX, Network};
 use tokio::time::{Instant, advance};
 
 use super::endpoints::{CallOutcome, WalletState, fee};

@@ -1,6 +1,6 @@
 //! Runs the shared restore property test with nonces and integrated addresses.
 
-use raftpool_coin::payout::PayoutCoin;
+use raftpool_coin_traits::payout::PayoutCoin;
 
 use super::chain::{FOREIGN_SALT, FakeBlock, Tx};
 use super::fixtures::miner;

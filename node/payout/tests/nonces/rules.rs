@@ -2,7 +2,6 @@
 //! and abandoning a payout.
 
 use raftpool_base::time::DAY_MS;
-use raftpool_chain::SubmitTransactionResponse as Response;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{
     ApprovePayout, HoldAddress, NetworkFeePayer, RejectPayout, SetMinerPreferences, Settings,
@@ -12,6 +11,7 @@ use raftpool_ledger::view::PayoutStatus;
 use raftpool_ledger::{Outcome, Rejection};
 use raftpool_payout::testing::{PayoutDriver, queries};
 use raftpool_payout::{AlarmKind, PayoutStep};
+use raftpool_xelis_chain::SubmitTransactionResponse as Response;
 
 use super::chain::Tx;
 use super::fixtures::{miner, settings};

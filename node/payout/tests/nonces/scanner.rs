@@ -1,6 +1,5 @@
 //! Scanner tests: published samples, the starting position and cross-checks between daemons.
 
-use raftpool_chain::Hash;
 use raftpool_ledger::cluster::Leadership;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{
@@ -11,6 +10,7 @@ use raftpool_ledger::view::{NetworkFees, NetworkSample};
 use raftpool_ledger::{Cluster, Outcome};
 use raftpool_payout::testing::Scanner;
 use raftpool_payout::{AlarmKind, CrashPoint, ScanStep, StepHook};
+use raftpool_xelis_chain::Hash;
 
 use super::chain::{FakeBlock, STABILITY};
 use super::endpoints::CallOutcome;

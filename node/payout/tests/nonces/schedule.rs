@@ -9,7 +9,6 @@ use std::sync::Arc;
 
 use futures_util::FutureExt;
 use parking_lot::Mutex;
-use raftpool_chain::Hash;
 use raftpool_ledger::cluster::Leadership;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Account, HoldAddress, MoveFunds, ReleasePayout};
@@ -19,6 +18,7 @@ use raftpool_ledger::{Cluster, Outcome};
 use raftpool_payout::testing::{BlockSettler, PayoutDriver};
 use raftpool_payout::{PayoutStep, StepHook};
 use raftpool_testkit::{ClusterHooks, Random};
+use raftpool_xelis_chain::Hash;
 
 use super::endpoints::CallOutcome;
 use super::fixtures::miner;

@@ -3,13 +3,13 @@
 
 use std::time::Duration;
 
-use raftpool_chain::{Network, WalletClient};
 use raftpool_ledger::Cluster;
 use raftpool_ledger::cluster::Leadership;
 use raftpool_payout::{
     AlarmKind, BlockStep, PayoutConfig, PayoutDeps, PayoutService, PayoutStep, StartError,
 };
 use raftpool_testkit::eventually;
+use raftpool_xelis_chain::{Network, WalletClient};
 use raftpool_xelis_payout::XelisPayouts;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpListener;

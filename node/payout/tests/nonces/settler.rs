@@ -4,12 +4,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use raftpool_chain::Hash;
 use raftpool_ledger::Outcome;
 use raftpool_ledger::command::{Scheme, Share};
 use raftpool_ledger::testing::{Fault, credit_shares, record_block, sample_share, set_paused};
 use raftpool_ledger::view::BlockStatus;
 use raftpool_payout::{AlarmKind, BlockStep};
+use raftpool_xelis_chain::Hash;
 
 use super::chain::{FakeChain, STABILITY};
 use super::endpoints::CallOutcome;

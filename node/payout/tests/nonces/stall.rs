@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use raftpool_chain::SubmitTransactionResponse as Response;
 use raftpool_payout::testing::PayoutDriver;
 use raftpool_payout::{AlarmKind, PayoutConfig};
+use raftpool_xelis_chain::SubmitTransactionResponse as Response;
 use tokio::time::{Instant, advance};
 
 use super::endpoints::CallOutcome;

@@ -1,11 +1,11 @@
 //! States in which a daemon blocks settlement. Each raises its alarm, and once the cause is removed
 //! the miner is paid exactly the block reward (guarantee P10).
 
-use raftpool_chain::Hash;
 use raftpool_ledger::Outcome;
 use raftpool_ledger::testing::discard_block;
 use raftpool_payout::AlarmKind;
 use raftpool_payout::testing::BlockSettler;
+use raftpool_xelis_chain::Hash;
 
 use super::chain::{FakeChain, STABILITY};
 use super::fixtures::miner;

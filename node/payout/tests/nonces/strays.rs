@@ -1,12 +1,12 @@
 //! Tests that blocks which pay the pool but are not in its ledger are detected and reported, but
 //! never credited.
 
-use raftpool_chain::Hash;
 use raftpool_ledger::Outcome;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{AcknowledgeBlock, OrphanBlock, RecordBlock, Scheme, Share};
 use raftpool_ledger::view::{EntryKind, JournalQuery, StrayCounts};
 use raftpool_payout::{AlarmKind, CrashPoint, ScanStep};
+use raftpool_xelis_chain::Hash;
 
 use super::chain::STABILITY;
 use super::fixtures::{miner, pool};

@@ -163,7 +163,7 @@ async fn rescans_in_busy_pool(are_blocks_merged: bool) -> u32 {
     let mut driver = fixture.driver();
     fixture.credit(&miner(1), 100 * AMOUNT);
     for number in 0..60 {
-        let hash = raftpool_chain::Hash([number; 32]);
+        let hash = raftpool_xelis_chain::Hash([number; 32]);
         let height = fixture.chain.lock().top();
         fixture.chain.lock().unordered.insert(hash, (height, pool().to_string()));
         fixture.record(hash, height, &miner(2));

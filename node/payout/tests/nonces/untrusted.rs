@@ -1,13 +1,13 @@
 //! Tests the block settler against reorganizations and daemons that lag, prune or return wrong
 //! data.
 
-use raftpool_chain::Hash;
 use raftpool_ledger::Outcome;
 use raftpool_ledger::command::SettleBlock;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::view::BlockStatus;
 use raftpool_payout::testing::payment;
 use raftpool_payout::{AlarmKind, BlockStep};
+use raftpool_xelis_chain::Hash;
 
 use super::chain::{FakeChain, STABILITY};
 use super::endpoints::CallOutcome;

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use raftpool_coin::payout::*;
+use raftpool_coin_traits::payout::*;
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_ledger::coin::{CoinId, CoinParams, Currency};
 use raftpool_ledger::view::Payout;

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use parking_lot::MutexGuard;
 use prometheus::Registry;
-use raftpool_coin::payout::{PayoutCoin, Wallet};
+use raftpool_coin_traits::payout::{PayoutCoin, Wallet};
 use raftpool_ledger::cluster::read;
 use raftpool_ledger::coin::{Coin, CoinCluster};
 use raftpool_ledger::command::command::Body;

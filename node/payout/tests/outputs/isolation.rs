@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use raftpool_coin::payout::{WalletError, WalletErrorKind};
+use raftpool_coin_traits::payout::{WalletError, WalletErrorKind};
 use raftpool_ledger::view::PayoutStatus;
 use raftpool_payout::AlarmKind;
 use tokio::time::sleep;

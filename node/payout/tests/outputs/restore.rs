@@ -3,7 +3,7 @@
 use std::cell::Cell;
 use std::sync::Arc;
 
-use raftpool_coin::payout::PayoutCoin;
+use raftpool_coin_traits::payout::PayoutCoin;
 
 use super::chain::{FakeChain, FakeChainState, STABILITY, Tx};
 use crate::restore::{Income, Network, STRANGER, Transaction, check, disasters};

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use anyhow::Context;
-use raftpool_storage::{Storage, StorageError};
+use raftpool_object_storage::{Storage, StorageError};
 use raftpool_store::{BackupFile, Checks, StoreError};
 
 use super::{RemoteBackup, check_key};

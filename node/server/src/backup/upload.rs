@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use anyhow::Context;
-use raftpool_storage::{Object, Storage};
+use raftpool_object_storage::{Object, Storage};
 use raftpool_store::{BackupFile, Checks, Identity, backup_files, expired_backups};
 use tokio::task::spawn_blocking;
 

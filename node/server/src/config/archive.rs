@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use raftpool_base::time::WEEK_MS;
 use raftpool_config::require;
-use raftpool_storage::Storage;
+use raftpool_object_storage::Storage;
 use schemars::JsonSchema;
 use serde::Deserialize;
 

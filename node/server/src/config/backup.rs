@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use raftpool_config::require;
-use raftpool_storage::Storage;
+use raftpool_object_storage::Storage;
 use schemars::JsonSchema;
 use serde::Deserialize;
 

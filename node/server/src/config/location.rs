@@ -6,7 +6,7 @@ use hyper::Uri;
 use raftpool_api::input::trimmed;
 use raftpool_config::require;
 use raftpool_config::text::{read_secret, read_text};
-use raftpool_storage::{Bucket, Storage, is_key};
+use raftpool_object_storage::{Bucket, Storage, is_key};
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer};
 

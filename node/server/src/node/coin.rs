@@ -9,7 +9,7 @@ use parking_lot::Mutex;
 use prometheus::Registry;
 use raftpool_api::PoolMetadata;
 use raftpool_api::dto::panel::{Fault, Gauges};
-use raftpool_coin::Addresses;
+use raftpool_coin_traits::Addresses;
 use raftpool_gateway::Alarm;
 use raftpool_ledger::Cluster;
 use raftpool_ledger::cluster::read;

@@ -10,7 +10,7 @@ use raftpool_api::dto::rejection;
 use raftpool_api::dto::rejects_by_name;
 use raftpool_api::dto::worker::Session;
 use raftpool_api::{BuildInfo, NodeInfo, NodeInfoSource, PayoutInfo};
-use raftpool_coin::{ChainWarnings, Condition};
+use raftpool_coin_traits::{ChainWarnings, Condition};
 use raftpool_payout::{Alarm, ServiceStatus};
 use raftpool_raft::RaftNode;
 use raftpool_stratum::{SessionSnapshot, WorkerRejections};

@@ -6,7 +6,7 @@
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use raftpool_coin::Payees;
+use raftpool_coin_traits::Payees;
 use raftpool_ledger::Rejection;
 use raftpool_ledger::cluster::{self, Cluster};
 use raftpool_ledger::command::Scheme;

@@ -11,7 +11,7 @@ use std::task::{self, Poll, Waker};
 use std::time::Duration;
 
 use prometheus::IntGauge;
-use raftpool_coin::Job;
+use raftpool_coin_traits::Job;
 use tokio::sync::{mpsc, watch};
 use tokio::time::Instant;
 

@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicU64, AtomicUsize};
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use raftpool_coin::Payees;
+use raftpool_coin_traits::Payees;
 use raftpool_ledger::{Clock, Cluster};
 use raftpool_net::tls::server_config;
 use tokio::net::TcpListener;

@@ -9,7 +9,7 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
-use raftpool_coin::FoundBlock;
+use raftpool_coin_traits::FoundBlock;
 use raftpool_ledger::Outcome;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{RecordBlock, RejectReason};

@@ -15,7 +15,7 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use raftpool_coin::Job;
+use raftpool_coin_traits::Job;
 use raftpool_ledger::command::RejectReason;
 use raftpool_ledger::view::reject_reason_name;
 use tokio::time::Instant;

@@ -11,7 +11,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread::JoinHandle;
 
 use parking_lot::{Condvar, Mutex};
-use raftpool_coin::{HashError, Mining};
+use raftpool_coin_traits::{HashError, Mining};
 use raftpool_ledger::command::RejectReason;
 use tokio::sync::mpsc;
 use tokio::time::Instant;

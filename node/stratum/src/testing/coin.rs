@@ -9,7 +9,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use bytes::BytesMut;
 use futures_util::future::BoxFuture;
-use raftpool_coin::{CountSubmission, FoundBlock, HashError, Job, Mining, Payees};
+use raftpool_coin_traits::{CountSubmission, FoundBlock, HashError, Job, Mining, Payees};
 use raftpool_ledger::command::RejectReason;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;

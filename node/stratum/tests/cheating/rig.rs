@@ -1,8 +1,8 @@
 //! A cheating miner's connection, in any XELIS protocol.
 
-use raftpool_chain::MinerWork;
 use raftpool_ledger::command::Scheme;
 use raftpool_ledger::view::scheme_name;
+use raftpool_xelis_chain::MinerWork;
 use raftpool_xelis_testkit::getwork::GetworkClient;
 use raftpool_xelis_testkit::tls::Transport;
 use raftpool_xelis_testkit::xatum::{XatumClient, hash_of};

@@ -5,7 +5,7 @@ mod payouts;
 
 use std::collections::BTreeMap;
 
-use raftpool_pow::Difficulty;
+use raftpool_xelis_pow::Difficulty;
 
 use crate::{BoxFuture, error::ChainError, hash::Hash, network::Network};
 

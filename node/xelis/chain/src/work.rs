@@ -1,6 +1,6 @@
 //! The 112 bytes that miners hash.
 
-use raftpool_pow::WORK_SIZE;
+use raftpool_xelis_pow::WORK_SIZE;
 
 use crate::hash::Hash;
 

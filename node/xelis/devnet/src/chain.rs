@@ -27,8 +27,8 @@ use std::{
     sync::Arc,
 };
 
-use raftpool_chain::{BlockHeader, Hash, Network};
-use raftpool_pow::Algorithm;
+use raftpool_xelis_chain::{BlockHeader, Hash, Network};
+use raftpool_xelis_pow::Algorithm;
 use rand::{SeedableRng, rngs::StdRng};
 
 pub use accept::{BlockRejection, Proof};

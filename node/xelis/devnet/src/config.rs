@@ -5,8 +5,8 @@
 
 use std::{net::IpAddr, net::Ipv4Addr, path::PathBuf, sync::Arc};
 
-use raftpool_chain::Network;
-use raftpool_pow::Algorithm;
+use raftpool_xelis_chain::Network;
+use raftpool_xelis_pow::Algorithm;
 
 use crate::dialect::Dialect;
 

@@ -6,7 +6,7 @@ mod in_process;
 
 use std::sync::Arc;
 
-use raftpool_chain::{Address, AddressError, Hash};
+use raftpool_xelis_chain::{Address, AddressError, Hash};
 use serde::{Deserialize, Serialize};
 
 pub(crate) use http::router;

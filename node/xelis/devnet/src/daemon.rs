@@ -18,8 +18,8 @@ use std::{
 };
 
 use parking_lot::Mutex;
-use raftpool_chain::{BlockHeader, Hash, Network};
-use raftpool_pow::Hasher;
+use raftpool_xelis_chain::{BlockHeader, Hash, Network};
+use raftpool_xelis_pow::Hasher;
 use serde_json::Value;
 
 pub(crate) use server::router;

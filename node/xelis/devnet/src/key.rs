@@ -1,6 +1,6 @@
 //! The wallet's key. Text signatures are real, but transaction signatures are simulated.
 
-use raftpool_chain::signature::SigningKey;
+use raftpool_xelis_chain::signature::SigningKey;
 
 pub const DEFAULT_WALLET_SEED: &str = "raftpool devnet wallet";
 
@@ -24,7 +24,7 @@ pub fn wallet_signing_key(seed: &str) -> SigningKey {
 
 #[cfg(test)]
 mod tests {
-    use raftpool_chain::{Address, Network};
+    use raftpool_xelis_chain::{Address, Network};
 
     use super::*;
 

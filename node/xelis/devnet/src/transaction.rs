@@ -4,7 +4,7 @@
 //! form in their commitments, proofs are random bytes, and the signature is a checksum that anyone
 //! can compute. The random proofs matter because they give every build a new hash.
 
-use raftpool_chain::{Address, Hash, Network};
+use raftpool_xelis_chain::{Address, Hash, Network};
 use rand::RngCore;
 use serde_json::{Value, json};
 

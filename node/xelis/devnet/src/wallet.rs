@@ -18,8 +18,8 @@ use std::sync::{
 };
 
 use parking_lot::Mutex;
-use raftpool_chain::Network;
-use raftpool_chain::signature::SigningKey;
+use raftpool_xelis_chain::Network;
+use raftpool_xelis_chain::signature::SigningKey;
 use serde::Deserialize;
 use serde_json::{Value, json};
 

@@ -3,11 +3,11 @@
 use std::{sync::Arc, time::Duration};
 
 use crate::common::{DEADLINE, config, fund, start, start_with_two_daemons};
-use raftpool_chain::{
+use raftpool_devnet::{Devnet, Endpoint, Fault, FaultKind};
+use raftpool_xelis_chain::{
     Address, Daemon, DaemonClient, DaemonSet, Network, SubmitBlockResponse,
     SubmitTransactionResponse, TemplateFeed, Transfer, Wallet, WalletClient,
 };
-use raftpool_devnet::{Devnet, Endpoint, Fault, FaultKind};
 
 fn daemon(url: &str) -> Arc<dyn Daemon> {
     Arc::new(DaemonClient::new(url, Network::Devnet, DEADLINE).unwrap())
@@ -36,7 +36,7 @@ async fn clients_follow_a_block_and_a_payout() {
     assert_eq!(response, SubmitBlockResponse::AlreadyInChain);
     let hash = template.header.block_hash();
     let reward = daemon.block(hash).await.unwrap().unwrap().ordered.unwrap().miner_reward_atomic;
-    assert_eq!(daemon.block(raftpool_chain::Hash([1; 32])).await.unwrap(), None);
+    assert_eq!(daemon.block(raftpool_xelis_chain::Hash([1; 32])).await.unwrap(), None);
 
     control.produce_blocks(30, None).unwrap();
     let info = daemon.info().await.unwrap();

@@ -6,9 +6,9 @@ use std::{
 };
 
 use futures_util::{SinkExt, StreamExt};
-use raftpool_chain::{BlockHeader, MinerWork};
 use raftpool_devnet::{Clock, Devnet, DevnetConfig, DifficultyRule};
-use raftpool_pow::{Difficulty, Hasher};
+use raftpool_xelis_chain::{BlockHeader, MinerWork};
+use raftpool_xelis_pow::{Difficulty, Hasher};
 use serde_json::{Value, json};
 use tokio::net::TcpStream;
 use tokio_tungstenite::{MaybeTlsStream, WebSocketStream, tungstenite::Message};

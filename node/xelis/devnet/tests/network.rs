@@ -1,9 +1,9 @@
 //! Tests of a pool's workflow against the simulated network, over real sockets.
 
 use crate::common::*;
-use raftpool_chain::{BlockHeader, Hash};
 use raftpool_devnet::{Endpoint, Fault, FaultKind, NetworkState};
-use raftpool_pow::Algorithm;
+use raftpool_xelis_chain::{BlockHeader, Hash};
+use raftpool_xelis_pow::Algorithm;
 use serde_json::{Value, json};
 
 async fn template(url: &str, address: &str) -> (BlockHeader, Value) {

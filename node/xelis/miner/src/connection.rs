@@ -6,8 +6,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::StreamExt as _;
-use raftpool_chain::MinerWork;
-use raftpool_pow::Difficulty;
+use raftpool_xelis_chain::MinerWork;
+use raftpool_xelis_pow::Difficulty;
 use tokio::io::AsyncWriteExt as _;
 use tokio::net::TcpStream;
 use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};

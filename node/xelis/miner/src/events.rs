@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use raftpool_pow::{Algorithm, Difficulty};
+use raftpool_xelis_pow::{Algorithm, Difficulty};
 
 use crate::config::PoolAddress;
 

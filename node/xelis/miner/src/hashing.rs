@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
-use raftpool_pow::Hasher;
+use raftpool_xelis_pow::Hasher;
 use tokio::sync::mpsc;
 
 use crate::job::{FoundShare, Job, JobBoard};
@@ -87,7 +87,7 @@ fn throttle_delay(worked: Duration, duty_cycle: f32) -> Duration {
 
 #[cfg(test)]
 mod tests {
-    use raftpool_pow::{Algorithm, Difficulty, WORK_SIZE};
+    use raftpool_xelis_pow::{Algorithm, Difficulty, WORK_SIZE};
 
     use super::*;
 

@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
 use parking_lot::{Condvar, Mutex};
-use raftpool_pow::{Algorithm, Difficulty, Target, WORK_SIZE};
+use raftpool_xelis_pow::{Algorithm, Difficulty, Target, WORK_SIZE};
 
 /// A mining job.
 #[derive(Debug, Clone, PartialEq, Eq)]

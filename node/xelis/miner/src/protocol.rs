@@ -4,7 +4,7 @@
 //! strings, and job IDs may be strings or numbers. Impossible values, such as a difficulty of zero,
 //! are rejected.
 
-use raftpool_pow::{Algorithm, Difficulty};
+use raftpool_xelis_pow::{Algorithm, Difficulty};
 use serde_json::{Value, json};
 
 use crate::events::Severity;

@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
-use raftpool_pow::{Algorithm, Difficulty};
+use raftpool_xelis_pow::{Algorithm, Difficulty};
 
 use crate::config::PoolAddress;
 

@@ -1,9 +1,9 @@
 //! XELIS addresses, and the signatures that prove their ownership.
 
-use raftpool_chain::signature::{SIGNATURE_BYTES, verify_text};
-use raftpool_chain::{Address, Network};
-use raftpool_coin::Addresses;
+use raftpool_coin_traits::Addresses;
 use raftpool_ledger::text::is_hidden;
+use raftpool_xelis_chain::signature::{SIGNATURE_BYTES, verify_text};
+use raftpool_xelis_chain::{Address, Network};
 
 /// Validates the addresses of one XELIS network.
 #[derive(Debug, Clone, Copy)]

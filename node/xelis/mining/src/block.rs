@@ -7,8 +7,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use raftpool_base::backoff::Backoff;
-use raftpool_chain::{BlockHeader, ChainError, Hash, MiningDaemon, SubmitBlockResponse};
-use raftpool_coin::CountSubmission;
+use raftpool_coin_traits::CountSubmission;
+use raftpool_xelis_chain::{BlockHeader, ChainError, Hash, MiningDaemon, SubmitBlockResponse};
 use tokio::time::Instant;
 
 use super::jobs::Job;

@@ -4,12 +4,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
-use raftpool_chain::{Address, MiningDaemon, Network, Template};
-use raftpool_coin::{Addresses, CountSubmission, FoundBlock, HashError, Mining, Payees};
+use raftpool_coin_traits::{Addresses, CountSubmission, FoundBlock, HashError, Mining, Payees};
 use raftpool_ledger::version::CORRECTIONS_VERSION;
 use raftpool_stratum::{
     Coin, Handler, NodeIdentity, Protocol, StratumConfig, StratumDeps, StratumError, StratumServer,
 };
+use raftpool_xelis_chain::{Address, MiningDaemon, Network, Template};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 

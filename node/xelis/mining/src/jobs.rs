@@ -14,8 +14,8 @@ use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
 use parking_lot::RwLock;
-use raftpool_chain::{MinerWork, STABLE_HEIGHTS, Template};
-use raftpool_pow::Target;
+use raftpool_xelis_chain::{MinerWork, STABLE_HEIGHTS, Template};
+use raftpool_xelis_pow::Target;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
@@ -144,7 +144,7 @@ impl Job {
     }
 }
 
-impl raftpool_coin::Job for Job {
+impl raftpool_coin_traits::Job for Job {
     fn number(&self) -> u64 {
         self.number
     }

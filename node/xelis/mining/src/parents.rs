@@ -11,7 +11,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use raftpool_chain::{Hash, MiningDaemon, Template};
+use raftpool_xelis_chain::{Hash, MiningDaemon, Template};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time;

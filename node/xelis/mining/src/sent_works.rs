@@ -6,7 +6,7 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use raftpool_coin::Job as _;
+use raftpool_coin_traits::Job as _;
 use raftpool_stratum::JobTerms;
 
 use super::extra_nonce::{ExtraNonces, FIXED_SIZE, number_in};

@@ -1,6 +1,6 @@
 //! The different names by which miners know the algorithm.
 
-use raftpool_pow::Algorithm;
+use raftpool_xelis_pow::Algorithm;
 
 /// The form of the algorithm name that a miner expects.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]

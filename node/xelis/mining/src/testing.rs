@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
-use raftpool_chain::{Address, BlockHeader, DaemonSet, Hash, Network, Template};
 use raftpool_ledger::testing::MemoryCluster;
-use raftpool_pow::{Algorithm, Difficulty};
 use raftpool_stratum::{
     Availability, JobTerms, NodeIdentity, StratumConfig, StratumDeps, StratumServer,
 };
 use raftpool_testkit::TestClock;
+use raftpool_xelis_chain::{Address, BlockHeader, DaemonSet, Hash, Network, Template};
+use raftpool_xelis_pow::{Algorithm, Difficulty};
 use tokio::sync::watch;
 
 use crate::XelisDeps;

@@ -5,8 +5,8 @@ use std::fmt::Display;
 use base64::Engine;
 use base64::alphabet::STANDARD;
 use base64::engine::{DecodePaddingMode, GeneralPurpose, GeneralPurposeConfig};
-use raftpool_chain::MinerWork;
-use raftpool_pow::{Difficulty, WORK_SIZE};
+use raftpool_xelis_chain::MinerWork;
+use raftpool_xelis_pow::{Difficulty, WORK_SIZE};
 
 use super::jobs::Job;
 
@@ -62,11 +62,11 @@ impl Work {
 }
 
 /// A proof-of-work hasher. Each thread has its own, with its own scratchpad.
-pub(crate) struct Hasher(raftpool_pow::Hasher);
+pub(crate) struct Hasher(raftpool_xelis_pow::Hasher);
 
 impl Hasher {
     pub(crate) fn new() -> Self {
-        Self(raftpool_pow::Hasher::new())
+        Self(raftpool_xelis_pow::Hasher::new())
     }
 
     /// Returns the proof-of-work hash under the job's algorithm, or `None` if hashing fails.

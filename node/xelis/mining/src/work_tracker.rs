@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use raftpool_coin::Job as _;
+use raftpool_coin_traits::Job as _;
 use raftpool_ledger::command::RejectReason;
 use raftpool_stratum::{Client, RequestId, RequestRejection, SubmittedShare};
 

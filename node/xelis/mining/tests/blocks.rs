@@ -32,7 +32,7 @@ async fn shares_and_blocks_carry_template_reward() {
     let mut client = pool.miner(MINER, "x").await;
     let job = client.job.clone().unwrap();
     assert!(is_accepted(&client.submit(&job.id, 1).await));
-    let richer = raftpool_chain::Template {
+    let richer = raftpool_xelis_chain::Template {
         miner_reward_atomic: EXPECTED_REWARD_ATOMIC + 1,
         ..template_of(101, 1)
     };

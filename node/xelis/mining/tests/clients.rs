@@ -1,6 +1,6 @@
 //! Runs the miner emulators against one server, in plaintext and over TLS on the same port.
 
-use raftpool_pow::Algorithm;
+use raftpool_xelis_pow::Algorithm;
 use raftpool_xelis_testkit::emulators::{
     Emulator, GetworkEmulator, GetworkKind, Kind, ShareResponse, XatumEmulator,
 };

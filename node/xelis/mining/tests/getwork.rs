@@ -10,9 +10,9 @@ use futures_util::SinkExt;
 use hyper::server::conn::http1;
 use hyper_util::rt::TokioIo;
 use hyper_util::service::TowerToHyperService;
-use raftpool_chain::MinerWork;
 use raftpool_stratum::StratumConfig;
 use raftpool_testkit::{eventually, hide_stalls, with_timeout};
+use raftpool_xelis_chain::MinerWork;
 use raftpool_xelis_mining::getwork_router;
 use raftpool_xelis_testkit::getwork::{
     GetworkClient, ServerMessage, assert_upgrade_rejected, serve,

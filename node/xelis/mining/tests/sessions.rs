@@ -1,10 +1,10 @@
 //! Subscribe, authorize, also with an integrated address, and all other messages except shares.
 
 use bech32::{Bech32, Hrp};
-use raftpool_chain::{Address, Network};
 use raftpool_ledger::command::Scheme;
 use raftpool_ledger::testing::finalize_version;
 use raftpool_testkit::eventually;
+use raftpool_xelis_chain::{Address, Network};
 use raftpool_xelis_testkit::*;
 use serde_json::json;
 

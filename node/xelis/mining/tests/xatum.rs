@@ -1,8 +1,8 @@
 //! Xatum: compatibility with its miners, and share validation.
 
-use raftpool_chain::MinerWork;
 use raftpool_stratum::Encryption;
 use raftpool_testkit::{eventually, hide_stalls, with_timeout};
+use raftpool_xelis_chain::MinerWork;
 use raftpool_xelis_mining::XATUM;
 use raftpool_xelis_testkit::tls::Transport::{Plain, Tls};
 use raftpool_xelis_testkit::xatum::*;

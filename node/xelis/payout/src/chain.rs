@@ -2,17 +2,17 @@
 
 use std::sync::Arc;
 
-use raftpool_chain::{
-    Address, BoxFuture, EXTRA_DATA_BYTES_MAX, Network, PayoutDaemon, PeersNeeded,
-    SubmitTransactionResponse,
-};
-use raftpool_coin::payout::{
+use raftpool_coin_traits::payout::{
     Attribution, Daemon, DaemonError, NonceSource, PayoutChain, Slots, SpentTo, SubmitStatus,
     SyncStatus,
 };
 use raftpool_ledger::StateError;
 use raftpool_ledger::coin::CoinParams;
 use raftpool_ledger::view::LedgerView;
+use raftpool_xelis_chain::{
+    Address, BoxFuture, EXTRA_DATA_BYTES_MAX, Network, PayoutDaemon, PeersNeeded,
+    SubmitTransactionResponse,
+};
 
 use crate::daemon::adapt;
 use crate::errors::daemon_error;

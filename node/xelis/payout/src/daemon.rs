@@ -2,9 +2,11 @@
 
 use std::sync::Arc;
 
-use raftpool_chain::{BoxFuture, Hash, ORDERED_BLOCKS_MAX, PayoutDaemon, miner_reward_max_atomic};
-use raftpool_coin::payout::{
+use raftpool_coin_traits::payout::{
     ChainBlock, ChainInfo, Daemon, DaemonError, Execution, OrderedBlock, Tip,
+};
+use raftpool_xelis_chain::{
+    BoxFuture, Hash, ORDERED_BLOCKS_MAX, PayoutDaemon, miner_reward_max_atomic,
 };
 
 use crate::errors::daemon_error;
@@ -75,7 +77,7 @@ impl Daemon for XelisDaemon {
     }
 }
 
-fn convert(block: raftpool_chain::ChainBlock) -> ChainBlock {
+fn convert(block: raftpool_xelis_chain::ChainBlock) -> ChainBlock {
     ChainBlock {
         hash: block.hash.0,
         height: block.height,

@@ -3,8 +3,8 @@
 //! An error kind never excludes a payee by itself. It determines how soon, and with which amounts,
 //! the service probes the payees.
 
-use raftpool_chain::ChainError;
-use raftpool_coin::payout::{DaemonError, WalletError, WalletErrorKind};
+use raftpool_coin_traits::payout::{DaemonError, WalletError, WalletErrorKind};
+use raftpool_xelis_chain::ChainError;
 
 /// RPC error kinds that are caused by a transaction's recipients.
 const PAYEE_ERROR_KINDS: [&str; 4] = [

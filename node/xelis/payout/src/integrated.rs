@@ -3,10 +3,10 @@
 //! The history shows the plain address and the data as untagged JSON, so several integrated
 //! addresses of one key can be indistinguishable.
 
-use raftpool_chain::{Address, Network};
-use raftpool_coin::payout::{Attribution, SpentTo};
+use raftpool_coin_traits::payout::{Attribution, SpentTo};
 use raftpool_ledger::StateError;
 use raftpool_ledger::view::LedgerView;
+use raftpool_xelis_chain::{Address, Network};
 use serde_json::Value;
 
 /// Number of miners read at a time while searching for the integrated addresses of one key.

@@ -1,4 +1,4 @@
-//! XELIS support for the payout service: implements the traits of [`raftpool_coin::payout`] on
+//! XELIS support for the payout service: implements the traits of [`raftpool_coin_traits::payout`] on
 //! XELIS daemons and wallets. Start reading at [`XelisPayouts`].
 //!
 //! A slot is a nonce of the pool's account. A block belongs to the pool if its miner is the pool's
@@ -15,8 +15,8 @@ mod wallet;
 
 use std::sync::Arc;
 
-use raftpool_chain::{Address, Network, PayoutDaemon, PeersNeeded, Wallet};
-use raftpool_coin::payout::{self, PayoutCoin};
+use raftpool_coin_traits::payout::{self, PayoutCoin};
+use raftpool_xelis_chain::{Address, Network, PayoutDaemon, PeersNeeded, Wallet};
 
 use crate::chain::XelisChain;
 use crate::wallet::XelisWallet;

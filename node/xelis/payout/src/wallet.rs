@@ -3,17 +3,17 @@
 
 use std::sync::Arc;
 
-use raftpool_chain::{Address, BoxFuture, BuiltTransaction, Network, Transfer};
-use raftpool_coin::payout::{
+use raftpool_coin_traits::payout::{
     Input, SignedTransaction, SpentTo, Wallet, WalletError, WalletErrorKind, WalletSpend,
 };
 use raftpool_ledger::coin::CoinParams;
 use raftpool_ledger::view::Payout;
+use raftpool_xelis_chain::{Address, BoxFuture, BuiltTransaction, Network, Transfer};
 
 use crate::errors::wallet_error;
 
 pub(crate) struct XelisWallet {
-    pub(crate) wallet: Arc<dyn raftpool_chain::Wallet>,
+    pub(crate) wallet: Arc<dyn raftpool_xelis_chain::Wallet>,
     pub(crate) pool_address: Address,
     pub(crate) network: Network,
 }
@@ -123,7 +123,7 @@ impl Wallet for XelisWallet {
     }
 }
 
-fn convert_spend(spend: raftpool_chain::WalletSpend) -> WalletSpend {
+fn convert_spend(spend: raftpool_xelis_chain::WalletSpend) -> WalletSpend {
     let amounts = spend.transfers.iter().map(|to| to.amount_atomic);
     let amount_atomic = amounts.fold(0, u64::saturating_add);
     let transfers = spend.transfers.into_iter().map(|to| SpentTo {

@@ -9,11 +9,7 @@ use raftpool_adapter::clock::Moment;
 use raftpool_adapter::config::{ChainConfig, WalletSection};
 use raftpool_adapter::forks::{ForkSchedule, ForkWatch};
 use raftpool_adapter::{Chain, ChainDeps, CoinPeers, MiningDeps, PayoutStartDeps};
-use raftpool_chain::{
-    Address, BLOCK_TIME_MS, DaemonSet, HealthSettings, Network, RpcTransport, STALL_TIMEOUT,
-    Template, TemplateFeed, Wallet, WalletClient,
-};
-use raftpool_coin::{ChainWarnings, Condition, DaemonState, TemplateInfo};
+use raftpool_coin_traits::{ChainWarnings, Condition, DaemonState, TemplateInfo};
 use raftpool_ledger::Clock;
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_ledger::text::duration;
@@ -21,6 +17,10 @@ use raftpool_payout::{PayoutConfig, PayoutDeps, PayoutService};
 use raftpool_proto::node::node_request::Request;
 use raftpool_proto::node::node_response::Response;
 use raftpool_stratum::{StratumDeps, StratumServer};
+use raftpool_xelis_chain::{
+    Address, BLOCK_TIME_MS, DaemonSet, HealthSettings, Network, RpcTransport, STALL_TIMEOUT,
+    Template, TemplateFeed, Wallet, WalletClient,
+};
 use raftpool_xelis_mining::XelisDeps;
 use raftpool_xelis_payout::XelisPayouts;
 use tokio::sync::watch;
@@ -236,7 +236,7 @@ pub(super) fn wallet_daemons(config: &ChainConfig, wallet: &WalletSection) -> Ve
     urls.iter().filter(|url| !url.contains('@')).cloned().collect()
 }
 
-async fn fork_schedule(daemon: Arc<dyn raftpool_chain::Daemon>) -> Option<ForkSchedule> {
+async fn fork_schedule(daemon: Arc<dyn raftpool_xelis_chain::Daemon>) -> Option<ForkSchedule> {
     let forks = daemon.hard_forks().await.ok()?;
     Some(ForkSchedule { height: daemon.info().await.ok()?.height, forks })
 }

@@ -4,8 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use raftpool_adapter::clock::{ChainClock, ChainTime};
-use raftpool_chain::Daemon;
 use raftpool_ledger::cluster::BoxFuture;
+use raftpool_xelis_chain::Daemon;
 
 pub(super) struct XelisClock(pub(super) Vec<Arc<dyn Daemon>>);
 

@@ -5,11 +5,11 @@ use std::time::Duration;
 
 use raftpool_adapter::config::{ChainConfig, WalletSection};
 use raftpool_adapter::finding::{Finding, error_chain};
-use raftpool_chain::{
+use raftpool_ledger::text::{duration, pluralize};
+use raftpool_xelis_chain::{
     Address, ChainError, ChainReader, DaemonClient, MiningDaemon, Network, PeersNeeded,
     STALL_TIMEOUT, TIP_AGE_MAX, Wallet, WalletClient, without_credentials,
 };
-use raftpool_ledger::text::{duration, pluralize};
 
 use super::chain::wallet_daemons;
 use super::{network_of, peers_needed};

@@ -27,14 +27,14 @@ use raftpool_adapter::clock::ChainClock;
 use raftpool_adapter::config::ChainConfig;
 use raftpool_adapter::finding::Finding;
 use raftpool_adapter::{Chain, ChainConstants, ChainDeps, CoinKind, Recipient};
-use raftpool_chain::{
-    Address, BLOCK_TIME_MS, ChainError, Daemon, DaemonClient, Network, PeersNeeded, RpcTransport,
-    STABLE_HEIGHTS, WalletClient,
-};
-use raftpool_coin::Addresses;
+use raftpool_coin_traits::Addresses;
 use raftpool_config::ConfigError;
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_ledger::coin::Coin;
+use raftpool_xelis_chain::{
+    Address, BLOCK_TIME_MS, ChainError, Daemon, DaemonClient, Network, PeersNeeded, RpcTransport,
+    STABLE_HEIGHTS, WalletClient,
+};
 use raftpool_xelis_mining::XelisAddresses;
 
 use clock::XelisClock;

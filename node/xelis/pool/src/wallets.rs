@@ -1,6 +1,6 @@
 //! Gives the leader access to the wallets of all nodes.
 //!
-//! [`peer_wallets`] presents each other member's wallet as a [`raftpool_chain::Wallet`].
+//! [`peer_wallets`] presents each other member's wallet as a [`raftpool_xelis_chain::Wallet`].
 //! [`WalletServer`] is the serving side. It signs only the open payout in its own ledger, and only
 //! for the leader, so a node gains no control over a wallet beyond that which the ledger already
 //! gives it. The leader may also probe any address, but does not receive that transaction.

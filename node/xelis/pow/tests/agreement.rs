@@ -1,6 +1,6 @@
 //! Tests that the fast and portable implementations produce the same hashes.
 
-use raftpool_pow::{Algorithm, Hasher, WORK_SIZE};
+use raftpool_xelis_pow::{Algorithm, Hasher, WORK_SIZE};
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
 

@@ -1,6 +1,6 @@
 //! Tests against published vectors and recorded solutions.
 
-use raftpool_pow::{Algorithm, Difficulty, Hasher, WORK_SIZE};
+use raftpool_xelis_pow::{Algorithm, Difficulty, Hasher, WORK_SIZE};
 use serde_json::Value;
 
 /// Returns the hashers under test, each with a name for failure messages.

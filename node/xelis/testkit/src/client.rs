@@ -2,9 +2,9 @@
 
 use std::net::SocketAddr;
 
-use raftpool_chain::MinerWork;
-use raftpool_pow::{Algorithm, Difficulty, Hasher};
 use raftpool_testkit::with_timeout;
+use raftpool_xelis_chain::MinerWork;
+use raftpool_xelis_pow::{Algorithm, Difficulty, Hasher};
 use serde_json::{Value, json};
 use tokio::io::{
     AsyncBufReadExt, AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, BufReader, ReadHalf,

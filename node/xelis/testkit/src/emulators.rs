@@ -22,7 +22,7 @@ pub use xatum::XatumEmulator;
 
 use std::time::Duration;
 
-use raftpool_pow::Algorithm;
+use raftpool_xelis_pow::Algorithm;
 
 /// Maximum wait for one message.
 pub const READ_TIMEOUT: Duration = Duration::from_secs(30);

@@ -4,9 +4,9 @@ use std::net::SocketAddr;
 
 use axum::Router;
 use futures_util::{SinkExt, StreamExt};
-use raftpool_chain::MinerWork;
-use raftpool_pow::Algorithm;
+use raftpool_xelis_chain::MinerWork;
 use raftpool_xelis_mining::{GetworkAcceptor, getwork_router};
+use raftpool_xelis_pow::Algorithm;
 use serde_json::{Value, json};
 use tokio::net::TcpStream;
 use tokio_tungstenite::WebSocketStream;

@@ -6,20 +6,20 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use prometheus::proto::Metric;
-use raftpool_chain::{
-    Address, BlockHeader, BoxFuture, ChainBlock, ChainError, ChainInfo, ChainReader, Hash,
-    MiningDaemon, Network, SubmitBlockResponse, SyncStatus, Template,
-};
 use raftpool_ledger::cluster;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{ChangeSettings, Command, Scheme, Settings};
 use raftpool_ledger::testing::{Fault, MemoryCluster};
 use raftpool_ledger::view::{LedgerView, Miner, Totals, Worker};
 use raftpool_ledger::{Outcome, compose};
-use raftpool_pow::{Algorithm, Difficulty};
 use raftpool_stratum::{Availability, NodeIdentity, StratumConfig, StratumDeps, StratumServer};
 use raftpool_testkit::{ClusterHooks, TestClock, eventually};
+use raftpool_xelis_chain::{
+    Address, BlockHeader, BoxFuture, ChainBlock, ChainError, ChainInfo, ChainReader, Hash,
+    MiningDaemon, Network, SubmitBlockResponse, SyncStatus, Template,
+};
 use raftpool_xelis_mining::XelisDeps;
+use raftpool_xelis_pow::{Algorithm, Difficulty};
 use tokio::sync::watch;
 
 use crate::Client;

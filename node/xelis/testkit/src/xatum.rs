@@ -3,8 +3,8 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use raftpool_chain::MinerWork;
-use raftpool_pow::{Algorithm, Hasher};
+use raftpool_xelis_chain::MinerWork;
+use raftpool_xelis_pow::{Algorithm, Hasher};
 use serde_json::Value;
 
 use crate::tls::Transport;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use raftpool_devnet::{Endpoint, Fault as RpcFault, FaultKind};
+use raftpool_xelis_devnet::{Endpoint, Fault as RpcFault, FaultKind};
 use tokio::time::sleep;
 
 use super::{Fault, Injection, any};

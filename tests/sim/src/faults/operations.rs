@@ -3,9 +3,9 @@
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
-use raftpool::simulation::{avoid_leadership, leave};
 use raftpool_ledger::command::HoldAddress;
 use raftpool_ledger::command::command::Body;
+use raftpool_server::simulation::{avoid_leadership, leave};
 
 use super::{Fault, Injection, PAYOUT_STEPS, any, interrupt_payout};
 use crate::checks;

@@ -4,11 +4,11 @@ use std::path::PathBuf;
 
 use anyhow::{Context, ensure};
 use clap::Args;
-use raftpool::formatting::pluralize;
-use raftpool::key_file::{add_key, create_key_file};
-use raftpool::system::user_name;
 use raftpool_api::dto::panel::ResealRequest;
 use raftpool_api::paths;
+use raftpool_server::formatting::pluralize;
+use raftpool_server::key_file::{add_key, create_key_file};
+use raftpool_server::system::user_name;
 
 use crate::arguments::ConfigArgs;
 

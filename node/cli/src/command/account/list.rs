@@ -1,10 +1,10 @@
 //! `raftpool account list`
 
 use clap::Args;
-use raftpool::formatting::ago;
-use raftpool::system::now_ms;
 use raftpool_api::dto::panel::UserRow;
 use raftpool_api::paths;
+use raftpool_server::formatting::ago;
+use raftpool_server::system::now_ms;
 use serde_json::json;
 
 use crate::arguments::{OutputFormat, QueryArgs};

@@ -5,9 +5,9 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, ensure};
-use raftpool::backup::{download, list_remote, remote_checks};
-use raftpool::config::Config;
-use raftpool::system::now_ms;
+use raftpool_server::backup::{download, list_remote, remote_checks};
+use raftpool_server::config::Config;
+use raftpool_server::system::now_ms;
 use raftpool_store::{Checks, StoreError};
 use tempfile::TempDir;
 

@@ -3,12 +3,12 @@
 use std::fmt::Write;
 
 use clap::Args;
-use raftpool::formatting::{duration, pluralize};
-use raftpool::system::user_name;
 use raftpool_api::dto::stray::{DistributeRequest, Distribution};
 use raftpool_api::paths;
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_client::pool_coin::PoolCoin;
+use raftpool_server::formatting::{duration, pluralize};
+use raftpool_server::system::user_name;
 
 use crate::arguments::ConfigArgs;
 

@@ -4,11 +4,11 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context;
 use clap::{Args, Subcommand};
-use raftpool::config::{Config, environment};
-use raftpool::formatting::pluralize;
-use raftpool::system::now_ms;
 use raftpool_api::dto::cluster::MemberChange;
 use raftpool_raft::{CertificateAuthority, CertificateOptions};
+use raftpool_server::config::{Config, environment};
+use raftpool_server::formatting::pluralize;
+use raftpool_server::system::now_ms;
 use raftpool_store::stored_identity;
 
 use super::members::change;

@@ -4,8 +4,8 @@ use std::path::PathBuf;
 
 use anyhow::{bail, ensure};
 use clap::Args;
-use raftpool::config::{Config, environment};
-use raftpool::recovery::{
+use raftpool_server::config::{Config, environment};
+use raftpool_server::recovery::{
     bootstrap, identity_of, new_identity, print_next_steps, store_options, write_as_owner,
 };
 use raftpool_store::bootstrap_new_cluster;

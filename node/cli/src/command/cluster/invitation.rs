@@ -1,12 +1,12 @@
 //! `raftpool cluster invitation`
 
 use clap::Subcommand;
-use raftpool::formatting::{duration, table};
-use raftpool::invitation::{Invitation, hash_of};
-use raftpool::system::now_ms;
 use raftpool_api::dto::cluster::{MemberChange, NodeInvitation};
 use raftpool_api::paths;
 use raftpool_ledger::node_invitations::invitation_id;
+use raftpool_server::formatting::{duration, table};
+use raftpool_server::invitation::{Invitation, hash_of};
+use raftpool_server::system::now_ms;
 
 use super::members::change;
 use crate::arguments::{ChangeArgs, OutputFormat, QueryArgs};

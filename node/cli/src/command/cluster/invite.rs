@@ -5,16 +5,16 @@ use std::time::Duration;
 
 use anyhow::{Context, bail, ensure};
 use clap::Args;
-use raftpool::config::{CERTIFICATES_DIRECTORY, ClusterSection, Config, environment};
-use raftpool::invitation::{Invitation, Secret, hash_of};
-use raftpool::owner::NodeUser;
-use raftpool::service;
-use raftpool::system::now_ms;
 use raftpool_api::dto::cluster::MemberChange;
 use raftpool_client::admin_client::AdminClient;
 use raftpool_ledger::node_invitations::NODE_INVITATION_MS_MAX;
 use raftpool_raft::certificates::{AUTHORITY_KEY, CertificateStore};
 use raftpool_raft::{CertificateAuthority, Identity, Inviter, PeerName, certified_name};
+use raftpool_server::config::{CERTIFICATES_DIRECTORY, ClusterSection, Config, environment};
+use raftpool_server::invitation::{Invitation, Secret, hash_of};
+use raftpool_server::owner::NodeUser;
+use raftpool_server::service;
+use raftpool_server::system::now_ms;
 use raftpool_store::stored_identity;
 
 /// Which invitations to create.
@@ -59,7 +59,7 @@ pub(super) async fn execute(args: &InviteArgs) -> anyhow::Result<()> {
     let identity = identity.context("the data directory contains no ledger")?;
     let authority = existing.map_or_else(|| create_certificates(&config, identity), Ok)?;
     if let Some(text) = &new_text {
-        raftpool::files::write(&args.config, text.as_bytes())
+        raftpool_server::files::write(&args.config, text.as_bytes())
             .with_context(|| format!("cannot write {}", args.config.display()))?;
         eprintln!("created the cluster's CA, and added [cluster] to {}", args.config.display());
     }

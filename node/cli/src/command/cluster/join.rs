@@ -7,17 +7,17 @@ use std::time::Duration;
 
 use anyhow::{Context, anyhow, bail, ensure};
 use clap::Args;
-use raftpool::config::{CERTIFICATES_DIRECTORY, Config, HostConfig, environment};
-use raftpool::finding::{Severity, format_findings};
-use raftpool::invitation::{Admission, Invitation, JoinError, JoinRequest, JoinResponse};
-use raftpool::owner::ensure_owner;
-use raftpool::service;
 use raftpool_api::dto::cluster::MemberChange;
 use raftpool_base::durable::parent;
 use raftpool_client::admin_client::AdminClient;
 use raftpool_ledger::COMMAND_VERSION;
 use raftpool_raft::certificates::NodeKey;
 use raftpool_raft::{Enrollment, EnrollmentError, Inviter, send_greetings};
+use raftpool_server::config::{CERTIFICATES_DIRECTORY, Config, HostConfig, environment};
+use raftpool_server::finding::{Severity, format_findings};
+use raftpool_server::invitation::{Admission, Invitation, JoinError, JoinRequest, JoinResponse};
+use raftpool_server::owner::ensure_owner;
+use raftpool_server::service;
 use raftpool_store::stored_identity;
 use tokio::net::TcpListener;
 use tokio::runtime::Runtime;
@@ -126,7 +126,7 @@ fn has_used(args: &JoinArgs, config: Option<&Config>, invitation: &Invitation) -
 }
 
 fn receipt_for(invitation: &Invitation) -> String {
-    hex::encode(raftpool::invitation::hash_of(&invitation.secret))
+    hex::encode(raftpool_server::invitation::hash_of(&invitation.secret))
 }
 
 fn certificates_directory(args: &JoinArgs, config: Option<&Config>) -> PathBuf {
@@ -183,14 +183,17 @@ async fn enroll(args: &JoinArgs, invitation: &Invitation) -> anyhow::Result<Conf
     let store = || {
         let config = if args.keep_config {
             let Admission { certificate, authority, authority_key, .. } = &admission;
-            raftpool::owner::NodeUser::of(&host.data_directory())?
+            raftpool_server::owner::NodeUser::of(&host.data_directory())?
                 .create_directory(&certificates)?;
             key.install(&certificates, certificate, authority, authority_key.as_deref())?;
             Config::load_without_secrets(&args.config, environment()?)?
         } else {
             install(args, &host, &key, &admission).inspect(|it| warn_of_shared_daemons(args, it))?
         };
-        raftpool::files::write(&certificates.join(RECEIPT), receipt_for(invitation).as_bytes())?;
+        raftpool_server::files::write(
+            &certificates.join(RECEIPT),
+            receipt_for(invitation).as_bytes(),
+        )?;
         anyhow::Ok(config)
     };
     let config = store().with_context(|| {

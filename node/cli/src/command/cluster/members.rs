@@ -3,9 +3,9 @@
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use raftpool::config::{Config, environment};
 use raftpool_api::dto::cluster::MemberChange;
 use raftpool_client::admin_client::AdminClient;
+use raftpool_server::config::{Config, environment};
 
 use crate::arguments::{NodeArgs, RequiredReason};
 

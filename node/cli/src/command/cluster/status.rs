@@ -4,15 +4,15 @@ use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::process::ExitCode;
 
-use raftpool::disk::forecast_text;
-use raftpool::formatting;
-use raftpool::node::rejoin_blocker;
 use raftpool_api::dto::cluster::{ClusterNode, ClusterStatus, Health};
 use raftpool_api::dto::enums::{DrainPhase, Role};
 use raftpool_api::dto::panel::Severity;
 use raftpool_api::panel::CUT_OFF_FAULT;
 use raftpool_api::paths;
 use raftpool_client::admin_client::AdminClient;
+use raftpool_server::disk::forecast_text;
+use raftpool_server::formatting;
+use raftpool_server::node::rejoin_blocker;
 use serde::Serialize;
 
 use crate::arguments::{OutputFormat, QueryArgs};

@@ -4,7 +4,6 @@ use std::process::ExitCode;
 
 use anyhow::Context;
 use clap::Args;
-use raftpool::system::{now_ms, user_name};
 use raftpool_api::dto::gateway::{
     DestinationConfirmation, GatewayRequest, RefundSettlement, SaleDecision, SaleRecord,
     SaleResolution,
@@ -14,6 +13,7 @@ use raftpool_api::paths;
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_ledger::command::{Provider, SaleState};
 use raftpool_ledger::sales::{provider_title, state_name};
+use raftpool_server::system::{now_ms, user_name};
 
 use super::reports::reconciliation;
 use crate::arguments::{ConfigArgs, OptionalReason};

@@ -1,14 +1,14 @@
 //! The read-only `raftpool gateway` subcommands.
 
 use clap::Args;
-use raftpool::formatting::{ago, pluralize, sanitize, table};
-use raftpool::system::now_ms;
 use raftpool_api::dto::gateway::{GatewayState, GatewayStatus, SaleDetail};
 use raftpool_api::dto::sale::SaleRefund;
 use raftpool_api::{At, paths};
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_client::pool_coin::PoolCoin;
 use raftpool_ledger::price::format_nano;
+use raftpool_server::formatting::{ago, pluralize, sanitize, table};
+use raftpool_server::system::now_ms;
 use serde_json::json;
 
 use crate::arguments::{ConfigArgs, OutputFormat, QueryArgs};

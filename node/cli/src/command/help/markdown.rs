@@ -5,7 +5,7 @@
 use std::iter::{from_fn, once};
 use std::path::Path;
 
-use raftpool::embedded::ManualPage;
+use raftpool_server::embedded::ManualPage;
 
 /// Formats `page` for `width` columns. A link to one of `pages` becomes the command that shows it.
 pub(super) fn render(page: &ManualPage, pages: &[&ManualPage], width: usize) -> String {

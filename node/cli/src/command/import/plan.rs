@@ -4,10 +4,10 @@ use std::collections::HashMap;
 use std::fmt::Write;
 
 use anyhow::ensure;
-use raftpool::coins::Recipient;
-use raftpool::formatting::pluralize;
 use raftpool_api::dto::import::{ImportWallet, OpeningBalances, PastRecipient};
 use raftpool_client::pool_coin::PoolCoin;
+use raftpool_server::coins::Recipient;
+use raftpool_server::formatting::pluralize;
 
 use super::AlreadyPaid;
 use super::rows::{Balance, format_list};

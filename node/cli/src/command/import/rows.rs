@@ -4,8 +4,8 @@ use std::collections::{HashMap, HashSet};
 use std::fmt::Write;
 
 use anyhow::{anyhow, ensure};
-use raftpool::coins::Recipient;
 use raftpool_api::input::without_whitespace;
+use raftpool_server::coins::Recipient;
 
 use super::target::Target;
 

@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use raftpool::coins::Recipient;
-use raftpool::config::CoinConfig;
 use raftpool_api::input::without_whitespace;
-use raftpool_coin::Addresses;
+use raftpool_coin_traits::Addresses;
+use raftpool_server::coins::Recipient;
+use raftpool_server::config::CoinConfig;
 
 /// A coin's validation rules for imported rows.
 pub(super) struct Target {

@@ -7,10 +7,6 @@ use std::process::ExitCode;
 
 use anyhow::{Context, anyhow, ensure};
 use clap::{Args, ValueEnum};
-use raftpool::config::{Config, environment};
-use raftpool::files::AtomicFile;
-use raftpool::formatting::sanitize;
-use raftpool::output::{Output, is_closed};
 use raftpool_api::CsvWriter;
 use raftpool_api::dto::coin::CoinSummary;
 use raftpool_api::dto::export::{Amounts, EXPORT_FORMAT, ExportRow, export, miners_accounts};
@@ -22,6 +18,10 @@ use raftpool_client::pool_coin::PoolCoin;
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::command::Account;
 use raftpool_ledger::view::{account_by_name, account_name};
+use raftpool_server::config::{Config, environment};
+use raftpool_server::files::AtomicFile;
+use raftpool_server::formatting::sanitize;
+use raftpool_server::output::{Output, is_closed};
 use time::format_description::well_known::{Iso8601, Rfc3339};
 use time::{Date, OffsetDateTime};
 

@@ -9,11 +9,11 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use anyhow::{Context, bail, ensure};
-use raftpool::formatting::sanitize;
 use raftpool_api::dto::export::{
     Amounts, EXPORT_FORMAT, EXPORT_FORMAT_WORK, ExportRow, miners_accounts,
 };
 use raftpool_client::pool_coin::PoolCoin;
+use raftpool_server::formatting::sanitize;
 
 use incentives::IncentiveCheck;
 

@@ -5,15 +5,15 @@ use std::process::ExitCode;
 use std::sync::Arc;
 use std::time::Duration;
 
-use raftpool::config::{Config, environment};
-use raftpool::formatting::{sanitize, table};
-use raftpool::progress::Progress;
-use raftpool::verifier::NodeVerifier;
 use raftpool_api::dto::admin::Verified;
 use raftpool_api::dto::archive::ArchiveStatus;
 use raftpool_api::{At, Verifier, paths};
 use raftpool_archive::ArchiveDirectory;
 use raftpool_client::admin_client::{AdminClient, is_not_running};
+use raftpool_server::config::{Config, environment};
+use raftpool_server::formatting::{sanitize, table};
+use raftpool_server::progress::Progress;
+use raftpool_server::verifier::NodeVerifier;
 
 use super::read_stopped;
 use crate::arguments::OutputFormat;

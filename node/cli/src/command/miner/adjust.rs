@@ -1,10 +1,10 @@
 //! `raftpool miner adjust`
 
 use clap::{ArgGroup, Args};
-use raftpool::system::user_name;
 use raftpool_api::dto::admin::MoveRequest;
 use raftpool_api::paths;
 use raftpool_client::coin_option::{Access, CoinOption};
+use raftpool_server::system::user_name;
 
 use crate::amount::AmountInput;
 use crate::arguments::{ConfigArgs, RequiredReason};

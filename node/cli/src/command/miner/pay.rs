@@ -1,10 +1,10 @@
 //! `raftpool miner pay`
 
 use clap::Args;
-use raftpool::system::user_name;
 use raftpool_api::dto::payout_rules::PayMinerRequest;
 use raftpool_api::paths;
 use raftpool_client::coin_option::{Access, CoinOption};
+use raftpool_server::system::user_name;
 
 use crate::arguments::{ConfigArgs, OptionalReason};
 

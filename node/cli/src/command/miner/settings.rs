@@ -3,8 +3,6 @@
 use std::fmt::Write;
 
 use clap::Args;
-use raftpool::formatting::{ago, sanitize};
-use raftpool::system::{now_ms, user_name};
 use raftpool_api::dto::Decimal;
 use raftpool_api::dto::effort::Luck;
 use raftpool_api::dto::payout_rules::{MinerTerms, PreferencesRequest};
@@ -12,6 +10,8 @@ use raftpool_api::{At, paths};
 use raftpool_client::admin_client::encode_path_segment;
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_client::pool_coin::PoolCoin;
+use raftpool_server::formatting::{ago, sanitize};
+use raftpool_server::system::{now_ms, user_name};
 
 use crate::amount::AmountInput;
 use crate::arguments::{ConfigArgs, OptionalReason, OutputFormat};

@@ -2,14 +2,14 @@
 
 use anyhow::{Context, bail};
 use clap::Args;
-use raftpool::formatting::pluralize;
-use raftpool::system::user_name;
 use raftpool_api::dto::admin::{PauseRequest, ReleaseRequest, Status};
 use raftpool_api::dto::payout::PayoutSummary;
 use raftpool_api::dto::payout_rules::{AbandonRequest, DecisionRequest};
 use raftpool_api::paths;
 use raftpool_client::admin_client::AdminClient;
 use raftpool_client::coin_option::{Access, CoinOption};
+use raftpool_server::formatting::pluralize;
+use raftpool_server::system::user_name;
 
 use crate::arguments::{ChangeArgs, ConfigArgs, OptionalReason};
 

@@ -1,11 +1,11 @@
 //! `raftpool payout hold`, `unhold` and `holds`
 
 use clap::Args;
-use raftpool::formatting::{ago, sanitize};
-use raftpool::system::{now_ms, user_name};
 use raftpool_api::dto::payout_rules::{Hold, HoldRequest};
 use raftpool_api::paths;
 use raftpool_client::coin_option::{Access, CoinOption};
+use raftpool_server::formatting::{ago, sanitize};
+use raftpool_server::system::{now_ms, user_name};
 use serde_json::json;
 
 use crate::arguments::{ConfigArgs, OptionalReason, OutputFormat, QueryArgs};

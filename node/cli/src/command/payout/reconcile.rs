@@ -4,12 +4,12 @@ use std::process::ExitCode;
 
 use anyhow::bail;
 use clap::Args;
-use raftpool::formatting::sanitize;
-use raftpool::system::user_name;
 use raftpool_api::dto::reconcile::{ReconcileRequest, Reconciliation, Spend, StatedTransfer};
 use raftpool_api::paths;
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_client::pool_coin::PoolCoin;
+use raftpool_server::formatting::sanitize;
+use raftpool_server::system::user_name;
 
 use crate::amount::AmountInput;
 use crate::arguments::ConfigArgs;

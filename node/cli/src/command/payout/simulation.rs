@@ -2,13 +2,13 @@
 
 use std::fmt::Write;
 
-use raftpool::formatting::{pluralize, sanitize};
 use raftpool_api::dto::Decimal;
 use raftpool_api::dto::enums::LeftOutReason;
 use raftpool_api::dto::payout_rules::{LeftOut, Simulation};
 use raftpool_api::{At, paths};
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_client::pool_coin::PoolCoin;
+use raftpool_server::formatting::{pluralize, sanitize};
 
 use crate::arguments::QueryArgs;
 

@@ -2,8 +2,6 @@
 
 use std::fmt::Write;
 
-use raftpool::formatting::{ago, duration, pluralize, sanitize};
-use raftpool::system::now_ms;
 use raftpool_api::dto::admin::{Approval, MovedFunds, Status};
 use raftpool_api::dto::audit::ChangeByHand;
 use raftpool_api::dto::payout::{PayoutDetail, PayoutSummary, Variant};
@@ -11,6 +9,8 @@ use raftpool_api::dto::payout_rules::NonceStatus;
 use raftpool_api::{At, paths};
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_client::pool_coin::PoolCoin;
+use raftpool_server::formatting::{ago, duration, pluralize, sanitize};
+use raftpool_server::system::now_ms;
 
 use crate::arguments::QueryArgs;
 

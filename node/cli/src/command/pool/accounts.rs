@@ -3,12 +3,12 @@
 use std::fmt::Write;
 
 use clap::Args;
-use raftpool::system::user_name;
 use raftpool_api::dto::admin::{MoveRequest, ReverseRequest};
 use raftpool_api::dto::ledger_accounts::AccountsAndReserve;
 use raftpool_api::{At, paths};
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_client::pool_coin::PoolCoin;
+use raftpool_server::system::user_name;
 
 use crate::amount::AmountInput;
 use crate::arguments::{ConfigArgs, QueryArgs, RequiredReason};

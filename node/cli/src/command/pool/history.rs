@@ -3,14 +3,14 @@
 use std::fmt::Write;
 
 use clap::Args;
-use raftpool::formatting::{ago, pluralize, sanitize};
-use raftpool::system::now_ms;
 use raftpool_api::dto::admin::AdminSettings;
 use raftpool_api::dto::audit::ChangeByHand;
 use raftpool_api::paths;
 use raftpool_client::admin_client::AdminClient;
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_client::pool_coin::PoolCoin;
+use raftpool_server::formatting::{ago, pluralize, sanitize};
+use raftpool_server::system::now_ms;
 use serde_json::json;
 
 use super::settings::{difference, listing};
@@ -112,7 +112,7 @@ fn headline(change: &ChangeByHand, now_ms: u64, coin: &PoolCoin) -> String {
 mod tests {
     use std::path::Path;
 
-    use raftpool::config::{Config, EXAMPLE};
+    use raftpool_server::config::{Config, EXAMPLE};
 
     use super::*;
 

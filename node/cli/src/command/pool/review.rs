@@ -1,13 +1,13 @@
 //! The checks and warnings of `raftpool pool set` and `raftpool pool apply`.
 
 use anyhow::bail;
-use raftpool::formatting::sanitize;
 use raftpool_api::dto::admin::AdminSettings;
 use raftpool_api::dto::audit::ChangeByHand;
 use raftpool_api::dto::finance::ReviewRequest;
 use raftpool_api::paths;
 use raftpool_client::admin_client::{AdminClient, AdminClientError};
 use raftpool_client::pool_coin::PoolCoin;
+use raftpool_server::formatting::sanitize;
 
 use super::history::all_changes;
 

@@ -97,8 +97,8 @@ async fn read_settings(client: &AdminClient) -> anyhow::Result<AdminSettings> {
 
 #[cfg(test)]
 mod tests {
-    use raftpool::config::{Config, EXAMPLE};
     use raftpool_ledger::testing::sample_settings;
+    use raftpool_server::config::{Config, EXAMPLE};
     use serde_json::{Value, json};
     use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
     use tokio::net::UnixListener;

@@ -7,14 +7,14 @@ use std::path::PathBuf;
 
 use anyhow::{Context, bail};
 use clap::Args;
-use raftpool::config::{Config, environment};
-use raftpool::system::user_name;
 use raftpool_api::dto::admin::{AdminSettings, SettingsInForce, SettingsRequest};
 use raftpool_api::{At, paths};
 use raftpool_client::admin_client::AdminClient;
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_client::pool_coin::PoolCoin;
 use raftpool_ledger::command::Settings;
+use raftpool_server::config::{Config, environment};
+use raftpool_server::system::user_name;
 use serde_json::{Value, json};
 
 use super::{forecast, review};
@@ -229,7 +229,7 @@ fn key(name: &str, coin: &PoolCoin) -> String {
 mod tests {
     use std::path::Path;
 
-    use raftpool::config::{Config, EXAMPLE};
+    use raftpool_server::config::{Config, EXAMPLE};
 
     use super::*;
 

@@ -11,10 +11,10 @@ use axum::Router;
 use axum::http::StatusCode;
 use axum::routing::get;
 use prometheus::{IntGauge, Registry, TextEncoder};
-use raftpool::config::Config;
-use raftpool::node::{LastStop, file_of_last_stop};
-use raftpool::process::{NodeAddresses, write_addresses};
-use raftpool::shutdown::ShutdownSignal;
+use raftpool_server::config::Config;
+use raftpool_server::node::{LastStop, file_of_last_stop};
+use raftpool_server::process::{NodeAddresses, write_addresses};
+use raftpool_server::shutdown::ShutdownSignal;
 use tokio::net::TcpListener;
 
 use super::{RunArgs, supervisor};

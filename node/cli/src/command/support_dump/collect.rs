@@ -9,9 +9,9 @@ use std::process::{Command, Stdio};
 use std::time::Duration;
 
 use anyhow::Context;
-use raftpool::config::{Config, environment};
 use raftpool_api::paths::{self, Get};
 use raftpool_client::admin_client::AdminClient;
+use raftpool_server::config::{Config, environment};
 
 use super::Dump;
 use super::redact::Redactor;
@@ -45,7 +45,7 @@ pub(super) enum LogSource {
 /// Collects all diagnostics, continuing after failures.
 pub(super) async fn collect(config_file: &Path, log: &LogSource) -> Dump {
     let mut dump = Dump::default();
-    let version = raftpool::embedded::full_version();
+    let version = raftpool_server::embedded::full_version();
     dump.add("version.txt", format!("raftpool {version}\n"));
     let mut redaction = Redactor::new();
     let text = Config::read_text(config_file).context("cannot read the file");
@@ -130,7 +130,7 @@ fn pretty(value: &impl serde::Serialize) -> anyhow::Result<String> {
 async fn metrics(config: &Config) -> anyhow::Result<String> {
     let listen = config.raw.health.listen.unwrap_or(config.raw.api.listen);
     let url = format!("http://{}/metrics", connect_address(listen));
-    let client = raftpool::system::local_http_client().timeout(METRICS_TIMEOUT).build()?;
+    let client = raftpool_server::system::local_http_client().timeout(METRICS_TIMEOUT).build()?;
     let response = client.get(url).send().await?.error_for_status()?;
     Ok(response.text().await?)
 }

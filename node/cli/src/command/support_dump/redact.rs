@@ -8,10 +8,10 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use raftpool::config::{EXAMPLE, RawConfig};
 use raftpool_api::ACCOUNT_SECRET_PREFIXES;
 use raftpool_ledger::owners::SESSION_PREFIX;
 use raftpool_ledger::tokens::TOKEN_PREFIX;
+use raftpool_server::config::{EXAMPLE, RawConfig};
 use reqwest::Url;
 use schemars::schema_for;
 use serde_json::Value as Json;
@@ -322,7 +322,7 @@ body = "key=hunter15&text={text}"
 
     #[test]
     fn aliased_keys_are_kept() {
-        let (known, reference) = (Redactor::new().known, raftpool::config::reference());
+        let (known, reference) = (Redactor::new().known, raftpool_server::config::reference());
         let notes = reference.split("Alias: `").skip(1);
         let aliases: Vec<_> = notes.filter_map(|note| note.split('`').next()).collect();
         assert!(aliases.len() >= 10, "{aliases:?}");

@@ -6,8 +6,6 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use anyhow::{Context as _, bail};
-use raftpool_chain::{Address, DaemonClient, PeersNeeded, WalletClient};
-use raftpool_devnet::{Control, Devnet, DevnetConfig};
 use raftpool_ledger::cluster::read;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{
@@ -19,6 +17,8 @@ use raftpool_ledger::{COMMAND_VERSION, Clock, Cluster, Outcome, compose};
 use raftpool_payout::testing::{Context, ControlLoop, PayoutDriver, new_alarms};
 use raftpool_payout::{PayoutConfig, PayoutDeps, PayoutStep};
 use raftpool_raft::RaftNode;
+use raftpool_xelis_chain::{Address, DaemonClient, PeersNeeded, WalletClient};
+use raftpool_xelis_devnet::{Control, Devnet, DevnetConfig};
 use raftpool_xelis_payout::XelisPayouts;
 
 use super::schedule::{Batch, PAYOUT_INTERVAL_MS, Schedule};
@@ -47,7 +47,7 @@ impl SimulatedClock {
         Self(time_ms.into())
     }
 
-    pub(super) fn for_devnet(self: &Arc<Self>) -> raftpool_devnet::Clock {
+    pub(super) fn for_devnet(self: &Arc<Self>) -> raftpool_xelis_devnet::Clock {
         let clock = self.clone();
         Arc::new(move || clock.now_ms())
     }

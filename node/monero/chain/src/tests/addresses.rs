@@ -1,7 +1,7 @@
 //! Tests for addresses, signatures and the coin definition.
 
 use curve25519_dalek::{EdwardsPoint, Scalar};
-use raftpool_coin::Addresses;
+use raftpool_coin_traits::Addresses;
 use raftpool_ledger::coin::Coin;
 use serde_json::Value;
 

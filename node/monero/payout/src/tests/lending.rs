@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use raftpool_coin::payout::WalletErrorKind;
+use raftpool_coin_traits::payout::WalletErrorKind;
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_ledger::testing::{reserve_inputs, sample_payee};
 use raftpool_monero_chain::regtest::address;

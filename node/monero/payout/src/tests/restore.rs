@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Result, bail};
-use raftpool_coin::payout::{EntryKind, HistoryEntry, PayoutCoin};
+use raftpool_coin_traits::payout::{EntryKind, HistoryEntry, PayoutCoin};
 use raftpool_ledger::testing::import_balance;
 use raftpool_ledger::view::PayoutStatus;
 use raftpool_monero_chain::regtest::{self, BLOCKS_FOR_RINGS, RegtestDaemon, RegtestWallet};

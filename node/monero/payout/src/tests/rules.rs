@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use raftpool_coin::payout::{InputRequest, Selection};
+use raftpool_coin_traits::payout::{InputRequest, Selection};
 use raftpool_monero_chain::regtest::{address, integrated_address};
 use raftpool_monero_chain::wallet::{Output, Priority};
 use raftpool_monero_chain::{Hash, KeyImage};

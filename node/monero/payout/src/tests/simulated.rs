@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use raftpool_coin::payout::{
+use raftpool_coin_traits::payout::{
     Capacity, ChainBlock, ChainInfo, Daemon, DaemonError, Execution, Input, InputRequest,
     OutputSource, PayoutChain, PayoutCoin, Selection, SignedTransaction, Slots, SubmitStatus,
     SyncStatus, Wallet, WalletError, WalletSpend,

@@ -9,7 +9,7 @@
 //! Orphaning removes earnings that miners were already shown and delays no payment, so it waits for
 //! every configured daemon.
 
-use raftpool_coin::payout::Daemon;
+use raftpool_coin_traits::payout::Daemon;
 use raftpool_ledger::view::Block;
 
 use super::{BlockObservation, BlockRules, StableRange};

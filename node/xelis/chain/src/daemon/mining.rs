@@ -1,6 +1,6 @@
 //! The daemon interface for mining: block templates and block submission.
 
-use raftpool_pow::{Algorithm, Difficulty};
+use raftpool_xelis_pow::{Algorithm, Difficulty};
 
 use super::ChainReader;
 use crate::{BoxFuture, address::Address, error::ChainError, hash::Hash, header::BlockHeader};

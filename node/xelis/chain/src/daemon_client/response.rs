@@ -1,6 +1,6 @@
 //! The daemon's wire responses and their conversion to this crate's types.
 
-use raftpool_pow::Difficulty;
+use raftpool_xelis_pow::Difficulty;
 use serde::Deserialize;
 
 use crate::{

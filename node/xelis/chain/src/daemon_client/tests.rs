@@ -1,4 +1,4 @@
-use raftpool_pow::Algorithm;
+use raftpool_xelis_pow::Algorithm;
 
 use super::*;
 use crate::testing::{

@@ -22,7 +22,7 @@ fn vectors_give_their_work_and_block_hashes() -> anyhow::Result<()> {
         serde_json::from_str(include_str!("../../testdata/block-hashes.json"))?;
     assert!(vectors.len() >= 4);
     for vector in vectors {
-        let mut work = [0; raftpool_pow::WORK_SIZE];
+        let mut work = [0; raftpool_xelis_pow::WORK_SIZE];
         hex::decode_to_slice(&vector.miner_work_hex, &mut work)?;
         let work = MinerWork::from_bytes(&work);
         assert_eq!(work.block_hash(), vector.block_hash_hex);

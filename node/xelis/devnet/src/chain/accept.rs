@@ -1,7 +1,7 @@
 //! Validates submitted blocks and adds them to the DAG.
 
-use raftpool_chain::{BlockHeader, Hash};
-use raftpool_pow::Difficulty;
+use raftpool_xelis_chain::{BlockHeader, Hash};
+use raftpool_xelis_pow::Difficulty;
 
 use super::{Chain, MAX_TIPS, order::RevertPolicy, template};
 
@@ -169,7 +169,7 @@ impl Chain {
         if timestamp_ms < self.newest_timestamp_ms(&header.tips) {
             return Err(BlockRejection::TimestampLessThanParent { timestamp_ms });
         }
-        if raftpool_chain::Address::from_key(header.miner_key, self.rules.network).is_err() {
+        if raftpool_xelis_chain::Address::from_key(header.miner_key, self.rules.network).is_err() {
             return Err(BlockRejection::InvalidMinerKey);
         }
         match header.transactions.iter().find(|hash| !self.transactions.contains_key(*hash)) {

@@ -1,6 +1,6 @@
 //! The base fee, which follows a moving average of block sizes.
 
-use raftpool_chain::{BlockHeader, Hash};
+use raftpool_xelis_chain::{BlockHeader, Hash};
 use rand::Rng;
 
 use super::Chain;

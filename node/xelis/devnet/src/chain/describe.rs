@@ -1,6 +1,6 @@
 //! Formats blocks and transactions like the daemon's RPC responses.
 
-use raftpool_chain::Hash;
+use raftpool_xelis_chain::Hash;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use raftpool_chain::Hash;
+use raftpool_xelis_chain::Hash;
 use serde_json::json;
 
 use super::{Chain, DEV_KEY, Execution, OrderedBlock, order::RevertPolicy};

@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use raftpool_chain::{BlockHeader, Hash};
+use raftpool_xelis_chain::{BlockHeader, Hash};
 use rand::{SeedableRng, rngs::StdRng};
 
 use super::{BlockRejection, Chain, Proof, order::RevertPolicy, template::Work};

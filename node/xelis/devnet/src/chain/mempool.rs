@@ -5,7 +5,7 @@ use std::{
     sync::Arc,
 };
 
-use raftpool_chain::Hash;
+use raftpool_xelis_chain::Hash;
 
 use crate::transaction::Transaction;
 

@@ -6,7 +6,7 @@
 
 use std::collections::HashSet;
 
-use raftpool_chain::Hash;
+use raftpool_xelis_chain::Hash;
 use serde_json::json;
 
 use super::Chain;

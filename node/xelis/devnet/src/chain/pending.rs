@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use raftpool_chain::Hash;
+use raftpool_xelis_chain::Hash;
 
 use super::Chain;
 use crate::{

@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use raftpool_chain::{BlockHeader, Hash};
+use raftpool_xelis_chain::{BlockHeader, Hash};
 use serde::{Deserialize, Serialize};
 
 use super::{Chain, Rules};

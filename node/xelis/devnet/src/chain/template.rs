@@ -1,6 +1,6 @@
 //! Block templates: selection of tips, difficulty and transactions.
 
-use raftpool_chain::{BlockHeader, Hash};
+use raftpool_xelis_chain::{BlockHeader, Hash};
 use rand::RngCore;
 use serde_json::{Value, json};
 
@@ -19,7 +19,7 @@ const BLOCK_TRANSACTION_BYTES: usize = 1_200_000;
 pub struct Work {
     pub header: BlockHeader,
     pub difficulty: u128,
-    pub algorithm: raftpool_pow::Algorithm,
+    pub algorithm: raftpool_xelis_pow::Algorithm,
     /// Topoheight of the chain when the template was created.
     pub topoheight: u64,
 }

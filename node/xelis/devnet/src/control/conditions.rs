@@ -1,6 +1,6 @@
 //! Control calls that set network conditions: daemon dialects, peers and chain traffic.
 
-use raftpool_chain::Hash;
+use raftpool_xelis_chain::Hash;
 
 use super::{Control, ControlError};
 use crate::{

@@ -33,7 +33,7 @@ use axum::{
     routing::{get, post},
 };
 use raftpool_base::error::chain;
-use raftpool_chain::Hash;
+use raftpool_xelis_chain::Hash;
 use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::{Value, json};
 

@@ -1,6 +1,6 @@
 //! RPC methods that return blocks.
 
-use raftpool_chain::Hash;
+use raftpool_xelis_chain::Hash;
 use serde::Deserialize;
 use serde_json::{Value, json};
 

@@ -10,7 +10,7 @@ use axum::{
     http::StatusCode,
     response::{IntoResponse, Response},
 };
-use raftpool_chain::{Address, AddressError, Hash, MinerWork};
+use raftpool_xelis_chain::{Address, AddressError, Hash, MinerWork};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use tokio::time::Instant;
@@ -138,7 +138,7 @@ impl Daemon {
             .map_err(|error| self.dialect().reword(error).message)
     }
 
-    fn cache_job(&self, work_hash: Hash, header: raftpool_chain::BlockHeader) {
+    fn cache_job(&self, work_hash: Hash, header: raftpool_xelis_chain::BlockHeader) {
         let mut jobs = self.jobs.lock();
         if jobs.iter().any(|(known, _)| *known == work_hash) {
             return;

@@ -1,6 +1,6 @@
 //! RPC methods for mining: templates, miner work and block submission.
 
-use raftpool_chain::{BlockHeader, MinerWork};
+use raftpool_xelis_chain::{BlockHeader, MinerWork};
 use serde::Deserialize;
 use serde_json::{Value, json};
 

@@ -1,6 +1,6 @@
 //! Parameters of a call.
 
-use raftpool_chain::{Address, AddressError, Hash, Network};
+use raftpool_xelis_chain::{Address, AddressError, Hash, Network};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 

@@ -1,6 +1,6 @@
 //! Building transactions.
 
-use raftpool_chain::{Address, AddressError, EXTRA_DATA_BYTES_MAX, Network};
+use raftpool_xelis_chain::{Address, AddressError, EXTRA_DATA_BYTES_MAX, Network};
 use serde::Deserialize;
 use serde_json::{Value, json};
 

@@ -1,6 +1,6 @@
 //! The wallet's history of coinbases and payments.
 
-use raftpool_chain::Hash;
+use raftpool_xelis_chain::Hash;
 use serde::Deserialize;
 use serde_json::{Value, json};
 

@@ -2,7 +2,7 @@
 
 use axum::extract::ws::Utf8Bytes;
 use bytes::{BufMut, BytesMut};
-use raftpool_coin::Job as _;
+use raftpool_coin_traits::Job as _;
 use raftpool_stratum::{put_hex, put_json};
 use serde::{Deserialize, Serialize};
 

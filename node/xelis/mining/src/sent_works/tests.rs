@@ -1,7 +1,7 @@
 use std::cell::Cell;
 use std::time::Duration;
 
-use raftpool_chain::MinerWork;
+use raftpool_xelis_chain::MinerWork;
 
 use super::*;
 use crate::jobs::JobBoard;

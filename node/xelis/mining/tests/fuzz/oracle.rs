@@ -3,8 +3,8 @@
 
 use std::collections::{HashMap, HashSet};
 
-use raftpool_chain::MinerWork;
-use raftpool_pow::{Algorithm, Difficulty, Hasher};
+use raftpool_xelis_chain::MinerWork;
+use raftpool_xelis_pow::{Algorithm, Difficulty, Hasher};
 
 /// Number of extra nonce bytes that a miner must not change.
 const FIXED_SIZE: usize = 28;

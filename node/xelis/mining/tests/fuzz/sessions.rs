@@ -6,9 +6,9 @@ use std::time::Duration;
 
 use base64::Engine;
 use base64::engine::general_purpose::{STANDARD, STANDARD_NO_PAD};
-use raftpool_chain::MinerWork;
 use raftpool_stratum::{BanConfig, Protocol, StratumConfig};
 use raftpool_testkit::fuzz;
+use raftpool_xelis_chain::MinerWork;
 use raftpool_xelis_mining::GETWORK;
 use raftpool_xelis_mining::fuzzing::{Session, has_job};
 use raftpool_xelis_testkit::xatum::hash_of;

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use raftpool_chain::{ChainError, Daemon};
 use raftpool_proto::node::daemon_request::Call;
+use raftpool_xelis_chain::{ChainError, Daemon};
 
 /// Short, because miners are waiting and another node may have a template.
 const TEMPLATE: Duration = Duration::from_secs(2);

@@ -5,8 +5,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use raftpool_adapter::PeerRpc;
-use raftpool_chain::broadcast::{self, Recipient};
-use raftpool_chain::{
+use raftpool_xelis_chain::broadcast::{self, Recipient};
+use raftpool_xelis_chain::{
     Address, BlockHeader, BoxFuture, ChainBlock, ChainError, ChainInfo, ChainReader, Daemon,
     DaemonSet, Execution, Hash, MiningDaemon, Network, PayoutDaemon, SubmitBlockResponse,
     SubmitTransactionResponse, SyncStatus, Template,

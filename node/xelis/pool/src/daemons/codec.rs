@@ -2,16 +2,16 @@
 //!
 //! Decoding is strict: a missing or invalid field is an error, never a default.
 
-use raftpool_chain::{
-    Address, BlockHeader, ChainBlock, ChainError, ChainInfo, Execution, Hash, Network,
-    OrderedBlock, SubmitBlockResponse, SubmitTransactionResponse, SyncStatus, Template,
-};
-use raftpool_pow::Difficulty;
 use raftpool_proto::node as wire;
 use raftpool_proto::node::{
     ChainRejection, Nothing, block_reply, execution_reply, submit_block_reply,
     submit_transaction_reply,
 };
+use raftpool_xelis_chain::{
+    Address, BlockHeader, ChainBlock, ChainError, ChainInfo, Execution, Hash, Network,
+    OrderedBlock, SubmitBlockResponse, SubmitTransactionResponse, SyncStatus, Template,
+};
+use raftpool_xelis_pow::Difficulty;
 
 /// Limits text from other nodes, which ends up in logs and statuses. No legitimate text is longer.
 const TEXT_CHARS_MAX: usize = 1_000;

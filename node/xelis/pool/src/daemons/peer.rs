@@ -5,16 +5,16 @@ use std::sync::Arc;
 use bytes::Bytes;
 use prost::Message;
 use raftpool_adapter::{PeerRpc, PeerRpcError};
-use raftpool_chain::{
-    Address, BlockHeader, BoxFuture, ChainBlock, ChainError, ChainInfo, ChainReader, Execution,
-    Hash, MiningDaemon, Network, PayoutDaemon, SubmitBlockResponse, SubmitTransactionResponse,
-    SyncStatus, Template,
-};
 use raftpool_proto::node::daemon_request::Call;
 use raftpool_proto::node::daemon_response::Reply;
 use raftpool_proto::node::node_request::Request;
 use raftpool_proto::node::node_response::Response;
 use raftpool_proto::node::{DaemonRequest, NodeRequest, NodeResponse, Nothing, TopoheightRange};
+use raftpool_xelis_chain::{
+    Address, BlockHeader, BoxFuture, ChainBlock, ChainError, ChainInfo, ChainReader, Execution,
+    Hash, MiningDaemon, Network, PayoutDaemon, SubmitBlockResponse, SubmitTransactionResponse,
+    SyncStatus, Template,
+};
 
 use super::call_kind::CallKind;
 use super::codec;

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use raftpool_adapter::PeerRpc;
-use raftpool_chain::{ChainReader, DaemonSet, Network};
+use raftpool_xelis_chain::{ChainReader, DaemonSet, Network};
 use tokio::task::JoinSet;
 use tokio::time::{self, MissedTickBehavior};
 

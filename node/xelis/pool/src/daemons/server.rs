@@ -8,13 +8,13 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use raftpool_chain::{
-    Address, BlockHeader, ChainError, ChainReader, DaemonSet, MiningDaemon, Network,
-    ORDERED_BLOCKS_MAX, PayoutDaemon,
-};
 use raftpool_proto::node::daemon_request::Call;
 use raftpool_proto::node::daemon_response::Reply;
 use raftpool_proto::node::{DaemonRequest, DaemonResponse, TopoheightRange};
+use raftpool_xelis_chain::{
+    Address, BlockHeader, ChainError, ChainReader, DaemonSet, MiningDaemon, Network,
+    ORDERED_BLOCKS_MAX, PayoutDaemon,
+};
 use tokio::time;
 
 use super::call_kind::CallKind;
@@ -155,7 +155,7 @@ impl From<ChainError> for CallError {
     }
 }
 
-fn read_hash(bytes: &[u8]) -> Result<raftpool_chain::Hash, CallError> {
+fn read_hash(bytes: &[u8]) -> Result<raftpool_xelis_chain::Hash, CallError> {
     codec::hash(bytes).map_err(CallError::Invalid)
 }
 

@@ -3,8 +3,8 @@
 //! A transport failure is sent as a rejection with a kind that no wallet uses. Release 0.3.0
 //! reports it like any other rejection.
 
-use raftpool_chain::ChainError;
 use raftpool_proto::node::ChainRejection;
+use raftpool_xelis_chain::ChainError;
 
 /// The JSON-RPC code of the wallet's rejections.
 const REJECTED: i64 = -32004;

@@ -5,9 +5,6 @@ use std::time::Duration;
 
 use prost::Message;
 use raftpool_adapter::{PeerRpc, PeerRpcError};
-use raftpool_chain::{
-    BoxFuture, BuiltTransaction, ChainError, Hash, Transfer, Wallet, WalletSpend,
-};
 use raftpool_proto::node::node_request::Request;
 use raftpool_proto::node::node_response::Response;
 use raftpool_proto::node::wallet_request::Call;
@@ -15,6 +12,9 @@ use raftpool_proto::node::wallet_response::Reply;
 use raftpool_proto::node::{
     NodeRequest, NodeResponse, Nothing, WalletBuild, WalletBuilt, WalletRequest, WalletTransfer,
     WalletTransfers,
+};
+use raftpool_xelis_chain::{
+    BoxFuture, BuiltTransaction, ChainError, Hash, Transfer, Wallet, WalletSpend,
 };
 use raftpool_xelis_payout::PeerWallets;
 

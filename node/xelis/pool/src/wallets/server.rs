@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 
-use raftpool_chain::{Address, BuiltTransaction, Network, Transfer, Wallet};
 use raftpool_ledger::Cluster;
 use raftpool_ledger::cluster::read;
 use raftpool_ledger::view::{LedgerView, Payout};
@@ -11,6 +10,7 @@ use raftpool_proto::node::wallet_response::Reply;
 use raftpool_proto::node::{
     Nothing, WalletBuild, WalletBuilt, WalletRequest, WalletResponse, WalletTransfer,
 };
+use raftpool_xelis_chain::{Address, BuiltTransaction, Network, Transfer, Wallet};
 use tokio::sync::Semaphore;
 
 use super::{failure, wire_transfer};

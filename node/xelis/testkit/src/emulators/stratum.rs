@@ -1,7 +1,7 @@
 //! Emulators of stratum miners.
 
-use raftpool_chain::MinerWork;
-use raftpool_pow::{Difficulty, Hasher};
+use raftpool_xelis_chain::MinerWork;
+use raftpool_xelis_pow::{Difficulty, Hasher};
 use serde_json::{Value, json};
 
 use super::lines::Lines;

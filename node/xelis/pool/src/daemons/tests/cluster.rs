@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use raftpool_chain::{
+use raftpool_xelis_chain::{
     ChainError, ChainReader, Hash, MiningDaemon, PayoutDaemon, SubmitBlockResponse,
     SubmitTransactionResponse,
 };

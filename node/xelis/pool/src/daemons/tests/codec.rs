@@ -2,12 +2,12 @@
 //! rejected.
 
 use prost::Message;
-use raftpool_chain::{
-    ChainBlock, ChainError, Hash, SubmitBlockResponse, SubmitTransactionResponse, SyncStatus,
-};
 use raftpool_proto::node as wire;
 use raftpool_proto::node::daemon_response::Reply;
 use raftpool_proto::node::{DaemonResponse, daemon_request::Call};
+use raftpool_xelis_chain::{
+    ChainBlock, ChainError, Hash, SubmitBlockResponse, SubmitTransactionResponse, SyncStatus,
+};
 
 use super::fakes::{block, execution, info, lost, ordered_blocks, pool, template, unreachable};
 use crate::daemons::call_kind::CallKind;

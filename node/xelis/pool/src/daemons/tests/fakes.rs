@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use raftpool_chain::{
+use raftpool_xelis_chain::{
     Address, BlockHeader, BoxFuture, ChainBlock, ChainError, ChainInfo, ChainReader, Execution,
     Hash, MiningDaemon, Network, OrderedBlock, PayoutDaemon, SubmitBlockResponse,
     SubmitTransactionResponse, SyncStatus, Template,
 };
-use raftpool_pow::{Algorithm, Difficulty};
+use raftpool_xelis_pow::{Algorithm, Difficulty};
 use tokio::sync::watch;
 
 /// The group's generator, which is a valid public key.

@@ -9,10 +9,10 @@ use bytes::Bytes;
 use parking_lot::Mutex;
 use prost::Message;
 use raftpool_adapter::{PeerRpc, PeerRpcError};
-use raftpool_chain::{BoxFuture, DaemonSet, HealthSettings, Network};
 use raftpool_proto::node::node_request::Request;
 use raftpool_proto::node::node_response::Response;
 use raftpool_proto::node::{DaemonRequest, NodeRequest, NodeResponse};
+use raftpool_xelis_chain::{BoxFuture, DaemonSet, HealthSettings, Network};
 use tokio::time;
 
 use super::fakes::FakeDaemon;

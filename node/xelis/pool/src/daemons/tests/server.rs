@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
-use raftpool_chain::{
-    ChainError, ChainReader, Hash, MiningDaemon, PayoutDaemon, SubmitBlockResponse,
-    SubmitTransactionResponse,
-};
 use raftpool_proto::node::daemon_request::Call;
 use raftpool_proto::node::daemon_response::Reply;
 use raftpool_proto::node::{DaemonRequest, DaemonResponse, Nothing, TopoheightRange};
+use raftpool_xelis_chain::{
+    ChainError, ChainReader, Hash, MiningDaemon, PayoutDaemon, SubmitBlockResponse,
+    SubmitTransactionResponse,
+};
 use tokio::task::JoinSet;
 
 use super::fakes::{block, execution, header, info, ordered_blocks, pool, template};
@@ -19,7 +19,7 @@ use crate::daemons::peer_health::PeerHealth;
 /// Returns node 1's client for node 2's daemons.
 fn peer(fixture: &Arc<DaemonFixture>) -> (PeerDaemon, Arc<PeerHealth>) {
     let health = Arc::<PeerHealth>::default();
-    let network = raftpool_chain::Network::Devnet;
+    let network = raftpool_xelis_chain::Network::Devnet;
     let peer = PeerDaemon::new(2, network, fixture.peers(1), health.clone());
     (peer, health)
 }

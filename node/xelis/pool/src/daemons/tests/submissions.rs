@@ -3,7 +3,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use raftpool_chain::{MiningDaemon, PayoutDaemon, SubmitBlockResponse, SubmitTransactionResponse};
+use raftpool_xelis_chain::{
+    MiningDaemon, PayoutDaemon, SubmitBlockResponse, SubmitTransactionResponse,
+};
 use tokio::time::{self, Instant};
 
 use super::fakes::header;

@@ -3,10 +3,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use raftpool_chain::{
+use raftpool_xelis_chain::{
     DaemonSet, Hash, HealthSettings, MiningDaemon, Network, PeersNeeded, STALL_TIMEOUT, TIP_AGE_MAX,
 };
-use raftpool_pow::Difficulty;
+use raftpool_xelis_pow::Difficulty;
 use tokio::time::sleep;
 
 use super::fakes::{FakeDaemon, pool, template};
