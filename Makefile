@@ -8,7 +8,7 @@ export PATH := $(PATH):$(RAFTPOOL_CACHE)/tools/bin
 # The environment depends on which RocksDB `setup` has provided, so it is read when a recipe runs.
 cargo := ops/bin/cargo.sh
 
-.PHONY: generated help setup dashboard build release deb docs screenshots demo demo-kill check-tools test-programs test-tools earlier-releases check test test-full test-dashboard test-rust test-rust-full browser lint fix openapi reference bench bench-parts soak sim mutants fuzz
+.PHONY: generated help setup dashboard build release deb docs screenshots demo demo-kill check-tools test-programs test-tools earlier-releases check test test-full test-dashboard test-rust test-rust-full browser lint rustdoc fix openapi reference bench bench-parts soak sim mutants fuzz
 
 help: ## list the targets
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/  make \1\t\2/p' $(MAKEFILE_LIST)
@@ -73,7 +73,7 @@ test: ## run the lints and the main test suite
 	@+ops/bin/run-stages.sh $(stages) test-rust
 
 test-full: ## run the lints and every test, including live upgrades and deployments
-	@+ops/bin/run-stages.sh $(stages) earlier-releases test-rust-full
+	@+ops/bin/run-stages.sh $(stages) rustdoc earlier-releases test-rust-full
 
 test-dashboard: dashboard
 	cd dashboard && npm run --silent test
@@ -98,6 +98,9 @@ lint: check-tools dashboard ## check formatting and lints without changing any f
 	$(cargo) fmt --all --check
 	$(cargo) deny --locked check licenses bans sources
 	$(cargo) clippy --locked --workspace --all-targets -- --deny warnings
+
+rustdoc: setup dashboard ## build the documentation of the crates, and fail on a broken link
+	RUSTDOCFLAGS="--deny warnings" $(cargo) doc --locked --workspace --lib --no-deps --document-private-items
 
 fix: setup dashboard ## format the code and apply automatic lint fixes
 	cd dashboard && npm run --silent fix

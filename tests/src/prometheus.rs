@@ -2,7 +2,7 @@
 //! `ops/prometheus`.
 //!
 //! The committed rules are used with shortened durations: `for` clauses become one second, rates
-//! use [`WINDOW`], and age thresholds become five seconds.
+//! use `WINDOW`, and age thresholds become five seconds.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;

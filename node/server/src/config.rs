@@ -8,6 +8,9 @@
 //! [`RawConfig`] lists the sections. `[stratum]`, `[payout]`, `[panel]` and `[settings]` are declared
 //! by the components that use them, and `[daemon]` and `[wallet]` by `raftpool_adapter`.
 
+// The comments of keys become the configuration reference, which quotes values as TOML does.
+#![allow(rustdoc::bare_urls)]
+
 mod accounts;
 mod acme;
 mod aliases;

@@ -3,7 +3,7 @@
 //! The standard `print!` panics when the reader closes the pipe, as `head` and `less` do. These
 //! macros replace it in this crate and in those that import it with `#[macro_use]`. After the pipe
 //! closes, output is discarded, the command still completes its work, and commands that run
-//! indefinitely exit ([`closed`]).
+//! indefinitely exit (`closed`).
 
 use std::fmt::Arguments;
 use std::io::{self, ErrorKind, Write};

@@ -11,7 +11,7 @@
 //! | Waiting for a result | [`eventually`], [`with_timeout`] |
 //! | A cluster that pauses, fails or is deposed | [`ClusterHooks`] |
 //! | A port that is known in advance | [`free_address`] |
-//! | Reproducible randomness | [`seed`], [`Random`], [`fuzz`] |
+//! | Reproducible randomness | [`seed`], [`Random`], [`fuzz()`] |
 //! | A generated file that is committed | [`assert_up_to_date`] |
 //!
 //! `raftpool-xelis-testkit` has a mining server with scripted miners, and `raftpool-tests` runs

@@ -130,7 +130,7 @@ impl LedgerView<'_> {
 
     /// Returns how many payouts with inputs may be open at once.
     ///
-    /// A coin's definition cannot change, so from [`LARGE_POOL_VERSION`] it only decides whether
+    /// A coin's definition cannot change, so from `LARGE_POOL_VERSION` it only decides whether
     /// payouts are concurrent, and the leader chooses their number.
     pub fn open_payouts_max(&self) -> ViewResult<usize> {
         let defined = self.coin_params()?.map_or(1, |params| params.open_payouts_max);

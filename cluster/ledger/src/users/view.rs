@@ -34,7 +34,7 @@ impl LedgerView<'_> {
         Ok(Some(user))
     }
 
-    /// Looks up a user by a name that is normalized with [`super::user_name`].
+    /// Looks up a user by a name that is normalized with [`super::normalize_user_name`].
     pub fn user_by_name(&self, name: &str) -> Result<Option<User>> {
         self.user_at(key::user_name(name))
     }

@@ -39,6 +39,7 @@ pub(crate) enum ClusterCommand {
     /// new node receives the CA key, the configuration and the credentials that it names. On a
     /// standalone node, the command first creates a CA and adds a [cluster] section to the
     /// configuration; that node must then be restarted once.
+    #[allow(rustdoc::broken_intra_doc_links, reason = "help text")]
     #[command(after_help = examples::CLUSTER_INVITE)]
     Invite(InviteArgs),
     /// List and cancel unused invitations

@@ -81,7 +81,7 @@ impl ApiTlsSection {
         true
     }
 
-    /// Returns the certificate and key paths. With ACME, both are [`CERTIFICATE_FILE`] in
+    /// Returns the certificate and key paths. With ACME, both are `CERTIFICATE_FILE` in
     /// `data_directory`.
     pub fn files(&self, data_directory: &Path) -> [PathBuf; 2] {
         let acme_file = || data_directory.join(CERTIFICATE_FILE);

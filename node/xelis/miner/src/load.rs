@@ -7,10 +7,10 @@
 //! counted with its full wait.
 //!
 //! The overhead per miner is kept small and is included in the report. Miners read into a stack
-//! buffer, and a job that many of them receive is parsed once ([`jobs`]).
+//! buffer, and a job that many of them receive is parsed once (`jobs`).
 //!
-//! Reading order: [`config`](LoadConfig), [`run`], one emulated miner ([`miner`], [`schedule`],
-//! [`session`], [`stratum`], [`getwork`]), and the [`report`](LoadReport).
+//! Reading order: [`config`](LoadConfig), `run`, one emulated miner (`miner`, `schedule`,
+//! `session`, `stratum`, `getwork`), and the [`report`](LoadReport).
 
 mod config;
 mod connect_limiter;
