@@ -1,4 +1,4 @@
-// The site in pools of different sizes and states. node/api/tests/it/site/pools.rs describes the
+// The site in pools of different sizes and states. node/services/api/tests/it/site/pools.rs describes the
 // pools, serves them and runs this file. RAFTPOOL_PAGES="farm|-home" selects some pages.
 import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";

@@ -169,7 +169,7 @@ async fn rules_and_dashboards_use_only_exported_metrics() -> Result<()> {
     let queried: BTreeSet<String> = expressions
         .chain(panels.iter().map(String::as_str))
         .flat_map(|expression| identifiers(expression, "raftpool_"))
-        // This pool has no Monero; the tests of `node/monero/mining` check that metric.
+        // This pool has no Monero; the tests of `node/coins/monero/mining` check that metric.
         .filter(|name| name != "raftpool_monero_jobs_stopped")
         .collect();
     ensure!(queried.len() > 40, "only {queried:?}");

@@ -177,10 +177,10 @@ fn every_alarm_is_documented_and_has_an_existing_test() -> Result<()> {
         "tests/tests",
         "tests/tests/credits",
         "tests/tests/runbooks",
-        "node/payout/src",
-        "node/payout/tests/outputs",
-        "node/payout/tests/nonces",
-        "node/monero/payout/src/tests",
+        "node/services/payout/src",
+        "node/services/payout/tests/outputs",
+        "node/services/payout/tests/nonces",
+        "node/coins/monero/payout/src/tests",
     ] {
         for entry in std::fs::read_dir(repository().join(directory))? {
             sources += &std::fs::read_to_string(entry?.path()).unwrap_or_default();

@@ -107,7 +107,7 @@ const RARE_COMMANDS: &[&str] = &[
     "lift_broad_ban",
     // Moves no funds; the attacker of `access` draws it at random.
     "request_payout",
-    // These need a chain; `node/payout/tests/restore/disasters.rs` draws them at random.
+    // These need a chain; `node/services/payout/tests/restore/disasters.rs` draws them at random.
     "report_differences",
     "repair_difference",
     // These have their own model in `properties/sales.rs`.

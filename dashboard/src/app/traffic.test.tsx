@@ -13,7 +13,7 @@ import { createQueryClient } from "./query-client";
 
 vi.mock("@/ui/chart/plot", () => ({ default: () => null }));
 
-/** Of a page's 25 MB a day, node/api/tests/it/events/compact.rs allows 14 for the stream. */
+/** Of a page's 25 MB a day, node/services/api/tests/it/events/compact.rs allows 14 for the stream. */
 const DAY_BYTES_MAX = 11_000_000;
 /** Response headers in HTTP/1.1. Every response counts in full, although many would be a 304. */
 const HEADER_BYTES = 650;

@@ -1,5 +1,5 @@
 import { beforeEach, expect, test, vi } from "vitest";
-import vectors from "../../../node/xelis/chain/testdata/addresses.json";
+import vectors from "../../../node/coins/xelis/chain/testdata/addresses.json";
 
 const address = (index: number) => vectors.valid[index]?.address ?? "";
 

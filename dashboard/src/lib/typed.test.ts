@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import examples from "../../../node/api/testdata/typed-numbers.json";
+import examples from "../../../node/services/api/testdata/typed-numbers.json";
 import { trimmed, typedNumber, typedWhole, withoutBlanks } from "./typed";
 
 test("numbers are parsed as the node parses them", () => {

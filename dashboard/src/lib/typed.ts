@@ -1,7 +1,7 @@
 // Parsing of typed and pasted input. Surrounding whitespace and invisible characters are ignored.
 // Numbers may be grouped and use a decimal point or comma. An ambiguous number is rejected, because
 // a wrong guess is off by a factor of 1,000. The node parses numbers the same way and shares the
-// test vectors (node/api/testdata/typed-numbers.json).
+// test vectors (node/services/api/testdata/typed-numbers.json).
 
 const INVISIBLE = /[\s\p{Cf}\p{Cc}]/u;
 const AROUND = new RegExp(`^${INVISIBLE.source}+|${INVISIBLE.source}+$`, "gu");

@@ -1,4 +1,4 @@
-// Responses of a real node, for tests to build their data from. node/api/tests/it/recording.rs
+// Responses of a real node, for tests to build their data from. node/services/api/tests/it/recording.rs
 // records them, describes the pool, and fails when they are out of date.
 
 import type { paths as PanelPaths } from "@/api/panel-schema";

@@ -15,7 +15,7 @@ use tokio::time::timeout;
 use super::fixture::text;
 
 const SCRIPT: &str =
-    concat!(env!("CARGO_MANIFEST_DIR"), "/../node/notify/tests/notify/smtp_server.py");
+    concat!(env!("CARGO_MANIFEST_DIR"), "/../node/services/notify/tests/notify/smtp_server.py");
 /// The only password that the server accepts.
 pub const RELAY_PASSWORD: &str = "relay-password";
 /// An alarm is sent after it has been active for a minute, and a new leader restarts that timer.

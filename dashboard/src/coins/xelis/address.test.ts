@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { checkAddress as checkTyped, shortAddress } from "@/lib/address";
-import vectors from "../../../../node/xelis/chain/testdata/addresses.json";
+import vectors from "../../../../node/coins/xelis/chain/testdata/addresses.json";
 import { checkAddress } from "./address";
 
 test("every address of the vectors is accepted on its own network only", () => {

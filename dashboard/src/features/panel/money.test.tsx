@@ -3,7 +3,7 @@ import type { ReactNode } from "react";
 import { expect, test } from "vitest";
 import { renderPanel, set, submit } from "@/testing/panel";
 import type { MockResponses } from "@/testing/render";
-import vectors from "../../../../node/xelis/chain/testdata/addresses.json";
+import vectors from "../../../../node/coins/xelis/chain/testdata/addresses.json";
 import { Audit } from "./audit";
 import { AdjustButton, MoveButton } from "./funds";
 import { Money } from "./money";
