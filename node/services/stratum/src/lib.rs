@@ -54,10 +54,11 @@
 //!
 //! # Adding a coin
 //!
-//! Implement [`raftpool_coin_traits::Mining`] and [`Coin`], a [`Handler`] for each kind of listener, and a
-//! [`LineSession`] (or a [`ProtocolSocket`], for a protocol without lines). A session logs its miner in
-//! with [`Context::authorize`], gives each job its terms with [`Context::terms_for`], and
-//! passes shares to [`Context::submit`]. `testing/coin.rs` is a complete, minimal example.
+//! Implement [`raftpool_coin_traits::Mining`] and [`Coin`], a [`Handler`] for each kind of
+//! listener, and a [`LineSession`] (or a [`ProtocolSocket`], for a protocol without lines). A
+//! session logs its miner in with [`Context::authorize`], gives each job its terms with
+//! [`Context::terms_for`], and passes shares to [`Context::submit`]. `testing/coin.rs` is a
+//! complete, minimal example.
 //!
 //! # Invariants
 //!

@@ -1,5 +1,5 @@
-//! Monero support for the payout service: implements the traits of [`raftpool_coin_traits::payout`] over
-//! Monero daemons and wallets. Start reading at [`MoneroPayouts`].
+//! Monero support for the payout service: implements the traits of [`raftpool_coin_traits::payout`]
+//! over Monero daemons and wallets. Start reading at [`MoneroPayouts`].
 //!
 //! A slot is a wallet output. A wallet, whether local or on a peer, only lists outputs and signs.
 //!

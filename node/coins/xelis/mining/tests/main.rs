@@ -1,5 +1,5 @@
-//! Tests and fuzz targets of the XELIS mining protocols. `node/services/stratum/tests` covers the behaviour
-//! that all coins share.
+//! Tests and fuzz targets of the XELIS mining protocols. `node/services/stratum/tests` covers the
+//! behaviour that all coins share.
 
 #![forbid(unsafe_code)]
 #![allow(clippy::unwrap_used, reason = "a failed step is a failed test")]
