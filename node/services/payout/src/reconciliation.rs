@@ -118,6 +118,7 @@ pub(crate) async fn reconcile(
     report.match_history(ctx, &snapshot, wallet.as_ref(), statements).await?;
     if report.problems.is_empty() {
         let funds = Funds::read(ctx, &snapshot, &PoolWallet::new(chain.clone(), wallet)).await?;
+        let funds = funds.with_new_blocks(ctx, &snapshot).await?;
         report.differences.extend(funds.differences(&report.differences));
         report.plan_balance(chain.currency, statements);
     }

@@ -10,7 +10,7 @@
 pub(crate) mod orphans;
 mod reading;
 mod rescan;
-mod strays;
+pub(crate) mod strays;
 mod sums;
 
 use std::sync::Arc;

@@ -6,6 +6,7 @@ use super::difference;
 use crate::chain::{PoolWallet, WalletBalance};
 use crate::context::Context;
 use crate::driver::snapshot::LedgerSnapshot;
+use crate::scanner::strays::unrecorded_rewards_atomic;
 use crate::wait_reason::WaitReason;
 use crate::wallet_start;
 
@@ -71,6 +72,20 @@ impl Funds {
         })
     }
 
+    /// Treats blocks that the ledger has yet to record as stray, so that their rewards cannot be
+    /// recorded as a deposit and then be credited to miners as well.
+    pub(crate) async fn with_new_blocks(
+        mut self,
+        ctx: &Context,
+        snapshot: &LedgerSnapshot,
+    ) -> Result<Self, WaitReason> {
+        if self.excess_atomic > self.strays_atomic {
+            self.strays_atomic +=
+                unrecorded_rewards_atomic(ctx, &snapshot.maturing, &self.holdings).await?;
+        }
+        Ok(self)
+    }
+
     /// Returns the differences that remain once the unknown `spends` are taken into account.
     ///
     /// No account includes a stray block, so its reward is neither a surplus nor ever missing.
@@ -100,6 +115,6 @@ pub(crate) async fn surplus_atomic(ctx: &Context) -> Result<i128, WaitReason> {
     let snapshot = LedgerSnapshot::current(ctx).await?;
     let tip = ctx.chain.trusted_tip().await?;
     let wallet = ctx.trusted_wallet(tip.topoheight).await?;
-    let funds = Funds::read(ctx, &snapshot, &wallet).await?;
+    let funds = Funds::read(ctx, &snapshot, &wallet).await?.with_new_blocks(ctx, &snapshot).await?;
     Ok(funds.excess_atomic - funds.strays_atomic)
 }

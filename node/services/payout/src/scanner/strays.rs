@@ -9,12 +9,12 @@ use raftpool_ledger::{Rejection, StateError};
 use super::Scanner;
 use crate::CrashPoint;
 use crate::alarm::AlarmKind;
-use crate::chain::Tip;
-use crate::context::Proposal;
+use crate::chain::{Tip, WalletBalance};
+use crate::context::{Context, Proposal};
 use crate::status::ScanStep;
 use crate::wait_reason::WaitReason;
 
-/// A stable block that pays the pool.
+/// A block that pays the pool.
 pub(crate) struct PoolBlock {
     hash: [u8; 32],
     height: u64,
@@ -38,7 +38,7 @@ impl Scanner {
         let status = self.ctx.read(|view| ledger_status(view, paid.hash))?;
         match status {
             LedgerStatus::Recorded | LedgerStatus::Reported => Ok(None),
-            LedgerStatus::Unknown if self.predates_pool(paid)? => Ok(None),
+            LedgerStatus::Unknown if paid.predates_pool(&self.ctx)? => Ok(None),
             LedgerStatus::Unknown => self.report(paid).await,
             LedgerStatus::Orphaned => match self.reopen(paid).await {
                 Err(WaitReason::Rejected { rejection: Rejection::BlockWeightsGone(_), .. }) => {
@@ -47,15 +47,6 @@ impl Scanner {
                 result => result,
             },
         }
-    }
-
-    /// Returns whether a block was mined before the pool was created, and so belongs to the
-    /// wallet's previous user, typically another pool. A creation time in the future comes from a
-    /// wrong clock and is ignored, so that it cannot hide blocks.
-    fn predates_pool(&self, paid: &PoolBlock) -> Result<bool, WaitReason> {
-        let created_at_ms = self.ctx.read(|view| view.created_at_ms())?;
-        let created_at_ms = created_at_ms.filter(|at_ms| *at_ms <= self.ctx.now_ms());
-        Ok(created_at_ms.is_some_and(|at_ms| paid.mined_at_ms < at_ms))
     }
 
     /// Reopens an orphaned block. The block settler then decides whether to settle it, after
@@ -126,7 +117,39 @@ impl Scanner {
     }
 }
 
+/// Returns the rewards in `holdings` from unstable blocks that are not among the `maturing` ones.
+/// A block reaches the wallet before the ledger, and the scanner only reports stable ones.
+pub(crate) async fn unrecorded_rewards_atomic(
+    ctx: &Context,
+    maturing: &[[u8; 32]],
+    holdings: &WalletBalance,
+) -> Result<i128, WaitReason> {
+    let tip = ctx.chain.daemons.info().await.map_err(WaitReason::daemon("info"))?.tip;
+    let blocks = ctx.chain.daemons.ordered_blocks(tip.stable_topoheight + 1, tip.topoheight).await;
+    let blocks = blocks.map_err(WaitReason::daemon("ordered blocks"))?;
+    let ours = blocks.iter().filter(|block| block.miner == ctx.chain.pool());
+    let mut rewards_atomic = 0;
+    for paid in ours.filter_map(PoolBlock::from_block) {
+        if !maturing.contains(&paid.hash)
+            && !paid.predates_pool(ctx)?
+            && holdings.includes(paid.topoheight)?
+        {
+            rewards_atomic += i128::from(paid.amount_atomic);
+        }
+    }
+    Ok(rewards_atomic)
+}
+
 impl PoolBlock {
+    /// Returns whether a block was mined before the pool was created, and so belongs to the
+    /// wallet's previous user, typically another pool. A creation time in the future comes from a
+    /// wrong clock and is ignored, so that it cannot hide blocks.
+    fn predates_pool(&self, ctx: &Context) -> Result<bool, WaitReason> {
+        let created_at_ms = ctx.read(|view| view.created_at_ms())?;
+        let created_at_ms = created_at_ms.filter(|at_ms| *at_ms <= ctx.now_ms());
+        Ok(created_at_ms.is_some_and(|at_ms| self.mined_at_ms < at_ms))
+    }
+
     pub(super) fn is_stable(&self, tip: &Tip) -> bool {
         self.height <= tip.stable_height && self.topoheight <= tip.stable_topoheight
     }

@@ -246,6 +246,7 @@ async fn surplus_is_constant_throughout_payout() {
     let fixture = PayoutFixture::new();
     fixture.credit(&miner(1), 1_000_000);
     fixture.chain.lock().mine_for_pool(777);
+    fixture.mine_to_stability();
     let (hash, height) = fixture.chain.lock().mine_for_pool(50_000);
     fixture.record(hash, height, &miner(2));
     let mut driver = fixture.driver();

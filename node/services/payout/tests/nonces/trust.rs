@@ -155,6 +155,20 @@ async fn reorged_reward_is_not_surplus_and_one_rescan_corrects_it() {
     assert_eq!((fixture.wallet.lock().rescans, driver.alarms()), (1, vec![]));
 }
 
+/// Guarantee P4: a deposit of the reward would count it twice once the block is settled.
+#[tokio::test]
+async fn reward_that_reaches_the_wallet_before_the_ledger_is_not_surplus() {
+    let fixture = PayoutFixture::new();
+    let driver = fixture.driver();
+    let context = driver.control_loop.context();
+    let (hash, height) = fixture.chain.lock().mine_for_pool(AMOUNT);
+    assert_eq!(surplus_atomic(&context).await, Ok(0));
+    let found = queries(&driver.control_loop).reconciliation().await.unwrap();
+    assert_eq!((found.problems, found.differences), (vec![], vec![]));
+    fixture.record(hash, height, &miner(1));
+    assert_eq!(surplus_atomic(&context).await, Ok(0));
+}
+
 /// Runs a pool for ten minutes, which finds an unordered block every ten seconds.
 /// Returns the number of rescans.
 async fn rescans_in_busy_pool(are_blocks_merged: bool) -> u32 {
