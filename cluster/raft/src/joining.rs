@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 use futures_util::future::join_all;
 use openraft::errors::{Fatal, InitializeError, RaftError};
@@ -45,7 +46,9 @@ impl RaftNode {
             *self.listener.lock() = Some(listener);
         }
         if !is_initialized && has_peers {
-            return self.check_id_unused().await;
+            self.check_id_unused().await?;
+            self.is_id_checked.store(true, Ordering::Release);
+            return Ok(());
         }
         let is_sole_voter = self.raft.voter_ids().eq([self.config.identity.node_id]);
         if is_initialized && !(is_sole_voter && self.may_campaign()) {

@@ -78,6 +78,8 @@ pub struct RaftNode {
     /// Whether the node may take part in consensus. An empty node that is waiting to be added may
     /// not.
     admitted: AtomicBool,
+    /// Whether an empty node has found that the cluster has not used its ID before.
+    pub(crate) is_id_checked: AtomicBool,
     pub(crate) fail_stop: Arc<FailStop>,
     pub(crate) divergence_status: Arc<Mutex<DivergenceStatus>>,
     pub(crate) admission: Arc<Admission>,
@@ -226,6 +228,7 @@ impl RaftNode {
             started_at: Instant::now(),
             address,
             admitted: AtomicBool::new(false),
+            is_id_checked: AtomicBool::new(false),
             fail_stop: store.fail_stop().clone(),
             divergence_status,
             admission: Arc::new(Admission::new(&config)),

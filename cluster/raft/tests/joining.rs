@@ -7,7 +7,7 @@ use crate::common::*;
 use bytes::Bytes;
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_raft::{PeerRpcError, PeerService, RaftNodeError};
-use raftpool_testkit::{assert_contains, eventually_async};
+use raftpool_testkit::{assert_contains, eventually_async, free_address};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn cluster_is_bootstrapped_only_once() {
@@ -49,6 +49,21 @@ async fn wiped_node_cannot_reuse_its_id_and_suggests_replace() {
     std::fs::remove_dir_all(nodes.directory(lost)).unwrap();
     let error = nodes.try_start(lost).await.err().unwrap();
     assert_eq!(is_id_of_a_member(&error), Some(false), "{error}");
+    nodes.assert_converged().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn node_that_is_added_while_it_starts_does_not_report_lost_data() {
+    let mut nodes = Nodes::form(&[1]).await;
+    let leader = nodes.get(1);
+    let hung_seed = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    nodes.seeds = vec![nodes.address(1), hung_seed.local_addr().unwrap().to_string()];
+    let address = free_address();
+    nodes.listen(2, address);
+    let added = eventually_async("node 2 is added", async || {
+        leader.add_learner(2, &address.to_string()).await.is_ok()
+    });
+    tokio::join!(nodes.start(2), added);
     nodes.assert_converged().await;
 }
 

@@ -1,6 +1,7 @@
 //! The gRPC service that handles requests from peers.
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 use futures_util::{StreamExt, stream};
 use openraft::raft::{AppendEntriesRequest, AppendError, VoteRequest};
@@ -189,6 +190,10 @@ impl Peer for Service {
     async fn admit(&self, request: Request<peer::AdmitRequest>) -> RpcResult<peer::AdmitResponse> {
         let (node, caller) = self.gate.authorize_peer(&request)?;
         if !node.is_admitted() {
+            // The check of the ID would take the entries that follow for data that it has lost.
+            if !node.is_id_checked.load(Ordering::Acquire) {
+                return Err(Status::unavailable("the node is still starting"));
+            }
             node.check_admission(caller.node_id).await.map_err(Status::permission_denied)?;
             tracing::info!(by_node = caller.node_id, "this node is being added");
             node.admit();
