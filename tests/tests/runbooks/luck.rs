@@ -15,7 +15,8 @@ async fn miner_who_withholds_blocks_is_reported_and_banned() -> Result<()> {
     let pool = start(options).await?;
     let cheat = MINERS[1];
     wait_for_current_template(&pool).await?;
-    let mut miner = pool.node.connect_miner(cheat, "rig", "x").await?;
+    // At any higher difficulty, every share would be a block.
+    let mut miner = pool.node.connect_miner(cheat, "rig", "d=1").await?;
     for _ in 0..100 {
         miner.withhold_blocks(2).await?;
     }
