@@ -87,6 +87,8 @@ async fn load_report_matches_the_ledger() -> Result<()> {
             "--connections=40",
             "--connects-per-second=100",
             "--shares-per-second=60",
+            // A slow node must not build a backlog that outlasts the run.
+            "--in-flight=1",
             UNTIL_STOPPED,
             "--stale-percent=10",
             "--stale-age-jobs=6",
