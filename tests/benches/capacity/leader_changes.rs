@@ -16,9 +16,7 @@ use tokio::sync::watch;
 use tokio::task::JoinHandle;
 
 pub async fn run() -> Result<()> {
-    let pool =
-        crate::start_cluster(PoolOptions { share_difficulty: 1_000_000, ..PoolOptions::default() })
-            .await?;
+    let pool = crate::start_cluster(PoolOptions::default()).await?;
     let count = number("RAFTPOOL_BENCH_KILLS", 50)?;
     transfers(&pool, count).await?;
     kills(&pool, count).await
@@ -78,7 +76,8 @@ async fn watch_all(pool: &ClusterPool, except: Option<u64>) -> Result<Vec<Watche
             Ok(member.process.stratum())
         })
         .await?;
-        let mut miner = ScriptedMiner::connect(node, MINERS[1], "watcher", "x").await?;
+        // Unhashed shares are never blocks, so a rising difficulty would look like withholding.
+        let mut miner = ScriptedMiner::connect(node, MINERS[1], "watcher", "d=1000").await?;
         for _ in 0..5 {
             miner.submit_fresh(1).await?;
             miner.read_responses().await?;
