@@ -30,8 +30,10 @@ async function stopWorker({ pool }) {
   await until("a share", async () => (await worker())?.shares > 0).finally(stop);
   await until("the disconnection", async () => (await worker())?.sessions.length === 0);
   await pool.advanceClock(OFFLINE_AFTER_MS);
-  await until("an offline worker beside two that are online", async () => {
-    return (await worker())?.state === "offline" && (await api(""))?.workers.active >= 2;
+  // The other workers are offline too, until their first shares at the new time.
+  await until("the only offline worker", async () => {
+    const offline = await api("/workers?only=offline");
+    return offline?.items.map(({ name }) => name).join() === WORKER;
   });
 }
 
