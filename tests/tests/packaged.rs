@@ -88,10 +88,10 @@ async fn install_and_upgrade(operator: &mut Operator) -> Result<()> {
     operator.version = env!("CARGO_PKG_VERSION").to_owned();
     let host = operator.host(1);
     // The same password, but distinguishable by its missing line break.
-    host.run("printf secret >/root/password").await?;
-    mistakes::add_drop_in(host, "LoadCredential=wallet-password:/root/password").await?;
+    host.run("printf secret >/opt/password").await?;
+    mistakes::add_drop_in(host, "LoadCredential=wallet-password:/opt/password").await?;
     mistakes::upgrade_with_an_unknown_key(host, &operator.version).await?;
-    host.run("cmp /root/password /run/credentials/raftpool.service/wallet-password").await?;
+    host.run("cmp /opt/password /run/credentials/raftpool.service/wallet-password").await?;
     host.run("rm -r /etc/systemd/system/raftpool.service.d; systemctl daemon-reload").await?;
     host.run("systemctl show raftpool | grep -x PrivateUsers=yes").await?;
     host.until(&format!("raftpool cluster finalize {CONFIG}")).await?;
@@ -118,8 +118,8 @@ async fn run_certbot_hook(host: &Machine) -> Result<()> {
     let hook = certbot.split('\'').nth(1).context("no hook")?;
     let create = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 90 \
                   -subj /CN=pool.example -addext subjectAltName=DNS:pool.example \
-                  -keyout /root/privkey.pem -out /root/fullchain.pem";
-    host.run(&format!("{create}; RENEWED_LINEAGE=/root; {hook}")).await.map(drop)
+                  -keyout /opt/privkey.pem -out /opt/fullchain.pem";
+    host.run(&format!("{create}; RENEWED_LINEAGE=/opt; {hook}")).await.map(drop)
 }
 
 async fn maintain(operator: &mut Operator) -> Result<()> {
@@ -194,12 +194,14 @@ async fn lose_everything(operator: &mut Operator) -> Result<()> {
 async fn restore_a_copy_and_purge(operator: &mut Operator) -> Result<()> {
     let host = operator.host(1);
     let backup = create_backup(host).await?;
-    host.run(&format!("cp -r /backup/raftpool/{backup} /root; apt purge --yes raftpool")).await?;
+    host.run("install -d -m 700 /opt/private").await?;
+    host.run(&format!("cp -r /backup/raftpool/{backup} /opt/private; apt purge --yes raftpool"))
+        .await?;
     host.run("test -s /var/lib/raftpool/data/FORMAT").await?;
     operator.follow("docs/setup/single-node.md", "2. Install Raftpool", 1).await?;
     operator.configure(1, "node = { id = 6, data_directory = '/srv/pool/data' }").await?;
     let host = operator.host(1);
-    recover(host, RESTORE, 6, &format!("/root/{backup}")).await?;
+    recover(host, RESTORE, 6, &format!("/opt/private/{backup}")).await?;
     diagnose(host).await?;
     let payouts = operator.site(1, "/api/v1/payouts").await?;
     ensure!(payouts["items"].as_array().map(Vec::len) == Some(3), "{payouts}");
@@ -215,7 +217,7 @@ async fn recover(host: &Machine, runbook: &str, node: u64, backup: &str) -> Resu
         let command = line
             .replace("CONFIG", CONFIG)
             .replace("NODE", &node.to_string())
-            .replace("DIRECTORY", &format!("/root/ca-{node}"))
+            .replace("DIRECTORY", &format!("/opt/ca-{node}"))
             .replace("CERTIFICATES", "/etc/raftpool/certificates")
             .replace("CLUSTER_ID", &cluster_id)
             .replace("BACKUP", backup);

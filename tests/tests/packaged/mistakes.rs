@@ -30,7 +30,7 @@ pub async fn upgrade_with_an_unknown_key(host: &Machine, version: &str) -> Resul
 /// The node's user could do all of this outside the service.
 pub async fn exceed_the_sandbox(operator: &Operator) -> Result<()> {
     let host = operator.host(1);
-    host.run(&format!("cp {CONFIG} /root/good; install -d -o raftpool /home/backups")).await?;
+    host.run(&format!("cp {CONFIG} /opt/good; install -d -o raftpool /home/backups")).await?;
     operator.configure(1, "backup.directory = '/home/backups'").await?;
     add_drop_in(host, "PrivateUsers=yes\nInaccessiblePaths=/etc/raftpool/tls").await?;
     let report = problems(host).await?;
@@ -45,12 +45,12 @@ pub async fn exceed_the_sandbox(operator: &Operator) -> Result<()> {
     let report = problems(host).await?;
     host.run(&format!("mount /mnt/disk; {}; {RESTART}", advice(&report, "install -d")?)).await?;
     host.until(&format!("raftpool backup create {CONFIG}")).await?;
-    host.run(&format!("cp /root/good {CONFIG}; {RESTART}")).await.map(drop)
+    host.run(&format!("cp /opt/good {CONFIG}; {RESTART}")).await.map(drop)
 }
 
 pub async fn start_without_address_or_volume(operator: &Operator) -> Result<()> {
     let host = operator.host(1);
-    host.run(&format!("for _ in 1 2 3 4 5 6; do {RESTART}; done; cp {CONFIG} /root/good")).await?;
+    host.run(&format!("for _ in 1 2 3 4 5 6; do {RESTART}; done; cp {CONFIG} /opt/good")).await?;
     operator.configure(1, "api.additional_listen = ['10.77.0.101:80']").await?;
     host.error(RESTART).await?;
     let doctor = format!("{{ raftpool doctor {CONFIG} || true; }}");
@@ -59,7 +59,7 @@ pub async fn start_without_address_or_volume(operator: &Operator) -> Result<()> 
     host.run("ip address add 10.77.0.101/32 dev lo").await?;
     operator.wait_until_ready(1).await?;
 
-    host.run(&format!("systemctl stop raftpool; cp /root/good {CONFIG}")).await?;
+    host.run(&format!("systemctl stop raftpool; cp /opt/good {CONFIG}")).await?;
     let stopped = host.error(&format!("raftpool payout status {CONFIG}")).await?;
     let as_root = host.error(&format!("raftpool run {CONFIG}")).await?;
     let start = advice(&stopped, "systemctl")?;
@@ -71,7 +71,7 @@ pub async fn start_without_address_or_volume(operator: &Operator) -> Result<()> 
 
     host.run(&format!("echo 'unknown = 1' >>{CONFIG}")).await?;
     host.error(RESTART).await?;
-    host.run(&format!("systemctl is-failed raftpool; cp /root/good {CONFIG}; {start}")).await?;
+    host.run(&format!("systemctl is-failed raftpool; cp /opt/good {CONFIG}; {start}")).await?;
     operator.wait_until_ready(1).await
 }
 
