@@ -32,13 +32,16 @@ pub enum Release {
     Second,
     /// 0.3.0, the third commit in `tests/earlier-releases`.
     Third,
-    /// 0.4.0, the commit in `tests/previous-release`.
+    /// 0.4.0, the fourth commit in `tests/earlier-releases`.
+    Fourth,
+    /// 0.5.0, the commit in `tests/previous-release`.
     Previous,
 }
 
 impl Release {
     /// Every release, oldest first.
-    pub const ALL: [Self; 4] = [Self::First, Self::Second, Self::Third, Self::Previous];
+    pub const ALL: [Self; 5] =
+        [Self::First, Self::Second, Self::Third, Self::Fourth, Self::Previous];
 
     /// Returns the version as it appears in the changelog.
     pub fn version(self) -> &'static str {
@@ -46,7 +49,8 @@ impl Release {
             Self::First => "0.1.0",
             Self::Second => "0.2.0",
             Self::Third => "0.3.0",
-            Self::Previous => "0.4.0",
+            Self::Fourth => "0.4.0",
+            Self::Previous => "0.5.0",
         }
     }
 
@@ -56,8 +60,15 @@ impl Release {
             Self::First => 2,
             Self::Second => 3,
             Self::Third => 11,
-            Self::Previous => 12,
+            Self::Fourth => 12,
+            Self::Previous => 13,
         }
+    }
+
+    /// Returns whether the release disconnects a miner whose scheme is withdrawn. The others keep
+    /// the miner, and the ledger rejects its shares.
+    pub fn disconnects_unpaid_miners(self) -> bool {
+        !matches!(self, Self::First | Self::Second | Self::Third | Self::Fourth)
     }
 
     /// Returns the release's binary, or `None` if this clone lacks the commit to build it and the

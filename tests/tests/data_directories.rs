@@ -46,7 +46,7 @@ enum Contents {
 }
 
 /// The previous release must be last.
-const RECORDED: [Recording; 4] = [
+const RECORDED: [Recording; 5] = [
     Recording {
         name: "version-3",
         store_format: 3,
@@ -69,6 +69,12 @@ const RECORDED: [Recording; 4] = [
         name: "release-0.4.0",
         store_format: 3,
         finalized_version: 12,
+        contents: Contents::Coins,
+    },
+    Recording {
+        name: "release-0.5.0",
+        store_format: 3,
+        finalized_version: 13,
         contents: Contents::Coins,
     },
 ];

@@ -168,8 +168,8 @@ impl UpgradeFixture {
     }
 }
 
-/// Two miners on one node. The second one's scheme was disabled after it connected, so the ledger
-/// rejects part of each batch that contains shares of both.
+/// Two miners on one node. The second one's scheme was disabled after it connected, so unless the
+/// node disconnects it, the ledger rejects part of each batch that contains shares of both.
 struct MinerPair {
     node: u64,
     paid: ScriptedMiner,
@@ -222,6 +222,18 @@ impl MinerPair {
         Ok(())
     }
 
+    /// Checks that the node closes the second miner's connection, and names the reason.
+    async fn check_unpaid_is_disconnected(mut self) -> Result<()> {
+        let closed = tokio::time::timeout(HEALING_DEADLINE, async {
+            loop {
+                if let Err(error) = self.unpaid.read_within(JOB_PAUSE).await {
+                    return error.to_string();
+                }
+            }
+        });
+        ensure_contains(&closed.await?, "scheme solo is not offered")
+    }
+
     /// Adds the miners' results to the load's tallies, so that the audit includes them.
     fn record_tallies(self, load: &Load) {
         let names = Self::names(self.node);
@@ -248,6 +260,11 @@ async fn restart_with(pool: &ClusterPool, member: &Member, program: &Path) -> Re
 #[tokio::test(flavor = "multi_thread")]
 async fn an_upgrade_from_the_previous_release_and_back_loses_no_share_and_no_job() -> Result<()> {
     upgrade_and_roll_back(Release::Previous).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_upgrade_from_the_fourth_release_and_back_loses_no_share_and_no_job() -> Result<()> {
+    upgrade_and_roll_back(Release::Fourth).await
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -333,6 +350,11 @@ async fn nodes_of_the_previous_release_and_this_one_work_under_either_leader() -
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn nodes_of_the_fourth_release_and_this_one_work_under_either_leader() -> Result<()> {
+    mixed_cluster(Release::Fourth).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn nodes_of_the_third_release_and_this_one_work_under_either_leader() -> Result<()> {
     mixed_cluster(Release::Third).await
 }
@@ -347,11 +369,20 @@ async fn nodes_of_the_first_release_and_this_one_work_under_either_leader() -> R
     mixed_cluster(Release::First).await
 }
 
-/// The third node is stopped, so each target needs the vote of a leader of the other release whose
-/// lease is still valid.
 #[tokio::test(flavor = "multi_thread")]
 async fn transfer_between_the_previous_release_and_this_one_takes_one_election() -> Result<()> {
-    let Some(old) = Release::Previous.program()? else {
+    transfer_in_both_directions(Release::Previous).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn transfer_between_the_fourth_release_and_this_one_takes_one_election() -> Result<()> {
+    transfer_in_both_directions(Release::Fourth).await
+}
+
+/// The third node is stopped, so each target needs the vote of a leader of the other release whose
+/// lease is still valid.
+async fn transfer_in_both_directions(release: Release) -> Result<()> {
+    let Some(old) = release.program()? else {
         return Ok(());
     };
     let files = UpgradeBinaries::launchers(&old)?;
@@ -399,6 +430,9 @@ async fn mixed_cluster(release: Release) -> Result<()> {
     if release.command_version() < COMMAND_VERSION {
         let first_old = (1..=3).find(|id| *id != early.id).context("an old one")?;
         fixture.assert_finalize_blocked(&early, first_old)?;
+    } else {
+        // The rollback below must then still work.
+        pool.retry_command(&["finalize"], &[]).await?;
     }
 
     let mut pairs = Vec::new();
@@ -406,17 +440,11 @@ async fn mixed_cluster(release: Release) -> Result<()> {
         pairs.push(MinerPair::connect(&member).await?);
     }
     early.process.apply_settings("schemes = [\"pplns\"]")?;
-    // An upgraded node releases the miner instead of rejecting its shares.
-    let upgraded = pairs.iter().position(|pair| pair.node == early.id).context("no pair")?;
-    let mut released = pairs.remove(upgraded).unpaid;
-    let closed = tokio::time::timeout(HEALING_DEADLINE, async {
-        loop {
-            if let Err(error) = released.read_within(JOB_PAUSE).await {
-                return error.to_string();
-            }
-        }
-    });
-    ensure_contains(&closed.await?, "scheme solo is not offered")?;
+    let disconnects =
+        |pair: &mut MinerPair| pair.node == early.id || release.disconnects_unpaid_miners();
+    for pair in pairs.extract_if(.., disconnects) {
+        pair.check_unpaid_is_disconnected().await?;
+    }
     for leader in [early.id, old_leader] {
         pool.retry_command(&["transfer"], &[&leader.to_string()]).await?;
         ensure!(pool.leader().await? == leader);

@@ -19,6 +19,7 @@ const UNCHANGED = [
   "/start?ref=ABCD2345",
   MINER,
   `${MINER}?tab=workers`,
+  `${MINER}?tab=earnings&view=fees#tabs`,
   `${MINER}?tab=payouts`,
   `${MINER}?tab=settings`,
   `${MINER}/rig-1?range=week`,

@@ -143,7 +143,7 @@ async fn check(release: Release) -> Result<()> {
     schema::check_every_released_field_is_read(release)?;
     let schema = Schema::of(release)?;
     if let Some(program) = release.program_to_record(FIXTURE)? {
-        let recording = record::record(&program, &schema).await?;
+        let recording = record::record(release, &program, &schema).await?;
         check_decoding(&schema, &recording)?;
         release.write_fixture(FIXTURE, &serde_json::to_vec_pretty(&recording)?)?;
     }
@@ -188,8 +188,10 @@ fn check_decoding(schema: &Schema, recording: &Recording) -> Result<()> {
             _ => {}
         }
     }
-    // These RPCs need an unresponsive leader, an expiring certificate or a streaming proxy.
-    missing.retain(|method| !["PreVote", "Renew", "StreamEntries"].contains(&method.as_str()));
+    // These RPCs need an unresponsive leader, an expiring certificate, a proxy that changes its CA,
+    // or one that streams.
+    let unrecorded = ["PreVote", "Renew", "RotateAuthority", "StreamEntries"];
+    missing.retain(|method| !unrecorded.contains(&method.as_str()));
     ensure!(missing.is_empty(), "not recorded: {missing:?}");
     Ok(())
 }
@@ -248,8 +250,14 @@ async fn check_membership(release: Release, replay: &Replay) -> Result<()> {
     .await?;
     check_node_requests(replay).await?;
     check_versions(release, replay).await?;
+    let mut is_third_removed = false;
     for (position, exchange) in replay.exchanges().filter(|(at, _)| *at > transfer) {
+        // A request that node 3 sent before its removal may have completed after it.
+        if is_third_removed && exchange.call.from == 3 {
+            continue;
+        }
         let method = exchange.call.method.as_str();
+        is_third_removed |= method == "ChangeMembers";
         if matches!(method, "Propose" | "ReadIndex" | "ChangeMembers") {
             let (recorded, response) = replay.replay(position).await?;
             let is_same = variant(&response) == variant(&recorded);
@@ -416,5 +424,10 @@ async fn a_node_follows_and_leads_the_recorded_nodes_of_0_3_0() -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_node_follows_and_leads_the_recorded_nodes_of_0_4_0() -> Result<()> {
+    check(Release::Fourth).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_node_follows_and_leads_the_recorded_nodes_of_0_5_0() -> Result<()> {
     check(Release::Previous).await
 }

@@ -16,7 +16,7 @@ use raftpool_tests::devnet::SimulatedNetwork;
 use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::{DEADLINE, MINERS, PoolOptions};
-use raftpool_tests::upgrade::run_cli_with;
+use raftpool_tests::upgrade::{Release, run_cli_with};
 use raftpool_tests::wait;
 use tokio::sync::Mutex;
 
@@ -31,6 +31,7 @@ struct Node {
 }
 
 struct Recorder {
+    release: Release,
     program: PathBuf,
     schema: Schema,
     network: SimulatedNetwork,
@@ -38,12 +39,13 @@ struct Recorder {
     exchanges: Arc<Mutex<Vec<Exchange>>>,
 }
 
-pub async fn record(program: &Path, schema: &Schema) -> Result<Recording> {
+pub async fn record(release: Release, program: &Path, schema: &Schema) -> Result<Recording> {
     // The nodes' logs are kept if the recording fails.
     let mut directory = tempfile::tempdir()?;
     directory.disable_cleanup(true);
     println!("recording in {}", directory.path().display());
     let recorder = Recorder {
+        release,
         program: program.to_owned(),
         schema: schema.clone(),
         network: SimulatedNetwork::start(directory.path(), &PoolOptions::default()).await?,
@@ -155,8 +157,10 @@ impl Recorder {
         std::fs::write(&config, text)?;
         self.run(node, "pool apply --yes").await?;
         submit(&mut paid, 2).await?;
-        unpaid.submit_and_wait(1).await?;
-        ensure_contains(&unpaid.rejected.concat(), "scheme solo is not offered")?;
+        if !self.release.disconnects_unpaid_miners() {
+            unpaid.submit_and_wait(1).await?;
+            ensure_contains(&unpaid.rejected.concat(), "scheme solo is not offered")?;
+        }
         let revoke = format!("token revoke {} 00112233445566ff", MINERS[0]);
         let rejection = run_cli_with(&self.program, &revoke, &config).err();
         ensure_contains(&rejection.context("revoked")?.to_string(), "has no token")?;
