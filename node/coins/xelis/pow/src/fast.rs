@@ -14,6 +14,8 @@ mod v3;
 pub(crate) use chacha::keystream_portable;
 pub(crate) use kernel::Kernel;
 
+use std::hint::select_unpredictable;
+
 use crate::arithmetic::{V2_HALF_WORDS, V3_HALF_WORDS, join};
 use crate::portable::Operands;
 use crate::scratchpad::Word;
@@ -43,11 +45,10 @@ fn common_branch<D: Division>(branch: u64, operands: &Operands) -> u64 {
         11 => D::remainder_of_pair(join(b, c), join(result.rotate_left(r as u32), a | 2)) as u64,
         12 => D::quotient(c, a, b | 4),
         13 => {
-            let high = result.rotate_left(r as u32);
-            let (dividend, divisor) = (join(high, b), join(a, c | 8));
-            // The high words almost always decide the comparison, and are available before `b`.
-            let exceeds = if high == a { dividend > divisor } else { high > a };
-            if exceeds { D::quotient_of_pair(dividend, divisor) } else { a ^ b }
+            let (dividend, divisor) = (join(result.rotate_left(r as u32), b), join(a, c | 8));
+            // Dividing in both cases is cheaper than a jump that is mispredicted half the time.
+            let quotient = D::quotient_of_pair(dividend, divisor);
+            select_unpredictable(dividend > divisor, quotient, a ^ b)
         }
         // The high word of a product; partial products above 2^128 are discarded.
         14 => mul_high(a, c).wrapping_add(b.wrapping_mul(c)),

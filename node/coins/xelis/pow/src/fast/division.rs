@@ -10,12 +10,8 @@ use crate::arithmetic::{isqrt_v3, join};
 /// First number whose version 3 root is not the integer square root: (2^32 - 1)^2.
 const INEXACT_ROOTS_START: u64 = 0xffff_fffe_0000_0001;
 
-/// Smallest divisor for which the check of an estimated digit is treated as ambiguous.
-///
-/// An estimate is off by one only when the exact quotient is close to an integer; the wrong
-/// remainder then lies within 2^45 + 2^32 of zero or of the divisor. It wraps into the range of
-/// valid remainders only if the divisor is that close to 2^64, and this bound leaves an ample
-/// margin.
+/// Smallest divisor for which a wrong remainder could wrap into the valid range: 2^64 - 2^48.
+/// See [`verify`].
 const AMBIGUOUS_DIVISORS_START: u64 = 0xffff_0000_0000_0000;
 
 /// A division strategy. Unless noted otherwise, methods are exact for every nonzero divisor.
@@ -41,8 +37,9 @@ pub(crate) trait Division {
     /// `number % divisor`.
     fn remainder_narrow(number: u64, divisor: u64) -> u64;
 
-    /// Estimates `number / divisor`. Off by at most one while the quotient is below 2^50.
-    fn quotient_narrow(number: u64, divisor: u64) -> u64;
+    /// Estimates `number / divisor`: the exact ratio, with a relative error below 2^-50, rounded
+    /// down. May return `None` if that needs 64 bits.
+    fn quotient_narrow(number: u64, divisor: u64) -> Option<u64>;
 
     /// `dividend % divisor`.
     #[inline(always)]
@@ -68,12 +65,13 @@ pub(crate) trait Division {
 #[inline(always)]
 fn divide_pair<D: Division + ?Sized>(dividend: u128, divisor: u128) -> Option<(u64, u128)> {
     let divisor_high = (divisor >> 64) as u64;
-    // Below this range the quotient may exceed 2^32; above it, a negative remainder could look
-    // valid.
+    // In this range the quotient is at most 2^32, so ignoring the low words moves the remainder by
+    // less than 2^97, and the estimate's error by less than 2^78. The argument of `verify` then
+    // holds for the high word of the remainder.
     if !((1 << 32)..AMBIGUOUS_DIVISORS_START).contains(&divisor_high) {
         return None;
     }
-    let quotient = D::quotient_narrow((dividend >> 64) as u64, divisor_high);
+    let quotient = D::quotient_narrow((dividend >> 64) as u64, divisor_high)?;
     let remainder = dividend.wrapping_sub(divisor.wrapping_mul(u128::from(quotient)));
     (remainder < divisor).then_some((quotient, remainder))
 }
@@ -111,8 +109,8 @@ impl Division for Hardware {
     }
 
     #[inline(always)]
-    fn quotient_narrow(number: u64, divisor: u64) -> u64 {
-        number / divisor
+    fn quotient_narrow(number: u64, divisor: u64) -> Option<u64> {
+        number.checked_div(divisor)
     }
 }
 
@@ -170,51 +168,63 @@ impl Division for Estimated {
 
     #[inline(always)]
     fn remainder_narrow(number: u64, divisor: u64) -> u64 {
-        let quotient = (number as f64 / divisor as f64) as u64;
-        let remainder = number.wrapping_sub(quotient.wrapping_mul(divisor));
-        if remainder < divisor && divisor < AMBIGUOUS_DIVISORS_START {
-            remainder
-        } else {
-            remainder_plain(u128::from(number), u128::from(divisor)) as u64
+        let estimate = truncate(number as f64 / divisor as f64);
+        match estimate.and_then(|quotient| verify(number, quotient, divisor)) {
+            Some(remainder) => remainder,
+            None => remainder_plain(u128::from(number), u128::from(divisor)) as u64,
         }
     }
 
     #[inline(always)]
-    fn quotient_narrow(number: u64, divisor: u64) -> u64 {
-        (number as f64 / divisor as f64) as u64
+    fn quotient_narrow(number: u64, divisor: u64) -> Option<u64> {
+        // The divisor is available first, so its inverse is computed while the number loads.
+        truncate(number as f64 * (1.0 / divisor as f64))
     }
 }
 
-/// Returns the low word of the quotient and the remainder, if all three estimated digits are
-/// correct.
+/// Returns the low word of the quotient and the remainder, if both estimated digits are correct.
+///
+/// This is long division in base 2^32, whose first digit may be wider. Each of the two dividends is
+/// below 2^96, and its estimate ignores the low 32 bits and rounds at most four times by 2^-53. The
+/// error is thus below 2^46 + 2^32 in units of the dividend, as [`verify`] requires.
 #[inline(always)]
-fn divide_estimated(high: u64, low: u64, divisor: u64) -> Option<(u64, u64)> {
-    // Small divisors are rare in random input, and their first digit would not fit the estimate.
-    if !((1 << 40)..AMBIGUOUS_DIVISORS_START).contains(&divisor) {
-        return None;
+pub(super) fn divide_estimated(high: u64, low: u64, divisor: u64) -> Option<(u64, u64)> {
+    const BASE: f64 = (1u64 << 32) as f64;
+    // The first digit does not wait for the inverse, which is ready in time for the second.
+    let upper = truncate(high as f64 * BASE / divisor as f64)?;
+    let inverse = BASE / divisor as f64;
+    let carried = verify(high << 32 | low >> 32, upper, divisor)?;
+    let lower = truncate(carried as f64 * inverse)?;
+    let remainder = verify(carried << 32 | low & 0xffff_ffff, lower, divisor)?;
+    Some((upper << 32 | lower, remainder))
+}
+
+/// Returns the remainder if `quotient` is exact, given only the low word of the dividend.
+///
+/// `quotient` must be `(dividend + error) / divisor`, rounded down, for an error below 2^48 in
+/// magnitude. `dividend - quotient * divisor` is then between -2^48 and `divisor + 2^48`. If it is
+/// negative, it wraps to more than 2^64 - 2^48; otherwise it does not wrap. For a divisor below that
+/// limit, its low word is therefore less than the divisor only if it is the true remainder.
+#[inline(always)]
+fn verify(dividend_low: u64, quotient: u64, divisor: u64) -> Option<u64> {
+    let remainder = dividend_low.wrapping_sub(quotient.wrapping_mul(divisor));
+    (remainder < divisor && divisor < AMBIGUOUS_DIVISORS_START).then_some(remainder)
+}
+
+/// Rounds a non-negative estimate down, or returns `None` unless it is below 2^63.
+///
+/// The processor predicts this check, whereas it would wait for the saturation of an `as` cast.
+#[inline(always)]
+pub(super) fn truncate(estimate: f64) -> Option<u64> {
+    const LIMIT: f64 = (1u64 << 63) as f64;
+    if estimate.abs() < LIMIT {
+        // SAFETY: the comparison is false for NaN, the infinities and every value beyond `i64`.
+        #[allow(unsafe_code, reason = "the safe cast saturates, which lengthens the critical path")]
+        let whole = unsafe { estimate.to_int_unchecked::<i64>() };
+        Some(whole as u64)
+    } else {
+        None
     }
-    let inverse = 1.0 / divisor as f64;
-    let (_, first) = estimate_digit(high, high as f64 * inverse, divisor);
-    let (upper, second) = next_digit(first, low >> 32, divisor, inverse);
-    let (lower, third) = next_digit(second, low & 0xffff_ffff, divisor, inverse);
-    // Check once at the end. A wrong intermediate remainder invalidates all later digits.
-    let exact = first < divisor && second < divisor && third < divisor;
-    exact.then_some(((upper << 32).wrapping_add(lower), third))
-}
-
-/// Estimates the next 32 bits of the quotient: `(carried * 2^32 + digits) / divisor`.
-#[inline(always)]
-fn next_digit(carried: u64, digits: u64, divisor: u64, inverse: f64) -> (u64, u64) {
-    let estimate = carried as f64 * (4_294_967_296.0 * inverse);
-    // The estimate ignores the incoming digits, which add less than 2^-8 to the quotient. If that
-    // crosses an integer, the remainder check fails.
-    estimate_digit((carried << 32).wrapping_add(digits), estimate, divisor)
-}
-
-#[inline(always)]
-fn estimate_digit(dividend: u64, estimate: f64, divisor: u64) -> (u64, u64) {
-    let quotient = estimate as u64;
-    (quotient, dividend.wrapping_sub(quotient.wrapping_mul(divisor)))
 }
 
 /// Computes the version 3 square root, with a fast path for all but the largest numbers.
@@ -222,11 +232,11 @@ fn estimate_digit(dividend: u64, estimate: f64, divisor: u64) -> (u64, u64) {
 pub(crate) fn isqrt_v3_fast(number: u64) -> u64 {
     /// 2^52 - 1/2. Adding it moves the root, rounded down, into the low bits of the sum.
     const SHIFT: f64 = 4_503_599_627_370_495.5;
-    const LOW_BITS: u64 = (1 << 52) - 1;
-    let root = ((number as f64).sqrt() + SHIFT).to_bits() & LOW_BITS;
+    let root = ((number as f64).sqrt() + SHIFT).to_bits() & 0xffff_ffff;
     // The rare wrong roots (squares rounded the other way, and zero) take a cold branch, which
-    // keeps this check off the critical path.
-    let is_root = number.wrapping_sub(root.wrapping_mul(root)) <= 2 * root;
+    // keeps this check off the critical path. It is exact for any 32-bit candidate: if the square
+    // exceeds the number, the difference wraps to at least 2^33 - 1, which is more than `2 * root`.
+    let is_root = number.wrapping_sub(root * root) <= 2 * root;
     if is_root && number < INEXACT_ROOTS_START { root } else { isqrt_v3_rare(number) }
 }
 

@@ -4,7 +4,7 @@
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
 
-use super::division::{Estimated, Hardware, isqrt_v3_fast};
+use super::division::{Estimated, Hardware, divide_estimated, isqrt_v3_fast, truncate};
 use super::*;
 use crate::arithmetic::isqrt_v3;
 use crate::{Algorithm, Hasher, WORK_SIZE, portable};
@@ -93,6 +93,73 @@ fn divisions_of_pairs_match_the_operators() {
     check_division_of_pairs::<Estimated>(random);
 }
 
+/// Returns a distance of any magnitude below 2^50, which covers the error of every estimate.
+fn small_distance(random: &mut StdRng) -> u64 {
+    random.random::<u64>() >> random.random_range(14..64)
+}
+
+/// Puts the remainder of each digit next to zero or to the divisor, where an estimate is off by
+/// one, and the divisor next to 2^64, where the wrong remainder wraps.
+#[test]
+fn estimates_next_to_an_integer_give_exact_divisions() {
+    let random = &mut seeded(7);
+    for _ in 0..TUPLES {
+        let divisor = match random.random_range(0..3) {
+            0 => u64::MAX - small_distance(random),
+            1 => small_distance(random).max(1),
+            _ => edge_value(random).max(1),
+        };
+        let wide = u128::from(divisor);
+        let offset = i128::from(small_distance(random)) * random.random_range(-1..=1);
+        let whole = join(edge_value(random), random.random());
+        let near_multiple = |number: u128| (number - number % wide).wrapping_add_signed(offset);
+        for dividend in [near_multiple(whole >> 32) << 32, near_multiple(whole)] {
+            let (high, low) = ((dividend >> 64) as u64, dividend as u64);
+            assert_eq!(
+                (Estimated::quotient(high, low, divisor), Estimated::remainder(high, low, divisor)),
+                ((dividend / wide) as u64, (dividend % wide) as u64),
+                "{dividend:#x} by {divisor:#x}"
+            );
+        }
+        let number = near_multiple(whole >> 64) as u64;
+        let remainder = Estimated::remainder_narrow(number, divisor);
+        assert_eq!(remainder, number % divisor, "{number:#x} by {divisor:#x}");
+    }
+}
+
+/// The fallback would hide wrong estimates from the other tests.
+#[test]
+fn random_divisions_rarely_need_the_fallback() {
+    let random = &mut seeded(8);
+    let fallbacks = (0..TUPLES)
+        .filter(|_| divide_estimated(random.random(), random.random(), random.random()).is_none())
+        .count();
+    assert!(fallbacks < TUPLES / 5000, "{fallbacks} of {TUPLES}");
+}
+
+#[test]
+fn truncation_rejects_estimates_beyond_63_bits() {
+    let limit = (1u64 << 63) as f64;
+    assert_eq!(truncate(1f64.next_down()), Some(0));
+    assert_eq!(truncate(limit.next_down()), Some((1 << 63) - 1024));
+    for estimate in [limit, f64::MAX, f64::MIN, f64::INFINITY, f64::NAN] {
+        assert_eq!(truncate(estimate), None, "{estimate}");
+    }
+}
+
+#[test]
+fn roots_next_to_squares_match_the_definition() {
+    let around_powers = (10..32).flat_map(|bits| (1u64 << bits) - 1000..(1 << bits) + 1000);
+    for root in (0..1000).chain(around_powers).chain((1 << 32) - 20_000..1 << 32) {
+        // The conversion to floating point rounds the largest numbers by up to 1024.
+        for distance in [0, 1, 2, 1023, 1024, 1025, 2048] {
+            for number in [(root * root).wrapping_sub(distance), root * root + distance] {
+                assert_eq!(isqrt_v3_fast(number), isqrt_v3(number), "{number}");
+            }
+        }
+    }
+}
+
 #[test]
 fn roots_match_the_definition() {
     let random = &mut seeded(3);
@@ -140,6 +207,20 @@ fn branches_match_the_definition() {
     let random = &mut seeded(4);
     check_branches::<Hardware>(random);
     check_branches::<Estimated>(random);
+}
+
+#[test]
+fn branch_13_matches_the_definition_when_its_operands_are_nearly_equal() {
+    let random = &mut seeded(9);
+    for _ in 0..10_000 {
+        let (a, c) = (edge_value(random), edge_value(random));
+        for b in [(c | 8) - 1, c | 8, (c | 8).wrapping_add(1)] {
+            let operands = Operands { a, b, c, r: 0, result: a, i: 0, j: 0 };
+            let expected = portable::branch_v3(13, &operands);
+            assert_eq!(v3::branch::<Hardware>(13, &operands), expected, "{operands:?}");
+            assert_eq!(v3::branch::<Estimated>(13, &operands), expected, "{operands:?}");
+        }
+    }
 }
 
 /// Fills scratchpads with numbers whose roots wrap and other edge values, so that one run hits
