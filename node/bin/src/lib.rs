@@ -1,7 +1,8 @@
 //! Data embedded in the binary: the revision, the dashboard and the manual. See [`embedded`].
 //!
 //! These are kept out of the node's library, so that a new commit or an edited page does not
-//! recompile it. The test binary embeds the same data.
+//! recompile it. An edited runbook does, because the API embeds the runbooks of its alerts too. The
+//! test binary embeds the same data.
 
 #![forbid(unsafe_code)]
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]
