@@ -12,7 +12,7 @@ export const DEADLINE_MS = 180_000;
 const MINER_LOAD_PERCENT = 5;
 const DIFFICULTIES = {
   RAFTPOOL__STRATUM__STARTING_DIFFICULTY: "30",
-  RAFTPOOL__STRATUM__MINIMUM_DIFFICULTY: "10",
+  RAFTPOOL__STRATUM__MINIMUM_DIFFICULTY: "30",
 };
 /** At this network difficulty, about every second share is a block. */
 const EASY_DIFFICULTY = 60;

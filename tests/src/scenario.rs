@@ -20,6 +20,7 @@ pub fn hashing_options() -> PoolOptions {
     PoolOptions {
         network_difficulty: NETWORK_DIFFICULTY,
         stable_depth: 6,
+        // Only earlier releases grant this. On so easy a network, the limit on shares is 1.
         share_difficulty: 4,
         hashing: true,
         ..PoolOptions::default()

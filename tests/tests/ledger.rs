@@ -77,7 +77,7 @@ async fn pps_earnings_are_journaled_and_exports_replay() -> Result<()> {
     let settled = |response: &Value| (response["is_handed_out"] == json!(true)).then_some(());
     mine_until(&pool, "the block is settled", &path, settled).await?;
 
-    // At network difficulty 24, a share of difficulty 4 earns a sixth of a block, less 2 %.
+    // At network difficulty 24, every share has the minimum difficulty of 1. The fee is 2 %.
     let statement = pool.api(&format!("/api/v1/miners/{}/statement", MINERS[1])).await?;
     let entries = statement["items"].as_array().context("no statement")?;
     let paid = entries.iter().find(|entry| entry["kind"] == "work_paid");
@@ -88,7 +88,7 @@ async fn pps_earnings_are_journaled_and_exports_replay() -> Result<()> {
     let reserve = pool.api("/api/v1/reserve").await?;
     let block = atomic(&reserve["reserve"]["expected_income_atomic"]).context("no income")?;
     // The reward decreases by a few units with every block.
-    let expected = block * 3 * 4 * 98 / 24 / 100;
+    let expected = block * 3 * 98 / 24 / 100;
     ensure!(
         (expected..expected + 10).contains(&earned),
         "{earned} where {expected} or a little more is due"

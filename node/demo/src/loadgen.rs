@@ -102,8 +102,8 @@ pub struct LoadgenArgs {
     /// --low-difficulty, which none of their shares meets
     #[arg(long, value_name = "PERCENT", default_value_t = 0.0)]
     low_percent: f64,
-    /// Difficulty requested by the miners that submit low-difficulty shares; the pool caps it at
-    /// the network difficulty
+    /// Difficulty requested by the miners that submit low-difficulty shares; the pool limits it to
+    /// a small part of the network difficulty
     #[arg(long, value_name = "DIFFICULTY", default_value_t = 1_000_000_000)]
     low_difficulty: u64,
     /// Percentage of shares with a malformed job ID or nonce

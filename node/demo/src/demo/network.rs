@@ -322,7 +322,7 @@ password_file = "../wallet-password"
 [stratum]
 listen = ["127.0.0.1:{stratum}"]
 starting_difficulty = 300
-minimum_difficulty = 50
+minimum_difficulty = 300
 target_share_interval_ms = 3000
 verifier_threads = 1
 [payout]

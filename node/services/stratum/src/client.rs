@@ -106,8 +106,10 @@ pub struct Client {
 
 #[derive(Default)]
 struct Payment {
-    /// The terms of the next job.
-    next: PaymentTerms,
+    /// The terms of the next job; `None` until the client is authorized.
+    next: Option<PaymentTerms>,
+    /// The window that limits the next job's difficulty.
+    window_milli: u32,
     /// The scheme of the newest job sent.
     sent_scheme: Option<Scheme>,
 }
@@ -204,21 +206,24 @@ impl Client {
         Some(difficulty)
     }
 
-    pub(crate) fn set_payment_terms(&self, terms: PaymentTerms) {
-        self.payment.lock().next = terms;
+    pub(crate) fn set_payment_terms(&self, terms: PaymentTerms, window_milli: u32) {
+        let mut payment = self.payment.lock();
+        payment.next = Some(terms);
+        payment.window_milli = window_milli;
     }
 
-    /// Returns the payment terms for a job that is being sent.
-    pub(crate) fn next_payment_terms(&self) -> PaymentTerms {
+    /// Returns the payment terms for a job that is being sent, and the window that limits it.
+    pub(crate) fn next_payment_terms(&self) -> Option<(PaymentTerms, u32)> {
         let mut payment = self.payment.lock();
-        payment.sent_scheme = Some(payment.next.scheme);
-        payment.next
+        let terms = payment.next?;
+        payment.sent_scheme = Some(terms.scheme);
+        Some((terms, payment.window_milli))
     }
 
     /// Returns whether a change of scheme is waiting for the next job.
     pub(crate) fn is_scheme_outdated(&self) -> bool {
         let payment = self.payment.lock();
-        payment.sent_scheme.is_some_and(|sent| sent != payment.next.scheme)
+        payment.sent_scheme.zip(payment.next).is_some_and(|(sent, next)| sent != next.scheme)
     }
 
     /// Returns a measure of the worker's hashrate; 0 until the client is authorized.

@@ -32,7 +32,8 @@ pub struct StratumConfig {
     pub starting_difficulty: u64,
     /// Lowest difficulty that a worker can be assigned or request.
     pub minimum_difficulty: u64,
-    /// Highest difficulty that a worker can be assigned or request.
+    /// Highest difficulty that a worker can be assigned or request. A share is also limited to a
+    /// small part of the PPLNS window.
     pub maximum_difficulty: u64,
     /// Target interval between shares from one worker.
     pub target_share_interval_ms: u64,
@@ -74,6 +75,9 @@ pub struct StratumConfig {
     /// their shares are hashed on the connection's task.
     #[serde(skip)]
     pub is_simulated: bool,
+    /// Minimum number of shares that fill the PPLNS window.
+    #[serde(skip)]
+    pub window_shares_min: u64,
     /// Maximum time from connecting to being subscribed and authorized.
     #[serde(skip)]
     pub hello_timeout_ms: u64,
@@ -161,6 +165,7 @@ impl Default for StratumConfig {
             listeners: Vec::new(),
             certificate: None,
             is_simulated: false,
+            window_shares_min: 1_024,
             hello_timeout_ms: 20_000,
             idle_timeout_ms: 600_000,
             write_timeout_ms: 10_000,

@@ -65,9 +65,10 @@ impl<C: Coin> Context<C> {
     /// Call it exactly once for each job that is sent. The miner must not be able to know the job's
     /// work before this call, not even from another connection.
     pub fn terms_for(&self, client: &Client, job: &C::Job) -> Option<JobTerms> {
-        let shortest = self.shared.shortest_interval.get();
-        let difficulty = client.next_difficulty(shortest, job.share_difficulty_max())?;
-        Some(JobTerms { difficulty, payment: client.next_payment_terms() })
+        let (payment, window_milli) = client.next_payment_terms()?;
+        let limit = self.shared.share_limit.at(job.share_difficulty_max(), window_milli);
+        let difficulty = client.next_difficulty(self.shared.shortest_interval.get(), limit)?;
+        Some(JobTerms { difficulty, payment })
     }
 }
 

@@ -14,6 +14,7 @@ use crate::abuse::connection_limits::ConnectionLimits;
 use crate::abuse::new_workers::NewWorkers;
 use crate::availability::Availability;
 use crate::client::Client;
+use crate::difficulty::limit::ShareLimit;
 use crate::difficulty::load::ShortestInterval;
 use crate::login::authorize::Authorizer;
 use crate::login::guard::LoginGuard;
@@ -49,6 +50,7 @@ pub(crate) struct Shared {
     pub(crate) bans: Arc<Bans>,
     pub(crate) new_workers: Arc<NewWorkers>,
 
+    pub(crate) share_limit: ShareLimit,
     pub(crate) shortest_interval: ShortestInterval,
     pub(crate) block_claims: Arc<BlockClaims>,
     pub(crate) responder: Arc<Responder>,

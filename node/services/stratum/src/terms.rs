@@ -15,6 +15,7 @@ use tokio::time::{Instant, MissedTickBehavior};
 use tokio_util::sync::CancellationToken;
 
 use crate::client::ConnectionInfo;
+use crate::difficulty::limit::limiting_window_milli;
 use crate::server::disconnect::DisconnectReason;
 use crate::shared::Shared;
 
@@ -82,13 +83,14 @@ fn refresh(shared: &Shared) -> Result<(), ReadError> {
         let Some(offer) = view.offer()? else {
             return Ok(());
         };
+        let window_milli = limiting_window_milli(&offer.settings);
         for client in &clients {
             let Some(account) = client.account.get() else {
                 continue;
             };
             let preferred = view.preferred_scheme(&account.address)?;
             match offer.terms(scheme_choice(account.scheme, preferred, &client.info)) {
-                Ok(terms) => client.set_payment_terms(terms),
+                Ok(terms) => client.set_payment_terms(terms, window_milli),
                 Err(reason) => {
                     let signal = client.disconnect_signal();
                     signal.trigger(DisconnectReason::Unavailable, reason.to_string());

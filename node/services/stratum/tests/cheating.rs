@@ -4,7 +4,7 @@
 //! strategy mines against two real servers with one ledger. Its earnings are compared with those of a
 //! twin, who submits the same hashes at once, and whose earnings this file calculates.
 
-mod rig;
+pub mod rig;
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -160,6 +160,8 @@ impl Game {
         cluster.command(1, credit_shares(1, shares));
         let start_node = async |node_id| {
             let mut config = config();
+            // The choice between difficulties must stay open on this small network.
+            config.window_shares_min = 1;
             // A cheat can avoid bans by changing its names.
             config.bans.shares_min = 1_000;
             // The verifier threads do not follow the clock that waiting advances.

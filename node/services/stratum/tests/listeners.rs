@@ -230,7 +230,7 @@ async fn logins_of_other_pools_select_solo_and_a_starting_difficulty() {
     let mut dotted = listener(Protocol::STRATUM, Encryption::Plain);
     dotted.difficulty_after_dot = true;
     let pool = Pool::configured(|config| config.listeners.push(dotted)).await;
-    pool.new_template(template_of(101, 1_000));
+    pool.new_template(template_of(101, 100_000));
     let mut usual = pool.connect().await;
     usual.login(&format!("{OTHER_MINER}.7"), "x").await;
     assert_eq!(usual.next_job().await.difficulty, 1, "a worker's name");
@@ -250,8 +250,8 @@ async fn listener_overrides_difficulty_and_scheme() {
     solo.starting_difficulty = Some(7);
     solo.default_scheme = Some(Scheme::Solo);
     let pool = Pool::configured(|config| config.listeners.push(solo)).await;
-    // The network difficulty caps the share difficulty, so it must be higher.
-    pool.new_template(template_of(101, 1_000));
+    // The network difficulty limits the share difficulty, so it must be much higher.
+    pool.new_template(template_of(101, 100_000));
     let mut usual = pool.connect().await;
     let mut special = Client::connect(pool.server.local_addresses()[1]).await;
     let mut chooser = Client::connect(pool.server.local_addresses()[1]).await;

@@ -12,6 +12,7 @@ mod cheating;
 mod connection_limits;
 mod difficulty;
 mod durability;
+mod earnings;
 mod hostile;
 mod listeners;
 mod new_workers;

@@ -93,6 +93,8 @@ impl Pool {
             minimum_difficulty: 1,
             job_refresh_ms: 600_000,
             target_share_interval_ms: 30_000,
+            // On the tests' small networks, a share may be a whole block.
+            window_shares_min: 1,
             unverified_shares_per_ip_max: 64,
             grace_heights: 0,
             ..with_queue_limits(StratumConfig::new(vec![([127, 0, 0, 1], 0).into()]))

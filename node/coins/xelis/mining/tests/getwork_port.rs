@@ -100,7 +100,7 @@ async fn listed_proxy_supplies_client_address() {
 #[tokio::test]
 async fn url_selects_scheme_and_difficulty() {
     let pool = Pool::with(port(Encryption::Plain)).await;
-    pool.new_template(template_of(101, 1_000));
+    pool.new_template(template_of(101, 100_000));
     let http = pool.serve_http().await;
     for (path, difficulty, worker) in [
         (format!("/getwork/{MINER}/rig1+9"), 9, "rig1"),

@@ -164,7 +164,7 @@ async fn second_authorize_must_use_same_address() {
 #[tokio::test]
 async fn second_authorize_with_different_settings_is_rejected() {
     let pool = Pool::start().await;
-    pool.new_template(template_of(101, 1_000));
+    pool.new_template(template_of(101, 100_000));
     let mut client = pool.miner(MINER, "scheme=solo,d=2").await;
     let cases = [
         ("x", None),

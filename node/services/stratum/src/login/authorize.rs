@@ -21,6 +21,7 @@ use crate::abuse::new_workers::{NewWorkers, WorkerKey};
 use crate::abuse::reputation::Reputation;
 use crate::abuse::shedding::LoadShedder;
 use crate::client::{Account, Client, ConnectionInfo};
+use crate::difficulty::limit::limiting_window_milli;
 use crate::difficulty::vardiff::{Vardiff, VardiffTarget};
 use crate::login::guard::{Credentials, LoginGuard};
 use crate::login::referral::Referral;
@@ -39,6 +40,7 @@ pub struct Grant {
     pub(crate) account: Account,
     pub(crate) vardiff: Vardiff,
     pub(crate) payment: PaymentTerms,
+    pub(crate) window_milli: u32,
     /// `None` if the ledger does not know the worker, and 0 if it has no difficulty for it.
     pub(crate) stored_difficulty: Option<u64>,
     pub(crate) credentials: Credentials,
@@ -53,7 +55,7 @@ impl Grant {
         let _ = client.protocol.set(protocol);
         client.is_known.store(self.stored_difficulty.is_some(), Ordering::Relaxed);
         client.reported_difficulty.store(self.stored_difficulty.unwrap_or(0), Ordering::Relaxed);
-        client.set_payment_terms(self.payment);
+        client.set_payment_terms(self.payment, self.window_milli);
         *client.vardiff.lock() = Some(self.vardiff);
         tracing::debug!(
             connection = client.id, remote = %client.info.remote,
@@ -154,6 +156,7 @@ impl Authorizer {
             },
             vardiff,
             payment,
+            window_milli: limiting_window_milli(&stored.offer.settings),
             stored_difficulty,
             credentials: stored.credentials,
             reputation: stored.reputation,

@@ -32,6 +32,7 @@ use crate::availability::Availability;
 use crate::coin::Coin;
 use crate::config::{StratumConfig, Verification};
 use crate::context::Context;
+use crate::difficulty::limit::ShareLimit;
 use crate::difficulty::load::ShortestInterval;
 use crate::difficulty::vardiff::VardiffTarget;
 use crate::error::StratumError;
@@ -219,6 +220,10 @@ fn build<C: Coin>(
         guard,
         bans,
         new_workers,
+        share_limit: ShareLimit {
+            window_shares_min: config.window_shares_min,
+            minimum_difficulty: config.minimum_difficulty,
+        },
         shortest_interval: ShortestInterval::default(),
         block_claims: Arc::default(),
         responder,

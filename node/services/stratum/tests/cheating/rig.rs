@@ -1,4 +1,4 @@
-//! A cheating miner's connection, in any XELIS protocol.
+//! A miner's connection, in any XELIS protocol.
 
 use raftpool_ledger::command::Scheme;
 use raftpool_ledger::view::scheme_name;
@@ -91,6 +91,15 @@ impl Rig {
             Self::Stratum(client, jobs) => client.work(jobs.last().unwrap(), 0),
             Self::Getwork(client) => client.job.as_ref().unwrap().work,
             Self::Xatum(client) => client.job.as_ref().unwrap().work,
+        }
+    }
+
+    /// Returns the difficulty of the newest job.
+    pub fn difficulty(&self) -> u64 {
+        match self {
+            Self::Stratum(client, _) => client.difficulty,
+            Self::Getwork(client) => client.job.as_ref().unwrap().difficulty,
+            Self::Xatum(client) => client.job.as_ref().unwrap().difficulty,
         }
     }
 
