@@ -202,7 +202,8 @@ impl Session {
 
     /// Returns the extra nonce that a stratum miner receives when it subscribes.
     pub fn extra_nonce(&self) -> [u8; 32] {
-        self.context.coin().extra_nonces.numbered(self.detached.client.id())
+        let connection = self.detached.client.id();
+        self.context.coin().extra_nonces.numbered(connection, connection)
     }
 
     /// Handles one line or message and returns all resulting output, including share responses.

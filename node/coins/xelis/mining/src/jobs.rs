@@ -22,8 +22,9 @@ use tokio::time::Instant;
 use super::parents::Parents;
 use super::spelling::Spelling;
 use super::work::Work;
+use crate::offsets::SentJob;
 use crate::stratum::messages;
-use crate::stratum::sent_jobs::{SentJob, SentJobs};
+use crate::stratum::sent_jobs::SentJobs;
 
 /// Lets operators filter all mining server logs by `raftpool_stratum`.
 const LOG_TARGET: &str = "raftpool_stratum::xelis::jobs";

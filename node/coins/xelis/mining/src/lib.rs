@@ -26,6 +26,7 @@ pub mod fuzzing;
 mod getwork;
 mod jobs;
 mod listeners;
+mod offsets;
 mod parents;
 mod sent_works;
 mod spelling;

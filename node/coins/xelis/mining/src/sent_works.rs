@@ -2,6 +2,10 @@
 //!
 //! Several jobs may share a work hash, so the extra nonce identifies the job. It is fixed before
 //! hashing, so a miner cannot choose the terms that best fit a hash.
+//!
+//! xelis-mining-proxy gives each of its stratum rigs one job's extra nonce for all later jobs. With
+//! an extra nonce that was issued for another work hash, the [timestamp](crate::offsets) identifies
+//! the job instead. Either way, a given work can only ever have one set of terms.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -9,8 +13,8 @@ use std::sync::Arc;
 use raftpool_coin_traits::Job as _;
 use raftpool_stratum::JobTerms;
 
-use super::extra_nonce::{ExtraNonces, FIXED_SIZE, number_in};
 use super::jobs::Job;
+use super::offsets::SentJob;
 use super::work::Work;
 
 /// Maximum number of jobs tracked. A connection receives a job for each template and after each
@@ -30,8 +34,8 @@ pub(crate) enum InvalidWork {
     Expired(u64),
     #[error("the miner key in the work is not the pool's key")]
     WrongKey,
-    #[error("the extra nonce does not match the job; only its last four bytes may be changed")]
-    WrongExtraNonce,
+    #[error("with the extra nonce of an earlier job, the timestamp must not be changed")]
+    ChangedTimestamp,
     #[error("the timestamp is {0} ms earlier than that of the block's parents")]
     TimestampTooEarly(u64),
     #[error(
@@ -44,7 +48,7 @@ pub(crate) enum InvalidWork {
 struct SentWork {
     extra_nonce: u64,
     job: Arc<Job>,
-    terms: JobTerms,
+    sent: SentJob,
 }
 
 /// The jobs sent on one connection.
@@ -52,8 +56,6 @@ struct SentWork {
 pub(crate) struct SentWorks {
     /// Newest last.
     known: VecDeque<SentWork>,
-    /// The extra nonce number of the first job ever sent.
-    first: Option<u64>,
     /// The greatest height of any evicted job.
     evicted_height: u64,
 }
@@ -65,10 +67,9 @@ impl SentWorks {
         &mut self,
         extra_nonce: u64,
         job: &Arc<Job>,
-        terms: JobTerms,
+        sent: SentJob,
         oldest_known: u64,
     ) {
-        self.first = self.first.or(Some(extra_nonce));
         while self.known.len() >= SENT_MAX
             || self.known.front().is_some_and(|sent| sent.job.number < oldest_known)
         {
@@ -77,48 +78,43 @@ impl SentWorks {
                 self.evicted_height = self.evicted_height.max(height);
             }
         }
-        self.known.push_back(SentWork { extra_nonce, job: job.clone(), terms });
+        self.known.push_back(SentWork { extra_nonce, job: job.clone(), sent });
     }
 
-    /// Returns the job that `work` belongs to, and the terms it was sent with.
+    /// Returns the job that `work` belongs to, and the terms it was sent with. `number` is that of
+    /// its extra nonce, which was issued on this connection.
     pub(crate) fn find(
         &self,
         work: &Work,
-        extra_nonces: &ExtraNonces,
+        number: u64,
         oldest_known: u64,
     ) -> Result<(Arc<Job>, JobTerms), InvalidWork> {
         let work = &work.0;
         let is_candidate = |sent: &&SentWork| {
             sent.job.number >= oldest_known && sent.job.template.work_hash.0 == work.work_hash
         };
-        let mut candidates = self.known.iter().rev().filter(is_candidate).peekable();
-        let number = number_in(&work.extra_nonce);
-        let is_ours = extra_nonces.numbered(number)[..FIXED_SIZE] == work.extra_nonce[..FIXED_SIZE];
-        let oldest = self.known.front().map_or(u64::MAX, |sent| sent.extra_nonce);
-        let is_evicted = is_ours && (self.first.unwrap_or(u64::MAX)..oldest).contains(&number);
-        let Some(newest) = candidates.peek() else {
-            return Err(if is_evicted {
-                InvalidWork::Expired(self.evicted_height)
-            } else {
-                InvalidWork::JobNotFound
-            });
+        let candidates = || self.known.iter().filter(is_candidate);
+        let is_evicted = self.known.front().is_none_or(|oldest| number < oldest.extra_nonce);
+        let expired = InvalidWork::Expired(self.evicted_height);
+        let Some(first) = candidates().next() else {
+            return Err(if is_evicted { expired } else { InvalidWork::JobNotFound });
         };
-        if work.miner_key != newest.job.miner_key {
+        if work.miner_key != first.job.miner_key {
             return Err(InvalidWork::WrongKey);
         }
-        if !is_ours {
-            return Err(InvalidWork::WrongExtraNonce);
+        if let Some(own) = candidates().rfind(|sent| sent.extra_nonce == number) {
+            check_timestamp(own, work.timestamp_ms)?;
+            return Ok((own.job.clone(), own.sent.terms));
         }
-        let sent = candidates.find(|sent| sent.extra_nonce == number).ok_or(if is_evicted {
-            InvalidWork::Expired(self.evicted_height)
-        } else if number < oldest {
-            // The work belongs to an earlier connection.
-            InvalidWork::JobNotFound
-        } else {
-            InvalidWork::WrongExtraNonce
-        })?;
-        check_timestamp(&sent.job, work.timestamp_ms)?;
-        Ok((sent.job.clone(), sent.terms))
+        // The evicted job may have had this work hash, and with it other terms.
+        if is_evicted && first.job.height() <= self.evicted_height {
+            return Err(expired);
+        }
+        let later = candidates().find(|later| {
+            later.extra_nonce > number && later.sent.timestamp_ms(&later.job) == work.timestamp_ms
+        });
+        let later = later.ok_or(InvalidWork::ChangedTimestamp)?;
+        Ok((later.job.clone(), later.sent.terms))
     }
 }
 
@@ -126,12 +122,13 @@ impl SentWorks {
 ///
 /// Miners use their own clocks, which may be behind the daemon's. The job's own timestamp is always
 /// valid, even if a parent has pushed it far ahead of the daemon's clock.
-fn check_timestamp(job: &Job, timestamp_ms: u64) -> Result<(), InvalidWork> {
+fn check_timestamp(work: &SentWork, timestamp_ms: u64) -> Result<(), InvalidWork> {
+    let job = &work.job;
     let earliest_ms = job.earliest_ms();
     if timestamp_ms < earliest_ms {
         return Err(InvalidWork::TimestampTooEarly(earliest_ms - timestamp_ms));
     }
-    if timestamp_ms == job.timestamp_ms {
+    if timestamp_ms == work.sent.timestamp_ms(job) {
         return Ok(());
     }
     match timestamp_ms.saturating_sub(job.daemon_now_ms()) {

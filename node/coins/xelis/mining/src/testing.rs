@@ -13,6 +13,7 @@ use tokio::sync::watch;
 
 use crate::XelisDeps;
 use crate::jobs::{Job, JobBoard};
+use crate::offsets::{Offsets, SentJob};
 
 const POOL: &str = "xet:pg6nn3q3fqqaw0h7p689ul4a0tz9z76kkj6ys2umexs08flsrvmsqg4eea0";
 
@@ -70,4 +71,9 @@ pub(crate) fn job(jobs: &JobBoard) -> Arc<Job> {
 
 pub(crate) fn terms(difficulty: u64) -> JobTerms {
     JobTerms { difficulty, ..JobTerms::default() }
+}
+
+/// Returns a job's own part with these terms and no offset.
+pub(crate) fn sent_job(difficulty: u64) -> SentJob {
+    Offsets::default().bind(terms(difficulty), |_| 0)
 }

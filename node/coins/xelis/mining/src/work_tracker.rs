@@ -9,12 +9,18 @@ use raftpool_stratum::{Client, RequestId, RequestRejection, SubmittedShare};
 
 use crate::coin::Context;
 use crate::jobs::Job;
+use crate::offsets::Offsets;
 use crate::sent_works::{InvalidWork, SentWorks};
 use crate::work::{Work, may_meet};
+
+const FOREIGN_EXTRA_NONCE: &str = "job not found: the extra nonce is not from this connection, or \
+    more than its last four bytes were changed; restart the rigs behind xelis-mining-proxy whenever \
+    it has reconnected";
 
 /// Issues work and validates submissions for one connection.
 pub(crate) struct WorkTracker {
     client: Arc<Client>,
+    offsets: Offsets,
     sent: SentWorks,
 }
 
@@ -28,7 +34,7 @@ pub(crate) struct SubmittedWork {
 
 impl WorkTracker {
     pub(crate) fn new(client: Arc<Client>) -> Self {
-        Self { client, sent: SentWorks::default() }
+        Self { client, offsets: Offsets::default(), sent: SentWorks::default() }
     }
 
     /// Returns the work for a job, with a unique extra nonce, and its share difficulty. Returns
@@ -36,10 +42,11 @@ impl WorkTracker {
     pub(crate) fn issue(&mut self, job: &Arc<Job>, context: &Context) -> Option<(Work, u64)> {
         let terms = context.terms_for(&self.client, job)?;
         let number = context.unique_number();
-        let extra_nonce = context.coin().extra_nonces.numbered(number);
-        let work = job.work(0, extra_nonce);
-        let oldest_known = context.coin().jobs.oldest_number();
-        self.sent.record(number, job, terms, oldest_known);
+        let (connection, extra_nonces) = (self.client.id(), &context.coin().extra_nonces);
+        let sent = self.offsets.bind(terms, |draw| extra_nonces.secret_byte(connection, draw));
+        let mut work = job.work(0, extra_nonces.numbered(connection, number));
+        work.0.timestamp_ms = sent.timestamp_ms(job);
+        self.sent.record(number, job, sent, context.coin().jobs.oldest_number());
         Some((work, terms.difficulty))
     }
 
@@ -58,12 +65,13 @@ impl WorkTracker {
             Ok(work) => work,
             Err(message) => return reject(RejectReason::Malformed, message),
         };
-        let found = self.sent.find(
-            &work,
-            &context.coin().extra_nonces,
-            context.coin().jobs.oldest_number(),
-        );
-        let (job, terms) = match found {
+        let extra_nonces = &context.coin().extra_nonces;
+        let Some(number) = extra_nonces.number_of(self.client.id(), &work.0.extra_nonce) else {
+            let reason = RejectReason::JobNotFound;
+            return Err(context.reject_without_fault(&self.client, reason, FOREIGN_EXTRA_NONCE));
+        };
+        let (job, terms) = match self.sent.find(&work, number, context.coin().jobs.oldest_number())
+        {
             Ok(found) => found,
             Err(InvalidWork::JobNotFound) => return Err(context.reject_unknown_job(&self.client)),
             Err(InvalidWork::Expired(height)) => {
@@ -71,12 +79,14 @@ impl WorkTracker {
                 let heights_late = newest.unwrap_or(height).saturating_sub(height);
                 return Err(context.reject_expired_job(&self.client, heights_late));
             }
+            Err(error @ InvalidWork::WrongKey) => {
+                return reject(RejectReason::Malformed, &error.to_string());
+            }
             // A wrong clock does not count towards a ban.
-            Err(error @ (InvalidWork::TimestampTooEarly(_) | InvalidWork::TimestampTooLate(_))) => {
+            Err(error) => {
                 let (reason, message) = (RejectReason::Malformed, error.to_string());
                 return Err(context.reject_without_fault(&self.client, reason, &message));
             }
-            Err(error) => return reject(RejectReason::Malformed, &error.to_string()),
         };
         if let Some(hash) = submission.claimed_hash
             && !may_meet(hash, terms.difficulty)

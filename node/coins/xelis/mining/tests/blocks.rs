@@ -134,7 +134,7 @@ async fn job_is_never_earlier_than_parents_in_any_protocol() {
     let client = pool.miner(MINER, "x").await;
     assert!((parents_ms..parents_ms + 256).contains(&client.job.clone().unwrap().timestamp_ms));
     let client = pool.getwork_miner(MINER, "w").await;
-    assert_eq!(client.job.unwrap().work.timestamp_ms, parents_ms);
+    assert!((parents_ms..parents_ms + 256).contains(&client.job.unwrap().work.timestamp_ms));
 
     let over_tls = Pool::one_port().await;
     let parents_ms = template(101).header.timestamp_ms + 1_900;
@@ -145,7 +145,7 @@ async fn job_is_never_earlier_than_parents_in_any_protocol() {
     while client.job.as_ref().unwrap().work.work_hash != template(101).work_hash.0 {
         client.next_job().await;
     }
-    assert_eq!(client.job.unwrap().work.timestamp_ms, parents_ms);
+    assert!((parents_ms..parents_ms + 256).contains(&client.job.unwrap().work.timestamp_ms));
 }
 
 #[tokio::test]
@@ -167,7 +167,11 @@ async fn block_on_stale_job_is_accepted() {
 
 #[tokio::test]
 async fn share_difficulty_is_capped_at_network_difficulty() {
-    let pool = Pool::start().await;
+    let pool = Pool::configured(|config| {
+        config.minimum_difficulty = 10;
+        config.starting_difficulty = 10;
+    })
+    .await;
     let (mut client, job) = miner_on(&pool, 2, "d=1000").await;
     assert_eq!(job.difficulty, 2);
     pool.new_template(template(102));

@@ -10,5 +10,6 @@ mod clients;
 mod fuzz;
 mod getwork;
 mod getwork_port;
+mod mining_proxy;
 mod sessions;
 mod xatum;

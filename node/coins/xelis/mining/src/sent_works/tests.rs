@@ -4,9 +4,9 @@ use std::time::Duration;
 use raftpool_xelis_chain::MinerWork;
 
 use super::*;
+use crate::extra_nonce::ExtraNonces;
 use crate::jobs::JobBoard;
-use crate::testing::template;
-use crate::testing::terms;
+use crate::testing::{sent_job, template};
 
 const KEY: [u8; 32] = [5; 32];
 const TEMPLATE_MS: u64 = 1_000_000;
@@ -49,8 +49,8 @@ impl Fixture {
         let template = template(height, template_ms, 0);
         let job = self.board.publish(template, timestamp_ms);
         let number = self.next_number();
-        self.sent.record(number, &job, terms(difficulty), self.board.oldest_number());
-        job.work(0, self.nonces.numbered(number)).0
+        self.sent.record(number, &job, sent_job(difficulty), self.board.oldest_number());
+        job.work(0, self.nonces.numbered(0, number)).0
     }
 
     /// Returns the difficulty of `work` after replacing its timestamp.
@@ -61,7 +61,8 @@ impl Fixture {
 
     fn difficulty_of(&self, work: &MinerWork) -> Result<u64, InvalidWork> {
         let oldest = self.board.oldest_number();
-        self.sent.find(&Work(*work), &self.nonces, oldest).map(|(_, terms)| terms.difficulty)
+        let number = self.nonces.number_of(0, &work.extra_nonce).unwrap();
+        self.sent.find(&Work(*work), number, oldest).map(|(_, terms)| terms.difficulty)
     }
 }
 
@@ -92,19 +93,32 @@ async fn changes_to_fixed_fields_are_rejected() {
     let mut changed = work;
     changed.miner_key[31] ^= 1;
     assert_eq!(fixture.difficulty_of(&changed), Err(InvalidWork::WrongKey));
-    for byte in 0..FIXED_SIZE {
-        let mut changed = work;
-        changed.extra_nonce[byte] ^= 1;
-        let found = fixture.difficulty_of(&changed);
-        assert_eq!(found, Err(InvalidWork::WrongExtraNonce), "byte {byte}");
-    }
     let mut changed = work;
     changed.extra_nonce = other.extra_nonce;
     let found = fixture.difficulty_of(&changed);
-    assert_eq!(found, Err(InvalidWork::WrongExtraNonce), "that of another job");
-    changed.extra_nonce = fixture.nonces.numbered(fixture.next_number());
-    let found = fixture.difficulty_of(&changed);
-    assert_eq!(found, Err(InvalidWork::WrongExtraNonce), "that of another connection");
+    assert_eq!(found, Err(InvalidWork::ChangedTimestamp), "that of a later job");
+}
+
+#[tokio::test(start_paused = true)]
+async fn work_with_a_kept_extra_nonce_has_only_one_set_of_terms() {
+    let mut fixture = Fixture::new();
+    let extra_nonce = fixture.send(10, TEMPLATE_MS, 100).extra_nonce;
+    let same_hash = MinerWork { extra_nonce, ..fixture.send(10, TEMPLATE_MS + 1, 200) };
+    let next = MinerWork { extra_nonce, ..fixture.send(11, TEMPLATE_MS, 300) };
+    fixture.send(11, TEMPLATE_MS + 1, 400);
+    assert_eq!(fixture.difficulty_of(&same_hash), Ok(100));
+    assert_eq!(fixture.difficulty_of(&next), Ok(300));
+    assert_eq!(fixture.difficulty_at(next, TEMPLATE_MS + 1), Ok(400));
+    assert_eq!(fixture.difficulty_at(next, TEMPLATE_MS + 2), Err(InvalidWork::ChangedTimestamp));
+
+    // Each share causes a job, so a miner can evict the first one at will.
+    let job = fixture.board.newest().unwrap();
+    for _ in 0..SENT_MAX - 3 {
+        let number = fixture.next_number();
+        fixture.sent.record(number, &job, sent_job(400), 0);
+    }
+    assert_eq!(fixture.difficulty_of(&same_hash), Err(InvalidWork::Expired(10)));
+    assert_eq!(fixture.difficulty_of(&next), Ok(300));
 }
 
 #[tokio::test(start_paused = true)]
@@ -164,23 +178,13 @@ async fn earliest_timestamp_depends_on_tips_not_transactions() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn work_from_earlier_connection_is_job_not_found() {
-    let mut fixture = Fixture::new();
-    let earlier = fixture.send(10, TEMPLATE_MS, 100);
-    fixture.sent = SentWorks::default();
-    assert_eq!(fixture.difficulty_of(&earlier), Err(InvalidWork::JobNotFound));
-    fixture.send(10, TEMPLATE_MS, 100);
-    assert_eq!(fixture.difficulty_of(&earlier), Err(InvalidWork::JobNotFound));
-}
-
-#[tokio::test(start_paused = true)]
 async fn jobs_are_evicted_by_age_and_count() {
     let mut fixture = Fixture::new();
     let old = fixture.send(10, TEMPLATE_MS, 100);
     for _ in 0..2 * SENT_MAX {
         let job = fixture.board.newest().unwrap();
         let number = fixture.next_number();
-        fixture.sent.record(number, &job, terms(100), 0);
+        fixture.sent.record(number, &job, sent_job(100), 0);
     }
     assert_eq!(fixture.sent.known.len(), SENT_MAX);
     assert_eq!(fixture.difficulty_of(&old), Err(InvalidWork::Expired(10)));

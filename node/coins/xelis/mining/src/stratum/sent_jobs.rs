@@ -1,30 +1,8 @@
 //! The terms with which each job was sent on a stratum connection.
-//!
-//! A miner learns its extra nonce before it logs in, and can read the jobs on another connection. It
-//! could hash first, and then choose the address, scheme and difficulty that suit the hash. Not all
-//! miners accept a new extra nonce, so the timestamp ties the work to its terms instead (guarantee
-//! P14): it has a secret offset, which changes whenever the terms do. Work on a guessed offset is
-//! lost 255 times out of 256, far more often than any choice of terms could make up for.
 
 use std::collections::VecDeque;
 
-use raftpool_stratum::JobTerms;
-
-use crate::jobs::Job;
-
-/// The connection's own part of a job.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct SentJob {
-    pub(crate) terms: JobTerms,
-    /// Added to the job's timestamp. Daemons accept a block up to 2000 ms ahead of their clock.
-    offset_ms: u8,
-}
-
-impl SentJob {
-    pub(crate) fn timestamp_ms(self, job: &Job) -> u64 {
-        job.timestamp_ms.saturating_add(self.offset_ms.into())
-    }
-}
+use crate::offsets::SentJob;
 
 /// The jobs sent on a connection. Stores one entry per change of terms.
 #[derive(Debug, Default)]
@@ -37,14 +15,8 @@ pub(crate) struct SentJobs {
 }
 
 impl SentJobs {
-    /// Records that a job is sent. `secret` returns a byte that the miner cannot predict.
-    pub(crate) fn record(
-        &mut self,
-        job: u64,
-        terms: JobTerms,
-        oldest_known: u64,
-        secret: impl FnOnce() -> u8,
-    ) -> SentJob {
+    /// Records that a job is sent.
+    pub(crate) fn record(&mut self, job: u64, sent: SentJob, oldest_known: u64) {
         self.oldest = self.oldest.or(Some(job));
         self.newest = job;
         // Keep the last change before the oldest retained job, because it still applies to that
@@ -52,15 +24,9 @@ impl SentJobs {
         while self.changes.get(1).is_some_and(|(first, _)| *first <= oldest_known) {
             self.changes.pop_front();
         }
-        let offset_ms = match self.newest() {
-            Some(last) if last.terms == terms => return last,
-            // The miner knows the last offset, so the new one must differ.
-            Some(last) => last.offset_ms.wrapping_add(secret().max(1)),
-            None => secret(),
-        };
-        let sent = SentJob { terms, offset_ms };
-        self.changes.push_back((job, sent));
-        sent
+        if self.newest() != Some(sent) {
+            self.changes.push_back((job, sent));
+        }
     }
 
     pub(crate) fn newest(&self) -> Option<SentJob> {
@@ -83,18 +49,16 @@ impl SentJobs {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::testing::terms;
+    use crate::testing::sent_job;
 
     #[test]
     fn job_keeps_the_terms_that_it_was_sent_with() {
         let mut sent = SentJobs::default();
         assert_eq!(sent.find(5), None);
-        let first = sent.record(5, terms(100), 1, || 7);
-        assert_eq!(first, SentJob { terms: terms(100), offset_ms: 7 });
-        assert_eq!(sent.record(6, terms(100), 1, || 8), first);
-        let second = sent.record(9, terms(400), 1, || 0);
-        assert_eq!(second.terms, terms(400));
-        assert_ne!(second.offset_ms, first.offset_ms);
+        let (first, second) = (sent_job(100), sent_job(400));
+        sent.record(5, first, 1);
+        sent.record(6, first, 1);
+        sent.record(9, second, 1);
         assert_eq!(sent.find(4), None, "sent before this connection had a job");
         assert_eq!(sent.find(5), Some(first));
         assert_eq!(sent.find(8), Some(first), "skipped by a slow reader");
@@ -106,10 +70,10 @@ mod tests {
     fn changes_are_dropped_with_their_jobs() {
         let mut sent = SentJobs::default();
         for job in 1..=1_000_u64 {
-            sent.record(job, terms(job), job.saturating_sub(10), || 1);
+            sent.record(job, sent_job(job), job.saturating_sub(10));
         }
         assert!(sent.changes.len() <= 12, "{}", sent.changes.len());
-        assert_eq!(sent.find(990).unwrap().terms, terms(990));
+        assert_eq!(sent.find(990), Some(sent_job(990)));
         assert!(sent.was_sent(1) && sent.was_sent(1_000));
         assert!(!sent.was_sent(0) && !sent.was_sent(1_001));
         assert!(!SentJobs::default().was_sent(0));

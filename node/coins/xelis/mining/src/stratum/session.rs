@@ -14,6 +14,7 @@ use raftpool_stratum::{
 use crate::coin::{Context, Xelis};
 use crate::jobs::{Job, JobLookupError};
 use crate::listeners::loses_lines;
+use crate::offsets::Offsets;
 use crate::spelling::Spelling;
 use crate::stratum::messages::{self, Call, Level, Request};
 use crate::stratum::sent_jobs::SentJobs;
@@ -39,6 +40,7 @@ pub(crate) struct Session {
     malformed_lines: MalformedLines,
     /// Number of requests received before authorization.
     early_requests: u32,
+    offsets: Offsets,
     sent: SentJobs,
     /// Set for miners that may lose a difficulty message.
     resends_difficulty: bool,
@@ -106,8 +108,9 @@ impl LineSession<Xelis> for Session {
             messages::write_set_difficulty(out, terms.difficulty);
         }
         let coin = context.coin();
-        let secret = || coin.extra_nonces.secret_byte(self.client.id(), job.number);
-        let sent = self.sent.record(job.number, terms, coin.jobs.oldest_number(), secret);
+        let secret = |draw| coin.extra_nonces.secret_byte(self.client.id(), draw);
+        let sent = self.offsets.bind(terms, secret);
+        self.sent.record(job.number, sent, coin.jobs.oldest_number());
         messages::copy_notify(out, job.frame(self.spelling), sent.timestamp_ms(job));
         self.has_job = true;
     }
@@ -136,7 +139,7 @@ impl LineSession<Xelis> for Session {
 impl Session {
     pub(crate) fn new(client: Arc<Client>, context: &Context) -> Self {
         Self {
-            extra_nonce: context.coin().extra_nonces.numbered(client.id()),
+            extra_nonce: context.coin().extra_nonces.numbered(client.id(), client.id()),
             client,
             is_subscribed: false,
             spelling: Spelling::default(),
@@ -144,6 +147,7 @@ impl Session {
             authorize_failures: 0,
             malformed_lines: MalformedLines::default(),
             early_requests: 0,
+            offsets: Offsets::default(),
             sent: SentJobs::default(),
             resends_difficulty: false,
             has_job: false,
