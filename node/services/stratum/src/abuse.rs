@@ -3,9 +3,10 @@
 //! The measures escalate, and each affects honest miners less than the next:
 //!
 //! 1. Limits on connections and requests (`connection_limits`).
-//! 2. Making room for productive workers on a full node (`eviction`, `shedding`).
-//! 3. Bans of workers that submit invalid shares (`reputation`, `bans`, `ban_proposer`).
-//! 4. Blocking an IP address on this node (`blocked_addresses`).
+//! 2. Verifying the shares of productive connections first (`standing`).
+//! 3. Making room for productive workers on a full node (`eviction`).
+//! 4. Bans of workers that submit invalid shares (`reputation`, `bans`, `ban_proposer`).
+//! 5. Blocking an IP address on this node (`blocked_addresses`).
 
 pub(crate) mod ban_proposer;
 pub(crate) mod bans;
@@ -17,7 +18,7 @@ pub(crate) mod local_bans;
 pub(crate) mod malformed;
 pub(crate) mod new_workers;
 pub(crate) mod reputation;
-pub(crate) mod shedding;
+pub(crate) mod standing;
 
 use std::collections::HashMap;
 use std::hash::Hash;

@@ -16,6 +16,7 @@ use tokio::time::Instant;
 use crate::abuse::blocked_addresses::Presence;
 use crate::abuse::eviction::Ticket;
 use crate::abuse::reputation::Reputation;
+use crate::abuse::standing::ShareBalance;
 use crate::difficulty::vardiff::Vardiff;
 use crate::login::authorize::Authorizer;
 use crate::login::guard::Credentials;
@@ -82,6 +83,7 @@ pub struct Client {
     pub(crate) credentials: OnceLock<Credentials>,
     /// The worker's reputation. Always set if `account` is.
     pub(crate) reputation: OnceLock<Arc<Reputation>>,
+    pub(crate) balance: ShareBalance,
     /// Whether the connection counts as a good miner of its IP address.
     pub(crate) presence: Presence,
     /// Whether the ledger knows the worker. Reports about unknown workers are withheld, so that an
@@ -174,6 +176,7 @@ impl Client {
             account: OnceLock::new(),
             credentials: OnceLock::new(),
             reputation: OnceLock::new(),
+            balance: ShareBalance::default(),
             presence: Presence::default(),
             is_known: AtomicBool::new(false),
             job_difficulty: AtomicU64::new(0),
@@ -237,13 +240,6 @@ impl Client {
         vardiff.as_ref().is_some_and(|vardiff| vardiff.is_outdated(shortest))
     }
 
-    /// Records a share that was rejected for lack of verification capacity.
-    pub(crate) fn note_unverified(&self, share_difficulty: u64) {
-        if let Some(vardiff) = &mut *self.vardiff.lock() {
-            vardiff.record_unverified(share_difficulty, Instant::now());
-        }
-    }
-
     /// Keeps the difficulty steady after the pool failed to process a share, which is no evidence
     /// of the worker's hashrate.
     pub(crate) fn hold_difficulty(&self) {
@@ -257,17 +253,10 @@ impl Client {
         &self.info.ticket.disconnect
     }
 
-    /// Returns whether the client is trusted and has an accepted share. A known name is not enough,
-    /// because anyone can use it.
+    /// Returns whether the connection's valid shares outweigh its invalid ones. A known name proves
+    /// nothing, because anyone can use it.
     pub(crate) fn is_proven(&self) -> bool {
-        self.accepted.load(Ordering::Relaxed) > 0 && self.is_trusted()
-    }
-
-    /// Returns whether the worker is known and has few enough bad shares to be served with
-    /// priority.
-    pub(crate) fn is_trusted(&self) -> bool {
-        self.is_known.load(Ordering::Relaxed)
-            && self.reputation.get().is_none_or(|reputation| reputation.is_trusted())
+        self.balance.is_positive()
     }
 
     pub(crate) fn shares_in_flight(&self) -> usize {

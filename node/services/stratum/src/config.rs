@@ -100,17 +100,24 @@ pub struct StratumConfig {
     /// Maximum number of requests on a connection before it is authorized.
     #[serde(skip)]
     pub requests_before_authorization_max: u32,
-    /// Maximum number of requests per second that are read from a connection until it has an
-    /// accepted share and a good reputation, after a burst of five times as many. Further requests
+    /// Maximum number of requests per second that are read from a connection until its valid
+    /// shares outweigh its invalid ones, after a burst of five times as many. Further requests
     /// wait in the socket.
     #[serde(skip)]
     pub unproven_requests_per_second: u32,
     /// Maximum number of shares per connection that await a response.
     #[serde(skip)]
     pub shares_in_flight_per_connection: usize,
-    /// Maximum total number of shares that await verification.
+    /// Maximum number of shares that await verification, for each standing of their senders.
     #[serde(skip)]
     pub verification_queue_max: usize,
+    /// How long a share waits for verification before it is rejected. XMRig disconnects when a
+    /// response takes 20 s.
+    #[serde(skip)]
+    pub verification_wait_ms: u64,
+    /// Part of the verifiers' time that suspects may waste.
+    #[serde(skip)]
+    pub invalid_hashing_percent: u32,
     /// Maximum number of verified shares that wait to be batched.
     #[serde(skip)]
     pub credit_queue_max: usize,
@@ -175,7 +182,9 @@ impl Default for StratumConfig {
             requests_before_authorization_max: 32,
             unproven_requests_per_second: 10,
             shares_in_flight_per_connection: 64,
-            verification_queue_max: 2_048,
+            verification_queue_max: 16_384,
+            verification_wait_ms: 8_000,
+            invalid_hashing_percent: 2,
             credit_queue_max: 65_536,
             batch_linger_ms: 3,
             batch_crowd_linger_ms: 50,

@@ -19,7 +19,8 @@ use crate::protocol::rejection::{RejectionKind, RequestRejection};
 use crate::server::broadcast::NewRecipients;
 use crate::server::disconnect::DisconnectReason;
 use crate::share::responder::low_difficulty_message;
-use crate::share::verify::{Task, Validator, Verifier};
+use crate::share::verifier::Verifier;
+use crate::share::verify::Validator;
 use crate::shared::Shared;
 use crate::terms::JobTerms;
 
@@ -28,7 +29,7 @@ pub struct Context<C: Coin> {
     pub(crate) shared: Arc<Shared>,
     pub(crate) coin: Arc<C>,
     /// `None` if shares are not hashed on threads.
-    pub(crate) verifier: Option<Verifier<Task<C>>>,
+    pub(crate) verifier: Option<Verifier<C>>,
     pub(crate) validator: Arc<Validator<C>>,
     pub(crate) new_recipients: NewRecipients<C>,
 }

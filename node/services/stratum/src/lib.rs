@@ -24,7 +24,7 @@
 //! 1. `server::cell` reads a length-limited line through `protocol::lines`.
 //! 2. The coin's session parses it and looks up the job.
 //! 3. `share::submit` checks that the share is not a duplicate, and that not too many are pending.
-//! 4. `share::verify` hashes it on a dedicated thread, fed by `share::fair_queue`.
+//! 4. `share::verify` hashes it on a thread of `share::verifier`, fed by `share::fair_queue`.
 //! 5. `share::credit` adds it to a batch, which `share::proposer` proposes until its outcome is
 //!    known or it times out. `share::blocks` submits and records a block.
 //! 6. `share::responder` sends the response, updates the counters and writes the log line.
@@ -40,13 +40,13 @@
 //!
 //! Protection escalates in four steps, ordered by their cost to honest miners:
 //!
-//! 1. Fair queuing by connection and IP address (`share::fair_queue`).
-//! 2. Reserving the last connection slots for known workers (`abuse::shedding`, `abuse::eviction`).
+//! 1. Verifying proven connections first, and suspects within a budget (`abuse::standing`).
+//! 2. Reserving the last connection slots for known workers (`abuse::eviction`).
 //! 3. Banning workers by their ratio of invalid shares (`abuse::reputation`, `abuse::bans`).
 //! 4. Blocking an IP address on one node (`abuse::blocked_addresses`).
 //!
-//! Worker names are public, so a known name alone earns only a turn in the queue and a connection
-//! slot; a connection is trusted once it has an accepted share. Until a worker's first accepted
+//! Worker names are public, so a known name alone earns only a connection slot; a connection is
+//! proven once it has a valid share. Until a worker's first accepted
 //! share, its rejections are kept only in memory (`abuse::new_workers`), because anyone can create
 //! worker names at no cost. Invalid shares sent under the name of a worker that is mining elsewhere
 //! cause a ban of the sender's IP address. `abuse::ledger_bans` matches the operators' bans of

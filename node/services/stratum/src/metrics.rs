@@ -174,8 +174,8 @@ pub(crate) struct AbuseMetrics {
     pub(crate) bans: IntGaugeVec,
     /// Labeled by the exhausted resource, or by the rank of the evicted connection.
     pub(crate) shed: ByLabel,
-    /// Labeled by the limit that was reached: `connection`, `ip` or `node`; or `hasher` if the
-    /// hasher is unavailable.
+    /// Labeled by the limit that was reached: `connection`, `ip`, `node` or `invalid_shares`; or
+    /// `hasher` if the hasher is unavailable.
     pub(crate) verification_rejected: ByLabel,
 }
 

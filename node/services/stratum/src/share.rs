@@ -1,9 +1,9 @@
 //! The share pipeline, from submission to response.
 //!
-//! Each stage passes ownership to the next: `submit` runs the cheap checks, `verify` hashes the
-//! share and checks the hash, `credit` stores it (or `blocks`, if it is a block), and `responder`
-//! sends the result. A share that is dropped on the way sends an error response from its
-//! destructor.
+//! Each stage passes ownership to the next: `submit` runs the cheap checks, `verifier` queues the
+//! share for a thread, `verify` hashes it and checks the hash, `credit` stores it (or `blocks`, if it
+//! is a block), and `responder` sends the result. A share that is dropped on the way sends an error
+//! response from its destructor.
 
 pub(crate) mod blocks;
 pub(crate) mod claims;
@@ -13,6 +13,7 @@ pub(crate) mod proposer;
 pub(crate) mod reports;
 pub(crate) mod responder;
 pub(crate) mod submit;
+pub(crate) mod verifier;
 pub(crate) mod verify;
 
 use std::sync::Arc;
@@ -59,7 +60,7 @@ pub(crate) struct Share {
 impl Share {
     /// Returns the share's lane in the verification queue.
     fn lane(&self) -> Lane {
-        Lane::of(&self.client)
+        Lane::of(&self.client, &self.responder.bans.failing_sources)
     }
 
     /// Returns the ledger command for the share. It is `None` only without an account, which cannot
@@ -111,39 +112,24 @@ impl Drop for Share {
 
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
-
     use super::*;
     use crate::share::submit::ShareResult;
-    use crate::share::verify::{QueueLimits, Verifier, VerifyFactory};
     use crate::testing;
 
     #[tokio::test]
-    async fn share_that_panics_the_verifier_gets_a_response_and_is_released() {
+    async fn dropped_share_gets_a_response_and_is_released() {
         let (_server, context) = testing::server().await;
-        let (client, mut responder) = testing::client(&context);
-        let verify: VerifyFactory<Share> = Arc::new(|| {
-            Box::new(|share: Share| {
-                let is_second = share.difficulty == 2;
-                if is_second {
-                    assert!(share.seen_shares().credit(share.key));
-                }
-                panic!("made to panic by the test");
-            })
-        });
-        let limits = QueueLimits { queue_max: 10, per_source_max: 10 };
-        let metrics = context.shared.metrics.clone();
-        let verifier = Verifier::start(1, limits, metrics, Arc::default(), verify).unwrap();
+        let (client, mut responses) = testing::client(&context);
         // The first share may be resubmitted; the second was about to be credited.
         for (nonce, remembered) in [(0, None), (1, Some(ShareResult::Uncertain))] {
-            let mut share = testing::task(&context, &client, nonce).share;
-            share.difficulty = 1 + nonce;
+            let share = testing::task(&context, &client, nonce).share;
             let key = share.key;
             share.seen_shares().begin(key);
-            assert!(verifier.push(share.lane(), share).is_none());
-            let respond = tokio::time::timeout(Duration::from_secs(20), responder.recv());
-            let respond = respond.await.unwrap().unwrap();
-            assert_eq!(respond.result.unwrap_err().message, LOST);
+            if remembered.is_some() {
+                assert!(share.seen_shares().credit(key));
+            }
+            drop(share);
+            assert_eq!(responses.recv().await.unwrap().result.unwrap_err().message, LOST);
             assert!(!client.seen_shares.lock().is_in_flight(key));
             assert_eq!(client.seen_shares.lock().find(key), remembered);
         }

@@ -3,7 +3,7 @@
 
 mod coin;
 
-pub(crate) use coin::{NOT_READY, TestCoin, TestJob, WITHDRAWN};
+pub(crate) use coin::{NOT_READY, PANICKING_WORK, TestCoin, TestJob, WITHDRAWN};
 
 use std::sync::Arc;
 

@@ -7,7 +7,7 @@ use raftpool_ledger::command::LiftBan;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::testing::ban_worker;
 use raftpool_stratum::{BanConfig, LocalBanTarget, StratumConfig};
-use raftpool_testkit::{DEADLINE, eventually};
+use raftpool_testkit::eventually;
 use raftpool_xelis_testkit::*;
 use serde_json::Value;
 use tokio::io::AsyncWriteExt;
@@ -370,28 +370,25 @@ async fn rejected_sub_worker_does_not_close_proxy() {
 }
 
 #[tokio::test]
-async fn only_known_workers_are_admitted_while_verifiers_are_busy() {
-    let pool = Pool::configured(|config| config.verification_queue_max = 40).await;
-    let mut known = pool.miner(&worker("known"), "x").await;
-    assert!(is_accepted(&known.share(1).await));
-    let mut flooder = pool.miner(OTHER_MINER, "x").await;
-    let job = flooder.job.clone().unwrap();
-    let mut shed_count = None;
-    let deadline = tokio::time::Instant::now() + DEADLINE;
-    let mut nonce = 0;
-    while shed_count.is_none() {
-        assert!(tokio::time::Instant::now() < deadline, "never busy");
-        let lines = share_lines(&job.id, nonce..nonce + 60);
-        nonce += 60;
-        flooder.send_bytes(lines.as_bytes()).await;
-        let mut new_worker = pool.connect().await;
-        new_worker.send_login(&worker("new"), "x").await;
-        if !new_worker.next_job_or_end().await {
-            shed_count = Some(pool.metric("shed_total", Some("verification")));
+async fn share_that_waits_too_long_is_rejected_and_can_be_resubmitted() {
+    let pool = Pool::configured(|config| config.verification_wait_ms = 20).await;
+    let mut miner = pool.miner(MINER, "d=1").await;
+    let job = miner.job.clone().unwrap();
+    miner.send_bytes(share_lines(&job.id, 0..50).as_bytes()).await;
+    let mut expired = None;
+    for _ in 0..50 {
+        let response = miner.line().await;
+        if !is_accepted(&response) {
+            assert_rejected(&response, 20, "the pool is busy");
+            expired = response["id"].as_u64();
         }
     }
-    assert!(shed_count.is_some_and(|count| count > 0.0));
-    pool.miner(&worker("known"), "x").await;
+    let nonce = expired.expect("50 hashes take longer than the limit");
+    let mut response = miner.share(nonce).await;
+    while !is_accepted(&response) {
+        assert_rejected(&response, 20, "the pool is busy");
+        response = miner.share(nonce).await;
+    }
 }
 
 #[tokio::test]

@@ -128,32 +128,3 @@ async fn overload_raises_fixed_difficulty_and_credits_raised_value() {
     assert!(is_accepted(&client.submit(&job.id, u64::MAX).await));
     assert_eq!(pool.ledger_miner(MINER).unwrap().work, work);
 }
-
-#[tokio::test]
-async fn invalid_share_flood_does_not_raise_honest_difficulty() {
-    let mut config = overloaded();
-    config.verification = Verification::Full;
-    config.bans.invalid_percent = 0;
-    config.unproven_requests_per_second = 100_000;
-    config.target_share_interval_ms = 2_000;
-    let pool = Pool::with(config).await;
-    let mut honest = pool.miner(MINER, "d=64").await;
-    let mut flooder = pool.miner(&worker("flood"), "d=1000000000").await;
-    let utilization = || pool.metric("verification_utilization_ratio", None);
-    let mut nonces = 0..;
-    // The gauge is smoothed, so the regulator has seen several seconds of overload by then.
-    while utilization() < 0.5 {
-        let job = flooder.job.clone().unwrap();
-        let mut last = 0;
-        for nonce in nonces.by_ref().take(32) {
-            last = flooder.send_share(&job.id, nonce).await;
-        }
-        assert!(!is_accepted(&flooder.response(last).await));
-    }
-    let interval_s = pool.metric("share_interval_seconds", None);
-    assert!((1.0..=2.0).contains(&interval_s), "{interval_s}");
-    pool.new_template(template(101));
-    let work_hash = honest.job.clone().unwrap().work_hash;
-    while honest.next_job().await.work_hash == work_hash {}
-    assert_eq!(honest.difficulty, 64);
-}

@@ -160,11 +160,9 @@ async fn share_flood_does_not_starve_other_miners() {
     let pool = Pool::configured(|config| {
         config.shares_in_flight_per_connection = 500;
         config.unproven_requests_per_second = 1_000_000;
-        // A ban could close the connection before the whole flood is read.
-        config.bans.invalid_percent = 0;
     })
     .await;
-    let mut flooder = pool.miner(MINER, "d=1000000").await;
+    let mut flooder = pool.miner(MINER, "d=1").await;
     let job = flooder.job.clone().unwrap();
     let mut honest = pool.miner(OTHER_MINER, "x").await;
     let lines = share_lines(&job.id, 0..400);

@@ -13,6 +13,7 @@ mod connection_limits;
 mod difficulty;
 mod durability;
 mod earnings;
+mod floods;
 mod hostile;
 mod listeners;
 mod new_workers;

@@ -43,17 +43,6 @@ pub struct MoneroDeps {
     pub reconnect_to: Option<(String, u16)>,
 }
 
-/// Shortens the queues, because a RandomX hash takes up to 60 ms and XMRig disconnects when a
-/// response takes 20 s.
-pub fn with_queue_limits(config: StratumConfig) -> StratumConfig {
-    StratumConfig {
-        // Operators cannot change these limits.
-        verification_queue_max: 256,
-        shares_in_flight_per_connection: 32,
-        ..config
-    }
-}
-
 /// Starts the mining server for Monero. It serves jobs as soon as a daemon and the hasher are
 /// available.
 ///

@@ -36,6 +36,6 @@ mod session;
 mod templates;
 mod work;
 
-pub use coin::{MoneroDeps, start, with_queue_limits};
+pub use coin::{MoneroDeps, start};
 pub use feed::{Feed, FeedStatus};
 pub use hasher::Hasher;

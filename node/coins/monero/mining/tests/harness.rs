@@ -15,7 +15,7 @@ use raftpool_ledger::view::LedgerView;
 use raftpool_ledger::{Cluster, Outcome, cluster, compose};
 use raftpool_monero_chain::{Address, Daemon, DaemonSet, Network, coin};
 use raftpool_monero_mining::miner::{Miner, MinerError};
-use raftpool_monero_mining::{Feed, Hasher, MoneroDeps, start, with_queue_limits};
+use raftpool_monero_mining::{Feed, Hasher, MoneroDeps, start};
 use raftpool_stratum::{Availability, NodeIdentity, StratumConfig, StratumDeps, StratumServer};
 use raftpool_testkit::{DEADLINE, TestClock, eventually};
 use serde_json::{Value, json};
@@ -97,7 +97,7 @@ impl Pool {
             window_shares_min: 1,
             unverified_shares_per_ip_max: 64,
             grace_heights: 0,
-            ..with_queue_limits(StratumConfig::new(vec![([127, 0, 0, 1], 0).into()]))
+            ..StratumConfig::new(vec![([127, 0, 0, 1], 0).into()])
         };
         let mut monero = MoneroDeps {
             daemons: set.clone(),

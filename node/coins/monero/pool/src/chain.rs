@@ -99,7 +99,7 @@ impl MoneroChain {
     }
 
     async fn mining_server(&self, deps: MiningDeps) -> anyhow::Result<StratumServer> {
-        let config = raftpool_monero_mining::with_queue_limits(deps.config);
+        let config = deps.config;
         let settings = Settings {
             mode: self.randomx_mode,
             threads: config.verifier_threads,

@@ -3,7 +3,8 @@
 //!
 //! Shares are counted per IP address and worker name, because anyone can use any name. If the
 //! ledger shows that someone else mines under that name, the ban applies only to that IP address
-//! and only on this node. Otherwise it applies to the worker.
+//! and only on this node. Otherwise it applies to the worker. If other rigs at the same IP address
+//! work under that name, only the failing connection is closed.
 //!
 //! Each node decides from its own observations. A ban takes effect locally at once, regardless of
 //! the proposal's outcome, so that a miner that wastes verifier time cannot benefit from a lost
@@ -15,6 +16,7 @@
 
 use std::net::IpAddr;
 use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
 use raftpool_ledger::Clock;
@@ -26,10 +28,12 @@ use tokio::sync::mpsc;
 use crate::abuse::ban_proposer::BanProposer;
 use crate::abuse::blocked_addresses::BlockedAddresses;
 use crate::abuse::reputation::{BanInfo, Counts, Reputation, Reputations, Scope};
+use crate::abuse::standing::FailingSources;
 use crate::client::Client;
 use crate::config::BanConfig;
 use crate::metrics::{Metrics, gauge_value};
 use crate::protocol::rejection::{RejectionKind, RequestRejection};
+use crate::server::connected_workers::ConnectedWorkers;
 use crate::server::disconnect::DisconnectReason;
 use crate::share::proposer::Proposer;
 
@@ -51,6 +55,8 @@ pub(crate) struct Bans {
     pub(super) metrics: Metrics,
     pub(crate) reputations: Reputations,
     pub(super) blocked_addresses: Arc<BlockedAddresses>,
+    pub(crate) failing_sources: FailingSources,
+    connected_workers: Arc<ConnectedWorkers>,
     queue: mpsc::Sender<Arc<Reputation>>,
 }
 
@@ -60,6 +66,7 @@ impl Bans {
     pub(crate) fn new(
         config: BanConfig,
         blocked_addresses: Arc<BlockedAddresses>,
+        connected_workers: Arc<ConnectedWorkers>,
         metrics: Metrics,
         proposer: Proposer,
     ) -> (Arc<Self>, BanProposer) {
@@ -67,6 +74,8 @@ impl Bans {
         let bans = Arc::new(Self {
             reputations: Reputations::new(Duration::from_millis(config.window_ms)),
             blocked_addresses,
+            failing_sources: FailingSources::default(),
+            connected_workers,
             config,
             clock: proposer.clock.clone(),
             cluster: proposer.cluster.clone(),
@@ -144,15 +153,24 @@ impl Bans {
         if !self.exceeds_threshold(counts) {
             return None;
         }
+        let reason = format!(
+            "{} of its {} shares within {} s were invalid",
+            counts.bad,
+            counts.all(),
+            self.config.window_ms / 1_000,
+        );
+        if self.has_working_namesake(client, reputation) {
+            reputation.reset();
+            let is_mostly_rejected = client.rejected.load(Relaxed) > client.accepted.load(Relaxed);
+            if is_mostly_rejected || !client.is_proven() {
+                let message = format!("this rig of worker {} fails: {reason}", reputation.worker);
+                client.disconnect_signal().trigger(DisconnectReason::Banned, message);
+            }
+            return None;
+        }
         let now_ms = self.clock.now_ms();
         let banned = BanInfo {
-            reason: format!(
-                "{} of its {} shares within {} s were invalid",
-                counts.bad,
-                counts.all(),
-                self.config.window_ms / 1_000,
-            )
-            .into(),
+            reason: reason.into(),
             since_ms: now_ms,
             until_ms: now_ms.saturating_add(self.config.duration_ms),
             scope: if self.may_be_impersonated(reputation, counts) {
@@ -167,6 +185,15 @@ impl Bans {
         }
         self.on_worker_banned(client, reputation, &banned);
         Some(self.ban_message(reputation, &banned))
+    }
+
+    /// Returns whether another connection has the same name and IP address, and sends valid shares.
+    fn has_working_namesake(&self, client: &Client, reputation: &Arc<Reputation>) -> bool {
+        self.connected_workers.of(&reputation.address).iter().any(|other| {
+            other.id != client.id
+                && other.is_proven()
+                && other.reputation.get().is_some_and(|other| Arc::ptr_eq(other, reputation))
+        })
     }
 
     /// Returns whether someone else may be using the worker's name: the ledger knows the worker,
@@ -245,6 +272,7 @@ impl Bans {
         let now_ms = self.clock.now_ms();
         self.reputations.prune(now_ms);
         self.blocked_addresses.prune();
+        self.failing_sources.prune();
         let banned = self.reputations.all();
         let banned = banned.iter().filter(|one| one.banned().is_some()).count();
         let gauge = &self.metrics.abuse.bans;

@@ -1,4 +1,4 @@
-//! Tracks the recent share quality of each worker, which determines bans and verification priority.
+//! Tracks the recent share quality of each worker, which determines bans.
 //!
 //! Only rejections that are the miner's fault count. Stale shares, overload, a missing quorum and
 //! unknown jobs of other nodes do not, so a failover never counts against a miner (guarantee P7,
@@ -17,8 +17,6 @@ use tokio::time::Instant;
 const PERIODS: usize = 10;
 /// Maximum number of stored reputations. Any further one lasts only as long as its connection.
 const REPUTATIONS_MAX: usize = 200_000;
-/// Minimum ratio of accepted to bad shares for a worker to be trusted.
-const TRUSTED_FACTOR: u64 = 4;
 
 /// Share counts over a sliding window.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -148,10 +146,9 @@ impl Reputation {
         window.sum()
     }
 
-    /// Returns whether the worker has few enough bad shares to be served with priority.
-    pub(crate) fn is_trusted(&self) -> bool {
-        let Counts { accepted, bad, .. } = self.counts();
-        bad.saturating_mul(TRUSTED_FACTOR) <= accepted
+    /// Forgets the shares counted so far.
+    pub(crate) fn reset(&self) {
+        *self.window.lock() = Window::default();
     }
 
     /// Returns the current ban, which may have expired without being pruned yet.
@@ -175,7 +172,7 @@ impl Reputation {
             is_new
         });
         if is_new {
-            *self.window.lock() = Window::default();
+            self.reset();
         }
         is_new
     }
@@ -183,7 +180,7 @@ impl Reputation {
     /// Replaces the ban with the state from the ledger.
     pub(crate) fn replace_ban(&self, banned: Option<BanInfo>) {
         if banned.is_some() {
-            *self.window.lock() = Window::default();
+            self.reset();
         }
         self.ban.send_if_modified(|current| {
             let is_changed = *current != banned;
@@ -365,24 +362,12 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn bad_shares_remove_trust_and_good_shares_restore_it() {
-        let reputation = Reputations::new(WINDOW).of("xet:a", "rig", OWNER_IP);
-        assert!(reputation.is_trusted());
-        reputation.note_bad();
-        assert!(!reputation.is_trusted());
-        for _ in 0..4 {
-            reputation.note_accepted(7);
-        }
-        assert!(reputation.is_trusted());
-    }
-
-    #[tokio::test(start_paused = true)]
     async fn reputation_is_separate_for_each_ip_address() {
         let reputations = Reputations::new(WINDOW);
         let owner = reputations.of("xet:a", "rig", OWNER_IP);
         let other = reputations.of("xet:a", "rig", OTHER_IP);
         other.note_bad();
-        assert!(owner.is_trusted() && !other.is_trusted());
+        assert_eq!((owner.counts().bad, other.counts().bad), (0, 1));
         other.ban(BanInfo { scope: Scope::WorkerAtSource, ..banned() });
         assert!(owner.banned().is_none());
         let third = IpAddr::from([203, 0, 113, 3]);

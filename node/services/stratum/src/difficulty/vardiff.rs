@@ -74,8 +74,8 @@ pub struct Vardiff {
     interval_factor: f64,
     /// Shares since the last [`Self::demand`].
     new_shares: u32,
-    /// Whether the newest evidence is an unverified share.
-    is_unverified: bool,
+    /// Whether the session has had a valid share.
+    has_share: bool,
     /// Whether a job was sent since the last change. No further change is made until then.
     is_applied: bool,
     /// The difficulty in force since the newest job. If the network difficulty is lower, jobs use
@@ -97,7 +97,7 @@ impl Vardiff {
             fixed: is_fixed.then_some(difficulty),
             interval_factor: 1.0,
             new_shares: 0,
-            is_unverified: false,
+            has_share: false,
             is_applied: false,
             job_difficulty: None,
             evidence: Evidence::default(),
@@ -121,9 +121,9 @@ impl Vardiff {
     }
 
     /// Returns the difficulty to store for the worker's next session. Anyone can use a worker's
-    /// name, so unverified shares must not determine it.
+    /// name, so a session without a valid share must not determine it.
     pub(crate) fn to_store(&self) -> Option<u64> {
-        (!self.is_fixed() && !self.is_unverified).then_some(self.difficulty)
+        (!self.is_fixed() && self.has_share).then_some(self.difficulty)
     }
 
     /// Records that a job with the current difficulty was sent.
@@ -179,14 +179,6 @@ impl Vardiff {
         })
     }
 
-    /// Records a share that could not be verified for lack of capacity. It still counts as
-    /// evidence, or the workers that cause an overload would never be raised. A dishonest miner
-    /// only raises its own difficulty.
-    pub(crate) fn record_unverified(&mut self, share_difficulty: u64, now: Instant) {
-        self.record(share_difficulty, now);
-        self.is_unverified = true;
-    }
-
     /// Records a share that meets the difficulty of its job.
     pub fn record(&mut self, share_difficulty: u64, now: Instant) {
         let Some(job_difficulty) = self.job_difficulty else {
@@ -195,7 +187,7 @@ impl Vardiff {
         self.advance(now);
         self.last_share = now;
         self.new_shares = self.new_shares.saturating_add(1);
-        self.is_unverified = false;
+        self.has_share = true;
         // Shares for the previous job may still arrive after a change. Easier ones count in
         // proportion. A harder one counts as a single share, because it may be luck.
         let weight = share_difficulty as f64 / job_difficulty as f64;

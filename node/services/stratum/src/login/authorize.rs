@@ -19,7 +19,6 @@ use crate::abuse::bans::Bans;
 use crate::abuse::ledger_bans;
 use crate::abuse::new_workers::{NewWorkers, WorkerKey};
 use crate::abuse::reputation::Reputation;
-use crate::abuse::shedding::LoadShedder;
 use crate::client::{Account, Client, ConnectionInfo};
 use crate::difficulty::limit::limiting_window_milli;
 use crate::difficulty::vardiff::{Vardiff, VardiffTarget};
@@ -27,12 +26,15 @@ use crate::login::guard::{Credentials, LoginGuard};
 use crate::login::referral::Referral;
 use crate::login::username::{self, Login};
 use crate::login::{cryptonote, quarantine};
+use crate::metrics::ByLabel;
 use crate::protocol::rejection::{RejectionKind, RequestRejection};
 use crate::server::disconnect::DisconnectReason;
 use crate::server::listener::{PortOptions, Protocol};
 use crate::terms::scheme_choice;
 
 const OTHER_ADDRESS: &str = "this connection is authorized for another address";
+const NEARLY_FULL: &str = "the node is nearly full and reserves its remaining connections for \
+    known workers, use another node";
 
 /// The initial session state of an authorized miner.
 #[derive(Debug)]
@@ -79,7 +81,8 @@ pub(crate) struct Authorizer {
     pub(crate) starting_difficulty: u64,
     pub(crate) guard: Arc<LoginGuard>,
     pub(crate) bans: Arc<Bans>,
-    pub(crate) shedding: LoadShedder,
+    /// Counts the logins that a nearly full node rejects.
+    pub(crate) shed: ByLabel,
     pub(crate) new_workers: Arc<NewWorkers>,
 }
 
@@ -130,8 +133,10 @@ impl Authorizer {
         let choice = scheme_choice(scheme, stored.preferred, info);
         let payment = stored.offer.terms(choice).map_err(reject_scheme)?;
         let is_known = worker.is_some() || former.is_some();
-        if let Some(rejection) = self.shedding.rejection(is_known, &info.ticket) {
-            return Err(rejection);
+        if !info.ticket.try_authorize(is_known) {
+            self.shed.of("connections").inc();
+            let rejection = RequestRejection::other(NEARLY_FULL).with_kind(RejectionKind::Shed);
+            return Err(rejection.and_close(DisconnectReason::Shed));
         }
         quarantine::check(&*self.cluster, address, &login.worker, payment, self.bans.now_ms())?;
         let stored_difficulty = worker.map(|worker| worker.difficulty);

@@ -84,7 +84,7 @@ pub enum RejectionKind {
     Token,
     /// The worker, its address or its network is banned.
     Banned,
-    /// The node reserves its capacity for known workers.
+    /// The node reserves its last connections for known workers.
     Shed,
     /// The pool is not set up, or cannot read its ledger.
     Unavailable,

@@ -79,8 +79,8 @@ impl<C: Coin> Broadcast<C> {
         order
     }
 
-    /// Sorts the connections by hashrate. Anyone can claim a high difficulty, so connections with
-    /// an accepted share come first (guarantee P9).
+    /// Sorts the connections by hashrate. Anyone can claim a high difficulty, so proven
+    /// connections come first (guarantee P9).
     fn rank(&mut self) {
         let order = self.add_new_recipients();
         order.retain(|recipient| recipient.strong_count() > 0);

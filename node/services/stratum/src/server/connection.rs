@@ -207,8 +207,8 @@ impl<C: Coin, D: ProtocolSocket<C>> Connection<C, D> {
         let _ = tokio::time::timeout(self.timeouts.write, self.dialect.close(reason)).await;
     }
 
-    /// Delays the next read if the connection has no accepted share or a bad reputation and sends
-    /// too fast, because each request costs a response. Working miners are unaffected.
+    /// Delays the next read if the connection is not proven and sends too fast, because each request
+    /// costs a response. Working miners are unaffected.
     fn throttle(&mut self) {
         if self.client.is_proven() {
             return;

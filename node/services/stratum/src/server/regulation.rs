@@ -67,14 +67,11 @@ impl Regulation {
         utilization.set(busy + (utilization.get() - busy) * UTILIZATION_MEMORY);
     }
 
-    /// Excludes workers with bad shares: they are served last, and must not raise the difficulty of
-    /// others.
+    /// Counts only proven connections. Logins and invalid shares cost nothing, and must not raise
+    /// the difficulty of others.
     fn demands(&self, now: Instant) -> Vec<Demand> {
         let clients: Vec<_> = self.shared.clients.lock().values().cloned().collect();
-        let demands = clients.iter().filter_map(|client| {
-            let demand = client.vardiff.lock().as_mut()?.demand(now)?;
-            client.reputation.get()?.is_trusted().then_some(demand)
-        });
-        demands.collect()
+        let proven = clients.iter().filter(|client| client.is_proven());
+        proven.filter_map(|client| client.vardiff.lock().as_mut()?.demand(now)).collect()
     }
 }

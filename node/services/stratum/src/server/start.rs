@@ -2,7 +2,7 @@
 
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, AtomicUsize};
+use std::sync::atomic::AtomicU64;
 use std::time::Duration;
 
 use parking_lot::Mutex;
@@ -16,6 +16,7 @@ use tokio_util::task::TaskTracker;
 
 use super::accept::Acceptor;
 use super::broadcast::Broadcast;
+use super::connected_workers::ConnectedWorkers;
 use super::connection::Timeouts;
 use super::handshake::Port;
 use super::listener::Listener;
@@ -27,7 +28,6 @@ use crate::abuse::bans::Bans;
 use crate::abuse::blocked_addresses::BlockedAddresses;
 use crate::abuse::connection_limits::ConnectionLimits;
 use crate::abuse::new_workers::NewWorkers;
-use crate::abuse::shedding::LoadShedder;
 use crate::availability::Availability;
 use crate::coin::Coin;
 use crate::config::{StratumConfig, Verification};
@@ -44,7 +44,8 @@ use crate::share::credit::{BatchLimits, Batcher};
 use crate::share::proposer::Proposer;
 use crate::share::reports::Reports;
 use crate::share::responder::Responder;
-use crate::share::verify::{QueueLimits, Task, Validator, Verifier, VerifyFactory};
+use crate::share::verifier::Verifier;
+use crate::share::verify::Validator;
 use crate::shared::Shared;
 use crate::terms;
 
@@ -190,7 +191,14 @@ fn build<C: Coin>(
     let availability = deps.availability.clone();
     let shed = metrics.abuse.shed.clone();
     let limits = ConnectionLimits::new(config, blocked.clone(), availability.clone(), shed);
-    let (bans, ban_proposer) = Bans::new(config.bans, blocked, metrics.clone(), proposer.clone());
+    let connected_workers = Arc::<ConnectedWorkers>::default();
+    let (bans, ban_proposer) = Bans::new(
+        config.bans,
+        blocked,
+        connected_workers.clone(),
+        metrics.clone(),
+        proposer.clone(),
+    );
     let new_workers = Arc::new(NewWorkers::new(metrics.abuse.new_workers.clone()));
     let guard = Arc::new(LoginGuard::new(deps.clock.clone(), metrics.clone()));
 
@@ -202,19 +210,19 @@ fn build<C: Coin>(
         grace_heights: config.grace_heights,
     });
     let (validator, batcher) = build_validator(config, deps, proposer, &responder, &coin, blocks);
-    let load = Arc::<AtomicUsize>::default();
-    let verifier = start_verifier(config, &metrics, &load, &validator)?;
+    let has_threads = config.verification != Verification::WithoutHashing && !config.is_simulated;
+    let verifier = has_threads.then(|| Verifier::start(config, validator.clone())).transpose()?;
     let shared = Arc::new(Shared {
         cluster: deps.cluster.clone(),
         clock: deps.clock.clone(),
-        authorizer: build_authorizer::<C>(config, deps, coin.clone(), &guard, &responder, load),
+        authorizer: build_authorizer::<C>(config, deps, coin.clone(), &guard, &responder),
         metrics,
         availability,
         drain: CancellationToken::new(),
         connections: TaskTracker::new(),
         next_number: AtomicU64::new(1),
         clients: Mutex::default(),
-        connected_workers: Arc::default(),
+        connected_workers,
         limits,
         rejection_limiter: RejectionLimiter::default(),
         guard,
@@ -246,7 +254,6 @@ fn build_authorizer<C: Coin>(
     payees: Arc<dyn Payees>,
     guard: &Arc<LoginGuard>,
     responder: &Responder,
-    load: Arc<AtomicUsize>,
 ) -> Authorizer {
     Authorizer {
         cluster: deps.cluster.clone(),
@@ -260,11 +267,7 @@ fn build_authorizer<C: Coin>(
         starting_difficulty: config.starting_difficulty,
         guard: guard.clone(),
         bans: responder.bans.clone(),
-        shedding: LoadShedder {
-            load,
-            queue_max: config.verification_queue_max,
-            metrics: responder.metrics.clone(),
-        },
+        shed: responder.metrics.abuse.shed.clone(),
         new_workers: responder.reports.new_workers.clone(),
     }
 }
@@ -305,28 +308,4 @@ fn build_validator<C: Coin>(
         hashes_inline: config.is_simulated && config.verification != Verification::WithoutHashing,
     });
     (validator, batcher)
-}
-
-fn start_verifier<C: Coin>(
-    config: &StratumConfig,
-    metrics: &Metrics,
-    load: &Arc<AtomicUsize>,
-    validator: &Arc<Validator<C>>,
-) -> Result<Option<Verifier<Task<C>>>, StratumError> {
-    if config.verification == Verification::WithoutHashing || config.is_simulated {
-        return Ok(None);
-    }
-    let validator = validator.clone();
-    let verify: VerifyFactory<Task<C>> = Arc::new(move || {
-        let validator = validator.clone();
-        let mut hasher = validator.coin.new_hasher();
-        Box::new(move |task| validator.verify(&mut hasher, task))
-    });
-    let limits = QueueLimits {
-        queue_max: config.verification_queue_max,
-        per_source_max: config.unverified_shares_per_ip_max,
-    };
-    let threads = config.verifier_threads;
-    let metrics = metrics.clone();
-    Verifier::start(threads, limits, metrics, load.clone(), verify).map(Some)
 }

@@ -14,7 +14,7 @@ use super::fair_queue::{Group, Lane};
 
 /// How long a sender's claims wait like other shares after a false one.
 const SUSPENSION: Duration = Duration::from_secs(600);
-/// Number of pending claims from which only connections with an accepted share can add one.
+/// Number of pending claims from which only proven connections can add one.
 const UNPROVEN_MAX: usize = 64;
 
 #[derive(Default)]
@@ -38,7 +38,7 @@ impl BlockClaims {
         let sender = lane.group();
         let mut senders = self.0.lock();
         let is_admitted = !senders.suspended_until.contains_key(&sender)
-            && (lane.is_proven || senders.pending.len() < UNPROVEN_MAX)
+            && (lane.is_proven() || senders.pending.len() < UNPROVEN_MAX)
             && senders.pending.insert(sender);
         is_admitted.then(|| BlockClaim { claims: self.clone(), sender })
     }
@@ -65,9 +65,11 @@ impl Drop for BlockClaim {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::abuse::standing::Standing;
 
     fn lane(connection: u64, host: u8, is_proven: bool) -> Lane {
-        Lane { connection, source: [127, 0, 0, host].into(), is_trusted: true, is_proven }
+        let standing = if is_proven { Standing::Proven } else { Standing::New };
+        Lane { connection, source: [127, 0, 0, host].into(), standing }
     }
 
     #[tokio::test(start_paused = true)]

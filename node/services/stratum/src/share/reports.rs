@@ -164,7 +164,11 @@ mod tests {
         };
         client.account.set(account).unwrap();
         let target = VardiffTarget { interval_ms: 5_000, minimum: 1, maximum: 1_000 };
-        *client.vardiff.lock() = Some(Vardiff::new(target, 500, false, Instant::now()));
+        let now = Instant::now();
+        let mut vardiff = Vardiff::new(target, 500, false, now);
+        vardiff.applied(now);
+        vardiff.record(500, now);
+        *client.vardiff.lock() = Some(vardiff);
         client
     }
 

@@ -65,7 +65,7 @@ impl<C: Coin> Context<C> {
         let JobTerms { difficulty, payment } = terms;
         let key = ShareKey::new(job.number(), C::fingerprint(&work));
         let claim = if self.coin.claims_block(&job, &work) {
-            self.shared.block_claims.admit(Lane::of(client))
+            self.shared.block_claims.admit(Lane::of(client, &self.shared.bans.failing_sources))
         } else {
             None
         };
@@ -93,7 +93,7 @@ impl<C: Coin> Context<C> {
             let is_full =
                 !has_room || client.shares_in_flight() >= self.shared.shares_in_flight_max;
             if is_full && claim.is_none() {
-                client.note_unverified(difficulty);
+                client.hold_difficulty();
                 let rejected = &self.shared.metrics.abuse.verification_rejected;
                 rejected.of("connection").inc();
                 let message = "overloaded: too many pending shares, this share was not checked";
@@ -124,12 +124,7 @@ impl<C: Coin> Context<C> {
                 self.validator.verify(&mut self.coin.new_hasher(), task);
             }
             None => self.validator.credit_if_fresh(task.share, &task.job),
-            Some(verifier) if task.claim.is_some() => verifier.push_urgent(task.share.lane(), task),
-            Some(verifier) => {
-                if let Some((task, crowded)) = verifier.push(task.share.lane(), task) {
-                    self.validator.reject_queue_full(task.share, crowded);
-                }
-            }
+            Some(verifier) => verifier.push(task),
         }
     }
 }
@@ -231,6 +226,15 @@ impl SeenShares {
         self.credited < CREDITED_MAX
     }
 
+    pub(crate) fn has_room_for_rejected(&self) -> bool {
+        self.rejected < REJECTED_MAX
+    }
+
+    /// Returns whether the share's job has been dropped.
+    pub(crate) fn is_expired(&self, key: ShareKey) -> bool {
+        key.job < self.oldest_job
+    }
+
     /// Marks a share as credited. Returns `false` if it already has a result, or if its job has
     /// been dropped, so that duplicates can no longer be detected.
     pub(crate) fn credit(&mut self, key: ShareKey) -> bool {
@@ -239,7 +243,7 @@ impl SeenShares {
         let is_credited = |shares: &HashMap<u128, ShareResult>| {
             matches!(shares.get(&key.work), Some(ShareResult::Credited | ShareResult::Uncertain))
         };
-        if key.job < self.oldest_job || self.by_job.values().any(is_credited) {
+        if self.is_expired(key) || self.by_job.values().any(is_credited) {
             return false;
         }
         let Entry::Vacant(entry) = self.by_job.entry(key.job).or_default().entry(key.work) else {
@@ -254,7 +258,7 @@ impl SeenShares {
     /// once, one may be credited and the other stale.
     pub(crate) fn reject(&mut self, key: ShareKey, reason: RejectReason) {
         self.release(key);
-        if key.job < self.oldest_job || self.rejected >= REJECTED_MAX {
+        if self.is_expired(key) || !self.has_room_for_rejected() {
             return;
         }
         if let Entry::Vacant(entry) = self.by_job.entry(key.job).or_default().entry(key.work) {

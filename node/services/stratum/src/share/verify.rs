@@ -1,16 +1,8 @@
-//! Hashes shares and validates the results.
-//!
-//! The hashing threads are the pool's scarcest resource and its largest attack surface. They are OS
-//! threads outside the network runtime, each with its own hasher. Tasks wait in a [`FairQueue`], so
-//! a flood mostly delays its own sender (guarantee P9, tested in `fair_queue` and by
-//! `share_flood_does_not_starve_other_miners`).
+//! Hashes a share and determines its result.
 
-use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
-use std::thread::JoinHandle;
+use std::time::Duration;
 
-use parking_lot::{Condvar, Mutex};
 use raftpool_coin_traits::{HashError, Mining};
 use raftpool_ledger::command::RejectReason;
 use tokio::sync::mpsc;
@@ -19,18 +11,15 @@ use tokio::time::Instant;
 use super::Share;
 use super::blocks::FoundBlocks;
 use super::claims::BlockClaim;
-use super::fair_queue::{FairQueue, Lane, PushResult};
 use super::responder::{DUPLICATE, Responder, low_difficulty_message};
-use crate::error::StratumError;
-use crate::metrics::{Metrics, gauge_value};
+use crate::abuse::standing::Standing;
 
 const BUSY: &str = "the pool is busy, the share was not checked";
 const BUSY_FOR_ADDRESS: &str =
     "overloaded: too many pending shares from this IP address, this share was not checked";
-
-/// Creates one thread's task handler. It is called on that thread, so that each thread owns its
-/// hasher.
-pub(crate) type VerifyFactory<T> = Arc<dyn Fn() -> Box<dyn FnMut(T)> + Send + Sync>;
+const SUSPECT: &str =
+    "too many invalid shares from this connection or IP address, this share was not checked";
+const EXPIRED: &str = "stale share: the job expired while the share waited for verification";
 
 /// A share and the data that its coin needs to verify it.
 pub(crate) struct Task<C: Mining> {
@@ -41,155 +30,13 @@ pub(crate) struct Task<C: Mining> {
     pub(crate) claim: Option<BlockClaim>,
 }
 
-/// Limits of the verification queue.
-#[derive(Debug, Clone, Copy)]
-pub(crate) struct QueueLimits {
-    /// Maximum total number of tasks.
-    pub(crate) queue_max: usize,
-    /// Maximum number of tasks per IP address.
-    pub(crate) per_source_max: usize,
-}
-
-/// The queue limit that was reached.
+/// The limit of the verification queue that a share has reached.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum QueueFull {
-    /// The queue is full, or the task was evicted.
+pub(crate) enum Overload {
+    /// The queue is full, or the share has waited too long.
     Node,
-    /// The task's IP address has reached its limit.
+    /// The share's IP address has reached its limit.
     Source,
-}
-
-/// The verifier threads and their queue.
-pub(crate) struct Verifier<T> {
-    shared: Arc<Shared<T>>,
-    threads: Mutex<Vec<JoinHandle<()>>>,
-}
-
-struct Shared<T> {
-    state: Mutex<State<T>>,
-    wake: Condvar,
-    verify: VerifyFactory<T>,
-    metrics: Metrics,
-    /// The number of queued tasks.
-    load: Arc<AtomicUsize>,
-}
-
-struct State<T> {
-    queue: FairQueue<(T, std::time::Instant)>,
-    is_stopping: bool,
-}
-
-impl<T> Verifier<T> {
-    pub(crate) fn start(
-        threads: usize,
-        limits: QueueLimits,
-        metrics: Metrics,
-        load: Arc<AtomicUsize>,
-        verify: VerifyFactory<T>,
-    ) -> Result<Self, StratumError>
-    where
-        T: Send + 'static,
-    {
-        let state = State {
-            queue: FairQueue::new(limits.queue_max, limits.per_source_max),
-            is_stopping: false,
-        };
-        let shared = Arc::new(Shared {
-            state: Mutex::new(state),
-            wake: Condvar::new(),
-            verify,
-            metrics,
-            load,
-        });
-        let verifier = Self { shared, threads: Mutex::new(Vec::new()) };
-        for number in 0..threads {
-            let shared = verifier.shared.clone();
-            let thread = std::thread::Builder::new()
-                .name(format!("verifier-{number}"))
-                .spawn(move || shared.run())
-                .map_err(|source| StratumError::SpawnVerifier { number, source })?;
-            verifier.threads.lock().push(thread);
-        }
-        Ok(verifier)
-    }
-
-    /// Queues a task. If there is no room, returns the rejected task, which may be an evicted one.
-    pub(crate) fn push(&self, lane: Lane, task: T) -> Option<(T, QueueFull)> {
-        let pushed = {
-            let mut state = self.shared.state.lock();
-            let pushed = state.queue.push(lane, (task, std::time::Instant::now()));
-            self.shared.report_depth(state.queue.len());
-            pushed
-        };
-        self.shared.wake.notify_one();
-        match pushed {
-            PushResult::Queued => None,
-            PushResult::Displaced((task, _)) | PushResult::Full((task, _)) => {
-                Some((task, QueueFull::Node))
-            }
-            PushResult::SourceFull((task, _)) => Some((task, QueueFull::Source)),
-        }
-    }
-
-    /// Queues a task ahead of the others, and outside their limits.
-    pub(crate) fn push_urgent(&self, lane: Lane, task: T) {
-        self.shared.state.lock().queue.push_urgent(lane, (task, std::time::Instant::now()));
-        self.shared.wake.notify_one();
-    }
-
-    /// Signals the threads to exit once the queue is empty.
-    pub(crate) fn stop(&self) {
-        self.shared.state.lock().is_stopping = true;
-        self.shared.wake.notify_all();
-    }
-
-    /// Blocks until the threads have exited.
-    pub(crate) fn join(&self) {
-        for thread in self.threads.lock().drain(..) {
-            if thread.join().is_err() {
-                tracing::error!("a verifier thread panicked");
-            }
-        }
-    }
-}
-
-impl<T> Drop for Verifier<T> {
-    fn drop(&mut self) {
-        self.stop();
-    }
-}
-
-impl<T> Shared<T> {
-    fn run(&self) {
-        let mut verify = (self.verify)();
-        while let Some((task, queued)) = self.next() {
-            self.metrics.verification_wait.observe(queued.elapsed().as_secs_f64());
-            if catch_unwind(AssertUnwindSafe(|| verify(task))).is_err() {
-                // A share must never kill a verifier. Dropping the share sends its response.
-                tracing::error!("a verifier panicked on a share; the share was dropped");
-                verify = (self.verify)();
-            }
-        }
-    }
-
-    fn report_depth(&self, waiting: usize) {
-        self.load.store(waiting, Ordering::Relaxed);
-        self.metrics.verification_queue.set(gauge_value(waiting));
-    }
-
-    fn next(&self) -> Option<(T, std::time::Instant)> {
-        let mut state = self.state.lock();
-        loop {
-            if let Some(task) = state.queue.pop() {
-                self.report_depth(state.queue.len());
-                return Some(task);
-            }
-            if state.is_stopping {
-                return None;
-            }
-            self.wake.wait(&mut state);
-        }
-    }
 }
 
 /// Determines the result of each share. Runs on the verifier threads, and blocks only for hashing.
@@ -205,41 +52,46 @@ pub(crate) struct Validator<C> {
 }
 
 impl<C: Mining> Validator<C> {
-    /// Hashes a share and passes it to the next stage.
-    pub(crate) fn verify(&self, hasher: &mut C::Hasher, task: Task<C>) {
+    /// Hashes a share and passes it to the next stage. Returns the time of the hash if the sender
+    /// has wasted it.
+    pub(crate) fn verify(&self, hasher: &mut C::Hasher, task: Task<C>) -> Option<Duration> {
         let metrics = &self.responder.metrics;
         let started = std::time::Instant::now();
         let hashed = C::hash(hasher, &task.job, &task.work);
+        let took = started.elapsed();
         // A failure says nothing about the node's capacity, which is derived from this histogram.
         if !matches!(hashed, Err(HashError::Unavailable(_))) {
-            metrics.hash_time.observe(started.elapsed().as_secs_f64());
+            metrics.hash_time.observe(took.as_secs_f64());
         }
-        match hashed {
+        let is_wasted = match hashed {
             Ok(hash) => self.validate(task, &hash),
             Err(HashError::Invalid(message)) => {
                 if let Some(claim) = task.claim {
                     claim.refute();
                 }
-                self.reject_permanently(task.share, RejectReason::Malformed, message);
+                self.reject_invalid(task.share, RejectReason::Malformed, message);
+                true
             }
             Err(HashError::Unavailable(message)) => {
                 metrics.abuse.verification_rejected.of("hasher").inc();
                 self.reject_temporarily(task.share, RejectReason::Overloaded, message);
+                false
             }
-        }
+        };
+        is_wasted.then_some(took)
     }
 
     /// Checks first for a block, regardless of other problems, then the difficulty, then the age.
     /// Garbage for an old job is as expensive to verify as any other, so it must not pass as merely
-    /// stale.
-    fn validate(&self, Task { share, job, work, .. }: Task<C>, hash: &[u8; 32]) {
+    /// stale. Returns whether the hash was wasted.
+    fn validate(&self, Task { share, job, work, .. }: Task<C>, hash: &[u8; 32]) -> bool {
         if self.coin.is_block(&job, hash) {
             if let Some(share) = self.remember(share) {
                 let submissions = self.responder.metrics.block_submissions.clone();
                 let count = Box::new(move |result: &'static str| submissions.of(result).inc());
                 self.blocks.found(share, self.coin.block(&job, &work, count));
             }
-            return;
+            return false;
         }
         if self.checks_difficulty && !C::meets(hash, share.difficulty) {
             tracing::debug!(
@@ -249,15 +101,26 @@ impl<C: Mining> Validator<C> {
                 "difficulty too low"
             );
             let message = low_difficulty_message(share.difficulty);
-            return self.reject_permanently(share, RejectReason::LowDifficulty, message);
+            self.reject_invalid(share, RejectReason::LowDifficulty, message);
+            return true;
+        }
+        // A stale share that cannot be remembered could be repeated indefinitely at no cost.
+        let is_repeatable = self.is_late(&share) && !share.seen_shares().has_room_for_rejected();
+        if is_repeatable {
+            self.note_wasted_hash(&share);
         }
         self.credit_if_fresh(share, &job);
+        is_repeatable
+    }
+
+    fn is_late(&self, share: &Share) -> bool {
+        share.heights_late > self.responder.grace_heights
     }
 
     /// Queues a share for crediting, unless it is stale. Its difficulty has been verified, or is
     /// assumed in benchmarks.
     pub(crate) fn credit_if_fresh(&self, share: Share, job: &C::Job) {
-        if share.heights_late > self.responder.grace_heights {
+        if self.is_late(&share) {
             let message = self.responder.stale_message(share.heights_late);
             return self.reject_permanently(share, RejectReason::Stale, message);
         }
@@ -273,17 +136,15 @@ impl<C: Mining> Validator<C> {
         }
     }
 
-    /// Rejects a share that does not fit into the verification queue.
-    pub(crate) fn reject_queue_full(&self, share: Share, full: QueueFull) {
-        let (bound, message) = match full {
-            QueueFull::Node => ("node", BUSY),
-            QueueFull::Source => ("ip", BUSY_FOR_ADDRESS),
+    /// Rejects a share that the verification queue cannot hold.
+    pub(crate) fn reject_unverified(&self, share: Share, overload: Overload) {
+        let (bound, message) = match (share.lane().standing, overload) {
+            (Standing::Suspect, _) => ("invalid_shares", SUSPECT),
+            (_, Overload::Node) => ("node", BUSY),
+            (_, Overload::Source) => ("ip", BUSY_FOR_ADDRESS),
         };
-        let rejected = &self.responder.metrics.abuse.verification_rejected;
-        rejected.of(bound).inc();
-        share.seen_shares().release(share.key);
-        share.client.note_unverified(share.difficulty);
-        self.responder.reject(share, RejectReason::Overloaded, message);
+        self.responder.metrics.abuse.verification_rejected.of(bound).inc();
+        self.reject_temporarily(share, RejectReason::Overloaded, message);
     }
 
     /// Rejects a share for a reason that is not its fault, so that it may be resubmitted.
@@ -300,13 +161,29 @@ impl<C: Mining> Validator<C> {
         share.waiting_since = Instant::now();
         let is_new = share.seen_shares().credit(share.key);
         if !is_new {
-            self.responder.reject(share, RejectReason::Duplicate, DUPLICATE);
+            if share.seen_shares().is_expired(share.key) {
+                self.responder.reject(share, RejectReason::Stale, EXPIRED);
+            } else {
+                self.responder.reject(share, RejectReason::Duplicate, DUPLICATE);
+            }
             return None;
         }
-        if let Some(vardiff) = &mut *share.client.vardiff.lock() {
+        let client = &share.client;
+        self.responder.bans.failing_sources.note_valid(&client.balance, client.remote().ip());
+        if let Some(vardiff) = &mut *client.vardiff.lock() {
             vardiff.record(share.difficulty, share.waiting_since);
         }
         Some(share)
+    }
+
+    fn reject_invalid(&self, share: Share, reason: RejectReason, message: impl Into<String>) {
+        self.note_wasted_hash(&share);
+        self.reject_permanently(share, reason, message);
+    }
+
+    fn note_wasted_hash(&self, share: &Share) {
+        let client = &share.client;
+        self.responder.bans.failing_sources.note_failed_hash(&client.balance, client.remote().ip());
     }
 
     /// Rejects a share and remembers the reason, so that a resubmission is rejected without
@@ -337,33 +214,27 @@ mod tests {
         assert!(!seen_shares.is_in_flight(key) && seen_shares.find(key).is_none());
     }
 
-    #[test]
-    fn panic_drops_one_task_and_recreates_the_hasher() {
-        let done = Arc::new(Mutex::new(Vec::new()));
-        let sink = done.clone();
-        let verify: VerifyFactory<u64> = Arc::new(move || {
-            let sink = sink.clone();
-            let mut hashes = 0;
-            Box::new(move |task| {
-                hashes += 1;
-                assert_ne!(task, 1, "made to panic by the test");
-                sink.lock().push((task, hashes));
-            })
+    #[tokio::test]
+    async fn share_whose_job_expired_in_the_queue_is_stale_and_not_a_duplicate() {
+        let (_server, context) = testing::server().await;
+        let (client, mut responses) = testing::client(&context);
+        let task = testing::task(&context, &client, 1);
+        client.seen_shares.lock().forget_jobs_before(2);
+        context.validator.credit_if_fresh(task.share, &task.job);
+        let rejection = responses.recv().await.unwrap().result.unwrap_err();
+        assert_eq!(rejection.reason, Some(RejectReason::Stale));
+    }
+
+    #[tokio::test]
+    async fn stale_shares_count_as_wasted_once_they_could_be_repeated() {
+        let (_server, context) = testing::server().await;
+        let (client, _responses) = testing::client(&context);
+        let mut hasher = context.coin.new_hasher();
+        let first_wasted = (1..2_000).find(|work| {
+            let mut task = testing::task(&context, &client, *work);
+            task.share.heights_late = 9;
+            context.validator.verify(&mut hasher, task).is_some()
         });
-        let metrics = testing::metrics();
-        let limits = QueueLimits { queue_max: 10, per_source_max: 10 };
-        let verifier = Verifier::start(1, limits, metrics, Arc::default(), verify).unwrap();
-        for connection in 0..4 {
-            let lane = Lane {
-                connection,
-                source: [127, 0, 0, 1].into(),
-                is_trusted: true,
-                is_proven: true,
-            };
-            assert!(verifier.push(lane, connection).is_none());
-        }
-        verifier.stop();
-        verifier.join();
-        assert_eq!(*done.lock(), [(0, 1), (2, 1), (3, 2)]);
+        assert_eq!(first_wasted, Some(1_025));
     }
 }

@@ -22,6 +22,7 @@ use crate::{
 
 pub(crate) const WITHDRAWN: &str = "unsupported fork";
 pub(crate) const NOT_READY: &str = "the hasher is not ready";
+pub(crate) const PANICKING_WORK: u64 = 0xdead_beef;
 const NETWORK_DIFFICULTY: u64 = 1 << 56;
 
 pub(crate) struct TestJob(pub(crate) u64);
@@ -103,6 +104,7 @@ impl Mining for TestCoin {
         if !is_ready.load(Ordering::Relaxed) {
             return Err(HashError::Unavailable(NOT_READY));
         }
+        assert_ne!(*work, PANICKING_WORK, "made to panic by the test");
         if *work == 0 {
             return Err(HashError::Invalid("wrong hash"));
         }

@@ -63,6 +63,8 @@ impl ShareResult {
         match self {
             Self::Accepted => kind == ShareKind::Valid,
             Self::Rejected { code: None, .. } => kind != ShareKind::Valid,
+            // A pool does not check every share of a miner that sends only invalid ones.
+            Self::Rejected { code: Some(20), .. } if kind == ShareKind::Low => true,
             Self::Rejected { code, .. } => *code == kind.expected_code(),
         }
     }

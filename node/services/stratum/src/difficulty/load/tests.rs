@@ -105,7 +105,7 @@ impl Node {
                     outcome.credited += difficulty as f64;
                     outcome.shares += 1.0;
                 } else {
-                    worker.vardiff.record_unverified(difficulty, at);
+                    worker.vardiff.hold(at);
                     outcome.rejected += difficulty as f64;
                 }
                 at_s += gap_s();
@@ -179,12 +179,4 @@ fn unverified_shares_have_bounded_effect_and_are_not_stored() {
     regulator.note_hashes(100, 1.0);
     let lie = Demand { wanted_per_s: 0.2, expected_per_s: 0.001, shares: u32::MAX };
     assert_eq!(regulator.decide(&[lie; 1_000], 1.0), LONGEST);
-
-    let now = Instant::now();
-    let mut vardiff = Vardiff::new(TARGET, START, false, now);
-    vardiff.applied(now);
-    for _ in 0..10 {
-        vardiff.record_unverified(START, now);
-    }
-    assert!(vardiff.difficulty() > START && vardiff.to_store().is_none());
 }
