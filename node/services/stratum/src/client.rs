@@ -10,13 +10,14 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use raftpool_ledger::command::{RejectReason, Scheme};
 use raftpool_ledger::terms::PaymentTerms;
-use tokio::sync::mpsc;
+use tokio::sync::{Notify, mpsc};
 use tokio::time::Instant;
 
 use crate::abuse::blocked_addresses::Presence;
 use crate::abuse::eviction::Ticket;
 use crate::abuse::reputation::Reputation;
 use crate::abuse::standing::ShareBalance;
+use crate::difficulty::load::Decision;
 use crate::difficulty::vardiff::Vardiff;
 use crate::login::authorize::Authorizer;
 use crate::login::guard::Credentials;
@@ -102,6 +103,10 @@ pub struct Client {
     pub(crate) in_flight: AtomicUsize,
     pub(crate) seen_shares: Mutex<SeenShares>,
     pub(crate) vardiff: Mutex<Option<Vardiff>>,
+    /// Whether the node's load requires a job before the next template.
+    needs_job: AtomicBool,
+    /// Tells the connection's task that the broadcast or the regulator has left work to it.
+    pub(crate) wake: Notify,
     payment: Mutex<Payment>,
     responses: mpsc::UnboundedSender<ShareResponse>,
 }
@@ -188,6 +193,8 @@ impl Client {
             in_flight: AtomicUsize::new(0),
             seen_shares: Mutex::new(SeenShares::default()),
             vardiff: Mutex::new(None),
+            needs_job: AtomicBool::new(false),
+            wake: Notify::new(),
             payment: Mutex::default(),
             responses,
         };
@@ -201,12 +208,25 @@ impl Client {
     }
 
     /// Returns the difficulty for a job that is being sent; `None` until the client is authorized.
-    pub(crate) fn next_difficulty(&self, shortest: Duration, maximum: u64) -> Option<u64> {
+    pub(crate) fn next_difficulty(&self, shortest: Duration, limit: u64) -> Option<u64> {
         let mut vardiff = self.vardiff.lock();
-        let difficulty = vardiff.as_mut()?.next_job(shortest, Instant::now());
-        let difficulty = difficulty.min(maximum).max(1);
+        let difficulty = vardiff.as_mut()?.next_job(shortest, limit, Instant::now());
+        self.needs_job.store(false, Ordering::Relaxed);
         self.job_difficulty.store(difficulty, Ordering::Relaxed);
         Some(difficulty)
+    }
+
+    /// Applies the regulator's decision, and has a job sent if the difficulty cannot wait.
+    pub(crate) fn follow(&self, decision: &Decision) {
+        let mut vardiff = self.vardiff.lock();
+        if vardiff.as_mut().is_some_and(|vardiff| vardiff.follow(decision)) {
+            self.needs_job.store(true, Ordering::Relaxed);
+            self.wake.notify_one();
+        }
+    }
+
+    pub(crate) fn needs_job(&self) -> bool {
+        self.needs_job.load(Ordering::Relaxed)
     }
 
     pub(crate) fn set_payment_terms(&self, terms: PaymentTerms, window_milli: u32) {
@@ -235,9 +255,8 @@ impl Client {
     }
 
     /// Returns whether a difficulty change is waiting for the next job.
-    pub(crate) fn is_difficulty_outdated(&self, shortest: Duration) -> bool {
-        let vardiff = self.vardiff.lock();
-        vardiff.as_ref().is_some_and(|vardiff| vardiff.is_outdated(shortest))
+    pub(crate) fn is_difficulty_outdated(&self) -> bool {
+        self.vardiff.lock().as_ref().is_some_and(Vardiff::is_outdated)
     }
 
     /// Keeps the difficulty steady after the pool failed to process a share, which is no evidence

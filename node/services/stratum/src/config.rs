@@ -28,7 +28,7 @@ pub struct StratumConfig {
     pub listener: Vec<ListenerSection>,
     /// TLS certificate for miner connections.
     pub tls: Option<TlsSection>,
-    /// Initial difficulty for a worker with no history.
+    /// Difficulty for a worker with no history, which its jobs reach from above within seconds.
     pub starting_difficulty: u64,
     /// Lowest difficulty that a worker can be assigned or request.
     pub minimum_difficulty: u64,
@@ -38,7 +38,8 @@ pub struct StratumConfig {
     /// Target interval between shares from one worker.
     pub target_share_interval_ms: u64,
     /// Upper limit to which the node raises the share interval when shares arrive faster than it
-    /// can verify them. 0 disables the adjustment.
+    /// can verify them. 0 disables every adjustment to the load, including the high first difficulty
+    /// of a new worker.
     pub share_interval_max_ms: u64,
     /// Number of share verification threads. 0 uses one per CPU core.
     pub verifier_threads: usize,

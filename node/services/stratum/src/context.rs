@@ -68,7 +68,7 @@ impl<C: Coin> Context<C> {
     pub fn terms_for(&self, client: &Client, job: &C::Job) -> Option<JobTerms> {
         let (payment, window_milli) = client.next_payment_terms()?;
         let limit = self.shared.share_limit.at(job.share_difficulty_max(), window_milli);
-        let difficulty = client.next_difficulty(self.shared.shortest_interval.get(), limit)?;
+        let difficulty = client.next_difficulty(self.shared.load.shortest_interval(), limit)?;
         Some(JobTerms { difficulty, payment })
     }
 }

@@ -34,7 +34,8 @@
 //! Difficulty changes only on statistical evidence. `difficulty::evidence` tests how well the
 //! current difficulty explains each run of recent shares, using a likelihood ratio of Poisson
 //! processes, and `difficulty::vardiff` sets the threshold for a change. `difficulty::load` raises
-//! difficulty under load. `login::authorize` restores a worker's difficulty from the ledger.
+//! difficulty under load, and `difficulty::limit` caps it. `login::authorize` restores a worker's
+//! difficulty from the ledger.
 //!
 //! # Abuse protection
 //!

@@ -40,8 +40,8 @@ pub trait ProtocolSocket<C: Coin>: Send + 'static {
         false
     }
 
-    /// Returns whether a difficulty change resends the newest job instead of waiting for the next
-    /// one.
+    /// Returns whether every change by vardiff or of the scheme resends the newest job. Otherwise
+    /// only the node's load does.
     fn sends_job_on_retarget(&self) -> bool {
         false
     }
@@ -54,7 +54,8 @@ pub trait ProtocolSocket<C: Coin>: Send + 'static {
     /// Writes the response to a share.
     fn response(&mut self, response: ShareResponse);
 
-    /// Writes a job. It runs for every miner during a broadcast, so it must be fast and not block.
+    /// Writes a job, which may be the last one again with other terms. It runs for every miner
+    /// during a broadcast, so it must be fast and not block.
     fn job(&mut self, job: &Arc<C::Job>, context: &Context<C>);
 
     /// Called when the coin withdraws its jobs.

@@ -15,7 +15,7 @@ use crate::abuse::new_workers::NewWorkers;
 use crate::availability::Availability;
 use crate::client::Client;
 use crate::difficulty::limit::ShareLimit;
-use crate::difficulty::load::ShortestInterval;
+use crate::difficulty::load::Load;
 use crate::login::authorize::Authorizer;
 use crate::login::guard::LoginGuard;
 use crate::metrics::Metrics;
@@ -51,7 +51,7 @@ pub(crate) struct Shared {
     pub(crate) new_workers: Arc<NewWorkers>,
 
     pub(crate) share_limit: ShareLimit,
-    pub(crate) shortest_interval: ShortestInterval,
+    pub(crate) load: Arc<Load>,
     pub(crate) block_claims: Arc<BlockClaims>,
     pub(crate) responder: Arc<Responder>,
     pub(crate) reports: Arc<Reports>,

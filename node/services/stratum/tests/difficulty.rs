@@ -1,6 +1,6 @@
 //! Difficulty adjustment as observed by miners.
 
-use raftpool_stratum::{StratumConfig, Verification};
+use raftpool_stratum::{Encryption, StratumConfig, Verification};
 use raftpool_testkit::{eventually, with_timeout};
 use raftpool_xelis_testkit::*;
 
@@ -93,6 +93,7 @@ fn overloaded() -> StratumConfig {
         verification: Verification::CostOnly,
         verifier_threads: 1,
         minimum_difficulty: 64,
+        share_interval_max_ms: 300_000,
         ..config_with_interval(100)
     }
 }
@@ -127,4 +128,44 @@ async fn overload_raises_fixed_difficulty_and_credits_raised_value() {
     work += u128::from(client.difficulty);
     assert!(is_accepted(&client.submit(&job.id, u64::MAX).await));
     assert_eq!(pool.ledger_miner(MINER).unwrap().work, work);
+}
+
+/// Guarantee P11: the first job is hard enough for any rig, and a small one does not wait for the
+/// next template to get an easier one.
+#[tokio::test]
+async fn unknown_worker_descends_to_its_starting_difficulty_in_every_protocol() {
+    let pool = Pool::with_tls(Encryption::Both, |config| {
+        config.verification = Verification::CostOnly;
+        config.starting_difficulty = 100_000;
+        config.share_interval_max_ms = 300_000;
+    })
+    .await;
+    let pool = &pool;
+    let stratum = async {
+        let mut client = pool.miner(MINER, "x").await;
+        let mut jobs = vec![client.job.clone().unwrap()];
+        while client.difficulty > 100_000 {
+            jobs.push(client.next_job().await);
+        }
+        // Each job is other work, and keeps its own difficulty.
+        for job in &jobs {
+            assert!(is_accepted(&client.submit(&job.id, 1).await), "{job:?} of {jobs:?}");
+        }
+        let work: u64 = jobs.iter().map(|job| job.difficulty).sum();
+        assert_eq!(pool.ledger_miner(MINER).unwrap().work, u128::from(work));
+        jobs[0].difficulty
+    };
+    let getwork = async {
+        let mut client = pool.getwork_miner(OTHER_MINER, "getwork").await;
+        let first = client.job.as_ref().unwrap().difficulty;
+        while client.next_job().await.difficulty > 100_000 {}
+        first
+    };
+    let xatum = async {
+        let mut client = pool.xatum_miner("xatum").await;
+        let first = client.job.as_ref().unwrap().difficulty;
+        while client.next_job().await.difficulty > 100_000 {}
+        first
+    };
+    assert_eq!(tokio::join!(stratum, getwork, xatum), (4_000_000, 4_000_000, 4_000_000));
 }

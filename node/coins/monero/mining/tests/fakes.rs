@@ -171,6 +171,8 @@ pub struct HasherState {
     pub recorded: HashMap<Vec<u8>, Hash>,
     /// Makes each call wait for [`FakeHasher::resume`].
     pub is_paused: bool,
+    /// How long each call takes.
+    pub hash_time: std::time::Duration,
     /// The nonces of all calls, in order.
     pub nonces: Vec<Vec<u8>>,
 }
@@ -207,6 +209,8 @@ impl Hasher for FakeHasher {
         if !self.is_ready(seed) {
             return Err(HashError::NotReady);
         }
+        let hash_time = self.0.lock().hash_time;
+        std::thread::sleep(hash_time);
         let mut state = self.0.lock();
         state.nonces.push(blob[39..43].to_vec());
         self.1.wait_while(&mut state, |state| state.is_paused);

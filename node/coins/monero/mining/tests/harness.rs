@@ -19,7 +19,7 @@ use raftpool_monero_mining::{Feed, Hasher, MoneroDeps, start};
 use raftpool_stratum::{Availability, NodeIdentity, StratumConfig, StratumDeps, StratumServer};
 use raftpool_testkit::{DEADLINE, TestClock, eventually};
 use serde_json::{Value, json};
-use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
+use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader, Lines};
 use tokio::net::TcpStream;
 
 use crate::fakes::{Chain, FakeDaemon, FakeHasher};
@@ -41,6 +41,15 @@ pub fn parse_conversation(conversation: &str) -> Vec<(bool, Value)> {
 
 pub fn decode_hex(text: &Value) -> Vec<u8> {
     hex::decode(text.as_str().unwrap()).unwrap()
+}
+
+/// Reads a job's difficulty as XMRig does, from a target of four or eight bytes.
+pub fn difficulty_of(job: &Value) -> u64 {
+    let target = decode_hex(&job["target"]);
+    match <[u8; 4]>::try_from(target.as_slice()) {
+        Ok(compact) => (u32::MAX / u32::from_le_bytes(compact)).into(),
+        Err(_) => u64::MAX / u64::from_le_bytes(target.try_into().unwrap()),
+    }
 }
 
 /// Advances the tokio clock. Verifier threads are not affected.
@@ -93,6 +102,8 @@ impl Pool {
             minimum_difficulty: 1,
             job_refresh_ms: 600_000,
             target_share_interval_ms: 30_000,
+            // Scripts submit far faster than real miners.
+            share_interval_max_ms: 0,
             // On the tests' small networks, a share may be a whole block.
             window_shares_min: 1,
             unverified_shares_per_ip_max: 64,
@@ -196,16 +207,16 @@ impl Pool {
 
     pub async fn socket(&self) -> Socket {
         let stream = TcpStream::connect(self.address()).await.unwrap();
-        Socket(BufReader::new(stream))
+        Socket(BufReader::new(stream).lines())
     }
 }
 
 /// A raw connection for sending arbitrary lines.
-pub struct Socket(BufReader<TcpStream>);
+pub struct Socket(Lines<BufReader<TcpStream>>);
 
 impl Socket {
     pub async fn send(&mut self, line: &str) {
-        self.0.write_all(format!("{line}\n").as_bytes()).await.unwrap();
+        self.0.get_mut().write_all(format!("{line}\n").as_bytes()).await.unwrap();
     }
 
     pub async fn request(&mut self, line: &str) -> Value {
@@ -218,14 +229,10 @@ impl Socket {
         self.request(&request.to_string()).await
     }
 
-    /// Reads the next message, or returns `Null` at end of stream.
+    /// Reads the next message, or returns `Null` at end of stream. Cancel safe.
     pub async fn read(&mut self) -> Value {
-        let mut line = String::new();
-        let read = tokio::time::timeout(DEADLINE, self.0.read_line(&mut line)).await;
-        match read.unwrap().unwrap() {
-            0 => Value::Null,
-            _ => serde_json::from_str(&line).unwrap(),
-        }
+        let line = tokio::time::timeout(DEADLINE, self.0.next_line()).await;
+        line.unwrap().unwrap().map_or(Value::Null, |line| serde_json::from_str(&line).unwrap())
     }
 }
 

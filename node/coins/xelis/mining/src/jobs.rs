@@ -239,10 +239,11 @@ impl JobBoard {
     /// Returns a job that was sent on a connection, and how it was sent.
     pub(crate) fn find_sent(
         &self,
-        number: u64,
+        id: u64,
         sent: &SentJobs,
     ) -> Result<(Arc<Job>, SentJob), JobLookupError> {
-        if let Some(found) = self.find(number).zip(sent.find(number)) {
+        let (number, sent_job) = sent.find(id);
+        if let Some(found) = self.find(number).zip(sent_job) {
             return Ok(found);
         }
         let heights_late = self.heights_late_of_dropped(number);

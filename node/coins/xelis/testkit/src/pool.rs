@@ -259,6 +259,7 @@ pub fn config() -> StratumConfig {
         // Scripts submit far faster than real miners, so suppress retargeting and job refreshes.
         target_share_interval_ms: 3_600_000,
         job_refresh_ms: 3_600_000,
+        share_interval_max_ms: 0,
         invalid_hashing_percent: 100,
         verification_wait_ms: 3_600_000,
         ..StratumConfig::new(vec![([127, 0, 0, 1], 0).into()])

@@ -21,7 +21,8 @@ use crate::abuse::new_workers::{NewWorkers, WorkerKey};
 use crate::abuse::reputation::Reputation;
 use crate::client::{Account, Client, ConnectionInfo};
 use crate::difficulty::limit::limiting_window_milli;
-use crate::difficulty::vardiff::{Vardiff, VardiffTarget};
+use crate::difficulty::load::Load;
+use crate::difficulty::vardiff::{Origin, Vardiff, VardiffTarget};
 use crate::login::guard::{Credentials, LoginGuard};
 use crate::login::referral::Referral;
 use crate::login::username::{self, Login};
@@ -79,6 +80,8 @@ pub(crate) struct Authorizer {
     pub(crate) has_cryptonote_logins: bool,
     pub(crate) target: VardiffTarget,
     pub(crate) starting_difficulty: u64,
+    /// `None` if the difficulty is not adjusted to the load.
+    pub(crate) load: Option<Arc<Load>>,
     pub(crate) guard: Arc<LoginGuard>,
     pub(crate) bans: Arc<Bans>,
     /// Counts the logins that a nearly full node rejects.
@@ -323,13 +326,21 @@ impl Authorizer {
         port_options: &PortOptions,
     ) -> Vardiff {
         let stored = stored_difficulty.filter(|difficulty| *difficulty > 0);
-        let difficulty = login
-            .fixed_difficulty
-            .or(stored)
-            .or(login.starting_difficulty)
-            .or(port_options.starting_difficulty)
-            .unwrap_or(self.starting_difficulty);
-        Vardiff::new(self.target, difficulty, login.fixed_difficulty.is_some(), Instant::now())
+        let (difficulty, origin) = match (login.fixed_difficulty, stored, login.starting_difficulty)
+        {
+            (Some(requested), ..) | (None, None, Some(requested)) => (requested, Origin::Requested),
+            (None, Some(stored), _) => (stored, Origin::Stored),
+            (None, None, None) => {
+                let starting = port_options.starting_difficulty;
+                (starting.unwrap_or(self.starting_difficulty), Origin::Guessed)
+            }
+        };
+        let is_fixed = login.fixed_difficulty.is_some();
+        let mut vardiff = Vardiff::new(self.target, difficulty, is_fixed, Instant::now());
+        if let Some(load) = &self.load {
+            vardiff.start_regulated(origin, load.floor());
+        }
+        vardiff
     }
 }
 

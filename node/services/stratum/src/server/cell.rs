@@ -13,7 +13,7 @@ use std::sync::{Arc, Weak};
 use std::task::{self, Poll};
 
 use parking_lot::Mutex;
-use tokio::sync::{Notify, watch};
+use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until};
 
 use super::broadcast::Recipient;
@@ -30,15 +30,13 @@ use crate::shared::Shared;
 pub(super) struct ConnectionCell<C: Coin, D> {
     /// `None` while the task is busy, and after a panic.
     idle: Mutex<Option<Box<Connection<C, D>>>>,
-    /// Tells the task that the broadcast has left work to it.
-    wake: Notify,
     client: Arc<Client>,
 }
 
 impl<C: Coin, D: ProtocolSocket<C>> ConnectionCell<C, D> {
     /// Creates an empty cell and adds it to the broadcast.
     pub(super) fn register(client: Arc<Client>, context: &Context<C>) -> Arc<Self> {
-        let cell = Arc::new(Self { idle: Mutex::new(None), wake: Notify::new(), client });
+        let cell = Arc::new(Self { idle: Mutex::new(None), client });
         let recipient: Weak<Self> = Arc::downgrade(&cell);
         context.new_recipients.lock().push(recipient);
         cell
@@ -74,7 +72,7 @@ impl<C: Coin, D: ProtocolSocket<C>> ConnectionCell<C, D> {
                 event = &mut end => event,
                 response = self.wait_for(Connection::poll_response) => Event::Response(response),
                 () = wait_for_ban(&mut ban) => Event::Banned,
-                () = self.wake.notified() => Event::Job,
+                () = self.client.wake.notified() => Event::Job,
                 () = &mut timer => Event::Timer,
                 input = self.read(read_from) => Event::Input(input),
             };
@@ -125,7 +123,7 @@ impl<C: Coin, D: ProtocolSocket<C>> Recipient<C> for ConnectionCell<C, D> {
     fn deliver(&self, job: Option<&Arc<C::Job>>) -> bool {
         let delivery = job.and_then(|job| self.try_deliver(job));
         if matches!(delivery, None | Some(Delivery::Buffered)) {
-            self.wake.notify_one();
+            self.client.wake.notify_one();
         }
         matches!(delivery, Some(Delivery::Written | Delivery::Buffered))
     }

@@ -20,6 +20,7 @@ use crate::client::{Client, ShareResponse};
 use crate::coin::Coin;
 use crate::config::StratumConfig;
 use crate::context::Context;
+use crate::difficulty::vardiff::Vardiff;
 use crate::protocol::{Next, ProtocolSocket};
 use crate::server::connected_workers::ListingGuard;
 use crate::server::disconnect::DisconnectReason;
@@ -61,7 +62,8 @@ const RELEASE_DRAIN: Duration = Duration::from_secs(2);
 pub(super) enum Event<I> {
     Response(Option<ShareResponse>),
     Input(I),
-    /// The broadcast has left a job, its remaining output or a withdrawal to the task.
+    /// The broadcast has left a job, its remaining output or a withdrawal to the task, or the
+    /// regulator has changed the difficulty.
     Job,
     Timer,
     Drain,
@@ -269,16 +271,15 @@ impl<C: Coin, D: ProtocolSocket<C>> Connection<C, D> {
     }
 
     fn has_outdated_terms(&self) -> bool {
-        let shortest = &self.context.shared.shortest_interval;
-        self.dialect.sends_job_on_retarget()
-            && (self.client.is_difficulty_outdated(shortest.get())
-                || self.client.is_scheme_outdated())
+        self.client.needs_job()
+            || self.dialect.sends_job_on_retarget()
+                && (self.client.is_difficulty_outdated() || self.client.is_scheme_outdated())
     }
 
     /// Returns the idle timeout. It grows with the share interval, because a miner that ignores
     /// pings sends nothing between shares.
     fn idle_max(&self) -> Duration {
-        let interval = self.context.shared.shortest_interval.get();
+        let interval = self.context.shared.load.shortest_interval();
         self.timeouts.idle.max(interval * IDLE_INTERVALS)
     }
 
@@ -294,6 +295,10 @@ impl<C: Coin, D: ProtocolSocket<C>> Connection<C, D> {
 
     fn timer(&mut self) -> Next {
         let now = Instant::now();
+        // At the floor, a small miner may have nothing to send for any length of time.
+        if self.client.vardiff.lock().as_ref().is_some_and(Vardiff::is_at_floor) {
+            self.last_input = now;
+        }
         if now >= self.last_input + self.idle_max() {
             let idle_s = self.idle_max().as_secs_f64();
             let message = format!("no data received from the miner for {idle_s} s");

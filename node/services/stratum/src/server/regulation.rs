@@ -4,15 +4,17 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
 use crate::config::StratumConfig;
-use crate::difficulty::load::{Demand, Regulator};
+use crate::difficulty::load::{Regulator, Sample};
 use crate::shared::Shared;
 
+/// Time between two decisions, and the least that a backlog shortens it to.
 const TICK: Duration = Duration::from_secs(1);
-/// Per-tick decay factor of the exported utilization.
+const TICK_MIN: Duration = Duration::from_millis(100);
+/// Per-second decay factor of the exported utilization.
 const UTILIZATION_MEMORY: f64 = 0.8;
 
 pub(super) struct Regulation {
@@ -20,8 +22,6 @@ pub(super) struct Regulation {
     regulator: Regulator,
     threads: usize,
     target: Duration,
-    /// Total number of hashes and their time in seconds, as of the last tick.
-    hashed: (u64, f64),
 }
 
 impl Regulation {
@@ -32,46 +32,53 @@ impl Regulation {
             regulator: Regulator::new(config.verifier_threads, longest),
             threads: config.verifier_threads,
             target: Duration::from_millis(config.target_share_interval_ms),
-            hashed: (0, 0.0),
         }
     }
 
     pub(super) async fn run(mut self, drain: CancellationToken) {
         let mut last = Instant::now();
-        let gauge = self.shared.metrics.load.share_interval.clone();
-        gauge.set(self.target.as_secs_f64());
-        while drain.run_until_cancelled(sleep(TICK)).await.is_some() {
+        self.shared.metrics.load.share_interval.set(self.target.as_secs_f64());
+        while drain.run_until_cancelled(self.wait_for_tick(last)).await.is_some() {
             let now = Instant::now();
-            let passed_s = (now - std::mem::replace(&mut last, now)).as_secs_f64();
-            self.measure(passed_s);
-            let interval = self.regulator.decide(&self.demands(now), passed_s);
-            if interval != self.shared.shortest_interval.get() {
-                tracing::info!(?interval, "minimum share interval changed");
-                self.shared.shortest_interval.set(interval);
-                gauge.set(interval.max(self.target).as_secs_f64());
-            }
+            self.regulate(now, now - last);
+            last = now;
         }
     }
 
-    fn measure(&mut self, passed_s: f64) {
-        let metrics = &self.shared.metrics;
-        let time = &metrics.hash_time;
-        let hashed = (time.get_sample_count(), time.get_sample_sum());
-        let before = std::mem::replace(&mut self.hashed, hashed);
-        let took_s = hashed.1 - before.1;
-        self.regulator.note_hashes(hashed.0 - before.0, took_s);
-        let capacity = self.regulator.capacity_per_s();
-        metrics.load.capacity.set(capacity.unwrap_or(0.0));
-        let busy = (took_s / passed_s / self.threads as f64).min(1.0);
-        let utilization = &metrics.load.utilization;
-        utilization.set(busy + (utilization.get() - busy) * UTILIZATION_MEMORY);
+    async fn wait_for_tick(&self, last: Instant) {
+        if timeout(TICK, self.shared.load.backlog.notified()).await.is_ok() {
+            sleep(TICK_MIN.saturating_sub(last.elapsed())).await;
+        }
     }
 
-    /// Counts only proven connections. Logins and invalid shares cost nothing, and must not raise
-    /// the difficulty of others.
-    fn demands(&self, now: Instant) -> Vec<Demand> {
+    fn regulate(&mut self, now: Instant, passed: Duration) {
+        let load = &self.shared.load;
         let clients: Vec<_> = self.shared.clients.lock().values().cloned().collect();
+        // Logins and invalid shares cost nothing, and must not raise the difficulty of others.
         let proven = clients.iter().filter(|client| client.is_proven());
-        proven.filter_map(|client| client.vardiff.lock().as_mut()?.demand(now)).collect()
+        let demands: Vec<_> =
+            proven.filter_map(|client| client.vardiff.lock().as_mut()?.demand(now)).collect();
+        let sample = load.take_sample();
+        let decision = self.regulator.decide(&sample, &demands, passed);
+
+        let interval_before = load.shortest_interval();
+        load.publish(&decision, self.regulator.backlog_shares());
+        if load.shortest_interval() != interval_before {
+            tracing::info!(interval = ?load.shortest_interval(), "minimum share interval changed");
+        }
+        for client in &clients {
+            client.follow(&decision);
+        }
+        self.export(&sample, passed);
+    }
+
+    fn export(&self, sample: &Sample, passed: Duration) {
+        let metrics = &self.shared.metrics.load;
+        let interval_s = self.regulator.actual_interval_s();
+        metrics.share_interval.set(interval_s.max(self.target.as_secs_f64()));
+        metrics.capacity.set(self.regulator.capacity_per_s().unwrap_or(0.0));
+        let busy = (sample.hashing.div_duration_f64(passed) / self.threads as f64).min(1.0);
+        let memory = UTILIZATION_MEMORY.powf(passed.as_secs_f64());
+        metrics.utilization.set(busy + (metrics.utilization.get() - busy) * memory);
     }
 }

@@ -6,7 +6,6 @@ use std::sync::atomic::AtomicU64;
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use raftpool_coin_traits::Payees;
 use raftpool_ledger::{Clock, Cluster};
 use raftpool_net::tls::server_config;
 use tokio::net::TcpListener;
@@ -33,7 +32,6 @@ use crate::coin::Coin;
 use crate::config::{StratumConfig, Verification};
 use crate::context::Context;
 use crate::difficulty::limit::ShareLimit;
-use crate::difficulty::load::ShortestInterval;
 use crate::difficulty::vardiff::VardiffTarget;
 use crate::error::StratumError;
 use crate::login::authorize::Authorizer;
@@ -215,7 +213,7 @@ fn build<C: Coin>(
     let shared = Arc::new(Shared {
         cluster: deps.cluster.clone(),
         clock: deps.clock.clone(),
-        authorizer: build_authorizer::<C>(config, deps, coin.clone(), &guard, &responder),
+        authorizer: build_authorizer(config, deps, &guard, &validator),
         metrics,
         availability,
         drain: CancellationToken::new(),
@@ -232,7 +230,7 @@ fn build<C: Coin>(
             window_shares_min: config.window_shares_min,
             minimum_difficulty: config.minimum_difficulty,
         },
-        shortest_interval: ShortestInterval::default(),
+        load: validator.load.clone(),
         block_claims: Arc::default(),
         responder,
         reports,
@@ -251,13 +249,13 @@ fn build<C: Coin>(
 fn build_authorizer<C: Coin>(
     config: &StratumConfig,
     deps: &StratumDeps,
-    payees: Arc<dyn Payees>,
     guard: &Arc<LoginGuard>,
-    responder: &Responder,
+    validator: &Validator<C>,
 ) -> Authorizer {
+    let responder = &validator.responder;
     Authorizer {
         cluster: deps.cluster.clone(),
-        payees,
+        payees: validator.coin.clone(),
         has_cryptonote_logins: C::HAS_CRYPTONOTE_LOGINS,
         target: VardiffTarget {
             interval_ms: config.target_share_interval_ms,
@@ -265,6 +263,7 @@ fn build_authorizer<C: Coin>(
             maximum: config.maximum_difficulty,
         },
         starting_difficulty: config.starting_difficulty,
+        load: (config.share_interval_max_ms > 0).then(|| validator.load.clone()),
         guard: guard.clone(),
         bans: responder.bans.clone(),
         shed: responder.metrics.abuse.shed.clone(),
@@ -304,6 +303,7 @@ fn build_validator<C: Coin>(
         credit,
         blocks,
         coin: coin.clone(),
+        load: Arc::default(),
         checks_difficulty: config.verification != Verification::CostOnly,
         hashes_inline: config.is_simulated && config.verification != Verification::WithoutHashing,
     });

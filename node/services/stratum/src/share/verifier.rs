@@ -226,6 +226,7 @@ impl<C: Mining> Shared<C> {
 
     fn report_backlog(&self, backlog: usize) {
         self.validator.responder.metrics.verification_queue.set(gauge_value(backlog));
+        self.validator.load.note_waiting(backlog);
     }
 }
 

@@ -13,6 +13,7 @@ use super::blocks::FoundBlocks;
 use super::claims::BlockClaim;
 use super::responder::{DUPLICATE, Responder, low_difficulty_message};
 use crate::abuse::standing::Standing;
+use crate::difficulty::load::Load;
 
 const BUSY: &str = "the pool is busy, the share was not checked";
 const BUSY_FOR_ADDRESS: &str =
@@ -45,6 +46,7 @@ pub(crate) struct Validator<C> {
     pub(crate) credit: mpsc::Sender<Share>,
     pub(crate) blocks: Arc<FoundBlocks>,
     pub(crate) coin: Arc<C>,
+    pub(crate) load: Arc<Load>,
     /// `false` only in load tests.
     pub(crate) checks_difficulty: bool,
     /// `true` only in simulations, which have no verifier threads.
@@ -59,9 +61,13 @@ impl<C: Mining> Validator<C> {
         let started = std::time::Instant::now();
         let hashed = C::hash(hasher, &task.job, &task.work);
         let took = started.elapsed();
-        // A failure says nothing about the node's capacity, which is derived from this histogram.
+        // A failure says nothing about the node's capacity, which is derived from these times.
         if !matches!(hashed, Err(HashError::Unavailable(_))) {
             metrics.hash_time.observe(took.as_secs_f64());
+            self.load.observe(|sample| {
+                sample.hashes += 1;
+                sample.hashing += took;
+            });
         }
         let is_wasted = match hashed {
             Ok(hash) => self.validate(task, &hash),
@@ -172,6 +178,7 @@ impl<C: Mining> Validator<C> {
         self.responder.bans.failing_sources.note_valid(&client.balance, client.remote().ip());
         if let Some(vardiff) = &mut *client.vardiff.lock() {
             vardiff.record(share.difficulty, share.waiting_since);
+            self.load.observe(|sample| sample.add_valid(share.difficulty, vardiff));
         }
         Some(share)
     }
@@ -182,6 +189,9 @@ impl<C: Mining> Validator<C> {
     }
 
     fn note_wasted_hash(&self, share: &Share) {
+        if share.lane().standing != Standing::Suspect {
+            self.load.observe(|sample| sample.unexpected_invalid_shares += 1);
+        }
         let client = &share.client;
         self.responder.bans.failing_sources.note_failed_hash(&client.balance, client.remote().ip());
     }

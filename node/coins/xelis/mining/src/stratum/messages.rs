@@ -231,14 +231,16 @@ pub(crate) fn write_notify(
     out.put_slice(line.as_bytes());
 }
 
-/// Copies a notification from [`write_notify`], with another timestamp.
-pub(crate) fn copy_notify(out: &mut BytesMut, notification: &[u8], timestamp_ms: u64) {
-    const START: usize =
-        r#"{"id":null,"method":"mining.notify","params":["0000000000000000",""#.len();
-    let timestamp = timestamp_ms.to_be_bytes();
-    out.put_slice(&notification[..START]);
-    raftpool_stratum::put_hex(out, &timestamp);
-    out.put_slice(&notification[START + 2 * timestamp.len()..]);
+/// Copies a notification from [`write_notify`], with another ID and timestamp.
+pub(crate) fn copy_notify(out: &mut BytesMut, notification: &[u8], id: u64, timestamp_ms: u64) {
+    const START: &[u8] = br#"{"id":null,"method":"mining.notify","params":[""#;
+    const SEPARATOR: &[u8] = br#"",""#;
+    const DIGITS: usize = 16;
+    out.put_slice(START);
+    raftpool_stratum::put_hex(out, &id.to_be_bytes());
+    out.put_slice(SEPARATOR);
+    raftpool_stratum::put_hex(out, &timestamp_ms.to_be_bytes());
+    out.put_slice(&notification[START.len() + DIGITS + SEPARATOR.len() + DIGITS..]);
 }
 
 #[cfg(test)]

@@ -104,14 +104,16 @@ impl LineSession<Xelis> for Session {
             return;
         };
         let last_difficulty = self.sent.newest().map(|sent| sent.terms.difficulty);
-        if last_difficulty != Some(terms.difficulty) || self.resends_difficulty {
-            messages::write_set_difficulty(out, terms.difficulty);
-        }
         let coin = context.coin();
         let secret = |draw| coin.extra_nonces.secret_byte(self.client.id(), draw);
         let sent = self.offsets.bind(terms, secret);
-        self.sent.record(job.number, sent, coin.jobs.oldest_number());
-        messages::copy_notify(out, job.frame(self.spelling), sent.timestamp_ms(job));
+        let Some(id) = self.sent.record(job.number, sent, coin.jobs.oldest_number()) else {
+            return;
+        };
+        if last_difficulty != Some(terms.difficulty) || self.resends_difficulty {
+            messages::write_set_difficulty(out, terms.difficulty);
+        }
+        messages::copy_notify(out, job.frame(self.spelling), id, sent.timestamp_ms(job));
         self.has_job = true;
     }
 

@@ -117,12 +117,30 @@ fn a_fixed_difficulty_never_moves_but_is_bounded() {
 }
 
 #[test]
-fn a_change_of_load_outdates_the_job_until_the_next_one() {
+fn only_a_busy_node_replaces_a_job_for_a_longer_interval() {
     let (mut vardiff, now) = started(100);
-    let shortest = Duration::from_secs(20);
-    assert!(!vardiff.is_outdated(Duration::ZERO) && vardiff.is_outdated(shortest));
-    assert_eq!(vardiff.next_job(shortest, now), 400);
-    assert!(vardiff.is_outdated(Duration::ZERO) && !vardiff.is_outdated(shortest));
+    let shortest_interval = Duration::from_secs(20);
+    let calm = Decision { shortest_interval, ..Decision::default() };
+    let busy = Decision { is_busy: true, ..calm };
+    assert!(!vardiff.follow(&calm) && vardiff.follow(&busy));
+    assert_eq!(vardiff.next_job(shortest_interval, u64::MAX, now), 400);
+    assert!(!vardiff.follow(&busy) && !vardiff.follow(&Decision::default()));
+}
+
+#[test]
+fn neither_load_nor_floor_exceeds_the_limit_of_the_job() {
+    let now = Instant::now();
+    let mut vardiff = Vardiff::new(TARGET, 100, false, now);
+    vardiff.start_regulated(Origin::Guessed, 0);
+    let shortest_interval = Duration::from_secs(300);
+    assert_eq!(vardiff.next_job(shortest_interval, 1_000, now), 1_000);
+    let floor = u64::MAX;
+    assert!(!vardiff.follow(&Decision {
+        shortest_interval,
+        floor,
+        is_busy: true,
+        relief: Duration::ZERO
+    }));
 }
 
 #[test]
