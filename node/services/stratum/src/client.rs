@@ -212,7 +212,6 @@ impl Client {
         let mut vardiff = self.vardiff.lock();
         let difficulty = vardiff.as_mut()?.next_job(shortest, limit, Instant::now());
         self.needs_job.store(false, Ordering::Relaxed);
-        self.job_difficulty.store(difficulty, Ordering::Relaxed);
         Some(difficulty)
     }
 

@@ -25,6 +25,11 @@ pub trait Coin: Mining + Sized {
     /// and a hexadecimal suffix is a payment ID.
     const HAS_CRYPTONOTE_LOGINS: bool = false;
 
+    /// Rounds a share difficulty up to one that the protocol can state exactly, by at most 0.1 %.
+    fn round_difficulty(difficulty: u64) -> u64 {
+        difficulty
+    }
+
     /// Subscribes to the newest job, which is `None` before the first job and while jobs are
     /// withdrawn. The sender must live as long as the coin.
     fn subscribe(&self) -> watch::Receiver<Option<Arc<Self::Job>>>;

@@ -35,6 +35,10 @@ pub struct StratumConfig {
     /// Highest difficulty that a worker can be assigned or request. A share is also limited to a
     /// small part of the PPLNS window.
     pub maximum_difficulty: u64,
+    /// Lowest difficulty for a connection from NiceHash, which requires a minimum. Only the node's
+    /// load then raises it above this value or 4000000, whichever is higher. 0 treats it like any
+    /// other miner.
+    pub rental_minimum_difficulty: u64,
     /// Target interval between shares from one worker.
     pub target_share_interval_ms: u64,
     /// Upper limit to which the node raises the share interval when shares arrive faster than it
@@ -157,6 +161,7 @@ impl Default for StratumConfig {
             starting_difficulty: 50_000,
             minimum_difficulty: 1_000,
             maximum_difficulty: 1_000_000_000_000,
+            rental_minimum_difficulty: 0,
             target_share_interval_ms: 5_000,
             share_interval_max_ms: 300_000,
             verifier_threads: 0,

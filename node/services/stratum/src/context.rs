@@ -69,6 +69,8 @@ impl<C: Coin> Context<C> {
         let (payment, window_milli) = client.next_payment_terms()?;
         let limit = self.shared.share_limit.at(job.share_difficulty_max(), window_milli);
         let difficulty = client.next_difficulty(self.shared.load.shortest_interval(), limit)?;
+        let difficulty = C::round_difficulty(difficulty).min(job.share_difficulty_max());
+        client.job_difficulty.store(difficulty, Ordering::Relaxed);
         Some(JobTerms { difficulty, payment })
     }
 }

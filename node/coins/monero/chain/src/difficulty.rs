@@ -5,6 +5,9 @@ use std::{fmt, num::NonZeroU128};
 use ruint::aliases::U256;
 use serde::{Deserialize, Deserializer, de::Error};
 
+/// The four-byte target of difficulty 4,000,000, above which P2Pool also sends eight bytes.
+const SHORT_TARGET_MIN: u32 = u32::MAX / 4_000_000;
+
 /// The expected number of hashes for a share or block.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Difficulty(NonZeroU128);
@@ -36,13 +39,31 @@ impl Difficulty {
         product.is_some()
     }
 
-    /// Returns the little-endian target for a stratum job.
+    /// Rounds up to the nearest difficulty that a target of four bytes stands for, if that is at most
+    /// 0.1 % higher.
+    pub fn rounded_for_target(self) -> Self {
+        let rounded = self.short_target().and_then(|target| Self::new((u32::MAX / target).into()));
+        rounded.unwrap_or(self)
+    }
+
+    /// Returns the little-endian target for a stratum job. It has four bytes where those are exact,
+    /// because some rental services read no others, and otherwise eight.
     ///
-    /// Miners submit hashes whose last 8 bytes are below the target. All such hashes meet the
+    /// Miners submit hashes whose last bytes are below the target. All such hashes meet the
     /// difficulty if it fits into 64 bits.
-    pub fn target(self) -> [u8; 8] {
-        let divisor = u64::try_from(self.get()).unwrap_or(u64::MAX);
-        (u64::MAX / divisor).to_le_bytes()
+    pub fn target(self) -> Vec<u8> {
+        match self.short_target().filter(|_| self.rounded_for_target() == self) {
+            Some(target) => target.to_le_bytes().to_vec(),
+            None => {
+                let divisor = u64::try_from(self.get()).unwrap_or(u64::MAX);
+                (u64::MAX / divisor).to_le_bytes().to_vec()
+            }
+        }
+    }
+
+    fn short_target(self) -> Option<u32> {
+        let target = u32::MAX / u32::try_from(self.get()).ok()?;
+        (target >= SHORT_TARGET_MIN).then_some(target)
     }
 }
 

@@ -173,6 +173,11 @@ impl Coin for Monero {
     const LOGIN_TIMED_OUT: &'static str = "timed out waiting for the login";
     const HAS_CRYPTONOTE_LOGINS: bool = true;
 
+    fn round_difficulty(difficulty: u64) -> u64 {
+        let rounded = share_difficulty(difficulty).rounded_for_target();
+        u64::try_from(rounded.get()).unwrap_or(difficulty)
+    }
+
     fn subscribe(&self) -> watch::Receiver<Option<Arc<Job>>> {
         self.board().subscribe()
     }

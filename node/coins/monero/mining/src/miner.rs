@@ -75,12 +75,20 @@ impl MinerJob {
         let blob = hex::decode(job["blob"].as_str()?).ok()?;
         let is_valid = job["algo"] == "rx/0" && blob.len() >= NONCE_OFFSET + NONCE_BYTES;
         is_valid.then_some(Self {
-            target: u64::from_le_bytes(from_hex(job["target"].as_str()?)?),
+            target: parse_target(job["target"].as_str()?)?,
             seed: from_hex(job["seed_hash"].as_str()?)?,
             id: job["job_id"].as_str()?.to_owned(),
             blob,
             height: job["height"].as_u64()?,
         })
+    }
+}
+
+/// Reads a target of four or eight bytes as one of eight.
+fn parse_target(text: &str) -> Option<u64> {
+    match from_hex(text) {
+        Some(short) => Some(u64::MAX / u64::from(u32::MAX.checked_div(u32::from_le_bytes(short))?)),
+        None => from_hex(text).map(u64::from_le_bytes),
     }
 }
 

@@ -11,4 +11,5 @@ mod fuzz;
 mod harness;
 mod protocol;
 mod randomx;
+mod rentals;
 mod shares;

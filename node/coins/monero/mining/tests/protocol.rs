@@ -21,7 +21,7 @@ fn compare_job(ours: &Value, recorded: &Value, ids: &mut HashMap<String, Value>)
     assert_eq!(fields(ours), fields(recorded));
     assert_eq!(ours["algo"], recorded["algo"]);
     assert_eq!(ours["seed_hash"], recorded["seed_hash"]);
-    assert_eq!(ours["target"], "b81e85eb51b81e05");
+    assert_eq!(ours["target"], "51b81e05");
     let blob = decode_hex(&ours["blob"]);
     assert_eq!(blob.len(), decode_hex(&recorded["blob"]).len());
     // With a nonzero nonce XMRig would leave the last byte fixed, and a proxy could not split the

@@ -27,6 +27,7 @@ timeout_ms = 120000
 listen = ["0.0.0.0:3333"]
 target_share_interval_ms = 30000
 grace_heights = 0
+rental_minimum_difficulty = 400000
 unverified_shares_per_ip_max = 64
 [payout]
 resend_interval_ms = 60000

@@ -54,9 +54,11 @@ const STEP_UP: f64 = 64.0;
 /// Intervals without a share after which a session no longer counts as load. This happens by chance
 /// to one honest worker in 400.
 const IDLE_INTERVALS: f64 = 6.0;
-/// The first floor of a worker of which nothing is known. At this difficulty, 400 MH/s send 100
-/// shares per second, and a Monero target still fits the four bytes that rental services read.
-const FIRST_FLOOR: u64 = 4_000_000;
+/// The highest difficulty whose Monero target fits the four bytes that rental services read.
+const RENTAL_MAXIMUM: u64 = 4_000_000;
+/// The first floor of a worker of which nothing is known, and which may be rented. At this
+/// difficulty, 400 MH/s send 100 shares per second.
+const FIRST_FLOOR: u64 = RENTAL_MAXIMUM;
 /// Per-second factor by which a session's floor can fall.
 const FLOOR_DECAY: f64 = 0.25;
 /// Number of shares after which a session counts as measured, if it starts from a guess.
@@ -95,6 +97,8 @@ pub struct Vardiff {
     difficulty: u64,
     /// The fixed difficulty that the miner requested.
     fixed: Option<u64>,
+    /// Bounds for a rental service, which apply to the two above.
+    rental_range: Option<(u64, u64)>,
     /// The newest job's shortest interval divided by `target.interval_ms`; at least 1.
     interval_factor: f64,
     /// Shares since the last [`Self::demand`].
@@ -135,6 +139,7 @@ impl Vardiff {
             target,
             difficulty,
             fixed: is_fixed.then_some(difficulty),
+            rental_range: None,
             interval_factor: 1.0,
             new_shares: 0,
             has_share: false,
@@ -160,9 +165,15 @@ impl Vardiff {
         }
     }
 
+    pub(crate) fn restrict_for_rental(&mut self, minimum: u64) {
+        self.rental_range = Some((minimum, RENTAL_MAXIMUM.max(minimum)));
+    }
+
     /// Returns the difficulty for the next job on a node that is not overloaded.
     pub fn difficulty(&self) -> u64 {
-        self.fixed.unwrap_or(self.difficulty)
+        let difficulty = self.fixed.unwrap_or(self.difficulty);
+        self.rental_range
+            .map_or(difficulty, |(minimum, maximum)| difficulty.clamp(minimum, maximum))
     }
 
     /// Returns the difficulty that matches the worker's hashrate, even if it has a fixed one.
@@ -170,14 +181,15 @@ impl Vardiff {
         self.difficulty
     }
 
-    pub(crate) fn is_fixed(&self) -> bool {
-        self.fixed.is_some()
+    /// Returns the fixed difficulty that the miner requested, within the pool's bounds.
+    pub(crate) fn fixed(&self) -> Option<u64> {
+        self.fixed
     }
 
     /// Returns the difficulty to store for the worker's next session. Anyone can use a worker's
     /// name, so a session without a valid share must not determine it.
     pub(crate) fn to_store(&self) -> Option<u64> {
-        (!self.is_fixed() && self.has_share).then_some(self.difficulty)
+        (self.fixed.is_none() && self.has_share).then_some(self.difficulty)
     }
 
     /// Records that a job with the current difficulty was sent.
@@ -362,7 +374,7 @@ impl Vardiff {
         if next != self.difficulty {
             // If something else determines the job's difficulty, no job is due for this change.
             let is_own = self.job.is_some_and(|job| job.difficulty == self.difficulty);
-            self.is_applied = self.is_fixed() || !is_own;
+            self.is_applied = self.fixed.is_some() || !is_own;
             self.difficulty = next;
             self.evidence.forget_before(&finding);
         }

@@ -44,6 +44,7 @@ pub struct Grant {
     pub(crate) vardiff: Vardiff,
     pub(crate) payment: PaymentTerms,
     pub(crate) window_milli: u32,
+    rental_minimum_difficulty: u64,
     /// `None` if the ledger does not know the worker, and 0 if it has no difficulty for it.
     pub(crate) stored_difficulty: Option<u64>,
     pub(crate) credentials: Credentials,
@@ -53,8 +54,11 @@ pub struct Grant {
 }
 
 impl Grant {
-    /// Authorizes `client`, which must not have an account yet.
-    pub fn apply(self, client: &Client, protocol: Protocol) {
+    /// Authorizes `client`, which must not have an account yet. Set its agent first.
+    pub fn apply(mut self, client: &Client, protocol: Protocol) {
+        if self.rental_minimum_difficulty > 0 && client.agent().is_some_and(is_rental_service) {
+            self.vardiff.restrict_for_rental(self.rental_minimum_difficulty);
+        }
         let _ = client.protocol.set(protocol);
         client.is_known.store(self.stored_difficulty.is_some(), Ordering::Relaxed);
         client.reported_difficulty.store(self.stored_difficulty.unwrap_or(0), Ordering::Relaxed);
@@ -80,6 +84,7 @@ pub(crate) struct Authorizer {
     pub(crate) has_cryptonote_logins: bool,
     pub(crate) target: VardiffTarget,
     pub(crate) starting_difficulty: u64,
+    pub(crate) rental_minimum_difficulty: u64,
     /// `None` if the difficulty is not adjusted to the load.
     pub(crate) load: Option<Arc<Load>>,
     pub(crate) guard: Arc<LoginGuard>,
@@ -165,6 +170,7 @@ impl Authorizer {
             vardiff,
             payment,
             window_milli: limiting_window_milli(&stored.offer.settings),
+            rental_minimum_difficulty: self.rental_minimum_difficulty,
             stored_difficulty,
             credentials: stored.credentials,
             reputation: stored.reputation,
@@ -204,12 +210,8 @@ impl Authorizer {
             return mismatch("scheme");
         }
         if login.fixed_difficulty.is_some() {
-            let requested =
-                self.start_vardiff(&login, None, &client.info.port_options).difficulty();
-            let vardiff = client.vardiff.lock();
-            let is_current =
-                |vardiff: &Vardiff| vardiff.is_fixed() && vardiff.difficulty() == requested;
-            if !vardiff.as_ref().is_some_and(is_current) {
+            let requested = self.start_vardiff(&login, None, &client.info.port_options).fixed();
+            if client.vardiff.lock().as_ref().and_then(Vardiff::fixed) != requested {
                 return mismatch("difficulty");
             }
         }
@@ -342,6 +344,10 @@ impl Authorizer {
         }
         vardiff
     }
+}
+
+fn is_rental_service(agent: &str) -> bool {
+    agent.to_ascii_lowercase().contains("nicehash")
 }
 
 /// Returns a remark if the requested difficulty is outside the pool's range.

@@ -263,6 +263,7 @@ fn build_authorizer<C: Coin>(
             maximum: config.maximum_difficulty,
         },
         starting_difficulty: config.starting_difficulty,
+        rental_minimum_difficulty: config.rental_minimum_difficulty,
         load: (config.share_interval_max_ms > 0).then(|| validator.load.clone()),
         guard: guard.clone(),
         bans: responder.bans.clone(),

@@ -81,5 +81,23 @@ fn hashes_are_little_endian_and_the_limit_is_exact() {
     assert_eq!(Difficulty::from_hash(&at), difficulty((1 << 96) - 1));
     assert_eq!(Difficulty::from_hash(&[0; 32]), difficulty(u128::MAX));
     assert!(Difficulty::MIN.is_met_by(&[0xff; 32]));
-    assert_eq!(hex::encode(difficulty(256).target()), "ffffffffffffff00");
+    assert_eq!(hex::encode(difficulty(256).target()), "ffffff00");
+}
+
+#[test]
+fn target_stands_for_exactly_its_difficulty() {
+    for hashes in (1..5_000_000).step_by(997) {
+        let exact = Difficulty::new(hashes).unwrap();
+        let rounded = exact.rounded_for_target();
+        assert!((hashes..=hashes + hashes / 1_000).contains(&rounded.get()), "{hashes}");
+        assert!(hashes > 4_000_000 || rounded.target().len() == 4, "{hashes}");
+        for difficulty in [exact, rounded] {
+            // XMRig reads both lengths like this.
+            let read = match difficulty.target()[..] {
+                [a, b, c, d] => (u32::MAX / u32::from_le_bytes([a, b, c, d])).into(),
+                ref long => u64::MAX / u64::from_le_bytes(long.try_into().unwrap()),
+            };
+            assert_eq!(u128::from(read), difficulty.get());
+        }
+    }
 }
