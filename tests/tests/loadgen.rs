@@ -1,10 +1,9 @@
 //! Runs the load generator against real nodes and compares its report with the ledger.
 
-use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use anyhow::{Context, Result, bail, ensure};
+use anyhow::{Context, Result, ensure};
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool};
 use raftpool_tests::command::run;
 use raftpool_tests::loadgen::Loadgen;
@@ -222,28 +221,18 @@ fn remote_pool_is_rejected_by_default() -> Result<()> {
     Ok(())
 }
 
-/// Waits until the node has lengthened the share interval, and has then accepted 300 shares in a row
-/// without a backlog. An overloaded node's queue stays full, and it keeps rejecting shares.
+/// Waits until the node has lengthened the share interval, and has then accepted 300 more shares.
 async fn wait_until_regulated(node: &NodeProcess) -> Result<()> {
-    let streak = Cell::new((0.0, 0.0));
-    wait::until("the node keeps up", 5 * DEADLINE, || async {
+    wait::until("the share interval is longer", 5 * DEADLINE, || async {
         let interval_s = node.metric("raftpool_stratum_share_interval_seconds").await?;
-        let queued = node.metric("raftpool_stratum_verification_queue").await?;
-        let rejected = rejections_by_code(node).await?.values().sum::<u64>() as f64;
-        let accepted = node.metric(ACCEPTED).await?;
-        let (accepted_before, rejected_before) = streak.get();
-        if interval_s <= 0.2 || queued > 300.0 || rejected > rejected_before {
-            streak.set((accepted, rejected));
-            bail!("interval {interval_s} s, {queued} queued, {rejected} rejected");
-        }
-        Ok((accepted >= accepted_before + 300.0).then_some(()))
+        Ok((interval_s > 0.2).then_some(()))
     })
-    .await
+    .await?;
+    wait_for_more_shares(node, 300).await
 }
 
 /// Guarantee P11. The workers would send 3,000 shares per second, several times the hashing
-/// capacity of one thread. The capacity benchmark measures how much work is lost until the node has
-/// adapted.
+/// capacity of one thread.
 #[tokio::test(flavor = "multi_thread")]
 async fn more_workers_than_a_node_can_verify_slow_shares_but_lose_no_work() -> Result<()> {
     let mut pool = Pool::start(PoolOptions {
@@ -264,19 +253,11 @@ async fn more_workers_than_a_node_can_verify_slow_shares_but_lose_no_work() -> R
     let load = Loadgen::start(&[pool.stratum()], MINERS[0], &arguments)?;
     wait_until_regulated(&pool.node).await?;
     let report = load.stop().await?;
-    let work = || report.work_by_second.iter();
-    let accepted: u64 = work().map(|work| work.accepted).sum();
-    // A share without a response may or may not be credited.
-    let unknown: u64 = match report.unanswered() {
-        0 => 0,
-        _ => work().map(|work| work.lost).sum(),
-    };
+    ensure!(report.connect_failures.is_empty() && report.disconnects.is_empty(), "{report}");
+    ensure!(report.refusals.is_empty() && report.unanswered() == 0, "{report}");
+    let accepted: u64 = report.work_by_second.iter().map(|work| work.accepted).sum();
     let credited = pool.api("/api/v1/pool").await?["totals"]["work"].take();
-    let credited: u64 = credited.as_str().context("the credited work")?.parse()?;
-    ensure!(
-        (accepted..=accepted + unknown).contains(&credited),
-        "{credited}, not {accepted}: {report}"
-    );
+    ensure!(credited == json!(accepted.to_string()), "{credited}, not {accepted}: {report}");
     let shown = pool.node.run_cli(&["doctor"], &[]).unwrap_or_else(|it| it.to_string());
     ensure!(shown.contains("shares per second) in use"), "{shown}");
     Ok(())

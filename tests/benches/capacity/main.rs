@@ -2,11 +2,13 @@
 //! workers run on the same cores and follow their assigned difficulty; the node computes a real
 //! hash for each share and then accepts it regardless.
 //!
-//! `RAFTPOOL_BENCH_WORKERS` (default 19,000) sets the number of workers. Arguments select rows:
-//! `hash`, `idle`, `cost`, `fan-out`, `crowd`, `failover`, `leader`. `RAFTPOOL_BENCH_BINARY` names
-//! the binary to run; with a release build, `idle` and `fan-out` need no optimised benchmark.
+//! `RAFTPOOL_BENCH_WORKERS` (default 17,500) sets the number of workers. Arguments select rows:
+//! `hash`, `idle`, `cost`, `fan-out`, `crowd`, `flood`, `failover`, `leader`.
+//! `RAFTPOOL_BENCH_BINARY` names the binary to run; with a release build, only `hash` and `cost`
+//! need an optimised benchmark.
 
 mod fan_out;
+mod flood;
 mod leader_changes;
 
 use std::net::SocketAddr;
@@ -30,14 +32,13 @@ use tokio::time::{Instant, sleep, sleep_until};
 const STARTING_DIFFICULTY: u64 = 10_000;
 /// The hash rate that matches the starting difficulty.
 const BASE_HASHRATE: u64 = STARTING_DIFFICULTY / 5;
-/// Settling time after the last worker has connected, and the measurement time that follows.
-const SETTLING_S: usize = 30;
-const MEASURED_S: usize = 40;
+/// How long a crowd is measured, from its first connection.
+const MEASURED_S: usize = 90;
 const COST_ONLY: (&str, &str) = ("RAFTPOOL__STRATUM__VERIFICATION", "cost-only");
 
 #[tokio::main]
 async fn main() -> Result<()> {
-    let workers = usize::try_from(number("RAFTPOOL_BENCH_WORKERS", 19_000)?)?;
+    let workers = usize::try_from(number("RAFTPOOL_BENCH_WORKERS", 17_500)?)?;
     let chosen: Vec<_> = std::env::args().skip(1).filter(|it| !it.starts_with('-')).collect();
     let wants = |name: &str| chosen.is_empty() || chosen.iter().any(|it| it == name);
     println!("| measure | result |\n|---|---|");
@@ -54,9 +55,12 @@ async fn main() -> Result<()> {
         fan_out::run().await?;
     }
     if wants("crowd") {
-        crowd(workers, BASE_HASHRATE, "0").await?;
+        crowd(workers, 10 * BASE_HASHRATE, "0").await?;
         crowd(workers, BASE_HASHRATE, "300000").await?;
         crowd(workers, 10 * BASE_HASHRATE, "300000").await?;
+    }
+    if wants("flood") {
+        flood::run().await?;
     }
     if wants("failover") {
         failover(workers * 2 / 3).await?;
@@ -196,24 +200,18 @@ async fn crowd(workers: usize, hashrate: u64, interval_max_ms: &str) -> Result<(
     let stratum = restart(&pool.node, &[COST_ONLY, longest]).await?;
     let api = pool.node.addresses().context("the node has no addresses")?.api;
     TestBrowser::register(api, NAME).await?;
-    let started = Instant::now();
     let load = start_workers(&[stratum], workers, hashrate)?;
-    // Without share interval regulation, the node rejects most workers, so a timeout is expected.
-    let _ = wait::until("all workers are connected", Duration::from_secs(40), || async {
-        sleep(Duration::from_millis(500)).await;
-        let connected = pool.node.metric("raftpool_stratum_workers").await?;
-        Ok((connected >= workers as f64).then_some(()))
-    })
-    .await;
-    let arrived_s = usize::try_from(started.elapsed().as_secs())?;
-    sleep(Duration::from_secs((SETTLING_S + MEASURED_S) as u64)).await;
+    sleep(Duration::from_secs(MEASURED_S as u64)).await;
     let state = load_of(&pool.node).await?;
     let logins = logins_during_flood(api).await?;
-    let percent = lost(&load.stop().await?, arrived_s + SETTLING_S, MEASURED_S)?;
+    let report = load.stop().await?;
     println!(
         "| work lost, {workers} workers of about {hashrate} H/s, `share_interval_max_ms = \
-         {interval_max_ms}` | {percent:.3} % (arrival {arrived_s} s; {state}) |\n\
-         | logins under that load and a flood of failed logins | {logins} |"
+         {interval_max_ms}` | {:.3} % ({} failed logins; slowest response {:.1} s; {state}) |\n\
+         | logins under that load and a flood of failed logins | {logins} |",
+        lost(&report, 0, MEASURED_S)?,
+        report.connect_failures.values().sum::<u64>(),
+        report.latency.max_ms.max(report.refusal_latency.max_ms) / 1e3,
     );
     Ok(())
 }

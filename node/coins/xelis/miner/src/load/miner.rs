@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use tokio::time::{Instant, timeout};
 
-use super::config::LoadProtocol;
+use super::config::{LoadProtocol, Rate};
 use super::getwork::Getwork;
 use super::rng::SplitMix64;
 use super::run::Shared;
@@ -79,6 +79,7 @@ impl EmulatedMiner {
             if std::mem::take(&mut is_first) {
                 shared.record_first_attempt();
             }
+            let is_rejected = matches!(connected, Some(Err(_)));
             let lost = match connected {
                 None => return,
                 Some(Err(reason)) => {
@@ -103,11 +104,23 @@ impl EmulatedMiner {
             if lost {
                 self.pool = (self.pool + 1) % shared.config.pools.len();
                 let pause = RECONNECT_DELAY.mul_f64(0.5 + self.rng.next_f64());
+                if is_rejected {
+                    self.count_lost_work(pause);
+                }
                 tokio::select! {
                     () = shared.stop.cancelled() => return,
                     () = tokio::time::sleep(pause) => {}
                 }
             }
+        }
+    }
+
+    /// Counts the work that a miner could do while it waits to try again.
+    fn count_lost_work(&self, pause: Duration) {
+        if let Rate::Hashrate(typical) = self.shared.config.rate {
+            let work = typical * self.speed * pause.as_secs_f64();
+            let second = self.shared.started.elapsed().as_secs();
+            self.shared.tally(self.number).count_work(second, work as u64, false);
         }
     }
 

@@ -64,7 +64,7 @@ pub struct KindReport {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WorkReport {
     pub accepted: u64,
-    /// Work that was rejected or got no response.
+    /// Work that was rejected or got no response, and that of miners whom the pool turned away.
     pub lost: u64,
 }
 
