@@ -8,7 +8,7 @@ use cargo_metadata::DependencyKind::Development;
 use cargo_metadata::{DependencyKind, Metadata, MetadataCommand, PackageId};
 use raftpool_tests::files::{files_under, repository};
 
-/// Allowed dependencies of each crate (ARCHITECTURE, components). The node and the tests,
+/// Allowed dependencies of each crate. The node and the tests,
 /// including those of each crate, may use any crate. Every crate may use `raftpool-base`.
 const ALLOWED: &[(&str, &[&str])] = &[
     ("raftpool-proto", &[]),
