@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep_until};
 
-use crate::harness::{MINER, Pool, Socket, difficulty_of};
+use crate::harness::{MINER, Pool, Socket, assert_error, difficulty_of};
 
 /// The node verifies 40 shares per second, like RandomX in light mode.
 const HASH_TIME: Duration = Duration::from_millis(25);
@@ -97,4 +97,35 @@ async fn small_miner_reaches_its_starting_difficulty_without_a_new_template() {
     // One job per second at most.
     assert!((2..=6).contains(&difficulties.len()), "{difficulties:?}");
     assert_eq!(difficulties.last(), Some(&50_000));
+}
+
+/// With a slow hasher, a few failures use up the suspects' budget for longer than a share may wait.
+#[tokio::test]
+async fn new_rig_is_verified_before_the_broken_ones_at_its_address() {
+    let pool = start_slow_pool().await;
+    pool.hasher.0.lock().hash_time = 4 * HASH_TIME;
+    let submit = async |nonce: u8, result: Option<String>| {
+        let mut socket = pool.socket().await;
+        let login = socket.call("login", json!({"login": format!("{MINER}.rig{nonce}+1")})).await;
+        let job_id = &login["result"]["job"]["job_id"];
+        let share = |last: u8| {
+            let nonce = hex::encode([nonce, 0, 0, last]);
+            let params = json!({"job_id": job_id, "nonce": nonce, "result": result});
+            json!({"id": 2, "method": "submit", "params": params}).to_string()
+        };
+        let response = socket.request(&share(0)).await;
+        socket.send(&share(1)).await;
+        (socket, response)
+    };
+    let mut broken = Vec::new();
+    for nonce in 1..=3 {
+        let (socket, response) = submit(nonce, Some(hex::encode([0xff; 32]))).await;
+        assert_error(&response, "wrong result");
+        broken.push(socket);
+    }
+    let hashed = pool.hasher.0.lock().nonces.len();
+    let (_socket, response) = submit(9, None).await;
+    assert_eq!(response["result"]["status"], "OK", "{response}");
+    // One failure may have been under way.
+    assert!(pool.hasher.0.lock().nonces[hashed..].iter().take(2).any(|nonce| nonce[0] == 9));
 }

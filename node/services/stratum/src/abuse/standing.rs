@@ -24,15 +24,23 @@ const FAILURES_MAX: u32 = 8;
 /// How long an IP address stays suspect after a new connection has failed.
 const MEMORY: Duration = Duration::from_secs(600);
 
-/// A connection's class in the verification queue.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+/// A connection's class in the verification queue, from the best to the worst.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Standing {
     /// Its valid shares outweigh its invalid ones.
     Proven,
     /// Nothing is known about it or against its IP address.
     New,
-    /// Its invalid shares prevail, or it is new at a failing IP address.
-    Suspect,
+    /// It is new at a failing IP address.
+    Doubtful,
+    /// Its invalid shares prevail.
+    Failing,
+}
+
+impl Standing {
+    pub(crate) fn is_suspect(self) -> bool {
+        self >= Self::Doubtful
+    }
 }
 
 /// One connection's valid shares, less the cost of its invalid ones.
@@ -65,8 +73,9 @@ impl FailingSources {
     pub(crate) fn standing(&self, balance: &ShareBalance, ip: IpAddr) -> Standing {
         match balance.0.load(Relaxed) {
             1.. => Standing::Proven,
-            0 if !self.0.lock().contains_key(&site_of(ip)) => Standing::New,
-            _ => Standing::Suspect,
+            0 if self.0.lock().contains_key(&site_of(ip)) => Standing::Doubtful,
+            0 => Standing::New,
+            _ => Standing::Failing,
         }
     }
 
@@ -120,11 +129,11 @@ mod tests {
         for _ in 0..100 {
             sources.note_failed_hash(&broken, FARM);
         }
-        assert_eq!(sources.standing(&working, FARM), Standing::Suspect);
+        assert_eq!(sources.standing(&working, FARM), Standing::Doubtful);
         sources.note_valid(&working, FARM);
         sources.note_failed_hash(&broken, FARM);
         let standings = [&broken, &working, &later].map(|it| sources.standing(it, FARM));
-        assert_eq!(standings, [Standing::Suspect, Standing::Proven, Standing::New]);
+        assert_eq!(standings, [Standing::Failing, Standing::Proven, Standing::New]);
     }
 
     #[tokio::test]
@@ -150,7 +159,7 @@ mod tests {
         let standing = |ip| sources.standing(&ShareBalance::default(), ip);
         sources.note_failed_hash(&ShareBalance::default(), ip(1, 1));
         sources.prune();
-        assert_eq!((standing(ip(1, 2)), standing(ip(2, 1))), (Standing::Suspect, Standing::New));
+        assert_eq!((standing(ip(1, 2)), standing(ip(2, 1))), (Standing::Doubtful, Standing::New));
         tokio::time::advance(MEMORY).await;
         sources.prune();
         assert_eq!(standing(ip(1, 2)), Standing::New);

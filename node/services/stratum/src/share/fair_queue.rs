@@ -4,7 +4,7 @@
 //! own turn. All others are served round-robin by IP address, and within an address by connection,
 //! because connections cost nothing. New connections get at least every fourth turn, so that a new
 //! miner is served even while the pool is busy. Suspects are served last, and only if the caller
-//! allows it.
+//! allows it; of those, the ones that have not failed themselves go first.
 //!
 //! Shares that [claim a block](super::claims) go first, but leave every fourth turn to the rest.
 
@@ -70,7 +70,8 @@ pub(crate) struct FairQueue<T> {
     proven: Tier<T>,
     proven_in_a_row: u32,
     new: Tier<T>,
-    suspect: Tier<T>,
+    doubtful: Tier<T>,
+    failing: Tier<T>,
     limits: QueueLimits,
 }
 
@@ -95,7 +96,8 @@ impl<T> FairQueue<T> {
             proven: Tier::new(),
             proven_in_a_row: 0,
             new: Tier::new(),
-            suspect: Tier::new(),
+            doubtful: Tier::new(),
+            failing: Tier::new(),
             limits,
         }
     }
@@ -106,14 +108,15 @@ impl<T> FairQueue<T> {
     }
 
     pub(crate) fn has_suspects(&self) -> bool {
-        self.suspect.items > 0
+        self.doubtful.items + self.failing.items > 0
     }
 
     pub(crate) fn push(&mut self, lane: Lane, item: T) -> PushResult<T> {
         let tier = match lane.standing {
             Standing::Proven => &mut self.proven,
             Standing::New => &mut self.new,
-            Standing::Suspect => &mut self.suspect,
+            Standing::Doubtful => &mut self.doubtful,
+            Standing::Failing => &mut self.failing,
         };
         let source_count = tier.by_source.get(&lane.source).copied();
         if source_count.unwrap_or_default() >= self.limits.per_source_max {
@@ -159,13 +162,13 @@ impl<T> FairQueue<T> {
     }
 
     pub(crate) fn pop_suspect(&mut self) -> Option<T> {
-        self.suspect.pop()
+        self.doubtful.pop().or_else(|| self.failing.pop())
     }
 
     /// Removes the expired items from the front of every lane. Urgent items never expire.
     pub(crate) fn remove_expired(&mut self, is_expired: impl Fn(&T) -> bool) -> Vec<T> {
         let mut expired = Vec::new();
-        for tier in [&mut self.proven, &mut self.new, &mut self.suspect] {
+        for tier in [&mut self.proven, &mut self.new, &mut self.doubtful, &mut self.failing] {
             tier.remove_expired(&is_expired, &mut expired);
         }
         expired
@@ -333,12 +336,12 @@ mod tests {
     }
 
     fn suspect(connection: u64) -> Lane {
-        Lane { standing: Standing::Suspect, ..new(connection, 200) }
+        Lane { standing: Standing::Failing, ..new(connection, 200) }
     }
 
     fn drain<T>(queue: &mut FairQueue<T>) -> Vec<T> {
         let items = std::iter::from_fn(|| queue.pop().or_else(|| queue.pop_suspect())).collect();
-        for tier in [&queue.proven, &queue.new, &queue.suspect] {
+        for tier in [&queue.proven, &queue.new, &queue.doubtful, &queue.failing] {
             assert!(tier.groups.is_empty() && tier.turns.is_empty());
             assert!(tier.items == 0 && tier.by_source.is_empty());
         }
@@ -432,11 +435,12 @@ mod tests {
         queue.push(suspect(1), 'a');
         queue.push(suspect(1), 'b');
         assert_eq!(queue.push(suspect(1), 'c'), PushResult::SourceFull('c'));
+        queue.push(Lane { standing: Standing::Doubtful, ..suspect(4) }, 'd');
         assert_eq!(queue.pop(), None);
         assert_eq!(queue.push(new(2, 200), 'n'), PushResult::Queued);
         assert_eq!(queue.push(proven(3), 'p'), PushResult::Queued);
         assert_eq!((queue.backlog(), queue.has_suspects()), (2, true));
-        assert_eq!(drain(&mut queue), ['p', 'n', 'a', 'b']);
+        assert_eq!(drain(&mut queue), ['p', 'n', 'd', 'a', 'b']);
     }
 
     #[test]

@@ -51,13 +51,13 @@ struct State<C: Mining> {
 struct Waiting<C: Mining> {
     task: Task<C>,
     since: Instant,
+    /// The standing with which it was queued.
+    standing: Standing,
 }
 
 /// What a thread does next.
 enum Step<C: Mining> {
-    /// Verifies the share, unless its sender has become a suspect while it waited.
     Verify(Waiting<C>),
-    VerifySuspect(Task<C>),
     Reject(Vec<Waiting<C>>),
 }
 
@@ -104,7 +104,7 @@ impl<C: Mining> Verifier<C> {
 
     /// Queues a share. If there is no room, rejects it or one that it displaces.
     pub(crate) fn push(&self, task: Task<C>) {
-        self.shared.push(Waiting { task, since: Instant::now() });
+        self.shared.push(task, Instant::now());
     }
 
     /// Signals the threads to exit once the queue is empty.
@@ -130,8 +130,9 @@ impl<C: Mining> Drop for Verifier<C> {
 }
 
 impl<C: Mining> Shared<C> {
-    fn push(&self, waiting: Waiting<C>) {
-        let lane = waiting.task.share.lane();
+    fn push(&self, task: Task<C>, since: Instant) {
+        let lane = task.share.lane();
+        let waiting = Waiting { task, since, standing: lane.standing };
         let mut state = self.state.lock();
         let pushed = if waiting.task.claim.is_some() {
             state.queue.push_urgent(lane, waiting);
@@ -165,24 +166,26 @@ impl<C: Mining> Shared<C> {
     }
 
     fn take(&self, step: Step<C>, hasher: &mut C::Hasher) {
-        let task = match step {
-            Step::Verify(waiting) => {
-                let is_suspect = waiting.task.share.lane().standing == Standing::Suspect;
-                if is_suspect && waiting.task.claim.is_none() {
-                    return self.push(waiting);
-                }
-                let wait = &self.validator.responder.metrics.verification_wait;
-                wait.observe(waiting.since.elapsed().as_secs_f64());
-                waiting.task
-            }
-            Step::VerifySuspect(task) => task,
+        match step {
+            Step::Verify(waiting) => self.verify(waiting, hasher),
             Step::Reject(expired) => {
                 for waiting in expired {
                     self.validator.reject_unverified(waiting.task.share, Overload::Node);
                 }
-                return;
             }
-        };
+        }
+    }
+
+    /// Verifies a share, or queues it again if its sender has become a worse suspect meanwhile.
+    fn verify(&self, Waiting { task, since, standing }: Waiting<C>, hasher: &mut C::Hasher) {
+        let current = task.share.lane().standing;
+        if current.is_suspect() && current > standing && task.claim.is_none() {
+            return self.push(task, since);
+        }
+        if !standing.is_suspect() {
+            let wait = &self.validator.responder.metrics.verification_wait;
+            wait.observe(since.elapsed().as_secs_f64());
+        }
         if let Some(wasted) = self.validator.verify(hasher, task) {
             self.state.lock().budget.charge(wasted, Instant::now());
         }
@@ -209,7 +212,7 @@ impl<C: Mining> Shared<C> {
             if now >= suspects_from
                 && let Some(waiting) = state.queue.pop_suspect()
             {
-                return Some(Step::VerifySuspect(waiting.task));
+                return Some(Step::Verify(waiting));
             }
             if state.is_stopping {
                 let suspects = state.queue.remove_expired(|_| true);

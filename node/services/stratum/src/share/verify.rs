@@ -12,7 +12,6 @@ use super::Share;
 use super::blocks::FoundBlocks;
 use super::claims::BlockClaim;
 use super::responder::{DUPLICATE, Responder, low_difficulty_message};
-use crate::abuse::standing::Standing;
 use crate::difficulty::load::Load;
 
 const BUSY: &str = "the pool is busy, the share was not checked";
@@ -144,10 +143,10 @@ impl<C: Mining> Validator<C> {
 
     /// Rejects a share that the verification queue cannot hold.
     pub(crate) fn reject_unverified(&self, share: Share, overload: Overload) {
-        let (bound, message) = match (share.lane().standing, overload) {
-            (Standing::Suspect, _) => ("invalid_shares", SUSPECT),
-            (_, Overload::Node) => ("node", BUSY),
-            (_, Overload::Source) => ("ip", BUSY_FOR_ADDRESS),
+        let (bound, message) = match overload {
+            _ if share.lane().standing.is_suspect() => ("invalid_shares", SUSPECT),
+            Overload::Node => ("node", BUSY),
+            Overload::Source => ("ip", BUSY_FOR_ADDRESS),
         };
         self.responder.metrics.abuse.verification_rejected.of(bound).inc();
         self.reject_temporarily(share, RejectReason::Overloaded, message);
@@ -189,7 +188,7 @@ impl<C: Mining> Validator<C> {
     }
 
     fn note_wasted_hash(&self, share: &Share) {
-        if share.lane().standing != Standing::Suspect {
+        if !share.lane().standing.is_suspect() {
             self.load.observe(|sample| sample.unexpected_invalid_shares += 1);
         }
         let client = &share.client;
