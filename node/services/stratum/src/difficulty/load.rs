@@ -208,12 +208,14 @@ impl Regulator {
             - VALID_PER_INVALID_MIN * f64::from(sample.unexpected_invalid_shares);
         let is_credible = self.credibility >= 0.0;
         let has_backlog = is_credible && sample.waiting > self.backlog_shares();
-        // An overloaded node verifies only a part of what arrives.
-        let growth = sample.waiting.saturating_sub(self.waiting) as f64;
-        self.waiting = sample.waiting;
+        let waiting_before = std::mem::replace(&mut self.waiting, sample.waiting);
         let valid_shares = f64::from(sample.valid_shares);
-        let arrived_per_verified =
-            if has_backlog { 1.0 + growth / valid_shares.max(1.0) } else { 1.0 };
+        // An overloaded node verifies only a part of what arrives. The shares that it verified
+        // before the backlog say nothing about those in it.
+        let is_representative = has_backlog && waiting_before > self.backlog_shares();
+        let growth =
+            if is_representative { sample.waiting.saturating_sub(waiting_before) } else { 0 };
+        let arrived_per_verified = 1.0 + growth as f64 / valid_shares.max(1.0);
 
         // The number of verified shares that stands for the whole budget of unmeasured sessions.
         let budget = capacity_per_s * UNMEASURED_PART * passed_s / arrived_per_verified;

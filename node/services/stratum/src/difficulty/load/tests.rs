@@ -286,11 +286,16 @@ fn backlog_of_invalid_shares_neither_raises_nor_holds_the_floor() {
     let mut sample = Sample { hashes: 100, hashing: second, waiting: 9_000, ..Sample::default() };
     let target = VardiffTarget { interval_ms: 5_000, minimum: 1, maximum: START };
     sample.add_valid(START, &Vardiff::new(target, START, false, Instant::now()));
-    let honest = Regulator::new(1, LONGEST).decide(&sample, &[], second);
+    let decide_twice = |unexpected_invalid_shares| {
+        let mut regulator = Regulator::new(1, LONGEST);
+        let first = regulator.decide(&sample, &[], second);
+        assert!(first.floor < START, "none of the backlog has been verified yet");
+        let sample = Sample { waiting: 18_000, unexpected_invalid_shares, ..sample };
+        regulator.decide(&sample, &[], second)
+    };
+    let honest = decide_twice(0);
     assert!(honest.floor > 100 * START && honest.relief.is_zero() && honest.is_busy);
-
-    sample.unexpected_invalid_shares = 99;
-    let flooded = Regulator::new(1, LONGEST).decide(&sample, &[], second);
+    let flooded = decide_twice(99);
     assert!(flooded.floor < START && flooded.relief == second && !flooded.is_busy);
 }
 
