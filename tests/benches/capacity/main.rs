@@ -2,7 +2,7 @@
 //! workers run on the same cores and follow their assigned difficulty; the node computes a real
 //! hash for each share and then accepts it regardless.
 //!
-//! `RAFTPOOL_BENCH_WORKERS` (default 17,500) sets the number of workers. Arguments select rows:
+//! `RAFTPOOL_BENCH_WORKERS` (default 17,000) sets the number of workers. Arguments select rows:
 //! `hash`, `idle`, `cost`, `fan-out`, `crowd`, `flood`, `failover`, `leader`.
 //! `RAFTPOOL_BENCH_BINARY` names the binary to run; with a release build, only `hash` and `cost`
 //! need an optimised benchmark.
@@ -38,7 +38,7 @@ const COST_ONLY: (&str, &str) = ("RAFTPOOL__STRATUM__VERIFICATION", "cost-only")
 
 #[tokio::main]
 async fn main() -> Result<()> {
-    let workers = usize::try_from(number("RAFTPOOL_BENCH_WORKERS", 17_500)?)?;
+    let workers = usize::try_from(number("RAFTPOOL_BENCH_WORKERS", 17_000)?)?;
     let chosen: Vec<_> = std::env::args().skip(1).filter(|it| !it.starts_with('-')).collect();
     let wants = |name: &str| chosen.is_empty() || chosen.iter().any(|it| it == name);
     println!("| measure | result |\n|---|---|");
@@ -55,9 +55,9 @@ async fn main() -> Result<()> {
         fan_out::run().await?;
     }
     if wants("crowd") {
-        crowd(workers, 10 * BASE_HASHRATE, "0").await?;
-        crowd(workers, BASE_HASHRATE, "300000").await?;
         crowd(workers, 10 * BASE_HASHRATE, "300000").await?;
+        crowd(workers, BASE_HASHRATE, "300000").await?;
+        crowd(workers, BASE_HASHRATE, "0").await?;
     }
     if wants("flood") {
         flood::run().await?;
@@ -203,7 +203,8 @@ async fn crowd(workers: usize, hashrate: u64, interval_max_ms: &str) -> Result<(
     let load = start_workers(&[stratum], workers, hashrate)?;
     sleep(Duration::from_secs(MEASURED_S as u64)).await;
     let state = load_of(&pool.node).await?;
-    let logins = logins_during_flood(api).await?;
+    // An overloaded node turns visitors away.
+    let logins = logins_during_flood(api).await.unwrap_or_else(|error| error.to_string());
     let report = load.stop().await?;
     println!(
         "| work lost, {workers} workers of about {hashrate} H/s, `share_interval_max_ms = \
