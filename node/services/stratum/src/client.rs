@@ -10,12 +10,14 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use raftpool_ledger::command::{RejectReason, Scheme};
 use raftpool_ledger::terms::PaymentTerms;
-use tokio::sync::mpsc;
+use tokio::sync::{Notify, mpsc};
 use tokio::time::Instant;
 
 use crate::abuse::blocked_addresses::Presence;
 use crate::abuse::eviction::Ticket;
 use crate::abuse::reputation::Reputation;
+use crate::abuse::standing::ShareBalance;
+use crate::difficulty::load::Decision;
 use crate::difficulty::vardiff::Vardiff;
 use crate::login::authorize::Authorizer;
 use crate::login::guard::Credentials;
@@ -82,6 +84,7 @@ pub struct Client {
     pub(crate) credentials: OnceLock<Credentials>,
     /// The worker's reputation. Always set if `account` is.
     pub(crate) reputation: OnceLock<Arc<Reputation>>,
+    pub(crate) balance: ShareBalance,
     /// Whether the connection counts as a good miner of its IP address.
     pub(crate) presence: Presence,
     /// Whether the ledger knows the worker. Reports about unknown workers are withheld, so that an
@@ -100,14 +103,20 @@ pub struct Client {
     pub(crate) in_flight: AtomicUsize,
     pub(crate) seen_shares: Mutex<SeenShares>,
     pub(crate) vardiff: Mutex<Option<Vardiff>>,
+    /// Whether the node's load requires a job before the next template.
+    needs_job: AtomicBool,
+    /// Tells the connection's task that the broadcast or the regulator has left work to it.
+    pub(crate) wake: Notify,
     payment: Mutex<Payment>,
     responses: mpsc::UnboundedSender<ShareResponse>,
 }
 
 #[derive(Default)]
 struct Payment {
-    /// The terms of the next job.
-    next: PaymentTerms,
+    /// The terms of the next job; `None` until the client is authorized.
+    next: Option<PaymentTerms>,
+    /// The window that limits the next job's difficulty.
+    window_milli: u32,
     /// The scheme of the newest job sent.
     sent_scheme: Option<Scheme>,
 }
@@ -172,6 +181,7 @@ impl Client {
             account: OnceLock::new(),
             credentials: OnceLock::new(),
             reputation: OnceLock::new(),
+            balance: ShareBalance::default(),
             presence: Presence::default(),
             is_known: AtomicBool::new(false),
             job_difficulty: AtomicU64::new(0),
@@ -183,6 +193,8 @@ impl Client {
             in_flight: AtomicUsize::new(0),
             seen_shares: Mutex::new(SeenShares::default()),
             vardiff: Mutex::new(None),
+            needs_job: AtomicBool::new(false),
+            wake: Notify::new(),
             payment: Mutex::default(),
             responses,
         };
@@ -196,29 +208,44 @@ impl Client {
     }
 
     /// Returns the difficulty for a job that is being sent; `None` until the client is authorized.
-    pub(crate) fn next_difficulty(&self, shortest: Duration, maximum: u64) -> Option<u64> {
+    pub(crate) fn next_difficulty(&self, shortest: Duration, limit: u64) -> Option<u64> {
         let mut vardiff = self.vardiff.lock();
-        let difficulty = vardiff.as_mut()?.next_job(shortest, Instant::now());
-        let difficulty = difficulty.min(maximum).max(1);
-        self.job_difficulty.store(difficulty, Ordering::Relaxed);
+        let difficulty = vardiff.as_mut()?.next_job(shortest, limit, Instant::now());
+        self.needs_job.store(false, Ordering::Relaxed);
         Some(difficulty)
     }
 
-    pub(crate) fn set_payment_terms(&self, terms: PaymentTerms) {
-        self.payment.lock().next = terms;
+    /// Applies the regulator's decision, and has a job sent if the difficulty cannot wait.
+    pub(crate) fn follow(&self, decision: &Decision) {
+        let mut vardiff = self.vardiff.lock();
+        if vardiff.as_mut().is_some_and(|vardiff| vardiff.follow(decision)) {
+            self.needs_job.store(true, Ordering::Relaxed);
+            self.wake.notify_one();
+        }
     }
 
-    /// Returns the payment terms for a job that is being sent.
-    pub(crate) fn next_payment_terms(&self) -> PaymentTerms {
+    pub(crate) fn needs_job(&self) -> bool {
+        self.needs_job.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn set_payment_terms(&self, terms: PaymentTerms, window_milli: u32) {
         let mut payment = self.payment.lock();
-        payment.sent_scheme = Some(payment.next.scheme);
-        payment.next
+        payment.next = Some(terms);
+        payment.window_milli = window_milli;
+    }
+
+    /// Returns the payment terms for a job that is being sent, and the window that limits it.
+    pub(crate) fn next_payment_terms(&self) -> Option<(PaymentTerms, u32)> {
+        let mut payment = self.payment.lock();
+        let terms = payment.next?;
+        payment.sent_scheme = Some(terms.scheme);
+        Some((terms, payment.window_milli))
     }
 
     /// Returns whether a change of scheme is waiting for the next job.
     pub(crate) fn is_scheme_outdated(&self) -> bool {
         let payment = self.payment.lock();
-        payment.sent_scheme.is_some_and(|sent| sent != payment.next.scheme)
+        payment.sent_scheme.zip(payment.next).is_some_and(|(sent, next)| sent != next.scheme)
     }
 
     /// Returns a measure of the worker's hashrate; 0 until the client is authorized.
@@ -227,16 +254,8 @@ impl Client {
     }
 
     /// Returns whether a difficulty change is waiting for the next job.
-    pub(crate) fn is_difficulty_outdated(&self, shortest: Duration) -> bool {
-        let vardiff = self.vardiff.lock();
-        vardiff.as_ref().is_some_and(|vardiff| vardiff.is_outdated(shortest))
-    }
-
-    /// Records a share that was rejected for lack of verification capacity.
-    pub(crate) fn note_unverified(&self, share_difficulty: u64) {
-        if let Some(vardiff) = &mut *self.vardiff.lock() {
-            vardiff.record_unverified(share_difficulty, Instant::now());
-        }
+    pub(crate) fn is_difficulty_outdated(&self) -> bool {
+        self.vardiff.lock().as_ref().is_some_and(Vardiff::is_outdated)
     }
 
     /// Keeps the difficulty steady after the pool failed to process a share, which is no evidence
@@ -252,17 +271,10 @@ impl Client {
         &self.info.ticket.disconnect
     }
 
-    /// Returns whether the client is trusted and has an accepted share. A known name is not enough,
-    /// because anyone can use it.
+    /// Returns whether the connection's valid shares outweigh its invalid ones. A known name proves
+    /// nothing, because anyone can use it.
     pub(crate) fn is_proven(&self) -> bool {
-        self.accepted.load(Ordering::Relaxed) > 0 && self.is_trusted()
-    }
-
-    /// Returns whether the worker is known and has few enough bad shares to be served with
-    /// priority.
-    pub(crate) fn is_trusted(&self) -> bool {
-        self.is_known.load(Ordering::Relaxed)
-            && self.reputation.get().is_none_or(|reputation| reputation.is_trusted())
+        self.balance.is_positive()
     }
 
     pub(crate) fn shares_in_flight(&self) -> usize {

@@ -28,16 +28,22 @@ pub struct StratumConfig {
     pub listener: Vec<ListenerSection>,
     /// TLS certificate for miner connections.
     pub tls: Option<TlsSection>,
-    /// Initial difficulty for a worker with no history.
+    /// Difficulty for a worker with no history, which its jobs reach from above within seconds.
     pub starting_difficulty: u64,
     /// Lowest difficulty that a worker can be assigned or request.
     pub minimum_difficulty: u64,
-    /// Highest difficulty that a worker can be assigned or request.
+    /// Highest difficulty that a worker can be assigned or request. A share is also limited to a
+    /// small part of the PPLNS window.
     pub maximum_difficulty: u64,
+    /// Lowest difficulty for a connection from NiceHash, which requires a minimum. Only the node's
+    /// load then raises it above this value or 4000000, whichever is higher. 0 treats it like any
+    /// other miner.
+    pub rental_minimum_difficulty: u64,
     /// Target interval between shares from one worker.
     pub target_share_interval_ms: u64,
     /// Upper limit to which the node raises the share interval when shares arrive faster than it
-    /// can verify them. 0 disables the adjustment.
+    /// can verify them. 0 disables every adjustment to the load, including the high first difficulty
+    /// of a new worker.
     pub share_interval_max_ms: u64,
     /// Number of share verification threads. 0 uses one per CPU core.
     pub verifier_threads: usize,
@@ -74,6 +80,9 @@ pub struct StratumConfig {
     /// their shares are hashed on the connection's task.
     #[serde(skip)]
     pub is_simulated: bool,
+    /// Minimum number of shares that fill the PPLNS window.
+    #[serde(skip)]
+    pub window_shares_min: u64,
     /// Maximum time from connecting to being subscribed and authorized.
     #[serde(skip)]
     pub hello_timeout_ms: u64,
@@ -96,17 +105,24 @@ pub struct StratumConfig {
     /// Maximum number of requests on a connection before it is authorized.
     #[serde(skip)]
     pub requests_before_authorization_max: u32,
-    /// Maximum number of requests per second that are read from a connection until it has an
-    /// accepted share and a good reputation, after a burst of five times as many. Further requests
+    /// Maximum number of requests per second that are read from a connection until its valid
+    /// shares outweigh its invalid ones, after a burst of five times as many. Further requests
     /// wait in the socket.
     #[serde(skip)]
     pub unproven_requests_per_second: u32,
     /// Maximum number of shares per connection that await a response.
     #[serde(skip)]
     pub shares_in_flight_per_connection: usize,
-    /// Maximum total number of shares that await verification.
+    /// Maximum number of shares that await verification, for each standing of their senders.
     #[serde(skip)]
     pub verification_queue_max: usize,
+    /// How long a share waits for verification before it is rejected. XMRig disconnects when a
+    /// response takes 20 s.
+    #[serde(skip)]
+    pub verification_wait_ms: u64,
+    /// Part of the verifiers' time that suspects may waste.
+    #[serde(skip)]
+    pub invalid_hashing_percent: u32,
     /// Maximum number of verified shares that wait to be batched.
     #[serde(skip)]
     pub credit_queue_max: usize,
@@ -145,6 +161,7 @@ impl Default for StratumConfig {
             starting_difficulty: 50_000,
             minimum_difficulty: 1_000,
             maximum_difficulty: 1_000_000_000_000,
+            rental_minimum_difficulty: 0,
             target_share_interval_ms: 5_000,
             share_interval_max_ms: 300_000,
             verifier_threads: 0,
@@ -161,6 +178,7 @@ impl Default for StratumConfig {
             listeners: Vec::new(),
             certificate: None,
             is_simulated: false,
+            window_shares_min: 1_024,
             hello_timeout_ms: 20_000,
             idle_timeout_ms: 600_000,
             write_timeout_ms: 10_000,
@@ -170,7 +188,9 @@ impl Default for StratumConfig {
             requests_before_authorization_max: 32,
             unproven_requests_per_second: 10,
             shares_in_flight_per_connection: 64,
-            verification_queue_max: 2_048,
+            verification_queue_max: 16_384,
+            verification_wait_ms: 8_000,
+            invalid_hashing_percent: 2,
             credit_queue_max: 65_536,
             batch_linger_ms: 3,
             batch_crowd_linger_ms: 50,

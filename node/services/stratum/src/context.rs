@@ -19,7 +19,8 @@ use crate::protocol::rejection::{RejectionKind, RequestRejection};
 use crate::server::broadcast::NewRecipients;
 use crate::server::disconnect::DisconnectReason;
 use crate::share::responder::low_difficulty_message;
-use crate::share::verify::{Task, Validator, Verifier};
+use crate::share::verifier::Verifier;
+use crate::share::verify::Validator;
 use crate::shared::Shared;
 use crate::terms::JobTerms;
 
@@ -28,7 +29,7 @@ pub struct Context<C: Coin> {
     pub(crate) shared: Arc<Shared>,
     pub(crate) coin: Arc<C>,
     /// `None` if shares are not hashed on threads.
-    pub(crate) verifier: Option<Verifier<Task<C>>>,
+    pub(crate) verifier: Option<Verifier<C>>,
     pub(crate) validator: Arc<Validator<C>>,
     pub(crate) new_recipients: NewRecipients<C>,
 }
@@ -65,9 +66,12 @@ impl<C: Coin> Context<C> {
     /// Call it exactly once for each job that is sent. The miner must not be able to know the job's
     /// work before this call, not even from another connection.
     pub fn terms_for(&self, client: &Client, job: &C::Job) -> Option<JobTerms> {
-        let shortest = self.shared.shortest_interval.get();
-        let difficulty = client.next_difficulty(shortest, job.share_difficulty_max())?;
-        Some(JobTerms { difficulty, payment: client.next_payment_terms() })
+        let (payment, window_milli) = client.next_payment_terms()?;
+        let limit = self.shared.share_limit.at(job.share_difficulty_max(), window_milli);
+        let difficulty = client.next_difficulty(self.shared.load.shortest_interval(), limit)?;
+        let difficulty = C::round_difficulty(difficulty).min(job.share_difficulty_max());
+        client.job_difficulty.store(difficulty, Ordering::Relaxed);
+        Some(JobTerms { difficulty, payment })
     }
 }
 

@@ -1,6 +1,6 @@
 //! Difficulty adjustment as observed by miners.
 
-use raftpool_stratum::{StratumConfig, Verification};
+use raftpool_stratum::{Encryption, StratumConfig, Verification};
 use raftpool_testkit::{eventually, with_timeout};
 use raftpool_xelis_testkit::*;
 
@@ -93,6 +93,7 @@ fn overloaded() -> StratumConfig {
         verification: Verification::CostOnly,
         verifier_threads: 1,
         minimum_difficulty: 64,
+        share_interval_max_ms: 300_000,
         ..config_with_interval(100)
     }
 }
@@ -129,31 +130,42 @@ async fn overload_raises_fixed_difficulty_and_credits_raised_value() {
     assert_eq!(pool.ledger_miner(MINER).unwrap().work, work);
 }
 
+/// Guarantee P11: the first job is hard enough for any rig, and a small one does not wait for the
+/// next template to get an easier one.
 #[tokio::test]
-async fn invalid_share_flood_does_not_raise_honest_difficulty() {
-    let mut config = overloaded();
-    config.verification = Verification::Full;
-    config.bans.invalid_percent = 0;
-    config.unproven_requests_per_second = 100_000;
-    config.target_share_interval_ms = 2_000;
-    let pool = Pool::with(config).await;
-    let mut honest = pool.miner(MINER, "d=64").await;
-    let mut flooder = pool.miner(&worker("flood"), "d=1000000000").await;
-    let utilization = || pool.metric("verification_utilization_ratio", None);
-    let mut nonces = 0..;
-    // The gauge is smoothed, so the regulator has seen several seconds of overload by then.
-    while utilization() < 0.5 {
-        let job = flooder.job.clone().unwrap();
-        let mut last = 0;
-        for nonce in nonces.by_ref().take(32) {
-            last = flooder.send_share(&job.id, nonce).await;
+async fn unknown_worker_descends_to_its_starting_difficulty_in_every_protocol() {
+    let pool = Pool::with_tls(Encryption::Both, |config| {
+        config.verification = Verification::CostOnly;
+        config.starting_difficulty = 100_000;
+        config.share_interval_max_ms = 300_000;
+    })
+    .await;
+    let pool = &pool;
+    let stratum = async {
+        let mut client = pool.miner(MINER, "x").await;
+        let mut jobs = vec![client.job.clone().unwrap()];
+        while client.difficulty > 100_000 {
+            jobs.push(client.next_job().await);
         }
-        assert!(!is_accepted(&flooder.response(last).await));
-    }
-    let interval_s = pool.metric("share_interval_seconds", None);
-    assert!((1.0..=2.0).contains(&interval_s), "{interval_s}");
-    pool.new_template(template(101));
-    let work_hash = honest.job.clone().unwrap().work_hash;
-    while honest.next_job().await.work_hash == work_hash {}
-    assert_eq!(honest.difficulty, 64);
+        // Each job is other work, and keeps its own difficulty.
+        for job in &jobs {
+            assert!(is_accepted(&client.submit(&job.id, 1).await), "{job:?} of {jobs:?}");
+        }
+        let work: u64 = jobs.iter().map(|job| job.difficulty).sum();
+        assert_eq!(pool.ledger_miner(MINER).unwrap().work, u128::from(work));
+        jobs[0].difficulty
+    };
+    let getwork = async {
+        let mut client = pool.getwork_miner(OTHER_MINER, "getwork").await;
+        let first = client.job.as_ref().unwrap().difficulty;
+        while client.next_job().await.difficulty > 100_000 {}
+        first
+    };
+    let xatum = async {
+        let mut client = pool.xatum_miner("xatum").await;
+        let first = client.job.as_ref().unwrap().difficulty;
+        while client.next_job().await.difficulty > 100_000 {}
+        first
+    };
+    assert_eq!(tokio::join!(stratum, getwork, xatum), (4_000_000, 4_000_000, 4_000_000));
 }

@@ -12,6 +12,8 @@ mod cheating;
 mod connection_limits;
 mod difficulty;
 mod durability;
+mod earnings;
+mod floods;
 mod hostile;
 mod listeners;
 mod new_workers;

@@ -43,17 +43,6 @@ pub struct MoneroDeps {
     pub reconnect_to: Option<(String, u16)>,
 }
 
-/// Shortens the queues, because a RandomX hash takes up to 60 ms and XMRig disconnects when a
-/// response takes 20 s.
-pub fn with_queue_limits(config: StratumConfig) -> StratumConfig {
-    StratumConfig {
-        // Operators cannot change these limits.
-        verification_queue_max: 256,
-        shares_in_flight_per_connection: 32,
-        ..config
-    }
-}
-
 /// Starts the mining server for Monero. It serves jobs as soon as a daemon and the hasher are
 /// available.
 ///
@@ -183,6 +172,11 @@ impl Mining for Monero {
 impl Coin for Monero {
     const LOGIN_TIMED_OUT: &'static str = "timed out waiting for the login";
     const HAS_CRYPTONOTE_LOGINS: bool = true;
+
+    fn round_difficulty(difficulty: u64) -> u64 {
+        let rounded = share_difficulty(difficulty).rounded_for_target();
+        u64::try_from(rounded.get()).unwrap_or(difficulty)
+    }
 
     fn subscribe(&self) -> watch::Receiver<Option<Arc<Job>>> {
         self.board().subscribe()

@@ -4,10 +4,12 @@
 #![allow(clippy::unwrap_used, reason = "a failed step is a failed test")]
 
 mod blocks;
+mod crowds;
 mod fakes;
 mod feed;
 mod fuzz;
 mod harness;
 mod protocol;
 mod randomx;
+mod rentals;
 mod shares;

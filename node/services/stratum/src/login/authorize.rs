@@ -19,19 +19,23 @@ use crate::abuse::bans::Bans;
 use crate::abuse::ledger_bans;
 use crate::abuse::new_workers::{NewWorkers, WorkerKey};
 use crate::abuse::reputation::Reputation;
-use crate::abuse::shedding::LoadShedder;
 use crate::client::{Account, Client, ConnectionInfo};
-use crate::difficulty::vardiff::{Vardiff, VardiffTarget};
+use crate::difficulty::limit::limiting_window_milli;
+use crate::difficulty::load::Load;
+use crate::difficulty::vardiff::{Origin, Vardiff, VardiffTarget};
 use crate::login::guard::{Credentials, LoginGuard};
 use crate::login::referral::Referral;
 use crate::login::username::{self, Login};
 use crate::login::{cryptonote, quarantine};
+use crate::metrics::ByLabel;
 use crate::protocol::rejection::{RejectionKind, RequestRejection};
 use crate::server::disconnect::DisconnectReason;
 use crate::server::listener::{PortOptions, Protocol};
 use crate::terms::scheme_choice;
 
 const OTHER_ADDRESS: &str = "this connection is authorized for another address";
+const NEARLY_FULL: &str = "the node is nearly full and reserves its remaining connections for \
+    known workers, use another node";
 
 /// The initial session state of an authorized miner.
 #[derive(Debug)]
@@ -39,6 +43,8 @@ pub struct Grant {
     pub(crate) account: Account,
     pub(crate) vardiff: Vardiff,
     pub(crate) payment: PaymentTerms,
+    pub(crate) window_milli: u32,
+    rental_minimum_difficulty: u64,
     /// `None` if the ledger does not know the worker, and 0 if it has no difficulty for it.
     pub(crate) stored_difficulty: Option<u64>,
     pub(crate) credentials: Credentials,
@@ -48,12 +54,15 @@ pub struct Grant {
 }
 
 impl Grant {
-    /// Authorizes `client`, which must not have an account yet.
-    pub fn apply(self, client: &Client, protocol: Protocol) {
+    /// Authorizes `client`, which must not have an account yet. Set its agent first.
+    pub fn apply(mut self, client: &Client, protocol: Protocol) {
+        if self.rental_minimum_difficulty > 0 && client.agent().is_some_and(is_rental_service) {
+            self.vardiff.restrict_for_rental(self.rental_minimum_difficulty);
+        }
         let _ = client.protocol.set(protocol);
         client.is_known.store(self.stored_difficulty.is_some(), Ordering::Relaxed);
         client.reported_difficulty.store(self.stored_difficulty.unwrap_or(0), Ordering::Relaxed);
-        client.set_payment_terms(self.payment);
+        client.set_payment_terms(self.payment, self.window_milli);
         *client.vardiff.lock() = Some(self.vardiff);
         tracing::debug!(
             connection = client.id, remote = %client.info.remote,
@@ -75,9 +84,13 @@ pub(crate) struct Authorizer {
     pub(crate) has_cryptonote_logins: bool,
     pub(crate) target: VardiffTarget,
     pub(crate) starting_difficulty: u64,
+    pub(crate) rental_minimum_difficulty: u64,
+    /// `None` if the difficulty is not adjusted to the load.
+    pub(crate) load: Option<Arc<Load>>,
     pub(crate) guard: Arc<LoginGuard>,
     pub(crate) bans: Arc<Bans>,
-    pub(crate) shedding: LoadShedder,
+    /// Counts the logins that a nearly full node rejects.
+    pub(crate) shed: ByLabel,
     pub(crate) new_workers: Arc<NewWorkers>,
 }
 
@@ -128,8 +141,10 @@ impl Authorizer {
         let choice = scheme_choice(scheme, stored.preferred, info);
         let payment = stored.offer.terms(choice).map_err(reject_scheme)?;
         let is_known = worker.is_some() || former.is_some();
-        if let Some(rejection) = self.shedding.rejection(is_known, &info.ticket) {
-            return Err(rejection);
+        if !info.ticket.try_authorize(is_known) {
+            self.shed.of("connections").inc();
+            let rejection = RequestRejection::other(NEARLY_FULL).with_kind(RejectionKind::Shed);
+            return Err(rejection.and_close(DisconnectReason::Shed));
         }
         quarantine::check(&*self.cluster, address, &login.worker, payment, self.bans.now_ms())?;
         let stored_difficulty = worker.map(|worker| worker.difficulty);
@@ -154,6 +169,8 @@ impl Authorizer {
             },
             vardiff,
             payment,
+            window_milli: limiting_window_milli(&stored.offer.settings),
+            rental_minimum_difficulty: self.rental_minimum_difficulty,
             stored_difficulty,
             credentials: stored.credentials,
             reputation: stored.reputation,
@@ -193,12 +210,8 @@ impl Authorizer {
             return mismatch("scheme");
         }
         if login.fixed_difficulty.is_some() {
-            let requested =
-                self.start_vardiff(&login, None, &client.info.port_options).difficulty();
-            let vardiff = client.vardiff.lock();
-            let is_current =
-                |vardiff: &Vardiff| vardiff.is_fixed() && vardiff.difficulty() == requested;
-            if !vardiff.as_ref().is_some_and(is_current) {
+            let requested = self.start_vardiff(&login, None, &client.info.port_options).fixed();
+            if client.vardiff.lock().as_ref().and_then(Vardiff::fixed) != requested {
                 return mismatch("difficulty");
             }
         }
@@ -315,14 +328,26 @@ impl Authorizer {
         port_options: &PortOptions,
     ) -> Vardiff {
         let stored = stored_difficulty.filter(|difficulty| *difficulty > 0);
-        let difficulty = login
-            .fixed_difficulty
-            .or(stored)
-            .or(login.starting_difficulty)
-            .or(port_options.starting_difficulty)
-            .unwrap_or(self.starting_difficulty);
-        Vardiff::new(self.target, difficulty, login.fixed_difficulty.is_some(), Instant::now())
+        let (difficulty, origin) = match (login.fixed_difficulty, stored, login.starting_difficulty)
+        {
+            (Some(requested), ..) | (None, None, Some(requested)) => (requested, Origin::Requested),
+            (None, Some(stored), _) => (stored, Origin::Stored),
+            (None, None, None) => {
+                let starting = port_options.starting_difficulty;
+                (starting.unwrap_or(self.starting_difficulty), Origin::Guessed)
+            }
+        };
+        let is_fixed = login.fixed_difficulty.is_some();
+        let mut vardiff = Vardiff::new(self.target, difficulty, is_fixed, Instant::now());
+        if let Some(load) = &self.load {
+            vardiff.start_regulated(origin, load.floor());
+        }
+        vardiff
     }
+}
+
+fn is_rental_service(agent: &str) -> bool {
+    agent.to_ascii_lowercase().contains("nicehash")
 }
 
 /// Returns a remark if the requested difficulty is outside the pool's range.
