@@ -203,8 +203,11 @@ async fn crowd(workers: usize, hashrate: u64, interval_max_ms: &str) -> Result<(
     let load = start_workers(&[stratum], workers, hashrate)?;
     sleep(Duration::from_secs(MEASURED_S as u64)).await;
     let state = load_of(&pool.node).await?;
-    // An overloaded node turns visitors away.
-    let logins = logins_during_flood(api).await.unwrap_or_else(|error| error.to_string());
+    let logins = match logins_during_flood(api).await {
+        // Only a node without regulation may be too busy for visitors.
+        Err(error) if interval_max_ms == "0" => error.to_string(),
+        logins => logins?,
+    };
     let report = load.stop().await?;
     println!(
         "| work lost, {workers} workers of about {hashrate} H/s, `share_interval_max_ms = \
