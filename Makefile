@@ -8,7 +8,7 @@ export PATH := $(PATH):$(RAFTPOOL_CACHE)/tools/bin
 # The environment depends on which RocksDB `setup` has provided, so it is read when a recipe runs.
 cargo := ops/bin/cargo.sh
 
-.PHONY: generated help setup dashboard build release deb docs screenshots demo demo-kill check-tools test-programs test-tools earlier-releases check test test-full test-dashboard test-rust test-rust-full browser lint rustdoc fix openapi reference bench bench-parts soak sim mutants fuzz
+.PHONY: generated help setup dashboard build release deb docs screenshots demo demo-kill check-tools test-programs test-tools earlier-releases check test test-full test-crate test-dashboard test-rust test-rust-full browser lint rustdoc fix openapi reference bench bench-parts soak sim mutants fuzz
 
 help: ## list the targets
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/  make \1\t\2/p' $(MAKEFILE_LIST)
@@ -74,6 +74,9 @@ test: ## run the lints and the main test suite
 
 test-full: ## run the lints and every test, including live upgrades and deployments
 	@+ops/bin/run-stages.sh $(stages) rustdoc earlier-releases test-rust-full
+
+test-crate: check-tools ## test one crate: make test-crate CRATE=cluster/ledger ARGS=scripts::
+	@ops/bin/test-crate.sh "$(CRATE)" $(ARGS)
 
 test-dashboard: dashboard
 	cd dashboard && npm run --silent test

@@ -1,0 +1,16 @@
+#!/usr/bin/env bash
+# Builds and runs the tests of one crate, which is given by its folder. Further arguments go to nextest.
+set -euo pipefail
+cd "$(dirname "$0")/../.."
+
+folder=${1:-}
+package=$(sed -n 's/^name = "\(.*\)"$/\1/p' "$folder/Cargo.toml" 2>/dev/null | head -n 1 || true)
+if [ -z "$package" ]; then
+  echo "invalid crate \"$folder\": expected its folder, such as CRATE=cluster/ledger" >&2
+  exit 2
+fi
+shift
+
+# The binary's package has no tests, so it is not built. Selecting it makes cargo resolve the features
+# of a whole build, whose libraries are then reused.
+exec ops/bin/cargo.sh nextest run --locked --package "$package" --package raftpool --tests "$@"
