@@ -1,7 +1,7 @@
 //! Fits a node's connections into its open file limit, so that clients cannot take the descriptors
 //! that the ledger and the peers need.
 
-use raftpool_stratum::StratumConfig;
+use raftpool_stratum::StratumSection;
 
 use crate::config::RawConfig;
 use crate::system::raise_open_file_limit;
@@ -44,7 +44,7 @@ impl OpenFiles {
             return;
         };
         let allowed = self.connections_allowed();
-        let lower = |stratum: &mut StratumConfig| {
+        let lower = |stratum: &mut StratumSection| {
             let share = (stratum.connections_max as u64).saturating_mul(allowed) / self.connections;
             stratum.connections_max = share.max(1) as usize;
         };

@@ -11,7 +11,7 @@ use raftpool_api::input::trimmed;
 use raftpool_config::{forms, require};
 use raftpool_ledger::command::Settings;
 use raftpool_payout::PayoutConfig;
-use raftpool_stratum::{StratumConfig, Verification};
+use raftpool_stratum::{StratumSection, Verification};
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
@@ -31,7 +31,7 @@ pub struct CoinSections {
     /// The wallet that signs the coin's payouts.
     pub wallet: Option<WalletSection>,
     #[serde(default)]
-    pub stratum: StratumConfig,
+    pub stratum: StratumSection,
     /// Timing of the payout service.
     #[serde(default)]
     pub payout: PayoutConfig,

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use raftpool_adapter::config::{WalletSection, qualify_error};
 use raftpool_api::input::trimmed;
 use raftpool_config::require;
-use raftpool_stratum::StratumConfig;
+use raftpool_stratum::StratumSection;
 
 use super::ConfigError;
 use super::backup::REMOTE_KEYS;
@@ -73,7 +73,7 @@ pub(super) fn resolve(raw: &mut RawConfig, config: &Path) -> Result<(), ConfigEr
 fn resolve_coin(
     config: &Path,
     wallet: Option<&mut WalletSection>,
-    stratum: &mut StratumConfig,
+    stratum: &mut StratumSection,
 ) -> Result<(), ConfigError> {
     if let Some(file) = wallet.and_then(|wallet| wallet.password_file.as_mut()) {
         *file = resolved(config, "wallet.password_file", file)?;

@@ -9,7 +9,7 @@ use raftpool_api::panel::PanelConfig;
 use raftpool_config::{forms, require};
 use raftpool_ledger::coin::Coin;
 use raftpool_payout::PayoutConfig;
-use raftpool_stratum::StratumConfig;
+use raftpool_stratum::StratumSection;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -50,7 +50,7 @@ pub struct RawConfig {
     pub payout: PayoutConfig,
     /// Miner connections, difficulty and share verification.
     #[serde(default)]
-    pub stratum: StratumConfig,
+    pub stratum: StratumSection,
     /// The HTTP API and the site.
     #[serde(default)]
     pub api: ApiSection,

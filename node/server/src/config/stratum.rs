@@ -1,17 +1,17 @@
 //! Resolves the listeners of the `[stratum]` section, which name a coin's protocols and the API's
-//! schemes. [`StratumConfig`] declares the section.
+//! schemes. [`StratumSection`] declares the section.
 
 use std::net::SocketAddr;
 
 use raftpool_api::dto::settings::Choice;
 use raftpool_config::{ConfigError, require};
 use raftpool_stratum::{
-    Encryption, Listener, ListenerSection, Protocol, ProtocolName, StratumConfig,
+    Encryption, Listener, ListenerSection, Protocol, ProtocolName, StratumSection,
 };
 use raftpool_xelis_mining::{GETWORK, XATUM};
 
 /// Returns all listeners, starting with those in `listen`. Fails if one names an unknown scheme.
-pub(crate) fn mining_listeners(config: &StratumConfig) -> Result<Vec<Listener>, ConfigError> {
+pub(crate) fn mining_listeners(config: &StratumSection) -> Result<Vec<Listener>, ConfigError> {
     let encryption = match config.tls {
         Some(_) => Encryption::Both,
         None => Encryption::Plain,
@@ -42,12 +42,12 @@ pub(super) fn protocol(section: &ListenerSection) -> Protocol {
     }
 }
 
-pub(super) fn check(config: &StratumConfig) -> Result<(), ConfigError> {
+pub(super) fn check(config: &StratumSection) -> Result<(), ConfigError> {
     config.check()?;
     mining_listeners(config)?.iter().try_for_each(|listener| check_listener(config, listener))
 }
 
-fn check_listener(config: &StratumConfig, listener: &Listener) -> Result<(), ConfigError> {
+fn check_listener(config: &StratumSection, listener: &Listener) -> Result<(), ConfigError> {
     let address = listener.address;
     require(
         listener.encryption == Encryption::Plain || config.tls.is_some(),

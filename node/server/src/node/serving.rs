@@ -8,7 +8,9 @@ use parking_lot::Mutex;
 use raftpool_payout::PayoutService;
 use raftpool_proto::node::MinerEndpoint;
 use raftpool_raft::RaftNode;
-use raftpool_stratum::{Availability, ServerCertificate, StratumConfig, StratumServer};
+use raftpool_stratum::{
+    Availability, ServerCertificate, ServerLimits, StratumConfig, StratumSection, StratumServer,
+};
 use tokio::task::JoinSet;
 use tracing::Instrument;
 
@@ -109,12 +111,16 @@ pub fn stratum_config(config: &CoinConfig) -> anyhow::Result<StratumConfig> {
     Ok(StratumConfig {
         listeners: mining_listeners(section)?,
         certificate: certificate.transpose().with_context(|| config.key("stratum.tls"))?,
-        verifier_threads: match section.verifier_threads {
-            0 => cores,
-            threads => threads,
+        section: StratumSection {
+            verifier_threads: match section.verifier_threads {
+                0 => cores,
+                threads => threads,
+            },
+            verification: config.verification(),
+            ..section.clone()
         },
-        verification: config.verification(),
-        ..section.clone()
+        limits: ServerLimits::default(),
+        is_simulated: false,
     })
 }
 
@@ -142,7 +148,7 @@ mod tests {
             );
             let config = Config::parse(Path::new("pool.toml"), &text, std::iter::empty()).unwrap();
             let stratum = stratum_config(&config.coin(None).unwrap()).unwrap();
-            assert_eq!(stratum.verification, wanted);
+            assert_eq!(stratum.section.verification, wanted);
         }
     }
 }

@@ -1,415 +1,44 @@
-//! The settings of the mining server, with their defaults and limits.
+//! What the mining server is started with: the operator's keys, its own limits, and what the node
+//! derives from the keys.
+
+mod limits;
+mod section;
+
+pub use limits::ServerLimits;
+pub use section::{BanConfig, StratumSection, Verification};
 
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::time::Duration;
-
-use raftpool_config::{ConfigError, forms, require};
-use raftpool_ledger::bans::BAN_MS_MAX;
-use schemars::JsonSchema;
-use serde::Deserialize;
 
 use crate::ServerCertificate;
-use crate::server::listener::{Listener, ListenerSection, TlsSection};
+use crate::server::listener::Listener;
 
-/// The `[stratum]` section, followed by the limits that operators cannot change.
-///
-/// The doc comments of the keys are the text of the configuration reference.
-#[derive(Debug, Clone, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, default)]
+/// The configuration of one mining server.
+#[derive(Debug, Clone)]
 pub struct StratumConfig {
-    /// Addresses to listen on, using the settings of this section. They accept plain TCP, and also
-    /// TLS on the same ports if a certificate is configured. Avoid port 8080, which some miners
-    /// treat specially.
-    #[serde(deserialize_with = "forms::addresses")]
-    #[schemars(with = "Vec<String>")]
-    pub listen: Vec<SocketAddr>,
-    /// Additional listeners, each with its own settings.
-    pub listener: Vec<ListenerSection>,
-    /// TLS certificate for miner connections.
-    pub tls: Option<TlsSection>,
-    /// Difficulty for a worker with no history, which its jobs reach from above within seconds.
-    pub starting_difficulty: u64,
-    /// Lowest difficulty that a worker can be assigned or request.
-    pub minimum_difficulty: u64,
-    /// Highest difficulty that a worker can be assigned or request. A share is also limited to a
-    /// small part of the PPLNS window.
-    pub maximum_difficulty: u64,
-    /// Lowest difficulty for a connection from NiceHash, which requires a minimum. Only the node's
-    /// load then raises it above this value or 4000000, whichever is higher. 0 treats it like any
-    /// other miner.
-    pub rental_minimum_difficulty: u64,
-    /// Target interval between shares from one worker.
-    pub target_share_interval_ms: u64,
-    /// Upper limit to which the node raises the share interval when shares arrive faster than it
-    /// can verify them. 0 disables every adjustment to the load, including the high first difficulty
-    /// of a new worker.
-    pub share_interval_max_ms: u64,
-    /// Number of share verification threads. 0 uses one per CPU core.
-    pub verifier_threads: usize,
-    /// Maximum age of a block template, in heights, for which shares are still accepted.
-    pub grace_heights: u64,
-    /// Maximum number of concurrent connections.
-    pub connections_max: usize,
-    /// Maximum number of concurrent connections from one IP address.
-    pub connections_per_ip_max: usize,
-    /// Maximum number of concurrent connections from one network (an IPv4 /24 or IPv6 /64).
-    pub connections_per_network_max: usize,
-    /// Rate limit for new connections from one IP address, per minute. It applies after an initial
-    /// burst of up to the connection limit. The rate limit for a network is four times this value.
-    pub connects_per_minute_per_ip_max: u32,
-    /// Percentage of `connections_max` reserved for known workers.
-    pub reserve_for_known_percent: u32,
-    /// Maximum number of shares from one IP address that can be queued for verification.
-    pub unverified_shares_per_ip_max: usize,
-    /// Automatic bans of workers and IP addresses.
-    pub bans: BanConfig,
-    /// Share verification mode. Values other than "full" are for load tests only. On mainnet,
-    /// "without-hashing" is ignored and "cost-only" is rejected.
-    #[serde(deserialize_with = "forms::case_insensitive")]
-    pub verification: Verification,
-
+    /// The operator's keys.
+    pub section: StratumSection,
+    /// The limits that operators cannot change.
+    pub limits: ServerLimits,
     /// The listeners that the server opens. The node derives them from `listen` and `listener`.
-    #[serde(skip)]
     pub listeners: Vec<Listener>,
     /// The certificate of the TLS listeners. The node loads it from `tls`.
-    #[serde(skip)]
     pub certificate: Option<Arc<ServerCertificate>>,
     /// Whether the server uses neither sockets nor threads, so that it follows a paused clock.
     /// Miners then arrive through [`StratumServer::accept`](crate::StratumServer::accept), and
     /// their shares are hashed on the connection's task.
-    #[serde(skip)]
     pub is_simulated: bool,
-    /// Minimum number of shares that fill the PPLNS window.
-    #[serde(skip)]
-    pub window_shares_min: u64,
-    /// Maximum time from connecting to being subscribed and authorized.
-    #[serde(skip)]
-    pub hello_timeout_ms: u64,
-    /// Time without a line from the miner after which its connection is closed.
-    #[serde(skip)]
-    pub idle_timeout_ms: u64,
-    /// Maximum duration of a write before the peer is considered dead.
-    #[serde(skip)]
-    pub write_timeout_ms: u64,
-    /// Time between two pings.
-    #[serde(skip)]
-    pub ping_interval_ms: u64,
-    /// Maximum length of a line, in bytes.
-    #[serde(skip)]
-    pub line_bytes_max: usize,
-    /// Number of malformed lines at which a connection is closed. The count decays by one per
-    /// minute.
-    #[serde(skip)]
-    pub malformed_lines_max: u32,
-    /// Maximum number of requests on a connection before it is authorized.
-    #[serde(skip)]
-    pub requests_before_authorization_max: u32,
-    /// Maximum number of requests per second that are read from a connection until its valid
-    /// shares outweigh its invalid ones, after a burst of five times as many. Further requests
-    /// wait in the socket.
-    #[serde(skip)]
-    pub unproven_requests_per_second: u32,
-    /// Maximum number of shares per connection that await a response.
-    #[serde(skip)]
-    pub shares_in_flight_per_connection: usize,
-    /// Maximum number of shares that await verification, for each standing of their senders.
-    #[serde(skip)]
-    pub verification_queue_max: usize,
-    /// How long a share waits for verification before it is rejected. XMRig disconnects when a
-    /// response takes 20 s.
-    #[serde(skip)]
-    pub verification_wait_ms: u64,
-    /// Part of the verifiers' time that suspects may waste.
-    #[serde(skip)]
-    pub invalid_hashing_percent: u32,
-    /// Maximum number of verified shares that wait to be batched.
-    #[serde(skip)]
-    pub credit_queue_max: usize,
-    /// How long a batch collects shares.
-    #[serde(skip)]
-    pub batch_linger_ms: u64,
-    /// How long a batch collects shares on a node that hashes the shares of many workers.
-    #[serde(skip)]
-    pub batch_crowd_linger_ms: u64,
-    /// Maximum number of shares per batch.
-    #[serde(skip)]
-    pub batch_shares_max: usize,
-    /// Maximum number of batches that are proposed concurrently.
-    #[serde(skip)]
-    pub batches_in_flight: usize,
-    /// How long a verified share waits for a quorum before it is rejected.
-    #[serde(skip)]
-    pub no_quorum_wait_ms: u64,
-    /// A job older than this is sent again with a fresh timestamp.
-    #[serde(skip)]
-    pub job_refresh_ms: u64,
-    /// Minimum time between two jobs with the same tips, which differ only in their transactions.
-    #[serde(skip)]
-    pub same_tips_interval_ms: u64,
-    /// How long a shutdown waits for shares in flight.
-    #[serde(skip)]
-    pub drain_ms: u64,
-}
-
-impl Default for StratumConfig {
-    fn default() -> Self {
-        Self {
-            listen: vec![SocketAddr::from(([0, 0, 0, 0], 5077))],
-            listener: Vec::new(),
-            tls: None,
-            starting_difficulty: 50_000,
-            minimum_difficulty: 1_000,
-            maximum_difficulty: 1_000_000_000_000,
-            rental_minimum_difficulty: 0,
-            target_share_interval_ms: 5_000,
-            share_interval_max_ms: 300_000,
-            verifier_threads: 0,
-            grace_heights: 3,
-            connections_max: 20_000,
-            connections_per_ip_max: 1_000,
-            connections_per_network_max: 4_000,
-            connects_per_minute_per_ip_max: 600,
-            reserve_for_known_percent: 5,
-            unverified_shares_per_ip_max: 512,
-            bans: BanConfig::default(),
-            verification: Verification::Full,
-
-            listeners: Vec::new(),
-            certificate: None,
-            is_simulated: false,
-            window_shares_min: 1_024,
-            hello_timeout_ms: 20_000,
-            idle_timeout_ms: 600_000,
-            write_timeout_ms: 10_000,
-            ping_interval_ms: 25_000,
-            line_bytes_max: 16 * 1024,
-            malformed_lines_max: 8,
-            requests_before_authorization_max: 32,
-            unproven_requests_per_second: 10,
-            shares_in_flight_per_connection: 64,
-            verification_queue_max: 16_384,
-            verification_wait_ms: 8_000,
-            invalid_hashing_percent: 2,
-            credit_queue_max: 65_536,
-            batch_linger_ms: 3,
-            batch_crowd_linger_ms: 50,
-            batch_shares_max: 1_024,
-            batches_in_flight: 8,
-            no_quorum_wait_ms: 10_000,
-            job_refresh_ms: 15_000,
-            same_tips_interval_ms: 1_000,
-            drain_ms: 5_000,
-        }
-    }
 }
 
 impl StratumConfig {
     /// Returns the defaults with one verifier thread, listening on `listen` without TLS.
     pub fn new(listen: Vec<SocketAddr>) -> Self {
-        let listeners = listen.iter().copied().map(Listener::plain).collect();
-        Self { listen, listeners, verifier_threads: 1, ..Self::default() }
-    }
-
-    /// Validates the keys, except for those of each listener.
-    pub fn check(&self) -> Result<(), ConfigError> {
-        require(
-            !(self.listen.is_empty() && self.listener.is_empty()),
-            "stratum.listen",
-            "must list at least one address unless a [[stratum.listener]] is configured".into(),
-        )?;
-        self.check_difficulty()?;
-        require(
-            self.grace_heights <= 8,
-            "stratum.grace_heights",
-            format!(
-                "{} exceeds the maximum of 8, beyond which late blocks earn no reward",
-                self.grace_heights
-            ),
-        )?;
-        let connections = [
-            ("stratum.connections_max", self.connections_max),
-            ("stratum.connections_per_ip_max", self.connections_per_ip_max),
-            ("stratum.connections_per_network_max", self.connections_per_network_max),
-            (
-                "stratum.connects_per_minute_per_ip_max",
-                self.connects_per_minute_per_ip_max as usize,
-            ),
-        ];
-        for (key, value) in connections {
-            require(value > 0, key, "must be at least 1, or no miner can connect".into())?;
-        }
-        require(
-            self.unverified_shares_per_ip_max > 0,
-            "stratum.unverified_shares_per_ip_max",
-            "must be at least 1, or no share can be verified".into(),
-        )?;
-        require(
-            self.reserve_for_known_percent <= 90,
-            "stratum.reserve_for_known_percent",
-            format!(
-                "{} exceeds the maximum of 90; new workers need some connections too",
-                self.reserve_for_known_percent
-            ),
-        )?;
-        self.bans.check()
-    }
-
-    fn check_difficulty(&self) -> Result<(), ConfigError> {
-        require(
-            0 < self.minimum_difficulty
-                && self.minimum_difficulty <= self.starting_difficulty
-                && self.starting_difficulty <= self.maximum_difficulty,
-            "stratum.starting_difficulty",
-            format!(
-                "must satisfy 0 < minimum ({}) <= starting ({}) <= maximum ({})",
-                self.minimum_difficulty, self.starting_difficulty, self.maximum_difficulty
-            ),
-        )?;
-        require(
-            self.target_share_interval_ms >= 100,
-            "stratum.target_share_interval_ms",
-            "must be at least 100".into(),
-        )?;
-        require(
-            self.share_interval_max_ms <= 3_600_000,
-            "stratum.share_interval_max_ms",
-            "must be at most 3600000 (1 hour)".into(),
-        )
-    }
-
-    /// Returns the number of connections above which only known workers are admitted.
-    pub(crate) fn unreserved_connections(&self) -> usize {
-        let percent = self.reserve_for_known_percent as usize;
-        // Divide first to avoid overflow. The reserve is rounded down, so it can be 0 below 100
-        // connections.
-        let reserve =
-            self.connections_max / 100 * percent + self.connections_max % 100 * percent / 100;
-        self.connections_max.saturating_sub(reserve)
-    }
-
-    /// Returns the time within which a miner must log in.
-    pub(crate) fn hello_timeout(&self, protocol_max: Option<Duration>) -> Duration {
-        let hello_timeout = Duration::from_millis(self.hello_timeout_ms);
-        protocol_max.map_or(hello_timeout, |max| hello_timeout.min(max))
-    }
-
-    pub(crate) fn no_quorum_wait(&self) -> Duration {
-        Duration::from_millis(self.no_quorum_wait_ms)
-    }
-}
-
-/// Whether shares are hashed.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Deserialize, JsonSchema)]
-#[serde(rename_all = "kebab-case")]
-pub enum Verification {
-    /// Every share is hashed.
-    #[default]
-    Full,
-    /// No share is hashed. Each well-formed share counts as meeting its difficulty, and none as a
-    /// block. Only for benchmarking everything except hashing; a pool that pays out must not use
-    /// it.
-    WithoutHashing,
-    /// Every share is hashed, but accepted regardless of its hash. Only for benchmarks with
-    /// emulated miners.
-    CostOnly,
-}
-
-/// `[stratum.bans]`: thresholds and durations of automatic bans.
-///
-/// A share is bad if it is malformed, a duplicate or below its difficulty. Stale shares, shares
-/// that the pool could not verify or store, and shares for another node's job are not bad. An IP
-/// address is blocked only if its offences also outnumber its good miners.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, default)]
-pub struct BanConfig {
-    /// Time window over which a worker's shares are counted.
-    pub window_ms: u64,
-    /// Minimum number of shares in the window before a worker can be banned.
-    pub shares_min: u64,
-    /// Percentage of invalid shares at which a worker is banned. 0 disables these bans.
-    pub invalid_percent: u32,
-    /// Duration of a worker ban, which applies on every node.
-    pub duration_ms: u64,
-    /// Number of banned workers at which their IP address is blocked. 0 disables this check.
-    pub workers_per_ip: usize,
-    /// Number of connections sending malformed data at which their IP address is blocked. 0
-    /// disables this check.
-    pub malformed_per_ip: usize,
-    /// Duration of an IP address block, which applies only on this node.
-    pub ip_duration_ms: u64,
-}
-
-impl Default for BanConfig {
-    /// Like most pools, bans a worker for ten minutes if half of at least 50 shares within ten
-    /// minutes are bad. Blocks an IP address after three banned workers or twenty connections with
-    /// garbage.
-    fn default() -> Self {
         Self {
-            window_ms: 600_000,
-            shares_min: 50,
-            invalid_percent: 50,
-            duration_ms: 600_000,
-            workers_per_ip: 3,
-            malformed_per_ip: 20,
-            ip_duration_ms: 600_000,
+            listeners: listen.iter().copied().map(Listener::plain).collect(),
+            section: StratumSection { listen, verifier_threads: 1, ..StratumSection::default() },
+            limits: ServerLimits::default(),
+            certificate: None,
+            is_simulated: false,
         }
-    }
-}
-
-impl BanConfig {
-    fn check(&self) -> Result<(), ConfigError> {
-        require(
-            self.invalid_percent <= 100,
-            "stratum.bans.invalid_percent",
-            format!("{} exceeds the maximum of 100", self.invalid_percent),
-        )?;
-        require(self.shares_min > 0, "stratum.bans.shares_min", "must be at least 1".into())?;
-        let times = [
-            ("stratum.bans.window_ms", self.window_ms),
-            ("stratum.bans.duration_ms", self.duration_ms),
-            ("stratum.bans.ip_duration_ms", self.ip_duration_ms),
-        ];
-        for (key, value) in times {
-            require(
-                (1_000..=BAN_MS_MAX).contains(&value),
-                key,
-                format!("{value} must be between 1000 (1 second) and {BAN_MS_MAX} (1 year)"),
-            )?;
-        }
-        Ok(())
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_protocol_can_shorten_the_hello_timeout_but_not_extend_it() {
-        let mut config = StratumConfig::new(Vec::new());
-        let five = Some(Duration::from_secs(5));
-        assert_eq!(config.hello_timeout(None).as_secs(), 20);
-        assert_eq!(config.hello_timeout(five).as_secs(), 5);
-        config.hello_timeout_ms = 3_000;
-        assert_eq!(config.hello_timeout(five).as_secs(), 3);
-    }
-
-    #[test]
-    fn defaults_are_valid_and_errors_name_the_invalid_setting() {
-        let config = StratumConfig::new(vec![([127, 0, 0, 1], 0).into()]);
-        config.check().unwrap();
-
-        let problem = |change: fn(&mut StratumConfig)| {
-            let mut bad = config.clone();
-            change(&mut bad);
-            bad.check().unwrap_err().to_string()
-        };
-        assert!(problem(|bad| bad.starting_difficulty = 1).contains("starting_difficulty"));
-        assert!(problem(|bad| bad.listen.clear()).contains("stratum.listen"));
-        assert_eq!(
-            problem(|bad| bad.bans.invalid_percent = 101),
-            "stratum.bans.invalid_percent: 101 exceeds the maximum of 100"
-        );
     }
 }

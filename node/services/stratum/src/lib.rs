@@ -109,7 +109,7 @@ pub use abuse::new_workers::WorkerRejections;
 pub use availability::{Availability, Unavailable};
 pub use client::{Client, ConnectionInfo, SessionSnapshot, ShareResponse};
 pub use coin::{Coin, Handler, IncomingConnection};
-pub use config::{BanConfig, StratumConfig, Verification};
+pub use config::{BanConfig, ServerLimits, StratumConfig, StratumSection, Verification};
 pub use context::Context;
 pub use difficulty::vardiff;
 pub use error::StratumError;

@@ -33,11 +33,10 @@ pub(crate) fn clock() -> Arc<TestClock> {
 
 /// Returns the default settings on a free port, with difficulties starting at 1.
 pub(crate) fn config() -> StratumConfig {
-    StratumConfig {
-        starting_difficulty: 1,
-        minimum_difficulty: 1,
-        ..StratumConfig::new(vec![([127, 0, 0, 1], 0).into()])
-    }
+    let mut config = StratumConfig::new(vec![([127, 0, 0, 1], 0).into()]);
+    config.section.starting_difficulty = 1;
+    config.section.minimum_difficulty = 1;
+    config
 }
 
 /// Creates server dependencies with a new metrics registry.
@@ -83,7 +82,7 @@ pub(crate) fn metrics() -> Metrics {
 pub(crate) fn limits(change: impl FnOnce(&mut StratumConfig)) -> Arc<ConnectionLimits> {
     let mut config = StratumConfig::new(Vec::new());
     change(&mut config);
-    let blocked_addresses = Arc::new(BlockedAddresses::new(config.bans));
+    let blocked_addresses = Arc::new(BlockedAddresses::new(config.section.bans));
     ConnectionLimits::new(&config, blocked_addresses, Availability::always(), metrics().abuse.shed)
 }
 

@@ -16,10 +16,10 @@ const PHASE_DEADLINE: Duration = Duration::from_secs(90);
 
 /// Lowers the limits so that attacks reach them quickly.
 fn strict(config: &mut StratumConfig) {
-    config.connections_per_ip_max = 20;
-    config.connects_per_minute_per_ip_max = 60;
-    config.bans.shares_min = 5;
-    config.bans.malformed_per_ip = 10;
+    config.section.connections_per_ip_max = 20;
+    config.section.connects_per_minute_per_ip_max = 60;
+    config.section.bans.shares_min = 5;
+    config.section.bans.malformed_per_ip = 10;
 }
 
 /// Moves the chain beyond the grace period while no honest share is in flight, so that only the
@@ -27,7 +27,7 @@ fn strict(config: &mut StratumConfig) {
 async fn expire_attacker_job(pool: &Pool, honest: &mut [HonestMiner]) {
     let has_job = || pool.ledger_miner(MINER).is_some();
     eventually_within(PHASE_DEADLINE, "an attacker has a job", has_job).await;
-    let newer = template(101 + config().grace_heights);
+    let newer = template(101 + config().section.grace_heights);
     pool.new_template(newer.clone());
     for miner in honest {
         with_timeout(miner.wait_for_job(&newer)).await.unwrap();
@@ -105,7 +105,7 @@ async fn survives_invalid_shares_from_one_ip() {
 async fn survives_invalid_shares_from_200_ips() {
     let mut config = config();
     strict(&mut config);
-    config.bans.shares_min = 2;
+    config.section.bans.shares_min = 2;
     let pool = Pool::with(config).await;
     assert_survives_attack(&pool, Attack::InvalidShares, 200, 1, |pool| {
         pool.bans("worker") >= 40.0
@@ -153,7 +153,7 @@ async fn survives_slowloris() {
     hide_stalls();
     let mut config = config();
     strict(&mut config);
-    config.hello_timeout_ms = 500;
+    config.limits.hello_timeout_ms = 500;
     let pool = Pool::with(config).await;
     assert_survives_attack(&pool, Attack::SlowLoris, 20, 30, |pool| {
         pool.disconnects("hello") >= 100.0

@@ -50,7 +50,7 @@ async fn miners_of_every_protocol_are_released_and_rejected_until_the_node_can_c
 
 #[tokio::test]
 async fn node_whose_batches_fail_releases_its_miners_although_its_commit_check_passes() {
-    let pool = Pool::configured(|config| config.no_quorum_wait_ms = 3_000).await;
+    let pool = Pool::configured(|config| config.limits.no_quorum_wait_ms = 3_000).await;
     let availability = pool.availability.clone();
     tokio::spawn(async move { availability.monitor(|| ready(Ok(())), || Ok(())).await });
     let mut client = pool.miner(MINER, "x").await;

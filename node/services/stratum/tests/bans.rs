@@ -17,8 +17,8 @@ const TOO_HARD: &str = "d=1000000000";
 
 fn with_bans(change: impl FnOnce(&mut BanConfig)) -> StratumConfig {
     let mut config = config();
-    config.bans.shares_min = 10;
-    change(&mut config.bans);
+    config.section.bans.shares_min = 10;
+    change(&mut config.section.bans);
     config
 }
 
@@ -194,12 +194,10 @@ async fn failover_rejections_do_not_count_towards_ban() {
 /// Guarantee P7: a miner may resend a share while the pool is slow to verify it.
 #[tokio::test]
 async fn duplicates_of_unverified_share_do_not_count_towards_ban() {
-    let pool = Pool::with(StratumConfig {
-        shares_in_flight_per_connection: 500,
-        unproven_requests_per_second: 1_000_000,
-        ..with_bans(|_| {})
-    })
-    .await;
+    let mut config = with_bans(|_| {});
+    config.limits.shares_in_flight_per_connection = 500;
+    config.limits.unproven_requests_per_second = 1_000_000;
+    let pool = Pool::with(config).await;
     let mut impatient = pool.miner(&worker("rig"), "x").await;
     let mut flooder = pool.miner(OTHER_MINER, "x").await;
     let job = flooder.job.clone().unwrap();
@@ -320,10 +318,9 @@ async fn bans_can_be_disabled() {
 
 #[tokio::test]
 async fn last_connections_are_reserved_for_known_workers() {
-    let pool = Pool::with(StratumConfig {
-        connections_max: 10,
-        reserve_for_known_percent: 50,
-        ..config()
+    let pool = Pool::configured(|config| {
+        config.section.connections_max = 10;
+        config.section.reserve_for_known_percent = 50;
     })
     .await;
     let mut known = pool.miner(&worker("known"), "x").await;
@@ -344,10 +341,9 @@ async fn last_connections_are_reserved_for_known_workers() {
 
 #[tokio::test]
 async fn rejected_sub_worker_does_not_close_proxy() {
-    let pool = Pool::with(StratumConfig {
-        connections_max: 10,
-        reserve_for_known_percent: 50,
-        ..config()
+    let pool = Pool::configured(|config| {
+        config.section.connections_max = 10;
+        config.section.reserve_for_known_percent = 50;
     })
     .await;
     ban_manually(&pool, "bad", 600_000);
@@ -371,7 +367,7 @@ async fn rejected_sub_worker_does_not_close_proxy() {
 
 #[tokio::test]
 async fn share_that_waits_too_long_is_rejected_and_can_be_resubmitted() {
-    let pool = Pool::configured(|config| config.verification_wait_ms = 20).await;
+    let pool = Pool::configured(|config| config.limits.verification_wait_ms = 20).await;
     let mut miner = pool.miner(MINER, "d=1").await;
     let job = miner.job.clone().unwrap();
     miner.send_bytes(share_lines(&job.id, 0..50).as_bytes()).await;
@@ -393,7 +389,7 @@ async fn share_that_waits_too_long_is_rejected_and_can_be_resubmitted() {
 
 #[tokio::test]
 async fn one_ip_cannot_fill_verification_queue() {
-    let pool = Pool::configured(|config| config.unverified_shares_per_ip_max = 5).await;
+    let pool = Pool::configured(|config| config.section.unverified_shares_per_ip_max = 5).await;
     let mut flooder = pool.miner(MINER, "x").await;
     let job = flooder.job.clone().unwrap();
     let lines = share_lines(&job.id, 0..60);

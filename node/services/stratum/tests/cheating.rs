@@ -161,11 +161,11 @@ impl Game {
         let start_node = async |node_id| {
             let mut config = config();
             // The choice between difficulties must stay open on this small network.
-            config.window_shares_min = 1;
+            config.limits.window_shares_min = 1;
             // A cheat can avoid bans by changing its names.
-            config.bans.shares_min = 1_000;
+            config.section.bans.shares_min = 1_000;
             // The verifier threads do not follow the clock that waiting advances.
-            config.no_quorum_wait_ms = 86_400_000;
+            config.limits.no_quorum_wait_ms = 86_400_000;
             let identity = raftpool_stratum::NodeIdentity { node_id, epoch: 1 };
             let node = Pool::as_node(config, cluster.clone(), identity).await;
             node.new_template(template_of(100, NETWORK_DIFFICULTY));

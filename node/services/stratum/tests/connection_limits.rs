@@ -7,7 +7,10 @@ use raftpool_xelis_testkit::*;
 
 /// Returns a configuration that allows ten connections.
 fn small_config() -> StratumConfig {
-    StratumConfig { connections_max: 10, reserve_for_known_percent: 0, ..config() }
+    let mut config = config();
+    config.section.connections_max = 10;
+    config.section.reserve_for_known_percent = 0;
+    config
 }
 
 async fn assert_share_accepted(client: &mut Client, nonce: u64) {
@@ -79,13 +82,12 @@ async fn known_worker_without_shares_can_be_evicted() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn known_workers_reconnect_when_node_is_full_of_unauthorized_clients() {
     const HONEST: u8 = 4;
-    let pool = Pool::with(StratumConfig {
-        connections_max: 60,
-        connections_per_ip_max: 4,
-        connects_per_minute_per_ip_max: 30,
+    let pool = Pool::configured(|config| {
+        config.section.connections_max = 60;
+        config.section.connections_per_ip_max = 4;
+        config.section.connects_per_minute_per_ip_max = 30;
         // Ensure that timeouts free no connections.
-        hello_timeout_ms: 600_000,
-        ..config()
+        config.limits.hello_timeout_ms = 600_000;
     })
     .await;
     let mut honest = Vec::new();

@@ -5,12 +5,11 @@ use raftpool_testkit::{eventually, with_timeout};
 use raftpool_xelis_testkit::*;
 
 fn config_with_interval(interval_ms: u64) -> StratumConfig {
-    StratumConfig {
-        target_share_interval_ms: interval_ms,
-        job_refresh_ms: 20,
-        starting_difficulty: 64,
-        ..config()
-    }
+    let mut config = config();
+    config.section.target_share_interval_ms = interval_ms;
+    config.limits.job_refresh_ms = 20;
+    config.section.starting_difficulty = 64;
+    config
 }
 
 #[tokio::test]
@@ -35,7 +34,8 @@ async fn idle_miner_gets_lower_difficulty_just_before_next_job() {
 #[tokio::test]
 async fn difficulty_persists_across_reconnect() {
     let cluster = GatedCluster::new();
-    let slow_vardiff = StratumConfig { starting_difficulty: 1, ..config_with_interval(60_000) };
+    let mut slow_vardiff = config_with_interval(60_000);
+    slow_vardiff.section.starting_difficulty = 1;
     let pool = Pool::over(slow_vardiff.clone(), cluster.clone(), 1).await;
     let mut client = pool.miner(&format!("{MINER}.rig1"), "x").await;
     for nonce in 0..12 {
@@ -76,11 +76,9 @@ async fn share_is_credited_at_its_jobs_difficulty() {
 
 #[tokio::test]
 async fn requested_difficulty_is_clamped() {
-    let bounds = StratumConfig {
-        minimum_difficulty: 10,
-        maximum_difficulty: 100,
-        ..config_with_interval(60_000)
-    };
+    let mut bounds = config_with_interval(60_000);
+    bounds.section.minimum_difficulty = 10;
+    bounds.section.maximum_difficulty = 100;
     let pool = Pool::with(bounds).await;
     assert_eq!(pool.miner(MINER, "d=1").await.difficulty, 10);
     assert_eq!(pool.miner(MINER, "d=50").await.difficulty, 50);
@@ -89,13 +87,12 @@ async fn requested_difficulty_is_clamped() {
 }
 
 fn overloaded() -> StratumConfig {
-    StratumConfig {
-        verification: Verification::CostOnly,
-        verifier_threads: 1,
-        minimum_difficulty: 64,
-        share_interval_max_ms: 300_000,
-        ..config_with_interval(100)
-    }
+    let mut config = config_with_interval(100);
+    config.section.verification = Verification::CostOnly;
+    config.section.verifier_threads = 1;
+    config.section.minimum_difficulty = 64;
+    config.section.share_interval_max_ms = 300_000;
+    config
 }
 
 #[tokio::test]
@@ -135,9 +132,9 @@ async fn overload_raises_fixed_difficulty_and_credits_raised_value() {
 #[tokio::test]
 async fn unknown_worker_descends_to_its_starting_difficulty_in_every_protocol() {
     let pool = Pool::with_tls(Encryption::Both, |config| {
-        config.verification = Verification::CostOnly;
-        config.starting_difficulty = 100_000;
-        config.share_interval_max_ms = 300_000;
+        config.section.verification = Verification::CostOnly;
+        config.section.starting_difficulty = 100_000;
+        config.section.share_interval_max_ms = 300_000;
     })
     .await;
     let pool = &pool;

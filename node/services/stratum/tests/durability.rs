@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::testing::Fault;
-use raftpool_stratum::StratumConfig;
 use raftpool_testkit::{eventually, hide_stalls};
 use raftpool_xelis_testkit::*;
 
@@ -70,7 +69,7 @@ async fn ledger_rejection_is_not_accepted_after_lost_response() {
 #[tokio::test]
 async fn share_is_rejected_when_its_quorum_wait_ends() {
     hide_stalls();
-    let pool = Pool::configured(|config| config.no_quorum_wait_ms = 300).await;
+    let pool = Pool::configured(|config| config.limits.no_quorum_wait_ms = 300).await;
     let mut client = pool.miner(MINER, "x").await;
     let job = client.job.clone().unwrap();
     pool.cluster.close();
@@ -90,7 +89,7 @@ async fn share_is_rejected_when_its_quorum_wait_ends() {
 #[tokio::test]
 async fn share_known_not_to_be_stored_can_be_resent() {
     hide_stalls();
-    let pool = Pool::configured(|config| config.no_quorum_wait_ms = 200).await;
+    let pool = Pool::configured(|config| config.limits.no_quorum_wait_ms = 200).await;
     let mut client = pool.miner(MINER, "x").await;
     pool.cluster.memory.fail_next(1_000, Fault::NotAccepted);
     assert_eq!(rejection(&client.share(1).await).0, 20);
@@ -105,10 +104,11 @@ async fn accepted_shares_are_credited_once_under_random_faults() {
     const SHARES: u64 = 40;
     for (seed, faults) in [(3_u64, 20), (77, 45), (2_024, 60)] {
         println!("seed {seed}, {faults} faults");
-        let mut one_by_one =
-            StratumConfig { no_quorum_wait_ms: 150, batch_shares_max: 1, ..config() };
+        let mut one_by_one = config();
+        one_by_one.limits.no_quorum_wait_ms = 150;
+        one_by_one.limits.batch_shares_max = 1;
         // The duplicates of the second round can reach the ban threshold before its last share.
-        one_by_one.bans.invalid_percent = 0;
+        one_by_one.section.bans.invalid_percent = 0;
         let pool = Pool::with(one_by_one).await;
         let mut client = pool.miner(MINER, "x").await;
         let job = client.job.clone().unwrap();
@@ -147,7 +147,7 @@ async fn accepted_shares_are_credited_once_under_random_faults() {
 #[tokio::test]
 async fn verification_time_does_not_count_towards_quorum_timeout() {
     hide_stalls();
-    let pool = Pool::configured(|config| config.no_quorum_wait_ms = 400).await;
+    let pool = Pool::configured(|config| config.limits.no_quorum_wait_ms = 400).await;
     let mut clients = Vec::new();
     for _ in 0..8 {
         clients.push(pool.miner(MINER, "x").await);
@@ -169,7 +169,7 @@ async fn verification_time_does_not_count_towards_quorum_timeout() {
 
 #[tokio::test]
 async fn shares_are_batched() {
-    let pool = Pool::configured(|config| config.batch_linger_ms = 20).await;
+    let pool = Pool::configured(|config| config.limits.batch_linger_ms = 20).await;
     let mut client = pool.miner(MINER, "x").await;
     let job = client.job.clone().unwrap();
     pool.cluster.close();

@@ -15,11 +15,9 @@ const TOO_HARD: &str = "d=1000000000";
 
 /// Starts a pool with the production limits. The ledger knows the worker `w` of `MINER`.
 async fn start_pool(change: impl FnOnce(&mut StratumConfig)) -> Pool {
-    let mut config = StratumConfig {
-        minimum_difficulty: 1,
-        job_refresh_ms: 3_600_000,
-        ..StratumConfig::new(vec![([127, 0, 0, 1], 0).into()])
-    };
+    let mut config = StratumConfig::new(vec![([127, 0, 0, 1], 0).into()]);
+    config.section.minimum_difficulty = 1;
+    config.limits.job_refresh_ms = 3_600_000;
     change(&mut config);
     let cluster = GatedCluster::new();
     cluster.command(1, credit_shares(1, vec![sample_share(MINER, 1, 1_000)]));
@@ -96,7 +94,7 @@ async fn invalid_shares_from_200_addresses_get_under_5_percent_of_the_verifier()
 
 #[tokio::test]
 async fn silent_logins_change_no_difficulty() {
-    let pool = start_pool(|config| config.target_share_interval_ms = 200).await;
+    let pool = start_pool(|config| config.section.target_share_interval_ms = 200).await;
     let logins = (0..900).map(|_| connect_from(&pool, 1).logged_in(MINER, "d=1000"));
     let _silent = join_all(logins).await;
     let mut honest = connect_from(&pool, 2).logged_in(OTHER_MINER, "d=2").await;
@@ -113,8 +111,8 @@ async fn silent_logins_change_no_difficulty() {
 #[tokio::test]
 async fn silent_login_does_not_change_the_stored_difficulty_of_its_name() {
     let pool = start_pool(|config| {
-        config.target_share_interval_ms = 10;
-        config.job_refresh_ms = 20;
+        config.section.target_share_interval_ms = 10;
+        config.limits.job_refresh_ms = 20;
     })
     .await;
     let mut impostor = connect_from(&pool, 1).logged_in(&worker("w"), "sd=64").await;
@@ -131,8 +129,8 @@ async fn silent_login_does_not_change_the_stored_difficulty_of_its_name() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn broken_rig_does_not_lock_out_its_farm() {
     let pool = start_pool(|config| {
-        config.bans.shares_min = 10;
-        config.unverified_shares_per_ip_max = 64;
+        config.section.bans.shares_min = 10;
+        config.section.unverified_shares_per_ip_max = 64;
     })
     .await;
     let mut working = connect_from(&pool, 1).logged_in(MINER, "d=1").await;

@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use raftpool_stratum::StratumConfig;
 use raftpool_testkit::{eventually, hide_stalls};
 use raftpool_xelis_testkit::*;
 use tokio::io::AsyncWriteExt;
@@ -63,7 +62,7 @@ async fn repeated_malformed_lines_close_connection() {
 #[tokio::test]
 async fn random_bytes_at_most_close_connection() {
     // Otherwise this much garbage would get the IP address banned.
-    let pool = Pool::configured(|config| config.bans.malformed_per_ip = 0).await;
+    let pool = Pool::configured(|config| config.section.bans.malformed_per_ip = 0).await;
     let seed = 0x5eed_u64;
     println!("seed {seed}");
     let mut random = seed;
@@ -96,7 +95,7 @@ async fn random_bytes_at_most_close_connection() {
 #[tokio::test]
 async fn incomplete_login_times_out_with_reason() {
     hide_stalls();
-    let pool = Pool::configured(|config| config.hello_timeout_ms = 1_000).await;
+    let pool = Pool::configured(|config| config.limits.hello_timeout_ms = 1_000).await;
     let mut idle = pool.connect().await;
     let mut half = pool.connect().await;
     half.send(r#"{"id":1,"method":"mining.subscribe","params":[]}"#).await;
@@ -111,7 +110,7 @@ async fn incomplete_login_times_out_with_reason() {
 #[tokio::test]
 async fn idle_miner_is_closed() {
     hide_stalls();
-    let pool = Pool::configured(|config| config.idle_timeout_ms = 1_000).await;
+    let pool = Pool::configured(|config| config.limits.idle_timeout_ms = 1_000).await;
     let mut client = pool.miner(MINER, "x").await;
     client.assert_closed_with("no data received from the miner for").await;
     pool.until_disconnects("idle", 1.0).await;
@@ -132,10 +131,9 @@ async fn miners_are_notified_of_shutdown() {
 
 #[tokio::test]
 async fn slow_reader_does_not_block_others() {
-    let pool = Pool::with(StratumConfig {
-        write_timeout_ms: 300,
-        unproven_requests_per_second: 1_000_000,
-        ..config()
+    let pool = Pool::configured(|config| {
+        config.limits.write_timeout_ms = 300;
+        config.limits.unproven_requests_per_second = 1_000_000;
     })
     .await;
     let slow = pool.miner(MINER, "x").await;
@@ -158,8 +156,8 @@ async fn slow_reader_does_not_block_others() {
 #[tokio::test]
 async fn share_flood_does_not_starve_other_miners() {
     let pool = Pool::configured(|config| {
-        config.shares_in_flight_per_connection = 500;
-        config.unproven_requests_per_second = 1_000_000;
+        config.limits.shares_in_flight_per_connection = 500;
+        config.limits.unproven_requests_per_second = 1_000_000;
     })
     .await;
     let mut flooder = pool.miner(MINER, "d=1").await;
@@ -174,7 +172,7 @@ async fn share_flood_does_not_starve_other_miners() {
 
 #[tokio::test]
 async fn only_miners_without_accepted_shares_are_throttled() {
-    let pool = Pool::configured(|config| config.unproven_requests_per_second = 2).await;
+    let pool = Pool::configured(|config| config.limits.unproven_requests_per_second = 2).await;
     let mut worker = pool.miner(MINER, "x").await;
     let job = worker.job.clone().unwrap();
     let mut new_worker = pool.miner(OTHER_MINER, "x").await;
@@ -198,7 +196,7 @@ async fn only_miners_without_accepted_shares_are_throttled() {
 
 #[tokio::test]
 async fn shares_over_in_flight_limit_are_rejected_unverified() {
-    let pool = Pool::configured(|config| config.shares_in_flight_per_connection = 3).await;
+    let pool = Pool::configured(|config| config.limits.shares_in_flight_per_connection = 3).await;
     let mut client = pool.miner(MINER, "x").await;
     let job = client.job.clone().unwrap();
     pool.cluster.close();
@@ -216,7 +214,7 @@ async fn shares_over_in_flight_limit_are_rejected_unverified() {
 
 #[tokio::test]
 async fn connections_over_per_ip_limit_are_rejected_with_reason() {
-    let pool = Pool::configured(|config| config.connections_per_ip_max = 2).await;
+    let pool = Pool::configured(|config| config.section.connections_per_ip_max = 2).await;
     let first = pool.miner(MINER, "x").await;
     let _second = pool.miner(MINER, "x").await;
     let mut third = pool.connect().await;
@@ -228,7 +226,7 @@ async fn connections_over_per_ip_limit_are_rejected_with_reason() {
 
 #[tokio::test]
 async fn too_many_requests_before_authorization_close_connection() {
-    let pool = Pool::configured(|config| config.requests_before_authorization_max = 5).await;
+    let pool = Pool::configured(|config| config.limits.requests_before_authorization_max = 5).await;
     let mut talker = pool.connect().await;
     for _ in 0..6 {
         talker.send(PING).await;
@@ -245,10 +243,9 @@ async fn too_many_requests_before_authorization_close_connection() {
 
 #[tokio::test]
 async fn unauthorized_requests_are_limited_across_connections() {
-    let pool = Pool::with(StratumConfig {
-        connections_per_ip_max: 3,
-        connects_per_minute_per_ip_max: 1,
-        ..config()
+    let pool = Pool::configured(|config| {
+        config.section.connections_per_ip_max = 3;
+        config.section.connects_per_minute_per_ip_max = 1;
     })
     .await;
     // The budget is four requests per allowed connection. This login uses two.
@@ -271,10 +268,9 @@ async fn unauthorized_requests_are_limited_across_connections() {
 
 #[tokio::test]
 async fn reconnect_storm_is_rate_limited_with_reason() {
-    let pool = Pool::with(StratumConfig {
-        connections_per_ip_max: 4,
-        connects_per_minute_per_ip_max: 1,
-        ..config()
+    let pool = Pool::configured(|config| {
+        config.section.connections_per_ip_max = 4;
+        config.section.connects_per_minute_per_ip_max = 1;
     })
     .await;
     let mut honest = pool.miner(MINER, "x").await;

@@ -38,7 +38,8 @@ async fn tls_port_serves_tls_and_rejects_plaintext_with_hint() {
 async fn rejected_connection_gets_reason_over_tls() {
     hide_stalls();
     for encryption in [Encryption::Tls, Encryption::Both] {
-        let pool = Pool::with_tls(encryption, |config| config.connections_per_ip_max = 1).await;
+        let pool =
+            Pool::with_tls(encryption, |config| config.section.connections_per_ip_max = 1).await;
         let mut honest = tls_miner(&pool, pool.trusted()).await;
         let output = read_until_closed(&mut pool.wire(Transport::Tls).await).await;
         assert!(output.contains("too many connections"), "{encryption:?}: {output}");
@@ -56,7 +57,8 @@ async fn rejected_connection_gets_reason_over_tls() {
 #[tokio::test]
 async fn connection_storm_on_tls_port_gets_tls_alerts() {
     hide_stalls();
-    let pool = Pool::with_tls(Encryption::Tls, |config| config.connections_per_ip_max = 1).await;
+    let pool =
+        Pool::with_tls(Encryption::Tls, |config| config.section.connections_per_ip_max = 1).await;
     let mut honest = tls_miner(&pool, pool.trusted()).await;
     // No handshake completes, so those that the server starts keep their slots.
     let storm = (0..100).map(|_| async {
@@ -134,7 +136,8 @@ fn unusable_certificate_is_rejected_with_cause() {
 #[tokio::test]
 async fn invalid_tls_hello_closes_only_that_connection() {
     hide_stalls();
-    let pool = Pool::with_tls(Encryption::Both, |config| config.hello_timeout_ms = 300).await;
+    let pool =
+        Pool::with_tls(Encryption::Both, |config| config.limits.hello_timeout_ms = 300).await;
     let mut honest = tls_miner(&pool, pool.trusted()).await;
     let mut noisy = TcpStream::connect(pool.address()).await.unwrap();
     noisy.write_all(&[0x16; 600]).await.unwrap();
@@ -157,7 +160,7 @@ async fn hello_timeout_starts_once_at_connect() {
     let hello = Duration::from_secs(2);
     let more = [XATUM, GETWORK].map(|protocol| listener(protocol, Encryption::Both));
     let pool = Pool::with_tls(Encryption::Both, |config| {
-        config.hello_timeout_ms = 2_000;
+        config.limits.hello_timeout_ms = 2_000;
         config.listeners.extend(more);
     })
     .await;
@@ -181,7 +184,7 @@ async fn hello_timeout_starts_once_at_connect() {
 
 #[tokio::test]
 async fn listed_proxy_supplies_client_address() {
-    let pool = proxied(|config| config.connections_per_ip_max = 1).await;
+    let pool = proxied(|config| config.section.connections_per_ip_max = 1).await;
     let connect_from = async |source| {
         let mut client = pool.connect().await;
         client.send_bytes(&proxy_header(source)).await;
@@ -202,7 +205,7 @@ async fn listed_proxy_supplies_client_address() {
 #[tokio::test]
 async fn proxy_header_is_required_from_listed_proxies_and_rejected_otherwise() {
     hide_stalls();
-    let pool = proxied(|config| config.hello_timeout_ms = 300).await;
+    let pool = proxied(|config| config.limits.hello_timeout_ms = 300).await;
     let mut without = pool.connect().await;
     without.send(SUBSCRIBE).await;
     without.assert_closed_with("PROXY protocol").await;

@@ -1,7 +1,7 @@
 //! Share validation and responses.
 
 use raftpool_ledger::command::RejectReason;
-use raftpool_stratum::{StratumConfig, Verification};
+use raftpool_stratum::Verification;
 use raftpool_xelis_testkit::*;
 
 #[tokio::test]
@@ -102,7 +102,7 @@ async fn late_shares_are_stale_only_after_grace_period() {
 #[tokio::test]
 async fn grace_period_ranges_from_zero_to_eight_heights() {
     for (grace_heights, latest) in [(0, 100), (8, 108)] {
-        let pool = Pool::configured(|config| config.grace_heights = grace_heights).await;
+        let pool = Pool::configured(|config| config.section.grace_heights = grace_heights).await;
         let mut client = pool.miner(MINER, "x").await;
         let old = client.job.clone().unwrap();
         if latest > 100 {
@@ -119,7 +119,7 @@ async fn grace_period_ranges_from_zero_to_eight_heights() {
 
 #[tokio::test]
 async fn new_job_at_same_height_does_not_make_old_job_stale() {
-    let pool = Pool::configured(|config| config.same_tips_interval_ms = 10).await;
+    let pool = Pool::configured(|config| config.limits.same_tips_interval_ms = 10).await;
     let mut client = pool.miner(MINER, "x").await;
     let old = client.job.clone().unwrap();
     let mut changed = template(100);
@@ -210,11 +210,9 @@ async fn rejected_shares_are_recorded_once_worker_is_known() {
 
 #[tokio::test]
 async fn without_hashing_every_well_formed_share_counts_once() {
-    let config = StratumConfig {
-        verification: Verification::WithoutHashing,
-        starting_difficulty: 1_000_000,
-        ..config()
-    };
+    let mut config = config();
+    config.section.verification = Verification::WithoutHashing;
+    config.section.starting_difficulty = 1_000_000;
     let pool = Pool::with(config).await;
     let mut client = pool.miner(MINER, "x").await;
     for nonce in 0..50 {

@@ -64,7 +64,7 @@ pub async fn start(
             hasher: monero.hasher,
             pool_address: monero.pool_address,
             network: monero.network,
-            refresh: Duration::from_millis(config.job_refresh_ms),
+            refresh: Duration::from_millis(config.limits.job_refresh_ms),
         },
         identity: parts.identity,
         reconnect_to: monero.reconnect_to,

@@ -17,8 +17,8 @@ const HASH_TIME: Duration = Duration::from_millis(25);
 
 async fn start_slow_pool() -> Pool {
     let pool = Pool::start_with(|config, _| {
-        config.verification = Verification::CostOnly;
-        config.share_interval_max_ms = 300_000;
+        config.section.verification = Verification::CostOnly;
+        config.section.share_interval_max_ms = 300_000;
     });
     let pool = pool.await;
     pool.hasher.0.lock().hash_time = HASH_TIME;

@@ -96,7 +96,7 @@ async fn jobs_stop_while_shares_cannot_be_verified() {
 
 #[tokio::test]
 async fn job_refreshes_for_new_fees_but_not_from_lagging_daemon() {
-    let pool = Pool::start_with(|config, _| config.job_refresh_ms = 20).await;
+    let pool = Pool::start_with(|config, _| config.limits.job_refresh_ms = 20).await;
     pool.change(|chain| chain.fees = 7).await;
     eventually("the reward changes", || {
         pool.feed.template().unwrap().reward_atomic == BASE_REWARD + 7

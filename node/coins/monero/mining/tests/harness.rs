@@ -98,18 +98,16 @@ impl Pool {
         let members = daemons.iter().map(|fake| Daemon::new(fake.clone()));
         let set = DaemonSet::new(Network::Regtest, members.collect());
         let (hasher, registry) = (Arc::new(FakeHasher::default()), prometheus::Registry::new());
-        let mut config = StratumConfig {
-            minimum_difficulty: 1,
-            job_refresh_ms: 600_000,
-            target_share_interval_ms: 30_000,
-            // Scripts submit far faster than real miners.
-            share_interval_max_ms: 0,
-            // On the tests' small networks, a share may be a whole block.
-            window_shares_min: 1,
-            unverified_shares_per_ip_max: 64,
-            grace_heights: 0,
-            ..StratumConfig::new(vec![([127, 0, 0, 1], 0).into()])
-        };
+        let mut config = StratumConfig::new(vec![([127, 0, 0, 1], 0).into()]);
+        config.section.minimum_difficulty = 1;
+        config.limits.job_refresh_ms = 600_000;
+        config.section.target_share_interval_ms = 30_000;
+        // Scripts submit far faster than real miners.
+        config.section.share_interval_max_ms = 0;
+        // On the tests' small networks, a share may be a whole block.
+        config.limits.window_shares_min = 1;
+        config.section.unverified_shares_per_ip_max = 64;
+        config.section.grace_heights = 0;
         let mut monero = MoneroDeps {
             daemons: set.clone(),
             hasher: hasher.clone(),

@@ -34,9 +34,9 @@ fn compare_job(ours: &Value, recorded: &Value, ids: &mut HashMap<String, Value>)
 async fn xmrigs_recorded_conversations_are_replayed() {
     for conversation in CONVERSATIONS {
         let pool = Pool::start_with(|config, _| {
-            config.minimum_difficulty = 50;
-            config.starting_difficulty = 50;
-            config.maximum_difficulty = 50;
+            config.section.minimum_difficulty = 50;
+            config.section.starting_difficulty = 50;
+            config.section.maximum_difficulty = 50;
         })
         .await;
         let mut socket = pool.socket().await;

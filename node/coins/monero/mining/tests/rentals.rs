@@ -42,7 +42,8 @@ async fn share_is_credited_what_its_target_stands_for() {
 
 #[tokio::test]
 async fn rental_service_gets_its_minimum_and_keeps_a_short_target() {
-    let pool = Pool::start_with(|config, _| config.rental_minimum_difficulty = 400_000).await;
+    let pool =
+        Pool::start_with(|config, _| config.section.rental_minimum_difficulty = 400_000).await;
     for (agent, password, expected) in [
         ("NiceHash/1.0.0", "x", 400_015),
         ("nicehash/1.0.0", "d=1000", 400_015),

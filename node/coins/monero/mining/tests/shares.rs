@@ -33,7 +33,7 @@ async fn share_is_credited_once_across_claims_and_connections() {
 
 #[tokio::test]
 async fn retarget_issues_new_work_and_old_job_keeps_difficulty() {
-    let pool = Pool::start_with(|config, _| config.starting_difficulty = 1).await;
+    let pool = Pool::start_with(|config, _| config.section.starting_difficulty = 1).await;
     let hasher = std::sync::Arc::new(FakeHasher::default());
     let miner = Miner::connect(pool.address(), MINER, Some(hasher)).await;
     let mut miner = miner.unwrap();
@@ -89,7 +89,7 @@ async fn late_share_is_credited_during_grace_across_seed_change() {
 
 #[tokio::test]
 async fn hasher_failure_does_not_count_against_miner() {
-    let pool = Pool::start_with(|config, _| config.bans.shares_min = 1).await;
+    let pool = Pool::start_with(|config, _| config.section.bans.shares_min = 1).await;
     let mut miner = pool.connect(4).await.unwrap();
     let share = miner.find_share().await.unwrap();
     for failures in [
@@ -108,7 +108,7 @@ async fn hasher_failure_does_not_count_against_miner() {
 
 #[tokio::test]
 async fn share_is_rejected_when_its_quorum_wait_ends() {
-    let pool = Pool::start_with(|config, _| config.no_quorum_wait_ms = 100).await;
+    let pool = Pool::start_with(|config, _| config.limits.no_quorum_wait_ms = 100).await;
     let mut miner = pool.connect(4).await.unwrap();
     pool.memory.fail_next(10_000, Fault::NotAccepted);
     assert_rejected(miner.mine_share().await, "quorum");

@@ -102,7 +102,7 @@ impl MoneroChain {
         let config = deps.config;
         let settings = Settings {
             mode: self.randomx_mode,
-            threads: config.verifier_threads,
+            threads: config.section.verifier_threads,
             ..Settings::default()
         };
         let hasher = HasherPool::start((self.launcher)(), settings, &deps.registry)?;

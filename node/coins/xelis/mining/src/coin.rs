@@ -78,8 +78,8 @@ impl Xelis {
             templates: deps.templates,
             network: deps.network,
             pace: JobIntervals {
-                refresh: Duration::from_millis(config.job_refresh_ms),
-                same_tips: Duration::from_millis(config.same_tips_interval_ms),
+                refresh: Duration::from_millis(config.limits.job_refresh_ms),
+                same_tips: Duration::from_millis(config.limits.same_tips_interval_ms),
             },
         })
     }

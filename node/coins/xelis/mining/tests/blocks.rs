@@ -57,7 +57,7 @@ async fn shares_and_blocks_carry_template_reward() {
 
 #[tokio::test]
 async fn block_is_submitted_before_recording_even_without_quorum() {
-    let pool = Pool::configured(|config| config.no_quorum_wait_ms = 200).await;
+    let pool = Pool::configured(|config| config.limits.no_quorum_wait_ms = 200).await;
     let (mut client, job) = miner_on(&pool, 1, "x").await;
     pool.cluster.close();
     let share = client.send_share(&job.id, 7).await;
@@ -168,8 +168,8 @@ async fn block_on_stale_job_is_accepted() {
 #[tokio::test]
 async fn share_difficulty_is_capped_at_network_difficulty() {
     let pool = Pool::configured(|config| {
-        config.minimum_difficulty = 10;
-        config.starting_difficulty = 10;
+        config.section.minimum_difficulty = 10;
+        config.section.starting_difficulty = 10;
     })
     .await;
     let (mut client, job) = miner_on(&pool, 2, "d=1000").await;

@@ -1,6 +1,6 @@
 //! How the pool handles buggy or misconfigured miners and proxies.
 
-use raftpool_stratum::{Encryption, Protocol, StratumConfig};
+use raftpool_stratum::{Encryption, Protocol};
 use raftpool_testkit::DEADLINE;
 use raftpool_xelis_mining::{GETWORK, XATUM};
 use raftpool_xelis_testkit::emulators::{Emulator, Kind, ShareResponse};
@@ -153,7 +153,7 @@ async fn email_address_in_login_is_not_stored() {
 
 #[tokio::test]
 async fn sanitized_worker_names_stay_distinct_and_are_reported() {
-    let pool = Pool::configured(|config| config.bans.shares_min = 3).await;
+    let pool = Pool::configured(|config| config.section.bans.shares_min = 3).await;
     let mut clients = Vec::new();
     for name in ["Гараж", "Чердак", "rig#5", "rig(5)"] {
         let mut client = pool.connect().await;
@@ -199,9 +199,11 @@ async fn difficulty_is_parsed_leniently_or_miner_is_warned() {
     client.login(MINER, "d=much").await;
     assert!(printed(&mut client).await.contains("\"much\""));
 
-    let pool =
-        Pool::with(StratumConfig { minimum_difficulty: 100, starting_difficulty: 100, ..config() })
-            .await;
+    let pool = Pool::configured(|config| {
+        config.section.minimum_difficulty = 100;
+        config.section.starting_difficulty = 100;
+    })
+    .await;
     let mut client = pool.connect().await;
     client.login(MINER, "d=5").await;
     let message = printed(&mut client).await;
@@ -240,7 +242,7 @@ async fn unlisted_proxy_is_rejected_but_never_banned() {
             config.listeners.push(listener(protocol, encryption));
         }
     }
-    config.bans.malformed_per_ip = 2;
+    config.section.bans.malformed_per_ip = 2;
     let pool = Pool::with(config).await;
     let old = b"PROXY TCP4 203.0.113.7 127.0.0.1 4444 5077\r\n".to_vec();
     let mut count = 0.0;

@@ -10,7 +10,6 @@ use futures_util::SinkExt;
 use hyper::server::conn::http1;
 use hyper_util::rt::TokioIo;
 use hyper_util::service::TowerToHyperService;
-use raftpool_stratum::StratumConfig;
 use raftpool_testkit::{eventually, hide_stalls, with_timeout};
 use raftpool_xelis_chain::MinerWork;
 use raftpool_xelis_mining::getwork_router;
@@ -117,7 +116,7 @@ async fn every_job_has_unique_extra_nonce() {
 
 #[tokio::test]
 async fn duplicate_share_is_credited_once() {
-    let pool = Pool::configured(|config| config.job_refresh_ms = 50).await;
+    let pool = Pool::configured(|config| config.limits.job_refresh_ms = 50).await;
     let mut client = pool.getwork_miner(MINER, "w").await;
     let work = client.job.clone().unwrap().work;
     client.send_work(&work).await;
@@ -232,7 +231,7 @@ async fn timestamp_behind_daemon_is_valid_unless_before_parents() {
 
 #[tokio::test]
 async fn rejected_login_gets_http_error() {
-    let pool = Pool::configured(|config| config.connections_per_ip_max = 1).await;
+    let pool = Pool::configured(|config| config.section.connections_per_ip_max = 1).await;
     let http = pool.serve_http().await;
     let (long, longest) = ("w".repeat(33), "w".repeat(32));
     let wrong_network = "xel:vs3mfyywt0fjys0rgslue7mm4wr23xdgejsjk0ld7f2kxng4d4nqqnkdufz";
@@ -331,8 +330,11 @@ async fn oversized_message_closes_connection() {
 #[tokio::test]
 async fn unresponsive_miner_is_pinged_and_closed() {
     hide_stalls();
-    let pool =
-        Pool::with(StratumConfig { idle_timeout_ms: 400, ping_interval_ms: 100, ..config() }).await;
+    let pool = Pool::configured(|config| {
+        config.limits.idle_timeout_ms = 400;
+        config.limits.ping_interval_ms = 100;
+    })
+    .await;
     // A miner that responds to pings stays connected. The library responds while the socket is
     // read.
     let mut alive = pool.getwork_miner(MINER, "alive").await;
@@ -373,7 +375,7 @@ async fn shutdown_waits_for_connection_to_close() {
 
 #[tokio::test]
 async fn difficulty_adjusts_and_is_sent_with_each_job() {
-    let pool = Pool::configured(|config| config.target_share_interval_ms = 60_000).await;
+    let pool = Pool::configured(|config| config.section.target_share_interval_ms = 60_000).await;
     let mut client = pool.getwork_miner(MINER, "w").await;
     let mut difficulty = 1;
     for _ in 0..50 {
@@ -390,7 +392,7 @@ async fn difficulty_adjusts_and_is_sent_with_each_job() {
 
 #[tokio::test]
 async fn job_that_overflows_the_socket_is_completed_and_followed_by_the_newest() {
-    let pool = Pool::configured(|config| config.write_timeout_ms = 60_000).await;
+    let pool = Pool::configured(|config| config.limits.write_timeout_ms = 60_000).await;
     // Smaller than a job.
     let (near, far) = tokio::io::duplex(128);
     let remote = ConnectInfo(SocketAddr::from(([127, 0, 0, 1], 1)));
@@ -411,13 +413,11 @@ async fn job_that_overflows_the_socket_is_completed_and_followed_by_the_newest()
 
 #[tokio::test]
 async fn slow_reader_is_dropped_without_affecting_others() {
-    let mut config = StratumConfig {
-        write_timeout_ms: 300,
-        unproven_requests_per_second: 1_000_000,
-        ..config()
-    };
+    let mut config = config();
+    config.limits.write_timeout_ms = 300;
+    config.limits.unproven_requests_per_second = 1_000_000;
     // Otherwise the miner would be banned before the buffers fill.
-    config.bans.invalid_percent = 0;
+    config.section.bans.invalid_percent = 0;
     let pool = Pool::with(config).await;
     let mut slow = pool.getwork_miner(MINER, "slow").await;
     // Send shares without reading responses until both directions are full.

@@ -77,7 +77,7 @@ async fn one_port_serves_plain_and_tls() {
 async fn listed_proxy_supplies_client_address() {
     let mut config = port(Encryption::Plain);
     config.listeners[0].proxied_from = vec!["127.0.0.0/8".parse().unwrap()];
-    config.connections_per_ip_max = 1;
+    config.section.connections_per_ip_max = 1;
     let pool = Pool::with(config).await;
     let path = format!("/getwork/{MINER}/w");
     let connect_from = async |source| {
@@ -132,12 +132,10 @@ async fn url_selects_scheme_and_difficulty() {
 #[tokio::test]
 async fn failed_upgrade_gets_http_error_and_is_closed() {
     hide_stalls();
-    let pool = Pool::with(StratumConfig {
-        hello_timeout_ms: 300,
-        connections_per_ip_max: 1,
-        ..port(Encryption::Plain)
-    })
-    .await;
+    let mut config = port(Encryption::Plain);
+    config.limits.hello_timeout_ms = 300;
+    config.section.connections_per_ip_max = 1;
+    let pool = Pool::with(config).await;
     let upgrade = "connection: upgrade\r\nupgrade: websocket\r\nsec-websocket-version: 13\r\n\
                    sec-websocket-key: dGhlIHNhbXBsZSBub25jZQ==\r\n";
     let get = |path: &str, more: &str| format!("GET {path} HTTP/1.1\r\nhost: a\r\n{more}\r\n");

@@ -86,7 +86,7 @@ async fn work_from_before_a_change_of_terms_is_not_valid_under_the_new_terms() {
 
 #[tokio::test]
 async fn rig_that_outlives_the_connection_of_its_proxy_is_told_so_and_not_banned() {
-    let pool = Pool::configured(|config| config.bans.shares_min = 5).await;
+    let pool = Pool::configured(|config| config.section.bans.shares_min = 5).await;
     let earlier = pool.getwork_miner(&format!("{MINER}+1"), WORKER).await;
     let rig = Rig::subscribe(&earlier, 1);
     let mut proxy = pool.getwork_miner(&format!("{MINER}+1"), WORKER).await;

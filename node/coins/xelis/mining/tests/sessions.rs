@@ -241,7 +241,7 @@ async fn other_messages_do_not_close_connection() {
 
 #[tokio::test]
 async fn idle_miners_are_pinged_with_id_one() {
-    let pool = Pool::configured(|config| config.ping_interval_ms = 20).await;
+    let pool = Pool::configured(|config| config.limits.ping_interval_ms = 20).await;
     let mut client = pool.miner(MINER, "x").await;
     assert_eq!(client.raw_line().await.unwrap(), PING);
     assert_eq!(client.raw_line().await.unwrap(), PING);
@@ -249,7 +249,7 @@ async fn idle_miners_are_pinged_with_id_one() {
 
 #[tokio::test]
 async fn new_templates_become_jobs_and_old_ones_are_refreshed() {
-    let pool = Pool::configured(|config| config.job_refresh_ms = 50).await;
+    let pool = Pool::configured(|config| config.limits.job_refresh_ms = 50).await;
     let mut client = pool.miner(MINER, "x").await;
     let first = client.job.clone().unwrap();
     let refreshed = client.next_job().await;

@@ -206,7 +206,7 @@ async fn xatum_only_port_has_short_hello_timeout() {
     hide_stalls();
     let pool = Pool::with_tls(Encryption::Both, |config| {
         config.listeners[0].protocol = XATUM;
-        config.connections_per_ip_max = 3;
+        config.section.connections_per_ip_max = 3;
     })
     .await;
     let mut miner = pool.xatum_miner("w").await;
@@ -274,8 +274,8 @@ async fn garbage_closes_only_offending_connection() {
 async fn unresponsive_miner_is_pinged_and_closed() {
     hide_stalls();
     let pool = Pool::with_tls(Encryption::Both, |config| {
-        config.idle_timeout_ms = 400;
-        config.ping_interval_ms = 100;
+        config.limits.idle_timeout_ms = 400;
+        config.limits.ping_interval_ms = 100;
     })
     .await;
     let mut alive = pool.xatum_miner("alive").await;

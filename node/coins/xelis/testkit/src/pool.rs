@@ -252,18 +252,17 @@ pub struct Pool {
 }
 
 pub fn config() -> StratumConfig {
-    StratumConfig {
-        starting_difficulty: 1,
-        minimum_difficulty: 1,
-        batch_linger_ms: 1,
-        // Scripts submit far faster than real miners, so suppress retargeting and job refreshes.
-        target_share_interval_ms: 3_600_000,
-        job_refresh_ms: 3_600_000,
-        share_interval_max_ms: 0,
-        invalid_hashing_percent: 100,
-        verification_wait_ms: 3_600_000,
-        ..StratumConfig::new(vec![([127, 0, 0, 1], 0).into()])
-    }
+    let mut config = StratumConfig::new(vec![([127, 0, 0, 1], 0).into()]);
+    config.section.starting_difficulty = 1;
+    config.section.minimum_difficulty = 1;
+    config.limits.batch_linger_ms = 1;
+    // Scripts submit far faster than real miners, so suppress retargeting and job refreshes.
+    config.section.target_share_interval_ms = 3_600_000;
+    config.limits.job_refresh_ms = 3_600_000;
+    config.section.share_interval_max_ms = 0;
+    config.limits.invalid_hashing_percent = 100;
+    config.limits.verification_wait_ms = 3_600_000;
+    config
 }
 
 impl Pool {

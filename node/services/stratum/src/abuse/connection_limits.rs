@@ -139,14 +139,15 @@ impl ConnectionLimits {
         availability: Availability,
         shed: ByLabel,
     ) -> Arc<Self> {
-        let per_ip = config.connections_per_ip_max;
-        let per_network = config.connections_per_network_max;
-        let rate = config.connects_per_minute_per_ip_max;
+        let per_ip = config.section.connections_per_ip_max;
+        let per_network = config.section.connections_per_network_max;
+        let rate = config.section.connects_per_minute_per_ip_max;
         let network_rate = rate.saturating_mul(NETWORK_RATE_FACTOR);
         Arc::new(Self {
-            total_max: config.connections_max,
-            unreserved_max: config.unreserved_connections(),
-            unauthorized_reserve: (config.connections_max / UNAUTHORIZED_RESERVE_DIVISOR).max(1),
+            total_max: config.section.connections_max,
+            unreserved_max: config.section.unreserved_connections(),
+            unauthorized_reserve: (config.section.connections_max / UNAUTHORIZED_RESERVE_DIVISOR)
+                .max(1),
             by_ip: ConnectionLimiter::per_group(per_ip, |ip| ip),
             by_network: ConnectionLimiter::per_group(per_network, |ip| network_of(ip).addr()),
             rate_of_ip: limiter(rate, per_ip, 1),

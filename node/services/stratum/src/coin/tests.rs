@@ -10,8 +10,8 @@ use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::net::TcpStream;
 
 use super::*;
+use crate::StratumServer;
 use crate::testing::{self, NOT_READY, TestCoin, WITHDRAWN, config, server_with};
-use crate::{StratumConfig, StratumServer};
 
 /// Far above every share difficulty here, and far below a block.
 const GOOD: u64 = 1 << 40;
@@ -91,7 +91,7 @@ async fn two_servers_of_one_process_credit_their_own_coins() {
 #[tokio::test]
 async fn unavailable_hasher_does_not_count_against_the_miner() {
     let mut config = config();
-    config.bans.shares_min = 1;
+    config.section.bans.shares_min = 1;
     let (server, context) = server_with(ledger(), config).await;
     let mut miner = Miner::log_in(&server).await;
     let is_ready = &context.coin().is_hasher_ready;
@@ -108,7 +108,8 @@ async fn unavailable_hasher_does_not_count_against_the_miner() {
 
 #[tokio::test]
 async fn a_change_of_difficulty_sends_a_job_without_a_new_template() {
-    let config = StratumConfig { target_share_interval_ms: 3_600_000, ..config() };
+    let mut config = config();
+    config.section.target_share_interval_ms = 3_600_000;
     let (server, _) = server_with(ledger(), config).await;
     let mut miner = Miner::log_in(&server).await;
     for work in GOOD..GOOD + 20 {

@@ -40,11 +40,12 @@ pub(crate) struct Timeouts {
 impl Timeouts {
     pub(crate) fn of(config: &StratumConfig) -> Self {
         Self {
-            idle: Duration::from_millis(config.idle_timeout_ms),
-            ping: Duration::from_millis(config.ping_interval_ms),
-            write: Duration::from_millis(config.write_timeout_ms),
-            drain: Duration::from_millis(config.drain_ms),
-            unproven_interval: Duration::from_secs(1) / config.unproven_requests_per_second.max(1),
+            idle: Duration::from_millis(config.limits.idle_timeout_ms),
+            ping: Duration::from_millis(config.limits.ping_interval_ms),
+            write: Duration::from_millis(config.limits.write_timeout_ms),
+            drain: Duration::from_millis(config.limits.drain_ms),
+            unproven_interval: Duration::from_secs(1)
+                / config.limits.unproven_requests_per_second.max(1),
         }
     }
 }

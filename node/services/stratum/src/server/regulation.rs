@@ -26,12 +26,12 @@ pub(super) struct Regulation {
 
 impl Regulation {
     pub(super) fn new(shared: Arc<Shared>, config: &StratumConfig) -> Self {
-        let longest = Duration::from_millis(config.share_interval_max_ms);
+        let longest = Duration::from_millis(config.section.share_interval_max_ms);
         Self {
             shared,
-            regulator: Regulator::new(config.verifier_threads, longest),
-            threads: config.verifier_threads,
-            target: Duration::from_millis(config.target_share_interval_ms),
+            regulator: Regulator::new(config.section.verifier_threads, longest),
+            threads: config.section.verifier_threads,
+            target: Duration::from_millis(config.section.target_share_interval_ms),
         }
     }
 

@@ -90,7 +90,8 @@ impl StratumServer {
     /// # Errors
     ///
     /// Fails if an address is in use, the coin does not support a listener's protocol, or threads or
-    /// metrics cannot be created. The node has validated the keys with [`StratumConfig::check`].
+    /// metrics cannot be created. The node has validated the keys with
+    /// [`StratumSection::check`](crate::StratumSection::check).
     pub async fn start<C: Coin>(
         config: StratumConfig,
         deps: StratumDeps,
@@ -135,7 +136,7 @@ impl StratumServer {
             stop,
             blocks,
             certificate,
-            drain_time: Duration::from_millis(config.drain_ms),
+            drain_time: Duration::from_millis(config.limits.drain_ms),
         })
     }
 }
@@ -167,7 +168,7 @@ fn open_ports<C: Coin>(
             port_options: Arc::new(listener.port_options()),
             listener: listener.clone(),
             tls: tls.clone(),
-            hello_timeout: config.hello_timeout(handler.hello_max()),
+            hello_timeout: config.limits.hello_timeout(handler.hello_max()),
             handler,
         })
     };
@@ -185,13 +186,13 @@ fn build<C: Coin>(
     let metrics = Metrics::register(&deps.registry)?;
     let proposer = Proposer { cluster: deps.cluster.clone(), clock: deps.clock.clone(), node_id };
 
-    let blocked = Arc::new(BlockedAddresses::new(config.bans));
+    let blocked = Arc::new(BlockedAddresses::new(config.section.bans));
     let availability = deps.availability.clone();
     let shed = metrics.abuse.shed.clone();
     let limits = ConnectionLimits::new(config, blocked.clone(), availability.clone(), shed);
     let connected_workers = Arc::<ConnectedWorkers>::default();
     let (bans, ban_proposer) = Bans::new(
-        config.bans,
+        config.section.bans,
         blocked,
         connected_workers.clone(),
         metrics.clone(),
@@ -205,10 +206,11 @@ fn build<C: Coin>(
         metrics: metrics.clone(),
         reports: reports.clone(),
         bans: bans.clone(),
-        grace_heights: config.grace_heights,
+        grace_heights: config.section.grace_heights,
     });
     let (validator, batcher) = build_validator(config, deps, proposer, &responder, &coin, blocks);
-    let has_threads = config.verification != Verification::WithoutHashing && !config.is_simulated;
+    let has_threads =
+        config.section.verification != Verification::WithoutHashing && !config.is_simulated;
     let verifier = has_threads.then(|| Verifier::start(config, validator.clone())).transpose()?;
     let shared = Arc::new(Shared {
         cluster: deps.cluster.clone(),
@@ -227,8 +229,8 @@ fn build<C: Coin>(
         bans,
         new_workers,
         share_limit: ShareLimit {
-            window_shares_min: config.window_shares_min,
-            minimum_difficulty: config.minimum_difficulty,
+            window_shares_min: config.limits.window_shares_min,
+            minimum_difficulty: config.section.minimum_difficulty,
         },
         load: validator.load.clone(),
         block_claims: Arc::default(),
@@ -236,10 +238,10 @@ fn build<C: Coin>(
         reports,
         timeouts: Timeouts::of(config),
         login_timed_out: C::LOGIN_TIMED_OUT,
-        line_bytes_max: config.line_bytes_max,
-        malformed_lines_max: config.malformed_lines_max,
-        requests_before_authorization_max: config.requests_before_authorization_max,
-        shares_in_flight_max: config.shares_in_flight_per_connection,
+        line_bytes_max: config.limits.line_bytes_max,
+        malformed_lines_max: config.limits.malformed_lines_max,
+        requests_before_authorization_max: config.limits.requests_before_authorization_max,
+        shares_in_flight_max: config.limits.shares_in_flight_per_connection,
     });
     let new_recipients = Mutex::default();
     let context = Arc::new(Context { shared, coin, verifier, validator, new_recipients });
@@ -258,13 +260,13 @@ fn build_authorizer<C: Coin>(
         payees: validator.coin.clone(),
         has_cryptonote_logins: C::HAS_CRYPTONOTE_LOGINS,
         target: VardiffTarget {
-            interval_ms: config.target_share_interval_ms,
-            minimum: config.minimum_difficulty,
-            maximum: config.maximum_difficulty,
+            interval_ms: config.section.target_share_interval_ms,
+            minimum: config.section.minimum_difficulty,
+            maximum: config.section.maximum_difficulty,
         },
-        starting_difficulty: config.starting_difficulty,
-        rental_minimum_difficulty: config.rental_minimum_difficulty,
-        load: (config.share_interval_max_ms > 0).then(|| validator.load.clone()),
+        starting_difficulty: config.section.starting_difficulty,
+        rental_minimum_difficulty: config.section.rental_minimum_difficulty,
+        load: (config.section.share_interval_max_ms > 0).then(|| validator.load.clone()),
         guard: guard.clone(),
         bans: responder.bans.clone(),
         shed: responder.metrics.abuse.shed.clone(),
@@ -281,13 +283,13 @@ fn build_validator<C: Coin>(
     block_tasks: TaskTracker,
 ) -> (Arc<Validator<C>>, Batcher) {
     let limits = BatchLimits {
-        queue_max: config.credit_queue_max,
-        linger: Duration::from_millis(config.batch_linger_ms),
-        crowd_linger: (config.verification != Verification::WithoutHashing)
-            .then(|| Duration::from_millis(config.batch_crowd_linger_ms)),
-        shares_max: config.batch_shares_max,
-        in_flight: config.batches_in_flight,
-        no_quorum_wait: config.no_quorum_wait(),
+        queue_max: config.limits.credit_queue_max,
+        linger: Duration::from_millis(config.limits.batch_linger_ms),
+        crowd_linger: (config.section.verification != Verification::WithoutHashing)
+            .then(|| Duration::from_millis(config.limits.batch_crowd_linger_ms)),
+        shares_max: config.limits.batch_shares_max,
+        in_flight: config.limits.batches_in_flight,
+        no_quorum_wait: config.limits.no_quorum_wait(),
     };
     let epoch = deps.identity.epoch;
     let (credit, batcher) =
@@ -295,7 +297,7 @@ fn build_validator<C: Coin>(
     let blocks = Arc::new(FoundBlocks {
         proposer,
         responder: responder.clone(),
-        no_quorum_wait: config.no_quorum_wait(),
+        no_quorum_wait: config.limits.no_quorum_wait(),
         runtime: Handle::current(),
         tasks: block_tasks,
     });
@@ -305,8 +307,9 @@ fn build_validator<C: Coin>(
         blocks,
         coin: coin.clone(),
         load: Arc::default(),
-        checks_difficulty: config.verification != Verification::CostOnly,
-        hashes_inline: config.is_simulated && config.verification != Verification::WithoutHashing,
+        checks_difficulty: config.section.verification != Verification::CostOnly,
+        hashes_inline: config.is_simulated
+            && config.section.verification != Verification::WithoutHashing,
     });
     (validator, batcher)
 }

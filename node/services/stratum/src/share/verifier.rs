@@ -74,13 +74,13 @@ impl<C: Mining> Verifier<C> {
         validator: Arc<Validator<C>>,
     ) -> Result<Self, StratumError> {
         let now = Instant::now();
-        let threads = config.verifier_threads;
+        let threads = config.section.verifier_threads;
         let state = State {
             queue: FairQueue::new(QueueLimits {
-                items_max: config.verification_queue_max,
-                per_source_max: config.unverified_shares_per_ip_max,
+                items_max: config.limits.verification_queue_max,
+                per_source_max: config.section.unverified_shares_per_ip_max,
             }),
-            budget: FailureBudget::new(config.invalid_hashing_percent, threads, now),
+            budget: FailureBudget::new(config.limits.invalid_hashing_percent, threads, now),
             next_expiry_check: now,
             is_stopping: false,
         };
@@ -88,7 +88,7 @@ impl<C: Mining> Verifier<C> {
             state: Mutex::new(state),
             wake: Condvar::new(),
             validator,
-            wait_max: Duration::from_millis(config.verification_wait_ms),
+            wait_max: Duration::from_millis(config.limits.verification_wait_ms),
         });
         let verifier = Self { shared, threads: Mutex::new(Vec::new()) };
         for number in 0..threads {

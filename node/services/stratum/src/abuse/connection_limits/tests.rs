@@ -13,7 +13,7 @@ fn admit(
 #[test]
 fn permits_are_limited_in_total_and_per_address_and_released() {
     let limits = limits(|config| {
-        (config.connections_max, config.connections_per_ip_max) = (3, 2);
+        (config.section.connections_max, config.section.connections_per_ip_max) = (3, 2);
     });
     let first = admit(&limits, "127.0.0.1").ok().unwrap();
     let _second = admit(&limits, "::ffff:127.0.0.1").ok().unwrap();
@@ -31,7 +31,7 @@ fn permits_are_limited_in_total_and_per_address_and_released() {
 
 #[test]
 fn addresses_of_one_network_share_a_limit() {
-    let limits = limits(|config| config.connections_per_network_max = 2);
+    let limits = limits(|config| config.section.connections_per_network_max = 2);
     let first = admit(&limits, "198.51.100.1").ok().unwrap();
     let _second = admit(&limits, "198.51.100.2").ok().unwrap();
     let rejection = admit(&limits, "198.51.100.3").err();
@@ -50,8 +50,8 @@ fn addresses_of_one_network_share_a_limit() {
 #[test]
 fn only_the_reconnecting_address_is_rate_limited() {
     let limits = limits(|config| {
-        config.connections_per_ip_max = 3;
-        config.connects_per_minute_per_ip_max = 1;
+        config.section.connections_per_ip_max = 3;
+        config.section.connects_per_minute_per_ip_max = 1;
     });
     // A burst, as after a failover.
     let all: Vec<_> = (0..3).map(|_| admit(&limits, "203.0.113.1")).collect();
@@ -65,9 +65,9 @@ fn only_the_reconnecting_address_is_rate_limited() {
 #[test]
 fn requests_without_authorization_are_limited_by_address_and_by_network() {
     let limits = limits(|config| {
-        config.connections_per_ip_max = 2;
-        config.connections_per_network_max = 5;
-        config.connects_per_minute_per_ip_max = 1;
+        config.section.connections_per_ip_max = 2;
+        config.section.connections_per_network_max = 5;
+        config.section.connects_per_minute_per_ip_max = 1;
     });
     let allowed = |ip: &str| {
         let ip = ip.parse().unwrap();
@@ -85,7 +85,7 @@ fn requests_without_authorization_are_limited_by_address_and_by_network() {
 
 #[test]
 fn permit_counts_only_for_the_first_address_that_claims_it() {
-    let limits = limits(|config| config.connections_per_ip_max = 1);
+    let limits = limits(|config| config.section.connections_per_ip_max = 1);
     let mut permit = admit(&limits, "10.0.0.1").ok().unwrap();
     assert!(permit.claim([10, 0, 0, 2].into()).is_ok());
     assert!(admit(&limits, "10.0.0.2").is_ok());
@@ -104,7 +104,7 @@ fn evicted(limits: &Arc<ConnectionLimits>, rank: Rank) -> u64 {
 #[test]
 fn oldest_connection_of_the_lowest_rank_is_evicted() {
     let limits = limits(|config| {
-        (config.connections_max, config.reserve_for_known_percent) = (4, 0);
+        (config.section.connections_max, config.section.reserve_for_known_percent) = (4, 0);
     });
     let connect = || admit(&limits, "127.0.0.1").ok().unwrap();
     let mut permits = [connect(), connect(), connect(), connect()];
@@ -140,7 +140,7 @@ fn oldest_connection_of_the_lowest_rank_is_evicted() {
 #[test]
 fn reserve_for_known_workers_ignores_unauthorized_connections() {
     let limits = limits(|config| {
-        (config.connections_max, config.reserve_for_known_percent) = (10, 50);
+        (config.section.connections_max, config.section.reserve_for_known_percent) = (10, 50);
     });
     let all: Vec<_> = (0..10).map(|_| admit(&limits, "127.0.0.1").ok().unwrap()).collect();
     let authorized = all.iter().take_while(|permit| permit.ticket().try_authorize(false));
@@ -151,7 +151,7 @@ fn reserve_for_known_workers_ignores_unauthorized_connections() {
 #[test]
 fn rejected_connection_causes_no_eviction() {
     let limits = limits(|config| {
-        (config.connections_max, config.connections_per_ip_max) = (2, 1);
+        (config.section.connections_max, config.section.connections_per_ip_max) = (2, 1);
     });
     let first = admit(&limits, "127.0.0.1").ok().unwrap();
     let _second = admit(&limits, "127.0.0.2").ok().unwrap();

@@ -15,7 +15,7 @@ use crate::server::disconnect::DisconnectReason;
 use crate::testing::{self, TestCoin, TestJob, WITHDRAWN};
 use crate::{
     Duplex, IncomingConnection, JobTerms, LineSession, Next, Protocol, RequestId, ShareResponse,
-    StratumConfig, StratumServer, Stream, SubmittedShare,
+    StratumServer, Stream, SubmittedShare,
 };
 
 /// Far above every share difficulty here, and far below a block.
@@ -89,11 +89,9 @@ impl Pool {
         let settings = raftpool_ledger::testing::sample_settings();
         let settings = raftpool_ledger::testing::change_settings(settings);
         cluster.propose_now(raftpool_ledger::compose("test", 1, settings)).unwrap();
-        let config = StratumConfig {
-            is_simulated: true,
-            unproven_requests_per_second: 1_000_000,
-            ..testing::config()
-        };
+        let mut config = testing::config();
+        config.is_simulated = true;
+        config.limits.unproven_requests_per_second = 1_000_000;
         let (_server, context) = testing::server_with(cluster, config).await;
         Self { _server, context, polls: Arc::default() }
     }
@@ -220,7 +218,7 @@ async fn full_socket_delays_only_its_own_miner() {
     assert_eq!([slow.line().await, slow.line().await], ["job 2", "job 5"]);
 
     // The write timeout applies once to the job and once to closing.
-    sleep(3 * Duration::from_millis(testing::config().write_timeout_ms)).await;
+    sleep(3 * Duration::from_millis(testing::config().limits.write_timeout_ms)).await;
     assert_eq!(pool.disconnects("slow"), 1);
     assert_eq!([stalled.line().await, stalled.line().await], ["job", ""]);
     assert_eq!(pool.context.shared.limits.open(), 2);
