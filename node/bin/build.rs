@@ -1,4 +1,4 @@
-//! Stages the built dashboard for embedding and records the commit being built.
+//! Stages the built dashboard for embedding and records the commit of a release build.
 //!
 //! Normally `make` has already built `dashboard/dist`. If it is missing, as with `cargo install`, a
 //! release build builds the dashboard here. The built files are not committed, because every
@@ -33,11 +33,14 @@ fn main() -> ExitCode {
 }
 
 /// Returns the abbreviated commit hash from `RAFTPOOL_REVISION` (for builds without a repository)
-/// or git.
+/// or git. A development build ignores git, because every commit would otherwise recompile the tests.
 fn revision() -> Option<String> {
     println!("cargo::rerun-if-env-changed=RAFTPOOL_REVISION");
     let from_env = env::var("RAFTPOOL_REVISION").ok();
     let commit = from_env.filter(|from_env| !from_env.is_empty()).or_else(|| {
+        if !is_release() {
+            return None;
+        }
         // An explicit `--git-dir` keeps git from finding an unrelated repository in a parent
         // directory.
         let git = |args: &[&str]| {
@@ -59,6 +62,10 @@ fn revision() -> Option<String> {
     Some(digits.take(REVISION_DIGITS).collect::<String>()).filter(|digits| !digits.is_empty())
 }
 
+fn is_release() -> bool {
+    env::var("PROFILE").as_deref() == Ok("release")
+}
+
 fn stage_dashboard() -> io::Result<()> {
     let manifest_dir = PathBuf::from(env::var_os("CARGO_MANIFEST_DIR").unwrap_or_default());
     let out = PathBuf::from(env::var_os("OUT_DIR").unwrap_or_default());
@@ -69,7 +76,7 @@ fn stage_dashboard() -> io::Result<()> {
     }
     fs::create_dir_all(&staged)?;
     let is_built = built.join("index.html").exists();
-    if !is_built && env::var("PROFILE").as_deref() == Ok("release") {
+    if !is_built && is_release() {
         return build(&sources, &out.join("dashboard-build"), &staged);
     }
     println!("cargo::rerun-if-changed={}", built.display());

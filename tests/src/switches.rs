@@ -29,6 +29,9 @@ use crate::processes::MINERS;
 
 pub use simcoin::{SIMCOIN, register_simcoin};
 
+/// The commit that the binary reports, since a development build records none.
+pub const REVISION: &str = "1a2b3c4d5";
+
 /// Path of a file that names the current corruption of the ledger.
 const FAULT_FILE_VARIABLE: &str = "RAFTPOOL_TEST_FAULT_FILE";
 

@@ -14,7 +14,7 @@ use raftpool_tests::files::repository;
 use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::{DEADLINE, MINERS, Pool, PoolOptions, executable};
-use raftpool_tests::{environment, wait};
+use raftpool_tests::wait;
 use serde_json::Value;
 
 /// The address from which the load balancer connects to the nodes.
@@ -347,11 +347,7 @@ async fn behind_the_haproxy_config_failover_loses_no_accepted_share() -> Result<
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_commit_is_in_the_version_the_status_the_api_and_the_build_metric() -> Result<()> {
-    let head = Command::new("git").args(["rev-parse", "HEAD"]).output()?;
-    let head = String::from_utf8(head.stdout)?;
-    let Some(commit) = head.get(..9) else {
-        return environment::skip("these sources are not a git clone");
-    };
+    let commit = raftpool_tests::switches::REVISION;
     let version = env!("CARGO_PKG_VERSION");
     let printed = run_cli(&["--version"])?;
     ensure!(printed == format!("raftpool {version} ({commit})\n"), "{printed}");

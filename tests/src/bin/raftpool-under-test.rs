@@ -5,9 +5,12 @@
 
 use std::process::ExitCode;
 
+use raftpool_server::embedded::Embedded;
+use raftpool_tests::switches;
+
 fn main() -> ExitCode {
-    raftpool_tests::switches::shift_clock();
-    raftpool_tests::switches::register_simcoin();
-    let embedded = raftpool_bin::embedded();
-    raftpool_cli::command::main(embedded, raftpool_tests::switches::read)
+    switches::shift_clock();
+    switches::register_simcoin();
+    let embedded = Embedded { revision: Some(switches::REVISION), ..raftpool_bin::embedded() };
+    raftpool_cli::command::main(embedded, switches::read)
 }
