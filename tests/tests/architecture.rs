@@ -157,6 +157,7 @@ const UNREACHABLE: &[(&str, &[&str])] = &[
     ("raftpool-monero-mining", &["rocksdb", "openraft"]),
     ("raftpool-payout", &["rocksdb", "openraft"]),
     ("raftpool-api", &["rocksdb", "openraft"]),
+    ("raftpool-node", &["raftpool-devnet"]),
     ("raftpool-xelis-pow", &["tokio"]),
     ("raftpool-testkit", &["rocksdb", "openraft", "raftpool-coin-traits"]),
     ("raftpool", &["raftpool-testkit"]),

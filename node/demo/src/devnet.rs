@@ -114,12 +114,23 @@ pub(crate) fn dialect() -> impl TypedValueParser<Value = Dialect> {
         .try_map(|name| name.parse::<Dialect>())
 }
 
+pub(crate) fn addresses_of(devnet: &Devnet) -> DevnetAddresses {
+    DevnetAddresses {
+        daemons: devnet.daemon_urls(),
+        wallets: devnet.wallet_urls(),
+        daemon: devnet.daemon_url(),
+        wallet: devnet.wallet_url(),
+        control: devnet.control_url(),
+        pool_address: devnet.control().wallet_address(),
+    }
+}
+
 pub async fn execute(args: &DevnetArgs) -> anyhow::Result<ExitCode> {
     raftpool_server::system::log_to_stderr("info");
     let devnet =
         Devnet::start(configuration(args)?).await.context("cannot start the simulated network")?;
     devnet.control().set_traffic(0, args.traffic_bytes);
-    let addresses = DevnetAddresses::of(&devnet);
+    let addresses = addresses_of(&devnet);
     for (daemon, wallet) in addresses.daemons.iter().zip(&addresses.wallets) {
         println!("daemon   {daemon}");
         println!("wallet   {wallet}");

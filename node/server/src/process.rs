@@ -7,7 +7,6 @@ use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::time::{Duration, Instant};
 
-use raftpool_xelis_devnet::Devnet;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use tokio::process::{Child, Command};
@@ -54,17 +53,6 @@ pub struct DevnetAddresses {
 }
 
 impl DevnetAddresses {
-    pub fn of(devnet: &Devnet) -> Self {
-        Self {
-            daemons: devnet.daemon_urls(),
-            wallets: devnet.wallet_urls(),
-            daemon: devnet.daemon_url(),
-            wallet: devnet.wallet_url(),
-            control: devnet.control_url(),
-            pool_address: devnet.control().wallet_address(),
-        }
-    }
-
     /// Returns a node's daemon and wallet URLs, or the first ones if it has none of its own.
     pub fn urls_for_node(&self, node_id: u64) -> (&str, &str) {
         let backends = self.daemons.iter().zip(&self.wallets);

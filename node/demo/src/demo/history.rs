@@ -14,7 +14,6 @@ use std::sync::Arc;
 use anyhow::Context;
 use raftpool_raft::RaftNode;
 use raftpool_server::config::{Config, environment};
-use raftpool_server::process::DevnetAddresses;
 use raftpool_server::system::now_ms;
 use raftpool_xelis_devnet::{Devnet, DevnetConfig, DifficultyRule};
 
@@ -61,7 +60,7 @@ pub(super) async fn create(
     };
     let devnet = Devnet::start(network.clone()).await?;
     let shared = SharedConfig {
-        network: &DevnetAddresses::of(&devnet),
+        network: &crate::devnet::addresses_of(&devnet),
         site_port: ports[0].api,
         mail_port: None,
         has_incentives: true,
