@@ -1,5 +1,6 @@
 //! The admin panel: authentication, permissions and responses.
 
+mod alarms;
 mod changes;
 pub mod fixture;
 mod health;

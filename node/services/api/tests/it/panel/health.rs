@@ -17,7 +17,7 @@ const RULES: &str = include_str!("../../../../../../ops/prometheus/raftpool.rule
 
 /// Returns the status of three healthy nodes, with the last node's health report replaced by the
 /// given one.
-async fn cluster(report: NodeHealth) -> ClusterStatus {
+pub(super) async fn cluster(report: NodeHealth) -> ClusterStatus {
     let mut status = TestControl::default().status().await;
     let node =
         |id| ClusterNode { id, vitals: Some(NodeHealth::default()), ..status.nodes[0].clone() };
@@ -67,7 +67,7 @@ async fn voter_that_is_not_replicating_is_a_finding_and_adds_nothing_to_the_majo
     assert_eq!(status.health, Health::NoQuorum);
 }
 
-fn with_fault(kind: &str) -> NodeHealth {
+pub(super) fn with_fault(kind: &str) -> NodeHealth {
     let fault = Fault { kind: kind.into(), detail: "look".into() };
     NodeHealth { faults: vec![fault], ..NodeHealth::default() }
 }
