@@ -317,6 +317,20 @@ fn source_files_follow_conventions() {
     assert!(violations.is_empty(), "{}", violations.join("\n"));
 }
 
+/// Editing an embedded file recompiles its crate and every crate that depends on it.
+#[test]
+fn only_the_binary_embeds_runbooks_and_the_manual() {
+    let mut files = source_files();
+    files.retain(|file| {
+        let text = std::fs::read_to_string(file).expect("read a source file");
+        let macros = ["str", "bytes", "dir"].map(|kind| format!("include_{kind}!"));
+        let calls = macros.iter().flat_map(|name| text.split(name).skip(1));
+        let mut arguments = calls.filter_map(|rest| rest.split(')').next());
+        arguments.any(|path| path.contains("/runbooks") || path.contains("/docs"))
+    });
+    assert_eq!(files, [repository().join("node/bin/src/manual.rs")]);
+}
+
 /// Clippy flags the calls listed in `clippy.toml`; this test catches a crate that does not enable
 /// the lint.
 #[test]

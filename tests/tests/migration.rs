@@ -16,7 +16,7 @@ use raftpool_tests::command::{ensure_contains, run};
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::{DEADLINE, MINERS, Pool, PoolOptions};
 use raftpool_tests::scenario::{atomic, hashing_options, mine_until, mine_until_paid};
-use raftpool_tests::{environment, wait};
+use raftpool_tests::{environment, files, wait};
 use raftpool_xelis_chain::{Address, Network};
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
@@ -262,7 +262,7 @@ async fn the_documented_command_exports_miningcores_balances() -> Result<()> {
     let tables = MININGCORE.replace("FIRST", MINERS[0]).replace("SECOND", MINERS[1]);
     save(directory, "tables.sql", &tables.replace("PAID", &paid))?;
     shell("createdb miningcore; psql -X -v ON_ERROR_STOP=1 -f tables.sql miningcore")?;
-    let page = include_str!("../../docs/setup/migration.md");
+    let page = files::read("docs/setup/migration.md")?;
     let mut blocks = page.split("```").filter_map(|it| it.strip_prefix("sh\n"));
     shell(blocks.find(|it| it.starts_with("psql")).context("the command")?)?;
 

@@ -1,8 +1,7 @@
 //! Data embedded in the binary: the revision, the dashboard and the manual. See [`embedded`].
 //!
-//! These are kept out of the node's library, so that a new commit or an edited page does not
-//! recompile it. An edited runbook does, because the API embeds the runbooks of its alerts too. The
-//! test binary embeds the same data.
+//! These are kept out of the node's libraries, so that a new commit or an edited page or runbook
+//! does not recompile them. The test binary embeds the same data.
 
 #![forbid(unsafe_code)]
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]

@@ -261,8 +261,8 @@ mod tests {
     #[test]
     fn recovery_runbook_commands_parse() {
         let pages = [
-            include_str!("../../../ops/runbooks/recovery/RestoreFromBackup.md"),
-            include_str!("../../../ops/runbooks/recovery/LostQuorum.md"),
+            raftpool_testkit::repository_file("ops/runbooks/recovery/RestoreFromBackup.md"),
+            raftpool_testkit::repository_file("ops/runbooks/recovery/LostQuorum.md"),
         ];
         let lines = pages.iter().flat_map(|page| page.lines().map(str::trim));
         let lines: Vec<&str> = lines.filter(|line| line.starts_with("raftpool ")).collect();

@@ -342,8 +342,10 @@ async fn start_panel(
     let Some(section) = &config.raw.panel else {
         return Ok(None);
     };
-    let site = crate::embedded::get().dashboard.clone();
-    let started = PanelServer::start(section.clone(), PanelDeps { admin, site, tls }).await;
+    let embedded = crate::embedded::get();
+    let runbooks = embedded.runbooks.iter().map(|page| (page.topic, page.text)).collect();
+    let deps = PanelDeps { admin, site: embedded.dashboard.clone(), runbooks, tls };
+    let started = PanelServer::start(section.clone(), deps).await;
     Ok(Some(started.context("cannot start the admin panel")?))
 }
 

@@ -9,6 +9,14 @@ pub fn assert_contains(text: impl ToString, part: &str) {
     assert!(text.contains(part), "`{part}` is not in: {text}");
 }
 
+/// Reads a file of the repository. Unlike an embedded file, it can change without recompiling the
+/// test.
+#[track_caller]
+pub fn repository_file(path: &str) -> String {
+    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").join(path);
+    std::fs::read_to_string(file).unwrap_or_else(|error| panic!("cannot read {path}: {error}"))
+}
+
 /// Returns whether `UPDATE_EXPECT` is set, which makes tests record their expectations.
 pub fn is_updating() -> bool {
     std::env::var_os("UPDATE_EXPECT").is_some()

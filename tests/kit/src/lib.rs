@@ -30,7 +30,7 @@ mod wait;
 
 pub use clock::{TestClock, hide_stalls};
 pub use cluster::ClusterHooks;
-pub use files::{assert_contains, assert_up_to_date, copy_all, is_updating};
+pub use files::{assert_contains, assert_up_to_date, copy_all, is_updating, repository_file};
 pub use fuzz::fuzz;
 pub use port::free_address;
 pub use random::{Random, seed, setting};

@@ -4,10 +4,8 @@ use std::path::Path;
 use std::process::Command;
 
 use anyhow::{Context, Result, ensure};
-use raftpool_tests::environment;
+use raftpool_tests::{environment, files};
 use serde_json::Value;
-
-const PAGE: &str = include_str!("../../../docs/reference/archive.md");
 
 /// Runs both queries in a coin's directory and checks that they reproduce the ledger's amounts.
 pub fn recompute(directory: &Path, block: u64, miner: &str, day: u64) -> Result<()> {
@@ -15,7 +13,8 @@ pub fn recompute(directory: &Path, block: u64, miner: &str, day: u64) -> Result<
         "SET VARIABLE block = {block}; SET VARIABLE miner = '{miner}'; \
          SET VARIABLE day = DATE '1970-01-01' + {day};"
     );
-    let blocks = PAGE.split("```sql\n").skip(1);
+    let page = files::read("docs/reference/archive.md")?;
+    let blocks = page.split("```sql\n").skip(1);
     let queries = Vec::from_iter(blocks.filter_map(|rest| rest.split("```").next()));
     ensure!(queries.len() == 2, "{queries:?}");
     for (query, count) in queries.into_iter().zip([3, 1]) {

@@ -5,6 +5,7 @@ use anyhow::{Context, Result, ensure};
 use raftpool_tests::account::{PASSWORD, TestBrowser};
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool, HEALING_DEADLINE};
 use raftpool_tests::command::ensure_contains;
+use raftpool_tests::files::read;
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::{MINERS, Pool};
 use raftpool_tests::scenario::{find_block, mine_until, mine_until_paid};
@@ -15,7 +16,8 @@ use super::{alert, run_command, status, wait_until_alert_clears};
 use crate::accounts::fixture::{api, options, panel};
 use crate::accounts::mail::MailServer;
 
-/// Checks that the alert appears in the status, the metrics, `doctor` and the panel.
+/// Checks that the alert appears in the status, the metrics, `doctor` and the panel, and that the
+/// panel has its runbook.
 async fn assert_shown_everywhere(
     node: &NodeProcess,
     operator: &mut TestBrowser,
@@ -24,7 +26,11 @@ async fn assert_shown_everywhere(
     alert(node, name).await?;
     ensure_contains(&run_command(node, &["doctor"], &[])?.1, &format!("help {name}"))?;
     let shown = operator.request("GET", "/admin/v1/health", Value::Null).await?;
-    ensure_contains(&shown.expect(200)?.to_string(), name)
+    ensure_contains(&shown.expect(200)?.to_string(), name)?;
+    let runbook =
+        operator.request("GET", &format!("/admin/v1/runbooks/{name}"), Value::Null).await?;
+    ensure!(runbook.expect(200)?["markdown"] == read(&format!("ops/runbooks/{name}.md"))?);
+    Ok(())
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -19,6 +19,7 @@ pub(crate) mod routes;
 mod runbooks;
 pub mod types;
 
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
@@ -59,12 +60,17 @@ const TIMEOUTS: ConnectionTimeouts = ConnectionTimeouts {
     connection_age_max: Duration::from_secs(300),
 };
 
+/// The Markdown of each runbook, by name.
+pub type Runbooks = BTreeMap<&'static str, &'static str>;
+
 /// The panel's dependencies.
 pub struct PanelDeps<'a> {
     /// The admin socket, whose handlers the panel shares.
     pub admin: &'a AdminServer,
     /// The dashboard's files.
     pub site: Vec<SiteFile>,
+    /// The runbooks that findings link to.
+    pub runbooks: Runbooks,
     /// TLS settings, or `None` for plain HTTP.
     pub tls: Option<ApiTls>,
 }
@@ -128,10 +134,11 @@ fn build_router(config: &PanelConfig, deps: &PanelDeps<'_>) -> Result<Router, Pa
     );
     let guard = Arc::new(Guard::new(config)?);
     let site = Arc::new(Site::new(deps.site.clone(), &default.coins.default));
+    let runbooks = Arc::new(deps.runbooks.clone());
     let routers = admins.iter().cloned().map(|mut admin| {
         admin.reader = reader.for_cluster(&admin.cluster);
         let (id, service) = (admin.coin_id, service.for_coin(&admin.cluster, &admin.issuer));
-        let mut router = routes::router(admin, Arc::clone(&site));
+        let mut router = routes::router(admin, Arc::clone(&site), Arc::clone(&runbooks));
         if let Some(tls) = &deps.tls {
             router = https::with_https_policy(router, tls, &config.proxied_from);
         }

@@ -59,7 +59,8 @@ mod tests {
             let lines = text.lines().filter_map(|line| line.trim().strip_prefix("raftpool "));
             Vec::from_iter(lines.map(|line| Vec::from_iter(line.split(' ').take(2)).join(" ")))
         };
-        let mut blocks = include_str!("../../../../../README.md").split("```");
+        let page = raftpool_testkit::repository_file("README.md");
+        let mut blocks = page.split("```");
         let readme = steps(blocks.find(|block| block.contains("\nraftpool run ")).unwrap());
         let help = steps(&Cli::command().render_help().to_string());
         assert!(readme.len() >= 3 && help.ends_with(&readme), "{help:?} {readme:?}");

@@ -60,7 +60,7 @@ mod tests {
             "miners": 410, "miners_with_rebate": 37,
         });
         let text = cost_listing(&serde_json::from_value(cost).unwrap(), &PoolCoin::default());
-        let manual = include_str!("../../../../../docs/features/incentives.md");
+        let manual = raftpool_testkit::repository_file("docs/features/incentives.md");
         assert!(manual.contains(&format!("full days:\n{text}```")), "{text}");
     }
 }

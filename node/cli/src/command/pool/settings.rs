@@ -304,7 +304,7 @@ mod tests {
 
     #[test]
     fn listing_round_trips_through_config_parser() {
-        let manual = include_str!("../../../../../docs/features/incentives.md");
+        let manual = raftpool_testkit::repository_file("docs/features/incentives.md");
         let rules = manual.split("```").find_map(|part| part.strip_prefix("toml"));
         let text = format!("{EXAMPLE}{}", rules.unwrap());
         let config = Config::parse(Path::new("raftpool.toml"), &text, []).unwrap();

@@ -16,7 +16,7 @@ use raftpool_ledger::view::LedgerView;
 
 use super::health::evaluate;
 use super::types::{Operator, PoolHealth, Runbook};
-use super::{permissions, runbooks};
+use super::{ALERTS, Runbooks, permissions};
 use crate::accounts::{self, Caller};
 use crate::admin::access::Effect;
 use crate::admin::endpoints::ENDPOINTS;
@@ -34,9 +34,10 @@ use crate::site::{self, Site};
 const PAGES: &str = "/panel";
 
 /// Returns the routes for the admin API, login and the pages.
-pub(super) fn router(admin: Admin, site: Arc<Site>) -> Router {
+pub(super) fn router(admin: Admin, site: Arc<Site>, runbooks: Arc<Runbooks>) -> Router {
     endpoint::router(ENDPOINTS.iter())
         .route_layer(middleware::from_fn(permissions::authorize))
+        .route_layer(Extension(runbooks))
         .merge(crate::endpoints::login_router())
         .merge(accounts::invitee::router::<Admin>())
         .fallback(move |method, OriginalUri(uri): OriginalUri, headers| {
@@ -100,9 +101,11 @@ fn pauses(view: &LedgerView<'_>) -> Result<BTreeMap<CoinId, String>, StateError>
 }
 
 pub(crate) async fn runbook(
+    Extension(runbooks): Extension<Arc<Runbooks>>,
     name: Result<Path<String>, PathRejection>,
 ) -> Result<Json<Runbook>, Problem> {
-    let text = name.ok().and_then(|Path(name)| runbooks::text_of(&name));
+    let name = name.ok().filter(|Path(name)| ALERTS.contains(&name.as_str()));
+    let text = name.and_then(|Path(name)| runbooks.get(name.as_str()).copied());
     let text = text.ok_or_else(|| Problem::new(problem::UNKNOWN_PATH, "runbook not found"))?;
     Ok(Json(Runbook { markdown: text.into() }))
 }

@@ -1,12 +1,11 @@
-//! The runbooks in `ops/runbooks` that findings link to. They are embedded in the binary, because
-//! operators need them when little else works.
+//! The alerts that findings link to. Each has the name of its runbook in `ops/runbooks`.
 
 use super::health::{
     CUT_OFF_FAULT, JOBS_FAULT, PRICE_SOURCE_FAULT, STALLED_FAULT, TEST_MODE_FAULT,
 };
 use super::types::Severity;
 
-/// Declares alerts named after their runbooks, so that a missing runbook fails the build.
+/// Declares the alerts by severity.
 macro_rules! alerts {
     ($($severity:ident: $($name:ident),+;)+) => {
         /// A kind of finding.
@@ -29,16 +28,6 @@ macro_rules! alerts {
                 match self {
                     $($(Self::$name)|+ => Severity::$severity,)+
                 }
-            }
-        }
-
-        /// The runbook of this name, in Markdown.
-        pub(super) fn text_of(name: &str) -> Option<&'static str> {
-            match name {
-                $($(stringify!($name) => Some(include_str!(concat!(
-                    "../../../../../ops/runbooks/", stringify!($name), ".md"
-                ))),)+)+
-                _ => None,
             }
         }
     };

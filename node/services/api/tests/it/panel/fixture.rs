@@ -12,7 +12,7 @@ use raftpool_ledger::command::{ChangeSettings, Command, CredentialKind, Role, Se
 use raftpool_ledger::compose;
 use raftpool_ledger::testing::{MemoryCluster, SAMPLE_COIN, create_user, log_in, register_user};
 use raftpool_ledger::view::LedgerView;
-use raftpool_testkit::ClusterHooks;
+use raftpool_testkit::{ClusterHooks, repository_file};
 use reqwest::{Method, RequestBuilder};
 use serde_json::{Value, json};
 
@@ -62,7 +62,10 @@ impl PanelFixture {
         let mut config = config("127.0.0.1:0")?;
         change(&mut config);
         let admin = socket.server.as_ref().context("a socket")?;
-        let panel = PanelServer::start(config, PanelDeps { admin, site: Vec::new(), tls }).await?;
+        let runbooks = ["NodeDown", "PayoutsPaused"]
+            .map(|name| (name, &*repository_file(&format!("ops/runbooks/{name}.md")).leak()));
+        let deps = PanelDeps { admin, site: Vec::new(), runbooks: runbooks.into(), tls };
+        let panel = PanelServer::start(config, deps).await?;
         Ok(Self { pool, socket, panel, cluster })
     }
 

@@ -8,6 +8,7 @@ use raftpool_api::dto::panel::{Fault, Gauges, NodeHealth, Severity};
 use raftpool_api::panel::{JOBS_FAULT, STALLED_FAULT, evaluate, findings, merge_coin_findings};
 use raftpool_ledger::coin::Coin;
 use raftpool_ledger::testing::SAMPLE_COIN;
+use raftpool_testkit::repository_file;
 use serde_json::json;
 
 use super::fixture::{PanelFixture, column};
@@ -196,7 +197,7 @@ async fn health_shows_pause_runbook_and_errors_of_older_node() -> anyhow::Result
         ["disk of 10.0.0.1 is slow", "payouts are paused: a try"]
     );
     assert_eq!(found[1]["runbook"], "PayoutsPaused");
-    let text = include_str!("../../../../../../ops/runbooks/PayoutsPaused.md");
+    let text = repository_file("ops/runbooks/PayoutsPaused.md");
     assert_eq!(fixture.read("/runbooks/PayoutsPaused").await?["markdown"], text);
     Ok(())
 }
