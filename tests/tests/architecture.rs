@@ -42,7 +42,13 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ),
     (
         "raftpool-payout",
-        &["raftpool-config", "raftpool-leader", "raftpool-ledger", "raftpool-coin-traits"],
+        &[
+            "raftpool-alarms",
+            "raftpool-config",
+            "raftpool-leader",
+            "raftpool-ledger",
+            "raftpool-coin-traits",
+        ],
     ),
     ("raftpool-xelis-payout", &["raftpool-ledger", "raftpool-coin-traits", "raftpool-chain"]),
     (
@@ -61,6 +67,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
         ],
     ),
     ("raftpool-base", &[]),
+    ("raftpool-alarms", &[]),
     ("raftpool-leader", &["raftpool-ledger"]),
     ("raftpool-net", &[]),
     ("raftpool-secrets", &[]),
@@ -75,11 +82,18 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ),
     (
         "raftpool-gateway",
-        &["raftpool-leader", "raftpool-net", "raftpool-ledger", "raftpool-secrets"],
+        &[
+            "raftpool-alarms",
+            "raftpool-leader",
+            "raftpool-net",
+            "raftpool-ledger",
+            "raftpool-secrets",
+        ],
     ),
     (
         "raftpool-api",
         &[
+            "raftpool-alarms",
             "raftpool-coin-traits",
             "raftpool-config",
             "raftpool-net",
@@ -93,6 +107,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     (
         "raftpool-adapter",
         &[
+            "raftpool-alarms",
             "raftpool-coin-traits",
             "raftpool-config",
             "raftpool-ledger",
@@ -105,6 +120,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     (
         "raftpool-xelis-pool",
         &[
+            "raftpool-alarms",
             "raftpool-adapter",
             "raftpool-coin-traits",
             "raftpool-config",
@@ -121,6 +137,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     (
         "raftpool-monero-pool",
         &[
+            "raftpool-alarms",
             "raftpool-adapter",
             "raftpool-coin-traits",
             "raftpool-config",
@@ -152,7 +169,8 @@ const MAY_USE_ALL: &[&str] = &[
 /// down its build.
 const UNREACHABLE: &[(&str, &[&str])] = &[
     ("raftpool-ledger", &["tokio", "rocksdb", "librocksdb-sys", "openraft"]),
-    ("raftpool-stratum", &["rocksdb", "openraft"]),
+    ("raftpool-raft", &["raftpool-alarms"]),
+    ("raftpool-stratum", &["rocksdb", "openraft", "raftpool-alarms"]),
     ("raftpool-xelis-mining", &["rocksdb", "openraft"]),
     ("raftpool-monero-mining", &["rocksdb", "openraft"]),
     ("raftpool-payout", &["rocksdb", "openraft"]),

@@ -19,7 +19,7 @@ mod theft;
 use std::collections::BTreeMap;
 
 use anyhow::{Context, Result, ensure};
-use raftpool_payout::AlarmKind;
+use raftpool_alarms::{AlarmKind, Source};
 use raftpool_tests::command::run_cli;
 use raftpool_tests::files::{read, repository};
 use raftpool_tests::miner::ScriptedMiner;
@@ -168,7 +168,7 @@ async fn check_paid_exactly<'a>(pool: impl Into<PoolView<'a>>) -> Result<u64> {
 fn every_alarm_is_documented_and_has_an_existing_test() -> Result<()> {
     let page = read("docs/operations/payout-states.md")?;
     let tests = read("docs/internals/payout-tests.md")?;
-    for kind in AlarmKind::ALL {
+    for kind in AlarmKind::raised_by(Source::Payout) {
         ensure!(page.contains(&format!("`{kind}`")), "{kind} is not listed");
         ensure!(tests.contains(&format!("`{kind}`")), "{kind} has no test");
     }

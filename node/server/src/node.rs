@@ -69,7 +69,6 @@ use payouts::NodePayouts;
 use report::Reporter;
 use serving::Serving;
 
-pub use accounts::keys::KEY_FAULT;
 pub use bootstrap::BootstrapError;
 pub use drain::rejoin_blocker;
 pub use last_stop::{LastStop, path_in as file_of_last_stop};

@@ -1,5 +1,6 @@
 //! Checks the status that a running node reports for itself, its cluster and its payouts.
 
+use raftpool_alarms::AlarmKind;
 use raftpool_api::dto::admin::Status;
 use raftpool_api::dto::cluster::{ClusterStatus, Health};
 use raftpool_api::dto::enums::DifferenceKind;
@@ -11,7 +12,6 @@ use raftpool_client::pool_coin::PoolCoin;
 use raftpool_server::disk::forecast_text;
 use raftpool_server::finding::{Finding, error_chain};
 use raftpool_server::formatting::pluralize;
-use raftpool_server::node::KEY_FAULT;
 
 /// The result of examining the local node.
 pub(super) struct NodeDiagnosis {
@@ -137,8 +137,7 @@ fn convert_finding(finding: &HealthFinding) -> Finding {
 /// disables part of this node.
 fn key_finding(status: &ClusterStatus) -> Option<Finding> {
     let own = status.nodes.iter().find(|node| node.id == status.node_id)?;
-    let mut faults = own.vitals.as_ref()?.faults.iter();
-    let fault = faults.find(|fault| fault.kind == KEY_FAULT)?;
+    let fault = own.fault(AlarmKind::AccountsKey)?;
     let advice = "see `raftpool help AccountsKeyMismatch`";
     Some(Finding::problem("accounts", fault.detail.clone(), advice))
 }

@@ -23,9 +23,11 @@ mod peers;
 
 use std::fmt::Debug;
 use std::sync::Arc;
+use std::time::Duration;
 
 use prometheus::Registry;
-use raftpool_coin_traits::{Addresses, ChainWarnings, Condition, DaemonState, TemplateInfo};
+use raftpool_alarms::{Alarm, AlarmKind};
+use raftpool_coin_traits::{Addresses, Condition, DaemonState, TemplateInfo};
 use raftpool_config::ConfigError;
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_ledger::coin::{Coin, CoinParams};
@@ -127,8 +129,9 @@ pub trait Chain: Send + Sync + 'static {
     /// Returns the cached state of this node's own daemons.
     fn daemons(&self) -> Vec<DaemonState>;
 
-    /// Returns the cached warnings about the network, which do not stop mining.
-    fn warnings(&self) -> ChainWarnings;
+    /// Returns the cached warnings about the network, which do not stop mining. See
+    /// [`network_alarms`].
+    fn warnings(&self) -> Vec<Alarm>;
 
     /// Returns the latest cached block template.
     fn template(&self) -> Option<TemplateInfo>;
@@ -220,4 +223,17 @@ pub struct PayoutStartDeps {
     pub step_hook: Option<StepHook>,
     /// The providers whose miners are paid on chain, because this node must not sell through them.
     pub disabled_gateways: Vec<Provider>,
+}
+
+/// Returns the alarms for a network whose newest block is `stalled_for` old while it appears to find
+/// none, and for a scheduled `fork` that this release does not support.
+pub fn network_alarms(stalled_for: Option<Duration>, fork: Option<String>) -> Vec<Alarm> {
+    let stall = stalled_for.map(|age| {
+        format!(
+            "the network has found no block for {} minutes; mining continues until \
+             daemon.stall_timeout_ms",
+            age.as_secs() / 60
+        )
+    });
+    Alarm::active([(AlarmKind::NetworkStalled, stall), (AlarmKind::ForkAhead, fork)])
 }

@@ -9,6 +9,7 @@ use bytes::Bytes;
 use parking_lot::Mutex;
 use prometheus::{IntGauge, Registry};
 use prost::Message;
+use raftpool_alarms::{Alarm, AlarmKind};
 use raftpool_api::Verifier;
 use raftpool_archive::{
     ArchiveDirectory, Archiver, ArchiverDeps, Holdings, Members, Peers, Report,
@@ -110,8 +111,7 @@ impl NodeArchive {
         archivers.shutdown().await;
     }
 
-    /// Returns each fault kind, with its detail if the fault is present.
-    pub(super) fn faults(&self) -> [(&'static str, Option<String>); 3] {
+    pub(super) fn alarms(&self) -> Vec<Alarm> {
         let (mut files, mut months, mut stalls) = (Vec::new(), Vec::new(), Vec::new());
         for (coin, report) in self.reports.lock().iter() {
             files.extend(report.unusable_files.iter().cloned());
@@ -119,11 +119,11 @@ impl NodeArchive {
             stalls.extend(report.stalled.iter().map(|it| format!("cannot archive {coin}: {it}")));
         }
         let copies = |months| format!("no majority of the voters has the archive of {months}");
-        [
-            ("archive_file", summarize(&files, "; ")),
-            ("archive_copies", summarize(&months, ", ").map(copies)),
-            ("archive_stalled", summarize(&stalls, "; ")),
-        ]
+        Alarm::active([
+            (AlarmKind::ArchiveFile, summarize(&files, "; ")),
+            (AlarmKind::ArchiveCopies, summarize(&months, ", ").map(copies)),
+            (AlarmKind::ArchiveStalled, summarize(&stalls, "; ")),
+        ])
     }
 
     async fn run_archiver(self: Arc<Self>, raft: Arc<RaftNode>, coin: Coin) {

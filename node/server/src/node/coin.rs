@@ -7,10 +7,10 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use anyhow::{Context, ensure};
 use parking_lot::Mutex;
 use prometheus::Registry;
+use raftpool_alarms::Alarm;
 use raftpool_api::PoolMetadata;
-use raftpool_api::dto::panel::{Fault, Gauges};
+use raftpool_api::dto::panel::Gauges;
 use raftpool_coin_traits::Addresses;
-use raftpool_gateway::Alarm;
 use raftpool_ledger::Cluster;
 use raftpool_ledger::cluster::read;
 use raftpool_ledger::coin::{Coin, CoinCluster, CoinId, CoinParams};
@@ -41,8 +41,8 @@ pub(super) struct NodeCoin {
     pub(super) serving: ServingCell,
     /// The latest reading of the metrics that the health model uses.
     pub(super) gauges: Mutex<Gauges>,
-    /// Price faults that need an operator.
-    pub(super) price_faults: Mutex<Vec<Fault>>,
+    /// Price alarms that need an operator.
+    pub(super) price_alarms: Mutex<Vec<Alarm>>,
     /// Gateway alarms that need an operator. Empty unless this node leads.
     pub(super) gateway_alarms: Mutex<BTreeMap<Provider, Vec<Alarm>>>,
     pub(super) share_interval: Mutex<RecentInterval>,
@@ -112,7 +112,7 @@ impl NodeCoin {
             registry: if id.is_default() { registry.clone() } else { Registry::new() },
             serving: ServingCell::default(),
             gauges: Mutex::default(),
-            price_faults: Mutex::default(),
+            price_alarms: Mutex::default(),
             gateway_alarms: Mutex::default(),
             share_interval: Mutex::default(),
             public,

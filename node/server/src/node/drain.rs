@@ -19,6 +19,7 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use parking_lot::Mutex;
+use raftpool_alarms::AlarmKind;
 use raftpool_api::DrainControl;
 use raftpool_api::dto::cluster::ClusterStatus;
 use raftpool_api::dto::drain::DrainStatus;
@@ -32,7 +33,6 @@ use raftpool_stratum::DrainHandle;
 use tokio::task::JoinHandle;
 
 use super::cluster_admin::ClusterAdmin;
-use super::report::EXPIRED_FAULT;
 use crate::system::now_ms;
 
 /// Interval for checking leadership during a drain.
@@ -323,7 +323,8 @@ fn drain_blocker(status: &ClusterStatus) -> Option<String> {
 /// certificate's expiry, but new ones cannot be established.
 pub fn rejoin_blocker(status: &ClusterStatus) -> Option<String> {
     let mut findings = status.findings.iter();
-    let expired = findings.find(|finding| finding.fault.as_deref() == Some(EXPIRED_FAULT))?;
+    let kind = AlarmKind::CertificateExpired.as_str();
+    let expired = findings.find(|finding| finding.fault.as_deref() == Some(kind))?;
     Some(format!("the node could not rejoin; {}", expired.line()))
 }
 

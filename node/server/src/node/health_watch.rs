@@ -7,10 +7,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use prometheus::{IntGauge, IntGaugeVec, Opts, Registry};
+use raftpool_alarms::Alert;
 use raftpool_api::DrainControl;
 use raftpool_api::dto::cluster::{ClusterStatus, Health};
 use raftpool_api::dto::panel::{HealthFinding, Severity};
-use raftpool_api::panel::{ALERTS, merge_coin_findings};
+use raftpool_api::panel::merge_coin_findings;
 use raftpool_ledger::coin::{Coin, CoinId};
 
 use super::cluster_admin::ClusterAdmin;
@@ -112,8 +113,8 @@ impl CoinHealth {
         let help = "Number of `cluster status` findings about this node, the pool, or nodes that \
                     this node cannot reach";
         let findings = IntGaugeVec::new(Opts::new("raftpool_health_findings", help), &["alert"])?;
-        for alert in ALERTS {
-            findings.with_label_values(&[alert]).set(0);
+        for alert in Alert::detected_by_nodes() {
+            findings.with_label_values(&[alert.name()]).set(0);
         }
         registry.register(Box::new(status.clone()))?;
         registry.register(Box::new(findings.clone()))?;
@@ -132,10 +133,10 @@ impl CoinHealth {
             let mut others = others.clone();
             others.any(|node| node.reachable && Some(node.id) == finding.node_id)
         };
-        for alert in ALERTS {
+        for alert in Alert::detected_by_nodes() {
             let found = status.findings.iter().filter(|it| !is_about_peer(it));
-            let count = found.filter(|it| it.runbook.as_deref() == Some(alert)).count();
-            let gauge = self.findings.with_label_values(&[alert]);
+            let count = found.filter(|it| it.runbook.as_deref() == Some(alert.name())).count();
+            let gauge = self.findings.with_label_values(&[alert.name()]);
             gauge.set(i64::try_from(count).unwrap_or(i64::MAX));
         }
     }

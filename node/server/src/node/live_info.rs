@@ -5,13 +5,14 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use raftpool_adapter::clock::Moment;
+use raftpool_alarms::{Alarm, LAG_ENTRIES_MAX, TEMPLATE_AGE_MS_MAX};
 use raftpool_api::dto::open_enum::ApiEnum;
 use raftpool_api::dto::rejection;
 use raftpool_api::dto::rejects_by_name;
 use raftpool_api::dto::worker::Session;
 use raftpool_api::{BuildInfo, NodeInfo, NodeInfoSource, PayoutInfo};
-use raftpool_coin_traits::{ChainWarnings, Condition};
-use raftpool_payout::{Alarm, ServiceStatus};
+use raftpool_coin_traits::Condition;
+use raftpool_payout::ServiceStatus;
 use raftpool_raft::RaftNode;
 use raftpool_stratum::{SessionSnapshot, WorkerRejections};
 
@@ -26,13 +27,6 @@ const HEARTBEAT_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Heartbeat age at which the process counts as hung.
 const HEARTBEAT_AGE_MAX: Duration = Duration::from_secs(10);
-
-/// Template age above which miners should be sent to another node.
-const TEMPLATE_AGE_MAX_MS: u64 = 60_000;
-
-/// Maximum number of committed but unapplied entries, about one second's worth at peak load. A node
-/// with more reports a problem and receives no new miners.
-pub(super) const LAG_MAX: u64 = 1_000;
 
 /// Live information about the node and one of its coins.
 pub(super) struct LiveInfo {
@@ -95,7 +89,7 @@ impl LiveInfo {
                 let age_ms = now_ms().saturating_sub(template.received_at_ms);
                 let age = duration(age_ms);
                 let detail = format!("height {}, {age} old", template.height);
-                Condition::new(NAME, age_ms < TEMPLATE_AGE_MAX_MS, detail)
+                Condition::new(NAME, age_ms < TEMPLATE_AGE_MS_MAX, detail)
             }
         }
     }
@@ -104,9 +98,10 @@ impl LiveInfo {
     /// know the current index, but the quorum check detects that case.
     fn lag_condition(&self) -> Condition {
         let lag = self.raft.lag();
-        let detail =
-            format!("{lag} committed entries are not yet applied to the ledger (limit {LAG_MAX})");
-        Condition::new("caught_up", lag <= LAG_MAX, detail)
+        let detail = format!(
+            "{lag} committed entries are not yet applied to the ledger (limit {LAG_ENTRIES_MAX})"
+        );
+        Condition::new("caught_up", lag <= LAG_ENTRIES_MAX, detail)
     }
 
     fn drain_condition(&self) -> Condition {
@@ -199,7 +194,7 @@ impl NodeInfoSource for LiveInfo {
             started_at_ms: self.started.ms(),
             miner_connections: 0,
             daemons: Vec::new(),
-            warnings: ChainWarnings::default(),
+            warnings: Vec::new(),
             template: None,
             stability_heights,
             payout: PayoutInfo { status: self.coin.wait_reason(&self.raft), alarms: Vec::new() },

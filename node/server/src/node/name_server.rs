@@ -7,12 +7,12 @@ use std::time::Duration;
 
 use anyhow::Context;
 use prometheus::Registry;
+use raftpool_alarms::LAG_ENTRIES_MAX;
 use raftpool_api::dto::cluster::{ClusterNode, ClusterStatus, Health};
 use tokio::sync::watch;
 use tokio::time::MissedTickBehavior;
 
 use super::cluster_admin::ClusterAdmin;
-use super::live_info::LAG_MAX;
 use crate::config::DnsSection;
 use crate::dns::{DnsServer, Host, Members, Zone};
 
@@ -112,7 +112,7 @@ fn hosts_of(section: &DnsSection, status: &ClusterStatus, known: &[Host]) -> Vec
 
 /// Returns whether miners should be directed to `node`.
 fn is_ready(node: &ClusterNode) -> bool {
-    let is_up_to_date = node.lag.is_none_or(|lag| lag <= LAG_MAX);
+    let is_up_to_date = node.lag.is_none_or(|lag| lag <= LAG_ENTRIES_MAX);
     node.reachable && node.serving && node.drain_phase.is_none() && is_up_to_date
 }
 

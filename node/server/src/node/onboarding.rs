@@ -4,9 +4,9 @@
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use raftpool_api::dto::panel::Fault;
+use raftpool_alarms::{Alarm, AlarmKind};
 use raftpool_api::{GatewayAccess, Onboarding, OnboardingError};
-use raftpool_gateway::{AlarmKind, ProviderError, Stripe};
+use raftpool_gateway::{ProviderError, Stripe};
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_ledger::command::Provider;
 use tokio::time::Instant;
@@ -36,10 +36,10 @@ impl NodeGateways {
         }
     }
 
-    pub(super) fn fault(&self) -> Option<Fault> {
+    pub(super) fn alarm(&self) -> Option<Alarm> {
         let (failed_at, cause) = self.failure.lock().clone()?;
-        (failed_at.elapsed() < FAULT_LIFETIME).then(|| Fault {
-            kind: AlarmKind::Unavailable.name().to_owned(),
+        (failed_at.elapsed() < FAULT_LIFETIME).then(|| Alarm {
+            kind: AlarmKind::GatewayUnavailable,
             detail: format!("Stripe: cannot onboard miners: {cause}"),
         })
     }

@@ -10,8 +10,7 @@ mod tests;
 use std::sync::Arc;
 use std::time::Duration;
 
-use raftpool_api::dto::panel::Fault;
-use raftpool_api::panel::{PRICE_FAULT, PRICE_SOURCE_FAULT};
+use raftpool_alarms::{Alarm, AlarmKind};
 use raftpool_leader::{ControlLoop, Next};
 use raftpool_ledger::cluster::read;
 use raftpool_ledger::command::Price;
@@ -54,11 +53,10 @@ struct Snapshot {
 }
 
 impl ControlLoop for PriceFeed {
-    type Step = Vec<Fault>;
+    type Step = Vec<Alarm>;
 
-    /// Polls if this node is the leader and a poll is due. Returns the faults that need an
-    /// operator.
-    async fn step(&mut self) -> Vec<Fault> {
+    /// Polls if this node is the leader and a poll is due. Returns the active alarms.
+    async fn step(&mut self) -> Vec<Alarm> {
         // An unreadable ledger has its own alert.
         let Some(before) = self.snapshot().filter(|it| it.is_supported) else {
             self.available_at = Instant::now();
@@ -79,16 +77,11 @@ impl ControlLoop for PriceFeed {
         let now_ms = self.clock.now_ms();
         let source_fault = self.poller.as_ref().and_then(|it| it.source_fault(now_ms));
         let manual_fault = snapshot.manual_price_fault().filter(|_| is_leader);
-        let faults = [
-            (PRICE_FAULT, self.unavailability(&snapshot)),
-            (PRICE_SOURCE_FAULT, source_fault),
-            (PRICE_SOURCE_FAULT, manual_fault),
-        ];
-        let fault = |(kind, detail): (&str, Option<String>)| {
-            let (kind, detail) = (kind.to_owned(), detail?);
-            Some(Fault { kind, detail })
-        };
-        faults.into_iter().filter_map(fault).collect()
+        Alarm::active([
+            (AlarmKind::NoPrice, self.unavailability(&snapshot)),
+            (AlarmKind::PriceSource, source_fault),
+            (AlarmKind::PriceSource, manual_fault),
+        ])
     }
 }
 
@@ -111,8 +104,8 @@ impl PriceFeed {
     /// Never returns.
     pub(super) async fn run(mut self, coin: Arc<NodeCoin>) {
         coin.until_added().await;
-        let finish = |faults| {
-            *coin.price_faults.lock() = faults;
+        let finish = |alarms| {
+            *coin.price_alarms.lock() = alarms;
             Next::After(TICK)
         };
         raftpool_leader::run(&mut self, finish).await;

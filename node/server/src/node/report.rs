@@ -8,16 +8,16 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 use raftpool_adapter::clock::Moment;
+use raftpool_alarms::{Alarm, AlarmKind};
+use raftpool_api::dto::node::Daemon;
 use raftpool_api::dto::open_enum::ApiEnum;
 use raftpool_api::dto::panel::{Fault, NodeHealth};
-use raftpool_api::panel::{JOBS_FAULT, TEST_MODE_FAULT};
 use raftpool_base::time::DAY_MS;
 use raftpool_ledger::coin::CoinId;
 use raftpool_proto::node::{DaemonReport, NodeReport, PublicInfo};
 use raftpool_raft::{PeerStatus, RaftNode, RaftStatus};
 use tokio::time::Instant;
 
-use super::KEY_FAULT;
 use super::clock_monitor::ledger_time_ms;
 use super::coin::{NodeCoin, NodeCoins};
 use super::drain::DrainState;
@@ -38,15 +38,9 @@ const CLOCK_AHEAD_MAX_MS: u64 = 60_000;
 /// Certificates that expire sooner are reported as an error.
 const CERTIFICATE_DAYS_MIN: u64 = 21;
 
-/// Fault kind for an expired peer certificate or CA certificate.
-pub(crate) const EXPIRED_FAULT: &str = "certificate_expired";
-
-/// The name of [`CUT_OFF_FAULT`](raftpool_api::panel::CUT_OFF_FAULT) between nodes. Version 0.3.0
-/// treats any kind that it does not know as a payout alarm.
+/// The name of [`AlarmKind::CutOff`] between nodes. Version 0.3.0 treats any kind that it does not
+/// know as a payout alarm.
 pub(super) const CUT_OFF_WIRE_FAULT: &str = "address";
-
-/// Fault kind for a configured coin that cannot be added to the ledger.
-const COIN_FAULT: &str = "coin";
 
 /// Builds this node's status reports.
 pub(super) struct Reporter {
@@ -127,58 +121,58 @@ impl Reporter {
                 .map_or_else(String::new, |(phase, _)| phase.wire_name().to_owned()),
             ..NodeReport::default()
         };
-        let faults = self.faults(status);
-        let mut report = self.coin_report(&self.coins[0], common.clone(), &faults);
+        let alarms = self.node_alarms(status);
+        let mut report = self.coin_report(&self.coins[0], common.clone(), &alarms);
         for coin in &self.coins[1..] {
-            let own = self.coin_report(coin, common.clone(), &faults);
+            let own = self.coin_report(coin, common.clone(), &alarms);
             report.coins.insert(coin.id.number(), own);
         }
         report
     }
 
-    /// Adds one coin's state and faults to the node-level report and faults.
-    fn coin_report(&self, coin: &NodeCoin, mut report: NodeReport, faults: &[Fault]) -> NodeReport {
+    /// Adds one coin's state and alarms to the node-level report and alarms.
+    fn coin_report(
+        &self,
+        coin: &NodeCoin,
+        mut report: NodeReport,
+        node_alarms: &[Alarm],
+    ) -> NodeReport {
         let (shares_thousandths, work) = self.rates(coin);
         report.shares_per_second_thousandths = shares_thousandths;
         report.work_per_second_hashes = work;
         report.public = Some(self.public_info(coin));
         report.is_unconfigured = coin.config.is_none();
         let served = coin.serving.inspect(|serving| add_serving_state(&mut report, serving));
-        let mut health = served.unwrap_or_default();
+        let (daemons, mut alarms) = served.unwrap_or_default();
         match coin.availability(&self.raft) {
             Ok(()) => report.serving = true,
             Err(reason) => report.waiting_reason = reason,
         }
-        for fault in faults {
-            report.errors.push(fault.detail.clone());
-            health.faults.push(fault.clone());
-        }
+        report.errors.extend(node_alarms.iter().map(|alarm| alarm.detail.clone()));
+        alarms.extend_from_slice(node_alarms);
         // These are not added to the errors, which are shown as reasons why a node does not serve
         // or pay.
-        health.faults.extend(coin.price_faults.lock().clone());
-        for alarm in coin.gateway_alarms.lock().values().flatten() {
-            health.faults.push(fault(alarm.kind.name(), &alarm.detail));
-        }
+        alarms.extend(coin.price_alarms.lock().clone());
+        alarms.extend(coin.gateway_alarms.lock().values().flatten().cloned());
         for mode in coin.test_modes() {
-            let detail = mode.to_string();
-            health.faults.push(fault(TEST_MODE_FAULT, &detail));
+            alarms.push(Alarm::new(AlarmKind::TestMode, mode.to_string()));
         }
         // A coin that fails before it is in the ledger has no status of its own.
         if coin.id.is_default() {
-            let gateways = self.observed.gateways.get();
-            health.faults.extend(gateways.and_then(|it| it.fault()));
+            alarms.extend(self.observed.gateways.get().and_then(|it| it.alarm()));
             let pending = self.coins.iter().filter(|coin| !coin.is_added());
             for detail in pending.filter_map(|coin| coin.failure()) {
-                health.faults.push(fault(COIN_FAULT, &detail));
+                alarms.push(Alarm::new(AlarmKind::CoinNotAdded, detail));
             }
         }
-        health.gauges = coin.gauges.lock().clone();
+        let faults = alarms.into_iter().map(wire_fault).collect();
+        let health = NodeHealth { daemons, faults, gauges: coin.gauges.lock().clone() };
         report.vitals_json = serde_json::to_string(&health).unwrap_or_default();
         report
     }
 
-    /// Returns the node-level faults, which apply whether or not the node is serving.
-    fn faults(&self, status: RaftStatus) -> Vec<Fault> {
+    /// Returns the node-level alarms, which apply whether or not the node is serving.
+    fn node_alarms(&self, status: RaftStatus) -> Vec<Alarm> {
         let limit = self.raft.round_trip_max();
         let (peer, now_ms) = (status.peer.as_ref(), now_ms());
         let expired = peer.and_then(|peer| expired_error(peer, now_ms));
@@ -190,28 +184,30 @@ impl Reporter {
         let (level, free_bytes) = *self.observed.disk.lock();
         let disk = |at| (level == at).then(|| disk_error(free_bytes));
         let channels = self.observed.notifications.get();
-        let errors = [
-            ("clock", self.observed.clock_offset_ms.lock().map(offset_error)),
-            ("ledger_time", clock_error(ledger_time_ms(&self.raft), now_ms)),
-            ("disk_low", disk(Level::Low)),
-            ("disk_full", disk(Level::Full)),
-            ("dry_run", status.failed_dry_run),
-            ("notifications", channels.and_then(|it| it.failing(now_ms))),
-            (EXPIRED_FAULT, expired),
-            ("certificate_reload", reload),
-            ("ca_key", self.raft.authority_problem()),
-            ("stopped", status.stopped),
-            ("damaged", status.damage),
-            ("diverged", status.divergence),
-            ("twin", status.duplicate),
-            (CUT_OFF_WIRE_FAULT, status.address_problem),
-            ("distance", latency_error(&status.round_trips, limit)),
-            ("certificate", expiring.and_then(|peer| certificate_error(peer, now_ms))),
-            (KEY_FAULT, self.observed.key_status.borrow().problem.clone()),
-        ];
-        let archive_faults = self.observed.archive.get().map(|archive| archive.faults());
-        let errors = errors.into_iter().chain(archive_faults.into_iter().flatten());
-        errors.filter_map(|(kind, error)| Some(fault(kind, &error?))).collect()
+        let mut alarms = Alarm::active([
+            (AlarmKind::ClockOffset, self.observed.clock_offset_ms.lock().map(offset_error)),
+            (AlarmKind::LedgerTimeAhead, clock_error(ledger_time_ms(&self.raft), now_ms)),
+            (AlarmKind::DiskLow, disk(Level::Low)),
+            (AlarmKind::DiskFull, disk(Level::Full)),
+            (AlarmKind::DryRunFailed, status.failed_dry_run),
+            (AlarmKind::NotificationsFailing, channels.and_then(|it| it.failing(now_ms))),
+            (AlarmKind::CertificateExpired, expired),
+            (AlarmKind::CertificateReload, reload),
+            (AlarmKind::CaKey, self.raft.authority_problem()),
+            (AlarmKind::Stopped, status.stopped),
+            (AlarmKind::Damaged, status.damage),
+            (AlarmKind::Diverged, status.divergence),
+            (AlarmKind::Twin, status.duplicate),
+            (AlarmKind::CutOff, status.address_problem),
+            (AlarmKind::Distance, latency_error(&status.round_trips, limit)),
+            (
+                AlarmKind::CertificateExpiring,
+                expiring.and_then(|peer| certificate_error(peer, now_ms)),
+            ),
+            (AlarmKind::AccountsKey, self.observed.key_status.borrow().problem.clone()),
+        ]);
+        alarms.extend(self.observed.archive.get().into_iter().flat_map(|it| it.alarms()));
+        alarms
     }
 
     /// Returns the public information: the node's names and, once it is mining, its endpoints.
@@ -341,17 +337,20 @@ fn rates_between(first: Sample, last: Sample) -> (u64, u64) {
     (per_second(shares, 1_000), per_second(work, 1))
 }
 
-fn fault(kind: &str, detail: &str) -> Fault {
-    Fault { kind: kind.into(), detail: detail.into() }
+fn wire_fault(alarm: Alarm) -> Fault {
+    match alarm.kind {
+        AlarmKind::CutOff => Fault { kind: CUT_OFF_WIRE_FAULT.into(), detail: alarm.detail },
+        _ => alarm.into(),
+    }
 }
 
-/// Adds the state of a serving node to `report`, and returns its health details for the panel.
-fn add_serving_state(report: &mut NodeReport, serving: &Serving) -> NodeHealth {
-    let mut faults = Vec::new();
+/// Adds the state of a serving node to `report`, and returns its daemons and alarms.
+fn add_serving_state(report: &mut NodeReport, serving: &Serving) -> (Vec<Daemon>, Vec<Alarm>) {
+    let mut alarms = Vec::new();
     if let Some(mining) = &serving.mining {
         report.connections = mining.stratum.connections() as u64;
         if let Some(detail) = serving.chain.jobs_fault() {
-            faults.push(fault(JOBS_FAULT, &detail));
+            alarms.push(Alarm::new(AlarmKind::JobsStopped, detail));
         }
     }
     let daemons = serving.chain.daemons();
@@ -365,22 +364,18 @@ fn add_serving_state(report: &mut NodeReport, serving: &Serving) -> NodeHealth {
     if !daemons.is_empty() && !daemons.iter().any(|daemon| daemon.healthy) {
         let error = "no local daemon is usable; falling back to the daemons of other nodes";
         report.errors.push(error.into());
-        faults.push(fault("no_daemon", error));
+        alarms.push(Alarm::new(AlarmKind::NoDaemon, error));
     }
-    for (kind, detail) in serving.chain.warnings().by_kind() {
-        faults.extend(detail.map(|detail| fault(kind, &detail)));
-    }
+    alarms.extend(serving.chain.warnings());
     if let Some(template) = serving.chain.template() {
         report.template_height = Some(template.height);
         report.template_received_at_ms = Some(template.received_at_ms);
     }
     let status = serving.payouts.status();
     report.errors.extend(payout_alarms(&status));
-    let alarms = status.alarms.iter();
-    faults.extend(alarms.map(|alarm| fault(alarm.kind.as_str(), &alarm.detail)));
+    alarms.extend_from_slice(&status.alarms);
     report.payout_status = payout_status(status);
-    let daemons = daemons.into_iter().map(Into::into).collect();
-    NodeHealth { daemons, faults, ..NodeHealth::default() }
+    (daemons.into_iter().map(Into::into).collect(), alarms)
 }
 
 #[cfg(test)]

@@ -16,7 +16,6 @@ mod guard;
 mod health;
 mod permissions;
 pub(crate) mod routes;
-mod runbooks;
 pub mod types;
 
 use std::collections::BTreeMap;
@@ -41,11 +40,7 @@ pub use coin_health::merge_coin_findings;
 pub use config::{PanelConfig, PanelError};
 pub use document::openapi_json;
 pub(crate) use health::public_health;
-pub use health::{
-    CUT_OFF_FAULT, JOBS_FAULT, PRICE_FAULT, PRICE_SOURCE_FAULT, STALLED_FAULT, TEST_MODE_FAULT,
-    evaluate, findings,
-};
-pub use runbooks::ALERTS;
+pub use health::{evaluate, findings};
 
 /// Maximum number of open connections, in total and per IP address.
 const CONNECTIONS_MAX: usize = 256;

@@ -13,6 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use raftpool_alarms::Alarm;
 use raftpool_base::time::HOUR_MS;
 use raftpool_leader::{ControlLoop, Next, leading_term, node_command};
 use raftpool_ledger::cluster::{ProposeError, ReadError, read};
@@ -24,8 +25,6 @@ use raftpool_ledger::{ACCESS_VERSION, Clock, Cluster, Outcome, StateError, comma
 use raftpool_secrets::Keyring;
 
 use crate::{Metrics, Provider, ProviderError};
-
-pub use alarms::{Alarm, AlarmKind};
 
 const TICK: Duration = Duration::from_secs(1);
 const RESERVE_INTERVAL_MS: u64 = 10_000;

@@ -33,7 +33,7 @@ mod provider;
 mod stripe;
 mod transport;
 
-pub use driver::{Alarm, AlarmKind, Driver, DriverDeps};
+pub use driver::{Driver, DriverDeps};
 pub use metrics::Metrics;
 pub use money::Money;
 pub use paypal::PayPal;

@@ -21,9 +21,9 @@ const TEXT_BYTES_MAX: usize = 500;
 /// Timeout for querying the host's alarms.
 const QUERY_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// A condition that needs an operator's attention.
+/// A health finding, as operators read it in a notification.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Alarm {
+pub struct AlarmText {
     /// Identifies the alarm on every node for as long as it is active. Also used as the title.
     pub key: String,
     /// Description of the problem.
@@ -129,7 +129,7 @@ fn operator_reports(view: &LedgerView<'_>) -> view::Result<Vec<(u64, Vec<Report>
     Ok(operators)
 }
 
-fn keyed_fact(alarm: &Alarm, now_ms: u64) -> (Vec<u8>, NotificationEvent) {
+fn keyed_fact(alarm: &AlarmText, now_ms: u64) -> (Vec<u8>, NotificationEvent) {
     let fact = NotificationEvent {
         kind: NotificationKind::Alarm.into(),
         since_ms: now_ms,

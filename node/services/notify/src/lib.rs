@@ -41,7 +41,7 @@ mod texts;
 mod throttle;
 mod watcher;
 
-pub use alarms::{Alarm, AlarmWatcher};
+pub use alarms::{AlarmText, AlarmWatcher};
 pub use config::{
     Config, ConfigError, MailConfig, MailTls, SmsConfig, SmsProvider, TELEGRAM_URL, TWILIO_URL,
     TelegramConfig, VONAGE_URL,

@@ -15,7 +15,7 @@ use raftpool_secrets::Keyring;
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
-use crate::{Alarm, AlarmWatcher, Metrics, Sender, Transports, Watcher};
+use crate::{AlarmText, AlarmWatcher, Metrics, Sender, Transports, Watcher};
 
 /// Interval between outbox polls. Workers and alarms are polled every `WATCH_INTERVAL`.
 const TICK: Duration = Duration::from_secs(1);
@@ -35,7 +35,7 @@ const SWEEPS_MAX: usize = 10;
 pub trait Host: Send + Sync + 'static {
     /// Returns the active alarms of a coin, or `None` if they are currently unknown. Alarms that
     /// concern every coin, such as a full disk, belong to the default coin.
-    fn alarms(&self, coin: Coin) -> BoxFuture<'_, Option<Vec<Alarm>>>;
+    fn alarms(&self, coin: Coin) -> BoxFuture<'_, Option<Vec<AlarmText>>>;
 
     /// Returns the longest share interval that any node has recently used for a coin. Offline
     /// detection is based on it.

@@ -12,4 +12,4 @@ mod status;
 
 pub use address::Addresses;
 pub use mining::{CountSubmission, FoundBlock, HashError, Job, Mining, Payees};
-pub use status::{ChainWarnings, Condition, DaemonState, TemplateInfo};
+pub use status::{Condition, DaemonState, TemplateInfo};

@@ -1,7 +1,5 @@
 //! What a coin reports about its daemons, its template and its health.
 
-use std::time::Duration;
-
 use serde::Serialize;
 
 /// The result of a health check, as `/livez` and `/readyz` return it.
@@ -31,29 +29,6 @@ impl Condition {
     /// Returns whether this condition allows the node to receive traffic.
     pub fn is_satisfied(&self) -> bool {
         self.met || self.is_hint
-    }
-}
-
-/// Conditions of a coin's network that need an operator's attention, but do not stop mining.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct ChainWarnings {
-    /// The age of the newest block, while the whole network appears to find none.
-    pub stalled_for: Option<Duration>,
-    /// A description of a scheduled hard fork that this release does not support.
-    pub fork: Option<String>,
-}
-
-impl ChainWarnings {
-    /// Returns each kind of warning, with its description if it is active.
-    pub fn by_kind(&self) -> [(&'static str, Option<String>); 2] {
-        let stall = self.stalled_for.map(|age| {
-            format!(
-                "the network has found no block for {} minutes; mining continues until \
-                 daemon.stall_timeout_ms",
-                age.as_secs() / 60
-            )
-        });
-        [("network_stalled", stall), ("fork_ahead", self.fork.clone())]
     }
 }
 

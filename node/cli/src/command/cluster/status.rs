@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::process::ExitCode;
 
+use raftpool_alarms::AlarmKind;
 use raftpool_api::dto::cluster::{ClusterNode, ClusterStatus, Health};
 use raftpool_api::dto::enums::{DrainPhase, Role};
 use raftpool_api::dto::panel::Severity;
-use raftpool_api::panel::CUT_OFF_FAULT;
 use raftpool_api::paths;
 use raftpool_client::admin_client::AdminClient;
 use raftpool_server::disk::forecast_text;
@@ -200,8 +200,7 @@ fn row(node: &ClusterNode) -> [String; 13] {
     let number = |value: Option<u64>| or_dash(value.map(|value| value.to_string()));
     let digest = node.digest.as_ref().zip(node.digest_index);
     let is_served = node.serving || !node.reachable;
-    let mut faults = node.vitals.iter().flat_map(|vitals| &vitals.faults);
-    let is_cut_off = faults.any(|fault| fault.kind == CUT_OFF_FAULT);
+    let is_cut_off = node.fault(AlarmKind::CutOff).is_some();
     let role = match (node.is_voter, is_served) {
         _ if is_cut_off => "cut off".to_owned(),
         _ if node.drain_phase.is_some() => {

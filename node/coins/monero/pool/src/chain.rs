@@ -5,8 +5,9 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 use raftpool_adapter::forks::{ForkSchedule, ForkWatch};
-use raftpool_adapter::{Chain, ChainDeps, CoinPeers, MiningDeps, PayoutStartDeps};
-use raftpool_coin_traits::{ChainWarnings, Condition, DaemonState, TemplateInfo};
+use raftpool_adapter::{Chain, ChainDeps, CoinPeers, MiningDeps, PayoutStartDeps, network_alarms};
+use raftpool_alarms::Alarm;
+use raftpool_coin_traits::{Condition, DaemonState, TemplateInfo};
 use raftpool_ledger::Clock;
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_monero_chain::daemon_set::{self, Health};
@@ -195,9 +196,9 @@ impl Chain for MoneroChain {
         states.collect()
     }
 
-    fn warnings(&self) -> ChainWarnings {
+    fn warnings(&self) -> Vec<Alarm> {
         let fork = self.fork_warning.borrow().clone();
-        ChainWarnings { stalled_for: self.daemons.stalled_for(), fork }
+        network_alarms(self.daemons.stalled_for(), fork)
     }
 
     fn template(&self) -> Option<TemplateInfo> {

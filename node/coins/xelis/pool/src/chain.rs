@@ -8,8 +8,9 @@ use parking_lot::Mutex;
 use raftpool_adapter::clock::Moment;
 use raftpool_adapter::config::{ChainConfig, WalletSection};
 use raftpool_adapter::forks::{ForkSchedule, ForkWatch};
-use raftpool_adapter::{Chain, ChainDeps, CoinPeers, MiningDeps, PayoutStartDeps};
-use raftpool_coin_traits::{ChainWarnings, Condition, DaemonState, TemplateInfo};
+use raftpool_adapter::{Chain, ChainDeps, CoinPeers, MiningDeps, PayoutStartDeps, network_alarms};
+use raftpool_alarms::Alarm;
+use raftpool_coin_traits::{Condition, DaemonState, TemplateInfo};
 use raftpool_ledger::Clock;
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_ledger::text::duration;
@@ -177,9 +178,9 @@ impl Chain for XelisChain {
         daemons.collect()
     }
 
-    fn warnings(&self) -> ChainWarnings {
+    fn warnings(&self) -> Vec<Alarm> {
         let fork = self.fork_warning.borrow().clone();
-        ChainWarnings { stalled_for: self.local.stalled_for(), fork }
+        network_alarms(self.local.stalled_for(), fork)
     }
 
     fn template(&self) -> Option<TemplateInfo> {

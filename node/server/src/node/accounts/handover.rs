@@ -5,13 +5,14 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use raftpool_alarms::AlarmKind;
 use raftpool_api::ClusterControl;
 use raftpool_api::dto::cluster::ClusterNode;
 use raftpool_ledger::Cluster;
 use raftpool_raft::RaftNode;
 use tokio::sync::watch;
 
-use super::keys::{KEY_FAULT, KeyStatus};
+use super::keys::KeyStatus;
 
 /// Interval between checks. It exceeds the interval at which a node checks its own key, so that a
 /// successor's report is never older than the reason for the transfer.
@@ -47,9 +48,6 @@ pub(in crate::node) async fn run(
 }
 
 fn has_key(node: &ClusterNode) -> bool {
-    let Some(report) = &node.vitals else {
-        return false;
-    };
     let is_available = node.is_voter && node.serving && node.drain_phase.is_none();
-    is_available && report.faults.iter().all(|fault| fault.kind != KEY_FAULT)
+    is_available && node.vitals.is_some() && node.fault(AlarmKind::AccountsKey).is_none()
 }

@@ -7,9 +7,6 @@ use raftpool_ledger::StateError;
 use raftpool_ledger::view::LedgerView;
 use raftpool_secrets::Keyring;
 
-/// Fault kind for a node that is missing a key.
-pub const KEY_FAULT: &str = "accounts_key";
-
 /// Number of accounts whose secrets are test-decrypted in each check.
 const SAMPLE_USERS: usize = 32;
 

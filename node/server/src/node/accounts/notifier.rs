@@ -10,7 +10,7 @@ use raftpool_api::panel::merge_coin_findings;
 use raftpool_ledger::Cluster;
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_ledger::coin::{Coin, CoinId};
-use raftpool_notify::{Alarm, Host, Metrics, Service};
+use raftpool_notify::{AlarmText, Host, Metrics, Service};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
@@ -78,7 +78,7 @@ async fn wait_for_may_send(
 }
 
 impl Host for Notifier {
-    fn alarms(&self, coin: Coin) -> BoxFuture<'_, Option<Vec<Alarm>>> {
+    fn alarms(&self, coin: Coin) -> BoxFuture<'_, Option<Vec<AlarmText>>> {
         Box::pin(async move {
             let mut status = self.control(coin.params.id)?.status().await;
             if !coin.params.id.is_default() {
@@ -86,7 +86,7 @@ impl Host for Notifier {
                 let own = std::mem::take(&mut status.findings);
                 merge_coin_findings(&mut status, vec![(Coin::default(), Vec::new()), (coin, own)]);
             }
-            Some(status.findings.into_iter().map(alarm).collect())
+            Some(status.findings.into_iter().map(alarm_text).collect())
         })
     }
 
@@ -105,7 +105,7 @@ impl Host for Notifier {
     }
 }
 
-fn alarm(finding: HealthFinding) -> Alarm {
+fn alarm_text(finding: HealthFinding) -> AlarmText {
     let mut text = match finding.node_id {
         Some(id) => format!("node {id}: {}", finding.summary),
         None => finding.summary,
@@ -113,5 +113,5 @@ fn alarm(finding: HealthFinding) -> Alarm {
     if let Some(runbook) = finding.runbook {
         text += &format!("; see `raftpool help {runbook}`");
     }
-    Alarm { key: finding.key, text }
+    AlarmText { key: finding.key, text }
 }

@@ -1,10 +1,9 @@
 //! Converts the members' statuses and reports to the API's node descriptions.
 
+use raftpool_alarms::{Alarm, AlarmKind};
 use raftpool_api::dto::Decimal;
 use raftpool_api::dto::cluster::{ClusterNode, Endpoint, PublicInfo};
 use raftpool_api::dto::enums::{DrainPhaseName, SchemeName};
-use raftpool_api::dto::panel::Fault;
-use raftpool_api::panel::{CUT_OFF_FAULT, STALLED_FAULT};
 use raftpool_proto::node::{MinerEndpoint, NodeReport, PublicInfo as PublicReport};
 use raftpool_raft::{Member, NodeStatus};
 
@@ -73,7 +72,7 @@ pub(super) fn describe(
         let detail = "this voter is not replicating the log, so it adds nothing to the majority";
         node.errors.push(detail.into());
         if let Some(vitals) = &mut node.vitals {
-            vitals.faults.push(Fault { kind: STALLED_FAULT.into(), detail: detail.into() });
+            vitals.faults.push(Alarm::new(AlarmKind::NotReplicating, detail).into());
         }
     }
     node
@@ -99,7 +98,7 @@ fn add_report(node: &mut ClusterNode, report: NodeReport) {
     node.vitals = serde_json::from_str(&report.vitals_json).ok();
     let faults = node.vitals.iter_mut().flat_map(|vitals| &mut vitals.faults);
     for fault in faults.filter(|fault| fault.kind == CUT_OFF_WIRE_FAULT) {
-        fault.kind = CUT_OFF_FAULT.into();
+        fault.kind = AlarmKind::CutOff.as_str().into();
     }
     if !report.serving {
         node.errors.push(report.waiting_reason);

@@ -81,13 +81,13 @@ fn feed_at(
     PriceFeed::new(Some(config), cluster.clone(), clock).unwrap()
 }
 
-async fn fault(feed: &mut PriceFeed, kind: &str) -> Option<String> {
+async fn fault(feed: &mut PriceFeed, kind: AlarmKind) -> Option<String> {
     let mut faults = feed.step().await.into_iter();
     faults.find(|it| it.kind == kind).map(|it| it.detail)
 }
 
 /// Polls immediately and then every ten minutes, and returns the faults after the last poll.
-async fn poll_for(feed: &mut PriceFeed, clock: &TestClock, minutes: u64) -> Vec<Fault> {
+async fn poll_for(feed: &mut PriceFeed, clock: &TestClock, minutes: u64) -> Vec<Alarm> {
     let mut faults = Vec::new();
     for step in 0..=minutes / 10 {
         let wait_ms = if step == 0 { 1 } else { 10 * MINUTE_MS };
@@ -104,8 +104,8 @@ fn apply(cluster: &MemoryCluster, clock: &TestClock, body: Body) {
     assert!(!matches!(outcome, Outcome::Rejected(_)), "{outcome:?}");
 }
 
-fn kinds(faults: &[Fault]) -> Vec<&str> {
-    faults.iter().map(|fault| fault.kind.as_str()).collect()
+fn kinds(faults: &[Alarm]) -> Vec<AlarmKind> {
+    faults.iter().map(|fault| fault.kind).collect()
 }
 
 fn current(cluster: &MemoryCluster) -> Option<u64> {
@@ -151,7 +151,7 @@ async fn single_source_yields_no_price_and_failures_are_listed() {
     let mut urls = paths.map(|path| format!("{base}/{path}?key=secret")).to_vec();
     urls.push(format!("http://{}/", dead.local_addr().unwrap()));
     let mut feed = feed(&cluster, urls);
-    let fault = fault(&mut feed, PRICE_FAULT).await.unwrap();
+    let fault = fault(&mut feed, AlarmKind::NoPrice).await.unwrap();
     for cause in ["0.05;", "invalid JSON", "429", "oversized", "cannot connect"] {
         assert!(fault.contains(cause), "{fault}");
     }
@@ -164,7 +164,7 @@ async fn a_source_that_never_responds_times_out() {
     let (base, cluster) = (sources().await, cluster(COMMAND_VERSION));
     let mut feed = feed(&cluster, [format!("{base}/slow?key=secret")]);
     feed.poller.as_mut().unwrap().source_timeout = Duration::from_millis(100);
-    let fault = fault(&mut feed, PRICE_FAULT).await.unwrap();
+    let fault = fault(&mut feed, AlarmKind::NoPrice).await.unwrap();
     assert!(fault.contains("timed out"), "{fault}");
     assert!(!fault.contains("secret"), "{fault}");
     assert_eq!(current(&cluster), None);
@@ -190,7 +190,7 @@ async fn faulty_source_is_reported_after_one_price_lifetime() {
     let mut feed = feed_at(&cluster, urls, clock.clone());
     assert_eq!(poll_for(&mut feed, &clock, 20).await, []);
     let faults = poll_for(&mut feed, &clock, 10).await;
-    assert_eq!(kinds(&faults), [PRICE_SOURCE_FAULT]);
+    assert_eq!(kinds(&faults), [AlarmKind::PriceSource]);
     let detail = &faults[0].detail;
     assert!(detail.contains("429"), "{detail}");
     assert!(detail.contains("9 instead of 0.05"), "{detail}");
@@ -203,9 +203,9 @@ async fn frozen_sources_do_not_outvote_a_live_one() {
     let urls = ["a", "b", "dated"].map(|path| format!("{base}/{path}"));
     let mut feed = feed_at(&cluster, urls, clock.clone());
     let faults = poll_for(&mut feed, &clock, 50).await;
-    assert_eq!(kinds(&faults), [PRICE_SOURCE_FAULT]);
+    assert_eq!(kinds(&faults), [AlarmKind::PriceSource]);
     let faults = poll_for(&mut feed, &clock, 40).await;
-    assert_eq!(kinds(&faults), [PRICE_FAULT, PRICE_SOURCE_FAULT]);
+    assert_eq!(kinds(&faults), [AlarmKind::NoPrice, AlarmKind::PriceSource]);
     assert!(faults[0].detail.contains("frozen at 0.052"), "{faults:?}");
 }
 
@@ -215,7 +215,7 @@ async fn a_quiet_source_counts_while_a_live_one_confirms_it() {
     let urls = ["a", "moving", "dated"].map(|path| format!("{base}/{path}"));
     let mut feed = feed_at(&cluster, urls, clock.clone());
     let faults = poll_for(&mut feed, &clock, 300).await;
-    assert_eq!(kinds(&faults), [PRICE_SOURCE_FAULT]);
+    assert_eq!(kinds(&faults), [AlarmKind::PriceSource]);
     assert!(!faults[0].detail.contains("frozen"), "{faults:?}");
 }
 
@@ -226,7 +226,7 @@ async fn frozen_price_expires_despite_leader_changes() {
     for hour in 1..=8 {
         let mut feed = feed_at(&cluster, urls.clone(), clock.clone());
         let faults = poll_for(&mut feed, &clock, 60).await;
-        let is_unavailable = kinds(&faults).contains(&PRICE_FAULT);
+        let is_unavailable = kinds(&faults).contains(&AlarmKind::NoPrice);
         assert_eq!(is_unavailable, hour > 6, "hour {hour}: {faults:?}");
     }
 }
@@ -240,7 +240,7 @@ async fn a_manual_price_that_the_feed_contradicts_is_reported() {
     apply(&cluster, &clock, manual(55_000_000));
     assert_eq!(feed.step().await, []);
     apply(&cluster, &clock, manual(500_000_000));
-    let fault = fault(&mut feed, PRICE_SOURCE_FAULT).await.unwrap();
+    let fault = fault(&mut feed, AlarmKind::PriceSource).await.unwrap();
     assert!(fault.contains("0.5 USD is more than 20%"), "{fault}");
 }
 
@@ -252,10 +252,10 @@ async fn gateway_needs_a_price_in_its_currency_even_without_a_feed() {
     assert_eq!(feed.step().await, []);
     let settings = Settings { gateway: Some(sample_gateway().into()), ..sample_settings() };
     apply(&cluster, &clock, change_settings(settings));
-    let missing = fault(&mut feed, PRICE_FAULT).await.unwrap();
+    let missing = fault(&mut feed, AlarmKind::NoPrice).await.unwrap();
     assert!(missing.contains("the gateways buy nothing"), "{missing}");
     apply(&cluster, &clock, sample_price("EUR", 1, clock.now_ms()));
-    let mismatch = fault(&mut feed, PRICE_FAULT).await.unwrap();
+    let mismatch = fault(&mut feed, AlarmKind::NoPrice).await.unwrap();
     assert!(mismatch.contains("in USD, but"), "{mismatch}");
     apply(&cluster, &clock, sample_price("USD", 1, clock.now_ms()));
     assert_eq!(feed.step().await, []);

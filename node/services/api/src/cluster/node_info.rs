@@ -1,6 +1,7 @@
 //! Runtime state of the node process, which the node provides to the API.
 
-use raftpool_coin_traits::{ChainWarnings, Condition, TemplateInfo};
+use raftpool_alarms::Alarm;
+use raftpool_coin_traits::{Condition, TemplateInfo};
 
 use super::node_types::Daemon;
 use crate::miners::rejection_types::RejectedWorker;
@@ -69,7 +70,8 @@ pub struct NodeInfo {
     pub miner_connections: u64,
     /// The configured daemons, in order of preference.
     pub daemons: Vec<Daemon>,
-    pub warnings: ChainWarnings,
+    /// The active alarms about the coin's network.
+    pub warnings: Vec<Alarm>,
     pub template: Option<TemplateInfo>,
     /// Number of heights after which a block's position in the chain is final.
     pub stability_heights: u64,

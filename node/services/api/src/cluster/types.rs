@@ -1,11 +1,12 @@
 //! Cluster status for operators and the public, and membership changes.
 
+use raftpool_alarms::AlarmKind;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::dto::Decimal;
 use crate::dto::enums::{DrainPhaseName, EncryptionName, ProtocolName, RoleName, SchemeName};
-use crate::panel::types::{HealthFinding, NodeHealth};
+use crate::panel::types::{Fault, HealthFinding, NodeHealth};
 
 /// Health of the cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -166,6 +167,11 @@ impl ClusterStatus {
 }
 
 impl ClusterNode {
+    /// Returns the first fault of this kind that the node reports.
+    pub fn fault(&self, kind: AlarmKind) -> Option<&Fault> {
+        self.vitals.as_ref()?.faults.iter().find(|fault| fault.kind == kind.as_str())
+    }
+
     /// Returns the version and commit as one string, such as `0.3.0+1a2b3c4d5`.
     pub fn build(&self) -> Option<String> {
         let version = self.version.as_ref()?;

@@ -5,6 +5,7 @@ use std::sync::{Arc, Weak};
 
 use prometheus::core::{Collector, Desc};
 use prometheus::proto::MetricFamily;
+use raftpool_alarms::{AlarmKind, Source};
 use raftpool_ledger::cluster::Leadership;
 use raftpool_ledger::coin::{CoinId, CoinParams};
 use raftpool_ledger::reserve::Reserve;
@@ -274,11 +275,13 @@ fn collect_chain(info: &NodeInfo, now_ms: u64, families: &mut Vec<MetricFamily>)
         "Latest height reported by each daemon that responded.",
         heights.map(|(daemon, height)| ([("daemon", daemon.name.as_str())], height as f64)),
     ));
+    let is_active = |kind| info.warnings.iter().any(|alarm| alarm.kind == kind);
     families.push(gauges(
         "raftpool_chain_warning",
         "Whether the network finds no blocks (`network_stalled`), or a daemon announces an \
          unsupported hard fork (`fork_ahead`).",
-        info.warnings.by_kind().map(|(kind, detail)| ([("kind", kind)], number(detail.is_some()))),
+        AlarmKind::raised_by(Source::Network)
+            .map(|kind| ([("kind", kind.as_str())], number(is_active(kind)))),
     ));
     if let Some(template) = &info.template {
         let help = "Age of the latest block template.";

@@ -1,44 +1,12 @@
 //! Combines the health findings of several coins.
 
+use raftpool_alarms::Scope;
 use raftpool_ledger::coin::{Coin, CoinId};
 
 use super::health::{NOT_SERVING, derive_health};
-use super::runbooks::Alert;
 use super::types::HealthFinding;
 use crate::admin::Admin;
 use crate::cluster::types::ClusterStatus;
-
-/// Alerts that concern one coin's daemons, wallet or funds.
-const COIN_ALERTS: &[Alert] = &[
-    Alert::JobsStopped,
-    Alert::TestModeOnMainnet,
-    Alert::TemplateStale,
-    Alert::DaemonUnhealthy,
-    Alert::DaemonsApart,
-    Alert::NetworkStalled,
-    Alert::ForkAhead,
-    Alert::DaemonsDisagree,
-    Alert::StrayBlocks,
-    Alert::WalletBelowLiabilities,
-    Alert::LedgerMismatch,
-    Alert::ForeignSpend,
-    Alert::PayoutStuck,
-    Alert::PayoutBacklog,
-    Alert::PayoutAlarm,
-    Alert::PayoutNotBackedUp,
-    Alert::PayoutsPaused,
-    Alert::ApprovalWanted,
-    Alert::LuckImplausible,
-    Alert::ReserveLow,
-    Alert::ReserveExhausted,
-    Alert::CreditsOverdue,
-    Alert::PriceUnavailable,
-    Alert::PriceSourceFaulty,
-    Alert::GatewayUnavailable,
-    Alert::GatewayPaused,
-    Alert::SaleUnresolved,
-    Alert::SaleApprovalWanted,
-];
 
 /// Replaces a status's findings with those of all coins, if there are several, and updates its
 /// health and problems.
@@ -91,8 +59,8 @@ impl Admin {
 }
 
 fn is_about_coin(finding: &HealthFinding) -> bool {
-    match &finding.runbook {
-        Some(runbook) => COIN_ALERTS.iter().any(|alert| alert.name() == runbook),
+    match finding.alert() {
+        Some(alert) => alert.row().scope == Scope::Coin,
         None => finding.key.rsplit('/').next() == Some(NOT_SERVING),
     }
 }

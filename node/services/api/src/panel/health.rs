@@ -6,40 +6,20 @@
 
 use std::collections::BTreeSet;
 
-use super::runbooks::Alert;
 use super::types::{Gauges, HealthFinding, Severity};
 use crate::cluster::node_types::Daemon;
 use crate::cluster::types::{ClusterNode, ClusterStatus, Health};
 use crate::dto::enums::Role;
+use raftpool_alarms::{AlarmKind, Alert, Effect, LAG_ENTRIES_MAX, TEMPLATE_AGE_MS_MAX};
 use raftpool_base::time::{DAY_MS, HOUR_MS, MINUTE_MS};
 use raftpool_ledger::text::{duration, pluralize};
 
-const LAG_ENTRIES_MAX: u64 = 1_000;
 const DAEMONS_APART_HEIGHTS_MAX: u64 = 20;
-const TEMPLATE_AGE_MS_MAX: u64 = MINUTE_MS;
 const BACKUP_AGE_MS_MAX: u64 = 6 * HOUR_MS;
 const BACKUP_COPY_MS_MAX: u64 = 10 * MINUTE_MS;
 const DISK_LEFT_MS_MIN: u64 = 14 * DAY_MS;
 const CERTIFICATE_LEFT_MS_MIN: u64 = 14 * DAY_MS;
 const NOTIFICATION_WAIT_MS_MAX: u64 = 15 * MINUTE_MS;
-
-/// The fault of a node whose price feed or gateways have no usable price.
-pub const PRICE_FAULT: &str = "price";
-
-/// The fault of a leader whose price sources fail, are frozen, or contradict the price in use.
-pub const PRICE_SOURCE_FAULT: &str = "price_source";
-
-/// The fault of a node that has withdrawn a coin's jobs, because work on them would be wasted.
-pub const JOBS_FAULT: &str = "jobs_stopped";
-
-/// The fault of a node that cannot reach the leader or, if it was the leader, a majority.
-pub const CUT_OFF_FAULT: &str = "cut_off";
-
-/// Fault kind for a voter that lacks log entries and is not storing them.
-pub const STALLED_FAULT: &str = "not_replicating";
-
-/// The fault of a node that overrides a test setting for a coin on mainnet.
-pub const TEST_MODE_FAULT: &str = "test_mode";
 
 /// Last segment of the finding key for a node that is not serving miners.
 pub(super) const NOT_SERVING: &str = "not_serving";
@@ -55,7 +35,7 @@ pub(super) fn derive_health(cluster: &mut ClusterStatus) {
     let found = cluster.findings.iter();
     let problems = found.filter(|finding| finding.severity < Severity::Info);
     cluster.problems = problems.map(HealthFinding::line).collect();
-    cluster.health = if has_any(cluster, &[Alert::NoLeader, Alert::InsufficientMembers]) {
+    cluster.health = if has_effect(cluster, Effect::StopsCluster) {
         Health::NoQuorum
     } else if cluster.problems.is_empty() {
         Health::Healthy
@@ -67,36 +47,18 @@ pub(super) fn derive_health(cluster: &mut ClusterStatus) {
 /// Returns the part of the health that concerns miners: the state of the nodes, and whether payouts
 /// are delayed.
 pub(crate) fn public_health(cluster: &ClusterStatus) -> (Health, bool) {
-    use Alert as A;
-    let node_alerts = [
-        A::NodeDown,
-        A::NodeStopped,
-        A::FollowerLags,
-        A::LedgerDiverged,
-        A::TemplateStale,
-        A::DiskFull,
-    ];
-    let payout_alerts = [
-        A::PayoutsPaused,
-        A::PayoutStuck,
-        A::PayoutBacklog,
-        A::ApprovalWanted,
-        A::WalletBelowLiabilities,
-        A::LedgerMismatch,
-        A::ForeignSpend,
-    ];
     let are_all_serving = cluster.nodes.iter().all(|node| node.serving);
+    let is_service_intact = are_all_serving && !has_effect(cluster, Effect::DegradesService);
     let health = match cluster.health {
-        Health::Degraded if are_all_serving && !has_any(cluster, &node_alerts) => Health::Healthy,
+        Health::Degraded if is_service_intact => Health::Healthy,
         health => health,
     };
-    (health, has_any(cluster, &payout_alerts))
+    (health, has_effect(cluster, Effect::DelaysPayouts))
 }
 
-fn has_any(cluster: &ClusterStatus, alerts: &[Alert]) -> bool {
-    let runbooks = cluster.findings.iter().flat_map(|found| &found.runbook);
-    let mut names = runbooks.map(String::as_str);
-    names.any(|name| alerts.iter().any(|alert| alert.name() == name))
+fn has_effect(cluster: &ClusterStatus, effect: Effect) -> bool {
+    let mut alerts = cluster.findings.iter().filter_map(HealthFinding::alert);
+    alerts.any(|alert| alert.row().effect == effect)
 }
 
 /// Returns all findings, most severe first.
@@ -147,9 +109,7 @@ impl FindingCollector {
         let voters = nodes().filter(|node| node.is_voter);
         let all = voters.clone().count();
         let reachable = voters.filter(|node| node.reachable);
-        let is_replicating = |node: &ClusterNode| {
-            node.vitals.iter().flat_map(|it| &it.faults).all(|fault| fault.kind != STALLED_FAULT)
-        };
+        let is_replicating = |node: &ClusterNode| node.fault(AlarmKind::NotReplicating).is_none();
         // A node keeps reporting its last leader until it learns of a new one.
         let leader = nodes().find(|node| Some(node.id) == cluster.leader_id);
         if !cluster.is_member {
@@ -196,10 +156,8 @@ impl FindingCollector {
     /// Adds one finding for the whole pool, preferably from the leader, which knows the state of
     /// the price sources.
     fn check_price(&mut self, cluster: &ClusterStatus) {
-        let reports = cluster.nodes.iter().filter_map(|node| {
-            let faults = &node.vitals.as_ref()?.faults;
-            Some((node.id, faults.iter().find(|it| it.kind == PRICE_FAULT)?))
-        });
+        let nodes = cluster.nodes.iter();
+        let reports = nodes.filter_map(|node| Some((node.id, node.fault(AlarmKind::NoPrice)?)));
         if let Some((_, fault)) = reports.min_by_key(|(id, _)| Some(*id) != cluster.leader_id) {
             self.add(Alert::PriceUnavailable, fault.detail.clone());
         }
@@ -216,8 +174,7 @@ impl FindingCollector {
             self.add(Alert::FollowerLags, format!("{lag} log entries behind"));
         }
         // This fault has its own finding, which already explains why the node is not serving.
-        let mut faults = node.vitals.iter().flat_map(|report| &report.faults);
-        let has_stopped_jobs = faults.any(|fault| fault.kind == JOBS_FAULT);
+        let has_stopped_jobs = node.fault(AlarmKind::JobsStopped).is_some();
         if let Some(phase) = &node.drain_phase {
             self.add(Alert::DrainedTooLong, format!("out of service ({phase})"));
         } else if !node.serving && !has_stopped_jobs {
@@ -233,8 +190,8 @@ impl FindingCollector {
             }
             return;
         };
-        for fault in report.faults.iter().filter(|it| it.kind != PRICE_FAULT) {
-            let alert = Alert::from_fault(&fault.kind);
+        for fault in report.faults.iter().filter(|it| it.kind != AlarmKind::NoPrice.as_str()) {
+            let alert = Alert::for_reported_kind(&fault.kind);
             if let Some(finding) = self.add_keyed(&fault.kind, alert, fault.detail.clone()) {
                 finding.fault = Some(fault.kind.clone());
             }
@@ -357,7 +314,7 @@ impl FindingCollector {
         }
         self.all.push(HealthFinding {
             key,
-            severity: alert.map_or(Severity::Warning, Alert::severity),
+            severity: alert.map_or(Severity::Warning, |alert| alert.row().severity.into()),
             node_id: self.node_id,
             summary,
             runbook: alert.map(|alert| alert.name().into()),

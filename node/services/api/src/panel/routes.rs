@@ -8,6 +8,7 @@ use axum::extract::{DefaultBodyLimit, OriginalUri, Path, State};
 use axum::http::{HeaderMap, Method, Uri};
 use axum::response::{IntoResponse, Redirect, Response};
 use axum::{Extension, Json, Router, middleware};
+use raftpool_alarms::Alert;
 use raftpool_ledger::StateError;
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::sales::WHOLE_CURRENCIES;
@@ -16,7 +17,7 @@ use raftpool_ledger::view::LedgerView;
 
 use super::health::evaluate;
 use super::types::{Operator, PoolHealth, Runbook};
-use super::{ALERTS, Runbooks, permissions};
+use super::{Runbooks, permissions};
 use crate::accounts::{self, Caller};
 use crate::admin::access::Effect;
 use crate::admin::endpoints::ENDPOINTS;
@@ -104,8 +105,9 @@ pub(crate) async fn runbook(
     Extension(runbooks): Extension<Arc<Runbooks>>,
     name: Result<Path<String>, PathRejection>,
 ) -> Result<Json<Runbook>, Problem> {
-    let name = name.ok().filter(|Path(name)| ALERTS.contains(&name.as_str()));
-    let text = name.and_then(|Path(name)| runbooks.get(name.as_str()).copied());
+    let alert =
+        name.ok().and_then(|Path(name)| Alert::detected_by_nodes().find(|it| it.name() == name));
+    let text = alert.and_then(|alert| runbooks.get(alert.name()).copied());
     let text = text.ok_or_else(|| Problem::new(problem::UNKNOWN_PATH, "runbook not found"))?;
     Ok(Json(Runbook { markdown: text.into() }))
 }

@@ -1,5 +1,6 @@
 //! Types for operators: accounts, miners, pool health and account management.
 
+use raftpool_alarms::{Alarm, Alert};
 use raftpool_ledger::command::{CredentialKind, Role, UserState};
 use raftpool_ledger::{users, view};
 use serde::{Deserialize, Serialize};
@@ -75,6 +76,16 @@ pub enum Severity {
     Info,
 }
 
+impl From<raftpool_alarms::Severity> for Severity {
+    fn from(severity: raftpool_alarms::Severity) -> Self {
+        match severity {
+            raftpool_alarms::Severity::Critical => Self::Critical,
+            raftpool_alarms::Severity::Warning => Self::Warning,
+            raftpool_alarms::Severity::Info => Self::Info,
+        }
+    }
+}
+
 /// A health finding that needs attention.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct HealthFinding {
@@ -97,6 +108,11 @@ pub struct HealthFinding {
 }
 
 impl HealthFinding {
+    /// Returns the finding's alert, unless it has none or one that only another release knows.
+    pub fn alert(&self) -> Option<Alert> {
+        Alert::from_name(self.runbook.as_deref()?)
+    }
+
     /// Formats the finding as one line, prefixed with its node and fault name.
     pub fn line(&self) -> String {
         let node = self.node_id.map(|id| format!("node {id}"));
@@ -131,6 +147,12 @@ pub struct Fault {
     pub kind: String,
     /// Description and suggested remedy.
     pub detail: String,
+}
+
+impl From<Alarm> for Fault {
+    fn from(alarm: Alarm) -> Self {
+        Self { kind: alarm.kind.as_str().into(), detail: alarm.detail }
+    }
 }
 
 /// The metrics used to assess a node's health. A value is null if it does not apply to the node.

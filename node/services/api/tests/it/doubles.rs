@@ -360,7 +360,7 @@ impl NodeInfoSource for TestNodeInfo {
             return node.clone();
         }
         NodeInfo {
-            warnings: raftpool_coin_traits::ChainWarnings::default(),
+            warnings: Vec::new(),
             build: BuildInfo { version: "1.2.3".into(), revision: Some("1a2b3c4d5".into()) },
             started_at_ms: NOW_MS - 60_000,
             miner_connections: 7,

@@ -2,6 +2,7 @@
 
 use std::fmt::Display;
 
+use raftpool_alarms::{Alarm, AlarmKind};
 use raftpool_base::time::{DAY_MS, HOUR_MS, MINUTE_MS};
 use raftpool_ledger::command::SaleState;
 use raftpool_ledger::sales::{Sale, awaits_approval, provider_title};
@@ -17,39 +18,8 @@ const SENT_MS_MAX: u64 = 2 * DAY_MS;
 /// Maximum number of sales listed in one alarm.
 const LISTED_MAX: usize = 10;
 
-/// The kind of an alarm. Each kind has its own runbook.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum AlarmKind {
-    /// The leader cannot use the provider.
-    Unavailable,
-    Paused,
-    /// A sale has an unknown outcome, has been pending for too long, or has an unsettled refund.
-    Unresolved,
-    /// A sale is awaiting approval.
-    ApprovalWanted,
-}
-
-impl AlarmKind {
-    /// Returns the fault name used in a node's health report.
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::Unavailable => "gateway_unavailable",
-            Self::Paused => "gateway_paused",
-            Self::Unresolved => "sale_unresolved",
-            Self::ApprovalWanted => "sale_approval_wanted",
-        }
-    }
-}
-
-/// A condition that needs an operator's attention.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Alarm {
-    pub kind: AlarmKind,
-    /// One line that starts with the provider's name.
-    pub detail: String,
-}
-
 impl Driver {
+    /// Returns the active alarms. Each detail is one line that starts with the provider's name.
     pub(super) fn alarms(&self, snapshot: &Snapshot) -> Vec<Alarm> {
         let (gateway, open, now_ms) = (&snapshot.gateway, &snapshot.open, self.now_ms());
         let is_unresolved = |sale: &Sale| {
@@ -84,17 +54,13 @@ impl Driver {
         let unapproved = open.iter().filter(|sale| awaits_approval(sale));
         let unapproved = describe_sales("awaiting approval", unapproved.map(|sale| sale.id));
         let found = [
-            (AlarmKind::Unavailable, blocker),
-            (AlarmKind::Paused, paused),
-            (AlarmKind::Unresolved, unresolved),
-            (AlarmKind::ApprovalWanted, unapproved),
+            (AlarmKind::GatewayUnavailable, blocker),
+            (AlarmKind::GatewayPaused, paused),
+            (AlarmKind::SaleUnresolved, unresolved),
+            (AlarmKind::SaleApprovalWanted, unapproved),
         ];
         let title = provider_title(self.deps.id);
-        let alarm = |(kind, detail): (AlarmKind, Option<String>)| {
-            let detail = format!("{title}: {}", detail?);
-            Some(Alarm { kind, detail })
-        };
-        found.into_iter().filter_map(alarm).collect()
+        Alarm::active(found.map(|(kind, detail)| (kind, detail.map(|it| format!("{title}: {it}")))))
     }
 
     fn blocker(&self, open: &[Sale]) -> Option<String> {

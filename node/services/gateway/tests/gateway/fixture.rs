@@ -4,11 +4,11 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 use prometheus::Registry;
+use raftpool_alarms::{Alarm, AlarmKind};
 use raftpool_base::time::{DAY_MS, MINUTE_MS};
 use raftpool_gateway::fake::{CLIENT_ID, Fake, FakePayment, SECRET};
 use raftpool_gateway::{
-    Alarm, AlarmKind, Driver, DriverDeps, Metrics, PayPal, Provider, REQUEST_TIMEOUT, Status,
-    Stripe, Transport,
+    Driver, DriverDeps, Metrics, PayPal, Provider, REQUEST_TIMEOUT, Status, Stripe, Transport,
 };
 use raftpool_leader::ControlLoop;
 use raftpool_ledger::cluster::Leadership;

@@ -1,8 +1,9 @@
 //! Reconciliation when PayPal's history omits the optional field that holds a payment's key.
 
+use raftpool_alarms::AlarmKind;
 use raftpool_base::time::{DAY_MS, HOUR_MS, MINUTE_MS};
+use raftpool_gateway::Status;
 use raftpool_gateway::fake::Fault;
-use raftpool_gateway::{AlarmKind, Status};
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Provider, RecordSale, ResolveSale, SaleState};
 
@@ -86,7 +87,7 @@ async fn after_a_restore_each_unmatched_payment_must_be_recorded_or_waived() {
     for _ in 0..2 {
         fixture.step_after(4 * HOUR_MS).await;
         assert_eq!(differences(&fixture).len(), 2);
-        assert_eq!(fixture.alarm_kinds(), [AlarmKind::Paused]);
+        assert_eq!(fixture.alarm_kinds(), [AlarmKind::GatewayPaused]);
     }
     fixture.apply(Body::RecordSale(RecordSale {
         provider: lost.provider,

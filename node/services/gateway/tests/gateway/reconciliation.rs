@@ -1,8 +1,9 @@
 //! Differences between the ledger and the provider, and restored backups.
 
+use raftpool_alarms::AlarmKind;
 use raftpool_base::time::{DAY_MS, HOUR_MS, MINUTE_MS};
+use raftpool_gateway::Status;
 use raftpool_gateway::fake::{FakePayment, Fault};
-use raftpool_gateway::{AlarmKind, Status};
 use raftpool_ledger::command::{Provider, SaleState};
 use raftpool_ledger::sales::PROVIDERS;
 
@@ -60,7 +61,7 @@ async fn every_difference_pauses_the_gateway_until_an_operator_accepts_it() {
                 fixture.step_after(DAY_MS).await;
                 let found = differences(&fixture);
                 assert!(found.len() == 1 && found[0].contains(expected), "{found:?}");
-                assert_eq!(fixture.alarm_kinds(), [AlarmKind::Paused]);
+                assert_eq!(fixture.alarm_kinds(), [AlarmKind::GatewayPaused]);
             }
             fixture.resume();
             fixture.step_after(DAY_MS).await;
@@ -117,7 +118,7 @@ async fn wrongly_returned_sale_is_reported_until_corrected() {
     assert_eq!(fixture.states(), [SaleState::Unknown]);
     fixture.resolve(&fixture.sales()[0], SaleState::Returned);
     fixture.step_after(HOUR_MS).await;
-    assert_eq!(fixture.alarm_kinds(), [AlarmKind::Paused]);
+    assert_eq!(fixture.alarm_kinds(), [AlarmKind::GatewayPaused]);
     fixture.resolve(&fixture.sales()[0], SaleState::Paid);
     fixture.step_after(15 * MINUTE_MS).await;
     assert!(differences(&fixture).is_empty());
@@ -146,7 +147,7 @@ async fn restore_from_any_step_of_sale_does_not_pay_twice() {
                 fixture.step_after(MINUTE_MS).await;
                 // The list cannot be complete yet.
                 assert!(fixture.gateway().holds_payouts);
-                assert!(fixture.alarm_kinds().contains(&AlarmKind::Paused));
+                assert!(fixture.alarm_kinds().contains(&AlarmKind::GatewayPaused));
                 fixture.step_after(4 * HOUR_MS).await;
                 assert!(!fixture.gateway().holds_payouts, "{:?}", fixture.gateway());
                 fixture.resume();

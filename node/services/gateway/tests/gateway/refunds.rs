@@ -1,7 +1,8 @@
 //! Refunds and reversals of completed payments.
 
+use raftpool_alarms::AlarmKind;
 use raftpool_base::time::{DAY_MS, HOUR_MS, MINUTE_MS};
-use raftpool_gateway::{AlarmKind, Status};
+use raftpool_gateway::Status;
 use raftpool_ledger::command::{Account, Provider, SaleState};
 use raftpool_ledger::sales::{PROVIDERS, SALES_VERSION, unsettled_refund};
 use raftpool_ledger::testing::{finalize_version, sample_gateway, settle_refund};
@@ -29,7 +30,7 @@ fn assert_waiting(fixture: &GatewayFixture, amount_minor: u64) {
     assert_eq!(unsettled_refund(sale).unwrap().amount_minor, amount_minor);
     let bought_atomic = fixture.view(|view| view.accounts()).bought_atomic;
     assert_eq!(bought_atomic, u128::from(sale.amount_atomic));
-    assert_eq!(fixture.alarm_kinds(), [AlarmKind::Unresolved]);
+    assert_eq!(fixture.alarm_kinds(), [AlarmKind::SaleUnresolved]);
     assert!(fixture.alarms[0].detail.ends_with(": 1 payment with an unsettled refund: #1"));
 }
 
@@ -127,7 +128,7 @@ async fn before_the_upgrade_is_finalized_a_refund_is_only_reported() {
         fixture.step_after(wait_ms).await;
     }
     assert_eq!(fixture.states(), [SaleState::Paid]);
-    assert_eq!(fixture.alarm_kinds(), [AlarmKind::Unresolved]);
+    assert_eq!(fixture.alarm_kinds(), [AlarmKind::SaleUnresolved]);
     assert!(fixture.alarms[0].detail.ends_with("finalized: #1"));
     fixture.apply(finalize_version(fixture.deps.cluster.leadership().term));
     fixture.step_after(DAY_MS).await;

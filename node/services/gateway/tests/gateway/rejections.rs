@@ -1,8 +1,9 @@
 //! PayPal errors: which ones prove that nothing was paid, and which party they are attributed to.
 
+use raftpool_alarms::AlarmKind;
 use raftpool_base::time::{DAY_MS, MINUTE_MS};
+use raftpool_gateway::Status;
 use raftpool_gateway::fake::Fault;
-use raftpool_gateway::{AlarmKind, Status};
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Provider, SaleState, SetBranding};
 use raftpool_ledger::sales::PROVIDERS;
@@ -27,7 +28,7 @@ async fn assert_returned(
     assert!(sale.reason.contains(name), "{}", sale.reason);
     assert_eq!((gateway.is_paused, returns(&fixture)), (is_paused, destination_returns), "{name}");
     if is_paused {
-        assert_eq!(fixture.alarm_kinds(), [AlarmKind::Paused]);
+        assert_eq!(fixture.alarm_kinds(), [AlarmKind::GatewayPaused]);
         assert!(fixture.alarms[0].detail.contains(name), "{:?}", fixture.alarms);
         fixture.resume();
     }

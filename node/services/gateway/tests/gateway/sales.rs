@@ -1,8 +1,9 @@
 //! The lifecycle of a sale, and the alarms together with their runbook steps.
 
+use raftpool_alarms::AlarmKind;
 use raftpool_base::time::{DAY_MS, HOUR_MS, MINUTE_MS};
 use raftpool_gateway::fake::Fault;
-use raftpool_gateway::{AlarmKind, Driver, DriverDeps, Status};
+use raftpool_gateway::{Driver, DriverDeps, Status};
 use raftpool_leader::ControlLoop;
 use raftpool_ledger::cluster::Leadership;
 use raftpool_ledger::command::command::Body;
@@ -59,7 +60,7 @@ async fn a_payment_is_never_repeated_after_its_key_may_have_expired() {
         fixture.step_after(away_ms).await;
         assert_eq!((fixture.states(), fixture.sales()[0].attempts), (vec![state], 1));
         if state == SaleState::Unknown {
-            assert_eq!(fixture.alarm_kinds(), [AlarmKind::Unresolved]);
+            assert_eq!(fixture.alarm_kinds(), [AlarmKind::SaleUnresolved]);
             fixture.resolve_unknown_sales();
             fixture.step_after(DAY_MS).await;
         }
@@ -96,7 +97,7 @@ async fn mismatched_payment_pauses_gateway_and_moves_no_coins() {
     });
     fixture.step_after(MINUTE_MS).await;
     assert_eq!(fixture.states(), [SaleState::Unknown]);
-    assert_eq!(fixture.alarm_kinds(), [AlarmKind::Paused, AlarmKind::Unresolved]);
+    assert_eq!(fixture.alarm_kinds(), [AlarmKind::GatewayPaused, AlarmKind::SaleUnresolved]);
 }
 
 #[tokio::test]
@@ -107,7 +108,7 @@ async fn insufficient_funds_return_coins_and_pause_gateway() {
         fixture.step_after(0).await;
         fixture.step_after(2 * DAY_MS).await;
         assert_eq!(fixture.states(), [SaleState::Returned]);
-        assert_eq!(fixture.alarm_kinds(), [AlarmKind::Paused]);
+        assert_eq!(fixture.alarm_kinds(), [AlarmKind::GatewayPaused]);
         fixture.resume();
         fixture.step_after(MINUTE_MS).await;
         fixture.assert_paid_once();
@@ -123,7 +124,7 @@ async fn outage_or_missing_credentials_block_reservations_and_raise_alarm() {
     fixture.step_after(HOUR_MS).await;
     assert_eq!(fixture.alarms, []);
     fixture.step_after(5 * MINUTE_MS).await;
-    assert_eq!(fixture.alarm_kinds(), [AlarmKind::Unavailable]);
+    assert_eq!(fixture.alarm_kinds(), [AlarmKind::GatewayUnavailable]);
     fixture.fake.set_down(false);
     let (mut no_credentials, mut no_keys) = (working.clone(), working.clone());
     no_credentials.provider = Err("no credentials".into());
@@ -147,7 +148,7 @@ async fn a_sale_is_sent_only_after_approval_and_expires_without_it() {
     let gateway = GatewaySettings { approval_above_minor: 0, ..sample_gateway() };
     let mut fixture = GatewayFixture::with(Provider::Stripe, gateway, 1).await;
     fixture.step_after(0).await;
-    assert_eq!(fixture.alarm_kinds(), [AlarmKind::ApprovalWanted]);
+    assert_eq!(fixture.alarm_kinds(), [AlarmKind::SaleApprovalWanted]);
     fixture.step_after(DAY_MS + MINUTE_MS).await;
     assert_eq!(fixture.states(), [SaleState::Returned]);
     fixture.step_after(DAY_MS + MINUTE_MS).await;

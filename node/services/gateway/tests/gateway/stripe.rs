@@ -1,8 +1,9 @@
 //! Stripe account creation, and attribution of Stripe's rejections.
 
+use raftpool_alarms::AlarmKind;
 use raftpool_base::time::{DAY_MS, MINUTE_MS};
 use raftpool_gateway::fake::{Fake, Fault, SECRET};
-use raftpool_gateway::{AlarmKind, Provider, ProviderError, Stripe};
+use raftpool_gateway::{Provider, ProviderError, Stripe};
 use raftpool_ledger::command::{Provider as ProviderId, SaleState};
 
 use crate::fixture::{GatewayFixture, MINER, new_clock, transport};
@@ -59,7 +60,7 @@ async fn recipient_agreement_account_is_kept_and_paid_when_allowed() {
     fixture.fake.set_recipient_agreement("acct_miner", false);
     for _ in 0..3 {
         fixture.step_after(DAY_MS + MINUTE_MS).await;
-        assert_eq!(fixture.alarm_kinds(), [AlarmKind::Paused]);
+        assert_eq!(fixture.alarm_kinds(), [AlarmKind::GatewayPaused]);
         let detail = &fixture.alarms[0].detail;
         assert!(detail.contains("transfers_not_allowed"), "{detail}");
         assert!(detail.contains("recipient service agreement"), "{detail}");

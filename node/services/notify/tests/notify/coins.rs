@@ -3,7 +3,7 @@
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::command::{NotificationKind, Share};
 use raftpool_ledger::testing;
-use raftpool_notify::{Alarm, AlarmWatcher, Transport, Watcher};
+use raftpool_notify::{AlarmText, AlarmWatcher, Transport, Watcher};
 use serde_json::Value;
 
 use crate::internet::{config, contact};
@@ -138,7 +138,7 @@ async fn alarms_are_tracked_per_coin() {
     let pool = Pool::with_account(Transport::Webhook).await;
     add_monero(&pool, 0);
     grant_operator_role(&pool);
-    let alarm = Alarm { key: "1/no_daemon".into(), text: "no response".into() };
+    let alarm = AlarmText { key: "1/no_daemon".into(), text: "no response".into() };
     let mut watch = AlarmWatcher::new(pool.service().into());
     // The alarm's state per coin: active (`+`), inactive (`-`) or unknown (`?`).
     for (states, expected) in [

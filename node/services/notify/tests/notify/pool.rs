@@ -17,7 +17,7 @@ use raftpool_ledger::testing::{self, MemoryCluster};
 use raftpool_ledger::view::{self, LedgerView, Notification, NotificationState};
 use raftpool_ledger::{Clock, Cluster, Outcome, compose};
 use raftpool_notify::{
-    Alarm, Config, Contact, Host, Metrics, Sender, Service, Transport, Transports,
+    AlarmText, Config, Contact, Host, Metrics, Sender, Service, Transport, Transports,
 };
 use raftpool_secrets::{Keyring, Purpose};
 
@@ -28,12 +28,12 @@ pub const DAY_MINUTES: u64 = 1_440;
 #[derive(Default)]
 pub struct FakeHost {
     /// A coin without an entry has unknown alarms.
-    pub alarms: Mutex<BTreeMap<CoinId, Vec<Alarm>>>,
+    pub alarms: Mutex<BTreeMap<CoinId, Vec<AlarmText>>>,
     pub share_intervals_ms: Mutex<BTreeMap<CoinId, u64>>,
 }
 
 impl Host for FakeHost {
-    fn alarms(&self, coin: Coin) -> BoxFuture<'_, Option<Vec<Alarm>>> {
+    fn alarms(&self, coin: Coin) -> BoxFuture<'_, Option<Vec<AlarmText>>> {
         Box::pin(async move { self.alarms.lock().get(&coin.params.id).cloned() })
     }
 

@@ -8,7 +8,7 @@ use raftpool_ledger::command::{NotificationKind, RejectCount, RejectReason, Role
 use raftpool_ledger::testing;
 use raftpool_ledger::testing::ban_worker;
 use raftpool_ledger::worker_state::{OfflineAfter, Presence};
-use raftpool_notify::{Alarm, AlarmWatcher, Transport, Watcher};
+use raftpool_notify::{AlarmText, AlarmWatcher, Transport, Watcher};
 
 use crate::internet::{config, contact};
 use crate::pool::{Pool, address, session, share};
@@ -237,7 +237,7 @@ async fn ten_minute_pool_outage_sends_one_notification() {
 async fn persistent_alarm_and_its_resolution_are_reported_once() {
     let pool = Farm::with_accounts(2).await.pool;
     grant_operator_role(&pool);
-    let alarm = Alarm { key: "DaemonDown/2".into(), text: "no\nanswer".into() };
+    let alarm = AlarmText { key: "DaemonDown/2".into(), text: "no\nanswer".into() };
     let mut received = Vec::new();
     // One string per leader, with the alarm's state at each poll: active (`+`), inactive (`-`) or
     // unknown (`?`).

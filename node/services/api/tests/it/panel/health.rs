@@ -5,7 +5,7 @@ use raftpool_api::ClusterControl;
 use raftpool_api::dto::cluster::{ClusterNode, ClusterStatus, Health, Nodes};
 use raftpool_api::dto::node::Daemon;
 use raftpool_api::dto::panel::{Fault, Gauges, NodeHealth, Severity};
-use raftpool_api::panel::{JOBS_FAULT, STALLED_FAULT, evaluate, findings, merge_coin_findings};
+use raftpool_api::panel::{evaluate, findings, merge_coin_findings};
 use raftpool_ledger::coin::Coin;
 use raftpool_ledger::testing::SAMPLE_COIN;
 use raftpool_testkit::repository_file;
@@ -61,7 +61,7 @@ async fn public_status_distinguishes_down_node_from_delayed_payouts() {
 
 #[tokio::test]
 async fn voter_that_is_not_replicating_is_a_finding_and_adds_nothing_to_the_majority() {
-    let mut status = cluster(with_fault(STALLED_FAULT)).await;
+    let mut status = cluster(with_fault("not_replicating")).await;
     assert_eq!(runbooks(&status), ["FollowerLags"]);
     status.nodes[1].reachable = false;
     evaluate(&mut status, None, NOW_MS);
@@ -126,7 +126,7 @@ async fn alarm_runbook_and_severity_match_prometheus_rules() {
 
 #[tokio::test]
 async fn stopped_jobs_are_one_critical_finding_that_names_the_coin() {
-    let mut stopped = cluster(with_fault(JOBS_FAULT)).await;
+    let mut stopped = cluster(with_fault("jobs_stopped")).await;
     stopped.nodes[2].serving = false;
     evaluate(&mut stopped, None, NOW_MS);
     let mut other =

@@ -1,0 +1,156 @@
+//! The alarms that components raise, and the alerts that operators see.
+//!
+//! A component that detects a problem raises an [`Alarm`] of some [`AlarmKind`]. Each kind belongs
+//! to an [`Alert`], which has a severity, a scope, an effect on miners and a runbook. Other alerts
+//! have no kind, because the API derives them from the nodes' reports, or Prometheus from history.
+//!
+//! Start with `table.rs`, which declares both. The cluster status, the panel, notifications and the
+//! metrics read it, and this crate's tests generate the simple Prometheus rules and the manual's
+//! table of alerts from it.
+
+#![forbid(unsafe_code)]
+#![cfg_attr(not(test), deny(clippy::disallowed_methods))]
+
+mod macros;
+mod table;
+
+use std::fmt;
+
+pub use table::{AlarmKind, Alert};
+
+/// Maximum number of committed but unapplied entries, about one second's worth at peak load. A node
+/// with more raises [`Alert::FollowerLags`] and receives no new miners.
+pub const LAG_ENTRIES_MAX: u64 = 1_000;
+
+/// Template age above which a node raises [`Alert::TemplateStale`] and miners should be sent to
+/// another node.
+pub const TEMPLATE_AGE_MS_MAX: u64 = 60_000;
+
+/// A condition that needs an operator's attention.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Alarm {
+    pub kind: AlarmKind,
+    /// A description of the problem and its remedy.
+    pub detail: String,
+}
+
+/// The component that raises a kind of alarm.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Source {
+    /// The payout service, which also exports its kinds as `raftpool_payout_alarm`.
+    Payout,
+    /// A coin's adapter, whose kinds are also exported as `raftpool_chain_warning`.
+    Network,
+    /// A payment gateway.
+    Gateway,
+    /// The server, for itself and its other components.
+    Node,
+}
+
+/// The properties of an alert.
+#[derive(Debug)]
+pub struct AlertRow {
+    /// The name of the alert and of its runbook.
+    pub name: &'static str,
+    /// The heading under which the manual lists it.
+    pub area: &'static str,
+    pub severity: Severity,
+    pub scope: Scope,
+    pub effect: Effect,
+    pub rule: Rule,
+}
+
+/// How soon an operator must act.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Severity {
+    /// Now, because shares or funds are at risk. Prometheus pages.
+    Critical,
+    /// Today.
+    Warning,
+    /// The state may be intentional, and does not degrade the cluster's health.
+    Info,
+}
+
+/// What an alert is about.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Scope {
+    /// One node. It is reported once for all coins.
+    Node,
+    /// One coin's daemons, wallet or funds. It is reported for each coin.
+    Coin,
+    /// The cluster as a whole. It is reported once for all coins.
+    Pool,
+}
+
+/// What the public status tells miners while an alert is active.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Effect {
+    NoEffect,
+    DelaysPayouts,
+    DegradesService,
+    /// The cluster cannot commit, so its health is "no quorum".
+    StopsCluster,
+}
+
+/// An alert's rule in `ops/prometheus/raftpool.rules.yml`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Rule {
+    /// Forwards the nodes' own gauge once it has been set for a duration, with a summary. If the
+    /// summary contains `{instance}` or `{kind}`, each value of that label has its own alert.
+    Generated(&'static str, &'static str),
+    /// Has its own expression, and nodes detect the problem too.
+    Handwritten,
+    /// Has its own expression, which needs history that nodes do not keep.
+    PrometheusOnly,
+}
+
+impl Alarm {
+    pub fn new(kind: AlarmKind, detail: impl Into<String>) -> Self {
+        Self { kind, detail: detail.into() }
+    }
+
+    /// Returns an alarm for each kind that has a detail.
+    pub fn active(checks: impl IntoIterator<Item = (AlarmKind, Option<String>)>) -> Vec<Self> {
+        checks.into_iter().filter_map(|(kind, detail)| Some(Self::new(kind, detail?))).collect()
+    }
+}
+
+impl AlarmKind {
+    /// Returns the kinds that a component raises.
+    pub fn raised_by(source: Source) -> impl Iterator<Item = Self> {
+        Self::ALL.iter().copied().filter(move |kind| kind.source() == source)
+    }
+}
+
+impl fmt::Display for AlarmKind {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.as_str())
+    }
+}
+
+impl Alert {
+    /// The alert for kinds that only other releases know.
+    pub const FOR_UNKNOWN_KINDS: Self = Self::PayoutAlarm;
+
+    /// Returns the name of the alert and of its runbook.
+    pub fn name(self) -> &'static str {
+        self.row().name
+    }
+
+    /// Returns the alert with this name, if this release knows it.
+    pub fn from_name(name: &str) -> Option<Self> {
+        Self::ALL.iter().copied().find(|alert| alert.name() == name)
+    }
+
+    /// Returns the alert for a kind in the report of a node of any release, or `None` if the
+    /// alarm's own text says what to do.
+    pub fn for_reported_kind(name: &str) -> Option<Self> {
+        let kind = AlarmKind::ALL.iter().find(|kind| kind.as_str() == name);
+        kind.map_or(Some(Self::FOR_UNKNOWN_KINDS), |kind| kind.alert())
+    }
+
+    /// Returns the alerts that a health finding can have.
+    pub fn detected_by_nodes() -> impl Iterator<Item = Self> {
+        Self::ALL.iter().copied().filter(|alert| alert.row().rule != Rule::PrometheusOnly)
+    }
+}

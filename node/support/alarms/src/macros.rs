@@ -1,0 +1,75 @@
+//! Turns the rows of the table into enums and their lookups.
+
+macro_rules! alerts {
+    ($($area:literal {
+        $($alert:ident: $severity:ident, $scope:ident, $effect:ident, $rule:expr;)+
+    })+) => {
+        /// A problem as operators know it. Its name is that of its runbook and its Prometheus rule.
+        #[derive(Debug, Clone, Copy, PartialEq, Eq)]
+        pub enum Alert {
+            $($($alert,)+)+
+        }
+
+        /// Indexed by `Alert`.
+        const ALERT_ROWS: &[crate::AlertRow] = &[$($(crate::AlertRow {
+            name: stringify!($alert),
+            area: $area,
+            severity: crate::Severity::$severity,
+            scope: crate::Scope::$scope,
+            effect: crate::Effect::$effect,
+            rule: $rule,
+        },)+)+];
+
+        impl Alert {
+            /// Every alert, in the order of the table.
+            pub const ALL: &[Self] = &[$($(Self::$alert,)+)+];
+
+            /// Returns the alert's properties.
+            pub fn row(self) -> &'static crate::AlertRow {
+                &ALERT_ROWS[self as usize]
+            }
+        }
+    };
+}
+
+macro_rules! kinds {
+    ($($source:ident {
+        $($(#[$doc:meta])+ $kind:ident $name:literal => $alert:expr;)+
+    })+) => {
+        /// The condition that an alarm reports.
+        #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
+        pub enum AlarmKind {
+            $($($(#[$doc])+ $kind,)+)+
+        }
+
+        impl AlarmKind {
+            /// Every kind, in the order of the table.
+            pub const ALL: &[Self] = &[$($(Self::$kind,)+)+];
+
+            /// Returns the name used in metrics, logs, the API and reports between nodes.
+            pub fn as_str(self) -> &'static str {
+                match self {
+                    $($(Self::$kind => $name,)+)+
+                }
+            }
+
+            /// Returns the component that raises this kind.
+            pub fn source(self) -> crate::Source {
+                match self {
+                    $($(Self::$kind)|+ => crate::Source::$source,)+
+                }
+            }
+
+            /// Returns the alert that this kind raises, or `None` if the alarm's own text says what
+            /// to do.
+            pub fn alert(self) -> Option<Alert> {
+                use Alert::*;
+                match self {
+                    $($(Self::$kind => $alert.into(),)+)+
+                }
+            }
+        }
+    };
+}
+
+pub(crate) use {alerts, kinds};

@@ -1,0 +1,5 @@
+//! Checks the table, and the files that derive from it.
+
+#![forbid(unsafe_code)]
+
+mod table;
