@@ -8,7 +8,7 @@ export PATH := $(PATH):$(RAFTPOOL_CACHE)/tools/bin
 # The environment depends on which RocksDB `setup` has provided, so it is read when a recipe runs.
 cargo := ops/bin/cargo.sh
 
-.PHONY: generated help setup dashboard build release deb docs screenshots demo demo-kill check-tools test-programs test-tools earlier-releases check test test-full test-crate test-dashboard test-rust test-rust-full browser lint rustdoc fix openapi reference bench bench-parts soak sim mutants fuzz
+.PHONY: generated help setup dashboard build release deb docs screenshots demo demo-kill check-tools test-programs test-tools earlier-releases check test test-full test-crate test-dashboard test-rust test-rust-full browser lint rustdoc fix alerts openapi reference bench bench-parts soak sim mutants fuzz
 
 help: ## list the targets
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/  make \1\t\2/p' $(MAKEFILE_LIST)
@@ -110,7 +110,10 @@ fix: setup dashboard ## format the code and apply automatic lint fixes
 	$(cargo) clippy --locked --workspace --all-targets --fix --allow-dirty --allow-staged
 	$(cargo) fmt --all
 
-generated: openapi reference ## regenerate all generated pages and documents
+generated: alerts openapi reference ## regenerate all generated pages and documents
+
+alerts: setup dashboard ## regenerate the simple Prometheus rules and the manual's table of alerts
+	UPDATE_EXPECT=1 $(cargo) test --locked --workspace --test it -- committed_alert_
 
 openapi: setup dashboard ## regenerate the OpenAPI documents in dashboard/ and their types
 	UPDATE_EXPECT=1 $(cargo) test --locked --workspace --test it -- committed_openapi committed_panel_openapi committed_response_fixtures

@@ -118,20 +118,6 @@ groups:
         annotations:
           summary: '{{ with $labels.coin }}{{ . }}: {{ end }}daemon {{ $labels.daemon }} is unhealthy and is not used by {{ $labels.instance }}'
           runbook: raftpool help DaemonUnhealthy
-      - alert: NetworkStalled
-        expr: 'max by (coin) (raftpool_chain_warning{kind="network_stalled"}) == 1'
-        for: 1m
-        labels: { severity: ticket }
-        annotations:
-          summary: '{{ with $labels.coin }}{{ . }}: {{ end }}the network finds no blocks, and miners will be released unless it recovers'
-          runbook: raftpool help NetworkStalled
-      - alert: ForkAhead
-        expr: 'max by (coin) (raftpool_chain_warning{kind="fork_ahead"}) == 1'
-        for: 5m
-        labels: { severity: ticket }
-        annotations:
-          summary: '{{ with $labels.coin }}{{ . }}: {{ end }}a hard fork is scheduled that this release does not support'
-          runbook: raftpool help ForkAhead
       - alert: DaemonsApart
         expr: 'max by (coin) (raftpool_daemon_height) - on (coin) group_right () min by (coin, instance) (raftpool_daemon_height) > 20'
         for: 5m
@@ -175,40 +161,6 @@ groups:
           runbook: raftpool help OrphanRateHigh
   - name: raftpool-money
     rules:
-      - alert: WalletBelowLiabilities
-        expr: 'max by (coin) (raftpool_payout_alarm{kind="insolvent"}) == 1'
-        for: 2m
-        labels: { severity: page }
-        annotations:
-          summary: '{{ with $labels.coin }}{{ . }}: {{ end }}the wallet holds less than the pool owes its miners'
-          runbook: raftpool help WalletBelowLiabilities
-      - alert: LedgerMismatch
-        expr: 'max by (coin, kind) (raftpool_payout_alarm{kind=~"chain_reorganized|wallet_shortfall"}) == 1'
-        for: 2m
-        labels: { severity: page }
-        annotations:
-          summary: '{{ with $labels.coin }}{{ . }}: {{ end }}the ledger differs from the chain or the wallet ({{ $labels.kind }})'
-          runbook: raftpool help LedgerMismatch
-      - alert: ForeignSpend
-        expr: 'max by (coin, kind) (raftpool_payout_alarm{kind=~"foreign_spend|abandoned_executed|unexplained_nonce"}) == 1'
-        labels: { severity: page }
-        annotations:
-          summary: '{{ with $labels.coin }}{{ . }}: {{ end }}the wallet spent funds that are not recorded in the ledger ({{ $labels.kind }})'
-          runbook: raftpool help ForeignSpend
-      - alert: DaemonsDisagree
-        expr: 'max by (coin, kind) (raftpool_payout_alarm{kind=~"daemons_disagree|daemon_missing|implausible_reward|history_pruned"}) == 1'
-        for: 5m
-        labels: { severity: ticket }
-        annotations:
-          summary: '{{ with $labels.coin }}{{ . }}: {{ end }}block settlement is waiting for the daemons to agree ({{ $labels.kind }})'
-          runbook: raftpool help DaemonsDisagree
-      - alert: StrayBlocks
-        expr: 'max by (coin) (raftpool_payout_alarm{kind=~"stray_blocks|foreign_miner"}) == 1'
-        for: 5m
-        labels: { severity: ticket }
-        annotations:
-          summary: '{{ with $labels.coin }}{{ . }}: {{ end }}blocks on the chain do not match the ledger'
-          runbook: raftpool help StrayBlocks
       # A Monero payout needs 21 blocks, which take more than an hour in 3.5 % of cases. As the default
       # coin, Monero has no `coin` label, so it is recognized by its symbol.
       - alert: PayoutStuck
@@ -217,20 +169,6 @@ groups:
         annotations:
           summary: '{{ with $labels.coin }}{{ . }}: {{ end }}a payout is stalled'
           runbook: raftpool help PayoutStuck
-      - alert: PayoutBacklog
-        expr: 'max by (coin) (raftpool_payout_alarm{kind="backlog"}) == 1'
-        for: 15m
-        labels: { severity: ticket }
-        annotations:
-          summary: '{{ with $labels.coin }}{{ . }}: {{ end }}balances wait hours for their payout'
-          runbook: raftpool help PayoutBacklog
-      - alert: ApprovalWanted
-        expr: 'max by (coin) (raftpool_payout_alarm{kind="approval_wanted"}) == 1'
-        for: 10m
-        labels: { severity: ticket }
-        annotations:
-          summary: '{{ with $labels.coin }}{{ . }}: {{ end }}a payout is waiting for approval'
-          runbook: raftpool help ApprovalWanted
       - alert: PayoutsPaused
         expr: 'max by (coin) (raftpool_payout_paused) == 1'
         for: 1h
@@ -238,34 +176,6 @@ groups:
         annotations:
           summary: '{{ with $labels.coin }}{{ . }}: {{ end }}payouts have been paused for an hour'
           runbook: raftpool help PayoutsPaused
-      - alert: PayoutAlarm
-        expr: 'max by (coin, kind) (raftpool_payout_alarm{kind!~"insolvent|chain_reorganized|wallet_shortfall|foreign_spend|abandoned_executed|unexplained_nonce|daemons_disagree|daemon_missing|implausible_reward|history_pruned|stray_blocks|foreign_miner|approval_wanted|standstill|backlog|luck_implausible|reserve_low|reserve_exhausted|credits_overdue|not_backed_up"}) == 1'
-        for: 5m
-        labels: { severity: ticket }
-        annotations:
-          summary: '{{ with $labels.coin }}{{ . }}: {{ end }}a payout alarm needs attention ({{ $labels.kind }})'
-          runbook: raftpool help PayoutAlarm
-      - alert: ReserveLow
-        expr: 'max by (coin) (raftpool_payout_alarm{kind="reserve_low"}) == 1'
-        for: 1h
-        labels: { severity: ticket }
-        annotations:
-          summary: '{{ with $labels.coin }}{{ . }}: {{ end }}the PPS and FPPS reserve is low'
-          runbook: raftpool help ReserveLow
-      - alert: LuckImplausible
-        expr: 'max by (coin) (raftpool_payout_alarm{kind="luck_implausible"}) == 1'
-        for: 5m
-        labels: { severity: ticket }
-        annotations:
-          summary: '{{ with $labels.coin }}{{ . }}: {{ end }}a miner or the pool finds implausibly few blocks'
-          runbook: raftpool help LuckImplausible
-      - alert: ReserveExhausted
-        expr: 'max by (coin) (raftpool_payout_alarm{kind="reserve_exhausted"}) == 1'
-        for: 5m
-        labels: { severity: page }
-        annotations:
-          summary: '{{ with $labels.coin }}{{ . }}: {{ end }}the PPS and FPPS reserve is exhausted'
-          runbook: raftpool help ReserveExhausted
       - alert: CreditsOverdue
         expr: 'avg by (coin) (raftpool_credits_due) > 0.5'
         for: 1h
@@ -289,90 +199,6 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} has a certificate problem'
           runbook: raftpool help CertificateFaulty
-      - alert: CertificateExpired
-        expr: 'max by (instance) (raftpool_health_findings{alert="CertificateExpired"}) > 0'
-        for: 1m
-        labels: { severity: page }
-        annotations:
-          summary: 'a cluster certificate of {{ $labels.instance }} has expired'
-          runbook: raftpool help CertificateExpired
-      - alert: ClockWrong
-        expr: 'max by (instance) (raftpool_health_findings{alert="ClockWrong"}) > 0'
-        for: 1m
-        labels: { severity: ticket }
-        annotations:
-          summary: 'the clock of {{ $labels.instance }} disagrees with the chain, its peers or the ledger'
-          runbook: raftpool help ClockWrong
-      - alert: PriceUnavailable
-        expr: 'max(raftpool_health_findings{alert="PriceUnavailable"}) > 0'
-        for: 10m
-        labels: { severity: ticket }
-        annotations:
-          summary: 'the price feed or a payment gateway has no usable price'
-          runbook: raftpool help PriceUnavailable
-      - alert: PriceSourceFaulty
-        expr: 'max(raftpool_health_findings{alert="PriceSourceFaulty"}) > 0'
-        for: 10m
-        labels: { severity: ticket }
-        annotations:
-          summary: 'a price source fails, is frozen or contradicts the price in use'
-          runbook: raftpool help PriceSourceFaulty
-      - alert: ArchiveIncomplete
-        expr: 'max by (instance) (raftpool_health_findings{alert="ArchiveIncomplete"}) > 0'
-        for: 10m
-        labels: { severity: ticket }
-        annotations:
-          summary: 'archive files are missing or damaged according to {{ $labels.instance }}'
-          runbook: raftpool help ArchiveIncomplete
-      - alert: ArchiveStalled
-        expr: 'max by (instance) (raftpool_health_findings{alert="ArchiveStalled"}) > 0'
-        for: 1h
-        labels: { severity: ticket }
-        annotations:
-          summary: '{{ $labels.instance }} cannot archive old history'
-          runbook: raftpool help ArchiveStalled
-      - alert: GatewayUnavailable
-        expr: 'max(raftpool_health_findings{alert="GatewayUnavailable"}) > 0'
-        for: 10m
-        labels: { severity: ticket }
-        annotations:
-          summary: 'the leader cannot use a payment provider'
-          runbook: raftpool help GatewayUnavailable
-      - alert: TestModeOnMainnet
-        expr: 'max by (instance) (raftpool_health_findings{alert="TestModeOnMainnet"}) > 0'
-        for: 1m
-        labels: { severity: page }
-        annotations:
-          summary: '{{ $labels.instance }} has a test setting on mainnet'
-          runbook: raftpool help TestModeOnMainnet
-      - alert: GatewayPaused
-        expr: 'max(raftpool_health_findings{alert="GatewayPaused"}) > 0'
-        for: 10m
-        labels: { severity: ticket }
-        annotations:
-          summary: 'a payment gateway is paused'
-          runbook: raftpool help GatewayPaused
-      - alert: SaleUnresolved
-        expr: 'max(raftpool_health_findings{alert="SaleUnresolved"}) > 0'
-        for: 10m
-        labels: { severity: ticket }
-        annotations:
-          summary: 'a sale has no known outcome, or has a refund to settle'
-          runbook: raftpool help SaleUnresolved
-      - alert: SaleApprovalWanted
-        expr: 'max(raftpool_health_findings{alert="SaleApprovalWanted"}) > 0'
-        for: 10m
-        labels: { severity: ticket }
-        annotations:
-          summary: 'a sale is waiting for approval'
-          runbook: raftpool help SaleApprovalWanted
-      - alert: DiskLow
-        expr: 'max by (instance) (raftpool_health_findings{alert="DiskLow"}) > 0'
-        for: 10m
-        labels: { severity: ticket }
-        annotations:
-          summary: 'the disk of {{ $labels.instance }} is low on space'
-          runbook: raftpool help DiskLow
       - alert: DiskFillingUp
         expr: '(raftpool_disk_until_full_seconds > 0 < 14 * 86400) or (raftpool_backup_disk_until_full_seconds > 0 < 14 * 86400)'
         for: 1h
@@ -380,27 +206,6 @@ groups:
         annotations:
           summary: 'a disk of {{ $labels.instance }} will be full within 14 days'
           runbook: raftpool help DiskFillingUp
-      - alert: DiskFull
-        expr: 'max by (instance) (raftpool_health_findings{alert="DiskFull"}) > 0'
-        for: 1m
-        labels: { severity: page }
-        annotations:
-          summary: 'the disk of {{ $labels.instance }} is almost full'
-          runbook: raftpool help DiskFull
-      - alert: CommandRejected
-        expr: 'max by (instance) (raftpool_health_findings{alert="CommandRejected"}) > 0'
-        for: 1m
-        labels: { severity: page }
-        annotations:
-          summary: '{{ $labels.instance }} rejected a command that would stop every node'
-          runbook: raftpool help CommandRejected
-      - alert: NoBackup
-        expr: 'max(raftpool_health_findings{alert="NoBackup"}) > 0'
-        for: 6h
-        labels: { severity: ticket }
-        annotations:
-          summary: 'no node has a backup of the ledger'
-          runbook: raftpool help NoBackup
       - alert: BackupOld
         expr: '(time() - raftpool_backup_newest_timestamp_seconds > 6 * 3600 and raftpool_backup_newest_timestamp_seconds > 0) or increase(raftpool_backup_failures_total[2h]) > 0'
         for: 10m
@@ -415,13 +220,6 @@ groups:
         annotations:
           summary: 'backups of {{ $labels.instance }} are not being copied off the host'
           runbook: raftpool help BackupNotCopied
-      - alert: PayoutNotBackedUp
-        expr: 'max by (coin) (raftpool_payout_alarm{kind="not_backed_up"}) == 1'
-        for: 1m
-        labels: { severity: ticket }
-        annotations:
-          summary: '{{ with $labels.coin }}{{ . }}: {{ end }}a payout was sent that is missing from the backups'
-          runbook: raftpool help PayoutNotBackedUp
       - alert: ApiErrors
         expr: 'sum by (instance) (rate(raftpool_http_requests_total{status="5xx"}[5m])) / sum by (instance) (rate(raftpool_http_requests_total[5m])) > 0.05'
         for: 5m
@@ -444,3 +242,209 @@ groups:
         annotations:
           summary: 'notifications are not being delivered{{ if $labels.way }} by {{ $labels.way }}{{ end }}'
           runbook: raftpool help NoticesStuck
+  # These rules forward the nodes' own alarms. `make generated` writes them from the table in
+  # node/support/alarms/src/table.rs.
+  - name: raftpool-alarms
+    rules:
+      - alert: CommandRejected
+        expr: 'max by (instance) (raftpool_health_findings{alert="CommandRejected"}) > 0'
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: '{{ $labels.instance }} rejected a command that would stop every node'
+          runbook: raftpool help CommandRejected
+      - alert: TestModeOnMainnet
+        expr: 'max by (instance) (raftpool_health_findings{alert="TestModeOnMainnet"}) > 0'
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: '{{ $labels.instance }} has a test setting on mainnet'
+          runbook: raftpool help TestModeOnMainnet
+      - alert: ClockWrong
+        expr: 'max by (instance) (raftpool_health_findings{alert="ClockWrong"}) > 0'
+        for: 1m
+        labels: { severity: ticket }
+        annotations:
+          summary: 'the clock of {{ $labels.instance }} disagrees with the chain, its peers or the ledger'
+          runbook: raftpool help ClockWrong
+      - alert: DiskFull
+        expr: 'max by (instance) (raftpool_health_findings{alert="DiskFull"}) > 0'
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: 'the disk of {{ $labels.instance }} is almost full'
+          runbook: raftpool help DiskFull
+      - alert: DiskLow
+        expr: 'max by (instance) (raftpool_health_findings{alert="DiskLow"}) > 0'
+        for: 10m
+        labels: { severity: ticket }
+        annotations:
+          summary: 'the disk of {{ $labels.instance }} is low on space'
+          runbook: raftpool help DiskLow
+      - alert: NoBackup
+        expr: 'max(raftpool_health_findings{alert="NoBackup"}) > 0'
+        for: 6h
+        labels: { severity: ticket }
+        annotations:
+          summary: 'no node has a backup of the ledger'
+          runbook: raftpool help NoBackup
+      - alert: PayoutNotBackedUp
+        expr: 'max by (coin) (raftpool_payout_alarm{kind="not_backed_up"}) == 1'
+        for: 1m
+        labels: { severity: ticket }
+        annotations:
+          summary: '{{ with $labels.coin }}{{ . }}: {{ end }}a payout was sent that is missing from the backups'
+          runbook: raftpool help PayoutNotBackedUp
+      - alert: ArchiveIncomplete
+        expr: 'max by (instance) (raftpool_health_findings{alert="ArchiveIncomplete"}) > 0'
+        for: 10m
+        labels: { severity: ticket }
+        annotations:
+          summary: 'archive files are missing or damaged according to {{ $labels.instance }}'
+          runbook: raftpool help ArchiveIncomplete
+      - alert: ArchiveStalled
+        expr: 'max by (instance) (raftpool_health_findings{alert="ArchiveStalled"}) > 0'
+        for: 1h
+        labels: { severity: ticket }
+        annotations:
+          summary: '{{ $labels.instance }} cannot archive old history'
+          runbook: raftpool help ArchiveStalled
+      - alert: ForkAhead
+        expr: 'max by (coin) (raftpool_chain_warning{kind="fork_ahead"}) == 1'
+        for: 5m
+        labels: { severity: ticket }
+        annotations:
+          summary: '{{ with $labels.coin }}{{ . }}: {{ end }}a hard fork is scheduled that this release does not support'
+          runbook: raftpool help ForkAhead
+      - alert: NetworkStalled
+        expr: 'max by (coin) (raftpool_chain_warning{kind="network_stalled"}) == 1'
+        for: 1m
+        labels: { severity: ticket }
+        annotations:
+          summary: '{{ with $labels.coin }}{{ . }}: {{ end }}the network finds no blocks, and miners will be released unless it recovers'
+          runbook: raftpool help NetworkStalled
+      - alert: DaemonsDisagree
+        expr: 'max by (coin, kind) (raftpool_payout_alarm{kind=~"daemons_disagree|implausible_reward|daemon_missing|history_pruned"}) == 1'
+        for: 5m
+        labels: { severity: ticket }
+        annotations:
+          summary: '{{ with $labels.coin }}{{ . }}: {{ end }}block settlement is waiting for the daemons to agree ({{ $labels.kind }})'
+          runbook: raftpool help DaemonsDisagree
+      - alert: StrayBlocks
+        expr: 'max by (coin) (raftpool_payout_alarm{kind=~"foreign_miner|stray_blocks"}) == 1'
+        for: 5m
+        labels: { severity: ticket }
+        annotations:
+          summary: '{{ with $labels.coin }}{{ . }}: {{ end }}blocks on the chain do not match the ledger'
+          runbook: raftpool help StrayBlocks
+      - alert: LuckImplausible
+        expr: 'max by (coin) (raftpool_payout_alarm{kind="luck_implausible"}) == 1'
+        for: 5m
+        labels: { severity: ticket }
+        annotations:
+          summary: '{{ with $labels.coin }}{{ . }}: {{ end }}a miner or the pool finds implausibly few blocks'
+          runbook: raftpool help LuckImplausible
+      - alert: WalletBelowLiabilities
+        expr: 'max by (coin) (raftpool_payout_alarm{kind="insolvent"}) == 1'
+        for: 2m
+        labels: { severity: page }
+        annotations:
+          summary: '{{ with $labels.coin }}{{ . }}: {{ end }}the wallet holds less than the pool owes its miners'
+          runbook: raftpool help WalletBelowLiabilities
+      - alert: LedgerMismatch
+        expr: 'max by (coin, kind) (raftpool_payout_alarm{kind=~"wallet_shortfall|chain_reorganized"}) == 1'
+        for: 2m
+        labels: { severity: page }
+        annotations:
+          summary: '{{ with $labels.coin }}{{ . }}: {{ end }}the ledger differs from the chain or the wallet ({{ $labels.kind }})'
+          runbook: raftpool help LedgerMismatch
+      - alert: ForeignSpend
+        expr: 'max by (coin, kind) (raftpool_payout_alarm{kind=~"foreign_spend|unexplained_nonce|abandoned_executed"}) == 1'
+        labels: { severity: page }
+        annotations:
+          summary: '{{ with $labels.coin }}{{ . }}: {{ end }}the wallet spent funds that are not recorded in the ledger ({{ $labels.kind }})'
+          runbook: raftpool help ForeignSpend
+      - alert: ReserveExhausted
+        expr: 'max by (coin) (raftpool_payout_alarm{kind="reserve_exhausted"}) == 1'
+        for: 5m
+        labels: { severity: page }
+        annotations:
+          summary: '{{ with $labels.coin }}{{ . }}: {{ end }}the PPS and FPPS reserve is exhausted'
+          runbook: raftpool help ReserveExhausted
+      - alert: ReserveLow
+        expr: 'max by (coin) (raftpool_payout_alarm{kind="reserve_low"}) == 1'
+        for: 1h
+        labels: { severity: ticket }
+        annotations:
+          summary: '{{ with $labels.coin }}{{ . }}: {{ end }}the PPS and FPPS reserve is low'
+          runbook: raftpool help ReserveLow
+      - alert: PayoutBacklog
+        expr: 'max by (coin) (raftpool_payout_alarm{kind="backlog"}) == 1'
+        for: 15m
+        labels: { severity: ticket }
+        annotations:
+          summary: '{{ with $labels.coin }}{{ . }}: {{ end }}balances wait hours for their payout'
+          runbook: raftpool help PayoutBacklog
+      - alert: PayoutAlarm
+        expr: 'max by (coin, kind) (raftpool_payout_alarm{kind!~"foreign_miner|daemons_disagree|implausible_reward|daemon_missing|history_pruned|stray_blocks|insolvent|wallet_shortfall|chain_reorganized|foreign_spend|unexplained_nonce|not_backed_up|standstill|backlog|approval_wanted|luck_implausible|reserve_low|reserve_exhausted|abandoned_executed|credits_overdue"}) == 1'
+        for: 5m
+        labels: { severity: ticket }
+        annotations:
+          summary: '{{ with $labels.coin }}{{ . }}: {{ end }}a payout alarm needs attention ({{ $labels.kind }})'
+          runbook: raftpool help PayoutAlarm
+      - alert: ApprovalWanted
+        expr: 'max by (coin) (raftpool_payout_alarm{kind="approval_wanted"}) == 1'
+        for: 10m
+        labels: { severity: ticket }
+        annotations:
+          summary: '{{ with $labels.coin }}{{ . }}: {{ end }}a payout is waiting for approval'
+          runbook: raftpool help ApprovalWanted
+      - alert: PriceUnavailable
+        expr: 'max(raftpool_health_findings{alert="PriceUnavailable"}) > 0'
+        for: 10m
+        labels: { severity: ticket }
+        annotations:
+          summary: 'the price feed or a payment gateway has no usable price'
+          runbook: raftpool help PriceUnavailable
+      - alert: PriceSourceFaulty
+        expr: 'max(raftpool_health_findings{alert="PriceSourceFaulty"}) > 0'
+        for: 10m
+        labels: { severity: ticket }
+        annotations:
+          summary: 'a price source fails, is frozen or contradicts the price in use'
+          runbook: raftpool help PriceSourceFaulty
+      - alert: GatewayUnavailable
+        expr: 'max(raftpool_health_findings{alert="GatewayUnavailable"}) > 0'
+        for: 10m
+        labels: { severity: ticket }
+        annotations:
+          summary: 'the leader cannot use a payment provider'
+          runbook: raftpool help GatewayUnavailable
+      - alert: GatewayPaused
+        expr: 'max(raftpool_health_findings{alert="GatewayPaused"}) > 0'
+        for: 10m
+        labels: { severity: ticket }
+        annotations:
+          summary: 'a payment gateway is paused'
+          runbook: raftpool help GatewayPaused
+      - alert: SaleUnresolved
+        expr: 'max(raftpool_health_findings{alert="SaleUnresolved"}) > 0'
+        for: 10m
+        labels: { severity: ticket }
+        annotations:
+          summary: 'a sale has no known outcome, or has a refund to settle'
+          runbook: raftpool help SaleUnresolved
+      - alert: SaleApprovalWanted
+        expr: 'max(raftpool_health_findings{alert="SaleApprovalWanted"}) > 0'
+        for: 10m
+        labels: { severity: ticket }
+        annotations:
+          summary: 'a sale is waiting for approval'
+          runbook: raftpool help SaleApprovalWanted
+      - alert: CertificateExpired
+        expr: 'max by (instance) (raftpool_health_findings{alert="CertificateExpired"}) > 0'
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: 'a cluster certificate of {{ $labels.instance }} has expired'
+          runbook: raftpool help CertificateExpired

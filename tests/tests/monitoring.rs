@@ -86,11 +86,6 @@ fn alerts_and_runbooks_match_one_to_one() -> Result<()> {
     ensure!(pages == alerts, "pages {pages:?}, alerts {alerts:?}");
     let named = values(&rules, "runbook: raftpool help ");
     ensure!(named == values(&rules, "- alert: "), "each alert must name its runbook: {named:?}");
-    let overview = std::fs::read_to_string(ops().join("../docs/operations/monitoring.md"))?;
-    for alert in &alerts {
-        let link = format!("](../../ops/runbooks/{alert}.md)");
-        ensure!(overview.contains(&link), "docs/operations/monitoring.md lacks {alert}");
-    }
     Ok(())
 }
 

@@ -14,7 +14,7 @@ use serde_json::json;
 use super::fixture::{PanelFixture, column};
 use crate::support::{NOW_MS, TestControl};
 
-const RULES: &str = include_str!("../../../../../../ops/prometheus/raftpool.rules.yml");
+const RULES: &str = "ops/prometheus/raftpool.rules.yml";
 
 /// Returns the status of three healthy nodes, with the last node's health report replaced by the
 /// given one.
@@ -106,7 +106,7 @@ async fn findings_are_sorted_by_severity() {
 #[tokio::test]
 async fn alarm_runbook_and_severity_match_prometheus_rules() {
     let mut checked = 0;
-    for rule in RULES.split("- alert: ") {
+    for rule in repository_file(RULES).split("- alert: ") {
         let Some((_, matcher)) = rule.split_once("raftpool_payout_alarm{kind=") else {
             continue;
         };
@@ -164,7 +164,7 @@ async fn a_metric_beyond_its_threshold_is_a_finding() -> anyhow::Result<()> {
     ];
     for (name, healthy_value, unhealthy_value, runbook) in table {
         let name = format!("raftpool_{name}");
-        assert!(RULES.contains(&name), "no rule knows {name}");
+        assert!(repository_file(RULES).contains(&name), "no rule knows {name}");
         let (registry, gauge) = (Registry::new(), IntGauge::new(&name, "help")?);
         registry.register(Box::new(gauge.clone()))?;
         for (value, expected) in [(healthy_value, &[][..]), (unhealthy_value, &[runbook][..])] {
