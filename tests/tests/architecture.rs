@@ -42,7 +42,13 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ),
     (
         "raftpool-payout",
-        &["raftpool-config", "raftpool-leader", "raftpool-ledger", "raftpool-coin-traits"],
+        &[
+            "raftpool-alarms",
+            "raftpool-config",
+            "raftpool-leader",
+            "raftpool-ledger",
+            "raftpool-coin-traits",
+        ],
     ),
     ("raftpool-xelis-payout", &["raftpool-ledger", "raftpool-coin-traits", "raftpool-chain"]),
     (
@@ -61,6 +67,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
         ],
     ),
     ("raftpool-base", &[]),
+    ("raftpool-alarms", &[]),
     ("raftpool-leader", &["raftpool-ledger"]),
     ("raftpool-net", &[]),
     ("raftpool-secrets", &[]),
@@ -75,11 +82,18 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ),
     (
         "raftpool-gateway",
-        &["raftpool-leader", "raftpool-net", "raftpool-ledger", "raftpool-secrets"],
+        &[
+            "raftpool-alarms",
+            "raftpool-leader",
+            "raftpool-net",
+            "raftpool-ledger",
+            "raftpool-secrets",
+        ],
     ),
     (
         "raftpool-api",
         &[
+            "raftpool-alarms",
             "raftpool-coin-traits",
             "raftpool-config",
             "raftpool-net",
@@ -93,6 +107,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     (
         "raftpool-adapter",
         &[
+            "raftpool-alarms",
             "raftpool-coin-traits",
             "raftpool-config",
             "raftpool-ledger",
@@ -105,6 +120,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     (
         "raftpool-xelis-pool",
         &[
+            "raftpool-alarms",
             "raftpool-adapter",
             "raftpool-coin-traits",
             "raftpool-config",
@@ -121,6 +137,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     (
         "raftpool-monero-pool",
         &[
+            "raftpool-alarms",
             "raftpool-adapter",
             "raftpool-coin-traits",
             "raftpool-config",
@@ -152,11 +169,13 @@ const MAY_USE_ALL: &[&str] = &[
 /// down its build.
 const UNREACHABLE: &[(&str, &[&str])] = &[
     ("raftpool-ledger", &["tokio", "rocksdb", "librocksdb-sys", "openraft"]),
-    ("raftpool-stratum", &["rocksdb", "openraft"]),
+    ("raftpool-raft", &["raftpool-alarms"]),
+    ("raftpool-stratum", &["rocksdb", "openraft", "raftpool-alarms"]),
     ("raftpool-xelis-mining", &["rocksdb", "openraft"]),
     ("raftpool-monero-mining", &["rocksdb", "openraft"]),
     ("raftpool-payout", &["rocksdb", "openraft"]),
     ("raftpool-api", &["rocksdb", "openraft"]),
+    ("raftpool-node", &["raftpool-devnet"]),
     ("raftpool-xelis-pow", &["tokio"]),
     ("raftpool-testkit", &["rocksdb", "openraft", "raftpool-coin-traits"]),
     ("raftpool", &["raftpool-testkit"]),
@@ -314,6 +333,20 @@ fn source_files_follow_conventions() {
         }
     }
     assert!(violations.is_empty(), "{}", violations.join("\n"));
+}
+
+/// Editing an embedded file recompiles its crate and every crate that depends on it.
+#[test]
+fn only_the_binary_embeds_runbooks_and_the_manual() {
+    let mut files = source_files();
+    files.retain(|file| {
+        let text = std::fs::read_to_string(file).expect("read a source file");
+        let macros = ["str", "bytes", "dir"].map(|kind| format!("include_{kind}!"));
+        let calls = macros.iter().flat_map(|name| text.split(name).skip(1));
+        let mut arguments = calls.filter_map(|rest| rest.split(')').next());
+        arguments.any(|path| path.contains("/runbooks") || path.contains("/docs"))
+    });
+    assert_eq!(files, [repository().join("node/bin/src/manual.rs")]);
 }
 
 /// Clippy flags the calls listed in `clippy.toml`; this test catches a crate that does not enable

@@ -16,9 +16,9 @@ mod guard;
 mod health;
 mod permissions;
 pub(crate) mod routes;
-mod runbooks;
 pub mod types;
 
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
@@ -40,11 +40,7 @@ pub use coin_health::merge_coin_findings;
 pub use config::{PanelConfig, PanelError};
 pub use document::openapi_json;
 pub(crate) use health::public_health;
-pub use health::{
-    CUT_OFF_FAULT, JOBS_FAULT, PRICE_FAULT, PRICE_SOURCE_FAULT, STALLED_FAULT, TEST_MODE_FAULT,
-    evaluate, findings,
-};
-pub use runbooks::ALERTS;
+pub use health::{evaluate, findings};
 
 /// Maximum number of open connections, in total and per IP address.
 const CONNECTIONS_MAX: usize = 256;
@@ -59,12 +55,17 @@ const TIMEOUTS: ConnectionTimeouts = ConnectionTimeouts {
     connection_age_max: Duration::from_secs(300),
 };
 
+/// The Markdown of each runbook, by name.
+pub type Runbooks = BTreeMap<&'static str, &'static str>;
+
 /// The panel's dependencies.
 pub struct PanelDeps<'a> {
     /// The admin socket, whose handlers the panel shares.
     pub admin: &'a AdminServer,
     /// The dashboard's files.
     pub site: Vec<SiteFile>,
+    /// The runbooks that findings link to.
+    pub runbooks: Runbooks,
     /// TLS settings, or `None` for plain HTTP.
     pub tls: Option<ApiTls>,
 }
@@ -128,10 +129,11 @@ fn build_router(config: &PanelConfig, deps: &PanelDeps<'_>) -> Result<Router, Pa
     );
     let guard = Arc::new(Guard::new(config)?);
     let site = Arc::new(Site::new(deps.site.clone(), &default.coins.default));
+    let runbooks = Arc::new(deps.runbooks.clone());
     let routers = admins.iter().cloned().map(|mut admin| {
         admin.reader = reader.for_cluster(&admin.cluster);
         let (id, service) = (admin.coin_id, service.for_coin(&admin.cluster, &admin.issuer));
-        let mut router = routes::router(admin, Arc::clone(&site));
+        let mut router = routes::router(admin, Arc::clone(&site), Arc::clone(&runbooks));
         if let Some(tls) = &deps.tls {
             router = https::with_https_policy(router, tls, &config.proxied_from);
         }

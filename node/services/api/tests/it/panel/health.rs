@@ -5,19 +5,20 @@ use raftpool_api::ClusterControl;
 use raftpool_api::dto::cluster::{ClusterNode, ClusterStatus, Health, Nodes};
 use raftpool_api::dto::node::Daemon;
 use raftpool_api::dto::panel::{Fault, Gauges, NodeHealth, Severity};
-use raftpool_api::panel::{JOBS_FAULT, STALLED_FAULT, evaluate, findings, merge_coin_findings};
+use raftpool_api::panel::{evaluate, findings, merge_coin_findings};
 use raftpool_ledger::coin::Coin;
 use raftpool_ledger::testing::SAMPLE_COIN;
+use raftpool_testkit::repository_file;
 use serde_json::json;
 
 use super::fixture::{PanelFixture, column};
 use crate::support::{NOW_MS, TestControl};
 
-const RULES: &str = include_str!("../../../../../../ops/prometheus/raftpool.rules.yml");
+const RULES: &str = "ops/prometheus/raftpool.rules.yml";
 
 /// Returns the status of three healthy nodes, with the last node's health report replaced by the
 /// given one.
-async fn cluster(report: NodeHealth) -> ClusterStatus {
+pub(super) async fn cluster(report: NodeHealth) -> ClusterStatus {
     let mut status = TestControl::default().status().await;
     let node =
         |id| ClusterNode { id, vitals: Some(NodeHealth::default()), ..status.nodes[0].clone() };
@@ -60,14 +61,14 @@ async fn public_status_distinguishes_down_node_from_delayed_payouts() {
 
 #[tokio::test]
 async fn voter_that_is_not_replicating_is_a_finding_and_adds_nothing_to_the_majority() {
-    let mut status = cluster(with_fault(STALLED_FAULT)).await;
+    let mut status = cluster(with_fault("not_replicating")).await;
     assert_eq!(runbooks(&status), ["FollowerLags"]);
     status.nodes[1].reachable = false;
     evaluate(&mut status, None, NOW_MS);
     assert_eq!(status.health, Health::NoQuorum);
 }
 
-fn with_fault(kind: &str) -> NodeHealth {
+pub(super) fn with_fault(kind: &str) -> NodeHealth {
     let fault = Fault { kind: kind.into(), detail: "look".into() };
     NodeHealth { faults: vec![fault], ..NodeHealth::default() }
 }
@@ -105,7 +106,7 @@ async fn findings_are_sorted_by_severity() {
 #[tokio::test]
 async fn alarm_runbook_and_severity_match_prometheus_rules() {
     let mut checked = 0;
-    for rule in RULES.split("- alert: ") {
+    for rule in repository_file(RULES).split("- alert: ") {
         let Some((_, matcher)) = rule.split_once("raftpool_payout_alarm{kind=") else {
             continue;
         };
@@ -125,7 +126,7 @@ async fn alarm_runbook_and_severity_match_prometheus_rules() {
 
 #[tokio::test]
 async fn stopped_jobs_are_one_critical_finding_that_names_the_coin() {
-    let mut stopped = cluster(with_fault(JOBS_FAULT)).await;
+    let mut stopped = cluster(with_fault("jobs_stopped")).await;
     stopped.nodes[2].serving = false;
     evaluate(&mut stopped, None, NOW_MS);
     let mut other =
@@ -163,7 +164,7 @@ async fn a_metric_beyond_its_threshold_is_a_finding() -> anyhow::Result<()> {
     ];
     for (name, healthy_value, unhealthy_value, runbook) in table {
         let name = format!("raftpool_{name}");
-        assert!(RULES.contains(&name), "no rule knows {name}");
+        assert!(repository_file(RULES).contains(&name), "no rule knows {name}");
         let (registry, gauge) = (Registry::new(), IntGauge::new(&name, "help")?);
         registry.register(Box::new(gauge.clone()))?;
         for (value, expected) in [(healthy_value, &[][..]), (unhealthy_value, &[runbook][..])] {
@@ -196,7 +197,7 @@ async fn health_shows_pause_runbook_and_errors_of_older_node() -> anyhow::Result
         ["disk of 10.0.0.1 is slow", "payouts are paused: a try"]
     );
     assert_eq!(found[1]["runbook"], "PayoutsPaused");
-    let text = include_str!("../../../../../../ops/runbooks/PayoutsPaused.md");
+    let text = repository_file("ops/runbooks/PayoutsPaused.md");
     assert_eq!(fixture.read("/runbooks/PayoutsPaused").await?["markdown"], text);
     Ok(())
 }
