@@ -120,7 +120,7 @@ openapi: setup dashboard ## regenerate the OpenAPI documents in dashboard/ and t
 	cd dashboard && npm run --silent gen
 
 reference: setup dashboard ## regenerate the configuration, command and metric references
-	UPDATE_EXPECT=1 $(cargo) test --locked --workspace --lib -- committed_reference committed_command_reference
+	UPDATE_EXPECT=1 $(cargo) test --locked --workspace --lib -- committed_reference committed_command_reference committed_command_properties committed_endpoint_access
 	UPDATE_EXPECT=1 $(cargo) test --locked --workspace --test system -- metrics_reference_lists
 
 bench: release ## print a node's capacity table (optimised build)

@@ -306,3 +306,6 @@ pub(crate) fn run(draft: &mut Draft<'_>, body: &Body) -> Result<Outcome, Command
     payouts::approval::watch(draft, &settings, body)?;
     apply(draft, &settings, body)
 }
+
+#[cfg(test)]
+mod tests;

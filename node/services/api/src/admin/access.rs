@@ -25,7 +25,7 @@ pub(crate) struct Permission {
     is_panel_only: bool,
 }
 
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Effect {
     Read,
     /// Pauses payments. This is harmless and may be urgent, so it needs no step-up.
@@ -93,4 +93,32 @@ where
 {
     schema_ref::<T>(schemas);
     At::<T>::schema()
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fmt::Write;
+
+    use axum::routing::MethodFilter;
+
+    use crate::admin::endpoints::ENDPOINTS;
+
+    const RECORDING: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/testdata/admin-access.txt");
+
+    #[test]
+    fn committed_endpoint_access_is_current() {
+        let mut text = String::new();
+        for endpoint in ENDPOINTS.iter() {
+            let access = endpoint.description.as_ref().map_or("socket only".into(), |it| {
+                let place = if it.is_panel_only { ", panel only" } else { "" };
+                format!("{:?} {:?}{place}", it.effect, it.role)
+            });
+            let method = if endpoint.method == MethodFilter::GET { "GET" } else { "POST" };
+            writeln!(text, "{method} {}: {access}", endpoint.path).unwrap();
+        }
+        if raftpool_testkit::is_updating() {
+            std::fs::write(RECORDING, &text).unwrap();
+        }
+        assert_eq!(text, std::fs::read_to_string(RECORDING).unwrap());
+    }
 }
